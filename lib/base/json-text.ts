@@ -1,5 +1,33 @@
 /** JSON encoding of users' values, for attributes that no condition inspects. */
+import { isDeepStrictEqual } from 'node:util';
 import { show, TenureError } from './errors.js';
+
+/** A process may load this module twice, by `import` and by `require`. */
+const TEXT = Symbol.for('tenure.JsonText');
+
+/**
+ * JSON that is kept as it was written, so that a number such as 1234567890123456789 loses no digits. Use it as a whole
+ * payload or result. Inside another value, it is parsed.
+ *
+ * @example await pool.submit(new JsonText('{"order":1234567890123456789}'));
+ */
+export class JsonText {
+  /** The JSON. A lone surrogate, which UTF-8 cannot encode, is escaped. */
+  readonly text: string;
+
+  /** @throws TenureError `BadOption` unless `text` is valid JSON */
+  constructor(text: string) {
+    if (typeof text !== 'string' || tryParseJson(text) === undefined)
+      throw new TenureError('BadOption', `The text must be valid JSON, but is ${show(text)}.`);
+    this.text = text.replace(/\p{Surrogate}/gu, (lone) => JSON.stringify(lone).slice(1, -1));
+    Object.defineProperty(this, TEXT, { value: this.text });
+  }
+
+  /** The parsed value, for `JSON.stringify`. */
+  toJSON(): unknown {
+    return JSON.parse(this.text);
+  }
+}
 
 /**
  * Serialises a value, subject to a size limit.
@@ -20,7 +48,7 @@ export function encodeJson(what: string, value: unknown, maxBytes: number): stri
 
 function stringified(what: string, value: unknown): string | undefined {
   try {
-    return JSON.stringify(value);
+    return (value as { [TEXT]?: string } | undefined)?.[TEXT] ?? JSON.stringify(value);
   } catch (cause) {
     throw new TenureError('BadOption', `${what} must be serialisable as JSON, but is ${show(value)}.`, { cause });
   }
@@ -33,4 +61,23 @@ export function tryParseJson(text: string): unknown {
   } catch {
     return undefined;
   }
+}
+
+/** Whether two valid JSON texts have the same value, regardless of spacing and key order. Every digit counts. */
+export const isSameJson = (a: string, b: string): boolean =>
+  a === b || isDeepStrictEqual(parseExactly(a), parseExactly(b));
+
+const STRING_OR_NUMBER = /"(?:[^"\\]|\\.)*"|(-?)(\d+)(?:\.(\d+))?(?:e([+-]?\d+))?/gi;
+
+/** Parses numbers into strings of a normal form, and marks the other strings to keep them apart. */
+function parseExactly(text: string): unknown {
+  const marked = text.replace(STRING_OR_NUMBER, (token, sign, whole, fraction = '', exponent = '0') => {
+    if (whole === undefined) return `"s${token.slice(1)}`;
+    const digits = `${whole}${fraction}`.replace(/^0+/, '');
+    let end = digits.length;
+    while (digits[end - 1] === '0') end -= 1;
+    const power = BigInt(exponent) + BigInt(digits.length - end - fraction.length);
+    return end === 0 ? '"0"' : `"${sign}${digits.slice(0, end)}e${power}"`;
+  });
+  return JSON.parse(marked);
 }

@@ -3,18 +3,25 @@
  * @module
  */
 
+export { JsonText } from '../base/json-text.js';
 export type { LaneWork, OwnedLane } from './lanes/owned-lane.js';
-export type { LaneView } from './overview.js';
+export type { LaneView, ListedState, TaskCounts, TaskList, TaskView } from './overview.js';
 export type { Handler, Task } from './tasks/claim.js';
+export type { EarlierOutcome, Retried, RetryOptions } from './tasks/redrive.js';
 export type { TaskResult } from './tasks/results.js';
-export type { Priority, TaskState } from './tasks/store.js';
+export type { Priority, RetryableState, TaskState } from './tasks/store.js';
 export type { SubmitOptions, Submitted } from './tasks/submission.js';
 export type { TaskFence } from './tasks/task-fence.js';
 export { createWorkTable } from './tasks/work-table.js';
 export type { Worker } from './worker.js';
 export {
+  type CountsOptions,
+  type Decoded,
   type LanesOptions,
+  type ListOptions,
   listPools,
+  type ReadOptions,
+  type RetryAllOptions,
   type WaitOptions,
   Workforce,
   type WorkforceOptions,

@@ -1,11 +1,15 @@
 /** Read-only views of a pool for operators and metrics: lane owners, backlogs and tasks. */
 
-import { TenureError } from '../base/errors.js';
+import { isTenureError, TenureError } from '../base/errors.js';
+import { JsonText, tryParseJson } from '../base/json-text.js';
+import { badOption } from '../base/option-checks.js';
 import { isLive } from '../cluster/member.js';
 import type { PoolContext } from './context.js';
 import { incarnationOf } from './lanes/plan.js';
 import { batchesOf } from './tasks/batches.js';
-import { MAX_READ_BATCH, type Priority, readDue, type TaskRecord, type TaskState } from './tasks/store.js';
+import { type EarlierOutcome, earlierOutcomes } from './tasks/redrive.js';
+import { readEach, withRetries } from './tasks/requests.js';
+import { type Priority, type RetryableState, readDue, type TaskRecord, type TaskState } from './tasks/store.js';
 
 /** The current state of a lane. */
 export interface LaneView {
@@ -23,7 +27,7 @@ export interface LaneView {
 }
 
 /** The current state of a task. */
-export interface TaskView {
+export interface TaskView<Payload = unknown, Result = unknown> {
   readonly key: string;
   readonly state: TaskState;
   /** Only for an open task. */
@@ -36,15 +40,23 @@ export interface TaskView {
   readonly tries: number;
   /** How many workers crashed or lost the task while running it. */
   readonly deaths: number;
-  readonly payload: unknown;
+  readonly payload: Payload;
   /** The handler's return value, if the task is `done`. */
-  readonly value?: unknown;
+  readonly value?: Result;
   /** The message of the last failure. */
   readonly error?: string | undefined;
+  /** When it failed or died, in epoch ms. */
+  readonly endedAt?: number;
+  readonly group?: string;
+  /** How often it has been retried explicitly, if at all. Each such retry resets `tries` and `deaths`. */
+  readonly retries?: number;
+  /** The outcomes before the latest explicit retries, oldest first: up to five, or fewer if their errors are long. */
+  readonly earlier?: readonly EarlierOutcome[];
 }
 
 /** The number of lanes queried concurrently. */
 const CONCURRENT_LANES = 16;
+const MIN_COUNTED_PER_LANE = 100;
 
 export async function describeLanes(context: PoolContext, max: number): Promise<LaneView[]> {
   const { plans, cluster, tasks } = context;
@@ -58,69 +70,130 @@ export async function describeLanes(context: PoolContext, max: number): Promise<
   });
 }
 
-/** @returns undefined if the task does not exist, or expired a week after it ended */
-export async function describeTask(context: PoolContext, key: string): Promise<TaskView | undefined> {
-  const [task, idOf] = await Promise.all([context.tasks.read(key), memberIds(context)]);
-  return task && viewOf(task, idOf);
+/** @returns undefined if the task does not exist, or has expired */
+export async function describeTask(context: PoolContext, key: string, raw = false): Promise<TaskView | undefined> {
+  const task = await withRetries(context, () => context.tasks.read(key));
+  return task && (await viewsOf(context, [task], raw))[0];
 }
 
-/** Tasks in one state. Open tasks are in the order in which they will start. */
-export interface TaskList {
-  readonly tasks: readonly TaskView[];
-  /** Whether there are more than requested. */
+/** The states whose tasks are in the index. */
+export type ListedState = 'open' | RetryableState;
+
+/** One page of the tasks in a state. */
+export interface TaskList<Payload = unknown, Result = unknown> {
+  /** It may be shorter than requested, or empty, although there are more. */
+  readonly tasks: readonly TaskView<Payload, Result>[];
+  /** Whether there is another page. */
   readonly isMore: boolean;
+  /** Pass it to `list()` for the next page. Undefined on the last. */
+  readonly cursor: string | undefined;
   /** One error per malformed task. */
   readonly malformed: readonly TenureError[];
 }
 
-export async function openTasks(context: PoolContext, max: number): Promise<TaskList> {
-  const plan = await context.plans.read();
-  const found = await mapInBatches([...(plan?.lanes.keys() ?? [])], (lane) =>
-    context.tasks.due(lane, Number.POSITIVE_INFINITY, max + 1),
-  );
-  const dueKeys = found.flat().map(({ due }) => due);
-  return listTasks(context, 'open', dueKeys.sort(), max);
-}
+export const openTasks = (context: PoolContext, max: number) => listTasks(context, { state: 'open', max });
+export const deadTasks = (context: PoolContext, max: number) => listTasks(context, { state: 'dead', max });
 
-/** The tasks that died within the last week, newest first. */
-export async function deadTasks(context: PoolContext, max: number): Promise<TaskList> {
-  return listTasks(context, 'dead', await context.tasks.dead(0, max + 1), max);
-}
-
-async function listTasks(
+/** Lists open tasks by priority and due time, and others newest first. */
+export async function listTasks(
   context: PoolContext,
-  wanted: TaskState,
-  due: readonly string[],
-  max: number,
+  options: { state: ListedState; max: number; cursor?: string | undefined; raw?: boolean },
 ): Promise<TaskList> {
-  const idOf = await memberIds(context);
-  const malformed: TenureError[] = [];
-  const records: TaskRecord[] = [];
-  let isMore = due.length > max;
-  for (const batch of batchesOf(due.slice(0, max), MAX_READ_BATCH)) {
-    const found = await context.tasks.readAll(batch.map((one) => readDue(one).key));
-    isMore ||= found.size < batch.length; // the read was throttled
-    for (const task of found.values()) {
-      if (task instanceof TenureError) malformed.push(task);
-      else if (task !== undefined) records.push(task);
-    }
-  }
+  const { state, max, cursor, raw = false } = options;
+  const after = cursor === undefined ? undefined : positionOf(cursor, state);
+  const pageOf = (partition: number | RetryableState) =>
+    withRetries(context, () => context.tasks.page(partition, { after, max: max + 1, lastFirst: state !== 'open' }));
+  const found =
+    state === 'open'
+      ? (await mapInBatches(await laneNumbers(context), pageOf)).flat().sort(byUtf8)
+      : await pageOf(state);
+  const keys = [...new Set(found.slice(0, max).map((due) => readDue(due).key))];
+  const read = await readEach(context, keys);
+  const all = keys.map((key) => read.get(key));
   // The index lags, so drop tasks whose state has changed since.
-  const tasks = records.filter(({ state }) => state === wanted).map((task) => viewOf(task, idOf));
-  return { tasks, isMore, malformed };
+  const records = all.filter((task): task is TaskRecord => !(task instanceof TenureError) && task?.state === state);
+  const isMore = found.length > max;
+  return {
+    tasks: await viewsOf(context, records, raw),
+    isMore,
+    cursor: isMore ? Buffer.from(`${state} ${found[max - 1]}`).toString('base64url') : undefined,
+    malformed: all.filter((task) => task instanceof TenureError),
+  };
 }
 
-function viewOf(task: TaskRecord, idOf: (worker: string) => string | undefined): TaskView {
-  const { key, state, worker, tries, claims, payload, result, error, due } = task;
+/** The order of DynamoDB's sort keys. */
+const byUtf8 = (a: string, b: string): number => Buffer.compare(Buffer.from(a), Buffer.from(b));
+
+function positionOf(cursor: unknown, state: ListedState): string {
+  const text = typeof cursor === 'string' ? Buffer.from(cursor, 'base64url').toString() : '';
+  const [, ofState, due] = /^(\w+) ([123]#\d{14}.{2,257})$/su.exec(text) ?? [];
+  if (ofState === state && Buffer.byteLength(due!) < 1000) return due!;
+  throw badOption('`cursor`', `the cursor of a list of ${state} tasks`, cursor);
+}
+
+/** The numbers of a pool's tasks. */
+export interface TaskCounts {
+  /** Waiting, delayed or running. Only the first task of an ordered group is counted. */
+  readonly open: number;
+  readonly failed: number;
+  readonly dead: number;
+  /** Which of the numbers are only lower bounds. */
+  readonly isMore: Readonly<Record<ListedState, boolean>>;
+}
+
+export async function countTasks(context: PoolContext, max: number): Promise<TaskCounts> {
+  const { tasks } = context;
+  const lanes = await laneNumbers(context);
+  // Tasks spread evenly unless they have groups, so twice a lane's share is usually enough.
+  const perLane = Math.min(max, Math.max(MIN_COUNTED_PER_LANE, Math.ceil((2 * max) / lanes.length)));
+  const count = async (state: RetryableState) =>
+    (await withRetries(context, () => tasks.page(state, { max: max + 1 }))).length;
+  const [backlogs, failed, dead] = await Promise.all([
+    mapInBatches(lanes, (lane) => withRetries(context, () => tasks.backlog(lane, perLane))),
+    count('failed'),
+    count('dead'),
+  ]);
+  return {
+    open: backlogs.reduce((sum, { open }) => sum + open, 0),
+    failed: Math.min(failed, max),
+    dead: Math.min(dead, max),
+    isMore: { open: backlogs.some(({ isMore }) => isMore), failed: failed > max, dead: dead > max },
+  };
+}
+
+/** Unlike `context.lanes()`, this does not create the plan. */
+async function laneNumbers(context: PoolContext): Promise<number[]> {
+  return [...((await withRetries(context, () => context.plans.read()))?.lanes.keys() ?? [])];
+}
+
+async function viewsOf(context: PoolContext, tasks: readonly TaskRecord[], raw: boolean): Promise<TaskView[]> {
+  const noIds = () => undefined;
+  const idOf = tasks.some(({ worker }) => worker !== undefined)
+    ? await withRetries(context, () => memberIds(context)).catch((error) => {
+        if (isTenureError(error, 'AccessDenied')) return noIds; // a submitter may not list the members
+        throw error;
+      })
+    : noIds;
+  return tasks.map((task) => viewOf(task, idOf, raw ? unparsed : parsed));
+}
+
+function viewOf(task: TaskRecord, idOf: (worker: string) => string | undefined, decode: typeof parsed): TaskView {
+  const { key, state, worker, tries, claims, payload, result, error, due, group, retries } = task;
   const { priority, at: dueAt } = due === undefined || state !== 'open' ? {} : readDue(due);
-  const view = { key, state, priority, dueAt, tries, error, payload: parsed(payload) };
+  const view = { key, state, priority, dueAt, tries, error, payload: decode(payload) };
   return {
     ...view,
     worker: worker && (idOf(worker) ?? incarnationOf(worker)),
     deaths: Math.max(0, claims - (worker === undefined ? 0 : 1)),
-    ...(result !== undefined && { value: parsed(result) }),
+    ...(result !== undefined && { value: decode(result) }),
+    ...(due !== undefined && state !== 'open' && { endedAt: readDue(due).at }),
+    ...(group !== undefined && { group }),
+    ...(retries !== undefined && { retries, earlier: earlierOutcomes(task) }),
   };
 }
+
+const unparsed = (text: string): JsonText =>
+  new JsonText(tryParseJson(text) === undefined ? JSON.stringify(text) : text);
 
 /** Parses JSON. Anything else was written by another program, and is returned as it is. */
 export function parsed(text: string): unknown {

@@ -1,9 +1,10 @@
 /** The public `Workforce` class, which validates input and wires the components together. */
 
 import { show, TenureError } from '../base/errors.js';
+import type { JsonText } from '../base/json-text.js';
 import { firstOf, Latch } from '../base/latch.js';
 import { Limiter } from '../base/limiter.js';
-import { badOption, checkInteger, checkKeys, checkMs, isPoolName } from '../base/option-checks.js';
+import { badOption, checkFlag, checkInteger, checkKeys, checkMs, isPoolName } from '../base/option-checks.js';
 import type { Cluster } from '../cluster/cluster.js';
 import type { Membership } from '../cluster/membership.js';
 import { acquireClient, type ClientHandle } from '../dynamo/client.js';
@@ -17,14 +18,26 @@ import { DynamoPlanStore, poolsOf } from './lanes/dynamodb.js';
 import { LaneHolder } from './lanes/holder.js';
 import { type LaneWork, workOn } from './lanes/owned-lane.js';
 import { lanesOf } from './lanes/plan.js';
-import { describeLanes, type LaneView } from './overview.js';
+import {
+  countTasks,
+  describeLanes,
+  describeTask,
+  type LaneView,
+  type ListedState,
+  listTasks,
+  type TaskCounts,
+  type TaskList,
+  type TaskView,
+} from './overview.js';
 import { expiresAt, type Handler, withTimeLimit } from './tasks/claim.js';
 import { Doorbell } from './tasks/doorbell.js';
 import { DynamoTaskStore } from './tasks/dynamodb.js';
 import { Groups } from './tasks/groups.js';
+import { type Retried, type RetryOptions, retryAll, retryTask } from './tasks/redrive.js';
 import { resultsOf, type TaskResult } from './tasks/results.js';
 import { TaskRunner } from './tasks/runner.js';
-import { checkTaskKey, type SubmitOptions, type Submitted, submit, submitAll } from './tasks/submission.js';
+import type { RetryableState } from './tasks/store.js';
+import { checkTaskKey, type SubmitOptions, type Submitted, scatter, submit, submitAll } from './tasks/submission.js';
 import { TaskWaker } from './tasks/wake.js';
 import { type RunTasks, Worker } from './worker.js';
 
@@ -67,8 +80,41 @@ export interface WorkOptions {
   readonly wake?: WakeOptions | undefined;
 }
 
+/** Options of {@link Workforce.get}. */
+export interface ReadOptions<Raw extends boolean = boolean> {
+  /** Return payloads and values as {@link JsonText}, exactly as they were written. Default `false`. */
+  readonly raw?: Raw | undefined;
+}
+
+/** `Value`, or its JSON if {@link ReadOptions.raw} is set. */
+export type Decoded<Value, Raw extends boolean> = Raw extends true ? JsonText : Value;
+
+/** Options of {@link Workforce.list}. */
+export interface ListOptions<Raw extends boolean = boolean> extends ReadOptions<Raw> {
+  /** Default `open`. */
+  readonly state?: ListedState | undefined;
+  /** The size of a page: 1 to 1,000. Default 100. */
+  readonly max?: number | undefined;
+  /** The `cursor` of the previous page. Default: the first page. */
+  readonly cursor?: string | undefined;
+}
+
+/** Options of {@link Workforce.counts}. */
+export interface CountsOptions {
+  /** Roughly how many tasks to count in each state: 1 to 1,000. Default 1,000. */
+  readonly max?: number | undefined;
+}
+
+/** Options of {@link Workforce.retryAll}. */
+export interface RetryAllOptions {
+  /** Default `failed`. */
+  readonly state?: RetryableState | undefined;
+  /** Stops before the next hundred tasks. Those retried so far stay open. */
+  readonly signal?: AbortSignal | undefined;
+}
+
 /** Options of {@link Workforce.result} and {@link Workforce.gather}. */
-export interface WaitOptions {
+export interface WaitOptions<Raw extends boolean = boolean> extends ReadOptions<Raw> {
   /** Cancels the wait, but not the tasks. Default: wait until {@link Workforce.close}. */
   readonly signal?: AbortSignal | undefined;
 }
@@ -99,7 +145,7 @@ const MAX_IN_FLIGHT = { tasks: 64, lanes: 32 };
  * const { key } = await pool.submit({ invoice: 17 }, { key: 'invoice-17' });
  * const { state, value } = await pool.result(key);
  */
-export class Workforce implements AsyncDisposable {
+export class Workforce<Payload = unknown, Result = unknown> implements AsyncDisposable {
   readonly #context: PoolContext;
   readonly #lent: ClientHandle | undefined;
   readonly #closed = new Latch();
@@ -173,7 +219,7 @@ export class Workforce implements AsyncDisposable {
    * failure
    * @example const { key, created } = await pool.submit({ invoice: 17 }, { key: 'invoice-17', priority: 1 });
    */
-  async submit(payload: unknown, options: SubmitOptions = {}): Promise<Submitted> {
+  async submit(payload: Payload | JsonText, options: SubmitOptions = {}): Promise<Submitted> {
     return submit(this.#open(), payload, options);
   }
 
@@ -184,8 +230,91 @@ export class Workforce implements AsyncDisposable {
    * @throws TenureError as {@link submit}. After `RequestFailed`, some tasks may have been submitted
    * @example const keys = await pool.scatter(pages.map((page) => ({ payload: page })));
    */
-  async scatter(tasks: Iterable<{ payload: unknown } & SubmitOptions>): Promise<string[]> {
+  async scatter(tasks: Iterable<{ payload: Payload | JsonText } & SubmitOptions>): Promise<string[]> {
+    return scatter(this.#open(), tasks);
+  }
+
+  /**
+   * Like {@link scatter}, but reports for each task whether it is new, was there already, or conflicts with a task that
+   * has its key. That costs one read for each task that was there already.
+   *
+   * @example const conflicts = (await pool.submitAll(tasks)).filter(({ conflict }) => conflict);
+   */
+  async submitAll(tasks: Iterable<{ payload: Payload | JsonText } & SubmitOptions>): Promise<Submitted[]> {
     return submitAll(this.#open(), tasks);
+  }
+
+  /**
+   * Reads a task's current state, without waiting for it to end.
+   *
+   * @returns undefined if the task does not exist, or has expired
+   * @throws TenureError `BadOption`, `RequestFailed`, or a permanent failure
+   * @example const isRunning = (await pool.get('invoice-17'))?.state === 'open';
+   */
+  async get<Raw extends boolean = false>(
+    key: string,
+    options: ReadOptions<Raw> = {},
+  ): Promise<TaskView<Decoded<Payload, Raw>, Decoded<Result, Raw>> | undefined> {
+    checkKeys('get()', options, ['raw']);
+    const view = await describeTask(this.#open(), checkTaskKey('key', key), checkFlag('raw', options.raw));
+    return view as TaskView<never, never> | undefined;
+  }
+
+  /**
+   * Lists one page of tasks: open ones by priority and due time, failed and dead ones newest first. The list lags by up
+   * to about a second. Of an ordered group's open tasks, it shows only the first.
+   *
+   * @throws TenureError `BadOption`, `RequestFailed`, or a permanent failure
+   * @example const { tasks, cursor } = await pool.list({ state: 'failed', max: 20 });
+   */
+  async list<Raw extends boolean = false>(
+    options: ListOptions<Raw> = {},
+  ): Promise<TaskList<Decoded<Payload, Raw>, Decoded<Result, Raw>>> {
+    checkKeys('list()', options, ['state', 'max', 'cursor', 'raw']);
+    const { state = 'open', max = 100, cursor } = options;
+    if (!['open', 'failed', 'dead'].includes(state)) throw badOption('`state`', '"open", "failed" or "dead"', state);
+    checkInteger('max', max, 1, 1000);
+    const list = await listTasks(this.#open(), { state, max, cursor, raw: checkFlag('raw', options.raw) });
+    return list as TaskList<never, never>;
+  }
+
+  /**
+   * Counts the open, failed and dead tasks, with about one query per lane, however many tasks there are.
+   *
+   * @throws TenureError `BadOption`, `RequestFailed`, or a permanent failure
+   * @example const { failed, isMore } = await pool.counts();
+   */
+  async counts(options: CountsOptions = {}): Promise<TaskCounts> {
+    checkKeys('counts()', options, ['max']);
+    return countTasks(this.#open(), checkInteger('max', options.max ?? 1000, 1, 1000));
+  }
+
+  /**
+   * Opens a failed or dead task again, with all its tries. {@link get} still shows the earlier outcome. A task of an
+   * ordered group goes to the end of its group.
+   *
+   * @returns false if the task is not failed or dead, or does not exist
+   * @throws TenureError `BadOption`, `RequestFailed` if the outcome is unknown, or a permanent failure
+   * @example await pool.retry('invoice-17');
+   */
+  async retry(key: string, options: RetryOptions = {}): Promise<boolean> {
+    checkKeys('retry()', options, ['retries', 'orderedGroup']);
+    if (options.retries !== undefined) checkInteger('retries', options.retries, 0, Number.MAX_SAFE_INTEGER);
+    if (options.orderedGroup !== undefined) checkTaskKey('orderedGroup', options.orderedGroup);
+    return retryTask(this.#open(), checkTaskKey('key', key), options);
+  }
+
+  /**
+   * Retries every task that {@link list} shows in a state, oldest first. One that fails again meanwhile stays failed.
+   *
+   * @throws TenureError as {@link retry}; some tasks may have been retried. Rejects with the reason of `signal` if that aborts.
+   * @example const { retried } = await pool.retryAll({ state: 'failed' });
+   */
+  async retryAll(options: RetryAllOptions = {}): Promise<Retried> {
+    const signal = checkSignal('retryAll()', options, ['state', 'signal']);
+    const { state = 'failed' } = options;
+    if (state !== 'failed' && state !== 'dead') throw badOption('`state`', '"failed" or "dead"', state);
+    return retryAll(this.#open(), state, signal);
   }
 
   /**
@@ -195,7 +324,10 @@ export class Workforce implements AsyncDisposable {
    * reason of `signal` if that aborts.
    * @example const { state, value, error } = await pool.result('invoice-17', { signal: AbortSignal.timeout(60_000) });
    */
-  async result(key: string, options: WaitOptions = {}): Promise<TaskResult> {
+  async result<Raw extends boolean = false>(
+    key: string,
+    options: WaitOptions<Raw> = {},
+  ): Promise<TaskResult<Decoded<Result, Raw>>> {
     for await (const result of this.gather([key], options)) return result;
     throw this.#closedError();
   }
@@ -206,12 +338,16 @@ export class Workforce implements AsyncDisposable {
    * @throws TenureError as {@link result}
    * @example for await (const { key, state, value } of pool.gather(keys)) console.log(key, state, value);
    */
-  async *gather(keys: Iterable<string>, options: WaitOptions = {}): AsyncGenerator<TaskResult, void, undefined> {
-    const signal = checkSignal('gather()', options, ['signal']);
+  async *gather<Raw extends boolean = false>(
+    keys: Iterable<string>,
+    options: WaitOptions<Raw> = {},
+  ): AsyncGenerator<TaskResult<Decoded<Result, Raw>>, void, undefined> {
+    const signal = checkSignal('gather()', options, ['signal', 'raw']);
+    const raw = checkFlag('raw', options.raw);
     const left = new Latch();
     const stop = firstOf(signal, this.#closed, left);
     try {
-      yield* resultsOf(this.#context, keys, stop);
+      yield* resultsOf(this.#context, keys, stop, raw) as AsyncGenerator<TaskResult<never>>;
     } finally {
       left.set(); // the consumer may have stopped iterating
       stop.release();
@@ -243,11 +379,11 @@ export class Workforce implements AsyncDisposable {
    * @example
    * await using worker = pool.work(me, async ({ payload, signal }) => print(payload, { signal }), { concurrency: 4 });
    */
-  work(member: Membership, handler: Handler, options: WorkOptions = {}): Worker {
+  work(member: Membership, handler: Handler<Payload, Result | JsonText>, options: WorkOptions = {}): Worker {
     checkKeys('work()', options, ['concurrency', 'timeoutMs', 'wake']);
     const concurrency = checkInteger('concurrency', options.concurrency ?? 10, 1, 1000);
     this.#checkWork(member, handler);
-    const limited = withTimeLimit(handler, this.#context.cluster.clock, options.timeoutMs);
+    const limited = withTimeLimit(handler as Handler, this.#context.cluster.clock, options.timeoutMs);
     const runner = new TaskRunner(this.#context, member, limited, {
       concurrency,
       wake: resolveWake('wake', options.wake),

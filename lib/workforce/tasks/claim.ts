@@ -11,7 +11,7 @@ import { truncateText } from '../../base/plain-text.js';
 import { retry } from '../../base/retry.js';
 import type { PoolContext } from '../context.js';
 import { jsonText, MAX_ERROR_BYTES } from './dynamodb.js';
-import { dueOf, type Ending, maxBackoffMs, nudged, readDue, type TaskRecord } from './store.js';
+import { dueOf, type Ending, maxBackoffMs, nudged, type Placement, readDue, type TaskRecord } from './store.js';
 import { TaskFence } from './task-fence.js';
 
 const DAY_MS = 86_400_000;
@@ -19,9 +19,11 @@ const DAY_MS = 86_400_000;
 const RETENTION_MS = 7 * DAY_MS;
 
 /** A task, as passed to its handler. */
-export interface Task {
+export interface Task<Payload = unknown> {
   readonly key: string;
-  readonly payload: unknown;
+  readonly payload: Payload;
+  /** The payload's JSON as it was submitted, in which large numbers have all their digits. */
+  readonly payloadJson: string;
   /** The number of earlier failed attempts. */
   readonly tries: number;
   /** Aborts when the task is cancelled, or this worker has lost it or is about to. Stop then. */
@@ -35,7 +37,7 @@ export interface Task {
 /**
  * Runs a task. The return value is the result, at most 8 KB of JSON. If the handler throws, the task is retried later.
  */
-export type Handler = (task: Task) => unknown;
+export type Handler<Payload = unknown, Result = unknown> = (task: Task<Payload>) => Result | PromiseLike<Result>;
 
 /** Thrown by a handler to release the task without counting a claim or a failure. */
 export class ReleaseTask extends Error {
@@ -51,6 +53,8 @@ export const expiresAt = (now: number): number => Math.floor((now + RETENTION_MS
 export interface ClaimLease {
   /** The lane that the task is in. */
   readonly lane: number;
+  /** Its ordered group. */
+  readonly group?: string | undefined;
   /** The fencing token, which can rise while the claim lasts. */
   readonly token: number;
   /** Set when the worker starts no more tasks. */
@@ -72,8 +76,7 @@ export class TaskClaim {
     const { task, lease } = this;
     if (task.claims > task.maxDeaths) {
       const error = `${task.claims - 1} workers crashed or lost the task before it ended.`;
-      const due = dueOf(1, this.context.cluster.clock.now().wall, task.key);
-      return this.#end({ state: 'dead', error, due });
+      return this.#end({ state: 'dead', error, ...this.#listing() });
     }
     if (lease.revoked.isSet) return this.release();
     const fence = this.#fence();
@@ -101,7 +104,15 @@ export class TaskClaim {
     const { signal, release } = anySignal(this.lease.over);
     const remainingMs = () => this.lease.remainingMs();
     try {
-      return await handler({ key, payload: JSON.parse(payload), tries, signal, fence, remainingMs });
+      return await handler({
+        key,
+        payload: JSON.parse(payload),
+        payloadJson: payload,
+        tries,
+        signal,
+        fence,
+        remainingMs,
+      });
     } finally {
       release();
     }
@@ -113,10 +124,22 @@ export class TaskClaim {
     const thrown: unknown = cause instanceof Error ? cause.message : show(cause);
     const message = typeof thrown === 'string' ? thrown : show(thrown);
     const [tries, error] = [before + 1, truncateText(message, MAX_ERROR_BYTES)];
-    if (tries >= maxTries) return this.#end({ state: 'failed', error, tries });
+    if (tries >= maxTries) return this.#end({ state: 'failed', error, tries, ...this.#listing() });
     const pause = maxBackoffMs(before) * (1 - chance.unit() / 5);
     const next = dueOf(readDue(due!).priority, clock.now().wall + pause, key, before);
     await this.#write(() => this.context.tasks.retry(key, attempt!, { claims: claims - 1, tries, error, due: next }));
+  }
+
+  /** Lists a failed or dead task by the time of its end, and records its place for an explicit retry. */
+  #listing(): Placement & { readonly due: string } {
+    const { key, due } = this.task;
+    const { lane, group } = this.lease;
+    return {
+      due: dueOf(1, this.context.cluster.clock.now().wall, key),
+      priority: readDue(due!).priority,
+      home: lane,
+      ...(group !== undefined && { group, ordered: true }),
+    };
   }
 
   #end(ending: Omit<Ending, 'expiresAt'>): Promise<void> {

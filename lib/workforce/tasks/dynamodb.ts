@@ -6,9 +6,10 @@
  *     claim                 open, same `due`, no higher token, and no claim but the one that it takes over
  *     retry, release, end   open, and still this claim
  *     cancel                open
+ *     reopen                failed or dead, and not retried since it was read
  *
- * An ended task leaves its lane's index, and no delayed write can change it (exactly one result). Dead tasks move to
- * their own index partition, so that they can be listed without a scan.
+ * An ended task leaves its lane's index, and no delayed write can change it (exactly one result). Failed and dead tasks
+ * move to index partitions of their own, so that they can be listed without a scan.
  */
 
 import type { BatchStatementError, BatchStatementRequest } from '@aws-sdk/client-dynamodb';
@@ -46,6 +47,8 @@ import {
   flawOf,
   type IndexEntry,
   isDue,
+  type Reopening,
+  type RetryableState,
   readDue,
   type Submission,
   type TaskRecord,
@@ -89,6 +92,16 @@ const TASK: Attributes = {
   rings: optional(flag),
 };
 
+/** Attributes that no condition depends on. They are not part of any write's condition, so an invalid one is ignored. */
+const DETAILS: Attributes = {
+  priority: optional(integer(1, 3)),
+  group: optional(text(1, MAX_KEY_BYTES)),
+  ordered: optional(flag),
+  home: optional(integer(0, 1023)),
+  retries: optional(integer(0)),
+  earlier: optional(text(1, MAX_JSON_BYTES)),
+};
+
 /** Conditions that keep a malformed task from being overwritten. */
 const READABLE = shapeOf(TASK);
 const isOpen = is('state', 'open');
@@ -109,7 +122,8 @@ export const taskKey = ({ cluster, pool }: TaskScope, key: string): { pk: string
   sk: SK,
 });
 
-const laneOf = ({ cluster, pool }: TaskScope, lane: number | 'dead'): string => `lane#${cluster}#${pool}#${lane}`;
+export const laneOf = ({ cluster, pool }: TaskScope, lane: number | RetryableState): string =>
+  `lane#${cluster}#${pool}#${lane}`;
 
 /** The condition that a claim is still current: nobody has claimed, ended or rescheduled the task since. */
 export const claimed = (attempt: string) => [isOpen, is('attempt', attempt), ...READABLE];
@@ -150,10 +164,24 @@ export const end = (attempt: string, { state, ...rest }: Ending): Update => ({
   remove: rest.error === undefined ? [...ended, 'error'] : ended,
 });
 
-const endAsDead = (scope: TaskScope, attempt: string, ending: Ending): Update => ({
+const endRetryable = (scope: TaskScope, attempt: string, ending: Ending): Update => ({
   when: claimed(attempt),
-  set: { ...ending, lane: laneOf(scope, 'dead') },
+  set: { ...ending, lane: laneOf(scope, ending.state as RetryableState) },
   remove: [],
+});
+
+/** The token stays, so that it never decreases. An ordered task is in the index only through its group. */
+export const reopen = (scope: TaskScope, seen: TaskRecord, { lane, ...fields }: Reopening): Update => ({
+  when: [is('by', seen.by), is('state', seen.state), ...READABLE],
+  set: {
+    state: 'open',
+    claims: 0,
+    tries: 0,
+    rings: true,
+    ...fields,
+    lane: fields.ordered ? undefined : laneOf(scope, lane),
+  },
+  remove: ['attempt', 'worker', 'error', 'expiresAt', ...(fields.ordered ? ['lane'] : [])],
 });
 
 const unclaim = (attempt: string, set: Update['set']): Update => ({
@@ -203,11 +231,16 @@ export class DynamoTaskStore implements TaskStore {
     return this.#update(key, submit(this.scope, submission));
   }
 
-  async submitAll(all: Map<string, Submission>) {
+  async submitAll(all: Map<string, Submission>, existing?: Set<string>) {
     const { tableName } = this.scope;
     if (tableName.startsWith('arn:')) {
       // PartiQL statements cannot address a table in another account.
-      return settleAll([...all].map(([key, submission]) => this.submit(key, submission).then(() => all.delete(key))));
+      return settleAll(
+        [...all].map(async ([key, submission]) => {
+          if (!(await this.submit(key, submission)).applied) existing?.add(key);
+          all.delete(key);
+        }),
+      );
     }
     // INSERT has the same condition as `submit`: the item must not exist.
     const items = [...all].map(([key, one]) => ({ ...this.#key(key), ...toItem(submit(this.scope, one).set) }));
@@ -221,6 +254,7 @@ export class DynamoTaskStore implements TaskStore {
       const errors = [...all.keys()].flatMap((key, at) => {
         const { Error: error } = Responses[at] ?? { Error: UNANSWERED };
         if (error !== undefined && error.Code !== 'DuplicateItem') return [error];
+        if (error !== undefined) existing?.add(key);
         all.delete(key);
         return [];
       });
@@ -233,7 +267,14 @@ export class DynamoTaskStore implements TaskStore {
   }
 
   end(key: string, attempt: string, ending: Ending) {
-    return this.#update(key, ending.state === 'dead' ? endAsDead(this.scope, attempt, ending) : end(attempt, ending));
+    return this.#update(
+      key,
+      ending.state === 'done' ? end(attempt, ending) : endRetryable(this.scope, attempt, ending),
+    );
+  }
+
+  reopen(seen: TaskRecord, reopening: Reopening) {
+    return this.#update(seen.key, reopen(this.scope, seen, reopening));
   }
 
   retry(key: string, attempt: string, next: Parameters<TaskStore['retry']>[2]) {
@@ -282,16 +323,31 @@ export class DynamoTaskStore implements TaskStore {
     return { open: at.length, isMore: isMore || hasGroups, oldestAt: at.length > 0 ? Math.min(...at) : undefined };
   }
 
-  async dead(since: number, max: number) {
-    const { page } = await this.#page('dead', dueOf(1, since, ''), max, { lastFirst: true });
+  dead(since: number, max: number) {
+    return this.#endedSince('dead', since, max);
+  }
+
+  failed(since: number, max: number) {
+    return this.#endedSince('failed', since, max);
+  }
+
+  async page(partition: number | RetryableState, { after, max, lastFirst = false }: Parameters<TaskStore['page']>[1]) {
+    const isBelow = lastFirst && after !== undefined;
+    // No character of a key sorts before the space.
+    const { page } = await this.#page(partition, isBelow ? after : `${after ?? ''} `, max, { lastFirst, isBelow });
     return page.map(({ due }) => due);
   }
 
-  async #page(lane: number | 'dead', from: string, max: number, { lastFirst = false } = {}) {
+  async #endedSince(state: RetryableState, since: number, max: number) {
+    const { page } = await this.#page(state, dueOf(1, since, ''), max, { lastFirst: true });
+    return page.map(({ due }) => due);
+  }
+
+  async #page(lane: number | RetryableState, from: string, max: number, { lastFirst = false, isBelow = false } = {}) {
     const command = new QueryCommand({
       TableName: this.scope.tableName,
       IndexName: OPEN_INDEX,
-      KeyConditionExpression: '#lane = :lane AND #due >= :due',
+      KeyConditionExpression: `#lane = :lane AND #due ${isBelow ? '<' : '>='} :due`,
       ExpressionAttributeNames: { '#lane': 'lane', '#due': 'due' },
       ExpressionAttributeValues: toItem({ ':lane': laneOf(this.scope, lane), ':due': from }),
       ScanIndexForward: !lastFirst,
@@ -317,7 +373,7 @@ export class DynamoTaskStore implements TaskStore {
 
   #parse(key: string, item: Item): TaskRecord {
     const title = `task ${show(key)} of pool ${show(this.scope.pool)}`;
-    const task = { key, ...parse(title, TASK, item) } as TaskRecord;
+    const task = { key, ...parse(title, TASK, item), ...detailsOf(item) } as TaskRecord;
     const flaw = flawOf(task);
     if (flaw === undefined) return task;
     throw malformed(title, TASK, item, ...flaw);
@@ -336,6 +392,19 @@ export class DynamoTaskStore implements TaskStore {
     const { tableName, pool } = this.scope;
     return withClassifiedErrors(() => `The request to table ${show(tableName)} for pool ${show(pool)}`, send);
   }
+}
+
+function detailsOf(item: Item): Record<string, unknown> {
+  const details: Record<string, unknown> = {};
+  for (const name of Object.keys(item)) {
+    if (!Object.hasOwn(DETAILS, name)) continue;
+    try {
+      Object.assign(details, parse('task', { [name]: DETAILS[name]! }, item));
+    } catch (error) {
+      if (!isTenureError(error)) throw error;
+    }
+  }
+  return details;
 }
 
 /**

@@ -17,8 +17,8 @@ import { withClassifiedErrors } from '../../dynamo/failure.js';
 import { keyOf } from '../../dynamo/item.js';
 import { type Attributes, integer, optional, parse, required, text } from '../../dynamo/schema.js';
 import { type Sender, sendCommand } from '../../dynamo/send.js';
-import { GROUP_SK, MAX_KEY_BYTES, submit, type TaskScope, taskKey } from './dynamodb.js';
-import type { Submission, TaskRecord, TaskStore } from './store.js';
+import { GROUP_SK, laneOf, MAX_KEY_BYTES, reopen, submit, type TaskScope, taskKey } from './dynamodb.js';
+import type { Reopening, Submission, TaskRecord, TaskStore } from './store.js';
 
 interface Group {
   readonly first: number;
@@ -27,8 +27,17 @@ interface Group {
   readonly due?: string | undefined;
 }
 
-/** Includes `by`, because a key can be reused a week after its task ended. */
+/** Includes `by`, because a task can be retried, and its key can be reused once it has expired. */
 type GroupEntry = Pick<TaskRecord, 'key' | 'by'> & { readonly expiresAt?: number | undefined };
+
+/** A task that joins the end of a group. */
+interface Entrant extends Pick<Submission, 'by' | 'lane' | 'due'> {
+  readonly key: string;
+  /** Creates or reopens the task. */
+  readonly write: Update;
+  /** The task's `by` before that write; undefined for a new task. */
+  readonly replaces: string | undefined;
+}
 
 const FORMAT = 1;
 const format = required(integer(1, FORMAT));
@@ -82,16 +91,37 @@ export class Groups {
    * @returns false if another submission created a task with this key
    */
   append(name: string, key: string, submission: Submission, backOff: (races: number) => unknown): Promise<boolean> {
+    const task = submit(this.scope, submission);
+    const write = { ...task, set: { ...task.set, lane: undefined } };
+    return this.#enqueue(name, { ...submission, key, write, replaces: undefined }, backOff);
+  }
+
+  /**
+   * Opens a failed or dead task again at the end of a group, in one transaction. Its earlier entry no longer refers to it.
+   * @returns false if it has been retried or has expired since it was read
+   */
+  appendAgain(
+    name: string,
+    seen: TaskRecord,
+    reopening: Reopening,
+    backOff: (races: number) => unknown,
+  ): Promise<boolean> {
+    const write = reopen(this.scope, seen, reopening);
+    return this.#enqueue(name, { ...reopening, key: seen.key, write, replaces: seen.by }, backOff);
+  }
+
+  #enqueue(name: string, entrant: Entrant, backOff: (races: number) => unknown): Promise<boolean> {
+    const { key, by, replaces } = entrant;
     return this.#explained(name, async () => {
       for (let races = 1; ; races += 1) {
         const seen = await this.#group(name);
         try {
-          await sendCommand(this.client, this.#appending(name, seen, key, submission));
+          await sendCommand(this.client, this.#appending(name, seen, entrant));
           return true;
         } catch (error) {
           if ((error as Error).name !== 'TransactionCanceledException') throw error;
           const [task, now] = await Promise.all([this.tasks.read(key), this.#group(name)]);
-          if (task !== undefined) return task.by === submission.by;
+          if (task?.by !== replaces) return task?.by === by;
           if (now?.last === seen?.last && now?.first === seen?.first) throw error; // not a lost race
           await backOff(races);
         }
@@ -121,14 +151,17 @@ export class Groups {
     });
   }
 
-  #appending(name: string, seen: Group | undefined, key: string, submission: Submission) {
+  #appending(name: string, seen: Group | undefined, { key, by, lane, due, write }: Entrant) {
     const { tableName } = this.scope;
-    const task = submit(this.scope, submission);
     const last = (seen?.last ?? 0) + 1;
     const updates = [
-      updateInput(tableName, this.#key(name, GROUP_SK), extendGroup(seen, last, task.set)),
-      updateInput(tableName, this.#key(name, entrySk(last)), putEntry({ key, by: submission.by })),
-      updateInput(tableName, this.#key(key), { ...task, set: { ...task.set, lane: undefined } }),
+      updateInput(
+        tableName,
+        this.#key(name, GROUP_SK),
+        extendGroup(seen, last, { lane: laneOf(this.scope, lane), due }),
+      ),
+      updateInput(tableName, this.#key(name, entrySk(last)), putEntry({ key, by })),
+      updateInput(tableName, this.#key(key), write),
     ];
     return new TransactWriteItemsCommand({ TransactItems: updates.map((Update) => ({ Update })) });
   }

@@ -2,6 +2,7 @@
 
 import { sleep } from '../../base/clock.js';
 import { isTenureError, show, TenureError } from '../../base/errors.js';
+import { JsonText } from '../../base/json-text.js';
 import { anySet, firstOf, type ReadonlyLatch } from '../../base/latch.js';
 import { backoffMs } from '../../base/retry.js';
 import type { PoolContext } from '../context.js';
@@ -10,11 +11,11 @@ import { MAX_READ_BATCH, type TaskRecord, type TaskState } from './store.js';
 import { checkTaskKey } from './submission.js';
 
 /** The outcome of a task. */
-export interface TaskResult {
+export interface TaskResult<Result = unknown> {
   readonly key: string;
   readonly state: Exclude<TaskState, 'open'>;
   /** The value returned by the handler or passed to `task.fence.complete()`, if the task is `done`. */
-  readonly value?: unknown;
+  readonly value?: Result;
   /** Why it is `failed` or `dead`. */
   readonly error?: string | undefined;
   /** How often its handler has thrown. */
@@ -29,6 +30,7 @@ export async function* resultsOf(
   context: PoolContext,
   keys: Iterable<string>,
   stop: ReadonlyLatch,
+  raw: boolean,
 ): AsyncGenerator<TaskResult> {
   for (const batch of batchesOf(checkList('`keys`', keys), MAX_READ_BATCH)) {
     for (const key of batch) checkTaskKey('key', key);
@@ -39,7 +41,7 @@ export async function* resultsOf(
         await Promise.race([untilEnded(context, found, batch.slice(at), stop), anySet(over)]).finally(over.release);
       }
       if (stop.isSet) return;
-      yield ended(context.pool, key, found.get(key));
+      yield ended(context.pool, key, found.get(key), raw);
     }
   }
 }
@@ -76,7 +78,7 @@ async function untilEnded(
   }
 }
 
-function ended(pool: string, key: string, task: TaskRecord | TenureError | undefined): TaskResult {
+function ended(pool: string, key: string, task: TaskRecord | TenureError | undefined, raw: boolean): TaskResult {
   if (task === undefined) {
     const message = `Pool ${show(pool)} has no task ${show(key)}. Ended tasks are kept for a week.`;
     throw new TenureError('BadOption', message, { details: { key } });
@@ -86,7 +88,7 @@ function ended(pool: string, key: string, task: TaskRecord | TenureError | undef
   return {
     key,
     state: state as TaskResult['state'],
-    ...(result !== undefined && { value: JSON.parse(result) }),
+    ...(result !== undefined && { value: raw ? new JsonText(result) : JSON.parse(result) }),
     ...(error !== undefined && { error }),
     tries,
   };

@@ -221,7 +221,7 @@ export class TaskRunner implements WorkerRole {
       });
       if (taken.is !== 'claimed') return taken;
       if (!taken.task.rings && readDue(due).waits === '#') void context.doorbell.reportSilentSubmitter();
-      const claim = new RunningClaim(context, me, lane, taken.task);
+      const claim = new RunningClaim(context, me, lane, taken.task, group);
       this.#claims.add(claim);
       await new TaskClaim(context, claim, taken.task).run(this.handler).finally(() => {
         claim.end();

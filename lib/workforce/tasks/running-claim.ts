@@ -23,6 +23,7 @@ export class RunningClaim implements ClaimLease {
     readonly enlistment: Enlistment,
     readonly lane: number,
     readonly task: TaskRecord,
+    readonly group: string | undefined,
   ) {
     this.token = task.token;
     this.#ended.onceSet(enlistment.lease.over.onceSet(() => this.over.set()));

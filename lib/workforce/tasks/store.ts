@@ -3,19 +3,22 @@ import type { TenureError } from '../../base/errors.js';
 import { tryParseJson } from '../../base/json-text.js';
 
 /**
- * A task is `open` until it ends, and its final state never changes. `dead` means that too many workers crashed running
- * it.
+ * A task is `open` until it ends. `dead` means that too many workers crashed running it. Only an explicit retry opens a
+ * `failed` or `dead` task again, and the other final states never change.
  */
 export type TaskState = 'open' | 'done' | 'failed' | 'dead' | 'cancelled';
+
+/** The states from which a task can be retried. Each has a partition in the index. */
+export type RetryableState = 'failed' | 'dead';
 
 /** 1 is the most urgent, 3 the least. */
 export type Priority = 1 | 2 | 3;
 
 /** A task's item. */
-export interface TaskRecord {
+export interface TaskRecord extends Placement {
   readonly key: string;
   readonly state: TaskState;
-  /** A random submission id, by which a submitter recognizes its own task after a lost response. */
+  /** The random id of its submission or last explicit retry, by which the caller recognizes it after a lost response. */
   readonly by: string;
   /** The pool's token at the last claim, or 0. It never decreases. */
   readonly token: number;
@@ -33,15 +36,35 @@ export interface TaskRecord {
   readonly result?: string | undefined;
   /** The message of the last failure. */
   readonly error?: string | undefined;
+  /** The number of explicit retries. */
+  readonly retries?: number | undefined;
+  /** The outcomes before the latest explicit retries, as a JSON array. */
+  readonly earlier?: string | undefined;
   readonly maxTries: number;
   readonly maxDeaths: number;
   /** Whether its submitter rings the doorbell. Release eca13c7 does not. */
   readonly rings?: boolean | undefined;
-  /** Its sort key in the index; see {@link dueOf}. Undefined once it has ended, unless it is dead. */
+  /** Its sort key in the index; see {@link dueOf}. Undefined once it has ended, unless it is failed or dead. */
   readonly due?: string | undefined;
 }
 
-export interface Submission extends Pick<TaskRecord, 'by' | 'payload' | 'maxTries' | 'maxDeaths'> {
+/** Where an explicit retry puts a task. Release eca13c7 stores none of it. */
+export interface Placement {
+  /** Default 2. */
+  readonly priority?: Priority | undefined;
+  readonly group?: string | undefined;
+  readonly ordered?: boolean | undefined;
+  /** Its lane. Default: the lane of its group or key. */
+  readonly home?: number | undefined;
+}
+
+/** The write of an explicit retry. */
+export interface Reopening extends Placement, Pick<TaskRecord, 'by' | 'retries' | 'earlier'> {
+  readonly lane: number;
+  readonly due: string;
+}
+
+export interface Submission extends Placement, Pick<TaskRecord, 'by' | 'payload' | 'maxTries' | 'maxDeaths'> {
   readonly lane: number;
   readonly due: string;
   /** Epoch ms, for display only. */
@@ -61,12 +84,12 @@ export interface ClaimWrite {
 }
 
 /** The final write of a claim. */
-export interface Ending {
+export interface Ending extends Placement {
   readonly state: Exclude<TaskState, 'open' | 'cancelled'>;
   readonly result?: string | undefined;
   readonly error?: string | undefined;
   readonly tries?: number | undefined;
-  /** For a dead task, its sort key among the dead, by time of death. */
+  /** For a failed or dead task, its sort key in the index, by the time at which it ended. */
   readonly due?: string | undefined;
   /** The TTL, in epoch seconds. */
   readonly expiresAt: number;
@@ -119,8 +142,11 @@ export interface TaskStore {
   /**
    * Submits up to {@link MAX_SUBMIT_BATCH} tasks in one request. Removes those now stored from `all`, even if it
    * rejects.
+   * @param existing receives the keys that existed already
    */
-  submitAll(all: Map<string, Submission>): Promise<void>;
+  submitAll(all: Map<string, Submission>, existing?: Set<string>): Promise<void>;
+  /** Opens a failed or dead task again, unless it has been retried since it was read. */
+  reopen(seen: TaskRecord, reopening: Reopening): Promise<TaskReply>;
   /**
    * Claims an open task. Refused if the task has a higher token or more than `maxClaims` claims, or if `due` has
    * changed, so that a delayed claim cannot take a task that was rescheduled or released.
@@ -147,6 +173,13 @@ export interface TaskStore {
   peek(lane: number, now: number, min: number): Promise<{ due: readonly IndexEntry[]; nextAt: number }>;
   /** The index keys of about `max` tasks that died since this time, newest first. Eventually consistent. */
   dead(since: number, max: number): Promise<readonly string[]>;
+  /** Like {@link dead}, for failed tasks. */
+  failed(since: number, max: number): Promise<readonly string[]>;
+  /** Up to `max` index keys of one partition, starting past `after`. Eventually consistent. */
+  page(
+    partition: number | RetryableState,
+    options: { readonly after?: string | undefined; readonly max: number; readonly lastFirst?: boolean },
+  ): Promise<readonly string[]>;
   /** Counts a lane's open tasks, up to about `max`. Eventually consistent. */
   backlog(lane: number, max: number): Promise<Backlog>;
 }

@@ -3,13 +3,14 @@
 import { hash } from 'node:crypto';
 import { sleep } from '../../base/clock.js';
 import { isTenureError, TenureError } from '../../base/errors.js';
+import { isSameJson } from '../../base/json-text.js';
 import { badOption, checkFlag, checkInteger, checkKeys } from '../../base/option-checks.js';
 import { isPlain, PLAIN_TEXT_RULE } from '../../base/plain-text.js';
-import { backoffMs } from '../../base/retry.js';
 import type { PoolContext } from '../context.js';
 import { batchesOf, checkList, settleAll } from './batches.js';
 import { jsonText, MAX_KEY_BYTES } from './dynamodb.js';
-import { dueOf, MAX_SUBMIT_BATCH, type Priority, readDue, type Submission } from './store.js';
+import { readEach, ringing, waitAfterRace, withRetries } from './requests.js';
+import { dueOf, MAX_SUBMIT_BATCH, type Priority, readDue, type Submission, type TaskRecord } from './store.js';
 
 /** Options of `Workforce.submit`. All are optional. */
 export interface SubmitOptions {
@@ -46,6 +47,8 @@ export interface Submitted {
   readonly key: string;
   /** False if a task with this key already existed, in which case it is unchanged. */
   readonly created: boolean;
+  /** Present if the existing task has a different payload. Spacing and the order of keys make no difference. */
+  readonly conflict?: true;
 }
 
 /** An element of the list passed to `scatter()`. */
@@ -59,11 +62,6 @@ interface SubmitProgress {
   taken: number;
 }
 
-const TRIES = 5;
-/**
- * Submitters to one ordered group conflict with each other. That is not an outage, so it gets more and faster retries.
- */
-const CONFLICTS = { tries: 30, longestPauseMs: 500 };
 /** The number of batches in flight. */
 const CONCURRENT_BATCHES = 4;
 const CHECKED_AT_ONCE = 1_000;
@@ -77,7 +75,7 @@ export function checkTaskKey(option: string, key: unknown): string {
 }
 
 /** Hashes a group or key to its lane. */
-const laneOf = (group: string, lanes: number): number => hash('sha256', group, 'buffer').readUInt32BE() % lanes;
+export const laneOf = (group: string, lanes: number): number => hash('sha256', group, 'buffer').readUInt32BE() % lanes;
 
 export async function submit(context: PoolContext, payload: unknown, options: SubmitOptions): Promise<Submitted> {
   const resolved = resolve(context, payload, options);
@@ -85,7 +83,8 @@ export async function submit(context: PoolContext, payload: unknown, options: Su
   if (resolved.ordered) {
     const { appending } = context;
     const appended = append(context, { appending, taken: 0 }, resolved);
-    return { key, created: await appended.finally(() => appending.get(group) === appended && appending.delete(group)) };
+    const created = await appended.finally(() => appending.get(group) === appended && appending.delete(group));
+    return created ? { key, created } : verdictOn(resolved, await withRetries(context, () => context.tasks.read(key)));
   }
   const submission = await inLane(context, resolved);
   const { lane, due } = submission;
@@ -93,16 +92,46 @@ export async function submit(context: PoolContext, payload: unknown, options: Su
   if (isImmediate) context.waker.prepare();
   const send = async () => {
     const { applied, task } = await context.tasks.submit(key, submission);
-    const created = applied || task?.by === submission.by;
-    if (created && isImmediate) await context.waker.announce({ lane, due });
-    return created;
+    const verdict = applied ? { key, created: true } : verdictOn(resolved, task);
+    if (verdict.created && isImmediate) await context.waker.announce({ lane, due });
+    return verdict;
   };
-  return { key, created: await withRetries(context, () => ringing(context, [lane], send)) };
+  return withRetries(context, () => ringing(context, [lane], send));
 }
 
-/** Submits in concurrent batches and returns the keys. On failure, it rejects only after all requests have settled. */
-export async function submitAll(context: PoolContext, tasks: Iterable<ListedTask>): Promise<string[]> {
-  const keys: string[] = [];
+/** Compares a submission with the task that has its key. */
+function verdictOn({ key, submission }: ResolvedTask, task: TaskRecord | undefined): Submitted {
+  const isConflict = task !== undefined && !isSameJson(task.payload, submission.payload);
+  return { key, created: task?.by === submission.by, ...(isConflict && { conflict: true }) };
+}
+
+/** Submits tasks and returns their keys. */
+export function scatter(context: PoolContext, tasks: Iterable<ListedTask>): Promise<string[]> {
+  return submitInBatches(context, tasks, async (batch) => batch.map(({ key }) => key));
+}
+
+/** Submits tasks, and reads those that existed already to compare their payloads. */
+export function submitAll(context: PoolContext, tasks: Iterable<ListedTask>): Promise<Submitted[]> {
+  return submitInBatches(context, tasks, async (batch, existing) => {
+    const found = await readEach(context, [...existing]);
+    return batch.map((one) => {
+      const task = found.get(one.key);
+      if (task instanceof TenureError) throw task;
+      return existing.has(one.key) ? verdictOn(one, task) : { key: one.key, created: true };
+    });
+  });
+}
+
+/**
+ * Submits in concurrent batches. On failure, it rejects only after all requests have settled.
+ * @param report describes a stored batch, given the keys for which some task of it may not have been created
+ */
+async function submitInBatches<R>(
+  context: PoolContext,
+  tasks: Iterable<ListedTask>,
+  report: (batch: readonly ResolvedTask[], existing: ReadonlySet<string>) => Promise<R[]>,
+): Promise<R[]> {
+  const reports: R[][] = [];
   const progress = { appending: new Map(context.appending), taken: 0 };
   const resolved = resolveEach(context, tasks);
   // An array is already in memory. Another iterable may be too large for that, so it is validated as it is sent.
@@ -110,13 +139,17 @@ export async function submitAll(context: PoolContext, tasks: Iterable<ListedTask
   const sendBatches = async () => {
     // The senders share one iterator. A failure closes it, so the others start no further batch.
     for (const batch of batches) {
-      keys.push(...batch.map(({ key }) => key));
-      const appended = batch.filter(({ ordered }) => ordered).map((one) => append(context, progress, one));
-      await settleAll([...appended, submitUnordered(context, progress, batch)]);
+      const position = reports.push([]) - 1;
+      const existing = new Set<string>();
+      const appended = batch
+        .filter(({ ordered }) => ordered)
+        .map(async (one) => (await append(context, progress, one)) || existing.add(one.key));
+      await settleAll([...appended, submitUnordered(context, progress, batch, existing)]);
+      reports[position] = await report(batch, existing);
     }
   };
   await settleAll(Array.from({ length: CONCURRENT_BATCHES }, sendBatches));
-  return keys;
+  return reports.flat();
 }
 
 function* resolveEach(context: PoolContext, tasks: Iterable<ListedTask>): Generator<ResolvedTask, void, undefined> {
@@ -146,13 +179,17 @@ async function submitUnordered(
   context: PoolContext,
   progress: SubmitProgress,
   batch: readonly ResolvedTask[],
+  existing: Set<string>,
 ): Promise<void> {
   const left = new Map<string, Submission>();
-  for (const one of batch) if (!one.ordered && !left.has(one.key)) left.set(one.key, await inLane(context, one));
+  for (const one of batch) {
+    if (left.has(one.key)) existing.add(one.key);
+    else if (!one.ordered) left.set(one.key, await inLane(context, one));
+  }
   const send = () => {
     const before = left.size;
     const lanes = [...left.values()].map(({ lane }) => lane);
-    return ringing(context, lanes, () => context.tasks.submitAll(left)).finally(() => {
+    return ringing(context, lanes, () => context.tasks.submitAll(left, existing)).finally(() => {
       progress.taken += before - left.size;
     });
   };
@@ -166,8 +203,7 @@ async function submitUnordered(
 function append(context: PoolContext, progress: SubmitProgress, task: ResolvedTask): Promise<boolean> {
   const { appending } = progress;
   const { group, key } = task;
-  const { clock, chance } = context.cluster;
-  const backOff = (races: number) => sleep(clock, backoffMs(races, CONFLICTS.longestPauseMs, chance.unit()));
+  const backOff = waitAfterRace(context);
   const appended = Promise.resolve(appending.get(group)).then(async () => {
     try {
       const submission = await inLane(context, task);
@@ -188,41 +224,8 @@ function append(context: PoolContext, progress: SubmitProgress, task: ResolvedTa
   return appended;
 }
 
-/** Rings the doorbell beside a write, and waits for both, because Lambda freezes a process once its handler returns. */
-async function ringing<T>({ doorbell }: PoolContext, lanes: readonly number[], write: () => Promise<T>): Promise<T> {
-  const rung = doorbell.ring(lanes);
-  try {
-    return await write();
-  } finally {
-    await rung;
-  }
-}
-
 async function inLane(context: PoolContext, { group, submission }: ResolvedTask): Promise<Submission> {
   return { ...submission, lane: laneOf(group, await withRetries(context, context.lanes)) };
-}
-
-/** Retries a bounded number of times. The failure count resets whenever the table accepts one of this call's tasks. */
-async function withRetries<T>({ cluster }: PoolContext, send: () => Promise<T>, progress = { taken: 0 }): Promise<T> {
-  const { clock, chance, timings } = cluster;
-  for (let failures = 0, conflicts = 0, { taken } = progress; ; ) {
-    try {
-      return await send();
-    } catch (error) {
-      if (!isTenureError(error, 'RequestFailed')) throw error;
-      if (progress.taken > taken) [taken, failures] = [progress.taken, 0];
-      const pauseMs = isConflict(error.cause)
-        ? backoffMs(++conflicts, CONFLICTS.longestPauseMs, chance.unit())
-        : backoffMs(++failures, timings.renewMs, chance.unit());
-      if (failures === TRIES || conflicts === CONFLICTS.tries) throw error;
-      await sleep(clock, pauseMs);
-    }
-  }
-}
-
-function isConflict(cause: unknown): boolean {
-  const { CancellationReasons = [] } = (cause ?? {}) as { CancellationReasons?: { Code?: string }[] };
-  return CancellationReasons.some(({ Code }) => Code === 'TransactionConflict');
 }
 
 interface ResolvedTask {
@@ -250,6 +253,9 @@ function resolve({ cluster: { clock, chance } }: PoolContext, payload: unknown, 
     maxDeaths: checkInteger('maxDeaths', maxDeaths, 2, 100),
     due: dueOf(priority, now + delayMs, key, delayMs > 0 ? '!' : '#'),
     at: Math.round(now),
+    priority: priority === 2 ? undefined : priority,
+    group: options.group ?? undefined,
+    ordered: ordered || undefined,
   };
   return { key, group: checkTaskKey('group', options.group ?? key), ordered, submission };
 }

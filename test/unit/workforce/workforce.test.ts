@@ -35,7 +35,11 @@ test('tasks are scattered, and their results gathered in the same order', async 
 test('a key has one task, and an unknown key is an error', async () => {
   const { hand, in: within } = await scene();
   expect(await within(hand.pool.submit({}, { key: 'x' }))).toEqual({ key: 'x', created: true });
-  expect(await within(hand.pool.submit({ other: 1 }, { key: 'x' }))).toEqual({ key: 'x', created: false });
+  expect(await within(hand.pool.submit({ other: 1 }, { key: 'x' }))).toEqual({
+    key: 'x',
+    created: false,
+    conflict: true,
+  });
   await expect(within(hand.pool.result('y'))).rejects.toEqual(bad('has no task "y"'));
 });
 

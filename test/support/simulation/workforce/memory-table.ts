@@ -204,11 +204,13 @@ export class MemoryTable {
       return { Items: keys.map((key) => this.items.get(key)!).filter((item) => item.sk!.S!.startsWith(prefix)) };
     }
     const open = this.#open.get(values![':lane']!.S!) ?? [];
-    const first = placeOf(open, values![':due']!.S!);
-    const last = ScanIndexForward ? first + Limit : open.length;
-    const found = open.slice(ScanIndexForward ? first : Math.max(first, last - Limit), last);
+    const place = placeOf(open, values![':due']!.S!);
+    const [first, end] = KeyConditionExpression!.includes('<') ? [0, place] : [place, open.length];
+    const found = ScanIndexForward
+      ? open.slice(first, Math.min(end, first + Limit))
+      : open.slice(Math.max(first, end - Limit), end);
     const Items = (ScanIndexForward ? found : found.reverse()).map(keysIn);
-    return { Items, ...(open.length > first + Limit && { LastEvaluatedKey: Items.at(-1) }) };
+    return { Items, ...(end > first + Limit && { LastEvaluatedKey: Items.at(-1) }) };
   }
 }
 

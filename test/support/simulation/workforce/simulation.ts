@@ -9,6 +9,8 @@ import { type Item, toItem } from '../../../../lib/dynamo/item.js';
 import type { Sender } from '../../../../lib/dynamo/send.js';
 import type { Fault } from '../../../../lib/simulation/election/faults.js';
 import type { Task } from '../../../../lib/workforce/tasks/claim.js';
+import type { Retried, RetryOptions } from '../../../../lib/workforce/tasks/redrive.js';
+import type { RetryableState } from '../../../../lib/workforce/tasks/store.js';
 import type { Worker } from '../../../../lib/workforce/worker.js';
 import { Workforce } from '../../../../lib/workforce/workforce.js';
 import { ClusterSimulation, type Process } from '../cluster/simulation.js';
@@ -24,6 +26,8 @@ export interface TaskScript {
   readonly takesMs?: number;
   /** How often it fails before it succeeds. */
   readonly fails?: number;
+  /** Default 5. */
+  readonly maxTries?: number;
   /** Whether it completes in its own transaction. */
   readonly pays?: boolean;
   /** Whether it has no side effect. */
@@ -80,6 +84,9 @@ export class WorkforceSimulation extends ClusterSimulation {
   readonly #owners = new Map<string, string>();
   /** The tasks of each ordered group, in the order in which the table accepted them. */
   readonly #groups = new Map<string, string[]>();
+  /** The calls of `retry()` for each task, and those of `retryAll()`. */
+  readonly #retries = new Map<string, number>();
+  #bulkRetries = 0;
   readonly #laneChecker = new LaneChecker(this, (what) => this.#broken('S14', what));
 
   constructor(seed: number, rates: Partial<Record<Fault, number>> = {}) {
@@ -121,13 +128,25 @@ export class WorkforceSimulation extends ClusterSimulation {
   /** Submits a task from this process. */
   async submit(node: WorkerProcess, key: string, payloadScript: TaskScript = {}): Promise<void> {
     this.submitted.add(key);
-    await node.pool.submit(payloadScript, { key, priority: 2, ...orderOf(payloadScript) });
+    await node.pool.submit(payloadScript, { key, priority: 2, ...optionsOf(payloadScript) });
   }
 
   /** Submits many tasks from this process. */
   async scatter(node: WorkerProcess, tasks: readonly (readonly [key: string, duty: TaskScript])[]): Promise<void> {
     for (const [key] of tasks) this.submitted.add(key);
-    await node.pool.scatter(tasks.map(([key, payload]) => ({ key, payload, ...orderOf(payload) })));
+    await node.pool.scatter(tasks.map(([key, payload]) => ({ key, payload, ...optionsOf(payload) })));
+  }
+
+  /** Retries a task from this process. */
+  retry(node: WorkerProcess, key: string, options?: RetryOptions): Promise<boolean> {
+    this.#retries.set(key, (this.#retries.get(key) ?? 0) + 1);
+    return node.pool.retry(key, options);
+  }
+
+  /** Retries all failed or dead tasks from this process. */
+  retryAll(node: WorkerProcess, state: RetryableState = 'failed'): Promise<Retried> {
+    this.#bulkRetries += 1;
+    return node.pool.retryAll({ state });
   }
 
   /** A task's attributes, as strings. */
@@ -249,12 +268,15 @@ export class WorkforceSimulation extends ClusterSimulation {
 
   #checkTask(was: Item | undefined, is: Item): void {
     const key = is.pk!.S!;
-    const group = was === undefined && (JSON.parse(is.payload!.S!) as TaskScript | null)?.group;
-    if (group) this.#groups.set(group, [...(this.#groups.get(group) ?? []), key.split('#')[3]!]);
-    if (was !== undefined && was.state!.S !== 'open')
+    const name = key.split('#')[3]!;
+    const isRetry = ['failed', 'dead'].includes(was?.state?.S ?? '') && is.state!.S === 'open';
+    const group = (was === undefined || isRetry) && (JSON.parse(is.payload!.S!) as TaskScript | null)?.group;
+    if (group) this.#groups.set(group, [...(this.#groups.get(group) ?? []).filter((other) => other !== name), name]);
+    if (isRetry) this.#checkRetry(name, was!, is);
+    else if (was !== undefined && was.state!.S !== 'open')
       this.#broken('S16', `${key} was ${was.state!.S}, and was changed`);
-    const placeOfDead = is.state!.S === 'dead' ? 'lane#shop#work#dead' : undefined;
-    if (is.state!.S !== 'open' && is.lane?.S !== placeOfDead)
+    const listedAt = ['failed', 'dead'].includes(is.state!.S!) ? `lane#shop#work#${is.state!.S}` : undefined;
+    if (is.state!.S !== 'open' && is.lane?.S !== listedAt)
       this.#broken('S16', `${key} has ended, but is still in the index`);
     if (is.state!.S === 'open' && is.expiresAt !== undefined) this.#broken('L7', `${key} is open, but has a TTL`);
     const isOfWorker = ['done', 'failed', 'dead'].includes(is.state!.S!);
@@ -272,6 +294,16 @@ export class WorkforceSimulation extends ClusterSimulation {
     if (is.state!.S === 'dead' && number(is, 'claims') <= number(is, 'maxDeaths')) {
       this.#broken('S20', `${key} is dead after ${number(is, 'claims')} claims`);
     }
+  }
+
+  /** A retry applies once per call, keeps the earlier outcome, and leaves no claim that a late write could match. */
+  #checkRetry(key: string, was: Item, is: Item): void {
+    const retries = number(is, 'retries');
+    if (retries !== number(was, 'retries') + 1 || retries > this.#bulkRetries + (this.#retries.get(key) ?? 0))
+      this.#broken('S16', `${key} was opened again without a call of retry()`);
+    if (is.attempt !== undefined) this.#broken('S16', `${key} was retried, and the earlier claim still holds`);
+    if (JSON.parse(is.earlier?.S ?? '[]').at(-1)?.error !== was.error!.S)
+      this.#broken('S16', `${key} was retried, and its earlier outcome is lost`);
   }
 
   #checkPlan(was: Item | undefined, is: Item): void {
@@ -293,7 +325,7 @@ export class WorkforceSimulation extends ClusterSimulation {
   }
 }
 
-const orderOf = ({ group }: TaskScript) => ({ group, ordered: group !== undefined });
+const optionsOf = ({ group, maxTries = 5 }: TaskScript) => ({ group, ordered: group !== undefined, maxTries });
 
 const itemOf = (key: string): string => `task#shop#work#${key} task`;
 
