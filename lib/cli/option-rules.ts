@@ -85,6 +85,11 @@ const RULES: Readonly<Record<string, readonly Rule[]>> = {
   work: [
     ...replacedBy({ [ENVIRONMENT.clusterLeaseMs]: '--lease', [ENVIRONMENT.concurrency]: '--concurrency' }),
     libraryOnly(ENVIRONMENT.clusterRenewMs, drift),
+    {
+      ignored: ['--wake-advertise'],
+      when: ({ has }) => !has('--wake') && !has('--wake-port'),
+      reason: 'without --wake-port',
+    },
   ],
   agent: [
     {

@@ -21,6 +21,9 @@ export function useProfile(name: string): void {
   const known = profileNames();
   const { config, credentials } = awsFiles();
   if (!known.includes(name)) {
+    // The SDK reads these files itself, so decoding them here would not help.
+    const utf16 = [config, credentials].find((file) => textOf(file).includes('\0'));
+    if (utf16 !== undefined) throw usage(`${utf16} is in UTF-16, which the AWS SDK cannot read. Save it as UTF-8.`);
     const choice = known.length > 0 ? `The profiles are: ${known.join(', ')}.` : 'Create it with `aws configure`.';
     throw usage(`There is no AWS profile ${show(name)} in ${config} or ${credentials}. ${choice}`);
   }

@@ -3,11 +3,12 @@
  * clients find it without configuration and where it does not appear in process listings.
  */
 import { randomBytes } from 'node:crypto';
-import { linkSync, mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { linkSync, mkdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { show, TenureError } from '../../base/errors.js';
 import { badOption } from '../../base/option-checks.js';
+import { readTextFile } from '../../base/text-input.js';
 import { MIN_TOKEN_LENGTH } from '../server/guard.js';
 
 export interface AgentToken {
@@ -28,37 +29,35 @@ export function agentToken({ token, tokenFile }: TokenOptions): AgentToken {
   if (token === false) return { text: undefined, file: undefined };
   if (token !== undefined) return { text: checked(token), file: undefined };
   const file = tokenFile ?? defaultTokenFile();
-  return { text: checked(readToken(file)), file };
+  return { text: checked(readToken(file), `The token in ${show(file)}`), file };
 }
 
-function checked(given: unknown): string {
+function checked(given: unknown, what = 'The token'): string {
   // The value is not echoed, because it may be a mistyped secret.
   if (typeof given === 'string' && given.length >= MIN_TOKEN_LENGTH && /^[\x21-\x7e]+$/.test(given)) return given;
   throw new TenureError(
     'BadOption',
-    `The token must have ${MIN_TOKEN_LENGTH} or more visible ASCII characters. Generate one with: openssl rand ` +
+    `${what} must have ${MIN_TOKEN_LENGTH} or more visible ASCII characters. Generate one with: openssl rand ` +
       '-hex 32',
   );
 }
 
 function readToken(file: string): string {
-  try {
-    const { mode } = statSync(file);
-    // Windows has no POSIX file modes.
-    if (process.platform !== 'win32' && (mode & FORBIDDEN_MODE) !== 0) {
-      const found = (mode & 0o777).toString(8).padStart(4, '0');
-      throw new TenureError(
-        'BadOption',
-        `The token file must not be accessible to other users, but ${file} has mode ${found}. Fix it with: chmod ` +
-          `600 ${file}`,
-      );
-    }
-    return readFileSync(file, 'utf8').trim();
-  } catch (cause) {
-    if (cause instanceof TenureError) throw cause;
-    const message = `\`tokenFile\` must be a readable file, but is ${show(file)}: ${(cause as Error).message}.`;
-    throw new TenureError('BadOption', message, { cause });
+  const text = readTextFile(file, {
+    name: `The token file ${show(file)}`,
+    expected: 'a readable `tokenFile` that holds the token',
+  });
+  const { mode } = statSync(file);
+  // Windows has no POSIX file modes.
+  if (process.platform !== 'win32' && (mode & FORBIDDEN_MODE) !== 0) {
+    const found = (mode & 0o777).toString(8).padStart(4, '0');
+    throw new TenureError(
+      'BadOption',
+      `The token file must not be accessible to other users, but ${file} has mode ${found}. Fix it with: chmod ` +
+        `600 ${file}`,
+    );
   }
+  return text.trim();
 }
 
 /** Group read is allowed, because orchestrators mount secrets that way for non-root processes. */

@@ -2,6 +2,7 @@
 import type { Context } from 'hono';
 import type * as z from 'zod';
 import { show } from '../../base/errors.js';
+import { decodeText } from '../../base/text-input.js';
 import { invalid, Problem } from './problem.js';
 
 /** Parses the JSON body. Requiring the JSON content type stops HTML forms from sending requests. */
@@ -10,7 +11,7 @@ export async function bodyOf<S extends z.ZodObject>(c: Context, schema: S): Prom
   if (type?.split(';')[0]?.trim().toLowerCase() !== 'application/json') {
     throw new Problem(415, 'NotJson', `The content-type header must be application/json, but is ${type ?? 'missing'}.`);
   }
-  const text = await c.req.text();
+  const text = decodeText(Buffer.from(await c.req.arrayBuffer()), 'The body');
   let body: unknown;
   try {
     body = JSON.parse(text);

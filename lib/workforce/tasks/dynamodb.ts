@@ -59,7 +59,7 @@ import {
 /** The task format that this version reads and writes. */
 const FORMAT = 1;
 /** The maximum size of a payload or result. */
-const MAX_JSON_BYTES = 8192;
+export const MAX_JSON_BYTES = 8192;
 /** Longer error messages are truncated. */
 export const MAX_ERROR_BYTES = 400;
 export const MAX_KEY_BYTES = 256;

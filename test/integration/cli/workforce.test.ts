@@ -83,7 +83,7 @@ describe('without a worker', () => {
     const again = await tenure(scene, ['submit', title, '3', '--key', 'order-17', '--json']);
     expect(JSON.parse(again.out)).toEqual({ key: 'order-17', created: false });
     const file = await tenure(scene, ['submit', title, '--file', '-', '--key', 'import'], '{"n": 1}\n\n"two"\n');
-    expect(file.out).toBe('import-1\nimport-3\n');
+    expect(file.out).toBe('import-1\nimport-2\n');
 
     const [head, first, ...rest] = (await tenure(scene, ['tasks', title])).out.trimEnd().split('\n');
     expect(head).toMatch(/^KEY +STATE +FOR +PRIORITY/);
@@ -194,7 +194,7 @@ test('brake release does not expire a live member', async ({ scene }) => {
 
 /** Echoes its payload. Fails for 0, and for `null` blocks until the file `go` exists. */
 const SCRIPT = `
-read -r payload
+read -r payload || exit 9
 echo "$TENURE_TASK_KEY $TENURE_TASK_TOKEN $$" >> "$FOLDER/begun"
 case "$payload" in
   0) printf '\\033[2Jout of paper\\n' >&2; exit 3 ;;

@@ -287,7 +287,11 @@ describe('invalid options', () => {
     ],
     ['a short token', { token: 'short' }, /The token must have 16 or more visible ASCII characters/],
     ['a token that is not a string', { token: 7 }, /The token must have 16 or more/],
-    ['a missing token file', { tokenFile: '/nowhere/token' }, /`tokenFile` must be a readable file, but is "\/nowh/],
+    [
+      'a missing token file',
+      { tokenFile: '/nowhere/token' },
+      /token file "\/nowhere\/token" does not exist.*`tokenFile`/,
+    ],
     ['two tokens', { token: 'x'.repeat(16), tokenFile: '/x' }, /`tokenFile` must be omitted when `token` is set/],
     [
       'names of hosts',

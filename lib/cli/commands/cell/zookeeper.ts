@@ -1,7 +1,8 @@
 /** ZooKeeper in the CLI: its flags of `tenure serve`, `tenure cell import` and `tenure cell quota`. */
-import { readFile } from 'node:fs/promises';
+
 import { type Command, Option } from 'commander';
 import { show } from '../../../base/errors.js';
+import { badText, readTextFile } from '../../../base/text-input.js';
 import type { TlsOptions } from '../../../gateway/listeners.js';
 import type { MaintenanceOptions } from '../../../gateway/maintenance.js';
 import type { Imported } from '../../../zookeeper/import/import.js';
@@ -63,23 +64,28 @@ export const zookeeperCli: ProtocolCli = {
     ).env('TENURE_SUPER_DIGEST'),
   ],
   async serveOptions(flags: ServeFlags): Promise<ZooKeeperProtocolOptions> {
-    return { zookeeper: { port: flags.zookeeper, tls: await tlsOf(flags), superDigest: flags.superDigest } };
+    return { zookeeper: { port: flags.zookeeper, tls: tlsOf(flags), superDigest: flags.superDigest } };
   },
   addCommands,
 };
 
-async function tlsOf({ tls: port, tlsKey, tlsCert, tlsCa }: ServeFlags): Promise<TlsOptions | undefined> {
+function tlsOf({ tls: port, tlsKey, tlsCert, tlsCa }: ServeFlags): TlsOptions | undefined {
   if (port === undefined) return undefined;
   if (tlsKey === undefined || tlsCert === undefined) throw usage('--tls needs --tls-key and --tls-cert, two files.');
-  const [key, cert, ca] = await Promise.all([tlsKey, tlsCert, tlsCa].map(contentOf));
-  return { port, key: key!, cert: cert!, ca };
+  const [key, cert] = [readPem('--tls-key', tlsKey), readPem('--tls-cert', tlsCert)];
+  return { port, key, cert, ca: tlsCa === undefined ? undefined : readPem('--tls-ca', tlsCa) };
 }
 
-async function contentOf(file: string | undefined): Promise<Buffer | undefined> {
-  if (file === undefined) return undefined;
-  return readFile(file).catch((error: Error) => {
-    throw usage(`A file for TLS cannot be read: ${error.message}.`);
-  });
+function readPem(flag: string, file: string): Buffer {
+  const source = {
+    name: `The ${flag} file ${show(file)}`,
+    expected: 'PEM, with a "-----BEGIN" line',
+    maxMib: 16,
+    isAscii: true,
+  };
+  const text = readTextFile(file, source);
+  if (!text.includes('-----BEGIN ')) throw badText(source, text.trim() === '' ? 'is empty' : 'has another format');
+  return Buffer.from(text);
 }
 
 function addCommands(cell: Command, toAction: ToAction): void {

@@ -2,23 +2,19 @@
  * `tenure submit <cluster>/<pool> [payload]`: submits one task, or one per line of a file, and optionally waits for the
  * results.
  */
-import { readFileSync } from 'node:fs';
-import { text } from 'node:stream/consumers';
 import type { Command } from 'commander';
-import { show } from '../../../base/errors.js';
 import type { Priority, SubmitOptions, Submitted } from '../../../workforce/index.js';
 import type { CommandCall, ToAction } from '../../command.js';
-import { EXIT, usage } from '../../failure.js';
+import { EXIT } from '../../failure.js';
 import { parseCount, parseDurationMs } from '../../option-values.js';
 import { ProgressLine } from '../../output/terminal.js';
 import { terminationSignal } from '../../process/termination.js';
 import { requestedTasksTable } from '../../tables.js';
 import { type OpenPool, POOL_HELP, type PoolFlags, TASKS_TABLE_HELP, withPool } from './pool.js';
+import type { InputFlags } from './task-input.js';
 import { printResults, type WaitFlags } from './task-results.js';
 
-interface SubmitFlags extends PoolFlags, WaitFlags {
-  readonly file?: string;
-  readonly key?: string;
+interface SubmitFlags extends PoolFlags, WaitFlags, InputFlags {
   readonly group?: string;
   readonly ordered?: boolean;
   readonly priority?: Priority;
@@ -45,6 +41,10 @@ export function registerSubmit(program: Command, toAction: ToAction): void {
     .argument('[payload]', 'JSON, so a string needs quotes: \'"hello"\' (default: standard input)')
     .option('--file <path>', 'submit one task per line; - for standard input')
     .option('--key <text>', 'the idempotency key (default: random)')
+    .option(
+      '--key-field <name>',
+      'take each key from this field of the payload, such as id or order.id; --key is then a prefix',
+    )
     .option('--group <text>', 'run all tasks of this group on one worker at a time')
     .option('--ordered', 'with --group: run the tasks one by one, in submission order')
     .option('--priority <number>', '1 to 3; lower runs first (default: 2)', parseCount(1, 3))
@@ -122,36 +122,11 @@ async function* submitEach(
 }
 
 /** Reads and validates all tasks before any is submitted. */
-async function tasksOf({ args: [, payload], options }: CommandCall<SubmitFlags>): Promise<Task[]> {
-  const { file, key, group, ordered, priority, delay, maxTries, maxDeaths } = options;
+async function tasksOf({ args: [, payload], options, warn }: CommandCall<SubmitFlags>): Promise<Task[]> {
+  const { group, ordered, priority, delay, maxTries, maxDeaths } = options;
   const delayMs = delay === undefined ? undefined : parseDurationMs('--delay', delay);
   const common = { group, ordered, priority, delayMs, maxTries, maxDeaths };
-  if (file === undefined) {
-    const [what, json] =
-      payload === undefined ? ['Standard input', await text(process.stdin)] : ['The payload', payload];
-    return [{ payload: await payloadOf(what, json), key, ...common }];
-  }
-  if (payload !== undefined)
-    throw usage(`--file cannot be combined with a payload argument, but found ${show(payload)}.`);
-  const lines = (file === '-' ? await text(process.stdin) : readFileSync(file, 'utf8')).split('\n');
-  const tasks: Task[] = [];
-  for (const [at, line] of lines.entries()) {
-    if (line.trim() === '') continue;
-    const ofLine = key === undefined ? {} : { key: `${key}-${at + 1}` };
-    tasks.push({ payload: await payloadOf(`Line ${at + 1}`, line), ...ofLine, ...common });
-  }
-  return tasks;
-}
-
-/** @throws Failure for invalid JSON, TenureError for an oversized payload */
-async function payloadOf(what: string, json: string): Promise<unknown> {
-  const { jsonText } = await import('../../../workforce/tasks/dynamodb.js');
-  let payload: unknown;
-  try {
-    payload = JSON.parse(json);
-  } catch (error) {
-    throw usage(`${what} must be JSON, but is ${show(json)}: ${(error as Error).message}. Nothing was submitted.`);
-  }
-  jsonText(what, payload);
-  return payload;
+  const { readTasks } = await import('./task-input.js'); // loaded lazily
+  const tasks = await readTasks(payload, options, warn);
+  return tasks.map(({ json, key }) => ({ payload: JSON.parse(json), key, ...common }));
 }

@@ -64,7 +64,7 @@ export class TaskCommands {
       await Promise.race([deadline.isKept, anySet(stop)]);
       if (!stop.isSet) {
         group.piped.stdin.on('error', () => {}); // the command may ignore its input
-        group.piped.stdin.end(JSON.stringify(task.payload));
+        group.piped.stdin.end(`${JSON.stringify(task.payload)}\n`);
         group.start();
       }
       const ended = await Promise.race([group.ended, anySet(stop)]);

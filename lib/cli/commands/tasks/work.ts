@@ -3,13 +3,13 @@
  * worker.
  */
 import { constants } from 'node:os';
-import type { Command } from 'commander';
+import { type Command, Option } from 'commander';
 import { anySet, Latch } from '../../../base/latch.js';
 import type { Handler } from '../../../workforce/index.js';
 import type { CommandCall, ToAction } from '../../command.js';
 import { EXIT, Failure } from '../../failure.js';
 import { type MetricsFlags, metricsOption, serveMetrics } from '../../metrics.js';
-import { parseCount, parseDurationMs } from '../../option-values.js';
+import { parseCount, parseDurationMs, parsePort } from '../../option-values.js';
 import { explainError } from '../../output/explain-error.js';
 import { repeatFilter } from '../../output/terminal.js';
 import { DeadlineEnforcerClient } from '../../process/deadline-enforcer-client.js';
@@ -25,6 +25,9 @@ interface WorkFlags extends PoolFlags, MetricsFlags {
   readonly lease: string;
   readonly id?: string;
   readonly zone?: string;
+  readonly wake?: boolean;
+  readonly wakePort?: number;
+  readonly wakeAdvertise?: string;
   readonly quiet?: boolean;
 }
 
@@ -50,6 +53,13 @@ export function registerWork(program: Command, toAction: ToAction): void {
     .option('--lease <duration>', 'the membership lease; must be the same for all members', '30s')
     .option('--id <text>', 'the member id (default: host name, pid and a random suffix)')
     .option('--zone <text>', "this member's zone")
+    .option('--wake', 'start tasks at once, on a UDP datagram from submitters on this machine')
+    .addOption(
+      new Option('--wake-port <port>', 'like --wake, for submitters on any machine: listen on this port')
+        .argParser(parsePort)
+        .implies({ wake: true }),
+    )
+    .option('--wake-advertise <address>', "where submitters reach --wake-port (default: this machine's first address)")
     .option('--tasks-table <name>', TASKS_TABLE_HELP)
     .addOption(metricsOption())
     .option('--quiet', 'print only errors')
@@ -120,7 +130,9 @@ async function workIn(
     report('works', `working as ${me.id}`, { member: me.id });
     const handler = reported(commands, report);
     const measured = metrics === undefined ? handler : measureTasks(handler, metrics.meter, title);
-    const worker = pool.work(me, measured, { concurrency: options.concurrency });
+    const { concurrency, wakePort: port, wakeAdvertise: advertise } = options;
+    const wake = options.wake ? { port, advertise } : undefined;
+    const worker = pool.work(me, measured, { concurrency, wake });
     stopNow.onceSet(() => commands.kill());
     await anySet(stop, me.signal);
     await worker.close();

@@ -1,0 +1,38 @@
+/**
+ * Works on the text of valid JSON, because parsing it rounds numbers and reorders keys, and Node 20 gives no access to the source.
+ * `JSON.parse` must have accepted the text.
+ */
+
+const STRING = String.raw`"[^"\\]*(?:\\.[^"\\]*)*"`;
+const STRING_OR_SPACE = new RegExp(String.raw`(${STRING})|\s+`, 'g');
+const STRING_OR_PUNCTUATION = new RegExp(String.raw`${STRING}|[{}[\],:]`, 'g');
+
+/**
+ * The text as one line, which is how commands and JSON Lines need it. A single line within `maxBytes` is only trimmed. Otherwise
+ * it loses the white space between its tokens, and then, if it is still too large, needless escapes such as `\u00fc`.
+ */
+export function jsonLine(json: string, maxBytes = Number.POSITIVE_INFINITY): string {
+  const text = json.trim();
+  if (!/[\r\n]/.test(text) && Buffer.byteLength(text) <= maxBytes) return text;
+  const compact = text.replace(STRING_OR_SPACE, '$1');
+  if (Buffer.byteLength(compact) <= maxBytes) return compact;
+  return compact.replace(STRING_OR_SPACE, (string) => JSON.stringify(JSON.parse(string)));
+}
+
+/** The text of each member of an object. Empty for any other value. As in `JSON.parse`, the last of a repeated name wins. */
+export function jsonMembers(json: string): Map<string, string> {
+  const members = new Map<string, string>();
+  let [depth, start] = [0, 0];
+  let name: string | undefined;
+  for (const { 0: token, index } of json.matchAll(STRING_OR_PUNCTUATION)) {
+    if (depth === 1 && (token === ':' || token === ',' || token === '}')) {
+      const part = json.slice(start, index).trim();
+      if (name !== undefined) members.set(name, part);
+      name = token === ':' ? JSON.parse(part) : undefined;
+      start = index + 1;
+    }
+    if (token === '}' || token === ']') depth -= 1;
+    else if ((token === '{' || token === '[') && ++depth === 1) start = index + 1;
+  }
+  return members;
+}

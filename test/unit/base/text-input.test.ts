@@ -1,0 +1,70 @@
+/** Files as editors and shells save them. */
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { Readable } from 'node:stream';
+import { gzipSync } from 'node:zlib';
+import { afterAll, expect, test } from 'vitest';
+import { readTextFile, readTextStream } from '../../../lib/base/text-input.js';
+import { agentToken } from '../../../lib/http/agent/token.js';
+
+const folder = mkdtempSync(join(tmpdir(), 'tenure-text-'));
+afterAll(() => rmSync(folder, { recursive: true }));
+
+function fileOf(bytes: Buffer): string {
+  const file = join(folder, 'input');
+  writeFileSync(file, bytes, { mode: 0o600 });
+  return file;
+}
+
+const SOURCE = { name: 'The list', expected: 'names' };
+const CLEAN = 'Ann\nMüller € 𝄞\n';
+const utf16 = (text: string) => Buffer.from(text, 'utf16le');
+const crlf = (text: string) => text.replaceAll('\n', '\r\n');
+
+const FORMS: [string, (text: string) => Buffer][] = [
+  ['UTF-8', (text) => Buffer.from(text)],
+  ['a byte order mark', (text) => Buffer.from(`\ufeff${text}`)],
+  ['joined files', (text) => Buffer.from(text.replace(/^(?=.)/gm, '\ufeff'))],
+  ['CRLF', (text) => Buffer.from(crlf(text))],
+  ['CR', (text) => Buffer.from(text.replaceAll('\n', '\r'))],
+  ['UTF-16 from PowerShell', (text) => utf16(`\ufeff${crlf(text)}`)],
+  ['big-endian UTF-16', (text) => utf16(`\ufeff${text}`).swap16()],
+  ['UTF-16 without a mark', (text) => utf16(text)],
+  ['big-endian UTF-16 without a mark', (text) => utf16(text).swap16()],
+];
+
+test.each(FORMS)('%s: a file, a pipe and a token file are read like clean ones', async (_, save) => {
+  expect(readTextFile(fileOf(save(CLEAN)), SOURCE)).toBe(CLEAN);
+  const byteByByte = Readable.from([...save(CLEAN)].map((byte) => Buffer.of(byte)));
+  expect(await readTextStream(byteByByte, SOURCE)).toBe(CLEAN);
+  expect(agentToken({ tokenFile: fileOf(save('0123456789abcdef\n\n')) }).text).toBe('0123456789abcdef');
+});
+
+test.each([
+  ['Windows-1252', Buffer.from('Ann\nMüller\n', 'latin1'), /not valid UTF-8 in line 2.*Windows-1252/],
+  ['cut-off UTF-16', utf16(`\ufeff${CLEAN}`).subarray(0, -1), /starts as UTF-16, but is cut off/],
+  ['UTF-16 appended to UTF-8', Buffer.concat([Buffer.from(CLEAN), utf16('Bob\n')]), /mixes the encodings/],
+  ['UTF-32', Buffer.from('fffe000041000000', 'hex'), /is UTF-32.*Expected names/],
+  ['gzip', gzipSync(CLEAN), /gzip/],
+  ['a large file', Buffer.alloc(2 ** 20 + 1, 'a'), /larger than the limit of 1 MiB/],
+])('%s is refused with the cause', (_, bytes, message) => {
+  expect(() => readTextFile(fileOf(bytes), SOURCE)).toThrow(message);
+});
+
+test('a missing file and a directory are refused with the expected form', () => {
+  expect(() => readTextFile(join(folder, 'none'), SOURCE)).toThrow('The list does not exist. Expected names.');
+  expect(() => readTextFile(folder, SOURCE)).toThrow('The list is a directory. Expected names.');
+});
+
+test('an endless pipe is read only up to the limit', async () => {
+  async function* endless() {
+    for (;;) yield Buffer.alloc(65_536, 'a');
+  }
+  await expect(readTextStream(endless(), SOURCE)).rejects.toThrow('limit of 1 MiB');
+});
+
+test('an ASCII format may have comments in any single-byte encoding', () => {
+  const file = fileOf(Buffer.from('# Müller\r\n-----BEGIN', 'latin1'));
+  expect(readTextFile(file, { ...SOURCE, isAscii: true })).toBe('# Müller\n-----BEGIN');
+});
