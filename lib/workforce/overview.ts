@@ -91,9 +91,6 @@ export interface TaskList<Payload = unknown, Result = unknown> {
   readonly malformed: readonly TenureError[];
 }
 
-export const openTasks = (context: PoolContext, max: number) => listTasks(context, { state: 'open', max });
-export const deadTasks = (context: PoolContext, max: number) => listTasks(context, { state: 'dead', max });
-
 /** Lists open tasks by priority and due time, and others newest first. */
 export async function listTasks(
   context: PoolContext,
@@ -146,18 +143,28 @@ export async function countTasks(context: PoolContext, max: number): Promise<Tas
   const lanes = await laneNumbers(context);
   // Tasks spread evenly unless they have groups, so twice a lane's share is usually enough.
   const perLane = Math.min(max, Math.max(MIN_COUNTED_PER_LANE, Math.ceil((2 * max) / lanes.length)));
-  const count = async (state: RetryableState) =>
-    (await withRetries(context, () => tasks.page(state, { max: max + 1 }))).length;
-  const [backlogs, failed, dead] = await Promise.all([
+  const [backlogs, failures] = await Promise.all([
     mapInBatches(lanes, (lane) => withRetries(context, () => tasks.backlog(lane, perLane))),
-    count('failed'),
-    count('dead'),
+    countFailures(context, max),
   ]);
   return {
     open: backlogs.reduce((sum, { open }) => sum + open, 0),
+    ...failures,
+    isMore: { open: backlogs.some(({ isMore }) => isMore), ...failures.isMore },
+  };
+}
+
+/** The part of {@link TaskCounts} that needs no query per lane. */
+export type FailureCounts = Pick<TaskCounts, RetryableState> & { readonly isMore: Record<RetryableState, boolean> };
+
+export async function countFailures(context: PoolContext, max = 1000): Promise<FailureCounts> {
+  const count = async (state: RetryableState) =>
+    (await withRetries(context, () => context.tasks.page(state, { max: max + 1 }))).length;
+  const [failed, dead] = await Promise.all([count('failed'), count('dead')]);
+  return {
     failed: Math.min(failed, max),
     dead: Math.min(dead, max),
-    isMore: { open: backlogs.some(({ isMore }) => isMore), failed: failed > max, dead: dead > max },
+    isMore: { failed: failed > max, dead: dead > max },
   };
 }
 

@@ -119,6 +119,50 @@ describe('without a worker', () => {
     expect(await pool.cancel('made')).toBe(true);
   });
 
+  test('failed tasks are counted, listed, shown and retried', async ({ scene }) => {
+    const { cluster, pool, title } = await poolOf(scene);
+    const keys = await pool.scatter(['a', 'b', 'c'].map((key) => ({ key, payload: [key], maxTries: 1 })));
+    const worker = pool.work(await cluster.join({ id: 'ada' }), () => Promise.reject(new Error('no paper')));
+    await until('three failures', async () => (await pool.counts()).failed === 3);
+    await worker.close();
+
+    expect((await tenure(scene, ['pools', scene.name])).out).toMatch(/ FAILED +DEAD .*\nsums .* 3 +0 +tasks-/);
+    const [counted] = JSON.parse((await tenure(scene, ['pools', scene.name, '--json'])).out);
+    expect(counted).toMatchObject({ failed: 3, isMoreFailed: false, dead: 0, isMoreDead: false });
+    expect((await tenure(scene, ['tasks', title])).err).toContain(
+      `3 failed tasks. To list: tenure tasks ${title} --failed`,
+    );
+    const listed = await tenure(scene, ['tasks', title, '--failed']);
+    expect(listed.out).toMatch(/\na +failed +\d.* 1 +- +ada +no paper\n/);
+    expect(listed.err).toContain(`To retry: tenure task retry ${title} --failed`);
+    const first = await tenure(scene, ['tasks', title, '--failed', '--json', '--limit', '2']);
+    const [, cursor] = /--cursor (\S+)/.exec(first.err)!;
+    const second = await tenure(scene, ['tasks', title, '--failed', '--json', '--cursor', cursor!]);
+    expect([first, second].flatMap(({ out }) => JSON.parse(out).map(({ key }) => key)).sort()).toEqual(keys);
+
+    for (const args of [
+      ['tasks', title, '--failed', '--dead'],
+      ['task', 'retry', title],
+      ['task', 'retry', title, 'a', '--failed'],
+    ]) {
+      expect(await tenure(scene, args), args.join(' ')).toMatchObject({ code: 2, out: '' });
+    }
+    expect(await tenure(scene, ['task', 'retry', title, 'made', 'a', 'none'])).toEqual({
+      code: 3,
+      out: `Retried a in ${title}.\n`,
+      err: expect.stringMatching(/^made .* it is open.*\n.* has no task "none"/),
+    });
+    expect((await tenure(scene, ['task', 'show', title, 'a'])).out).toMatch(
+      /state +waiting.*earlier +failed at .*: no paper\n/s,
+    );
+    expect(await tenure(scene, ['task', 'retry', title, '--failed', '--dead', '--json'])).toEqual({
+      code: 0,
+      out: '{"state":"failed","retried":2,"malformed":0}\n{"state":"dead","retried":0,"malformed":0}\n',
+      err: '',
+    });
+    for (const key of keys) expect(await pool.get(key)).toMatchObject({ state: 'open', retries: 1 });
+  });
+
   test('--ordered runs the lines of a file in order', async ({ scene }) => {
     const { cluster, pool, title } = await poolOf(scene);
     const lines = [5, 3, 4, 1, 2];

@@ -13,8 +13,8 @@ export function registerPools(program: Command, toAction: ToAction): void {
     .command('pools')
     .summary('list the task pools of a cluster')
     .description(
-      'Lists each pool with its workers and open tasks. It counts about 100 tasks per lane; a count such as ' +
-        '`600+` is a lower bound.',
+      'Lists each pool with its workers and its open, failed and dead tasks. It counts about 100 open tasks per ' +
+        'lane, and 1000 failed or dead ones; a count such as `600+` is a lower bound.',
     )
     .argument('<cluster>', 'the cluster name')
     .addHelpText('after', `\nExamples:\n  $ tenure pools shop\n  $ tenure pools shop --json | jq '.[] | .open'`)
@@ -36,20 +36,25 @@ export function registerPools(program: Command, toAction: ToAction): void {
 
 async function listAll({ args, connection, options, print, note, json, style }: CommandCall<object>): Promise<number> {
   const { Workforce, listPools } = await import('../../../workforce/index.js'); // loaded lazily
+  const { countFailures } = await import('../../../workforce/overview.js');
   await using cluster = await connection.cluster(args[0]!);
   const pools = [];
   for (const { name, tableName } of await listPools(cluster)) {
     await using pool = new Workforce({ cluster, name, tableName });
-    pools.push({ name, tableName, ...summaryOf(await pool.lanes()) });
+    const [lanes, { failed, dead, isMore }] = await Promise.all([pool.lanes(), countFailures(pool.context)]);
+    const failures = { failed, isMoreFailed: isMore.failed, dead, isMoreDead: isMore.dead };
+    pools.push({ name, tableName, ...summaryOf(lanes), ...failures });
   }
   if (options.json) json(pools);
   else if (pools.length === 0) note(`Cluster ${cluster.name} has no pools in table ${connection.tableName}.`);
   else {
-    const head = ['POOL', 'LANES', 'WORKERS', 'MOVING', 'UNOWNED', 'OPEN', 'OLDEST', 'TASKS IN'];
+    const head = ['POOL', 'LANES', 'WORKERS', 'MOVING', 'UNOWNED', 'OPEN', 'OLDEST', 'FAILED', 'DEAD', 'TASKS IN'];
     const rows = pools.map((pool) => [
       plainText(pool.name, MAX_COLUMN_CHARS),
       ...[pool.lanes, pool.workers, pool.moving, pool.unowned].map(String),
       ...backlog(pool),
+      atLeast(pool.failed, pool.isMoreFailed),
+      atLeast(pool.dead, pool.isMoreDead),
       plainText(pool.tableName),
     ]);
     for (const line of asTable(head, rows, style)) print(line);
@@ -87,7 +92,9 @@ function listLanes(call: CommandCall<object>): Promise<number> {
   });
 }
 
+const atLeast = (count: number, isMore: boolean): string => `${count}${isMore ? '+' : ''}`;
+
 const backlog = ({ open, isMore, oldestMs }: Pick<LaneView, 'open' | 'isMore' | 'oldestMs'>): string[] => [
-  `${open}${isMore ? '+' : ''}`,
+  atLeast(open, isMore),
   oldestMs > 0 ? formatDuration(oldestMs) : '-',
 ];

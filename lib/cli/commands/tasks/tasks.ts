@@ -1,42 +1,49 @@
-/** `tenure tasks <pool>` and `tenure task show|wait|cancel <pool> <key>`. */
-import type { Command } from 'commander';
+/** `tenure tasks <pool>` and `tenure task show|wait|cancel|retry <pool> <key>`. */
+import { type Command, Option } from 'commander';
 import { formatDuration, formatTime } from '../../../base/durations.js';
 import { show } from '../../../base/errors.js';
+import type { JsonText } from '../../../base/json-text.js';
 import { plainText } from '../../../base/plain-text.js';
-import type { TaskView } from '../../../workforce/overview.js';
+import type { EarlierOutcome, RetryableState, TaskView } from '../../../workforce/index.js';
 import type { CommandCall, ToAction } from '../../command.js';
 import { EXIT } from '../../failure.js';
 import { parseCount } from '../../option-values.js';
 import { asTable, MAX_COLUMN_CHARS, shortened } from '../../output/style.js';
-import { POOL_HELP, withPool } from './pool.js';
+import { type OpenPool, POOL_HELP, withPool } from './pool.js';
 import { printResults, type WaitFlags } from './task-results.js';
+import { registerRetry } from './task-retry.js';
 
 const KEY_HELP = 'the task key, as printed by `tenure submit`';
 
 export function registerTasks(program: Command, toAction: ToAction): void {
   program
     .command('tasks')
-    .summary('list the open tasks of a pool')
+    .summary('list the open, failed or dead tasks of a pool')
     .description(
-      "Lists open tasks in the order in which they will start. It reads each lane's index, never the whole table.",
+      'Lists open tasks in the order in which they will start, or failed or dead tasks, newest first. It reads an ' +
+        'index, never the whole table.',
     )
     .argument('<pool>', POOL_HELP)
     .option('--limit <number>', 'the maximum number of tasks to list, up to 1000 (default: 50)', parseCount(1, 1000))
     .option('--most <number>', 'deprecated: use --limit', parseCount(1, 1000), 50)
-    .option('--dead', 'list the dead tasks of the last week instead')
+    .addOption(new Option('--failed', 'list the failed tasks, whose handler threw').conflicts('dead'))
+    .option('--dead', 'list the dead tasks, whose workers crashed')
+    .option('--cursor <text>', 'continue a list; the previous page prints it')
     .addHelpText(
       'after',
-      `\nExamples:\n  $ tenure tasks shop/sums\n  $ tenure tasks shop/sums --dead\n  $ tenure tasks shop/sums --limit 1000 --json | jq -r '.[] | select(.tries > 2) | .key'`,
+      `\nExamples:\n  $ tenure tasks shop/sums\n  $ tenure tasks shop/sums --failed\n  $ tenure tasks shop/sums --limit 1000 --json | jq -r '.[] | select(.tries > 2) | .key'`,
     )
     .action(toAction(list));
   const task = program
     .command('task')
-    .summary('show, wait for or cancel a task')
-    .description('Acts on individual tasks. A finished task is kept for a week.');
+    .summary('show, wait for, cancel or retry tasks')
+    .description('Acts on tasks. By default, a finished task is kept for a week.');
   task
     .command('show')
     .summary('show a task')
-    .description('Shows the state, tries, worker and payload of a task, and its result or last error.')
+    .description(
+      'Shows the state, tries, worker and payload of a task, its result or last error, and its earlier outcomes.',
+    )
     .argument('<pool>', POOL_HELP)
     .argument('<key>', KEY_HELP)
     .addHelpText('after', '\nExamples:\n  $ tenure task show shop/sums order-17')
@@ -56,11 +63,12 @@ export function registerTasks(program: Command, toAction: ToAction): void {
   task
     .command('cancel')
     .summary('cancel a task')
-    .description('Cancels a task. A worker that is running it is not interrupted, but its result is rejected.')
+    .description('Cancels a task. A worker that is running it is told to stop, and its result is rejected.')
     .argument('<pool>', POOL_HELP)
     .argument('<key>', KEY_HELP)
     .addHelpText('after', '\nExamples:\n  $ tenure task cancel shop/sums order-17')
     .action(toAction(cancel));
+  registerRetry(task, toAction);
 }
 
 const HEAD = ['KEY', 'STATE', 'FOR', 'PRIORITY', 'FAILED', 'DEATHS', 'WORKER', 'ERROR'];
@@ -68,28 +76,44 @@ const HEAD = ['KEY', 'STATE', 'FOR', 'PRIORITY', 'FAILED', 'DEATHS', 'WORKER', '
 interface ListFlags {
   readonly limit?: number;
   readonly most: number;
+  readonly failed?: boolean;
   readonly dead?: boolean;
+  readonly cursor?: string;
 }
 
 function list(call: CommandCall<ListFlags>): Promise<number> {
   const { options, print, note, json, style } = call;
-  return withPool(call, async ({ pool, title }) => {
-    const { deadTasks, openTasks } = await import('../../../workforce/overview.js');
-    const limit = options.limit ?? options.most;
-    const { tasks, isMore, malformed } = await (options.dead ? deadTasks : openTasks)(pool.context, limit);
+  return withPool(call, async (opened) => {
+    const { pool, title } = opened;
+    const max = options.limit ?? options.most;
+    const state = options.failed ? 'failed' : options.dead ? 'dead' : 'open';
+    const { tasks, cursor, malformed } = await pool.list({ state, max, cursor: options.cursor, raw: true });
     if (options.json) json(tasks);
-    else if (tasks.length === 0) note(`No task is ${options.dead ? 'dead' : 'open'} in ${title}.`);
+    else if (tasks.length === 0) note(`No task is ${state} in ${title}.`);
     else for (const line of asTable(HEAD, tasks.map(row), style)) print(line);
-    if (isMore)
-      note(`tenure: there are more than ${limit}: --limit lists up to 1000, and \`tenure lanes\` counts open tasks.`);
+    if (cursor !== undefined)
+      note(`tenure: there are more than ${max}: --limit lists up to 1000, and --cursor ${cursor} lists the next ones.`);
+    if (!options.json) for (const line of await hintsOf(opened, state)) note(`tenure: ${line}`);
     for (const line of shortened(malformed.map(({ message }) => message))) note(`tenure: ${line}`);
     return malformed.length > 0 ? EXIT.failed : EXIT.done;
   });
 }
 
+/** Points to the failed and dead tasks that a list leaves out, and to their retry. */
+async function hintsOf({ pool, title }: OpenPool, listed: 'open' | RetryableState): Promise<string[]> {
+  const { countFailures } = await import('../../../workforce/overview.js');
+  const counts = await countFailures(pool.context);
+  return (['failed', 'dead'] as const)
+    .filter((state) => counts[state] > 0)
+    .map((state) => {
+      const count = `${counts[state]}${counts.isMore[state] ? '+' : ''} ${state} ${counts[state] === 1 ? 'task' : 'tasks'}`;
+      return `${count}. ${state === listed ? 'To retry: tenure task retry' : 'To list: tenure tasks'} ${title} --${state}`;
+    });
+}
+
 /** A task's displayed state, and the time spent in it. For a delayed task, the time remaining. */
-function progressOf({ state, worker, dueAt = 0 }: TaskView): [string, string] {
-  if (state !== 'open') return [state, '-'];
+function progressOf({ state, worker, dueAt = 0, endedAt }: TaskView): [string, string] {
+  if (state !== 'open') return [state, endedAt === undefined ? '-' : formatDuration(Math.max(0, Date.now() - endedAt))];
   const lateMs = Date.now() - dueAt;
   if (worker !== undefined) return ['running', formatDuration(Math.max(0, lateMs))];
   return lateMs < 0 ? ['delayed', `${formatDuration(-lateMs)} more`] : ['waiting', formatDuration(lateMs)];
@@ -109,34 +133,53 @@ function row(task: TaskView): string[] {
 function showOne(call: CommandCall<object>): Promise<number> {
   const { args, options, print, note, json } = call;
   return withPool(call, async ({ pool, title }) => {
-    const { describeTask } = await import('../../../workforce/overview.js');
-    const { checkTaskKey } = await import('../../../workforce/tasks/submission.js');
-    const task = await describeTask(pool.context, checkTaskKey('key', args[1]));
+    const task = await pool.get(args[1]!, { raw: true });
     if (options.json) json(task ?? null);
-    else if (task === undefined) note(`${title} has no task ${show(args[1])}. Finished tasks are kept for a week.`);
+    else if (task === undefined) note(`${title} has no task ${show(args[1])}. It may have expired.`);
     else for (const line of linesOf(task)) print(line);
     return task === undefined ? EXIT.nobody : EXIT.done;
   });
 }
 
-function linesOf(task: TaskView): string[] {
-  const { key, state, dueAt, worker, tries, deaths, payload, value, error } = task;
+function linesOf(task: TaskView<JsonText, JsonText>): string[] {
+  const {
+    key,
+    state,
+    dueAt,
+    worker,
+    tries,
+    deaths,
+    payload,
+    value,
+    error,
+    endedAt,
+    group,
+    retries,
+    earlier = [],
+  } = task;
   const [how, forMs] = progressOf(task);
   const facts: [string, string | undefined][] = [
     ['state', state === 'open' ? `${how}, ${forMs}` : state],
     ['due', dueAt === undefined ? undefined : formatTime(dueAt)],
+    ['ended', endedAt === undefined ? undefined : formatTime(endedAt)],
+    ['group', group],
     ['worker', worker],
     ['failed', tries > 0 ? `${tries} times` : undefined],
     ['deaths', deaths > 0 ? `${deaths} workers died running it, or lost it` : undefined],
-    ['payload', JSON.stringify(payload)],
-    ['result', value === undefined ? undefined : JSON.stringify(value)],
+    ['payload', payload.text],
+    ['result', value?.text],
     ['error', error],
+    ['retried', retries === undefined ? undefined : `${retries} times`],
+    ...earlier.toReversed().map((outcome): [string, string] => ['earlier', describeEarlier(outcome)]),
   ];
   return [
     plainText(key),
     ...facts.flatMap(([name, text]) => (text === undefined ? [] : [`  ${name.padEnd(9)}${plainText(text, 1000)}`])),
   ];
 }
+
+const describeEarlier = ({ state, endedAt, error }: EarlierOutcome): string =>
+  `${state}${endedAt === undefined ? '' : ` at ${formatTime(endedAt)}`}${error === undefined ? '' : `: ${error}`}`;
 
 function cancel(call: CommandCall<object>): Promise<number> {
   const { args, options, print, note, json } = call;

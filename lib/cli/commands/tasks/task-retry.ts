@@ -1,0 +1,89 @@
+/** `tenure task retry <pool> [key...]`: opens failed and dead tasks again. */
+import type { Command } from 'commander';
+import { show } from '../../../base/errors.js';
+import type { RetryableState } from '../../../workforce/index.js';
+import type { CommandCall, ToAction } from '../../command.js';
+import { EXIT, Failure, usage } from '../../failure.js';
+import { shortened } from '../../output/style.js';
+import { type OpenPool, POOL_HELP, withPool } from './pool.js';
+
+interface RetryFlags {
+  readonly failed?: boolean;
+  readonly dead?: boolean;
+  readonly orderedGroup?: string;
+}
+
+export function registerRetry(task: Command, toAction: ToAction): void {
+  task
+    .command('retry')
+    .summary('run failed or dead tasks again')
+    .description(
+      'Opens failed or dead tasks again, with all their tries. `tenure task show` still shows the earlier outcome. ' +
+        'Exits with 3 if a named task is neither failed nor dead.',
+    )
+    .argument('<pool>', POOL_HELP)
+    .argument('[key...]', 'the keys of the tasks')
+    .option('--failed', 'retry all failed tasks')
+    .option('--dead', 'retry all dead tasks')
+    .option('--ordered-group <name>', 'the ordered group of named tasks from release eca13c7, which did not record it')
+    .addHelpText(
+      'after',
+      '\nExamples:\n  $ tenure task retry shop/sums order-17\n  $ tenure task retry shop/sums --failed --dead',
+    )
+    .action(toAction(retry));
+}
+
+function retry(call: CommandCall<RetryFlags>): Promise<number> {
+  const { args, options } = call;
+  const keys = [...new Set(args.slice(1))];
+  const states = (['failed', 'dead'] as const).filter((state) => options[state]);
+  if (keys.length === 0 && states.length === 0) {
+    throw usage('Name the tasks to retry, or pass --failed or --dead to retry all of them.');
+  }
+  if (states.length > 0 && (keys.length > 0 || options.orderedGroup !== undefined)) {
+    throw usage(
+      `--${states[0]} retries all ${states[0]} tasks, so it cannot be combined with keys or --ordered-group.`,
+    );
+  }
+  return withPool(call, (opened) => (keys.length > 0 ? retryEach(call, opened, keys) : retryAll(call, opened, states)));
+}
+
+/** One at a time, so that tasks of an ordered group run in the order of `keys`. */
+async function retryEach(
+  { options, print, note, json }: CommandCall<RetryFlags>,
+  { pool, title }: OpenPool,
+  keys: readonly string[],
+): Promise<number> {
+  const { checkTaskKey } = await import('../../../workforce/tasks/submission.js');
+  for (const key of keys) checkTaskKey('key', key);
+  let code: number = EXIT.done;
+  for (const key of keys) {
+    const retried = await pool.retry(key, { orderedGroup: options.orderedGroup });
+    if (!retried) code = EXIT.nobody;
+    if (options.json) json({ key, retried });
+    else if (retried) print(`Retried ${key} in ${title}.`);
+    else {
+      const state = (await pool.get(key))?.state;
+      if (state === undefined) note(`${title} has no task ${show(key)}. It may have expired.`);
+      else note(`${key} in ${title} was not retried: it is ${state}. Only failed and dead tasks can be retried.`);
+    }
+  }
+  return code;
+}
+
+async function retryAll(
+  { options, print, note, json }: CommandCall<RetryFlags>,
+  { pool, title }: OpenPool,
+  states: readonly RetryableState[],
+): Promise<number> {
+  const problems: string[] = [];
+  for (const state of states) {
+    const { retried, malformed } = await pool.retryAll({ state });
+    if (options.json) json({ state, retried, malformed: malformed.length });
+    else print(`Retried ${retried.toLocaleString('en-US')} ${state} ${retried === 1 ? 'task' : 'tasks'} in ${title}.`);
+    problems.push(...malformed.map(({ message }) => message));
+  }
+  for (const line of shortened(problems)) note(`tenure: ${line}`);
+  if (problems.length > 0) throw new Failure('Malformed tasks were not retried.');
+  return EXIT.done;
+}
