@@ -1,7 +1,7 @@
 /** The agent's handlers for clusters and task pools. */
 import type { Context } from 'hono';
 import { streamSSE } from 'hono/streaming';
-import { show } from '../../base/errors.js';
+import { show, TenureError } from '../../base/errors.js';
 import { anySignal, type ReadonlyLatch } from '../../base/latch.js';
 import type { SubmitOptions, Workforce } from '../../workforce/index.js';
 import { parsed } from '../../workforce/overview.js';
@@ -85,12 +85,14 @@ export function agentClusters(table: ApiTable, settings: ClusterSettings, closin
         return c.json(await inPool(c, (pool) => pool.submit(payload, options as SubmitOptions)));
       },
       task: async (c) => {
-        const { waitMs = 0 }: RequestOf<'TaskQuery'> = queryOf(c, ROUTES.task.query);
+        const { waitMs = 0, details }: RequestOf<'TaskQuery'> = queryOf(c, ROUTES.task.query);
         const late = new AbortController();
         const cancel = table.clock.after(waitMs, () => late.abort());
         const { signal, release } = anySignal(late.signal, c.req.raw.signal, closing);
         try {
-          return c.json(await inPool(c, (pool) => taskOf(pool, keyOf(c), waitMs > 0 ? signal : undefined)));
+          const task = await inPool(c, (pool) => taskOf(pool, keyOf(c), waitMs > 0 ? signal : undefined));
+          if (details !== 'true') return c.json(task);
+          return c.json({ ...task, details: await inPool(c, (pool) => pool.get(task.key, { raw: true })) });
         } finally {
           cancel();
           release();
@@ -100,6 +102,30 @@ export function agentClusters(table: ApiTable, settings: ClusterSettings, closin
         const key = keyOf(c);
         await bodyOf(c, ROUTES.cancel.body);
         return c.json({ key, cancelled: await inPool(c, (pool) => pool.cancel(key)) });
+      },
+      tasks: async (c) => {
+        const request: RequestOf<'TasksQuery'> = queryOf(c, ROUTES.tasks.query);
+        const { tasks, cursor, malformed } = await inPool(c, (pool) => pool.list({ ...request, raw: true }));
+        return c.json({ tasks, cursor, malformed: malformed.map(({ message }) => message) });
+      },
+      counts: async (c) => c.json(await inPool(c, (pool) => pool.counts())),
+      retry: async (c) => {
+        const key = keyOf(c);
+        const options: RequestOf<'Retry'> = await bodyOf(c, ROUTES.retry.body);
+        return c.json({ key, retried: await inPool(c, (pool) => pool.retry(key, options)) });
+      },
+      retryAll: async (c) => {
+        const { state }: RequestOf<'RetryAll'> = await bodyOf(c, ROUTES.retryAll.body);
+        const { signal, release } = anySignal(c.req.raw.signal, closing);
+        try {
+          const { retried, malformed } = await inPool(c, (pool) => pool.retryAll({ state, signal }));
+          return c.json({ state, retried, malformed: malformed.map(({ message }) => message) });
+        } catch (error) {
+          if (!signal.aborted) throw error;
+          throw new TenureError('Closed', 'The agent stopped before it had retried all tasks. Send the request again.');
+        } finally {
+          release();
+        }
       },
       claim: async (c) => {
         const { program, waitMs = 0 }: RequestOf<'ClaimRequest'> = await bodyOf(c, ROUTES.claim.body);
@@ -134,7 +160,7 @@ async function taskOf(pool: Workforce, key: string, until: AbortSignal | undefin
   const read = async () => {
     const task = await pool.context.tasks.read(key);
     if (task !== undefined) return taskBody(task);
-    throw new Problem(404, 'NoTask', `There is no task ${show(key)}. Finished tasks are kept for a week.`);
+    throw new Problem(404, 'NoTask', `There is no task ${show(key)}. It may have expired.`);
   };
   const task = await read();
   if (task.state !== 'open' || until === undefined) return task;

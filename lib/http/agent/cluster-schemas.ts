@@ -89,8 +89,25 @@ export const Submit = z.strictObject({
 });
 export const TaskQuery = z.strictObject({
   waitMs: inQuery(waitMs).optional().describe('How long to wait for the task to finish. Default 0'),
+  details: z
+    .enum(['true', 'false'], { error: 'true or false' })
+    .optional()
+    .describe('Whether to add `details`, with the payload and the earlier outcomes. Default false'),
 });
 export const Cancel = z.strictObject({});
+export const TasksQuery = z.strictObject({
+  state: z.enum(['open', 'failed', 'dead'], { error: 'open, failed or dead' }).optional().describe('Default open'),
+  max: inQuery(whole(1, 1000)).optional().describe('The size of a page. Default 100'),
+  cursor: z.string().optional().describe('The `cursor` of the previous page'),
+});
+export const Retry = z.strictObject({
+  retries: whole(0)
+    .optional()
+    .describe('Retry only if the task has been retried exactly this often, which makes the request idempotent'),
+  orderedGroup: textOf(256, 'The ordered group of a task from release eca13c7, which did not record it').optional(),
+});
+const retryableState = z.enum(['failed', 'dead'], { error: 'failed or dead' });
+export const RetryAll = z.strictObject({ state: retryableState });
 
 const claim = textOf(64, 'The `claim` that was returned with the task');
 const ofClaim = { program, claim };
@@ -169,13 +186,79 @@ export const Submitted = z
   })
   .meta({ id: 'Submitted' });
 
+const taskState = z.enum(['open', 'done', 'failed', 'dead', 'cancelled']);
+const epochMs = (what: string) => z.number().describe(`${what}, in epoch ms`);
+
+const TaskDetails = z
+  .strictObject({
+    key: z.string(),
+    state: taskState,
+    priority: z.int().optional().describe('Only for an open task'),
+    dueAt: epochMs('The earliest start of an open task').optional(),
+    endedAt: epochMs('When it failed or died').optional(),
+    group: z.string().optional(),
+    worker: z.string().optional().describe('The id of the member that runs or ended it, or its incarnation'),
+    tries: z.int().describe('The number of failed tries since it was submitted or retried'),
+    deaths: z.int().describe('The number of workers that crashed or lost it'),
+    payload: z.unknown(),
+    value: z.unknown().optional().describe('The result, if the task is done'),
+    error: z.string().optional().describe('The error of the last failed try'),
+    retries: z.int().optional().describe('How often it has been retried explicitly. Absent if never'),
+    earlier: z
+      .array(
+        z.object({
+          state: retryableState,
+          error: z.string().optional(),
+          tries: z.int(),
+          endedAt: epochMs('When it failed or died').optional(),
+          retriedAt: epochMs('When it was retried'),
+        }),
+      )
+      .optional()
+      .describe('Up to five outcomes before explicit retries, oldest first'),
+  })
+  .meta({ id: 'TaskDetails' });
+
+const malformed = z.array(z.string()).describe('One message for each malformed task, which was skipped');
+
+export const Tasks = z
+  .strictObject({
+    tasks: z.array(TaskDetails).describe('It may be short or empty although there is a `cursor`'),
+    cursor: z.string().optional().describe('Pass it back for the next page. Absent on the last'),
+    malformed,
+  })
+  .meta({ id: 'Tasks' });
+
+export const TaskCounts = z
+  .strictObject({
+    open: z.int().describe('Waiting, delayed or running. Only the first task of an ordered group is counted'),
+    failed: z.int(),
+    dead: z.int(),
+    isMore: z
+      .strictObject({ open: z.boolean(), failed: z.boolean(), dead: z.boolean() })
+      .describe('Which of the numbers are only lower bounds'),
+  })
+  .meta({ id: 'TaskCounts' });
+
+export const Retried = z
+  .strictObject({
+    key: z.string(),
+    retried: z.boolean().describe('False if the task is not failed or dead, does not exist, or `retries` differs'),
+  })
+  .meta({ id: 'Retried' });
+
+export const RetriedAll = z
+  .strictObject({ state: retryableState, retried: z.int().describe('The number of tasks opened again'), malformed })
+  .meta({ id: 'RetriedAll' });
+
 export const TaskState = z
   .strictObject({
     key: z.string(),
-    state: z.enum(['open', 'done', 'failed', 'dead', 'cancelled']),
+    state: taskState,
     value: z.unknown().optional().describe('The result, if the task is done'),
     error: z.string().optional().describe('The error of the last failed try'),
     tries: z.int().describe('The number of failed tries'),
+    details: TaskDetails.optional(),
   })
   .meta({ id: 'Task' });
 
@@ -226,6 +309,11 @@ export const NAMED_OF_CLUSTERS = {
   Left,
   Submitted,
   TaskState,
+  TaskDetails,
+  Tasks,
+  TaskCounts,
+  Retried,
+  RetriedAll,
   Cancelled,
   Claimed,
   ClaimState,

@@ -207,6 +207,37 @@ describe.concurrent('a cluster', () => {
     expect(await pool.result('bad')).toMatchObject({ state: 'failed', error: 'no paper' });
   });
 
+  test('counts, lists, shows and retries failed tasks', async ({ scene }) => {
+    const { host, pool, path } = await programsOf(scene);
+    const ask = async (method: 'GET' | 'POST', route: string, body?: object) =>
+      (await host.ask(method, `${path}/pools/sums/${route}`, body)).body;
+    const keys = await pool.scatter(['a/1', 'b', 'c'].map((key) => ({ key, payload: { key }, maxTries: 1 })));
+    const worker = pool.work(await clusterOf(scene).join({ id: 'ada' }), () => Promise.reject(new Error('no paper')));
+    await until('three failures', async () => (await ask('GET', 'counts')).failed === 3);
+    await worker.close();
+
+    const first = await ask('GET', 'tasks?state=failed&max=2');
+    const second = await ask('GET', `tasks?state=failed&max=2&cursor=${first.cursor}`);
+    expect([...first.tasks, ...second.tasks].map(({ key }) => key).sort()).toEqual(keys);
+    const failed = { state: 'failed', error: 'no paper', tries: 1 };
+    expect(second).toEqual({ tasks: [expect.objectContaining({ ...failed, worker: 'ada' })], malformed: [] });
+    expect(await ask('GET', 'tasks?state=dead')).toEqual({ tasks: [], malformed: [] });
+    for (const query of ['state=done', 'max=0', 'cursor=nonsense', `state=dead&cursor=${first.cursor}`]) {
+      expect((await ask('GET', `tasks?${query}`)).code, query).toBe('BadOption');
+    }
+
+    expect(await ask('POST', 'tasks/a%2F1/retry', { retries: 1 })).toEqual({ key: 'a/1', retried: false });
+    expect(await ask('POST', 'tasks/a%2F1/retry', { retries: 0 })).toEqual({ key: 'a/1', retried: true });
+    expect(await ask('POST', 'tasks/a%2F1/retry', {})).toEqual({ key: 'a/1', retried: false });
+    expect(await ask('GET', 'tasks/a%2F1?details=true')).toMatchObject({
+      state: 'open',
+      details: { payload: { key: 'a/1' }, retries: 1, earlier: [failed] },
+    });
+    expect((await ask('POST', 'retry', {})).code).toBe('BadOption');
+    expect(await ask('POST', 'retry', { state: 'failed' })).toEqual({ state: 'failed', retried: 2, malformed: [] });
+    await until('three open tasks', async () => (await ask('GET', 'tasks')).tasks.length === 3);
+  });
+
   test('takes a task back from a client that leaves, and fails the try of one that times out', async ({ scene }) => {
     const { host, pool, path, join, claim } = await programsOf(scene);
     const program = await join(600_000);
