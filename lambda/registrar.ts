@@ -45,9 +45,9 @@ async function report({ members, suspects, silent, isBraked, pools }: ClusterCou
   const { name } = cluster;
   const [Members, Suspects, BrakeOn] = [members, suspects, Number(isBraked)];
   writeMetrics({ Cluster: name }, CLUSTER_METRICS, { Members, Suspects, BrakeOn });
-  for (const { name: Pool, lanesUnowned, openTasks, oldestMs, deadTasks } of pools) {
-    const values = { LanesUnowned: lanesUnowned, OpenTasks: openTasks, OldestTask: oldestMs, DeadTasks: deadTasks };
-    writeMetrics({ Cluster: name, Pool }, POOL_METRICS, values);
+  for (const { name: Pool, lanesUnowned, openTasks, oldestMs, failedTasks, deadTasks } of pools) {
+    const values = { LanesUnowned: lanesUnowned, OpenTasks: openTasks, OldestTask: oldestMs };
+    writeMetrics({ Cluster: name, Pool }, POOL_METRICS, { ...values, FailedTasks: failedTasks, DeadTasks: deadTasks });
   }
   if (!isBraked) return;
   const detail = { format: 1 as const, cluster: name, at: Date.now(), silent, members };

@@ -62,6 +62,12 @@ export const POOL_ROLES = {
     allow('elections', READ, `cluster#${cluster}`),
     openTasks(cluster, pool),
   ],
+  /** It lists, inspects, retries and cancels tasks. */
+  'pool-operator': (cluster: string, pool: string): Access[] => [
+    allow('elections', READ, `cluster#${cluster}`),
+    allow('tasks', ['GetItem', 'BatchGetItem', 'UpdateItem'], `task#${cluster}#${pool}#*`),
+    openTasks(cluster, pool),
+  ],
 };
 
 export const CELL_ROLES = {

@@ -18,6 +18,7 @@ export const POOL_METRICS = {
   LanesUnowned: { unit: 'Count', label: 'Lanes without an owner, where no task starts' },
   OpenTasks: { unit: 'Count', label: 'Unfinished tasks, counted up to about 100 per lane' },
   OldestTask: { unit: 'Milliseconds', label: 'How long the oldest unfinished task has been due' },
+  FailedTasks: { unit: 'Count', label: 'Tasks that failed for good in the last hour and have not been retried' },
   DeadTasks: { unit: 'Count', label: 'Tasks abandoned in the last hour because too many workers died running them' },
 } as const satisfies Record<string, Counted>;
 

@@ -17,9 +17,9 @@ import { belongsTo } from './task-stopped.js';
 
 /** A member is a suspect after this many missed heartbeats, which is when `discover` omits it. */
 const SUSPECT_PERIODS = 2;
-/** A dead task is counted for this long, after which its alarm clears. */
-const DEAD_FOR_MS = 3_600_000;
-const MAX_DEAD_TASKS = 100;
+/** A failed or dead task is counted for this long, after which its alarm clears. */
+const COUNTED_FOR_MS = 3_600_000;
+const MAX_COUNTED = 1_000;
 
 /** The counts of one pool. */
 interface PoolCounts {
@@ -28,6 +28,8 @@ interface PoolCounts {
   readonly openTasks: number;
   /** How long the oldest open task has been due, in ms. */
   readonly oldestMs: number;
+  /** Tasks that failed for good in the last hour. */
+  readonly failedTasks: number;
   /** Tasks abandoned in the last hour because too many of their workers crashed. */
   readonly deadTasks: number;
 }
@@ -76,13 +78,19 @@ async function countPools(cluster: Cluster): Promise<PoolCounts[]> {
   for (const { name, tableName } of await listPools(cluster)) {
     const pool = new Workforce({ cluster, name, tableName });
     try {
-      const since = cluster.context.clock.now().wall - DEAD_FOR_MS;
-      const [lanes, dead] = await Promise.all([pool.lanes(), pool.context.tasks.dead(since, MAX_DEAD_TASKS)]);
+      const since = cluster.context.clock.now().wall - COUNTED_FOR_MS;
+      const { tasks } = pool.context;
+      const [lanes, failed, dead] = await Promise.all([
+        pool.lanes(),
+        tasks.failed(since, MAX_COUNTED),
+        tasks.dead(since, MAX_COUNTED),
+      ]);
       counted.push({
         name,
         lanesUnowned: lanes.filter(({ owner }) => owner === undefined).length,
         openTasks: lanes.reduce((sum, { open }) => sum + open, 0),
         oldestMs: Math.max(0, ...lanes.map(({ oldestMs }) => oldestMs)),
+        failedTasks: failed.length,
         deadTasks: dead.length,
       });
     } catch (cause) {

@@ -95,6 +95,17 @@ export const POOL_ALARMS = {
       'THEN look for a handler that hangs, since it keeps its task. Put a timeout on whatever it waits for.',
   }),
 
+  failedTasks: (monitored: MonitoredCluster, pool: string): AlarmSpec => ({
+    metric: monitored.metrics.metricOfPool(pool, 'FailedTasks'),
+    ...above(0),
+    ...minutes(1),
+    describe: ({ threshold }) =>
+      `More than ${threshold} tasks failed for good in the last hour: their handler threw on every try, or ruled out a retry. ` +
+      'The alarm clears when they are retried, or an hour after they failed. ' +
+      `FIRST list them with their errors: tenure tasks ${monitored.cluster}/${pool} --failed. ` +
+      `THEN fix the cause, and run them again: tenure task retry ${monitored.cluster}/${pool} --failed.`,
+  }),
+
   deadTasks: (monitored: MonitoredCluster, pool: string): AlarmSpec => ({
     metric: monitored.metrics.metricOfPool(pool, 'DeadTasks'),
     ...above(0),
@@ -102,7 +113,8 @@ export const POOL_ALARMS = {
     describe: () =>
       'A task was abandoned because its workers repeatedly crashed or lost it. The alarm clears an hour after the last such task. ' +
       `FIRST list them: tenure tasks ${monitored.cluster}/${pool} --dead. ` +
-      'THEN find what stopped the workers (out of memory, a crash, process.exit()), fix it, and resubmit the task under a new key.',
+      'THEN find what stopped the workers (out of memory, a crash, process.exit()), fix it, and run the tasks again: ' +
+      `tenure task retry ${monitored.cluster}/${pool} --dead.`,
   }),
 } as const satisfies Record<string, (monitored: MonitoredCluster, pool: string) => AlarmSpec>;
 

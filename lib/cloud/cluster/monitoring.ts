@@ -100,6 +100,7 @@ export class ClusterMonitoring extends Monitor<ClusterAlarmName> {
   addPool(pool: string): void {
     this.#pools.set(pool, new Construct(this, `Pool-${pool}`));
     this.#poolAlarm(pool, 'oldestTask');
+    this.#poolAlarm(pool, 'failedTasks');
     this.#poolAlarm(pool, 'deadTasks');
   }
 
@@ -134,6 +135,7 @@ export class ClusterMonitoring extends Monitor<ClusterAlarmName> {
       graph('Open tasks', byPool('OpenTasks')),
       graph('Age of the oldest due task (ms)', byPool('OldestTask')),
       graph('Unowned lanes', byPool('LanesUnowned')),
+      graph('Failed tasks in the last hour', byPool('FailedTasks')),
       graph('Dead tasks in the last hour', byPool('DeadTasks')),
     ]);
   }

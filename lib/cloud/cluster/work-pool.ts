@@ -106,9 +106,14 @@ export class WorkPool extends Construct {
     return this.#grant(grantee, workAccess).combine(this.#context.grantMember(grantee));
   }
 
-  /** Lets `grantee` read lane owners and open tasks (`Workforce.lanes`). */
+  /** Lets `grantee` read lane owners and count tasks (`Workforce.lanes`, `counts`), but not read their payloads. */
   grantObserve(grantee: IGrantable): Grant {
     return this.#grant(grantee, POOL_ROLES['pool-observer']);
+  }
+
+  /** Lets `grantee` count, list, inspect, retry and cancel tasks, as `tenure tasks` and `tenure task` do. */
+  grantOperate(grantee: IGrantable): Grant {
+    return this.#grant(grantee, POOL_ROLES['pool-operator']);
   }
 
   #grant(grantee: IGrantable, role: (cluster: string, pool: string) => Access[]): Grant {

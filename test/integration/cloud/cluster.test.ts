@@ -31,7 +31,7 @@ interface Seen {
   readonly key: string;
 }
 
-const GRANTS = ['member', 'observer', 'submitter', 'worker', 'watcher'] as const;
+const GRANTS = ['member', 'observer', 'submitter', 'worker', 'watcher', 'operator'] as const;
 type Grantee = (typeof GRANTS)[number];
 
 let leases: TestTable;
@@ -55,7 +55,7 @@ async function life(): Promise<void> {
     Grantee,
     Cluster
   >;
-  const { member, observer, submitter, worker, watcher } = clusters;
+  const { member, observer, submitter, worker, watcher, operator } = clusters;
   const me = await member.join({ id: 'web-1' });
   const joined = (async () => {
     for await (const { member } of observer.watch()) if (member.id === 'web-1') return;
@@ -72,7 +72,8 @@ async function life(): Promise<void> {
     owned = true;
     await new Promise((resolve) => signal.addEventListener('abort', resolve));
   });
-  sums.work(own, async ({ fence }) => {
+  sums.work(own, async ({ fence, payload }) => {
+    if (payload === 'fail') throw new Error('no paper');
     await check(fence.check());
     await check(fence.complete('done'));
   });
@@ -82,6 +83,15 @@ async function life(): Promise<void> {
   await submitted.scatter([{ payload: 2, key: 'b' }]);
   expect(await submitted.result('a')).toMatchObject({ state: 'done' });
   expect(await submitted.cancel('b')).toBeTypeOf('boolean');
+  await submitted.submit('fail', { key: 'c', maxTries: 1 });
+  await submitted.submit('fail', { key: 'd', maxTries: 1, group: 'g', ordered: true });
+  const operated = poolOf(operator);
+  await until('two failures', async () => (await operated.list({ state: 'failed' })).tasks.length === 2);
+  expect(await operated.counts()).toMatchObject({ failed: 2 });
+  expect(await operated.get('c')).toMatchObject({ error: 'no paper' });
+  expect(await operated.retry('c')).toBe(true);
+  expect((await operated.retryAll()).retried).toBeGreaterThan(0);
+  await operated.cancel('c');
   await until('a lane is owned', () => owned);
   for (const { name, tableName } of await until('the pools', () => listPools(watcher))) {
     await until('the lanes', () => new Workforce({ cluster: watcher, name, tableName }).lanes());
@@ -113,6 +123,7 @@ test('each grant allows exactly the requests that are sent', async () => {
   cluster.grantMember(roles.member);
   cluster.grantObserve(roles.observer);
   pools[0]!.grantSubmit(roles.submitter);
+  pools[0]!.grantOperate(roles.operator);
   for (const pool of pools) {
     pool.grantWork(roles.worker);
     pool.grantObserve(roles.watcher);
@@ -182,7 +193,7 @@ test('the example with services and a function passes cdk-nag and the rules', ()
   shopCluster(stack, web, workers, api);
   const template = new Synthesised(withNag(stack));
   const alarms = Object.keys(template.of('AWS::CloudWatch::Alarm'));
-  const ofPool = ['DeadTasks', 'LanesUnowned', 'OldestTask'].map((name) => `Pool-sums/${name}`);
+  const ofPool = ['DeadTasks', 'FailedTasks', 'LanesUnowned', 'OldestTask'].map((name) => `Pool-sums/${name}`);
   const names = ['BrakeOn', 'DeadLetters', 'NoMembers', ...ofPool, 'RegistrarErrors'];
   expect(alarms.sort()).toEqual(names.map((name) => `Shop/Monitoring/${name}`));
   const variablesOf = (task: string) => {

@@ -36,6 +36,7 @@ const GRANTS: [string, Kind, (parts: Parts, to: IGrantable) => unknown][] = [
   ['worker=shop/sums', 'tasks', ({ cluster }, to) => cluster.pools[0]!.grantWork(to)],
   ['submitter=shop/sums', 'tasks', ({ cluster }, to) => cluster.pools[0]!.grantSubmit(to)],
   ['pool-observer=shop/sums', 'tasks', ({ cluster }, to) => cluster.pools[0]!.grantObserve(to)],
+  ['pool-operator=shop/sums', 'tasks', ({ cluster }, to) => cluster.pools[0]!.grantOperate(to)],
   ['gateway=main', 'cells', ({ cell }, to) => cell.grantGateway(to)],
 ];
 

@@ -176,8 +176,15 @@ describe.concurrent('a Lambda worker', () => {
     expect(values).toEqual([3, 7, 0]);
     expect(await countCluster(clusterOf('due'))).toMatchObject({
       members: 0,
-      pools: [{ name: 'sums', lanesUnowned: 4, openTasks: 0, oldestMs: 0, deadTasks: 0 }],
+      pools: [{ name: 'sums', lanesUnowned: 4, openTasks: 0, oldestMs: 0, failedTasks: 0, deadTasks: 0 }],
     });
+
+    const failedTasks = async () => (await countCluster(clusterOf('due'))).pools[0]?.failedTasks;
+    await pool.submit(0, { key: 'bad', maxTries: 1 });
+    await taskWorker(() => Promise.reject(new Error('no paper')), { onError: () => {} })({}, invocation(60_000));
+    await until('the failure to be counted', async () => (await failedTasks()) === 1);
+    await pool.retry('bad');
+    await until('the count to clear', async () => (await failedTasks()) === 0);
   });
 
   // The environment is that of the test above.
