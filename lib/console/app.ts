@@ -11,7 +11,7 @@ import { packageRoot } from '../base/package-root.js';
 import { describeTableError } from '../http/api/table-errors.js';
 import { REFUSAL_STATUS, type Refuse, type RequestGuard } from '../http/server/guard.js';
 import { limitBody, limitRequests } from '../http/server/limits.js';
-import { type Action, actionSchema, type ConsoleSource, ImpossibleAction } from './console-source.js';
+import { type Action, actionSchema, type ConsoleSource, ImpossibleAction, tasksQuerySchema } from './console-source.js';
 import type { EventHistory } from './event-history.js';
 import { streamEvents } from './event-stream.js';
 import { vendorFiles } from './vendor.js';
@@ -81,6 +81,18 @@ export function consoleApp(parts: ConsoleAppOptions): Hono {
     }
     const found = await orTrouble('cluster', name === undefined ? undefined : source.clusters?.read(name));
     return c.json({ title: source.title, clusters, now: realClock.now().wall, ...found });
+  });
+
+  app.get('/tasks', async (c) => {
+    checkReader(c);
+    const { data: query, error } = tasksQuerySchema.safeParse(c.req.query());
+    if (query === undefined) throw problem(400, `Invalid address: ${z.prettifyError(error)}`);
+    const mayAct = guard.accepts(c.req.query('token'));
+    const found = await orTrouble('tasks', source.tasks?.read({ ...query, withData: mayAct }));
+    if ('tasks' in found && found.tasks === undefined) {
+      throw problem(404, `The console does not watch a pool ${show(`${query.cluster}/${query.pool}`)}.`);
+    }
+    return c.json({ title: source.title, now: realClock.now().wall, mayAct, ...found });
   });
 
   const bodies = limitBody(MAX_BODY_BYTES, refusal);

@@ -1,6 +1,7 @@
 /** The JSON that the cluster page receives. */
 import type { Member } from '../cluster/index.js';
 import type { LaneView } from '../workforce/index.js';
+import type { FailureCounts } from '../workforce/overview.js';
 
 /** The leader named in a lease record. `since` is epoch ms, on the writer's clock. */
 export interface LeaderView {
@@ -13,6 +14,7 @@ export interface PoolView {
   /** The worker that assigns the lanes, if there is one. */
   readonly leader?: LeaderView | undefined;
   readonly lanes: readonly LaneView[];
+  readonly counts?: FailureCounts | undefined;
   /** The error, if the pool cannot be read. */
   readonly trouble?: string | undefined;
 }

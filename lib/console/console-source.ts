@@ -3,9 +3,20 @@ import { z } from 'zod';
 import type { CellPageView } from './cell-view.js';
 import type { ClusterView } from './cluster-view.js';
 import type { EmitEvent } from './console-events.js';
+import type { TasksQuery, TasksView } from './tasks-view.js';
 
 const election = z.string().min(1).max(64);
 const id = z.string().min(1).max(128);
+const ofPool = { cluster: z.string().min(1).max(56), pool: z.string().min(1).max(56) };
+const state = z.enum(['failed', 'dead']);
+
+/** The query of `GET /tasks`. */
+export const tasksQuerySchema = z.object({
+  ...ofPool,
+  state: state.default('failed'),
+  cursor: z.string().optional(),
+  key: z.string().optional(),
+});
 
 /** The body of `POST /actions`. */
 export const actionSchema = z.discriminatedUnion('action', [
@@ -25,10 +36,14 @@ export const actionSchema = z.discriminatedUnion('action', [
   z.strictObject({ action: z.literal('join'), election, id }),
   z.strictObject({ action: z.literal('end'), election, id }),
   z.strictObject({ action: z.literal('add'), election }),
+  // `retries` is the count that the page showed, so that a stale page or a second click retries nothing.
+  z.strictObject({ action: z.literal('retry'), ...ofPool, key: z.string(), retries: z.number().int().min(0) }),
+  z.strictObject({ action: z.literal('retryAll'), ...ofPool, state }),
 ]);
 
 export type Action = z.infer<typeof actionSchema>;
 export type ActionName = Action['action'];
+export type TaskAction = Extract<Action, { pool: string }>;
 
 /** An action that is not possible in the current state. The page shows the message. */
 export class ImpossibleAction extends Error {}
@@ -44,6 +59,11 @@ export interface ConsoleSource {
     readonly names: () => readonly string[];
     /** Reads the current state of a cluster. @throws TenureError */
     readonly read: (name: string) => Promise<ClusterView>;
+  };
+  /** Present if the source can show tasks. */
+  readonly tasks?: {
+    /** @returns undefined if the source does not know the pool. @throws TenureError */
+    readonly read: (query: TasksQuery) => Promise<TasksView | undefined>;
   };
   /** Present if the source can show a cell. */
   readonly cell?: {

@@ -11,8 +11,10 @@ import type { EmitEvent } from './console-events.js';
 import { type Action, type ActionName, type ConsoleSource, ImpossibleAction } from './console-source.js';
 import type { ReadHistory } from './earlier-terms.js';
 import type { ElectionTracker } from './election-tracker.js';
+import type { TasksQuery } from './tasks-view.js';
 import { WatchedCluster } from './watched-cluster.js';
 import { describeFailure, WatchedElection } from './watched-election.js';
+import type { WatchedPool } from './watched-pool.js';
 
 const DISCOVER_MS = 30_000;
 const MAX_ELECTIONS = 200;
@@ -43,7 +45,7 @@ export function tableSource(options: TableSourceOptions): TableSource {
 
 export class TableSource implements ConsoleSource {
   readonly title: string;
-  readonly actions: readonly ActionName[] = ['challenge', 'transfer', 'revoke'];
+  readonly actions: readonly ActionName[] = ['challenge', 'transfer', 'revoke', 'retry', 'retryAll'];
   readonly toBegin: string;
   /** Clusters are discovered through their registrars' elections. */
   readonly clusters = {
@@ -52,12 +54,9 @@ export class TableSource implements ConsoleSource {
       const elections = [...this.#watches.keys()].filter((name) => name.startsWith(prefix));
       return elections.map((name) => name.slice(prefix.length));
     },
-    read: async (name: string) => {
-      const cluster = this.#clusters.get(name) ?? new WatchedCluster({ ...this.#table, name });
-      this.#clusters.set(name, cluster);
-      return cluster.read();
-    },
+    read: async (name: string) => this.#cluster(name).read(),
   };
+  readonly tasks = { read: async (query: TasksQuery) => (await this.#pool(query))?.read(query) };
   readonly #watches = new Map<string, WatchedElection>();
   readonly #clusters = new Map<string, WatchedCluster>();
   readonly #stop = new AbortController();
@@ -92,6 +91,11 @@ export class TableSource implements ConsoleSource {
   }
 
   async act(action: Action): Promise<string> {
+    if ('pool' in action) {
+      const pool = await this.#pool(action);
+      if (pool !== undefined) return pool.act(action);
+      throw new ImpossibleAction(`The console does not watch a pool ${show(`${action.cluster}/${action.pool}`)}.`);
+    }
     const watch = this.#watches.get(action.election);
     if (watch === undefined) throw new ImpossibleAction(`The console does not watch an election "${action.election}".`);
     switch (action.action) {
@@ -114,6 +118,16 @@ export class TableSource implements ConsoleSource {
   get #table(): Pick<TableSourceOptions, 'tableName' | 'client'> {
     const { tableName, client } = this.options;
     return { tableName, ...(client && { client }) };
+  }
+
+  #cluster(name: string): WatchedCluster {
+    const cluster = this.#clusters.get(name) ?? new WatchedCluster({ ...this.#table, name });
+    this.#clusters.set(name, cluster);
+    return cluster;
+  }
+
+  async #pool({ cluster, pool }: Pick<TasksQuery, 'cluster' | 'pool'>): Promise<WatchedPool | undefined> {
+    return this.clusters.names().includes(cluster) ? this.#cluster(cluster).pool(pool) : undefined;
   }
 
   #election(name: string): Election {

@@ -6,9 +6,11 @@ import { isLive } from '../cluster/member.js';
 import type { AnyDynamoDBClient } from '../dynamo/client.js';
 import { electionKeys } from '../lease/key.js';
 import { listPools, Workforce } from '../workforce/index.js';
+import { countFailures } from '../workforce/overview.js';
 import { assignerElectionOf } from '../workforce/worker.js';
 import type { ClusterView, LeaderView, PoolView } from './cluster-view.js';
 import { describeFailure } from './watched-election.js';
+import { WatchedPool } from './watched-pool.js';
 
 /** Requests within this time share one result. */
 const FRESH_MS = 1_000;
@@ -18,7 +20,7 @@ const MAX_COUNTED = 100;
 export class WatchedCluster {
   readonly #cluster: Cluster;
   readonly #expiry: Expiry;
-  readonly #pools = new Map<string, Workforce>();
+  readonly #pools = new Map<string, WatchedPool>();
   #brake = false;
   #reading: Promise<ClusterView> | undefined;
   #last: ClusterView | undefined;
@@ -41,6 +43,13 @@ export class WatchedCluster {
       this.#reading = undefined;
     });
     return this.#reading;
+  }
+
+  /** @returns undefined if the cluster has no such pool */
+  async pool(name: string): Promise<WatchedPool | undefined> {
+    if (this.#pools.has(name)) return this.#pools.get(name);
+    const known = (await listPools(this.#cluster)).find((pool) => pool.name === name);
+    return known && this.#open(known);
   }
 
   async close(): Promise<void> {
@@ -79,13 +88,22 @@ export class WatchedCluster {
     return Promise.all(pools.map((pool) => this.#pool(pool)));
   }
 
+  #open(known: { name: string; tableName: string }): WatchedPool {
+    const pool = this.#pools.get(known.name) ?? new WatchedPool(new Workforce({ cluster: this.#cluster, ...known }));
+    this.#pools.set(known.name, pool);
+    return pool;
+  }
+
   /** Tasks are in a separate table. If it cannot be read, the rest of the cluster is still shown. */
   async #pool({ name, tableName }: { name: string; tableName: string }): Promise<PoolView> {
     try {
-      const pool = this.#pools.get(name) ?? new Workforce({ cluster: this.#cluster, name, tableName });
-      this.#pools.set(name, pool);
-      const leader = await this.#leader(assignerElectionOf(this.#cluster.name, name));
-      return { name, leader, lanes: await pool.lanes({ max: MAX_COUNTED }) };
+      const { workforce } = this.#open({ name, tableName });
+      const [leader, lanes, counts] = await Promise.all([
+        this.#leader(assignerElectionOf(this.#cluster.name, name)),
+        workforce.lanes({ max: MAX_COUNTED }),
+        countFailures(workforce.context),
+      ]);
+      return { name, leader, lanes, counts };
     } catch (error) {
       return { name, lanes: [], trouble: describeFailure(error) };
     }

@@ -38,15 +38,20 @@ export async function sendAction(token, action) {
 
 /** Asks the operator to confirm a revoke, and whether the leader is confirmed dead. */
 export function confirmRevoke({ holder, term }, then) {
-  const dialog = byId('confirm');
   const dead = byId('dead');
   dead.checked = false;
-  setText(byId('confirm-title'), `Revoke ${holder}, leader of term ${term}?`);
+  confirm(`Revoke ${holder}, leader of term ${term}?`, () => then(dead.checked));
+}
+
+/** Opens the page's dialog, and calls `then` if the operator confirms. */
+export function confirm(question, then) {
+  const dialog = byId('confirm');
+  setText(byId('confirm-title'), question);
   dialog.returnValue = 'cancel';
   dialog.addEventListener(
     'close',
     () => {
-      if (dialog.returnValue === 'revoke') then(dead.checked);
+      if (dialog.returnValue === byId('confirm-yes').value) then();
     },
     { once: true },
   );

@@ -1,5 +1,6 @@
 /** The summary and the member table of the cluster page. */
 import { byId, clock, element, moment, setText, span } from './format.js';
+import { describeFailures } from './task-counts.js';
 
 /** A larger cluster is truncated. */
 const MAX_ROWS = 300;
@@ -12,7 +13,8 @@ export function showSummary(cluster, now, trouble) {
   const isKnown = trouble === undefined;
   const headline = cluster === undefined ? 'There is no cluster yet' : count(cluster.members.length, 'member');
   const seen = cluster === undefined ? 'Unknown' : `Unknown. Last seen ${clock(cluster.readAt)}: ${headline}`;
-  byId('summary').dataset.state = !isKnown ? 'unknown' : cluster?.brake ? 'vacant' : 'led';
+  const needsAttention = cluster !== undefined && (cluster.brake || poolProblems(cluster).length > 0);
+  byId('summary').dataset.state = !isKnown ? 'unknown' : needsAttention ? 'vacant' : 'led';
   setText(byId('name'), cluster === undefined ? 'Cluster' : `Cluster ${cluster.name}`);
   setText(byId('headline'), isKnown ? headline : seen);
   setText(byId('why'), trouble ?? why(cluster));
@@ -24,23 +26,34 @@ export function showSummary(cluster, now, trouble) {
   setText(byId('read'), `${clock(readAt)}, ${span(now - readAt)} ago`);
 }
 
-/** Counts the members by status. */
-function statusesOf({ members }) {
+/** A sentence for each pool that has failed or dead tasks, or whose tasks are unknown. */
+function poolProblems({ pools }) {
+  return pools.flatMap(({ name, counts, trouble }) => {
+    if (trouble !== undefined) return `Pool ${name} cannot be read.`;
+    const failures = describeFailures(counts);
+    return failures ? `Pool ${name} has ${failures}.` : [];
+  });
+}
+
+/** Counts the members by status. It says "All up" only if nothing else is wrong. */
+function statusesOf({ members }, isWell) {
   const parts = ['up', 'starting', 'draining', 'down', 'silent'].flatMap((status) => {
     const n = members.filter((member) => statusOf(member) === status).length;
     return n === 0 ? [] : `${n} ${status}`;
   });
-  return parts.length === 1 ? `All ${statusOf(members[0])}.` : parts.length > 1 && `${parts.join(', ')}.`;
+  return parts.length === 1 && isWell ? `All ${statusOf(members[0])}.` : parts.length > 0 && `${parts.join(', ')}.`;
 }
 
 function why(cluster) {
   if (cluster === undefined) return 'A cluster is created when its first member joins.';
   const { brake, unreadable } = cluster;
+  const problems = poolProblems(cluster);
   const notes = [
-    statusesOf(cluster),
+    statusesOf(cluster, problems.length === 0),
     brake &&
       'Many members are unresponsive at once, which usually means a network failure, so expiry is suspended or slowed.',
     unreadable > 0 && `The records of ${count(unreadable, 'member')} cannot be read.`,
+    ...problems,
   ];
   return notes.filter(Boolean).join(' ');
 }

@@ -16,7 +16,7 @@ const restartPolling = startPolling({
     showClusters(last?.clusters ?? [], cluster?.name, choose);
     showSummary(cluster, now, why);
     showMembers(cluster);
-    showPools(cluster?.pools ?? []);
+    showPools(cluster?.name, cluster?.pools ?? []);
   },
 });
 

@@ -6,7 +6,7 @@ import { byId, setText } from './format.js';
  * @param address returns the path and the query to request
  * @param everyMs the polling interval
  * @param render receives the last successful response, the console's time, and the reason if the data is stale
- * @returns a function that discards the data and polls again, for when the address has changed
+ * @returns a function that polls again at once, for when the address has changed. It discards the data unless `keep` is set
  */
 export function startPolling({ address, everyMs, render }) {
   const token = takeToken();
@@ -60,8 +60,9 @@ export function startPolling({ address, everyMs, render }) {
   document.addEventListener('visibilitychange', poll);
   setInterval(() => last && draw(), 500);
   poll();
-  return () => {
-    last = undefined;
+  return ({ keep = false } = {}) => {
+    if (keep) draw();
+    else last = undefined;
     poll();
   };
 }

@@ -1,5 +1,6 @@
 /** Renders a cluster's pools: each worker's lanes and open tasks. */
 import { byId, element, moment, setText, span } from './format.js';
+import { describeFailures, tasksUrl } from './task-counts.js';
 
 const SVG = 'http://www.w3.org/2000/svg';
 /** Lanes per line. */
@@ -13,13 +14,14 @@ const UNASSIGNED = '';
 /** The time at which this page first saw each lane with its current owner. */
 const assignedAt = new Map();
 
-export function showPools(pools) {
+export function showPools(cluster, pools) {
   const host = byId('pools');
   byId('legend').hidden = pools.length === 0;
   const cards = new Map([...host.children].map((card) => [card.dataset.pool, card]));
   const wanted = pools.map((pool) => {
     const card = cards.get(pool.name) ?? newCard(pool.name);
     showPool(card, pool);
+    showFailures(card.querySelector('a'), cluster, pool);
     return card;
   });
   if (wanted.length !== host.children.length || wanted.some((card, n) => card !== host.children[n])) {
@@ -30,10 +32,24 @@ export function showPools(pools) {
 function newCard(name) {
   const title = element('h2', { textContent: `Pool ${name}`, id: `pool-${name}` });
   const parts = [element('p', { className: 'tasks' }), element('ul', { className: 'workers' })];
-  const card = element('section', { className: 'card' }, element('div', { className: 'head' }, title), ...parts);
+  const card = element(
+    'section',
+    { className: 'card' },
+    element('div', { className: 'head' }, title, element('a')),
+    ...parts,
+  );
   card.setAttribute('aria-labelledby', title.id);
   card.dataset.pool = name;
   return card;
+}
+
+/** The link to the tasks page, which names the failures if there are any. */
+function showFailures(link, cluster, { name, counts }) {
+  const failures = describeFailures(counts);
+  const state = counts?.failed === 0 && counts.dead > 0 ? 'dead' : 'failed';
+  link.href = tasksUrl({ cluster, pool: name, state });
+  link.toggleAttribute('data-bad', failures !== '');
+  setText(link, failures || 'Tasks');
 }
 
 function showPool(card, { name, leader, lanes, trouble }) {

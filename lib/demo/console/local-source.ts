@@ -83,6 +83,7 @@ class LocalSource implements ConsoleSource {
     if (action.action === 'challenge' || action.action === 'transfer' || action.action === 'revoke') {
       return this.#table.act(action);
     }
+    if ('pool' in action) return this.#table.act(action);
     if (action.election !== this.#name) throw new ImpossibleAction(`The demo's election is "${this.#name}".`);
     if (action.action === 'add') return this.#add();
     const candidate = this.#group.all.find(({ id }) => id === action.id);

@@ -50,6 +50,7 @@ describe.skipIf(chromium === undefined)('the page of a cluster', () => {
     const page = await open();
     expect(await page.textContent('#headline')).toBe('7 members');
     expect(await page.textContent('#why')).toMatch(/^3 up, 1 starting, 1 draining, 1 down, 1 silent\. Many members/);
+    expect(await page.textContent('#why')).toContain('Pool stuck cannot be read.');
     expect(await page.textContent('#registrar')).toMatch(/^web-1, since/);
     expect(await page.textContent('#brake')).toBe('on');
     const rows = await page.locator('.members tbody tr').allTextContents();

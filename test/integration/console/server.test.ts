@@ -120,7 +120,7 @@ describe.concurrent('the stream', () => {
   test('says whether this page may act', async () => {
     const [hello] = await read(`/events?token=${TOKEN}`, (all) => all.length > 0);
     expect(hello?.data.mayAct).toBe(true);
-    expect(hello?.data.actions).toEqual(['challenge', 'transfer', 'revoke']);
+    expect(hello?.data.actions).toEqual(['challenge', 'transfer', 'revoke', 'retry', 'retryAll']);
   });
 
   test('does not leak the owner token of a challenge', async () => {

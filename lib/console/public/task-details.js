@@ -1,0 +1,37 @@
+/** Renders one task: its state, payload, error and earlier outcomes. */
+import { byId, element, moment, setText } from './format.js';
+
+let shown = '';
+
+/**
+ * Redraws only when the task has changed, to preserve the user's selection.
+ * @param task undefined while it is loading
+ */
+export function showTask(key, task) {
+  byId('task').hidden = key === undefined;
+  const state = JSON.stringify({ key, task });
+  if (key === undefined || state === shown) return;
+  shown = state;
+  setText(byId('task-title'), `Task ${key}`);
+  const note = task === undefined ? 'Loading…' : task.problem;
+  byId('details').replaceChildren(...(note === undefined ? detailsOf(task) : [element('p', {}, note)]));
+}
+
+function detailsOf({ state, endedAt, worker, tries, deaths, retries, texts }) {
+  const facts = [
+    ['State', state === 'open' ? (worker === undefined ? 'waiting' : 'running') : state],
+    ['Ended', endedAt && moment(endedAt)],
+    ['Worker', worker],
+    ['Failed tries', tries],
+    ['Workers lost', deaths],
+    ['Retries by an operator', retries],
+  ];
+  const terms = facts
+    .filter(([, value]) => value)
+    .map(([name, value]) => element('div', {}, element('dt', {}, name), element('dd', {}, `${value}`)));
+  const blocks = texts.flatMap(({ title, at, text }) => [
+    element('h3', {}, at === undefined ? title : `${title}, ${moment(at)}`),
+    element('pre', {}, text),
+  ]);
+  return [element('dl', { className: 'facts' }, ...terms), ...blocks];
+}

@@ -1,0 +1,144 @@
+/** The tasks page: a pool's failed and dead tasks, and the buttons that retry them. */
+
+import { confirm, sendAction, showResult, takeToken } from './actions.js';
+import { byId, clock, element, enable, moment, setText, span } from './format.js';
+import { startPolling } from './poll.js';
+import { countOf, describeFailures, tasksUrl } from './task-counts.js';
+import { showTask } from './task-details.js';
+import { initTheme } from './theme.js';
+
+const token = takeToken();
+const params = new URLSearchParams(location.search);
+const [cluster, pool] = ['cluster', 'pool'].map((name) => params.get(name) ?? '');
+/** What the page shows. It is kept in the URL, so that a link leads to the same task. */
+let query = defined({
+  cluster,
+  pool,
+  state: params.get('state') ?? 'failed',
+  cursor: params.get('cursor'),
+  key: params.get('key'),
+});
+let isActing = false;
+/** The task that `query.key` names, once it has loaded. */
+let task;
+/** The rows of the list, as JSON. */
+let shown = '';
+
+const refresh = startPolling({
+  address: () => ['/tasks', query],
+  everyMs: 3_000,
+  render(last, now, why) {
+    const view = last?.tasks;
+    showSummary(view, now, why);
+    showList(view?.state === query.state ? view : undefined);
+    task = view?.key === query.key ? view?.task : undefined;
+    showTask(query.key, task);
+    const canAct = last?.mayAct === true && why === undefined && !isActing;
+    byId('readonly').hidden = last?.mayAct !== false;
+    enable(byId('retry-all'), canAct && view.counts[query.state] > 0);
+    enable(byId('retry'), canAct && ['failed', 'dead'].includes(task?.state));
+    for (const button of byId('list').querySelectorAll('button')) enable(button, canAct);
+  },
+});
+
+function defined(all) {
+  return Object.fromEntries(Object.entries(all).filter(([, value]) => value));
+}
+
+function go(changes) {
+  query = defined({ ...query, ...changes });
+  history.replaceState(null, '', tasksUrl(query));
+  refresh({ keep: true });
+  if (changes.key) byId('task').focus();
+}
+
+function showSummary(view, now, trouble) {
+  const failures = describeFailures(view?.counts);
+  const headline = failures || 'No failed or dead tasks';
+  const seen = view === undefined ? 'Unknown' : `Unknown. Last seen ${clock(view.readAt)}: ${headline}`;
+  const isKnown = trouble === undefined && view !== undefined;
+  byId('summary').dataset.state = !isKnown ? 'unknown' : failures ? 'vacant' : 'led';
+  setText(byId('headline'), isKnown ? headline : seen);
+  const meaning = 'The handler of a failed task threw. The workers of a dead task crashed. Both wait for a retry.';
+  setText(byId('why'), trouble ?? (failures && meaning));
+  if (view === undefined) return;
+  for (const state of ['open', 'failed', 'dead']) setText(byId(`count-${state}`), countOf(view.counts, state));
+  setText(byId('read'), `${clock(view.readAt)}, ${span(now - view.readAt)} ago`);
+}
+
+/** Keeps the rows that have not changed, to preserve the user's focus and selection. */
+function showList(view) {
+  const { state, cursor } = query;
+  for (const button of byId('states').children) button.setAttribute('aria-pressed', `${button.value === state}`);
+  setText(byId('retry-all'), `Retry all ${state}`);
+  const { rows = [], next, unreadable = 0 } = view ?? {};
+  const notes = [
+    view !== undefined && rows.length === 0 && `No ${cursor || next ? 'more ' : ''}${state} tasks.`,
+    unreadable > 0 && `Malformed tasks that are not listed: ${unreadable}.`,
+  ];
+  setText(byId('note'), notes.filter(Boolean).join(' '));
+  byId('newest').hidden = cursor === undefined;
+  Object.assign(byId('older'), { hidden: next === undefined, value: next ?? '' });
+  byId('list').hidden = rows.length === 0;
+  const ids = rows.map((row) => JSON.stringify([state, row]));
+  if (ids.join() === shown) return;
+  shown = ids.join();
+  const [body] = byId('list').tBodies;
+  for (const line of [...body.children]) if (!ids.includes(line.dataset.id)) line.remove();
+  for (const [n, id] of ids.entries()) {
+    if (body.children[n]?.dataset.id !== id) body.insertBefore(rowOf(rows[n], id), body.children[n] ?? null);
+  }
+  while (body.children.length > ids.length) body.lastChild.remove();
+}
+
+function rowOf({ key, endedAt, error = '–', retries = 0 }, id) {
+  const link = element('a', { href: tasksUrl({ cluster, pool, state: query.state, key }) }, key);
+  link.addEventListener('click', (event) => {
+    if (event.ctrlKey || event.metaKey || event.shiftKey) return;
+    event.preventDefault();
+    go({ key });
+  });
+  const retry = element('button', { type: 'button', className: 'quiet', ariaLabel: `Retry ${key}` }, 'Retry');
+  onPress(retry, () => act({ action: 'retry', key, retries }));
+  const cells = [endedAt === undefined ? '–' : moment(endedAt), error, retry].map((one) => element('td', {}, one));
+  const line = element('tr', {}, element('th', { scope: 'row' }, link), ...cells);
+  line.dataset.id = id;
+  return line;
+}
+
+/** A button that has the focus is only marked as disabled, and still receives clicks. */
+function onPress(button, then) {
+  button.addEventListener('click', () => button.ariaDisabled === 'true' || then());
+}
+
+async function act(action) {
+  isActing = true;
+  const sent = sendAction(token, { ...action, cluster, pool });
+  showResult('Retrying…');
+  refresh({ keep: true });
+  await sent;
+  isActing = false;
+  refresh({ keep: true });
+}
+
+onPress(byId('retry'), () => act({ action: 'retry', key: query.key, retries: task.retries ?? 0 }));
+onPress(byId('retry-all'), () => {
+  const { state } = query;
+  confirm(`Retry all ${state} tasks of ${cluster}/${pool}?`, () => act({ action: 'retryAll', state }));
+});
+for (const button of byId('states').children) onPress(button, () => go({ state: button.value, cursor: undefined }));
+onPress(byId('older'), () => go({ cursor: byId('older').value }));
+onPress(byId('newest'), () => go({ cursor: undefined }));
+onPress(byId('close'), () => {
+  go({ key: undefined });
+  byId('key').focus();
+});
+byId('find').addEventListener('submit', (event) => {
+  event.preventDefault();
+  go({ key: byId('key').value });
+});
+
+setText(byId('name'), `Pool ${cluster}/${pool}`);
+document.title = `Tasks of ${cluster}/${pool} – Tenure`;
+byId('to-cluster').search = new URLSearchParams({ cluster });
+initTheme(byId('theme'));

@@ -1,0 +1,69 @@
+/** The JSON that the tasks page receives. Users' text arrives as strings, with invisible characters escaped. */
+import type { JsonText } from '../base/json-text.js';
+import { escapeInvisible, plainText } from '../base/plain-text.js';
+import type { RetryableState, TaskCounts, TaskView } from '../workforce/index.js';
+
+/** What the page asks for: one page of a list, and optionally one task. */
+export interface TasksQuery {
+  readonly cluster: string;
+  readonly pool: string;
+  readonly state: RetryableState;
+  readonly cursor?: string | undefined;
+  readonly key?: string | undefined;
+  /** Whether the reader has the token. Others see errors, but no payloads or results. */
+  readonly withData: boolean;
+}
+
+type RawTask = TaskView<JsonText, JsonText>;
+type TaskRow = Pick<TaskView, 'key' | 'endedAt' | 'error' | 'retries'>;
+
+interface TaskDetails extends Pick<TaskView, 'state' | 'endedAt' | 'worker' | 'tries' | 'deaths' | 'retries'> {
+  /** The payload, the error and so on. `at` is epoch ms. */
+  readonly texts: readonly { readonly title: string; readonly text: string; readonly at?: number | undefined }[];
+}
+
+export interface TasksView extends Pick<TasksQuery, 'state' | 'key'> {
+  /** On the console's clock. */
+  readonly readAt: number;
+  readonly counts: TaskCounts;
+  readonly rows: readonly TaskRow[];
+  /** The cursor of the next page, if there is one. */
+  readonly next: string | undefined;
+  /** The number of malformed tasks on this page. */
+  readonly unreadable: number;
+  /** The task that `key` names, or why it cannot be shown. */
+  readonly task: TaskDetails | { readonly problem: string } | undefined;
+}
+
+const MAX_ROW_ERROR_CHARS = 160;
+
+export const rowOf = ({ key, endedAt, error, retries }: RawTask): TaskRow => ({
+  key,
+  ...(endedAt !== undefined && { endedAt }),
+  ...(retries !== undefined && { retries }),
+  error: error && plainText(error.trim().replace(/\s+/g, ' '), MAX_ROW_ERROR_CHARS),
+});
+
+export function detailsOf(task: RawTask, withData: boolean): TaskDetails {
+  const { state, endedAt, worker, tries, deaths, retries, payload, value, error, earlier = [] } = task;
+  const shown = (json: JsonText | undefined) => json && (withData ? json.text : 'Hidden on the read-only page.');
+  const all: { title: string; text: string | undefined; at?: number | undefined }[] = [
+    { title: state === 'open' || state === 'done' ? 'Last error' : 'Error', text: error },
+    { title: 'Result', text: shown(value) },
+    { title: 'Payload', text: shown(payload) },
+    ...earlier.toReversed().map((one) => ({
+      title: `Earlier outcome: ${one.state}`,
+      text: one.error ?? 'No error was recorded.',
+      at: one.endedAt,
+    })),
+  ];
+  return {
+    ...{ state, tries, deaths, worker: worker && plainText(worker) },
+    ...(endedAt !== undefined && { endedAt }),
+    ...(retries !== undefined && { retries }),
+    texts: all.flatMap(({ text, ...rest }) => (text === undefined ? [] : { ...rest, text: visible(text) })),
+  };
+}
+
+/** Keeps line breaks and tabs, as in a stack trace. */
+const visible = (text: string): string => text.replaceAll('\r\n', '\n').replace(/[^\n\t]+/g, escapeInvisible);

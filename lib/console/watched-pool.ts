@@ -1,0 +1,65 @@
+/** Reads and retries the failed and dead tasks of a pool. It reads only when a page asks. */
+import type { Workforce } from '../workforce/index.js';
+import { ImpossibleAction, type TaskAction } from './console-source.js';
+import { detailsOf, rowOf, type TasksQuery, type TasksView } from './tasks-view.js';
+import { describeFailure } from './watched-election.js';
+
+/** Requests within this time share one count, which takes a query per lane. */
+const FRESH_MS = 1_000;
+const ROWS_PER_PAGE = 25;
+
+export class WatchedPool {
+  #counted: { readonly at: number; readonly counts: Promise<TasksView['counts']> } | undefined;
+  readonly #closed = new AbortController();
+
+  constructor(readonly workforce: Workforce) {}
+
+  /** @throws TenureError if the tasks cannot be listed */
+  async read({ state, cursor, key, withData }: TasksQuery): Promise<TasksView> {
+    const { wall, mono } = this.workforce.context.cluster.clock.now();
+    if (this.#counted === undefined || mono - this.#counted.at >= FRESH_MS) {
+      this.#counted = { at: mono, counts: this.workforce.counts() };
+    }
+    const [counts, list, task] = await Promise.all([
+      this.#counted.counts,
+      this.workforce.list({ state, cursor, max: ROWS_PER_PAGE, raw: true }),
+      key === undefined ? undefined : this.#task(key, withData),
+    ]);
+    const rows = list.tasks.map(rowOf);
+    return { state, key, readAt: wall, counts, rows, next: list.cursor, unreadable: list.malformed.length, task };
+  }
+
+  /** @returns a description of the result. @throws ImpossibleAction, TenureError */
+  async act(action: TaskAction): Promise<string> {
+    try {
+      if (action.action === 'retryAll') {
+        const { state } = action;
+        const { retried, malformed } = await this.workforce.retryAll({ state, signal: this.#closed.signal });
+        const skipped = malformed.length > 0 ? `, and skipped ${malformed.length} malformed` : '';
+        return `retried ${retried.toLocaleString('en-US')} ${state} ${retried === 1 ? 'task' : 'tasks'}${skipped}`;
+      }
+      const { key, retries } = action;
+      if (await this.workforce.retry(key, { retries })) return `retried ${key}`;
+      throw new ImpossibleAction(`${key} was not retried: it has been retried meanwhile, or it has expired.`);
+    } finally {
+      this.#counted = undefined;
+    }
+  }
+
+  close(): Promise<void> {
+    this.#closed.abort(new ImpossibleAction('The console closed before it had retried all tasks.'));
+    return this.workforce.close();
+  }
+
+  /** A mistyped key or a malformed task does not hide the list. */
+  async #task(key: string, withData: boolean): Promise<TasksView['task']> {
+    try {
+      const task = await this.workforce.get(key, { raw: true });
+      return task === undefined
+        ? { problem: 'There is no such task. It may have expired.' }
+        : detailsOf(task, withData);
+    } catch (error) {
+      return { problem: `The task cannot be read: ${describeFailure(error)}` };
+    }
+  }
+}

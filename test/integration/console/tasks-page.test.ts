@@ -1,0 +1,164 @@
+/** The tasks page in a real browser, on a real table: an operator finds failed tasks, reads them and retries them. */
+import { randomBytes } from 'node:crypto';
+import type { Page } from 'playwright-core';
+import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
+import { Cluster } from '../../../lib/cluster/index.js';
+import { type Console, startConsole, tableSource } from '../../../lib/console/console.js';
+import { TenureError } from '../../../lib/index.js';
+import { createWorkTable, JsonText, Workforce } from '../../../lib/workforce/index.js';
+import { freshTable } from '../../support/table.js';
+import { until } from '../../support/until.js';
+import { axeViolations } from './axe.js';
+import { findChromium } from './browser.js';
+import { badContrasts } from './contrast.js';
+import { type PageSettings, Pages } from './pages.js';
+import { HOSTILE } from './sample-cluster.js';
+import { TOKEN } from './test-group.js';
+
+const chromium = findChromium();
+/** One more page than the first. */
+const FAILED = 27;
+const KEY = `${HOSTILE}&state=dead#`;
+const PAYLOAD = `{"order":1234567890123456789,"note":${JSON.stringify(HOSTILE)}}`;
+
+let cluster: Cluster;
+let pool: Workforce;
+let shown: Console;
+let pages: Pages;
+let isDown = false;
+
+const open = (query: Record<string, string>, settings?: PageSettings): Promise<Page> =>
+  pages.open(
+    `${shown.viewUrl}tasks.html?${new URLSearchParams({ cluster: 'shop', pool: 'mail', ...query })}`,
+    settings,
+  );
+
+const waitForText = (page: Page, selector: string, text: string) =>
+  until(`${selector} to show "${text}"`, async () => (await page.textContent(selector))?.includes(text));
+
+describe.skipIf(chromium === undefined)('the page of tasks', () => {
+  beforeAll(async () => {
+    const { client, tableName } = await freshTable();
+    const workTable = `work-${randomBytes(4).toString('hex')}`;
+    await createWorkTable({ client, tableName: workTable });
+    cluster = new Cluster({ name: 'shop', tableName, client, leaseMs: 300_000 });
+    pool = new Workforce({ cluster, name: 'mail', tableName: workTable, lanes: 2 });
+    await pool.scatter(Array.from({ length: FAILED - 1 }, (_, n) => ({ key: `mail-${n}`, payload: n, maxTries: 1 })));
+    const worker = pool.work(await cluster.join({ id: 'ada' }), ({ key }) => {
+      const cause = new Error('connect ECONNREFUSED 10.0.0.25:587');
+      throw key === KEY ? new Error(`${HOSTILE}\u202e`) : new Error('The mail server is away', { cause });
+    });
+    await until('the failures', async () => (await pool.counts()).failed === FAILED - 1);
+    await pool.submit(new JsonText(PAYLOAD), { key: KEY, maxTries: 1 });
+    await until('the last failure', async () => (await pool.counts()).failed === FAILED);
+    await worker.close();
+
+    const source = tableSource({ tableName, client, elections: ['cluster.shop'] });
+    const { read } = source.tasks;
+    source.tasks.read = (query) => (isDown ? Promise.reject(new TenureError('RequestFailed', 'down')) : read(query));
+    shown = await startConsole({ source, port: 0, token: TOKEN });
+    pages = await Pages.start(chromium!);
+  });
+
+  afterEach(async () => {
+    isDown = false;
+    await pages.clear();
+  });
+
+  afterAll(async () => {
+    await pages?.close();
+    await shown?.close();
+    await pool?.close();
+    await cluster?.close();
+  });
+
+  test("the cluster's page names the failures and leads to them, and users' text stays text", async () => {
+    const page = await pages.open(`${shown.viewUrl}cluster.html?token=${TOKEN}`);
+    await waitForText(page, '#why', '1 up. Pool mail has 27 failed tasks.');
+    await page.getByRole('link', { name: '27 failed tasks' }).click();
+    await waitForText(page, '#headline', '27 failed tasks');
+    expect(await page.locator('#list tbody tr').count()).toBe(25);
+    await page.getByRole('link', { name: KEY }).click();
+    await waitForText(page, '#details', PAYLOAD);
+    expect(await page.textContent('#details')).toContain(`${HOSTILE}\\u202e`);
+    expect(await page.textContent('#task-title')).toBe(`Task ${KEY}`);
+    expect(new URL(page.url()).searchParams.get('key')).toBe(KEY);
+    expect(await page.locator('main img').count()).toBe(0);
+
+    await page.click('#older');
+    await until('the second page', async () => (await page.locator('#list tbody tr').count()) === 2);
+    await page.click('#states [value="dead"]');
+    await waitForText(page, '#note', 'No dead tasks.');
+    await page.fill('#key', 'mail-99');
+    await page.keyboard.press('Enter');
+    await waitForText(page, '#details', 'There is no such task.');
+  });
+
+  test.each(['light', 'dark'] as const)(
+    '%s: passes axe, has enough contrast, and does not overflow',
+    async (colorScheme) => {
+      const page = await open({ token: TOKEN, key: KEY }, { colorScheme, viewport: { width: 390, height: 844 } });
+      await waitForText(page, '#details', PAYLOAD);
+      expect(await axeViolations(page)).toEqual([]);
+      expect((await badContrasts(page)).bad).toEqual([]);
+      expect(await page.evaluate('document.documentElement.scrollWidth')).toBeLessThanOrEqual(390);
+    },
+  );
+
+  test('without the token, it shows no payload and retries nothing', async () => {
+    const page = await open({ key: KEY });
+    await waitForText(page, '#details', 'Hidden on the read-only page.');
+    expect(await page.isVisible('#readonly')).toBe(true);
+    expect(await page.locator('#retry:enabled, #retry-all:enabled, #list button:enabled').count()).toBe(0);
+    const query = new URLSearchParams({ cluster: 'shop', pool: 'mail', key: KEY });
+    expect(await (await fetch(`${shown.viewUrl}tasks?${query}`)).text()).not.toContain('1234567890');
+    expect((await post({ action: 'retryAll', state: 'failed' }, 'a-wrong-token-0123456789')).status).toBe(401);
+    expect((await pool.counts()).failed).toBe(FAILED);
+  });
+
+  test('refuses an unknown pool or state, and a retry from a stale page', async () => {
+    const statusOf = async (query: string) => (await fetch(`${shown.viewUrl}tasks?${query}`)).status;
+    expect(await statusOf('cluster=shop&pool=none')).toBe(404);
+    expect(await statusOf('cluster=bank&pool=mail')).toBe(404);
+    expect(await statusOf('cluster=shop&pool=mail&state=done')).toBe(400);
+    expect((await post({ action: 'retry', key: KEY, retries: 1 })).status).toBe(409);
+    expect((await post({ action: 'retryAll', pool: 'none', state: 'failed' })).status).toBe(409);
+  });
+
+  test('disables the buttons while the table does not answer', async () => {
+    const page = await open({ token: TOKEN });
+    await page.waitForSelector('#retry-all:enabled');
+    isDown = true;
+    await waitForText(page, '#why', 'the table does not answer');
+    expect(await page.textContent('#headline')).toMatch(/^Unknown\. Last seen .*: 27 failed tasks$/);
+    expect(await page.locator('#retry-all:enabled, #list button:enabled').count()).toBe(0);
+  });
+
+  // This test is last, because it retries the tasks.
+  test('retries one task, and all of them after a confirmation', async () => {
+    const page = await open({ token: TOKEN, key: KEY });
+    await page.getByRole('button', { name: `Retry ${KEY}` }).click();
+    await waitForText(page, '#said', `Done: retried ${KEY}.`);
+    await waitForText(page, '#details', 'Earlier outcome: failed');
+    expect(await pool.get(KEY)).toMatchObject({ state: 'open', retries: 1 });
+
+    await page.click('#retry-all');
+    await page.click('#confirm [value="cancel"]');
+    await page.click('#retry-all');
+    expect(await page.textContent('#confirm-title')).toBe('Retry all failed tasks of shop/mail?');
+    expect(await pool.get('mail-0')).toMatchObject({ state: 'failed' });
+    await page.click('#confirm-yes');
+    await waitForText(page, '#said', 'Done: retried 26 failed tasks.');
+    await waitForText(page, '#headline', 'No failed or dead tasks');
+    await page.click('#to-cluster');
+    await waitForText(page, '#why', 'All up.');
+  });
+});
+
+function post(action: object, token = TOKEN): Promise<Response> {
+  return fetch(`${shown.viewUrl}actions`, {
+    method: 'POST',
+    headers: { authorization: `Bearer ${token}`, 'content-type': 'application/json' },
+    body: JSON.stringify({ cluster: 'shop', pool: 'mail', ...action }),
+  });
+}
