@@ -3,8 +3,8 @@
  * exist only here. Spin must catch each within its bounds, and Quint's random traces where they can.
  */
 
-/** Spin's models: the election, the movement of a lane between workers, and gateways appending to a cell's log. */
-export type Model = 'tenure.pml' | 'lanes.pml' | 'cell.pml';
+/** Spin's models: the election, the movement of a lane between workers, the claims on a task, and gateways appending to a cell's log. */
+export type Model = 'tenure.pml' | 'lanes.pml' | 'claims.pml' | 'cell.pml';
 
 /** The bounds of a Spin run, as the model's macros. */
 export type Bounds = Readonly<Record<string, number>>;
@@ -23,6 +23,10 @@ const LANES: Bounds = { LEASE: 2, REVISIONS: 4 };
 /** The bounds of the lane model. */
 const lanes = (number: number, name: string, more: Bounds = {}): ModelMutant => {
   return { number, name, spin: { ...LANES, ...more }, model: 'lanes.pml', quint: 'not modelled' };
+};
+
+const claims = (number: number, name: string): ModelMutant => {
+  return { number, name, spin: { CLAIMS: 2 }, model: 'claims.pml', quint: 'not modelled' };
 };
 
 const CELL: Bounds = { SLOTS: 3, MOVES: 1 };
@@ -136,6 +140,12 @@ export const MUTANTS: readonly ModelMutant[] = [
   lanes(178, 'a plan replaces one that its leader has not seen'),
   lanes(189, 'a fenced write of a worker compares no token', { WRITES: 1 }),
   lanes(194, "a worker counts its lane's lease from the reply"),
+  claims(180, 'a former claimant can end a task'),
+  claims(471, 'the claim of a listed worker is taken over'),
+  claims(472, 'a claim is taken over on a plan that was read before the claim'),
+  claims(473, 'the token does not rise when a worker is lost'),
+  claims(475, 'a worker is removed before its membership has ended'),
+  claims(482, "a worker adopts the pool's token without checking its claim"),
   cell(301, "a cell's slot is written without a condition"),
   cell(305, 'a batch that is written twice takes effect twice'),
   cell(306, 'a write without an answer is taken for done'),
@@ -169,6 +179,7 @@ export const FOR_CI: readonly Configuration[] = [
   { name: 'the log of a cell', model: 'cell.pml', bounds: CELL, slots: 24 },
   { name: 'lanes', model: 'lanes.pml', bounds: { LEASE: 3, REVISIONS: 6 }, slots: 24 },
   { name: 'lanes and fenced writes', model: 'lanes.pml', bounds: { ...LANES, WRITES: 1 }, slots: 24 },
+  { name: 'the claims on a task', model: 'claims.pml', bounds: { CLAIMS: 3 }, slots: 24 },
   { name: 'leases of three ticks', bounds: { ...PLAIN, LEASE_A: 3, LEASE_B: 3 }, slots: 24 },
 ];
 

@@ -267,7 +267,7 @@ export const WORKFORCE_MUTANTS: readonly Mutant[] = [
   {
     number: 200,
     name: 'a task that the index shows twice runs twice concurrently',
-    breaks: 'it started once',
+    breaks: 'S25',
     patches: [queue('!running.has(title) && skipped', 'skipped')],
     by: { scenario: 'the index shows a task at both its old and its new position' },
   },
@@ -344,7 +344,7 @@ export const WORKFORCE_MUTANTS: readonly Mutant[] = [
   {
     number: 400,
     name: 'a request has no deadline of its own',
-    breaks: 'all tasks have ended',
+    breaks: 'it owns its lanes',
     patches: [at('lib/dynamo/send.ts')('if (timeoutMs !== undefined) {', 'if (false) {')],
     by: { scenario: 'a read of the plan never ends: the worker gives it up and runs its tasks' },
   },
@@ -395,12 +395,12 @@ export const WORKFORCE_MUTANTS: readonly Mutant[] = [
   },
   {
     number: 475,
-    name: 'a worker that left the cluster is removed before it knows',
+    name: 'a worker is removed before its membership has ended',
     breaks: 'S25',
     patches: [
       assigner(
-        'hasMembershipEnded(worker, leaseOf(worker), waited) || isSilent',
-        'hasMembershipEnded(worker, leaseOf(worker), () => true) || isSilent',
+        'isReady, hasEnded }',
+        'isReady, hasEnded: (worker) => hasEnded(worker) || !members.get(incarnationOf(worker))?.record.holder }',
       ),
     ],
     by: { scenario: 'a superseded worker keeps its tasks for as long as it may be unaware' },

@@ -34,6 +34,7 @@ export const KNOWN_BUGS = [
     a!.script = (what) => (what === 'GetItemCommand plan' && ++reads === 1 ? 'hangs' : undefined);
     await sim.pass(2 * LEASE_MS);
     must('a read has hung', reads > 0);
+    must('it owns its lanes', a!.worker!.lanes.length === LANES);
     void sim.submit(a!, 'later');
     await done(sim);
   }),

@@ -1,0 +1,74 @@
+/**
+ * A rolling update and a rollback of a pool, with workers and submitters of release eca13c7 and of the current build.
+ * `mixed-builds.test.ts` says how the release is built.
+ */
+import { GetItemCommand } from '@aws-sdk/client-dynamodb';
+import { expect, onTestFinished, test } from 'vitest';
+import { engineEnv } from '../../lib/local/engine/engine.js';
+import { Subprocess } from '../../lib/local/process/subprocess.js';
+import { createWorkTable } from '../../lib/workforce/index.js';
+import { type Build, buildRelease, programArgs, workingTree } from '../compat/builds.js';
+import type { WorkerCommand, WorkerReport } from '../compat/programs/worker.js';
+import { freshTable } from '../support/table.js';
+import { until } from '../support/until.js';
+
+const LEASE_MS = 15_000;
+
+test('old and new workers share a pool through an update and a rollback, and each task has one effect', async () => {
+  const [old, current] = [await buildRelease('eca13c7'), workingTree()];
+  const { tableName, endpoint, client } = await freshTable();
+  const workTable = `${tableName}-work`;
+  await createWorkTable({ client, tableName: workTable });
+  const reports: (WorkerReport & { id: string })[] = [];
+  const start = async (build: Build, id: string) => {
+    const args = programArgs('worker.ts', build, { id, tableName, workTable, leaseMs: LEASE_MS });
+    const worker = new Subprocess<WorkerReport, WorkerCommand>(process.execPath, args, {
+      env: { ...process.env, ...engineEnv(endpoint) },
+      output: 'show errors',
+      onMessage: (report) => reports.push({ ...report, id }),
+    });
+    onTestFinished(() => void worker.kill('SIGKILL'));
+    await until(`${id} has lanes`, () => reports.some((report) => report.id === id && report.lanes));
+    return worker;
+  };
+  const runnersOf = (keys: string[]) => reports.filter(({ started }) => keys.includes(started)).map(({ id }) => id);
+  const submit = (by: Awaited<ReturnType<typeof start>>, prefix: string, count: number, takesMs: number) => {
+    const keys = Array.from({ length: count }, (_, n) => `${prefix}-${n}`);
+    by.send({ keys, takesMs });
+    return keys;
+  };
+  const effectsOf = async (key: string) => {
+    const Key = { pk: { S: `effect#${key}` }, sk: { S: 'count' } };
+    return (await client.send(new GetItemCommand({ TableName: tableName, Key, ConsistentRead: true }))).Item?.runs?.N;
+  };
+  const finish = async (keys: string[]) => {
+    for (const key of keys) expect(await until(`the effect of ${key}`, () => effectsOf(key)), key).toBe('1');
+  };
+
+  // The old release creates the pool and leads it. Both builds run the tasks of both builds' submitters.
+  const ada = await start(old, 'old-ada');
+  const ben = await start(current, 'new-ben');
+  const shared = [...submit(ada, 'by-old', 40, 50), ...submit(ben, 'by-new', 40, 50)];
+  await finish(shared);
+  expect([new Set(runnersOf(shared)), runnersOf(shared).length]).toEqual([new Set(['old-ada', 'new-ben']), 80]);
+
+  // The old worker crashes, and the new one takes over its tasks.
+  const interrupted = submit(ben, 'interrupted', 8, 5_000);
+  await until('the old worker runs one', () => runnersOf(interrupted).includes('old-ada'));
+  ada.kill('SIGKILL');
+  await finish(interrupted);
+
+  // An old worker joins the new one's pool, which aborts no task that ends within `drainMs`.
+  const running = submit(ben, 'running', 8, LEASE_MS / 2);
+  await until('all run', () => runnersOf(running).length === 8);
+  const cleo = await start(old, 'old-cleo');
+  await finish(running);
+  expect(runnersOf(running)).toEqual(Array(8).fill('new-ben'));
+
+  // The rollback ends with a crash of the new worker, whose claims the old one takes over.
+  const orphaned = submit(cleo, 'orphaned', 8, 5_000);
+  await until('the new worker runs one', () => runnersOf(orphaned).includes('new-ben'));
+  ben.kill('SIGKILL');
+  await finish([...orphaned, ...shared, ...interrupted, ...running]);
+  expect(reports.filter(({ error, aborted }) => error ?? aborted)).toEqual([]);
+});
