@@ -87,14 +87,15 @@ export class Enlistment {
     const { lease, member, role } = this;
     const { plans, lanes, cluster } = this.context;
     const { clock, emitter, timings } = cluster;
+    // The pool's lease was fixed by its first user, and may be shorter than this member's.
+    const leaseMs = () => this.#plan?.leaseMs ?? timings.leaseMs;
     let seq = 0;
     let lastAck: WorkerAck | undefined;
     let readAt = clock.now();
     let isStale = false;
     for (;;) {
-      const leaseMs = this.#plan?.leaseMs ?? timings.leaseMs;
       // Give up the lanes even if only the plan is unreadable, so that they can move to other workers.
-      isStale ||= clock.now().mono - readAt.mono > leaseMs;
+      isStale ||= clock.now().mono - readAt.mono > leaseMs();
       const hasLeft = member.signal.aborted;
       if (lease.hasLapsed() || hasLeft) this.abandon();
       if (isStale || stop.isSet) lease.revoked.set();
@@ -106,9 +107,7 @@ export class Enlistment {
       this.#forgetEnded();
       if (isEnding && this.#lanes.size === 0 && !lease.isBusy) break;
       this.#stopped = new Latch();
-      // The pool's lease was fixed by its first user, and may be shorter than this member's.
-      const pollMs = Math.min(cluster.pollMs, leaseMs / 5);
-      let pauseMs = pollMs;
+      let polls = 1;
       try {
         if (lastAck === undefined) {
           await lanes(); // creates the plan of a new pool
@@ -119,20 +118,20 @@ export class Enlistment {
         readAt = sentAt;
         if (plan !== undefined) this.#applyPlan(plan, readAt, isEnding);
         const isIdle = role.onPlan?.(this) === true && !plan?.lanes.some(({ drain }) => drain !== undefined);
-        if (plan?.expiring) pauseMs = pollMs / 5;
-        else if (isIdle) pauseMs = Math.min(IDLE_POLLS * pollMs, leaseMs / 5);
+        if (plan?.expiring) polls = 1 / 5;
+        else if (isIdle) polls = IDLE_POLLS;
         const ack = this.#ack(plan?.lanes ?? [], lastAck?.ackedRevision ?? 0, isEnding);
         if (!isDeepStrictEqual(ack, lastAck)) {
           seq += 1;
           await plans.say(this.name, ack, seq);
           lastAck = ack;
         }
-        if (isEnding && lease.over.isSet) pauseMs = leaseMs; // only work that hangs is left
+        if (isEnding && lease.over.isSet) polls = Number.POSITIVE_INFINITY; // only work that hangs is left
       } catch (cause) {
         emitter.emit('error', asTenureError(cause, 'Polling the plan'));
       }
       const wakeUps = [...(isEnding ? [] : [stop, lease.revoked]), ...(hasLeft ? [] : [member.signal])];
-      await sleep(clock, pauseMs, this.#stopped, ...wakeUps);
+      await sleep(clock, Math.min(polls * cluster.pollMs, leaseMs() / 5), this.#stopped, ...wakeUps);
     }
     lease.end();
     if (seq > 0) await this.#acknowledgeStop(); // otherwise no assigner knows this worker

@@ -60,7 +60,7 @@ function contract(given: () => { client: Sender; tableName: string }): void {
   test('a task with more claims than expected is not claimed, and the response has their count', async () => {
     await tasks.submit('a', submission('a'));
     await claimOf('a', 1);
-    const write = { due: submission('a').due, token: 2, attempt: 'next', worker: 'w.2' };
+    const write = { due: submission('a').due, token: 2, attempt: 'next', worker: 'w.2', replaces: 'a-1' };
     expect(await tasks.claim('a', { ...write, maxClaims: 0 })).toMatchObject({ applied: false, task: { claims: 1 } });
     expect(await tasks.claim('a', { ...write, maxClaims: 1 })).toMatchObject({ applied: true, task: { claims: 2 } });
   });
@@ -151,19 +151,25 @@ function contract(given: () => { client: Sender; tableName: string }): void {
     expect(found.get('b')).toMatchObject({ key: 'b', state: 'open' });
   });
 
-  test("a claim supersedes the lane's earlier owners, but not later ones", async () => {
+  test('a claim replaces only the one that it names, with no lower token, and in its own lane', async () => {
     await tasks.submit('a', submission('a'));
     expect(await claimOf('a', 5)).toMatchObject({ applied: true, task: { token: 5, claims: 1, worker: 'w.1' } });
     expect((await claimOf('a', 5, 'again')).applied).toBe(false);
-    expect((await claimOf('a', 4, 'late')).applied).toBe(false);
-    expect(await claimOf('a', 7)).toMatchObject({ applied: true, task: { token: 7, claims: 2 } });
+    expect((await claimOf('a', 7, 'unnamed')).applied).toBe(false);
+    expect((await claimOf('a', 7, 'wrong', { replaces: 'again' })).applied).toBe(false);
+    expect((await claimOf('a', 4, 'late', { replaces: 'a-5' })).applied).toBe(false);
+    expect((await claimOf('a', 7, 'forged', { replaces: 'a-5', inLane: 999 })).applied).toBe(false);
+    expect(await claimOf('a', 7, 'a-7', { replaces: 'a-5', inLane: submission('a').lane })).toMatchObject({
+      applied: true,
+      task: { token: 7, claims: 2 },
+    });
     expect(await claimOf('none', 7)).toEqual({ applied: false, task: undefined });
   });
 
   test('a task ends once, by the current claim, and its result never changes', async () => {
     await tasks.submit('a', submission('a'));
     await claimOf('a', 5);
-    await claimOf('a', 7);
+    await claimOf('a', 7, 'a-7', { replaces: 'a-5' });
     const done = { state: 'done', result: '"here"', ...EXPIRES } as const;
     expect((await tasks.end('a', 'a-5', done)).applied).toBe(false);
     const { applied, task } = await tasks.end('a', 'a-7', done);

@@ -58,7 +58,7 @@ export const WORKFORCE_MUTANTS: readonly Mutant[] = [
         'Math.min(memberMs, remainingLeaseMs(readAt, now, timings))',
         'Math.max(memberMs, 0 * readAt.mono * now.mono * timings.drift)',
       ),
-      enlistment('isStale ||= clock.now().mono - readAt.mono > leaseMs;', ''),
+      enlistment('isStale ||= clock.now().mono - readAt.mono > leaseMs();', ''),
     ],
     by: BLIND,
   },
