@@ -39,6 +39,15 @@ function contract(given: () => { client: Sender; tableName: string }): void {
   const scope = () => ({ tableName: given().tableName, cluster: 'shop', pool });
   const claimOf = (key: string, token: number, attempt = `${key}-${token}`, due = submission(key).due) =>
     tasks.claim(key, { due, token, attempt, worker: 'w.1', maxClaims: 100 });
+  const takeOver = (key: string, token: number, how: { replaces: string; inLane?: number }) =>
+    tasks.claim(key, {
+      due: submission(key).due,
+      token,
+      attempt: `${key}-${token}`,
+      worker: 'w.2',
+      maxClaims: 100,
+      ...how,
+    });
   /** Corrupts an attribute, as a manual edit might. */
   const corrupt = ({ pk, sk }: { pk: string; sk: string }, attribute: string, text: string) =>
     given().client.send(
@@ -156,10 +165,10 @@ function contract(given: () => { client: Sender; tableName: string }): void {
     expect(await claimOf('a', 5)).toMatchObject({ applied: true, task: { token: 5, claims: 1, worker: 'w.1' } });
     expect((await claimOf('a', 5, 'again')).applied).toBe(false);
     expect((await claimOf('a', 7, 'unnamed')).applied).toBe(false);
-    expect((await claimOf('a', 7, 'wrong', { replaces: 'again' })).applied).toBe(false);
-    expect((await claimOf('a', 4, 'late', { replaces: 'a-5' })).applied).toBe(false);
-    expect((await claimOf('a', 7, 'forged', { replaces: 'a-5', inLane: 999 })).applied).toBe(false);
-    expect(await claimOf('a', 7, 'a-7', { replaces: 'a-5', inLane: submission('a').lane })).toMatchObject({
+    expect((await takeOver('a', 7, { replaces: 'again' })).applied).toBe(false);
+    expect((await takeOver('a', 4, { replaces: 'a-5' })).applied).toBe(false);
+    expect((await takeOver('a', 7, { replaces: 'a-5', inLane: 999 })).applied).toBe(false);
+    expect(await takeOver('a', 7, { replaces: 'a-5', inLane: submission('a').lane })).toMatchObject({
       applied: true,
       task: { token: 7, claims: 2 },
     });
@@ -169,7 +178,7 @@ function contract(given: () => { client: Sender; tableName: string }): void {
   test('a task ends once, by the current claim, and its result never changes', async () => {
     await tasks.submit('a', submission('a'));
     await claimOf('a', 5);
-    await claimOf('a', 7, 'a-7', { replaces: 'a-5' });
+    await takeOver('a', 7, { replaces: 'a-5' });
     const done = { state: 'done', result: '"here"', ...EXPIRES } as const;
     expect((await tasks.end('a', 'a-5', done)).applied).toBe(false);
     const { applied, task } = await tasks.end('a', 'a-7', done);
