@@ -98,7 +98,12 @@ function assemble(simulation: Simulation, parts: NodeParts): CandidateNode {
       value: id,
       healthCheck: settings.faults['failing health'] > 0 ? () => node.unhealthySince === undefined : undefined,
     },
-    { clock: machine.clock, guardian, datagrams, ...effectsOf({ store, machine, post, lockstep, isCopy }) },
+    {
+      clock: machine.clock,
+      guardian,
+      datagrams: lockstep?.sharing(datagrams, isCopy) ?? datagrams,
+      ...effectsOf({ store, machine, post, lockstep, isCopy }),
+    },
   );
   /** A clone's events are ignored while it runs in lockstep. */
   const isSeen = () => !isCopy || lockstep!.released;

@@ -9,6 +9,8 @@
 
 import { TenureError } from '../../base/errors.js';
 import type { Random } from '../../base/random.js';
+import type { Datagrams } from '../../election/wake/datagrams.js';
+import type { Hint } from '../../election/wake/hint.js';
 import type { RaiseWrite } from '../../lease/store.js';
 import type { SimulatedHost } from '../kernel/machine.js';
 
@@ -32,6 +34,7 @@ export class Lockstep {
   readonly #draws: (number | string)[] = [];
   #redrawn = 0;
   readonly #waiting: (() => void)[] = [];
+  #cloneHears: ((hint: Hint) => void) | undefined;
 
   /** Ends the lockstep. */
   release(): void {
@@ -91,6 +94,27 @@ export class Lockstep {
       const breaksOff = () => settle(() => reject(new TenureError('RequestFailed', 'The connection was not cloned.')));
       this.#waiting.push(() => void machine.clock.after(1, breaksOff));
     });
+  }
+
+  /** Wraps the datagrams of either: until the lockstep ends, the clone hears what the original hears, and sends none. */
+  sharing(datagrams: Datagrams, isCopy: boolean): Datagrams {
+    return {
+      get address() {
+        return datagrams.address;
+      },
+      listen: (onHint, listening, failed) => {
+        if (isCopy) this.#cloneHears = onHint;
+        const hear = (hint: Hint) => {
+          onHint(hint);
+          if (!this.#released) this.#cloneHears?.(hint);
+        };
+        datagrams.listen(hear, listening, failed);
+      },
+      send: (hint, to) => {
+        if (!isCopy || this.#released) datagrams.send(hint, to);
+      },
+      close: () => datagrams.close(),
+    };
   }
 
   /** Wraps the original's random source, and records its values. */
