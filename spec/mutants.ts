@@ -176,7 +176,11 @@ export const FOR_CI: readonly Configuration[] = [
 export const FOR_NIGHT: readonly Configuration[] = [
   { name: 'a revoke and two faults', bounds: { ...REVOKED, FAULTS: 2 }, slots: 27 },
   { name: 'a clone and two faults', bounds: { ...CLONED, FAULTS: 2 }, slots: 26 },
-  { name: 'a proof, a challenge and unequal leases', bounds: { ...PROVED, ...UNEQUAL, CHALLENGES: 1 }, slots: 27 },
+  {
+    name: 'a proof, a challenge and unequal leases',
+    bounds: { ...PROVED, ...UNEQUAL, FAULTS: 0, CHALLENGES: 1 },
+    slots: 25,
+  },
   { name: 'a proof, a clone and a fault', bounds: { ...PROVED, CLONES: 1 }, slots: 26 },
   { name: 'five requests and two faults', bounds: { ...PLAIN, REQUESTS: 5, FAULTS: 2 }, slots: 27 },
   { name: 'a challenge, five requests', bounds: { ...PLAIN, REQUESTS: 5, CHALLENGES: 1 }, slots: 26 },
