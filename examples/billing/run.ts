@@ -11,7 +11,7 @@ import { endWithParent } from '../../lib/local/process/end-with-parent.js';
 const SUBSCRIBERS = ['ann', 'bob', 'cat', 'dan', 'eve', 'fay', 'gus'];
 const KILLED_AT = 'cat';
 const PAUSED_AT = 'eve';
-const LEASE_MS = 3_000;
+const LEASE_MS = Number(process.env.LEASE_MS ?? 3_000);
 /** Only ends a run that is stuck. */
 const LIMIT_MS = 45_000;
 

@@ -12,7 +12,7 @@ import { engineClient, startEngine } from '../../lib/local/engine/engine.js';
 import { SupervisedProcess } from '../../lib/local/process/supervised-process.js';
 
 const AMOUNT = 10;
-const LEASE_MS = 3_000;
+const LEASE_MS = Number(process.env.LEASE_MS ?? 3_000);
 const PROGRAM = programBeside(import.meta.url, 'worker');
 const subscribers = Array.from({ length: Number(process.env.SUBSCRIBERS ?? 1_000) }, (_, n) => `subscriber-${n + 1}`);
 

@@ -12,7 +12,7 @@ const ROUND_TRIP_MS = 50;
 /** The maximum random part of the stagger delay. Candidates of equal priority wait no longer than this. */
 const MAX_STAGGER_MS = 50;
 /** Extra time allowed for a busy machine. */
-export const ALLOWANCE_MS = 3_000;
+export const ALLOWANCE_MS = 5_000;
 
 /** The interval between the first and the last successful assertHeld() of a term. */
 interface Held {

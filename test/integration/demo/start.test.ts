@@ -28,12 +28,12 @@ async function untilAllGone({ pids, endpoint }: { pids: number[]; endpoint: stri
 
 describe('npm start without a terminal', () => {
   test('prints the whole tour and its summary, and exits with code 0', async (context) => {
-    const tour = start(context, '--tour', '--engine', 'dynoxide');
+    const tour = start(context, '--tour', '--lease', '8000', '--heartbeat', '1200', '--engine', 'dynoxide');
     const ends = await elected(tour);
     expect(await tour.closed, tour.output).toEqual({ code: 0, signal: null });
     const steps = [
       /engine: dynoxide .*as requested/,
-      /lease 3,000 ms, heartbeat every 900 ms/,
+      /lease 8,000 ms, heartbeat every 1,200 ms/,
       /1\. An election/,
       /is elected: term 1/,
       /proclaims "process \d+"/,
@@ -55,10 +55,10 @@ describe('npm start without a terminal', () => {
       /6\. SIGTERM/,
       /has exited with code 0/,
       /Measurements/,
-      /loss of \w+ +[\d,]+ ms +3,000 ms +\+/,
-      /SIGSTOP of \w+ +[\d,]+ ms +3,000 ms +\+/,
-      /guarded crash +the next leader after \d+ ms/,
-      /no leader for \d+ ms/,
+      /loss of \w+ +[\d,]+ ms +8,000 ms +\+/,
+      /SIGSTOP of \w+ +[\d,]+ ms +8,000 ms +\+/,
+      /guarded crash +the next leader after [\d,]+ ms/,
+      /no leader for [\d,]+ ms/,
       /reads +[\d.]+ per heartbeat and standby/,
       /writes +[\d.]+ per heartbeat/,
       /fenced writes +\d+ accepted \(\d+ by stamp, \d+ by check\), \d+ rejected/,

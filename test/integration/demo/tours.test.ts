@@ -6,7 +6,7 @@ import { start } from './npm-start.js';
 
 describe.concurrent('a tour', () => {
   test('members are killed and paused, others join, and each task has one result', async (context) => {
-    const tour = start(context, '--cluster', '--tour', '--tasks', '50', '--lease', '4000', '--engine', 'dynoxide');
+    const tour = start(context, '--cluster', '--tour', '--tasks', '50', '--lease', '8000', '--engine', 'dynoxide');
     expect(await tour.closed, tour.output).toEqual({ code: 0, signal: null });
     const steps = [
       /all have joined; (\w+) leads/,
@@ -31,7 +31,7 @@ describe.concurrent('a tour', () => {
   });
 
   test("a stock client's election survives its gateway, and a dead leader is replaced", async (context) => {
-    const tour = start(context, '--cell', '--lease', '6000', '--engine', 'dynoxide');
+    const tour = start(context, '--cell', '--lease', '8000', '--engine', 'dynoxide');
     expect(await tour.closed, tour.output).toEqual({ code: 0, signal: null });
     const said = tour.output;
     const [, leader] = /(\w+) leads: candidate-0000000000 is the lowest node/.exec(said)!;

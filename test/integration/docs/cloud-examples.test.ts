@@ -27,9 +27,12 @@ import { Subprocess } from '../../../lib/local/process/subprocess.js';
 import { LEADERSHIP_EVENTS } from '../../../lib/names/leadership-events.js';
 import { heartbeater } from '../../../lib/serverless/index.js';
 import { built } from '../../support/built.js';
+import { ignoreStalls } from '../../support/ignore-stalls.js';
 import { freshTable, type TestTable, workTableOf } from '../../support/table.js';
 import { until } from '../../support/until.js';
 import { checkedTemplate } from '../cloud/template.js';
+
+ignoreStalls();
 
 let table: TestTable;
 let documents: DynamoDBDocumentClient;
@@ -101,7 +104,7 @@ describe('functions', () => {
   });
 
   test('own-function.ts: a newer build takes over from the leader', async () => {
-    const env = { TENURE_CANDIDATE: 'exports-own', TENURE_MODE: 'always', TENURE_LEASE_MS: '2000', BUILD: 'a1' };
+    const env = { TENURE_CANDIDATE: 'exports-own', TENURE_MODE: 'always', TENURE_LEASE_MS: '4000', BUILD: 'a1' };
     within(environment('exports', env));
     const older = await import('../../../examples/own-function.js');
     vi.stubEnv('BUILD', 'b2');

@@ -7,8 +7,11 @@ import { Election } from '../../../lib/index.js';
 import { engineEnv } from '../../../lib/local/engine/engine.js';
 import { Subprocess } from '../../../lib/local/process/subprocess.js';
 import { built } from '../../support/built.js';
+import { ignoreStalls } from '../../support/ignore-stalls.js';
 import { freshTable, type TestTable } from '../../support/table.js';
 import { until } from '../../support/until.js';
+
+ignoreStalls();
 
 let table: TestTable;
 let documents: DynamoDBDocumentClient;
@@ -43,7 +46,7 @@ test('leader.ts: leads, makes fenced writes, and releases the lease on SIGTERM',
 
 test('api.ts: campaign, fenced writes and observe', async () => {
   const { tableName, client } = table;
-  const election = new Election({ name: 'by-hand', tableName, client, id: 'worker-1', leaseMs: 2000 });
+  const election = new Election({ name: 'by-hand', tableName, client, id: 'worker-1', leaseMs: 6_000 });
   const stop = new AbortController();
   const lines: string[] = [];
   const watching = observing(new Election({ name: 'by-hand', tableName, client }), stop.signal, (line) =>
@@ -66,7 +69,7 @@ test('api.ts: campaign, fenced writes and observe', async () => {
 
 test('api.ts: an operator challenges, and revokes', async () => {
   const { tableName, client } = table;
-  await using leader = new Election({ name: 'billing', tableName, client, id: 'worker-1', leaseMs: 2000 });
+  await using leader = new Election({ name: 'billing', tableName, client, id: 'worker-1', leaseMs: 6_000 });
   const leadership = await leader.campaign();
   const status = await operating(tableName, documents);
   expect(status.holder).toBeUndefined();

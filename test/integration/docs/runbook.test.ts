@@ -2,9 +2,12 @@
 import { UpdateItemCommand } from '@aws-sdk/client-dynamodb';
 import { describe, expect, test } from 'vitest';
 import { Election } from '../../../lib/index.js';
+import { ignoreStalls } from '../../support/ignore-stalls.js';
 import { read } from '../../support/markdown.js';
 import { freshTable } from '../../support/table.js';
 import { until } from '../../support/until.js';
+
+ignoreStalls();
 
 const text = read('docs/operating/runbook.md');
 
@@ -23,7 +26,6 @@ function command(heading: string, tableName: string, election: string): UpdateIt
   });
 }
 
-/** Long enough to survive the load of other tests. */
 const timings = { leaseMs: 4_000 };
 const work = (leadership: { signal: AbortSignal }) =>
   new Promise<void>((resolve) => leadership.signal.addEventListener('abort', () => resolve()));

@@ -73,6 +73,7 @@ export class TutorialReader {
       npm_config_offline: 'true',
       npm_config_yes: 'false',
       npm_config_update_notifier: 'false',
+      LEASE_MS: '8000', // of the billing example, long enough to outlast a stall
     };
     this.#env = this.#initialEnv;
   }
@@ -101,11 +102,15 @@ export class TutorialReader {
     return block!.text;
   }
 
-  /** Starts commands in a new terminal. They run as printed, except on free ports, so that they meet no other program. */
+  /**
+   * Starts commands in a new terminal. They run as printed, except on free ports, so that they meet no other program, and with a
+   * gateway lease that outlasts a stall.
+   */
   start(commands: string): Terminal {
     const onFreePorts = commands
       .replace(/tenure dev\b/, '$& --port 8000')
       .replace(/tenure serve\b(?!.*--zookeeper)/, '$& --zookeeper 2181')
+      .replace(/tenure serve\b/, '$& --lease 8s')
       .replace(/tenure console\b/, '$& --port 7655')
       .replace(/(?<=--port |--zookeeper |127\.0\.0\.1:)\d+/g, (port) => String(this.port(Number(port))));
     return this.#open(onFreePorts, this.#folder, this.#env);

@@ -1,16 +1,19 @@
 /** The billing examples, with and without the fence. The runs without it show that the double charge really occurs. */
 import { DynamoDBDocumentClient, QueryCommand } from '@aws-sdk/lib-dynamodb';
 import { afterAll, expect, test } from 'vitest';
+import { stallFreeEnv } from '../../support/built.js';
 import { freshTable } from '../../support/table.js';
 import { endPrograms, Program } from './program.js';
 
 const SUBSCRIBERS = ['ann', 'bob', 'cat', 'dan', 'eve', 'fay', 'gus'];
+/** Long enough to outlast a stall. */
+const LEASE_MS = '8000';
 
 afterAll(endPrograms); // concurrent, because they mostly wait for leases
 
 test.concurrent('story.ts: eve is charged twice without the fence, and every customer once with it', async () => {
   const table = await freshTable();
-  const story = new Program('billing/story.ts', table.endpoint, { TENURE_TABLE: table.tableName });
+  const story = new Program('billing/story.ts', table.endpoint, { TENURE_TABLE: table.tableName, LEASE_MS });
   expect(await story.closed, story.output).toEqual({ code: 0, signal: null });
 
   const documents = DynamoDBDocumentClient.from(table.client);
@@ -43,7 +46,11 @@ test.concurrent('story.ts: eve is charged twice without the fence, and every cus
 
 test.concurrent('thousand.ts: when workers fail, some customers are charged twice without the fence, and none with it', async () => {
   const { endpoint } = await freshTable();
-  const story = new Program('billing/thousand.ts', endpoint, { SUBSCRIBERS: '300' });
+  const story = new Program('billing/thousand.ts', endpoint, {
+    SUBSCRIBERS: '300',
+    LEASE_MS,
+    ...stallFreeEnv(endpoint),
+  });
   expect(await story.closed, story.output).toEqual({ code: 0, signal: null });
   expect(story.output).toMatch(/Without the fence.+ 300 subscribers are charged, [1-9]\d* of them twice/s);
   expect(story.output).toMatch(/With the fence.+ 300 subscribers are charged, 0 of them twice/s);

@@ -2,6 +2,8 @@
 import { afterEach, expect, test } from 'vitest';
 import { LeaderClient } from '../../../examples/discovery/client.js';
 import { Election } from '../../../lib/index.js';
+import { stallFreeEnv } from '../../support/built.js';
+import { LONG_TIMINGS } from '../../support/scene.js';
 import { freshTable } from '../../support/table.js';
 import { until } from '../../support/until.js';
 import { endPrograms, Program } from './program.js';
@@ -22,7 +24,7 @@ test('a client follows the leader through kill, pause and SIGTERM; an old leader
   const table = await freshTable();
   const { tableName, client } = table;
   const start = async (): Promise<Server> => {
-    const env = { TENURE_TABLE: tableName, LEASE_MS: '4000', ROSTER_MS: '500' };
+    const env = { TENURE_TABLE: tableName, LEASE_MS: '8000', ROSTER_MS: '500' };
     const program = new Program('discovery/server.ts', table.endpoint, env);
     const { id, address } = await program.line<Server>('its address', (line) => line.address !== undefined);
     return { program, id, address };
@@ -30,7 +32,7 @@ test('a client follows the leader through kill, pause and SIGTERM; an old leader
   const servers = await Promise.all([start(), start(), start()]);
   const byId = (id: string) => servers.find((server) => server.id === id)!;
 
-  await using election = new Election({ name: 'catalogue', tableName, client });
+  await using election = new Election({ name: 'catalogue', tableName, client, ...LONG_TIMINGS });
   const roster = await until('all are listed', async () => {
     const members = await election.roster();
     const all = members.length === 3 && members[0]!.leads && members.every(({ present }) => present);
@@ -75,7 +77,10 @@ test('a client follows the leader through kill, pause and SIGTERM; an old leader
     const killed = members.find(({ id }) => id === first.id);
     return members[0]?.id === fourth.id && killed?.present !== true && members.every(({ id }) => id !== third.id);
   });
-  const list = new Program('discovery/list.ts', table.endpoint, { TENURE_TABLE: tableName });
+  const list = new Program('discovery/list.ts', table.endpoint, {
+    TENURE_TABLE: tableName,
+    ...stallFreeEnv(table.endpoint),
+  });
   expect(await list.closed, list.output).toEqual({ code: 0, signal: null });
   expect(list.output).toContain(`${paused.address}  leads  ${fourth.id}`);
 

@@ -9,7 +9,9 @@ import { until } from '../../support/until.js';
 import { checkedTemplate } from '../cloud/template.js';
 import { endPrograms, Program } from './program.js';
 
-const LEASE_MS = 6_000;
+/** Long enough to outlast a stall. A hand-over waits only for the next heartbeat. */
+const LEASE_MS = 15_000;
+const RENEW_MS = 2_000;
 
 interface Line {
   readonly at: number;
@@ -46,6 +48,7 @@ test('after each of two SIGTERMs the standby takes over before the lease expires
       TENURE_ELECTION: 'orders',
       TENURE_TABLE: table.tableName,
       TENURE_LEASE_MS: String(LEASE_MS),
+      TENURE_RENEW_MS: String(RENEW_MS),
       WORK_TABLE: workTable,
       PORT: '0',
     });

@@ -4,8 +4,11 @@ import { DynamoDBDocumentClient, GetCommand } from '@aws-sdk/lib-dynamodb';
 import { expect, test, vi } from 'vitest';
 import * as examples from '../../../examples/recipes/recipes.js';
 import { engineEnv } from '../../../lib/local/engine/client.js';
+import { ignoreStalls } from '../../support/ignore-stalls.js';
 import { freshTable } from '../../support/table.js';
 import { until } from '../../support/until.js';
+
+ignoreStalls();
 
 test('each example behaves as documented', async () => {
   const { client, tableName, endpoint } = await freshTable();

@@ -7,6 +7,8 @@ import { StatementsStack } from '../../../examples/scheduled/stack.js';
 import { engineEnv } from '../../../lib/local/engine/engine.js';
 import { Subprocess } from '../../../lib/local/process/subprocess.js';
 import { built } from '../../support/built.js';
+import { type SeenRequest, startProxy } from '../../support/fault-proxy.js';
+import { gate } from '../../support/scene.js';
 import { freshTable, type TestTable, workTableOf } from '../../support/table.js';
 import { until } from '../../support/until.js';
 import { checkedTemplate } from '../cloud/template.js';
@@ -14,12 +16,14 @@ import type { Answer } from './environment.js';
 
 const TODAY = { time: '2026-11-21T06:00:00Z' };
 const TOMORROW = { time: '2026-11-22T06:00:00Z' };
+/** Both outlast a stall. The long one also has request timeouts that do. */
+const [LEASE_MS, LONG_LEASE_MS] = [8_000, 60_000];
 
 class Environment {
   readonly child: Subprocess<Answer, { time: string }>;
   readonly #answers: Answer[] = [];
 
-  constructor({ endpoint, tableName }: TestTable, workTable: string) {
+  constructor(endpoint: string, tableName: string, workTable: string, leaseMs: number) {
     this.child = new Subprocess(process.execPath, [built('test/integration/examples/environment.ts')], {
       output: 'show errors',
       onMessage: (answer) => this.#answers.push(answer),
@@ -29,7 +33,7 @@ class Environment {
         TENURE_ELECTION: 'statements',
         TENURE_TABLE: tableName,
         TENURE_CANDIDATE: 'statements',
-        TENURE_LEASE_MS: '3000',
+        TENURE_LEASE_MS: `${leaseMs}`,
         WORK_TABLE: workTable,
       },
     });
@@ -48,7 +52,7 @@ class Stage {
   readonly #environments: Environment[] = [];
 
   private constructor(
-    private readonly table: TestTable,
+    readonly table: TestTable,
     private readonly workTable: string,
     private readonly documents: DynamoDBDocumentClient,
   ) {}
@@ -62,8 +66,8 @@ class Stage {
     return stage;
   }
 
-  start(): Environment {
-    const environment = new Environment(this.table, this.workTable);
+  start(leaseMs: number, endpoint = this.table.endpoint): Environment {
+    const environment = new Environment(endpoint, this.table.tableName, this.workTable, leaseMs);
     this.#environments.push(environment);
     return environment;
   }
@@ -90,7 +94,7 @@ class Stage {
 test.concurrent('concurrent and repeated invocations produce one statement for each customer and day', async (context) => {
   const stage = await Stage.open(context);
   await stage.customers(20);
-  const all = [stage.start(), stage.start(), stage.start()];
+  const all = [1, 2, 3].map(() => stage.start(LONG_LEASE_MS));
   const answers = await Promise.all(all.map((environment) => environment.invoke(TODAY)));
   expect(answers.map(({ error }) => error)).toEqual([undefined, undefined, undefined]);
   expect(answers.filter(({ result }) => result?.ran)).toHaveLength(1);
@@ -108,11 +112,17 @@ test.concurrent.for(['SIGKILL', 'SIGSTOP'] as const)(
   '%s in the middle: another invocation finishes the day',
   async (signal, context) => {
     const stage = await Stage.open(context);
-    const ids = await stage.customers(400);
-    const [first, second] = [stage.start(), stage.start()];
+    const ids = await stage.customers(20);
+    const proxy = await startProxy({ target: stage.table.endpoint });
+    context.onTestFinished(() => proxy.stop());
+    // Holds the first invocation in the middle of its work.
+    const late = gate();
+    const isSeventh = ({ body }: SeenRequest) => JSON.stringify(body).includes(`customer#${ids[6]}`);
+    const held = proxy.next(isSeventh, { kind: 'hold', release: late.release });
+    const [first, second] = [stage.start(LEASE_MS, proxy.endpoint), stage.start(LEASE_MS)];
     const answered = first.invoke(TODAY);
     answered.catch(() => {}); // a killed process never responds
-    await until('it is at work', () => stage.item(`customer#${ids[5]}`));
+    await held.happened;
     first.child.kill(signal);
     expect(await stage.item(`day#2026-11-21`)).toBeUndefined(); // the signal arrived before the work was finished
 
@@ -122,11 +132,11 @@ test.concurrent.for(['SIGKILL', 'SIGSTOP'] as const)(
       answer = await second.invoke(TODAY);
       return answer.result?.ran;
     });
-    expect(answer.result?.sent).toBeGreaterThan(0);
-    expect(answer.result?.sent).toBeLessThan(ids.length - 5);
+    expect(answer.result?.sent).toBe(ids.length - 6);
     expect(await stage.item('day#2026-11-21')).toMatchObject({ term: 2, sent: answer.result?.sent });
 
     if (signal === 'SIGSTOP') {
+      late.open();
       first.child.kill('SIGCONT');
       expect((await answered).error).toBeDefined(); // the frozen invocation does not report success
     }

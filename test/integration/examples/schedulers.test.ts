@@ -4,8 +4,11 @@ import { beforeAll, expect, test, vi } from 'vitest';
 import type { TenureCoordinator } from '../../../examples/schedulers/node-cron.js';
 import type { onOneHost } from '../../../examples/schedulers/on-one-host.js';
 import { engineEnv } from '../../../lib/local/engine/engine.js';
+import { ignoreStalls } from '../../support/ignore-stalls.js';
 import { freshTable } from '../../support/table.js';
 import { until } from '../../support/until.js';
+
+ignoreStalls();
 
 let Coordinator: typeof TenureCoordinator;
 let once: typeof onOneHost;

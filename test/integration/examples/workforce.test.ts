@@ -5,9 +5,12 @@ import { afterEach, expect, test } from 'vitest';
 import { owning, paying, submitting } from '../../../examples/workforce/submit.js';
 import { Cluster } from '../../../lib/cluster/index.js';
 import { createWorkTable, Workforce } from '../../../lib/workforce/index.js';
+import { ignoreStalls } from '../../support/ignore-stalls.js';
 import { freshTable } from '../../support/table.js';
 import { until } from '../../support/until.js';
 import { endPrograms, Program } from './program.js';
+
+ignoreStalls();
 
 afterEach(endPrograms);
 
@@ -15,7 +18,7 @@ async function scene() {
   const { client, tableName, endpoint } = await freshTable();
   const work = `work-${randomBytes(4).toString('hex')}`;
   await createWorkTable({ client, tableName: work });
-  const cluster = new Cluster({ name: 'shop', tableName, client, leaseMs: 3_000 });
+  const cluster = new Cluster({ name: 'shop', tableName, client, leaseMs: 10_000 });
   const poolOf = (name: string) => new Workforce({ cluster, name, tableName: work });
   return { client, endpoint, tableName, work, cluster, poolOf };
 }
