@@ -7,7 +7,8 @@ import { createWorkTable } from '../../lib/workforce/index.js';
 import { isAlive, linesOf, test } from '../integration/cli/cli.js';
 import { until } from '../support/until.js';
 
-const LEASE = ['--lease', '6s'];
+/** Long enough to outlast a stall. */
+const LEASE = ['--lease', '8s'];
 
 describe.concurrent('after SIGKILL', () => {
   test('the standby leads the next term, and the old command has stopped', async ({ cli, scene }) => {
@@ -45,7 +46,7 @@ describe.concurrent('after SIGKILL', () => {
   }) => {
     const serve = async () => {
       const cell = ['--cell', scene.name, '--table', scene.table.tableName];
-      const gateway = cli.start(['serve', ...cell, '--zookeeper', '0', ...LEASE, '--json']);
+      const gateway = cli.start(['serve', ...cell, '--zookeeper', '0', '--lease', '20s', '--json']);
       await gateway.waitForOutput('\n', 'out');
       return { gateway, address: JSON.parse(gateway.out.split('\n')[0]!).zookeeper };
     };

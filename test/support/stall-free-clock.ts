@@ -4,7 +4,7 @@
  * engines and concurrent tests. Delays that a fault proxy injects count in full.
  *
  * It replaces `performance.now`, `Date.now` and `setTimeout` in this process only. A lease that another process observes still
- * has to outlast a stall.
+ * has to outlast a stall. Long computations count as stalls, so it does not suit tests of time slices.
  */
 import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import type { ClientRequest } from 'node:http';

@@ -8,11 +8,14 @@ import type { TenureError } from '../../../lib/base/errors.js';
 import { DynamoSnapshots, headOf } from '../../../lib/cell/dynamodb.js';
 import { openCell } from '../../../lib/cell/options.js';
 import { startProxy } from '../../support/fault-proxy.js';
+import { ignoreStalls } from '../../support/ignore-stalls.js';
 import { freshName, onEachEngine } from '../../support/lease.js';
 import { ledger } from '../../support/simulation/cell/ledger.js';
 import { freshTable, type TestTable } from '../../support/table.js';
 import { anyText, printedSeed } from '../../support/unicode.js';
 import { until } from '../../support/until.js';
+
+ignoreStalls();
 
 const RING = 16;
 const TIMINGS = { leaseMs: 20_000, pollMs: 20 };

@@ -7,6 +7,7 @@ import type { TenureError } from '../../../lib/base/errors.js';
 import type { CellBindings, OpenCell } from '../../../lib/cell/options.js';
 import { cellInMemory, openCell, openCellInMemory } from '../../../lib/cell/options.js';
 import type { CellListener, CellView, OutcomeCallback } from '../../../lib/cell/types.js';
+import { ignoreStalls } from '../../support/ignore-stalls.js';
 import { freshName, onEachEngine } from '../../support/lease.js';
 import {
   type LedgerCommand,
@@ -16,6 +17,8 @@ import {
 } from '../../support/simulation/cell/ledger.js';
 import { freshTable, type TestTable } from '../../support/table.js';
 import { until } from '../../support/until.js';
+
+ignoreStalls();
 
 type Use = CellBindings<LedgerState, LedgerCommand, number, LedgerEvent>;
 type View = CellView<LedgerState, LedgerCommand, number>;

@@ -7,8 +7,11 @@ import { DynamoSnapshots, headOf } from '../../../lib/cell/dynamodb.js';
 import { openCell } from '../../../lib/cell/options.js';
 import { inThread } from '../../../lib/cell/snapshot/thread.js';
 import { runnable } from '../../../lib/local/process/runnable.js';
+import { ignoreStalls } from '../../support/ignore-stalls.js';
 import { gate, type Scene, test } from '../../support/scene.js';
 import { ledger } from '../../support/simulation/cell/ledger.js';
+
+ignoreStalls();
 
 const SOURCES = programBeside(import.meta.url, 'snapshot-program');
 const PROGRAM = runnable(SOURCES);

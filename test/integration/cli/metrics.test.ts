@@ -5,10 +5,13 @@ import { get } from 'node:http';
 import { describe, expect } from 'vitest';
 import { Cluster } from '../../../lib/cluster/index.js';
 import { createWorkTable, Workforce } from '../../../lib/workforce/index.js';
+import { ignoreStalls } from '../../support/ignore-stalls.js';
 import { type Scrape, scrape } from '../../support/prometheus.js';
 import { LONG_TIMINGS } from '../../support/scene.js';
 import { until } from '../../support/until.js';
 import { type Tenure, test } from './cli.js';
+
+ignoreStalls();
 
 const urlOf = (tenure: Tenure): Promise<string> =>
   until('the URL of the metrics', () => /http:\/\/127\.0\.0\.1:\d+\/metrics/.exec(tenure.output)?.[0]);

@@ -5,8 +5,11 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { Cluster, type ClusterOptions, type JoinOptions } from '../../../lib/cluster/index.js';
 import { itemBytes } from '../../../lib/dynamo/item.js';
 import { startProxy } from '../../support/fault-proxy.js';
+import { ignoreStalls } from '../../support/ignore-stalls.js';
 import { freshTable, type TestTable } from '../../support/table.js';
 import { until } from '../../support/until.js';
+
+ignoreStalls();
 
 let table: TestTable;
 const clusters: Cluster[] = [];

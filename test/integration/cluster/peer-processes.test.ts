@@ -4,9 +4,12 @@ import { expect, onTestFinished, test } from 'vitest';
 import { Cluster } from '../../../lib/cluster/index.js';
 import { SupervisedProcess } from '../../../lib/local/process/supervised-process.js';
 import { built } from '../../support/built.js';
+import { ignoreStalls } from '../../support/ignore-stalls.js';
 import { freshTable } from '../../support/table.js';
 import { until } from '../../support/until.js';
 import type { MemberTask } from './member-program.js';
+
+ignoreStalls();
 
 const PROGRAM = built('test/integration/cluster/member-program.ts');
 

@@ -8,6 +8,7 @@ import type { Console } from '../../../lib/console/console.js';
 import { countWatches } from '../../../lib/demo/cell/watch-count.js';
 import { type Gateway, startGateway } from '../../../lib/gateway/gateway.js';
 import { zookeeperProtocol } from '../../../lib/zookeeper/protocol.js';
+import { ignoreStalls } from '../../support/ignore-stalls.js';
 import { freshTable, type TestTable } from '../../support/table.js';
 import { until } from '../../support/until.js';
 import { axeViolations } from './axe.js';
@@ -15,6 +16,8 @@ import { findChromium } from './browser.js';
 import { badContrasts } from './contrast.js';
 import { type PageSettings, Pages } from './pages.js';
 import { HOSTILE } from './sample-cluster.js';
+
+ignoreStalls();
 
 const chromium = findChromium();
 const CELL = 'shop';

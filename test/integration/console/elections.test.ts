@@ -2,11 +2,14 @@
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 import { type Console, startConsole, tableSource } from '../../../lib/console/console.js';
 import { Election, type Leadership } from '../../../lib/index.js';
+import { ignoreStalls } from '../../support/ignore-stalls.js';
 import { freshTable, type TestTable } from '../../support/table.js';
 import { until } from '../../support/until.js';
 import { findChromium } from './browser.js';
 import { leader, Pages } from './pages.js';
 import { TOKEN } from './test-group.js';
+
+ignoreStalls();
 
 const chromium = findChromium();
 const OFFICES = { billing: 'ada', mail: 'ben', search: undefined } as const;

@@ -24,7 +24,7 @@ const candidates = (seen: Message[]) =>
 const standby = () => until('a standby', () => local.group.alive.find(({ status }) => status === 'standby'));
 
 beforeAll(async () => {
-  local = await startTestGroup({ candidates: 3, leaseMs: 4_000, endpoint: inject('engines').main.endpoint });
+  local = await startTestGroup({ candidates: 3, leaseMs: 8_000, endpoint: inject('engines').main.endpoint });
   const { group, client } = local;
   shown = await openLocalConsole({ group, client, title: TITLE });
   await until('a leader', () => group.leader);

@@ -18,9 +18,12 @@ class Stage {
   pages!: Pages;
 
   /** Registers hooks in the enclosing suite. */
-  constructor(readonly candidates: number) {
+  constructor(
+    readonly candidates: number,
+    leaseMs = 8_000,
+  ) {
     beforeAll(async () => {
-      this.local = await startTestGroup({ candidates, leaseMs: 8_000, endpoint: inject('engines').main.endpoint });
+      this.local = await startTestGroup({ candidates, leaseMs, endpoint: inject('engines').main.endpoint });
       this.shown = await this.local.open();
       this.pages = await Pages.start(chromium!);
     });
@@ -257,7 +260,8 @@ describe.skipIf(chromium === undefined)('the page during a lease expiry', CONCUR
 });
 
 describe.skipIf(chromium === undefined)('the page during a partition', CONCURRENT, () => {
-  const stage = new Stage(2);
+  // The page must show the partition before the lease ends, even after a stall.
+  const stage = new Stage(2, 15_000);
 
   test.sequential('a partitioned leader keeps running, loses its term, and is a standby after it reconnects', async () => {
     const page = await stage.open();

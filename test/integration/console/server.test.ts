@@ -3,10 +3,13 @@ import { request } from 'node:http';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { type Console, startConsole, tableSource } from '../../../lib/console/console.js';
 import { Election } from '../../../lib/index.js';
+import { ignoreStalls } from '../../support/ignore-stalls.js';
 import { freshTable, type TestTable } from '../../support/table.js';
 import { until } from '../../support/until.js';
 import { askOf, facts, type Message, readFrom } from './console-client.js';
 import { TOKEN } from './test-group.js';
+
+ignoreStalls();
 
 const name = 'billing';
 const undo: (() => Promise<unknown>)[] = [];

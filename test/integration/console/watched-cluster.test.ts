@@ -6,14 +6,17 @@ import { Cluster } from '../../../lib/cluster/index.js';
 import { tableSource } from '../../../lib/console/table-source.js';
 import { clusterKey, MEMBER_PREFIX } from '../../../lib/lease/key.js';
 import { createWorkTable, Workforce } from '../../../lib/workforce/index.js';
+import { ignoreStalls } from '../../support/ignore-stalls.js';
 import { freshTable } from '../../support/table.js';
 import { until } from '../../support/until.js';
+
+ignoreStalls();
 
 test('reads members, registrar and lanes, tolerates a missing task table, and detects mass unresponsiveness', async () => {
   const { client, tableName } = await freshTable();
   const workTable = `work-${randomBytes(4).toString('hex')}`;
   await createWorkTable({ client, tableName: workTable });
-  await using cluster = new Cluster({ name: 'shop', tableName, client, leaseMs: 3_000 });
+  await using cluster = new Cluster({ name: 'shop', tableName, client, leaseMs: 6_000 });
   const me = await cluster.join({ id: 'ada', zone: 'a' });
   await using pool = new Workforce({ cluster, name: 'sums', tableName: workTable, lanes: 4 });
   let end = () => {};

@@ -15,7 +15,10 @@ import {
   leaseClientConfig,
 } from '../../../lib/dynamo/client.js';
 import { sendCommand, withPolicy } from '../../../lib/dynamo/send.js';
+import { ignoreStalls } from '../../support/ignore-stalls.js';
 import { until } from '../../support/until.js';
+
+ignoreStalls();
 
 beforeEach(() => {
   vi.stubEnv('AWS_REGION', 'eu-west-1');

@@ -2,8 +2,11 @@
 import type { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { afterEach, describe, expect, test as plain, vi } from 'vitest';
 import { guardiansOf } from '../../support/guardians.js';
+import { ignoreStalls } from '../../support/ignore-stalls.js';
 import { type Scene, test } from '../../support/scene.js';
 import { until } from '../../support/until.js';
+
+ignoreStalls();
 
 const mine = () => guardiansOf(new Set([process.pid]));
 const guarded = (scene: Scene, client?: DynamoDBClient) =>

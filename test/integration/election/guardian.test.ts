@@ -13,8 +13,11 @@ import { engineEnv } from '../../../lib/local/engine/engine.js';
 import { endWithParent } from '../../../lib/local/process/end-with-parent.js';
 import { bundled } from '../../support/bundled.js';
 import type { GuardedReport, GuardedTask, ProcessFault } from '../../support/guarded-program.js';
+import { ignoreStalls } from '../../support/ignore-stalls.js';
 import { type Scene, test } from '../../support/scene.js';
 import { until } from '../../support/until.js';
+
+ignoreStalls();
 
 const PROGRAM = await bundled('guarded-program');
 

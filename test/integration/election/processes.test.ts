@@ -9,10 +9,12 @@ import { engineEnv } from '../../../lib/local/engine/engine.js';
 import { Subprocess } from '../../../lib/local/process/subprocess.js';
 import { bundled } from '../../support/bundled.js';
 import type { CandidateTask, Report } from '../../support/candidate.js';
-import { type Scene, TIMINGS, test, WAIT_MS } from '../../support/scene.js';
+import { longer, type Scene, test } from '../../support/scene.js';
 import { until } from '../../support/until.js';
 
 const PROGRAM = await bundled('candidate');
+/** Long enough to outlast a stall. */
+const TIMINGS = longer(2);
 type Of<W extends Report['what']> = Extract<Report, { what: W }>;
 
 interface Member {
@@ -21,8 +23,6 @@ interface Member {
   readonly exited: Promise<{ code: number | null; signal: string | null }>;
   of<W extends Report['what']>(what: W): Of<W>[];
 }
-
-const nowMs = () => Number(process.hrtime.bigint()) / 1e6;
 
 /** The processes of one test, with every leadership interval that any of them has reported. */
 class Cluster {
@@ -43,7 +43,7 @@ class Cluster {
     const member: Member = {
       id,
       child,
-      exited: child.exited,
+      exited: child.closed, // by then, all its reports have arrived
       of: <W extends Report['what']>(what: W) => reports.filter((report): report is Of<W> => report.what === what),
     };
     this.members.push(member);
@@ -188,13 +188,11 @@ describe.concurrent('processes', () => {
       const other = cluster.members.find((member) => member !== leader && member.child.isAlive)!;
       expect(other.of('lost')).toEqual([]);
       leader.child.kill('SIGKILL');
-      const killedAt = nowMs();
       await leader.exited;
+      const renewedAt = Number((await scene.item())?.renewedAt?.N);
       cluster.start('twin');
       leader = await cluster.leaderAfter(term);
-      const electedAt = leader.of('elected').find((elected) => elected.term > term)!.at;
-      // The last heartbeat may have been sent up to one period and one request timeout earlier.
-      expect(electedAt - killedAt).toBeGreaterThan(WAIT_MS - TIMINGS.renewMs - TIMINGS.requestTimeoutMs - 100);
+      expect(Number((await scene.item())?.acquiredAt?.N) - renewedAt).toBeGreaterThan(TIMINGS.leaseMs);
     }
     await cluster.leads(leader);
     cluster.checkClaims();

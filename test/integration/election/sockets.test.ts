@@ -1,8 +1,11 @@
 /** Faults whose effect depends on the SDK's own HTTP handler: requests that hang, reset connections, error responses. */
 import { describe, expect } from 'vitest';
+import { ignoreStalls } from '../../support/ignore-stalls.js';
 import { isCreate, isHeartbeat, isRaise } from '../../support/requests.js';
 import { type Candidate, HOLD_MS, longer, test } from '../../support/scene.js';
 import { until } from '../../support/until.js';
+
+ignoreStalls();
 
 /** Waits until this many more heartbeats have landed. */
 async function heartbeats(candidate: Candidate, more: number): Promise<void> {

@@ -6,8 +6,11 @@ import { parseAddress } from '../../../lib/base/udp.js';
 import type { WakeOptions } from '../../../lib/election/options.js';
 import { UdpDatagrams } from '../../../lib/election/wake/datagrams.js';
 import { type Hint, hintText, parseHint } from '../../../lib/election/wake/hint.js';
+import { ignoreStalls } from '../../support/ignore-stalls.js';
 import { type Scene, test, untilAborted } from '../../support/scene.js';
 import { until } from '../../support/until.js';
+
+ignoreStalls();
 
 /** Heartbeats are so rare that polling alone cannot pass a test. */
 const SLOW = { leaseMs: 600_000, renewMs: 180_000, stepDownMs: 1_000, requestTimeoutMs: 10_000 };

@@ -11,7 +11,10 @@ import { type ZooKeeperProtocolOptions, zookeeperProtocol } from '../../../lib/z
 import { WireClient } from '../../../lib/zookeeper/wire/client.js';
 import { OPERATION } from '../../../lib/zookeeper/wire/codes.js';
 import { type Request, writeRequest } from '../../robustness/zookeeper/real/requests.js';
+import { ignoreStalls } from '../../support/ignore-stalls.js';
 import { until } from '../../support/until.js';
+
+ignoreStalls();
 
 type Options = GatewayOptions & ZooKeeperProtocolOptions;
 

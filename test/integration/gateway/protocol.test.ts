@@ -6,7 +6,10 @@ import { cellInMemory } from '../../../lib/cell/options.js';
 import { type Gateway, type GatewayOptions, startGateway } from '../../../lib/gateway/gateway.js';
 import { listenPlain, type PortListener } from '../../../lib/gateway/listeners.js';
 import type { Protocol } from '../../../lib/gateway/protocol.js';
+import { ignoreStalls } from '../../support/ignore-stalls.js';
 import { until } from '../../support/until.js';
+
+ignoreStalls();
 
 type Counter = { total: number };
 

@@ -2,7 +2,10 @@
 import type { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { expect, test as plain } from 'vitest';
 import { leaseClientConfig } from '../../../lib/index.js';
+import { ignoreStalls } from '../../support/ignore-stalls.js';
 import { test } from '../../support/scene.js';
+
+ignoreStalls();
 
 type Handler = DynamoDBClient['config']['requestHandler'];
 

@@ -4,9 +4,12 @@ import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
 import { SupervisedProcess } from '../../../lib/local/process/supervised-process.js';
 import { Mutex, ReadWriteLock, Semaphore } from '../../../lib/recipes/index.js';
+import { ignoreStalls } from '../../support/ignore-stalls.js';
 import { freshTable } from '../../support/table.js';
 import { until } from '../../support/until.js';
 import type { HolderTask } from './holder-program.js';
+
+ignoreStalls();
 
 const PROGRAM = fileURLToPath(new URL('holder-program.ts', import.meta.url));
 
@@ -15,7 +18,7 @@ const now = () => Number(process.hrtime.bigint()) / 1e6;
 
 test("a killed holder's locks are acquired after its lease, and not before", async () => {
   const { tableName, endpoint, client } = await freshTable();
-  const task: HolderTask = { name: randomBytes(6).toString('hex'), tableName, leaseMs: 4_000 };
+  const task: HolderTask = { name: randomBytes(6).toString('hex'), tableName, leaseMs: 8_000 };
   let heldUntil = 0;
   const onReport = (said: { until: number }) => {
     heldUntil = said.until;

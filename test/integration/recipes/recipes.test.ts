@@ -7,9 +7,12 @@ import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
 import { Agreement, Barrier, Configuration, Mutex, ReadWriteLock, Semaphore } from '../../../lib/recipes/index.js';
 import { PRICES } from '../../support/costs.js';
 import { type FaultProxy, startProxy } from '../../support/fault-proxy.js';
+import { ignoreStalls } from '../../support/ignore-stalls.js';
 import { onEachEngine } from '../../support/lease.js';
 import { freshTable, type TestTable } from '../../support/table.js';
 import { until } from '../../support/until.js';
+
+ignoreStalls();
 
 const LOST = { kind: 'lose-reply', by: 'reset' } as const;
 const isUpdate = ({ op }: { op: string }) => op === 'UpdateItem';

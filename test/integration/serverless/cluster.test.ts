@@ -13,8 +13,11 @@ import { CLUSTER_EVENT_SCHEMAS, type MemberEvent } from '../../../lib/serverless
 import { publishBatch } from '../../../lib/serverless/publishing.js';
 import { actAsRegistrar, countCluster, expireMembersOf } from '../../../lib/serverless/registrar.js';
 import { createWorkTable, Workforce } from '../../../lib/workforce/index.js';
+import { ignoreStalls } from '../../support/ignore-stalls.js';
 import { freshTable, type TestTable } from '../../support/table.js';
 import { until } from '../../support/until.js';
+
+ignoreStalls();
 
 /** Generous enough for a busy machine. No test waits for a lease to expire. */
 const LEASE_MS = 10_000;

@@ -7,13 +7,17 @@ import { SupervisedProcess } from '../../../lib/local/process/supervised-process
 import { createWorkTable, Workforce } from '../../../lib/workforce/index.js';
 import { assignerElectionOf } from '../../../lib/workforce/worker.js';
 import { built } from '../../support/built.js';
+import { ignoreStalls } from '../../support/ignore-stalls.js';
 import { freshTable } from '../../support/table.js';
 import { until } from '../../support/until.js';
 import type { Held, WorkerReport, WorkerTask } from './worker-program.js';
 
+ignoreStalls();
+
 const PROGRAM = built('test/integration/workforce/worker-program.ts');
 const NAME = 'shop';
-const LEASE_MS = 3_000;
+/** Long enough to outlast a stall. */
+const LEASE_MS = 8_000;
 const TASKS = 300;
 
 /** The worker processes of one test, and their reports. */

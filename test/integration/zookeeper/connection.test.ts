@@ -5,7 +5,10 @@ import { zookeeperProtocol } from '../../../lib/zookeeper/protocol.js';
 import { type Packet, WireClient } from '../../../lib/zookeeper/wire/client.js';
 import { ERROR, OPERATION } from '../../../lib/zookeeper/wire/codes.js';
 import type { JuteWriter } from '../../../lib/zookeeper/wire/jute.js';
+import { ignoreStalls } from '../../support/ignore-stalls.js';
 import { until } from '../../support/until.js';
+
+ignoreStalls();
 
 const MOST_BYTES = 100_000;
 const ANYBODY = (body: JuteWriter) => body.list([0], () => body.int(31).text('world').text('anyone'));

@@ -10,7 +10,10 @@ import { WireClient } from '../../../lib/zookeeper/wire/client.js';
 import { ERROR, OPERATION } from '../../../lib/zookeeper/wire/codes.js';
 import { JuteWriter } from '../../../lib/zookeeper/wire/jute.js';
 import { PacketSplitter } from '../../../lib/zookeeper/wire/packet-splitter.js';
+import { ignoreStalls } from '../../support/ignore-stalls.js';
 import { until } from '../../support/until.js';
+
+ignoreStalls();
 
 let gateway: Gateway;
 beforeAll(async () => {

@@ -9,7 +9,10 @@ import { WireClient } from '../../../lib/zookeeper/wire/client.js';
 import { ERROR, OPERATION } from '../../../lib/zookeeper/wire/codes.js';
 import { type Names, type Request, readAnswer, writeRequest } from '../../robustness/zookeeper/real/requests.js';
 import { missingHere, type RealZooKeeper, startZooKeeper } from '../../robustness/zookeeper/real/server.js';
+import { ignoreStalls } from '../../support/ignore-stalls.js';
 import { until } from '../../support/until.js';
+
+ignoreStalls();
 
 const missing = await missingHere();
 if (missing !== undefined) console.log(`[import] skipped, because no real ZooKeeper is available: ${missing}`);

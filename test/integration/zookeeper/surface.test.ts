@@ -6,6 +6,9 @@ import { type Gateway, startGateway } from '../../../lib/gateway/gateway.js';
 import { zookeeperProtocol } from '../../../lib/zookeeper/protocol.js';
 import { WireClient } from '../../../lib/zookeeper/wire/client.js';
 import { ERROR, type ErrorName, OPERATION } from '../../../lib/zookeeper/wire/codes.js';
+import { ignoreStalls } from '../../support/ignore-stalls.js';
+
+ignoreStalls();
 
 const PAGE = readFileSync('docs/guides/zookeeper.md', 'utf8');
 const TABLE = PAGE.split('## Requests')[1]!.split('\n## ')[0]!;

@@ -9,7 +9,10 @@ import { zookeeperProtocol } from '../../../lib/zookeeper/protocol.js';
 import { type ClientSession, WireClient } from '../../../lib/zookeeper/wire/client.js';
 import { OPERATION } from '../../../lib/zookeeper/wire/codes.js';
 import { type Request, writeRequest } from '../../robustness/zookeeper/real/requests.js';
+import { ignoreStalls } from '../../support/ignore-stalls.js';
 import { until } from '../../support/until.js';
+
+ignoreStalls();
 
 const SEED = Number(process.env.WATCHES_SEED ?? Math.floor(Math.random() * 1e6));
 const PATHS = ['/a', '/b', '/c'];

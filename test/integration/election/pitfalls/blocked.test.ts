@@ -2,14 +2,12 @@
 import { describe, expect } from 'vitest';
 import { type Clock, realClock } from '../../../../lib/base/clock.js';
 import type { Leadership } from '../../../../lib/index.js';
+import { ignoreStalls } from '../../../support/ignore-stalls.js';
 import { isHeartbeat } from '../../../support/requests.js';
 import { HOLD_MS, test } from '../../../support/scene.js';
 import { until } from '../../../support/until.js';
 
-/** Blocks the event loop, including timers, I/O and microtasks, without using the CPU. */
-function block(ms: number): void {
-  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms);
-}
+const { block } = ignoreStalls();
 
 const isOver = (leadership: Leadership): boolean => {
   try {

@@ -3,9 +3,12 @@
  */
 import { GetCommand, PutCommand, TransactWriteCommand, UpdateCommand } from '@aws-sdk/lib-dynamodb';
 import { describe, expect } from 'vitest';
+import { ignoreStalls } from '../../../support/ignore-stalls.js';
 import { isRaise } from '../../../support/requests.js';
 import { gate, test } from '../../../support/scene.js';
 import { until } from '../../../support/until.js';
+
+ignoreStalls();
 
 describe.concurrent('pitfall 14, check, pause, write', () => {
   // With `if (isLeader()) write()`, the old leader's check passes, and its write is in flight when the next one leads.
