@@ -2,18 +2,20 @@
  * Works on the text of valid JSON, because parsing it rounds numbers and reorders keys, and Node 20 gives no access to the source.
  * `JSON.parse` must have accepted the text.
  */
+import { randomUUID } from 'node:crypto';
+import { JsonText } from './json-text.js';
 
 const STRING = String.raw`"[^"\\]*(?:\\.[^"\\]*)*"`;
 const STRING_OR_SPACE = new RegExp(String.raw`(${STRING})|\s+`, 'g');
 const STRING_OR_PUNCTUATION = new RegExp(String.raw`${STRING}|[{}[\],:]`, 'g');
 
 /**
- * The text as one line, which is how commands and JSON Lines need it. A single line within `maxBytes` is only trimmed. Otherwise
- * it loses the white space between its tokens, and then, if it is still too large, needless escapes such as `\u00fc`.
+ * The text as one line, which is how commands and JSON Lines need it. A single line without tabs and within `maxBytes` is only
+ * trimmed. Otherwise it loses the white space between its tokens, and then, if it is still too large, needless escapes such as `\u00fc`.
  */
 export function jsonLine(json: string, maxBytes = Number.POSITIVE_INFINITY): string {
   const text = json.trim();
-  if (!/[\r\n]/.test(text) && Buffer.byteLength(text) <= maxBytes) return text;
+  if (!/[\t\r\n]/.test(text) && Buffer.byteLength(text) <= maxBytes) return text;
   const compact = text.replace(STRING_OR_SPACE, '$1');
   if (Buffer.byteLength(compact) <= maxBytes) return compact;
   return compact.replace(STRING_OR_SPACE, (string) => JSON.stringify(JSON.parse(string)));
@@ -35,4 +37,18 @@ export function jsonMembers(json: string): Map<string, string> {
     else if ((token === '{' || token === '[') && ++depth === 1) start = index + 1;
   }
   return members;
+}
+
+/** Like `JSON.stringify`, but writes each {@link JsonText} as its text, on one line. */
+export function stringifyJson(value: unknown, replace = (_name: string, part: unknown) => part): string {
+  const texts: string[] = [];
+  const mark = randomUUID(); // no string in the value can be mistaken for it
+  const marked = JSON.stringify(value, function (this: Record<string, unknown>, name, part) {
+    const original = this[name];
+    if (!(original instanceof JsonText)) return replace(name, part);
+    texts.push(jsonLine(original.text));
+    return mark;
+  });
+  let next = 0;
+  return marked.replaceAll(`"${mark}"`, () => texts[next++]!);
 }

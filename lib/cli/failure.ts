@@ -13,6 +13,8 @@ export const EXIT = {
   timedOut: 4,
   /** `submit --wait`, `task wait`: a task finished without success. */
   notDone: 5,
+  /** `submit`: a key already has a task with a different payload. */
+  conflict: 6,
   /** `run`: not elected within its limits, or leadership was lost with `--on-lost exit`. Equals `EX_TEMPFAIL`. */
   notLeading: 75,
   /** `run --timeout` stopped the command. Matches timeout(1). */

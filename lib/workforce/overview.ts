@@ -199,11 +199,11 @@ function viewOf(task: TaskRecord, idOf: (worker: string) => string | undefined, 
   };
 }
 
-const unparsed = (text: string): JsonText =>
+export const unparsed = (text: string): JsonText =>
   new JsonText(tryParseJson(text) === undefined ? JSON.stringify(text) : text);
 
 /** Parses JSON. Anything else was written by another program, and is returned as it is. */
-export function parsed(text: string): unknown {
+function parsed(text: string): unknown {
   try {
     return JSON.parse(text);
   } catch {

@@ -1,4 +1,5 @@
 /** Output: results go to standard output, and everything else to standard error. */
+import { stringifyJson } from '../../base/json-source.js';
 import { escapeInvisible, plainText } from '../../base/plain-text.js';
 import { EXIT } from '../failure.js';
 import { forTerminal } from './style.js';
@@ -18,7 +19,7 @@ export interface Terminal {
 export const terminal: Terminal = {
   print: (line) => writeOut(`${forTerminal(line)}\n`),
   note: (line) => writeErr(`${forTerminal(line)}\n`),
-  json: (value) => writeOut(`${escapeInvisible(JSON.stringify(value, jsonReplacer))}\n`),
+  json: (value) => writeOut(`${escapeInvisible(stringifyJson(value, jsonReplacer))}\n`),
 };
 
 /** Writes trusted text, such as a script, to standard output without escaping. */

@@ -4,7 +4,7 @@ import { streamSSE } from 'hono/streaming';
 import { show, TenureError } from '../../base/errors.js';
 import { anySignal, type ReadonlyLatch } from '../../base/latch.js';
 import type { SubmitOptions, Workforce } from '../../workforce/index.js';
-import { parsed } from '../../workforce/overview.js';
+import { unparsed } from '../../workforce/overview.js';
 import type { TaskRecord } from '../../workforce/tasks/store.js';
 import { invalid, Problem } from '../api/problem.js';
 import { bodyOf, queryOf, validate } from '../api/request-parsing.js';
@@ -15,6 +15,7 @@ import { CLUSTER_ROUTES as ROUTES } from './cluster-routes.js';
 import { CLUSTER_PATH } from './cluster-schemas.js';
 import { AgentMembers } from './members.js';
 import { type ClusterSettings, ServedClusters } from './served-clusters.js';
+import { bodyKeeping, exactJson } from './task-json.js';
 
 type Handlers = Record<keyof typeof ROUTES, (c: Context) => Promise<Response>>;
 
@@ -81,7 +82,7 @@ export function agentClusters(table: ApiTable, settings: ClusterSettings, closin
         return c.json(await members.of(clusterOf(c), program).leave());
       },
       submit: async (c) => {
-        const { payload, ...options }: RequestOf<'Submit'> = await bodyOf(c, ROUTES.submit.body);
+        const { payload, ...options }: RequestOf<'Submit'> = await bodyKeeping(c, ROUTES.submit.body, 'payload');
         return c.json(await inPool(c, (pool) => pool.submit(payload, options as SubmitOptions)));
       },
       task: async (c) => {
@@ -91,8 +92,8 @@ export function agentClusters(table: ApiTable, settings: ClusterSettings, closin
         const { signal, release } = anySignal(late.signal, c.req.raw.signal, closing);
         try {
           const task = await inPool(c, (pool) => taskOf(pool, keyOf(c), waitMs > 0 ? signal : undefined));
-          if (details !== 'true') return c.json(task);
-          return c.json({ ...task, details: await inPool(c, (pool) => pool.get(task.key, { raw: true })) });
+          if (details !== 'true') return exactJson(c, task);
+          return exactJson(c, { ...task, details: await inPool(c, (pool) => pool.get(task.key, { raw: true })) });
         } finally {
           cancel();
           release();
@@ -106,7 +107,7 @@ export function agentClusters(table: ApiTable, settings: ClusterSettings, closin
       tasks: async (c) => {
         const request: RequestOf<'TasksQuery'> = queryOf(c, ROUTES.tasks.query);
         const { tasks, cursor, malformed } = await inPool(c, (pool) => pool.list({ ...request, raw: true }));
-        return c.json({ tasks, cursor, malformed: malformed.map(({ message }) => message) });
+        return exactJson(c, { tasks, cursor, malformed: malformed.map(({ message }) => message) });
       },
       counts: async (c) => c.json(await inPool(c, (pool) => pool.counts())),
       retry: async (c) => {
@@ -130,14 +131,14 @@ export function agentClusters(table: ApiTable, settings: ClusterSettings, closin
       claim: async (c) => {
         const { program, waitMs = 0 }: RequestOf<'ClaimRequest'> = await bodyOf(c, ROUTES.claim.body);
         const claims = await members.of(clusterOf(c), program).claims(poolOf(c));
-        return c.json(await claims.claim(waitMs, c.req.raw.signal, closing));
+        return exactJson(c, await claims.claim(waitMs, c.req.raw.signal, closing));
       },
       claimed: async (c) => {
         const request: RequestOf<'ClaimQuery'> = queryOf(c, ROUTES.claimed.query);
         return c.json((await working(c, request.program)).state(keyOf(c), request));
       },
       complete: async (c) => {
-        const request: RequestOf<'Complete'> = await bodyOf(c, ROUTES.complete.body);
+        const request: RequestOf<'Complete'> = await bodyKeeping(c, ROUTES.complete.body, 'value');
         return c.json(await (await working(c, request.program)).complete(keyOf(c), request));
       },
       fail: async (c) => {
@@ -165,7 +166,7 @@ async function taskOf(pool: Workforce, key: string, until: AbortSignal | undefin
   const task = await read();
   if (task.state !== 'open' || until === undefined) return task;
   try {
-    return { ...(await pool.result(key, { signal: until })) };
+    return { ...(await pool.result(key, { signal: until, raw: true })) };
   } catch (error) {
     if (!until.aborted) throw error;
     return read();
@@ -175,7 +176,7 @@ async function taskOf(pool: Workforce, key: string, until: AbortSignal | undefin
 const taskBody = ({ key, state, result, error, tries }: TaskRecord): ResponseOf<'TaskState'> => ({
   key,
   state,
-  ...(result !== undefined && { value: parsed(result) }),
+  ...(result !== undefined && { value: unparsed(result) }),
   ...(error !== undefined && { error }),
   tries,
 });

@@ -183,6 +183,7 @@ export const Submitted = z
   .strictObject({
     key: z.string(),
     created: z.boolean().describe('False if a task with this key already existed; it is unchanged'),
+    conflict: z.literal(true).optional().describe('Present if the existing task has a different payload'),
   })
   .meta({ id: 'Submitted' });
 

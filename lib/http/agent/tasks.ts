@@ -6,6 +6,7 @@
 
 import { realClock as clock, sleep } from '../../base/clock.js';
 import { show, TenureError } from '../../base/errors.js';
+import { JsonText } from '../../base/json-text.js';
 import { anySet, isSet, Latch, type ReadonlyLatch } from '../../base/latch.js';
 import { systemRandom } from '../../base/random.js';
 import type { Cluster, Membership } from '../../cluster/index.js';
@@ -95,7 +96,8 @@ export class AgentClaims {
     if (!isOpen()) return {};
     const claimed = this.#claimed!;
     claimed.taken.set();
-    const { key, payload, tries, fence } = claimed.task;
+    const { key, payloadJson, tries, fence } = claimed.task;
+    const payload = new JsonText(payloadJson);
     return { task: { key, claim: claimed.id, payload, tries, token: fence.token, remainingMs: claimed.grant() } };
   }
 

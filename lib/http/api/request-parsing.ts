@@ -5,8 +5,15 @@ import { show } from '../../base/errors.js';
 import { decodeText } from '../../base/text-input.js';
 import { invalid, Problem } from './problem.js';
 
-/** Parses the JSON body. Requiring the JSON content type stops HTML forms from sending requests. */
-export async function bodyOf<S extends z.ZodObject>(c: Context, schema: S): Promise<z.output<S>> {
+/** Parses and validates the JSON body. */
+export const bodyOf = async <S extends z.ZodObject>(c: Context, schema: S): Promise<z.output<S>> =>
+  (await bodyWithText(c, schema)).body;
+
+/** Like {@link bodyOf}, and also returns the body's text. Requiring the JSON content type stops HTML forms from sending requests. */
+export async function bodyWithText<S extends z.ZodObject>(
+  c: Context,
+  schema: S,
+): Promise<{ body: z.output<S>; text: string }> {
   const type = c.req.header('content-type');
   if (type?.split(';')[0]?.trim().toLowerCase() !== 'application/json') {
     throw new Problem(415, 'NotJson', `The content-type header must be application/json, but is ${type ?? 'missing'}.`);
@@ -18,7 +25,7 @@ export async function bodyOf<S extends z.ZodObject>(c: Context, schema: S): Prom
   } catch (error) {
     throw new Problem(400, 'BadOption', `The body must be JSON, but is ${show(text)}: ${(error as Error).message}.`);
   }
-  return validate(schema, body, 'The body');
+  return { body: validate(schema, body, 'The body'), text };
 }
 
 /** Parses the query. Repeated parameters are rejected. */

@@ -27,6 +27,7 @@ function collect(stream: NodeJS.WriteStream, where: 'out' | 'err'): void {
 
 collect(process.stdout, 'out');
 collect(process.stderr, 'err');
+process.setMaxListeners(0); // each call may add signal listeners
 
 /** Runs `tenure` with these arguments. */
 export async function tenure(...args: readonly string[]): Promise<CliResult> {

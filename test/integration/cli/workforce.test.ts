@@ -61,7 +61,7 @@ describe('without a worker', () => {
       ['submit', title, '--file', '-', '--key', 'k'],
       `${JSON.stringify(text)}\r\n`,
     );
-    expect(submitted).toEqual({ code: 0, out: 'k-1\n', err: '' });
+    expect(submitted).toEqual({ code: 0, out: 'k-1\n', err: 'tenure: 1 task read: 1 new, 0 already there.\n' });
     expect(JSON.parse((await tenure(scene, ['task', 'show', title, 'k-1', '--json'])).out).payload).toBe(text);
   });
 
@@ -80,7 +80,7 @@ describe('without a worker', () => {
     const { pool, title } = await poolOf(scene);
     const result = await tenure(scene, ['submit', title, '[1, 2]', '--key', 'order-17', '--priority', '1']);
     expect(result).toEqual({ code: 0, out: 'order-17\n', err: '' });
-    const again = await tenure(scene, ['submit', title, '3', '--key', 'order-17', '--json']);
+    const again = await tenure(scene, ['submit', title, '[1,2]', '--key', 'order-17', '--json']);
     expect(JSON.parse(again.out)).toEqual({ key: 'order-17', created: false });
     const file = await tenure(scene, ['submit', title, '--file', '-', '--key', 'import'], '{"n": 1}\n\n"two"\n');
     expect(file.out).toBe('import-1\nimport-2\n');
@@ -111,7 +111,7 @@ describe('without a worker', () => {
       out: 'order-17  cancelled\n',
     });
     expect((await tenure(scene, ['task', 'show', title, 'order-17'])).out).toMatch(
-      /state +cancelled\n +payload +\[1,2\]/,
+      /state +cancelled\n +payload +\[1, 2\]/,
     );
     expect(await tenure(scene, ['task', 'show', title, 'none'])).toMatchObject({ code: 3, out: '' });
     const late = await tenure(scene, ['task', 'wait', title, 'made', '--timeout', '10ms']);
@@ -161,6 +161,66 @@ describe('without a worker', () => {
       err: '',
     });
     for (const key of keys) expect(await pool.get(key)).toMatchObject({ state: 'open', retries: 1 });
+  });
+
+  test('an edited file is refused as a whole, and a longer one adds only its new tasks', async ({ scene }) => {
+    const { pool, title } = await poolOf(scene);
+    const submit = (input: string, ...flags: string[]) =>
+      tenure(scene, ['submit', title, '--file', '-', '--key', 'k', ...flags], input);
+    await submit('"bob"\n\n"cy"\n');
+    expect(await submit('"ann"\n"bob"\n"cy"\n')).toEqual({
+      code: 6,
+      out: '',
+      err: expect.stringMatching(
+        /3 tasks read: 0 new, 0 already there, 2 in conflict.*line 2: the key "k-2".*Nothing was/s,
+      ),
+    });
+    const asJson = await submit('"bob"\n\n"ann"\n"cy"\n', '--json', '--wait');
+    expect(asJson).toMatchObject({ code: 6, out: '{"key":"k-2","created":false,"conflict":true,"line":3}\n' });
+    expect(JSON.parse(asJson.err.split('\n')[0]!)).toMatchObject({ read: 3, created: 0, existing: 1, conflicts: 1 });
+    expect(await pool.get('k-3')).toBeUndefined();
+    expect(await submit('"bob"\n"cy"\n"ann"\n')).toEqual({
+      code: 0,
+      out: 'k-1\nk-2\nk-3\n',
+      err: 'tenure: 3 tasks read: 1 new, 2 already there.\n',
+    });
+    expect(await tenure(scene, ['submit', title, '"dee"', '--key', 'k-1', '--json'])).toMatchObject({
+      code: 6,
+      out: '{"key":"k-1","created":false,"conflict":true}\n',
+    });
+  });
+
+  test('with --key-field, lines can be added anywhere', async ({ scene }) => {
+    const { title } = await poolOf(scene);
+    const submit = (ids: number[]) =>
+      tenure(
+        scene,
+        ['submit', title, '--file', '-', '--key-field', 'id', '--json'],
+        ids.map((id) => `{"id":${id}}\n`).join(''),
+      );
+    const ids = Array.from({ length: 120 }, (_, id) => id);
+    await submit(ids.filter((id) => id % 50 !== 0));
+    const { out, err } = await submit([0, ...ids]);
+    const lines = out
+      .trimEnd()
+      .split('\n')
+      .map((line) => JSON.parse(line));
+    expect(lines.map(({ key }) => key)).toEqual([0, ...ids].map(String));
+    expect(lines.filter(({ created }) => created).map(({ key }) => key)).toEqual(['0', '50', '100']);
+    expect(JSON.parse(err)).toMatchObject({ read: 121, created: 3, existing: 118, conflicts: 0 });
+  });
+
+  test('a file keeps the keys that release eca13c7 gave it, which counted blank lines', async ({ scene }) => {
+    const { pool, title } = await poolOf(scene);
+    await pool.submit({ sum: 1 }, { key: 'k-1' });
+    await pool.submit('bob', { key: 'k-3' });
+    expect(
+      await tenure(scene, ['submit', title, '--file', '-', '--key', 'k'], '{"sum": 1.0}\n\n"bob"\n"cy"\n'),
+    ).toEqual({
+      code: 0,
+      out: 'k-1\nk-3\nk-4\n',
+      err: 'tenure: 3 tasks read: 1 new, 2 already there.\n',
+    });
   });
 
   test('--ordered runs the lines of a file in order', async ({ scene }) => {
@@ -283,6 +343,20 @@ test('work runs the command for each task, leaves nothing running after SIGKILL,
   expect(await pool.result('long')).toMatchObject({ state: 'done', value: { gone: 'on' } });
   expect(await second.ended).toMatchObject({ code: 0, out: '' });
   expect((await cluster.members()).map(({ id }) => id)).not.toContain('second');
+});
+
+test('a payload reaches the command as one line of unchanged text, and so does its result', async ({ scene, cli }) => {
+  const { title } = await poolOf(scene);
+  const script = 'while read -r line; do printf \'[%s,\\n\\t"%s"]\\n\' "$line" "$TRACEPARENT"; done';
+  cli.start(['work', title, '--wake', '--lease', '8s', '--', 'sh', '-c', script]);
+  const json = '{"b":1234567890123456789,"2":1.0,"1":"\\u00fc"}';
+  const result = `[${json},""]`;
+  const done = await tenure(scene, ['submit', title, json, '--key', 'exact', '--wait', '--json']);
+  expect(done.out).toContain(`"value":${result}`);
+  expect((await tenure(scene, ['task', 'wait', title, 'exact'])).out).toBe(`exact  done  ${result}\n`);
+  const shown = await tenure(scene, ['task', 'show', title, 'exact', '--json']);
+  expect(shown.out).toContain(`"payload":${json}`);
+  expect(shown.out).toContain(`"value":${result}`);
 });
 
 test('Ctrl-C stops waiting but not the tasks, and prints a command that resumes waiting', async ({ scene, cli }) => {

@@ -184,6 +184,32 @@ describe.concurrent('a cluster', () => {
     expect(long).toMatchObject({ status: 400, body: { code: 'RecordTooLarge' } });
   });
 
+  test('carries the text of payloads and results unchanged, and reports conflicts', async ({ scene }) => {
+    const { host, pool, path, join, claim } = await programsOf(scene);
+    await pool.submit(0, { delayMs: 3_600_000 });
+    const send = async (route: string, body?: string | Buffer) => {
+      const request = { method: body ? 'POST' : 'GET', headers: { 'content-type': 'application/json' }, body };
+      return (await fetch(`${host.url}${path}/pools/sums/${route}`, request)).text();
+    };
+    const json = '{"b": 1234567890123456789, "2": 1.0, "1": "Müller $&"}';
+    const submission = `{"payload": ${json}, "key": "exact"}`;
+    expect(await send('tasks', Buffer.from(submission, 'latin1'))).toMatch(/"status":400.*not valid UTF-8/);
+    expect(await send('tasks', Buffer.from(`\ufeff${submission}`, 'utf16le'))).toBe('{"key":"exact","created":true}');
+    expect(await send('tasks', submission)).toBe('{"key":"exact","created":false}');
+    const edited = await host.ask('POST', `${path}/pools/sums/tasks`, submission.replace('789', '788'));
+    expect(edited.body).toEqual({ key: 'exact', created: false, conflict: true });
+
+    expect(await send('tasks/exact?details=true')).toContain(`"payload":${json}`);
+    await until('the listed task', async () => (await send('tasks')).includes(`"payload":${json}`));
+
+    const program = await join(leaseMs);
+    const task = await claim(program);
+    expect(await send('claim', JSON.stringify({ program }))).toContain(`"payload":${json},`);
+    const waiting = send('tasks/exact?waitMs=25000');
+    await send('tasks/exact/complete', `{"program":"${program}","claim":"${task.claim}","value":${json}}`);
+    for (const body of [await waiting, await send('tasks/exact')]) expect(body).toContain(`"value":${json},`);
+  });
+
   test('lets clients claim tasks, and records one result for each', async ({ scene }) => {
     const { host, pool, path, join, claim } = await programsOf(scene);
     await pool.submit([1, 2], { key: 'first' });

@@ -1,6 +1,7 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { jsonLine, jsonMembers } from '../../../lib/base/json-source.js';
+import { jsonLine, jsonMembers, stringifyJson } from '../../../lib/base/json-source.js';
+import { JsonText } from '../../../lib/base/json-text.js';
 
 test.each([
   [' {"b": 1.0, "2": 1234567890123456789}\n', 99, '{"b": 1.0, "2": 1234567890123456789}'],
@@ -17,7 +18,13 @@ test('members keep their text, and the last of a repeated name wins', () => {
   for (const other of ['{}', '[{"a":1},2]', '"{\\"a\\":1}"', '7']) expect(jsonMembers(other).size).toBe(0);
 });
 
-test('both agree with JSON.stringify for any object', () => {
+test('a JsonText is written as its text at any depth, without tabs or line breaks', () => {
+  const value = { a: [new JsonText('1.0'), 'x'], b: undefined, c: new JsonText('[\t"$&",\n1e999]') };
+  expect(stringifyJson(value)).toBe('{"a":[1.0,"x"],"c":["$&",1e999]}');
+  expect(stringifyJson(new JsonText('1234567890123456789'))).toBe('1234567890123456789');
+});
+
+test('lines and members agree with JSON.stringify for any object', () => {
   fc.assert(
     fc.property(fc.dictionary(fc.string(), fc.jsonValue()), (object) => {
       const pretty = JSON.stringify(object, null, 2);

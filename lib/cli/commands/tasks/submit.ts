@@ -3,15 +3,19 @@
  * results.
  */
 import type { Command } from 'commander';
+import { show } from '../../../base/errors.js';
+import { JsonText } from '../../../base/json-text.js';
 import type { Priority, SubmitOptions, Submitted } from '../../../workforce/index.js';
 import type { CommandCall, ToAction } from '../../command.js';
 import { EXIT } from '../../failure.js';
 import { parseCount, parseDurationMs } from '../../option-values.js';
+import { shortened } from '../../output/style.js';
 import { ProgressLine } from '../../output/terminal.js';
 import { terminationSignal } from '../../process/termination.js';
 import { requestedTasksTable } from '../../tables.js';
+import type { Match } from './known-tasks.js';
 import { type OpenPool, POOL_HELP, type PoolFlags, TASKS_TABLE_HELP, withPool } from './pool.js';
-import type { InputFlags } from './task-input.js';
+import type { InputFlags, InputTask } from './task-input.js';
 import { printResults, type WaitFlags } from './task-results.js';
 
 interface SubmitFlags extends PoolFlags, WaitFlags, InputFlags {
@@ -24,7 +28,13 @@ interface SubmitFlags extends PoolFlags, WaitFlags, InputFlags {
   readonly wait?: boolean;
 }
 
-type Task = { readonly payload: unknown } & SubmitOptions;
+interface Input {
+  readonly tasks: readonly InputTask[];
+  /** The options of every task. */
+  readonly common: SubmitOptions;
+}
+
+type Counts = Record<'read' | 'created' | 'existing' | 'conflicts', number>;
 
 const BATCH_SIZE = 100;
 
@@ -34,8 +44,10 @@ export function registerSubmit(program: Command, toAction: ToAction): void {
     .summary('submit tasks to a pool')
     .description(
       'Submits a task and prints its key. With --key the command is idempotent: each key has one task and one ' +
-        'result. With --file the keys are KEY-1, KEY-2 and so on, and nothing is submitted unless every line is ' +
-        'valid JSON.',
+        'result. A known key with a different payload is a conflict: nothing is submitted, and the exit code is 6.\n\n' +
+        'With --file each line is a task, and the keys are KEY-1, KEY-2 and so on; blank lines do not count. The ' +
+        'file is JSON Lines in UTF-8 or UTF-16. Nothing is submitted unless every line is valid. Standard error ' +
+        'shows how many tasks were read, new and already there.',
     )
     .argument('<pool>', POOL_HELP)
     .argument('[payload]', 'JSON, so a string needs quotes: \'"hello"\' (default: standard input)')
@@ -64,51 +76,111 @@ export function registerSubmit(program: Command, toAction: ToAction): void {
 Examples:
   $ tenure submit shop/sums '[1, 2, 3]' --key order-17 --wait
   $ tenure submit shop/sums --file orders.jsonl --key import-7
+  $ tenure submit shop/mail --file customers.jsonl --key welcome --key-field id
   $ seq 1 100 | tenure submit shop/squares --file - --wait --json | jq .value`,
     )
     .action(toAction(submit));
 }
 
 async function submit(call: CommandCall<SubmitFlags>): Promise<number> {
-  const { options, print, json } = call;
+  const { args, options, warn } = call;
   // Validated first, because an error after submitting would hide the keys.
   if (options.wait && options.timeout !== undefined) parseDurationMs('--timeout', options.timeout);
-  const tasks = await tasksOf(call);
+  const common = submitOptionsOf(options);
+  const { readTasks } = await import('./task-input.js'); // loaded lazily
+  const tasks = await readTasks(args[1], options, warn);
   const stop = terminationSignal();
-  const submitAll = async (opened: OpenPool) => {
-    const keys: string[] = [];
-    for await (const submitted of submitEach(call, opened, tasks, stop)) {
+  const tasksTable = requestedTasksTable(options.tasksTable);
+  return withPool(call, (opened) => submitTo(call, opened, { tasks, common }, stop), { tasksTable });
+}
+
+function submitOptionsOf(flags: SubmitFlags): SubmitOptions {
+  const { group, ordered, priority, delay, maxTries, maxDeaths } = flags;
+  const delayMs = delay === undefined ? undefined : parseDurationMs('--delay', delay);
+  return { group, ordered, priority, delayMs, maxTries, maxDeaths };
+}
+
+async function submitTo(
+  call: CommandCall<SubmitFlags>,
+  opened: OpenPool,
+  input: Input,
+  stop: AbortSignal,
+): Promise<number> {
+  const { options, print, json } = call;
+  const { tasks, matches } = await compareWithPool(options, opened, input.tasks, stop);
+  const conflicts = tasks.filter((_, at) => matches[at] === 'conflict');
+  const counts = { read: tasks.length, created: 0, existing: 0 };
+  const keys: string[] = [];
+  if (conflicts.length > 0) counts.existing = matches.filter((match) => match === 'same').length;
+  else {
+    for await (const [task, submitted] of submitEach(call, opened, { ...input, tasks }, matches, stop)) {
+      if (submitted.conflict) {
+        conflicts.push(task);
+        continue;
+      }
+      counts[submitted.created ? 'created' : 'existing'] += 1;
       keys.push(submitted.key);
       if (options.wait) continue;
       if (options.json) json(submitted);
       else print(submitted.key);
     }
-    if (options.wait) return printResults(call, opened, keys, stop);
-    return keys.length < tasks.length ? EXIT.timedOut : EXIT.done;
-  };
-  return withPool(call, submitAll, { tasksTable: requestedTasksTable(options.tasksTable) });
+  }
+  if (options.file !== undefined) reportCounts(call, { ...counts, conflicts: conflicts.length });
+  if (conflicts.length > 0) return reportConflicts(call, conflicts, counts.created);
+  const exitCode = options.wait ? await printResults(call, opened, keys, stop) : EXIT.done;
+  return keys.length < tasks.length ? EXIT.timedOut : exitCode;
 }
 
-/** Submits the tasks in order, until `stop` aborts. */
-async function* submitEach(
-  { options, note }: CommandCall<SubmitFlags>,
-  { pool }: OpenPool,
-  tasks: readonly Task[],
+/** Finds the tasks of a file that the pool already has. A single task is compared by the write that submits it. */
+async function compareWithPool(
+  { file, key, keyField }: SubmitFlags,
+  { pool: { context } }: OpenPool,
+  given: readonly InputTask[],
   stop: AbortSignal,
-): AsyncGenerator<Pick<Submitted, 'key'>> {
-  // A batch does not report which tasks already existed, which --json prints.
-  const isBatched = tasks.length > 1 && (options.wait || !options.json);
+): Promise<{ tasks: readonly InputTask[]; matches: Match[] }> {
+  if (file === undefined || (key ?? keyField) === undefined) return { tasks: given, matches: [] };
+  const { matchesOf, withEarlierNumbering } = await import('./known-tasks.js');
+  const tasks = keyField === undefined ? await withEarlierNumbering(context, given, key!) : given;
+  const matches: Match[] = [];
   const progress = new ProgressLine();
-  const again = options.key === undefined ? '' : ' It is safe to run the command again: submitted tasks are kept.';
+  try {
+    for await (const match of matchesOf(context, tasks)) {
+      if (stop.aborted) break;
+      if (matches.push(match) % BATCH_SIZE === 0) progress.show(matches.length, tasks.length, 'keys checked');
+    }
+  } finally {
+    progress.clear();
+  }
+  return { tasks, matches };
+}
+
+/** Submits the tasks in order, until `stop` aborts or another submitter causes a conflict. */
+async function* submitEach(
+  { note }: CommandCall<SubmitFlags>,
+  { pool }: OpenPool,
+  { tasks, common }: Input,
+  matches: readonly Match[],
+  stop: AbortSignal,
+): AsyncGenerator<[InputTask, Submitted]> {
+  const progress = new ProgressLine();
+  const again = tasks[0]?.key === undefined ? '' : ' It is safe to run the command again: submitted tasks are kept.';
+  const send = async (some: readonly InputTask[]) => {
+    const listed = some.map(({ json, key }) => ({ payload: new JsonText(json), key, ...common }));
+    if (listed.length !== 1) return pool.submitAll(listed);
+    const { payload, ...options } = listed[0]!;
+    return [await pool.submit(payload, options)];
+  };
   let done = 0;
   try {
     while (done < tasks.length && !stop.aborted) {
       const some = tasks.slice(done, done + BATCH_SIZE);
-      const submitted = isBatched
-        ? (await pool.scatter(some)).map((key) => ({ key }))
-        : await Promise.all(some.map(({ payload, ...task }) => pool.submit(payload, task)));
+      const isKnown = (at: number) => matches[done + at] === 'same';
+      const sent = await send(some.filter((_, at) => !isKnown(at)));
+      const hasConflict = sent.some(({ conflict }) => conflict);
       progress.clear();
-      yield* submitted;
+      for (const [at, task] of some.entries())
+        yield [task, isKnown(at) ? { key: task.key!, created: false } : sent.shift()!];
+      if (hasConflict) return;
       done += some.length;
       if (tasks.length > done) progress.show(done, tasks.length, 'tasks submitted');
     }
@@ -121,12 +193,32 @@ async function* submitEach(
   if (done < tasks.length) note(`tenure: Interrupted: ${done} of ${tasks.length} tasks were submitted.${again}`);
 }
 
-/** Reads and validates all tasks before any is submitted. */
-async function tasksOf({ args: [, payload], options, warn }: CommandCall<SubmitFlags>): Promise<Task[]> {
-  const { group, ordered, priority, delay, maxTries, maxDeaths } = options;
-  const delayMs = delay === undefined ? undefined : parseDurationMs('--delay', delay);
-  const common = { group, ordered, priority, delayMs, maxTries, maxDeaths };
-  const { readTasks } = await import('./task-input.js'); // loaded lazily
-  const tasks = await readTasks(payload, options, warn);
-  return tasks.map(({ json, key }) => ({ payload: JSON.parse(json), key, ...common }));
+function reportCounts({ options, note }: CommandCall<SubmitFlags>, counts: Counts): void {
+  const { read, created, existing, conflicts } = counts;
+  const message =
+    `${read} ${read === 1 ? 'task' : 'tasks'} read: ${created} new, ${existing} already there` +
+    `${conflicts > 0 ? `, ${conflicts} in conflict` : ''}.`;
+  note(options.json ? JSON.stringify({ at: Date.now(), event: 'summary', ...counts, message }) : `tenure: ${message}`);
+}
+
+function reportConflicts(
+  { options, note, json }: CommandCall<SubmitFlags>,
+  conflicts: readonly InputTask[],
+  created: number,
+): number {
+  const isFile = options.file !== undefined;
+  if (options.json)
+    for (const { key, line } of conflicts) json({ key, created: false, conflict: true, ...(isFile && { line }) });
+  const lines = conflicts.map(
+    ({ key, line }) =>
+      `Conflict${isFile ? ` in line ${line}` : ''}: the key ${show(key)} already has a task with a different payload.`,
+  );
+  for (const line of shortened(lines)) note(`tenure: ${line}`);
+  const remedy =
+    isFile && options.keyField === undefined
+      ? 'Keys follow the order of the lines, so add new tasks at the end of the file, or submit only those with ' +
+        'another --key. For a file that will be edited, use --key-field from the start.'
+      : 'A submitted task cannot be changed: give the new payload another key.';
+  note(`tenure: ${created === 0 ? 'Nothing was submitted' : 'Submitting stopped'}. ${remedy}`);
+  return EXIT.conflict;
 }

@@ -5,9 +5,12 @@
 
 import type { Readable } from 'node:stream';
 import { realClock, sleep } from '../../../base/clock.js';
+import { jsonLine } from '../../../base/json-source.js';
+import { JsonText, tryParseJson } from '../../../base/json-text.js';
 import { anySet, firstOf, Latch } from '../../../base/latch.js';
 import { givenEnvironment } from '../../../local/process/environment.js';
 import { ReleaseTask, type Task } from '../../../workforce/tasks/claim.js';
+import { MAX_JSON_BYTES } from '../../../workforce/tasks/dynamodb.js';
 import {
   type Deadline,
   type DeadlineEnforcerClient,
@@ -48,7 +51,7 @@ export class TaskCommands {
 
   /**
    * Runs the command for a task.
-   * @returns its standard output, parsed as JSON if possible
+   * @returns its standard output, as JSON if it is valid
    * @throws GiveBack if the task was lost or the command was killed; Error with the tail of standard error if it failed
    */
   async run(task: Task): Promise<unknown> {
@@ -64,7 +67,7 @@ export class TaskCommands {
       await Promise.race([deadline.isKept, anySet(stop)]);
       if (!stop.isSet) {
         group.piped.stdin.on('error', () => {}); // the command may ignore its input
-        group.piped.stdin.end(`${JSON.stringify(task.payload)}\n`);
+        group.piped.stdin.end(`${jsonLine(task.payloadJson)}\n`);
         group.start();
       }
       const ended = await Promise.race([group.ended, anySet(stop)]);
@@ -140,15 +143,11 @@ class Output {
     });
   }
 
-  /** The output as parsed JSON, or else as text without the final newline. Undefined if it is empty. */
+  /** The output as JSON, or else as text without the final newline. Undefined if it is empty. */
   value(): unknown {
     const text = Buffer.concat(this.#parts).toString('utf8');
     if (text.trim() === '') return undefined;
-    try {
-      return JSON.parse(text);
-    } catch {
-      return text.replace(/\r?\n$/, '');
-    }
+    return tryParseJson(text) === undefined ? text.replace(/\r?\n$/, '') : new JsonText(jsonLine(text, MAX_JSON_BYTES));
   }
 }
 

@@ -1,7 +1,7 @@
 /** Reads the tasks that `tenure submit` is given, and validates all of them before any is submitted. */
 import { isTenureError, show } from '../../../base/errors.js';
 import { jsonLine, jsonMembers } from '../../../base/json-source.js';
-import { tryParseJson } from '../../../base/json-text.js';
+import { isSameJson, tryParseJson } from '../../../base/json-text.js';
 import { plainText } from '../../../base/plain-text.js';
 import { badText, readTextFile, readTextStream, type TextSource } from '../../../base/text-input.js';
 import { MAX_JSON_BYTES } from '../../../workforce/tasks/dynamodb.js';
@@ -83,7 +83,7 @@ async function readLines(file: string, flags: InputFlags, warn: (message: string
     if (keyField === undefined) continue;
     const first = byField.get(suffix) ?? task;
     byField.set(suffix, first);
-    if (first !== task && jsonLine(first.json, 0) !== jsonLine(json, 0)) {
+    if (first !== task && !isSameJson(first.json, json)) {
       throw usage(`Lines ${first.line} and ${line} have the same key ${show(task.key)}, but different payloads.`);
     }
   }

@@ -3,6 +3,7 @@ import { mkdtempSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { realClock } from '../../../base/clock.js';
+import { stringifyJson } from '../../../base/json-source.js';
 import { anySignal } from '../../../base/latch.js';
 import type { TaskResult } from '../../../workforce/index.js';
 import type { CommandCall } from '../../command.js';
@@ -38,7 +39,7 @@ export async function printResults(
   const showProgress = () => progress.show(ended, keys.length, 'tasks finished');
   try {
     showProgress();
-    for await (const result of pool.gather(keys, { signal })) {
+    for await (const result of pool.gather(keys, { signal, raw: true })) {
       progress.clear();
       if (options.json) json(result);
       else print(lineOf(result));
@@ -72,4 +73,4 @@ function waitAgain(title: string, keys: readonly string[]): string {
 const quoted = (text: string): string => (/^[\w./:@%+-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`);
 
 const lineOf = ({ key, state, value, error }: TaskResult): string =>
-  [key, state, error ?? (value === undefined ? '' : JSON.stringify(value))].join('  ').trimEnd();
+  [key, state, error ?? (value === undefined ? '' : stringifyJson(value))].join('  ').trimEnd();
