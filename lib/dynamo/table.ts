@@ -7,6 +7,7 @@ import {
   DescribeTableCommand,
   type DynamoDBClient,
   type TableDescription,
+  UpdateTimeToLiveCommand,
   waitUntilTableExists,
 } from '@aws-sdk/client-dynamodb';
 import { show, TenureError } from '../base/errors.js';
@@ -19,8 +20,8 @@ import { isTableName } from './table-name.js';
 const KEY = 'pk HASH S, sk RANGE S';
 
 /**
- * Creates an on-demand lease table with the string keys `pk` and `sk`, and resolves when it is active. If the table
- * exists, only its key and stream are checked. For development and tests.
+ * Creates an on-demand lease table with the string keys `pk` and `sk`, and resolves when it is active. Its TTL
+ * deletes unused locks and barriers. If the table exists, only its key and stream are checked. For development and tests.
  *
  * @param options.client determines the endpoint and Region
  * @param options.tableName the table's name
@@ -38,6 +39,7 @@ export async function createTable(options: {
   stream?: boolean | undefined;
 }): Promise<void> {
   const { client, tableName, stream } = checkOptions(options);
+  let isNew = true;
   try {
     await sendTableCommand(
       client,
@@ -49,8 +51,10 @@ export async function createTable(options: {
     );
   } catch (error) {
     if (!(error instanceof Error) || error.name !== 'ResourceInUseException') throw error;
+    isNew = false;
   }
   const Table = await activeTable(client, tableName);
+  if (isNew) await enableTtl(client, tableName, TABLES.elections.ttlAttribute);
   const key = describeKey(Table);
   if (key !== KEY) {
     throw new TenureError(
@@ -68,6 +72,15 @@ export async function createTable(options: {
         '`stream: false` to do without change events. The table was left untouched.',
     );
   }
+}
+
+/** The table works without a TTL, so a role that may only create tables gets a warning. */
+async function enableTtl(client: Sender, TableName: string, AttributeName: string): Promise<void> {
+  const command = new UpdateTimeToLiveCommand({ TableName, TimeToLiveSpecification: { Enabled: true, AttributeName } });
+  await sendTableCommand(client, command).catch((error: Error) => {
+    const failure = `The TTL of table ${show(TableName)} could not be enabled (${error.message})`;
+    warnOnce(`${failure}, so unused locks and barriers will stay. Enable it on \`${AttributeName}\`.`, 'NoEffect');
+  });
 }
 
 /** Sends a command that creates, changes or describes a table. These are slower than requests for items. */

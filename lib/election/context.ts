@@ -53,6 +53,8 @@ export interface Context
   id: string;
   /** The keys of the record and the fence. */
   readonly place: LeaseKeys;
+  /** A new record's first term is above this. Default 0. */
+  readonly termFloor?: () => number;
   readonly store: AcceptedStore;
   readonly rosterStore: RosterStore | undefined;
   readonly limiter: Limiter;

@@ -27,43 +27,43 @@ export class DynamoLeaseStore implements LeaseStore {
   ) {}
 
   create(write: write.CreateWrite, options?: CallOptions) {
-    return this.#update(writes.create(write), options);
+    return this.update(writes.create(write), options);
   }
 
   acquire(write: write.AcquireWrite, options?: CallOptions) {
-    return this.#update(writes.acquire(write), options);
+    return this.update(writes.acquire(write), options);
   }
 
   renew(write: write.RenewWrite, options?: CallOptions) {
-    return this.#update(writes.renew(write), options);
+    return this.update(writes.renew(write), options);
   }
 
   resign(write: write.ResignWrite, options?: CallOptions) {
-    return this.#update(writes.resign(write), options);
+    return this.update(writes.resign(write), options);
   }
 
   handOver(write: write.HandOverWrite, options?: CallOptions) {
-    return this.#update(writes.handOver(write), options);
+    return this.update(writes.handOver(write), options);
   }
 
   expire(write: write.ExpireWrite, options?: CallOptions) {
-    return this.#update(writes.expire(write), options);
+    return this.update(writes.expire(write), options);
   }
 
   revoke(write: write.RevokeWrite, options?: CallOptions) {
-    return this.#update(writes.revoke(write), options);
+    return this.update(writes.revoke(write), options);
   }
 
   bury(write: write.CrashReleaseWrite, options?: CallOptions) {
-    return this.#update(writes.bury(write), options);
+    return this.update(writes.bury(write), options);
   }
 
   challenge(write: write.ChallengeWrite, options?: CallOptions) {
-    return this.#update(writes.challenge(write), options);
+    return this.update(writes.challenge(write), options);
   }
 
   withdraw(write: write.WithdrawWrite, options?: CallOptions) {
-    return this.#update(writes.withdraw(write), options);
+    return this.update(writes.withdraw(write), options);
   }
 
   async raise(write: write.RaiseWrite, options?: CallOptions): Promise<Reply<FenceRecord>> {
@@ -89,7 +89,7 @@ export class DynamoLeaseStore implements LeaseStore {
     return item && parseFence(this.keys, item);
   }
 
-  async #update(update: Update, options?: CallOptions): Promise<Reply> {
+  protected async update(update: Update, options?: CallOptions): Promise<Reply> {
     const { client, tableName, keys } = this;
     try {
       const { applied, item } = await sendUpdate(client, tableName, keyOf(keys, keys.sk), update, options);

@@ -93,6 +93,7 @@ export const acquire = (write: AcquireWrite): Update => {
       'challenger',
       'successor',
       'dead',
+      'expiresAt', // a released lock has a TTL
       ...(seen.holder !== undefined || hasSecret ? ['vacatedAt'] : []),
       ...(declare.value === undefined ? ['value'] : []),
     ],
@@ -203,7 +204,7 @@ export const withdraw = ({ attempt }: WithdrawWrite): Update => ({
 export const raise = ({ term, attempt, mark }: RaiseWrite): Update => ({
   when: [either(absent('term'), all(below('term', term), ...shapeOf(FENCE)))],
   set: { term, attempt, mark },
-  remove: [],
+  remove: ['expiresAt'],
 });
 
 const settingsOf = ({ leaseMs, renewMs, priority }: TermSettings) => ({ leaseMs, renewMs, priority });

@@ -56,13 +56,14 @@ const deny = (Sid: string, Action: readonly string[], condition: Statement['Cond
 export const TABLES = {
   elections: {
     stream: 'NEW_AND_OLD_IMAGES',
-    // Deleting or replacing an election's record, or enabling a TTL, would reset the term and so the fencing token.
+    // Deletes unused locks and barriers. An election's record never has this attribute.
+    ttlAttribute: 'expiresAt',
+    // Deleting or replacing an election's record would reset the term and so the fencing token.
     // `ForAnyValue` denies a batch if any of its keys belongs to an election.
     resourcePolicy: [
       deny('RecordsOfElectionsAreNeverDeletedOrReplaced', OTHER_WRITES, {
         'ForAnyValue:StringLike': { 'dynamodb:LeadingKeys': ['election#*'] },
       }),
-      deny('RecordsHaveNoTimeToLive', ['dynamodb:UpdateTimeToLive']),
     ],
   },
   tasks: {

@@ -7,6 +7,7 @@ import { isPlain } from '../base/plain-text.js';
 import { checkSignal } from '../election/election-calls.js';
 import { type RecipeContext, type RecipeEffects, type RecipeOptions, recipeContext } from './context.js';
 import { type Arrivals, RecipeItem } from './dynamodb.js';
+import { expiresAt } from './expiry.js';
 import type { AcquireOptions } from './lock.js';
 import { pollUntil, Waiter } from './waiting.js';
 
@@ -16,13 +17,14 @@ export interface BarrierOptions extends RecipeOptions {
   readonly parties: number;
 }
 
+const ONE_HOUR_MS = 3_600_000;
 const MAX_PARTIES = 1_000;
 /** All names are stored in one item, which each arrival rewrites. */
 const MAX_PARTICIPANT_BYTES = 64;
 
 /**
- * A single-use barrier that opens when all participants have arrived. Use a new name for each round. The constructor
- * sends no request, and there is nothing to close.
+ * A single-use barrier that opens when all participants have arrived. Use a new name for each round. It expires 30
+ * days after the last arrival. The constructor sends no request, and there is nothing to close.
  *
  * @example
  * const barrier = new Barrier({ name: 'loaded-2026-12-22', parties: 3, tableName: 'tenure' });
@@ -61,7 +63,12 @@ export class Barrier {
     if (!isName || Buffer.byteLength(participant) > MAX_PARTICIPANT_BYTES) {
       throw badOption('The name of a participant', `a string of 1 to ${MAX_PARTICIPANT_BYTES} bytes`, participant);
     }
-    const { arrived } = this.#checked(await this.#item.arrive(participant, this.#parties));
+    const { tableTime } = this.#context;
+    const write = () => this.#item.arrive(participant, this.#parties, expiresAt(tableTime()));
+    const sentAt = tableTime();
+    const { arrived } = this.#checked(await write());
+    // The response has shown that this machine's clock is far behind, so the barrier would expire early.
+    if (tableTime() - sentAt > ONE_HOUR_MS) await write();
     if (arrived.length <= this.#parties) return;
     throw new TenureError(
       'BadOption',

@@ -56,11 +56,17 @@ export interface RecipeContext extends RecipeEffects {
   readonly timings: Timings;
   readonly pollMs: number;
   readonly gate: Limiter;
+  /** The application's client, by which the objects of one lock recognize each other. Undefined for the default one. */
+  readonly givenClient: object | undefined;
+  /** DynamoDB's time in epoch ms, to within minutes even if this machine's clock is wrong. */
+  readonly tableTime: () => number;
   readonly onError: (error: TenureError) => void;
 }
 
 /** For requests that no lease depends on: a read is hedged after half of this. */
 const REQUEST_TIMEOUT_MS = 3_000;
+/** The local clock is trusted if it is this close to DynamoDB's. */
+const MAX_SKEW_MS = 300_000;
 
 /**
  * @param what the recipe's name in messages, such as `A Mutex`
@@ -93,9 +99,18 @@ export function recipeContext(
     pollMs: checkMs('pollMs', pollMs, 10, 60_000),
     id: id === undefined ? defaultId() : checkId('id', id),
   };
-  if (effects !== undefined) return { ...common, ...effects, gate: new Limiter() };
+  if (effects !== undefined) {
+    const tableTime = () => Math.round(effects.clock.now().wall);
+    return { ...common, ...effects, gate: new Limiter(), givenClient: effects.client, tableTime };
+  }
   const requestTimeoutMs = more.includes('leaseMs') ? timings.requestTimeoutMs : REQUEST_TIMEOUT_MS;
   // Never released, so that recipes need no close(). An idle client does not keep the process alive.
   const lent = acquireClient({ tableName, requestTimeoutMs, client });
-  return { ...common, client: lent.client, gate: lent.gate, clock: realClock, chance: systemRandom };
+  const tableTime = () => {
+    // The SDK takes the offset from the `Date` header of responses, which has only whole seconds, to sign its requests.
+    const offsetMs = (client ?? lent.sdk)?.config?.systemClockOffset ?? 0;
+    return Math.round(realClock.now().wall + (Math.abs(offsetMs) > MAX_SKEW_MS ? offsetMs : 0));
+  };
+  const defaults = { client: lent.client, clock: realClock, chance: systemRandom };
+  return { ...common, ...defaults, gate: lent.gate, givenClient: client, tableTime };
 }

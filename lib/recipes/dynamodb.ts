@@ -98,10 +98,10 @@ export class RecipeItem {
   }
 
   /** Adds a participant idempotently. If the write is refused, the result shows the stored `parties`. */
-  async arrive(participant: string, parties: number): Promise<Arrivals> {
+  async arrive(participant: string, parties: number, expiresAt: number): Promise<Arrivals> {
     const { item } = await this.#update({
       when: [either(absent('pk'), all(is('parties', parties), ...shapeOf(ARRIVALS)))],
-      set: { format: FORMAT, parties },
+      set: { format: FORMAT, parties, expiresAt },
       remove: [],
       add: { arrived: participant },
     });

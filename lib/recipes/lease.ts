@@ -3,6 +3,9 @@
 import type { Fence } from '../election/fence.js';
 import type { Leadership } from '../election/term/leadership.js';
 
+/** What a lease is made of: a term of an election, or a share in one. */
+export type Grant = Pick<Leadership, 'signal' | 'remainingMs' | 'assertHeld'> & { resign(): Promise<unknown> };
+
 /**
  * A held lock, returned by `acquire()` and `tryAcquire()`. The lease is renewed automatically until it is released.
  *
@@ -12,11 +15,11 @@ import type { Leadership } from '../election/term/leadership.js';
  * lease.assertHeld(); // no process wrote during the read
  */
 export class Lease implements AsyncDisposable {
-  readonly #leadership: Leadership;
+  readonly #leadership: Grant;
   readonly #released: () => void;
 
   /** @internal Created by the recipes. */
-  constructor(leadership: Leadership, released: () => void) {
+  constructor(leadership: Grant, released: () => void) {
     this.#leadership = leadership;
     this.#released = released;
   }
@@ -58,7 +61,7 @@ export class Lease implements AsyncDisposable {
 export class FencedLease extends Lease {
   /**
    * The fencing token, which increases with each holder. External systems should reject tokens lower than the highest
-   * they have seen.
+   * they have seen. It needs a 64-bit integer: a new lock starts at the time in ms.
    */
   readonly token: number;
   /** Protects your DynamoDB writes, like `leadership.fence`. Its term is the token. */

@@ -1,12 +1,14 @@
 /** The base class of the mutex, the semaphore and both sides of the read-write lock. */
 
 import { sleep } from '../base/clock.js';
-import { firstOf } from '../base/latch.js';
+import type { TenureError } from '../base/errors.js';
+import { firstOf, onceSet } from '../base/latch.js';
 import { badOption, checkMs } from '../base/option-checks.js';
 import { checkSignal } from '../election/election-calls.js';
 import type { Leadership } from '../election/term/leadership.js';
 import type { RecipeContext } from './context.js';
-import type { FencedLease, Lease } from './lease.js';
+import type { FencedLease, Grant, Lease } from './lease.js';
+import { type LocalLock, localLock } from './local-lock.js';
 import { Waiter } from './waiting.js';
 
 /** Options for waiting on a lock or a barrier. */
@@ -23,32 +25,44 @@ export interface TryAcquireOptions extends AcquireOptions {
 
 /** One day. */
 const MAX_WAIT_MS = 86_400_000;
-/** After holding a lock almost continuously for this long, a process backs off so that others can acquire it. */
-const MAX_STREAK_MS = 2_000;
 
-/** A distributed lock: a mutex, a semaphore, or one side of a read-write lock. */
+const grants = new WeakMap<Lease, Grant>();
+
+/** How the callers in one process share a lock. */
+interface Sharing {
+  /** How many may hold it at a time. Infinite for a read lock. */
+  readonly permits: number;
+  /** Calls the work of `run()`. */
+  readonly enclose?: <T>(grant: Grant, work: () => T) => T;
+}
+
+/**
+ * A distributed lock: a mutex, a semaphore, or one side of a read-write lock. Callers in one process that use the same
+ * name, table and client wait in one queue.
+ */
 export class Lock<L extends Lease = FencedLease> {
   readonly #context: RecipeContext;
   readonly #title: string;
-  readonly #take: (waiting: Waiter) => Promise<Leadership | undefined>;
+  readonly #take: (waiting: Waiter, local: LocalLock) => Promise<Grant | undefined>;
   readonly #Held: new (
     leadership: Leadership,
     released: () => void,
   ) => L;
-  /** The monotonic times at which this process's current run of acquisitions began, and at which it last released. */
-  #streak = { began: Number.NEGATIVE_INFINITY, ended: Number.NEGATIVE_INFINITY };
+  readonly #sharing: Sharing;
 
-  /** @internal Created by the recipes. */
+  /** @internal Created by the recipes. `take` must return a `Leadership` if `Held` needs one. */
   constructor(
     context: RecipeContext,
     title: string,
-    take: (waiting: Waiter) => Promise<Leadership | undefined>,
+    take: (waiting: Waiter, local: LocalLock) => Promise<Grant | undefined>,
     Held: new (leadership: Leadership, released: () => void) => L,
+    sharing: Sharing = { permits: 1 },
   ) {
     this.#context = context;
     this.#title = title;
     this.#take = take;
     this.#Held = Held;
+    this.#sharing = sharing;
   }
 
   /**
@@ -101,41 +115,48 @@ export class Lock<L extends Lease = FencedLease> {
     if (typeof work !== 'function') throw badOption('The work of run()', 'a function that receives the lease', work);
     const lease = await this.acquire(options);
     try {
-      return await work(lease);
+      const { enclose = (_grant, call) => call() } = this.#sharing;
+      return await enclose(grants.get(lease)!, () => work(lease));
     } finally {
       await lease.release();
     }
   }
 
-  async #acquire(signal: AbortSignal | undefined, waitMs?: number) {
-    const { clock } = this.#context;
+  async #acquire(signal: AbortSignal | undefined, waitMs?: number): Promise<{ lease?: L; waiting: Waiter }> {
+    const { clock, pollMs } = this.#context;
+    const local = localLock(this.#context, this.#title, this.#sharing.permits);
+    const restMs = Number.isFinite(local.count) ? 1.5 * pollMs : 0; // readers keep nobody from asking
     const stop = firstOf(signal);
-    const waiting = new Waiter(this.#context, stop, waitMs);
+    const waiting = new Waiter(this.#context, stop, waitMs, local.polling);
+    local.waiters.add(waiting);
+    // Without a turn at its deadline, a caller asks the table: those ahead may be waiting for a crashed holder.
+    const endTurn = await local.permits.take(clock, stop, waiting.leftMs());
+    let grant: Grant | undefined;
     try {
-      await sleep(clock, this.#backoffMs(), stop);
-      const leadership = stop.isSet ? undefined : await this.#take(waiting);
-      const released = () => {
-        this.#streak.ended = clock.now().mono;
+      if (endTurn === undefined && local.isFull) return { waiting };
+      await sleep(clock, local.backoffMs(clock.now().mono, restMs), stop);
+      grant = stop.isSet ? undefined : await this.#take(waiting, local);
+      if (grant === undefined) {
+        // A queued caller has sent no request, so it reports the failure of those ahead.
+        if (stop.isSet) waiting.failure ??= [...local.waiters].find(({ failure }) => failure)?.failure;
+        return { waiting };
+      }
+      const held = grant;
+      local.held.add(held);
+      const ended = () => {
+        local.released(held, clock.now().mono, restMs);
+        endTurn?.();
       };
-      return { lease: leadership && new this.#Held(leadership, released), waiting };
+      // A lost lease may never be released. After a release, the next caller waits until that is stored.
+      onceSet(held.signal, () => (held.signal.reason as TenureError).details.reason === 'resigned' || ended());
+      const lease = new this.#Held(held as Leadership, ended);
+      grants.set(lease, held);
+      return { lease, waiting };
     } finally {
+      if (grant === undefined) endTurn?.();
+      waiting.endTurn();
+      local.waiters.delete(waiting);
       stop.release();
     }
-  }
-
-  /**
-   * Waiters only poll, so a process that reacquires immediately after each release would starve them without this
-   * delay.
-   */
-  #backoffMs(): number {
-    const now = this.#context.clock.now().mono;
-    const restMs = 1.5 * this.#context.pollMs;
-    const { began, ended } = this.#streak;
-    if (now - ended >= restMs) this.#streak.began = now;
-    else if (now - began >= MAX_STREAK_MS) {
-      this.#streak.began = now + restMs;
-      return restMs;
-    }
-    return 0;
   }
 }

@@ -7,10 +7,10 @@ import { type Context, contextOf } from '../election/context.js';
 import { readNow } from '../election/request.js';
 import { isFree } from '../election/takeover-plan.js';
 import type { Leadership } from '../election/term/leadership.js';
-import { DynamoLeaseStore } from '../lease/dynamodb.js';
 import { electionKeys, type LeaseKeys } from '../lease/key.js';
 import { type LeaseRecord, versionKey } from '../lease/record.js';
 import type { RecipeContext } from './context.js';
+import { canExpire, ExpiringLeaseStore } from './expiry.js';
 import { pollUntil, type Waiter } from './waiting.js';
 
 /** One permit. Taking it is winning an election, with the same candidate, writes and clocks. */
@@ -19,14 +19,18 @@ export class Permit {
 
   /** @param place the key of its lease. Default: the election's, where operators' tools find it */
   constructor(
-    { tableName, id, timings, client, clock, chance, gate, onError }: RecipeContext,
+    context: RecipeContext,
     readonly election: string,
     readonly place: LeaseKeys = electionKeys(election),
   ) {
-    const store = new DynamoLeaseStore(client, tableName, place);
+    const { tableName, id, timings, clock, chance, gate, onError, tableTime } = context;
+    const store = new ExpiringLeaseStore(context, place);
     const base = contextOf({ name: election, tableName, id, ...timings }, { store, clock, chance });
-    base.emitter.on('error', onError);
-    this.#context = { ...base, place, limiter: gate };
+    base.emitter.on('error', (error) => {
+      const hasExpired = error.code === 'RecordVanished' && canExpire((error.details.was as LeaseRecord).term);
+      if (!hasExpired) onError(error);
+    });
+    this.#context = { ...base, place, limiter: gate, termFloor: tableTime };
   }
 
   /** Reads its lease with strong consistency; undefined if it was never taken. */

@@ -3,23 +3,29 @@
  * when a reader and a writer race, at least one sees the other.
  */
 
-import { show } from '../base/errors.js';
+import { show, TenureError } from '../base/errors.js';
+import { firstOf, Latch } from '../base/latch.js';
+import { warnOnce } from '../base/warnings.js';
 import type { Leadership } from '../election/term/leadership.js';
 import type { LeaseKeys } from '../lease/key.js';
 import { type LeaseRecord, versionKey } from '../lease/record.js';
 import { type LockOptions, type RecipeContext, type RecipeEffects, recipeContext } from './context.js';
 import { leasesAt } from './dynamodb.js';
 import { FencedLease, Lease } from './lease.js';
+import type { LocalLock } from './local-lock.js';
 import { Lock } from './lock.js';
 import { isHeld, Permit, type SeenPermit, takeAny } from './permit.js';
-import { pollUntil, type Waiter } from './waiting.js';
+import { enclosingReads, ReadShare } from './read-share.js';
+import { pollUntil, Waiter } from './waiting.js';
 
 /** Readers pick a permit at random from at least this many, to make collisions unlikely. */
 const MIN_FREE_PERMITS = 8;
 
+const heldEnclosingReads = () => (enclosingReads.getStore() ?? []).filter(({ grant }) => !grant.signal.aborted);
+
 /**
- * A lock held by many readers or one writer. A waiting writer blocks new readers. The constructor sends no request, and
- * there is nothing to close.
+ * A lock held by many readers or one writer. A waiting writer blocks new readers, but not a nested read lock. The
+ * constructor sends no request, and there is nothing to close.
  *
  * @example
  * const lock = new ReadWriteLock({ name: 'price-list', tableName: 'tenure' });
@@ -35,6 +41,8 @@ export class ReadWriteLock {
   /** The readers' leases share the writer's partition, with numbered sort keys. */
   readonly #readersPlace: LeaseKeys;
   readonly #readers: Permit[] = [];
+  /** Identifies the lock among the enclosing calls of `readLock.run()`. */
+  readonly #key: string;
 
   /**
    * @param options see {@link LockOptions}
@@ -49,17 +57,84 @@ export class ReadWriteLock {
     this.#context = context;
     this.#writer = new Permit(context, `lock.${context.name}`);
     this.#readersPlace = { title: `readers of ${title}`, pk: this.#writer.place.pk, sk: 'reader' };
-    this.readLock = new Lock(context, `the read lock of ${title}`, (waiting) => this.#read(waiting), Lease);
+    this.#key = `${context.tableName} ${context.name}`;
+    this.readLock = new Lock(
+      context,
+      `the read lock of ${title}`,
+      (waiting, local) => this.#read(waiting, local),
+      Lease,
+      {
+        permits: Number.POSITIVE_INFINITY,
+        enclose: (grant, work) => enclosingReads.run([...heldEnclosingReads(), { lock: this.#key, grant }], work),
+      },
+    );
     this.writeLock = new Lock(context, `the write lock of ${title}`, (waiting) => this.#write(waiting), FencedLease);
   }
 
-  async #read(waiting: Waiter): Promise<Leadership | undefined> {
+  /** A nested reader must not wait for a writer, which waits for the outer reader. It shares the outer lease instead. */
+  async #read(waiting: Waiter, local: LocalLock): Promise<ReadShare | undefined> {
+    const enclosing = heldEnclosingReads().flatMap(({ lock, grant }) => (lock === this.#key ? [grant] : []));
+    const outer = enclosing.find((grant) => local.held.has(grant)) as ReadShare | undefined;
+    const nested = outer?.join(true);
+    if (nested !== undefined) return nested;
+    // Nesting in `acquire()` cannot be detected. It is presumed when an earlier reader outlasts a lease of waiting.
+    const earlier = [...local.held] as ReadShare[];
+    const presumed = new Latch();
+    let share: ReadShare | undefined;
+    const cancel = this.#context.clock.after(this.#context.timings.leaseMs, () => {
+      // Readers that overtook the writer let no more in, or they could starve it.
+      share = earlier.find((one) => !one.hasOvertaken && !one.signal.aborted)?.join(true);
+      if (share !== undefined) presumed.set();
+      else if ([...earlier, ...enclosing].some(({ signal }) => !signal.aborted)) this.#warnOfDeadlock();
+    });
+    const stop = firstOf(waiting.stop, presumed);
+    const queued = new Waiter(this.#context, stop, waiting.leftMs(), local.polling);
+    local.waiters.add(queued);
+    try {
+      const own = await this.#readInTurn(queued, local);
+      if (own === undefined) return share;
+      await share?.resign();
+      return own;
+    } catch (error) {
+      await share?.resign();
+      throw error;
+    } finally {
+      cancel();
+      waiting.failure = queued.failure;
+      queued.endTurn();
+      local.waiters.delete(queued);
+      stop.release();
+    }
+  }
+
+  #warnOfDeadlock(): void {
+    const message =
+      'A read lock has waited for a whole lease while this process holds the same read lock. If the calls are nested, ' +
+      'they and a waiting writer block each other: take the outer lock with `readLock.run()`, and use one client for both.';
+    warnOnce(message, 'NoEffect');
+    this.#context.onError(new TenureError('Busy', message, { details: { name: this.#context.name } }));
+  }
+
+  async #readInTurn(waiting: Waiter, local: LocalLock): Promise<ReadShare | undefined> {
+    const { clock } = this.#context;
+    const calledAt = clock.now().mono;
+    const admit = (share: ReadShare) => {
+      local.reading = { share, clearAt: clock.now().mono };
+      return share;
+    };
+    await waiting.takeTurn();
+    // One check for a writer serves all the readers that were queued behind it.
+    const isChecked = !waiting.stop.isSet && local.reading !== undefined && local.reading.clearAt > calledAt;
+    const queued = isChecked ? local.reading?.share.join(false) : undefined;
+    if (queued !== undefined) return queued;
     while (await this.#writerHasGone(waiting)) {
+      const joined = local.reading?.share.join(false);
+      if (joined !== undefined) return admit(joined);
       const lease = await takeAny(this.#context, waiting, () => this.#readerPermits());
       if (lease === undefined) return undefined;
       // A writer may have arrived since the first check. Only this read, after our write, is decisive.
       const { isClear } = await this.#readWriter().catch(() => ({ isClear: false }));
-      if (isClear) return lease;
+      if (isClear) return admit(new ReadShare(lease));
       await lease.resign();
     }
     return undefined;
@@ -122,10 +197,14 @@ export class ReadWriteLock {
 
   /** Always offers free permits, so that no reader waits for another. */
   async #readerPermits(): Promise<SeenPermit[]> {
+    // The first permits usually have a free one, and a list would include all that a past burst of readers has left.
+    const permit = this.#reader(Math.floor(this.#context.chance.unit() * MIN_FREE_PERMITS));
+    const record = await permit.read();
+    if (!isHeld(record)) return [{ permit, record }];
     const seen = await this.#readerLeases();
     const known = new Set(seen.map(({ permit }) => permit));
     const choice: SeenPermit[] = seen.filter(({ record }) => !isHeld(record));
-    const held = seen.length - choice.length; // not all ever used, since items are never deleted
+    const held = seen.length - choice.length; // not all ever used, since items outlast their readers
     for (let n = 0; choice.length < Math.max(MIN_FREE_PERMITS, held); n += 1) {
       const permit = this.#reader(n);
       if (!known.has(permit)) choice.push({ permit, record: undefined });

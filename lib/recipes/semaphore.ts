@@ -38,7 +38,9 @@ export class Semaphore extends Lock {
     const count = checkInteger('permits', options.permits, 1, 100);
     const permits = Array.from({ length: count }, (_, n) => new Permit(context, `semaphore.${name}.${n}`));
     const poll = () => readAll(context, permits);
-    super(context, `semaphore ${show(name)}`, (waiting) => takeAny(context, waiting, poll), FencedLease);
+    super(context, `semaphore ${show(name)}`, (waiting) => takeAny(context, waiting, poll), FencedLease, {
+      permits: count,
+    });
   }
 }
 

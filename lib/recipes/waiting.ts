@@ -7,6 +7,7 @@ import { backoffMs } from '../base/retry.js';
 import { AgeTracker } from '../lease/observed-age.js';
 import { type LeaseRecord, versionKey } from '../lease/record.js';
 import type { RecipeContext } from './context.js';
+import type { Turns } from './turns.js';
 
 /** After how many consecutive failures a call past its deadline rejects. */
 const MAX_FAILURES = 3;
@@ -21,11 +22,17 @@ export class Waiter {
   /** The first version of each lease observed after the deadline. */
   readonly #seen = new Map<unknown, string>();
 
-  /** @param timeoutMs how long to wait for live holders */
+  #endTurn: (() => void) | undefined;
+
+  /**
+   * @param timeoutMs how long to wait for live holders
+   * @param polling shared with the other callers in this process that wait for the same thing
+   */
   constructor(
     private readonly context: RecipeContext,
     readonly stop: ReadonlyLatch,
     timeoutMs = Number.POSITIVE_INFINITY,
+    private readonly polling?: Turns,
   ) {
     this.#until = context.clock.now().mono + timeoutMs;
   }
@@ -33,6 +40,19 @@ export class Waiter {
   /** The ms until the deadline; zero or less once it has passed. */
   leftMs(): number {
     return this.#until - this.context.clock.now().mono;
+  }
+
+  /** Waits until no other caller polls, or the wait ends. Returns whether it had to wait. */
+  async takeTurn(): Promise<boolean> {
+    const { polling } = this;
+    if (polling === undefined || this.#endTurn !== undefined || this.leftMs() <= 0) return false;
+    const { isFree } = polling;
+    this.#endTurn = await polling.take(this.context.clock, this.stop, this.leftMs());
+    return !isFree;
+  }
+
+  endTurn(): void {
+    this.#endTurn?.();
   }
 
   /**
@@ -83,7 +103,7 @@ export async function pollUntil<T>(
       if (found !== 'again') waiting.failure = undefined;
       if (found !== 'wait' && found !== 'again') return found;
       // Jitter keeps waiters out of step with each other and with the holder.
-      if (found === 'wait') pauseMs = pollMs * (0.5 + chance.unit() / 2);
+      if (found === 'wait' && !(await waiting.takeTurn())) pauseMs = pollMs * (0.5 + chance.unit() / 2);
     } catch (error) {
       if (!isTenureError(error) || (error.code !== 'RequestFailed' && !waiting.keepsTrying)) throw error;
       failures += 1;

@@ -45,6 +45,12 @@ export interface LeaseTableProps {
   /** Whether point-in-time recovery (35 days) is enabled. Default `true`. */
   readonly pointInTimeRecovery?: boolean;
   /**
+   * Enables the TTL that deletes unused locks and barriers. Elections never expire. Not available with `multiRegion`.
+   * The policy of a table that release eca13c7 deployed denies this change, so deploy once without it first. Default
+   * `false`.
+   */
+  readonly expireLocks?: boolean;
+  /**
    * Settings of the resources that its elections share: the publisher, the watchdog and the dead-letter queue. Default:
    * those of the first election, if it is in the same stack.
    */
@@ -58,6 +64,7 @@ const KNOWN = [
   'removalPolicy',
   'deletionProtection',
   'pointInTimeRecovery',
+  'expireLocks',
   'shared',
 ];
 
@@ -70,8 +77,8 @@ const KNOWN = [
  */
 export class LeaseTable extends LeaseTableBase {
   /**
-   * The DynamoDB table, for settings that this construct lacks. A TTL or an eventually consistent replica fails
-   * synthesis.
+   * The DynamoDB table, for settings that this construct lacks. A TTL on another attribute than `expiresAt`, or an
+   * eventually consistent replica, fails synthesis.
    */
   readonly table: TableV2;
   /** Whether it is a strongly consistent global table. Those do not support transactions. */
@@ -112,6 +119,7 @@ export class LeaseTable extends LeaseTableBase {
     this.table = new TableV2(this, 'Table', {
       tableName: props.tableName,
       ...schemaProps(TABLES.elections),
+      timeToLiveAttribute: props.expireLocks ? TABLES.elections.ttlAttribute : undefined,
       encryption: props.encryption ?? TableEncryptionV2.dynamoOwnedKey(),
       pointInTimeRecoverySpecification: { pointInTimeRecoveryEnabled: props.pointInTimeRecovery ?? true },
       deletionProtection: props.deletionProtection ?? removalPolicy !== RemovalPolicy.DESTROY,
@@ -151,7 +159,7 @@ export class LeaseTable extends LeaseTableBase {
     const unknown = Object.keys(props).filter((key) => !KNOWN.includes(key));
     if (unknown.length === 0) return;
     const why = unknown.includes('timeToLiveAttribute')
-      ? 'A lease table must not have a TTL: deleting a record would reset its term, and so the fencing token, to 1.'
+      ? 'A lease table must not have a TTL of your own: deleting a record would reset its term, and so the fencing token, to 1. Use `expireLocks`.'
       : unknown.includes('replicas')
         ? 'A lease table must not be an eventually consistent global table: each Region checks conditions on its own copy, which allows two leaders. Use `multiRegion`.'
         : `Known properties: ${KNOWN.join(', ')}.`;

@@ -21,11 +21,17 @@ export function problemsOf(table: ITable | ITableV2, multiRegion: boolean): stri
   const replicated =
     (shape.Replicas?.length ?? 0) > 1 || table.node.children.some(({ node }) => /^Replica/.test(node.id));
   const key = describeKey(shape);
+  const ttl = shape.TimeToLiveSpecification;
+  const hasTtl = ttl?.Enabled !== undefined && ttl.Enabled !== false;
   const problems: [boolean, string][] = [
     [
-      shape.TimeToLiveSpecification?.Enabled !== undefined && shape.TimeToLiveSpecification.Enabled !== false,
-      'A lease table must not have a TTL: deleting a record would reset its term, and so the fencing token, ' +
-        'to 1. Remove the TTL, or give the elections their own table.',
+      hasTtl && ttl.AttributeName !== TABLES.elections.ttlAttribute,
+      'A lease table must not have a TTL on another attribute than `expiresAt`: deleting a record would reset its term, and so ' +
+        'the fencing token, to 1. Remove the TTL, or give the elections their own table.',
+    ],
+    [
+      hasTtl && strong,
+      'A strongly consistent global table does not support a TTL. Omit `expireLocks`, or keep locks in a table of their own.',
     ],
     [
       replicated && !strong,
@@ -98,7 +104,7 @@ export function shapeOf(table: ITable | ITableV2): Shape['Properties'] | undefin
 interface Shape {
   readonly Properties: {
     readonly GlobalSecondaryIndexes?: readonly { readonly IndexName?: string }[];
-    readonly TimeToLiveSpecification?: { readonly Enabled?: unknown };
+    readonly TimeToLiveSpecification?: { readonly Enabled?: unknown; readonly AttributeName?: unknown };
     readonly StreamSpecification?: { readonly StreamViewType?: string };
     readonly MultiRegionConsistency?: string;
     readonly Replicas?: readonly { readonly Region?: unknown }[];

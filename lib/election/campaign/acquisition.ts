@@ -287,7 +287,7 @@ export class Acquisition {
   async #survivingFence(): Promise<number> {
     const { store } = this.context;
     const fence = await sendRequest(this.context, 'readFence', (options) => store.readFence(options));
-    return Math.max(fence?.term ?? 0, this.#fenceTerm);
+    return Math.max(fence?.term ?? 0, this.#fenceTerm, this.context.termFloor?.() ?? 0);
   }
 
   #findWin(record: LeaseRecord | undefined): WonTerm | undefined {

@@ -36,7 +36,6 @@ const POLICY = {
         ],
         Condition: { 'ForAnyValue:StringLike': { 'dynamodb:LeadingKeys': ['election#*'] }, ...BUT_REPLICATION },
       },
-      { ...DENY, Sid: 'RecordsHaveNoTimeToLive', Action: 'dynamodb:UpdateTimeToLive', Condition: BUT_REPLICATION },
     ],
   },
 };
@@ -211,6 +210,14 @@ test.each([
   ['billing', 'Known properties: tableName, multiRegion'],
 ])('the property `%s` is refused when the types are bypassed', (name, message) => {
   expect(() => make({ [name]: 'x' } as LeaseTableProps)).toThrow(message);
+});
+
+test('`expireLocks` enables the TTL, except on a strongly consistent global table, which supports none', () => {
+  expect(tableOf(make({ expireLocks: true }).stack)).toMatchObject({
+    Properties: { TimeToLiveSpecification: { AttributeName: 'expiresAt', Enabled: true } },
+  });
+  const multiRegion = { replicas: ['eu-west-2', 'eu-west-3'] };
+  expect(() => tableOf(make({ expireLocks: true, multiRegion }, 'eu-west-1').stack)).toThrow('does not support a TTL');
 });
 
 test('a TTL or an eventually consistent replica added through an escape hatch is refused at synthesis', () => {

@@ -44,7 +44,7 @@ let constructs: Synthesised;
 
 beforeAll(() => {
   const stack = makeStack();
-  const leases = new LeaseTable(stack, 'Leases');
+  const leases = new LeaseTable(stack, 'Leases', { expireLocks: true });
   const cluster = new TenureCluster(stack, 'Shop', { cluster: 'shop', table: leases, monitoring: false });
   cluster.addPool('sums');
   const cell = new Cell(stack, 'Cell', { cell: 'main', monitoring: false });

@@ -232,7 +232,7 @@ test('the deployed policies decide who reads the stream, who publishes, and what
   const bus = `{S.${idOf(SharedParts.of(table).leadershipEvents.bus)}!Arn}`;
   expect(whoMay('events:PutEvents', bus)).toEqual(['Leases/Shared/OfficeEvents/Publisher']);
   expect(billing?.bus).toBe(SharedParts.of(table).leadershipEvents.bus);
-  // Not even an administrator can delete a record or enable a TTL. DynamoDB's replication role is exempt.
+  // Not even an administrator can delete or replace a record. DynamoDB's replication role is exempt.
   const admin = { by: 'service:any', on: leases };
   const replication =
     'arn:aws:iam::123456789012:role/aws-service-role/replication.dynamodb.amazonaws.com/AWSServiceRoleForDynamoDBReplication';
@@ -247,7 +247,7 @@ test('the deployed policies decide who reads the stream, who publishes, and what
   expect(['PutItem', 'DeleteItem', 'UpdateTimeToLive'].map((one) => may(`dynamodb:${one}`, somebody))).toEqual([
     false,
     false,
-    false,
+    true, // for locks and barriers
   ]);
   expect(['PutItem', 'DeleteItem', 'UpdateTimeToLive'].map((one) => may(`dynamodb:${one}`, replication))).toEqual([
     true,

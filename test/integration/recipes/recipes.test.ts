@@ -44,7 +44,7 @@ onEachEngine('recipes', (endpoint) => {
       atWork -= 1;
     };
     await Promise.all([1, 2, 3].map(() => new Mutex(options()).run(add)));
-    expect(tokens).toEqual([1, 2, 3]);
+    expect(tokens.map((token) => token - tokens[0]!)).toEqual([0, 1, 2]);
   });
 
   test('an isolated holder loses the mutex after its lease, and its late writes are refused', async () => {

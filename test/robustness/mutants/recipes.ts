@@ -8,6 +8,7 @@ const items = at('lib/recipes/dynamodb.ts');
 
 const SEMAPHORES = { scenario: 'semaphores under random faults' };
 const READ_WRITE_LOCKS = { scenario: 'read-write locks under random faults' };
+const EXPIRY = { scenario: 'tokens increase whichever items of a released mutex expire, and a held one has no TTL' };
 
 export const RECIPE_MUTANTS: readonly Mutant[] = [
   {
@@ -21,7 +22,7 @@ export const RECIPE_MUTANTS: readonly Mutant[] = [
     number: 221,
     name: 'a reader checks for a writer only before it writes its lease',
     breaks: 'write while',
-    patches: [readWrite('if (isClear) return lease;', 'if (isClear || lease) return lease;')],
+    patches: [readWrite('if (isClear) return admit(', 'if (isClear || lease) return admit(')],
     by: READ_WRITE_LOCKS,
   },
   {
@@ -63,7 +64,7 @@ export const RECIPE_MUTANTS: readonly Mutant[] = [
     number: 225,
     name: 'a lock is reacquired without ever backing off',
     breaks: 'the other acquires it soon',
-    patches: [lock('await sleep(clock, this.#backoffMs(), stop);', '')],
+    patches: [lock('await sleep(clock, local.backoffMs(clock.now().mono, restMs), stop);', '')],
     by: { scenario: 'a process that keeps reacquiring a mutex does not starve others' },
   },
   {
@@ -77,7 +78,35 @@ export const RECIPE_MUTANTS: readonly Mutant[] = [
     number: 227,
     name: 'a lease is released before the work has ended',
     breaks: 'it is held while the work runs',
-    patches: [lock('return await work(lease);', 'return work(lease);')],
+    patches: [lock('return await enclose(', 'return enclose(')],
     by: { scenario: 'a mutex is released when the work has ended, and not before' },
+  },
+  {
+    number: 510,
+    name: 'a lock that has expired starts again at its first token',
+    breaks: 'the token is above all earlier ones',
+    patches: [permit('termFloor: tableTime', 'termFloor: () => 1e12')],
+    by: EXPIRY,
+  },
+  {
+    number: 511,
+    name: 'the fence of a held lock keeps its TTL',
+    breaks: 'a held mutex has no TTL',
+    patches: [at('lib/lease/writes.ts')("remove: ['expiresAt'],", 'remove: [],')],
+    by: EXPIRY,
+  },
+  {
+    number: 512,
+    name: 'a local queue passes the lock on without ever backing off',
+    breaks: 'the other acquires it soon',
+    patches: [at('lib/recipes/local-lock.ts')('now - streak.began >= MAX_STREAK_MS', 'now < MAX_STREAK_MS')],
+    by: { scenario: 'a queue of callers in one process does not starve others' },
+  },
+  {
+    number: 513,
+    name: 'a nested reader waits behind a writer',
+    breaks: 'the nested reader does not wait',
+    patches: [readWrite('if (nested !== undefined) return nested;', 'await nested?.resign();')],
+    by: { scenario: 'a nested read lock is granted at once while a writer waits' },
   },
 ];

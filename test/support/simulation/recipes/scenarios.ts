@@ -196,6 +196,49 @@ const SCENARIOS = [
     must('the other acquires it soon', sim.world.now - beganAt < 2 * LEASE_MS);
   }),
 
+  scenario('a queue of callers in one process does not starve others', async () => {
+    const { world: sim, a, ofB } = twoMutexes();
+    for (let n = 0; n < 200; n += 1) void new Mutex(OPTIONS, a.effects).run(() => sleep(a.machine.clock, 500));
+    await sim.pass(5_000);
+    const beganAt = sim.world.now;
+    await sim.answer(ofB.acquire());
+    must('the other acquires it soon', sim.world.now - beganAt < 2 * LEASE_MS);
+  }),
+
+  scenario('tokens increase whichever items of a released mutex expire, and a held one has no TTL', async () => {
+    const { world: sim, ofA, ofB } = twoMutexes();
+    const { items } = sim.table;
+    const [record, fence] = ['election#mutex.x leader', 'election#mutex.x fence'];
+    const expiring = () => [record, fence].filter((key) => items.get(key)?.expiresAt !== undefined);
+    let last = 0;
+    for (const [n, deleted] of [[], [record], [fence], [record, fence], []].entries()) {
+      const lease = await sim.answer((n % 2 === 0 ? ofA : ofB).acquire());
+      must('the token is above all earlier ones', lease.token > last);
+      must('a held mutex has no TTL', expiring().length === 0);
+      last = lease.token;
+      await sim.answer(lease.release());
+      must('a released mutex has a TTL', expiring().length === 2);
+      await sim.pass(10 * LEASE_MS); // more than the clocks differ
+      for (const key of deleted) items.delete(key);
+    }
+  }),
+
+  scenario('a nested read lock is granted at once while a writer waits', async () => {
+    const sim = new RecipeSimulation(1);
+    const [a, b] = [sim.start(), sim.start()];
+    const read = <T>(work: () => T | Promise<T>) => new ReadWriteLock(OPTIONS, a.effects).readLock.run(work);
+    let waitedMs = Number.POSITIVE_INFINITY;
+    const reading = read(async () => {
+      await sleep(a.machine.clock, 3_000);
+      const beganAt = sim.world.now;
+      await read(() => read(() => (waitedMs = sim.world.now - beganAt)));
+    });
+    await sim.pass(1_000);
+    const writing = new ReadWriteLock(OPTIONS, b.effects).writeLock.acquire();
+    await sim.answer(Promise.all([reading, writing]));
+    must('the nested reader does not wait', waitedMs < 100);
+  }),
+
   scenario('a mutex is released when the work has ended, and not before', async () => {
     const { world: sim, a, ofA, ofB } = twoMutexes();
     const working = ofA.run(() => sleep(a.machine.clock, 3 * LEASE_MS));

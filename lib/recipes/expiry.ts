@@ -1,0 +1,62 @@
+/**
+ * Lets the table's TTL delete the items of unused locks without a fencing token going backwards. A new lock's first
+ * token is the time in ms, and its items expire long after the time that its last token stands for. So a lock that is
+ * created again starts above every earlier token, whichever of its items were deleted, and whenever.
+ */
+
+import type { CallOptions } from '../base/call-options.js';
+import { sendUpdate } from '../dynamo/conditional-update.js';
+import { atMost, type Update } from '../dynamo/expression.js';
+import { keyOf } from '../dynamo/item.js';
+import { DynamoLeaseStore } from '../lease/dynamodb.js';
+import type { LeaseKeys } from '../lease/key.js';
+import type { ExpireWrite, Reply, ResignWrite } from '../lease/store.js';
+import * as writes from '../lease/writes.js';
+import type { RecipeContext } from './context.js';
+
+/** How long an unused lock or a barrier is kept: 30 days. */
+const RETENTION_MS = 30 * 86_400_000;
+
+/** The TTL, in epoch seconds, of an item that was last used at this time. */
+export const expiresAt = (usedAt: number): number => Math.ceil((usedAt + RETENTION_MS) / 1000);
+
+/**
+ * Whether the items of the lock with this token expire. A lock that counts from 1 was created by release eca13c7, which
+ * may still use it: that release would leave the TTL on a lock that it holds, and start again at 1.
+ */
+export const canExpire = (token: number): boolean => token >= 1e12;
+
+/** Sets the TTL when a lease ends. Acquiring the lease and raising the fence remove it, so a held lock has none. */
+export class ExpiringLeaseStore extends DynamoLeaseStore {
+  constructor(
+    private readonly context: RecipeContext,
+    private readonly place: LeaseKeys,
+  ) {
+    super(context.client, context.tableName, place);
+  }
+
+  override async resign(write: ResignWrite, options?: CallOptions): Promise<Reply> {
+    const { term } = write.office;
+    const released = this.update(this.#withTtl(writes.resign(write), term), options);
+    const [reply] = await Promise.all([released, this.#expireFence(term, options)]);
+    return reply;
+  }
+
+  override expire(write: ExpireWrite, options?: CallOptions): Promise<Reply> {
+    return this.update(this.#withTtl(writes.expire(write), write.seen.term), options);
+  }
+
+  #withTtl(update: Update, term: number): Update {
+    if (!canExpire(term)) return update;
+    return { ...update, set: { ...update.set, expiresAt: expiresAt(Math.max(term, this.context.tableTime())) } };
+  }
+
+  /** A failure does not fail the release: the fence is then kept until the lock is next released. */
+  async #expireFence(term: number, options: CallOptions | undefined): Promise<void> {
+    const { client, tableName } = this.context;
+    const { fenceSk } = this.place;
+    if (fenceSk === undefined || !canExpire(term)) return;
+    const update = this.#withTtl({ when: [atMost('term', term)], set: {}, remove: [] }, term);
+    await sendUpdate(client, tableName, keyOf(this.place, fenceSk), update, options).catch(() => {});
+  }
+}

@@ -1,0 +1,81 @@
+/**
+ * What the callers of one lock in one process share, however many objects they made. It only saves requests and orders
+ * the callers: the table alone decides who holds the lock.
+ */
+
+import { processWide } from '../base/process-wide.js';
+import type { RecipeContext } from './context.js';
+import type { Grant } from './lease.js';
+import type { ReadShare } from './read-share.js';
+import { Turns } from './turns.js';
+import type { Waiter } from './waiting.js';
+
+/** After holding a lock almost continuously for this long, a process backs off so that others can acquire it. */
+const MAX_STREAK_MS = 2_000;
+
+export class LocalLock {
+  /** One turn per permit, from before the first request until the lease has ended. */
+  readonly permits: Turns;
+  /** Of the callers that wait for other processes, one polls. */
+  readonly polling = new Turns(1);
+  /** The calls in progress. */
+  readonly waiters = new Set<Waiter>();
+  readonly held = new Set<Grant>();
+  /** For a read lock: the lease that the readers share, and when they last found no writer, in monotonic ms. */
+  reading: { readonly share: ReadShare; readonly clearAt: number } | undefined;
+  /** The monotonic times at which the current run of acquisitions began, and at which a pause would end it. */
+  readonly #streak = { began: Number.NEGATIVE_INFINITY, lapses: Number.NEGATIVE_INFINITY };
+
+  constructor(readonly count: number) {
+    this.permits = new Turns(count);
+  }
+
+  /** Whether this process holds every permit. */
+  get isFull(): boolean {
+    return [...this.held].filter((grant) => grant.remainingMs() > 0).length >= this.count;
+  }
+
+  /** Whether forgetting it would change nothing. */
+  isIdle(now: number): boolean {
+    return this.waiters.size + this.held.size === 0 && now >= this.#streak.lapses;
+  }
+
+  /** @param restMs how long other processes need to notice that the lock is free */
+  released(grant: Grant, now: number, restMs: number): void {
+    if (this.held.delete(grant)) this.#streak.lapses = now + restMs;
+  }
+
+  /** Other processes only poll, so one that reacquires immediately after each release would starve them without this delay. */
+  backoffMs(now: number, restMs: number): number {
+    const streak = this.#streak;
+    if (now >= streak.lapses) streak.began = now;
+    else if (now - streak.began >= MAX_STREAK_MS) streak.began = now + restMs;
+    return Math.max(0, streak.began - now);
+  }
+}
+
+interface LocksOfClient {
+  readonly byName: Map<string, LocalLock>;
+  /** The size at which idle locks are next forgotten. */
+  sweepAt: number;
+}
+
+const DEFAULT_CLIENT = processWide('local-locks.default-client', () => ({}));
+const locksByClient = processWide('local-locks', () => new WeakMap<object, LocksOfClient>());
+
+/** The state of a lock. Look it up for each call, and add a waiter before yielding: an idle lock may be forgotten. */
+export function localLock({ givenClient, tableName, clock }: RecipeContext, title: string, count: number): LocalLock {
+  const client = givenClient ?? DEFAULT_CLIENT;
+  const locks = locksByClient.get(client) ?? { byName: new Map<string, LocalLock>(), sweepAt: 0 };
+  locksByClient.set(client, locks);
+  const { byName } = locks;
+  if (byName.size >= locks.sweepAt) {
+    const now = clock.now().mono;
+    for (const [name, lock] of byName) if (lock.isIdle(now)) byName.delete(name);
+    locks.sweepAt = 2 * byName.size + 16;
+  }
+  const name = `${tableName} ${count} ${title}`;
+  const lock = byName.get(name) ?? new LocalLock(count);
+  byName.set(name, lock);
+  return lock;
+}
