@@ -72,6 +72,8 @@ export type TenureErrorCode =
   | 'PeersFailed'
   /** A worker has been unable to start tasks for two leases. The message has the reason. */
   | 'WorkerBlocked'
+  /** A task is `failed` or `dead`, and its pool has no listener for `failed`. */
+  | 'TaskFailed'
   /** The health check returned `false`, threw, or timed out. */
   | 'HealthCheckFailed'
   /** An event listener threw. Nothing else is affected. */

@@ -1,5 +1,6 @@
 /** The events of a cluster. An exception in a listener becomes an `error` event and stops nothing. */
-import { show, TenureError } from '../base/errors.js';
+import type { TenureError } from '../base/errors.js';
+import { EventHub } from '../base/event-hub.js';
 import type { Member } from './member.js';
 
 /** The events of a {@link Cluster}, by name. */
@@ -23,37 +24,10 @@ export interface ClusterEvents {
 /** The name of a cluster event. */
 export type ClusterEventName = keyof ClusterEvents;
 
-type Listener<N extends ClusterEventName> = (event: ClusterEvents[N]) => unknown;
-
-export class ClusterEmitter {
-  readonly #listeners = {
-    brake: new Set<Listener<'brake'>>(),
-    unreachable: new Set<Listener<'unreachable'>>(),
-    error: new Set<Listener<'error'>>(),
-  };
-
-  /** Returns a function that removes the listener. */
-  on<N extends ClusterEventName>(name: N, listener: Listener<N>): () => void {
-    const listeners = this.#of(name);
-    if (listeners === undefined || typeof listener !== 'function') {
-      const expected = 'The event must be `brake`, `unreachable` or `error`, and its listener a function';
-      throw new TenureError('BadOption', `${expected}, but they are ${show(name)} and ${show(listener)}.`);
-    }
-    listeners.add(listener);
-    return () => listeners.delete(listener);
-  }
-
-  emit<N extends ClusterEventName>(name: N, event: ClusterEvents[N]): void {
-    for (const listener of [...this.#of(name)!]) {
-      void (async () => listener(event))().catch((cause) => {
-        if (name === 'error') return; // avoids infinite recursion
-        const message = `A listener of \`${name}\` failed and was ignored: ${show(cause?.message ?? cause)}`;
-        this.emit('error', new TenureError('ListenerFailed', message, { cause }));
-      });
-    }
-  }
-
-  #of<N extends ClusterEventName>(name: N): Set<Listener<N>> | undefined {
-    return Object.hasOwn(this.#listeners, name) ? (this.#listeners[name] as unknown as Set<Listener<N>>) : undefined;
+export class ClusterEmitter extends EventHub<ClusterEvents> {
+  constructor() {
+    super(['brake', 'unreachable', 'error'], (error, name) => {
+      if (name !== 'error') this.emit('error', error); // avoids infinite recursion
+    });
   }
 }

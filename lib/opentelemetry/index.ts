@@ -1,11 +1,14 @@
 /**
- * `tenure/opentelemetry`: the metrics of elections. Only this entry point needs `@opentelemetry/api`.
+ * `tenure/opentelemetry`: the metrics of elections, and the metrics and traces of tasks. Only this entry point needs `@opentelemetry/api`.
  * @module
  */
-import { createNoopMeter, type MeterProvider, metrics } from '@opentelemetry/api';
+import { createNoopMeter, type MeterProvider, metrics, type TracerProvider, trace } from '@opentelemetry/api';
 import { badOption, checkKeys } from '../base/option-checks.js';
 import { warnOnce } from '../base/warnings.js';
 import { measureElections } from '../election/metrics.js';
+import { instrument } from '../workforce/tasks/instrumentation.js';
+import { measureTasks } from '../workforce/tasks/metrics.js';
+import { taskTracing } from './task-tracing.js';
 
 /** Options of {@link instrumentElections}. */
 export interface InstrumentationOptions {
@@ -27,11 +30,7 @@ export interface InstrumentationOptions {
  */
 export function instrumentElections(options: InstrumentationOptions = {}): () => void {
   checkKeys('instrumentElections()', options, ['meterProvider']);
-  const { meterProvider = metrics.getMeterProvider() } = options;
-  if (typeof meterProvider?.getMeter !== 'function') {
-    throw badOption('`meterProvider`', 'a MeterProvider of OpenTelemetry', meterProvider);
-  }
-  const meter = meterProvider.getMeter('tenure');
+  const meter = meterOf(options);
   if (meter === createNoopMeter()) {
     warnOnce(
       'instrumentElections() has no effect, because there is no meter provider. Start the OpenTelemetry SDK first, or ' +
@@ -40,4 +39,43 @@ export function instrumentElections(options: InstrumentationOptions = {}): () =>
     );
   }
   return measureElections(meter);
+}
+
+/** Options of {@link instrumentTasks}. */
+export interface TaskInstrumentationOptions extends InstrumentationOptions {
+  /** Receives the spans. Default: the global tracer provider. */
+  readonly tracerProvider?: TracerProvider | undefined;
+}
+
+/**
+ * Traces tasks: a submission carries the active span's context, and each try runs in a child span of it. Also records the
+ * [metrics](../../docs/operating/metrics.md) of every worker that starts from now on. Call it in submitters and workers,
+ * after the OpenTelemetry SDK has started. A second call with the same providers has no further effect.
+ *
+ * @param options see {@link TaskInstrumentationOptions}
+ * @returns a function that stops tracing and recording
+ * @throws TenureError `BadOption`
+ * @example
+ * instrumentTasks();
+ * pool.work(me, handler);
+ */
+export function instrumentTasks(options: TaskInstrumentationOptions = {}): () => void {
+  checkKeys('instrumentTasks()', options, ['meterProvider', 'tracerProvider']);
+  const { tracerProvider = trace.getTracerProvider() } = options;
+  if (typeof tracerProvider?.getTracer !== 'function') {
+    throw badOption('`tracerProvider`', 'a TracerProvider of OpenTelemetry', tracerProvider);
+  }
+  const meter = meterOf(options);
+  // Counting a pool's tasks costs reads, so it needs a real meter.
+  const stopMeasuring = meter === createNoopMeter() ? undefined : measureTasks(meter);
+  const stopTracing = instrument(tracerProvider, () => taskTracing(tracerProvider.getTracer('tenure')));
+  return () => {
+    stopMeasuring?.();
+    stopTracing();
+  };
+}
+
+function meterOf({ meterProvider = metrics.getMeterProvider() }: InstrumentationOptions) {
+  if (typeof meterProvider?.getMeter === 'function') return meterProvider.getMeter('tenure');
+  throw badOption('`meterProvider`', 'a MeterProvider of OpenTelemetry', meterProvider);
 }

@@ -1,8 +1,10 @@
 /** The context that the components of one pool share. */
+import type { EventHub } from '../base/event-hub.js';
 import type { Limiter } from '../base/limiter.js';
 import type { ClusterContext } from '../cluster/context.js';
 import type { PlanStore } from './lanes/plan.js';
 import type { Doorbell } from './tasks/doorbell.js';
+import type { TaskEvents } from './tasks/events.js';
 import type { Groups } from './tasks/groups.js';
 import type { TaskStore } from './tasks/store.js';
 import type { TaskWaker } from './tasks/wake.js';
@@ -21,6 +23,9 @@ export interface PoolContext {
   readonly waker: TaskWaker;
   /** The last `submit()` in flight for each ordered group. */
   readonly appending: Map<string, Promise<unknown>>;
+  readonly events: EventHub<TaskEvents>;
+  /** For the tasks that this process submits, and those that it ends and that have none. Default: a week. */
+  readonly retentionMs: number | undefined;
   /** The work table. */
   readonly tableName: string;
 }

@@ -1,12 +1,16 @@
 /** Read-only views of a pool for operators and metrics: lane owners, backlogs and tasks. */
 
+import { sleep } from '../base/clock.js';
 import { isTenureError, TenureError } from '../base/errors.js';
 import { JsonText, tryParseJson } from '../base/json-text.js';
+import type { ReadonlyLatch } from '../base/latch.js';
 import { badOption } from '../base/option-checks.js';
 import { isLive } from '../cluster/member.js';
 import type { PoolContext } from './context.js';
 import { incarnationOf } from './lanes/plan.js';
 import { batchesOf } from './tasks/batches.js';
+import { failureOf, type TaskFailure } from './tasks/failure.js';
+import { instrumentations } from './tasks/instrumentation.js';
 import { type EarlierOutcome, earlierOutcomes } from './tasks/redrive.js';
 import { readEach, withRetries } from './tasks/requests.js';
 import { type Priority, type RetryableState, readDue, type TaskRecord, type TaskState } from './tasks/store.js';
@@ -43,8 +47,14 @@ export interface TaskView<Payload = unknown, Result = unknown> {
   readonly payload: Payload;
   /** The handler's return value, if the task is `done`. */
   readonly value?: Result;
-  /** The message of the last failure. */
+  /** The message of the last failure, or why the value of a `done` task could not be stored. */
   readonly error?: string | undefined;
+  /** What the handler last threw, with its causes. */
+  readonly failure?: TaskFailure;
+  /** What the handler last passed to `task.progress()`, if it is running or has not succeeded. */
+  readonly progress?: unknown;
+  /** The submitter's W3C trace context. */
+  readonly traceparent?: string;
   /** When it failed or died, in epoch ms. */
   readonly endedAt?: number;
   readonly group?: string;
@@ -57,6 +67,7 @@ export interface TaskView<Payload = unknown, Result = unknown> {
 /** The number of lanes queried concurrently. */
 const CONCURRENT_LANES = 16;
 const MIN_COUNTED_PER_LANE = 100;
+const COUNT_EVERY_MS = 60_000;
 
 export async function describeLanes(context: PoolContext, max: number): Promise<LaneView[]> {
   const { plans, cluster, tasks } = context;
@@ -168,6 +179,15 @@ export async function countFailures(context: PoolContext, max = 1000): Promise<F
   };
 }
 
+/** Counts the tasks for the metrics, as long as any are recorded. */
+export async function reportCounts(context: PoolContext, stop: ReadonlyLatch): Promise<void> {
+  while (!stop.isSet && instrumentations().some(({ counted }) => counted !== undefined)) {
+    const counts = await countTasks(context, 1000).catch(() => undefined); // polling reports a persistent failure
+    if (counts !== undefined) for (const hooks of instrumentations()) hooks.counted?.(context.waker.pool, counts);
+    await sleep(context.cluster.clock, COUNT_EVERY_MS, stop);
+  }
+}
+
 /** Unlike `context.lanes()`, this does not create the plan. */
 async function laneNumbers(context: PoolContext): Promise<number[]> {
   return [...((await withRetries(context, () => context.plans.read()))?.lanes.keys() ?? [])];
@@ -185,7 +205,9 @@ async function viewsOf(context: PoolContext, tasks: readonly TaskRecord[], raw: 
 }
 
 function viewOf(task: TaskRecord, idOf: (worker: string) => string | undefined, decode: typeof parsed): TaskView {
-  const { key, state, worker, tries, claims, payload, result, error, due, group, retries } = task;
+  const { key, state, worker, tries, claims, payload, result, error, due, group, retries, progress, traceparent } =
+    task;
+  const failure = failureOf(task);
   const { priority, at: dueAt } = due === undefined || state !== 'open' ? {} : readDue(due);
   const view = { key, state, priority, dueAt, tries, error, payload: decode(payload) };
   return {
@@ -194,6 +216,9 @@ function viewOf(task: TaskRecord, idOf: (worker: string) => string | undefined, 
     deaths: Math.max(0, claims - (worker === undefined ? 0 : 1)),
     ...(result !== undefined && { value: decode(result) }),
     ...(due !== undefined && state !== 'open' && { endedAt: readDue(due).at }),
+    ...(failure !== undefined && { failure }),
+    ...(progress !== undefined && state !== 'done' && { progress: decode(progress) }),
+    ...(traceparent !== undefined && { traceparent }),
     ...(group !== undefined && { group }),
     ...(retries !== undefined && { retries, earlier: earlierOutcomes(task) }),
   };

@@ -1,6 +1,7 @@
 /** The public `Workforce` class, which validates input and wires the components together. */
 
 import { show, TenureError } from '../base/errors.js';
+import { EventHub } from '../base/event-hub.js';
 import type { JsonText } from '../base/json-text.js';
 import { firstOf, Latch } from '../base/latch.js';
 import { Limiter } from '../base/limiter.js';
@@ -25,14 +26,19 @@ import {
   type LaneView,
   type ListedState,
   listTasks,
+  reportCounts,
   type TaskCounts,
   type TaskList,
   type TaskView,
 } from './overview.js';
-import { expiresAt, type Handler, withTimeLimit } from './tasks/claim.js';
+import { type Handler, withTimeLimit } from './tasks/claim.js';
 import { Doorbell } from './tasks/doorbell.js';
 import { DynamoTaskStore } from './tasks/dynamodb.js';
+import { TASK_EVENTS, type TaskEvents } from './tasks/events.js';
 import { Groups } from './tasks/groups.js';
+import { instrumentations } from './tasks/instrumentation.js';
+import { ParentWait } from './tasks/parent-wait.js';
+import { checkRetention, expiresAt } from './tasks/policy.js';
 import { type Retried, type RetryOptions, retryAll, retryTask } from './tasks/redrive.js';
 import { resultsOf, type TaskResult } from './tasks/results.js';
 import { TaskRunner } from './tasks/runner.js';
@@ -62,6 +68,11 @@ export interface WorkforceOptions {
    * Fixed on first use, like `lanes`. Default: the cluster's `leaseMs` (30,000).
    */
   readonly drainMs?: number | undefined;
+  /**
+   * For how long an ended task and its key are kept, in ms, from a minute to a year. It is stored with each task that this
+   * instance submits, and applies to others that it ends if they have none. Default: a week.
+   */
+  readonly retentionMs?: number | undefined;
 }
 
 /** Options of {@link Workforce.work}. */
@@ -151,7 +162,8 @@ export class Workforce<Payload = unknown, Result = unknown> implements AsyncDisp
   readonly #closed = new Latch();
   readonly #workers = new Set<Worker>();
   #closing: Promise<void> | undefined;
-  #hasEnded = false;
+  /** Set when the last handler has ended after `close()`. */
+  readonly #ended = new Latch();
 
   /**
    * @param options see {@link WorkforceOptions}
@@ -159,7 +171,7 @@ export class Workforce<Payload = unknown, Result = unknown> implements AsyncDisp
    * @throws TenureError `BadOption` for an invalid option
    */
   constructor(options: WorkforceOptions, client?: Sender) {
-    checkKeys('A Workforce', options, ['cluster', 'name', 'tableName', 'lanes', 'drainMs']);
+    checkKeys('A Workforce', options, ['cluster', 'name', 'tableName', 'lanes', 'drainMs', 'retentionMs']);
     const { name, tableName, lanes, drainMs } = options;
     const cluster = options.cluster?.context;
     if (cluster === undefined) throw badOption('`cluster`', 'a Cluster', options.cluster);
@@ -175,6 +187,7 @@ export class Workforce<Payload = unknown, Result = unknown> implements AsyncDisp
     }
     if (lanes !== undefined) checkInteger('lanes', lanes, 1, 1024);
     if (drainMs !== undefined) checkMs('drainMs', drainMs, Math.ceil(cluster.timings.leaseMs / 2), MAX_LEASE_MS);
+    const retentionMs = checkRetention(options.retentionMs);
     const requestTimeoutMs = REQUEST_TIMEOUT_MS;
     this.#lent = client ? undefined : acquireClient({ tableName, requestTimeoutMs, client: cluster.client });
     const place = { cluster: cluster.name, pool: name };
@@ -196,6 +209,8 @@ export class Workforce<Payload = unknown, Result = unknown> implements AsyncDisp
       tasks,
       groups: new Groups(sender, { tableName, ...place }, tasks),
       appending: new Map(),
+      events: new EventHub(TASK_EVENTS, (error) => cluster.emitter.emit('error', error)),
+      retentionMs,
     };
   }
 
@@ -345,15 +360,18 @@ export class Workforce<Payload = unknown, Result = unknown> implements AsyncDisp
     const signal = checkSignal('gather()', options, ['signal', 'raw']);
     const raw = checkFlag('raw', options.raw);
     const left = new Latch();
-    const stop = firstOf(signal, this.#closed, left);
+    const inHandler = ParentWait.ofCaller(this.#context, left);
+    const closed = inHandler === undefined ? this.#closed : this.#ended;
+    const stop = firstOf(signal, closed, inHandler?.stop, left);
     try {
-      yield* resultsOf(this.#context, keys, stop, raw) as AsyncGenerator<TaskResult<never>>;
+      const results = resultsOf(this.#context, keys, stop, raw, (task) => inHandler?.observe(task));
+      yield* results as AsyncGenerator<TaskResult<never>>;
     } finally {
       left.set(); // the consumer may have stopped iterating
       stop.release();
     }
     if (signal?.aborted) throw signal.reason;
-    if (this.#closed.isSet) throw this.#closedError();
+    if (closed.isSet || inHandler?.stop.isSet) throw inHandler?.interrupted() ?? this.#closedError();
   }
 
   /**
@@ -362,8 +380,10 @@ export class Workforce<Payload = unknown, Result = unknown> implements AsyncDisp
    * @throws TenureError `RequestFailed` if the outcome is unknown, in which case it is safe to retry
    */
   async cancel(key: string): Promise<boolean> {
-    const now = this.#context.cluster.clock.now().wall;
-    const { task } = await this.#open().tasks.cancel(checkTaskKey('key', key), { expiresAt: expiresAt(now) });
+    const { tasks, cluster, retentionMs } = this.#open();
+    const seen = await tasks.read(checkTaskKey('key', key));
+    const ending = { expiresAt: expiresAt(cluster.clock.now().wall, seen?.retentionMs ?? retentionMs) };
+    const task = seen?.state === 'open' ? (await tasks.cancel(key, ending)).task : seen;
     const isCancelled = task?.state === 'cancelled';
     if (isCancelled) for (const worker of this.#context.waker.local) worker.cancelled(key);
     return isCancelled;
@@ -390,10 +410,14 @@ export class Workforce<Payload = unknown, Result = unknown> implements AsyncDisp
     });
     const { local } = this.#context.waker;
     local.add(runner);
+    for (const hooks of instrumentations()) hooks.working?.(this.#context.waker.pool);
     return this.#startWorker(
       member,
       runner.holder,
-      (stop) => runner.run(stop),
+      (stop) => {
+        void reportCounts(this.#context, stop);
+        return runner.run(stop);
+      },
       () => local.delete(runner),
     );
   }
@@ -435,13 +459,25 @@ export class Workforce<Payload = unknown, Result = unknown> implements AsyncDisp
   }
 
   /**
-   * Closes all workers, ends all waits and closes the connections. Once it resolves, calls fail with `Closed`.
-   * Idempotent; never throws.
+   * Adds a listener for the tasks that this instance's workers run; see {@link TaskEvents}.
+   *
+   * @returns a function that removes the listener
+   * @throws TenureError `BadOption`
+   * @example pool.on('failed', ({ key, error }) => console.error(key, error));
+   */
+  on<N extends keyof TaskEvents>(event: N, listener: (event: TaskEvents<Payload, Result>[N]) => unknown): () => void {
+    return this.#context.events.on(event, listener as (event: TaskEvents[N]) => unknown);
+  }
+
+  /**
+   * Closes all workers, lets running handlers finish, and closes the connections. Waits for results end at once, except
+   * those of handlers; one that awaits a task which no worker starts is handed back without counting as a failure. Once
+   * it resolves, calls fail with `Closed`. Idempotent; never throws.
    */
   close(): Promise<void> {
     this.#closed.set();
     this.#closing ??= Promise.all([...this.#workers].map((worker) => worker.close())).then(() => {
-      this.#hasEnded = true;
+      this.#ended.set();
       this.#lent?.release();
     });
     return this.#closing;
@@ -454,7 +490,7 @@ export class Workforce<Payload = unknown, Result = unknown> implements AsyncDisp
 
   /** The pool stays open until the last handler ends, because a handler may submit follow-up tasks. */
   #open(): PoolContext {
-    if (this.#hasEnded) throw this.#closedError();
+    if (this.#ended.isSet) throw this.#closedError();
     return this.#context;
   }
 

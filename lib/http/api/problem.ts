@@ -52,6 +52,7 @@ const TENURE_STATUS: Record<TenureErrorCode, number> = {
   IdTaken: 409,
   ClusterFull: 409,
   WorkerBlocked: 500,
+  TaskFailed: 500,
   WakeFailed: 500,
   PeersFailed: 500,
   HealthCheckFailed: 500,

@@ -4,22 +4,34 @@
  */
 
 import type { Clock } from '../../base/clock.js';
-import { isTenureError, show } from '../../base/errors.js';
-import { anySignal, type ReadonlyLatch } from '../../base/latch.js';
+import { isTenureError, show, TenureError } from '../../base/errors.js';
+import { anySignal, Latch, type ReadonlyLatch } from '../../base/latch.js';
 import { checkMs } from '../../base/option-checks.js';
-import { truncateText } from '../../base/plain-text.js';
+import { plainText } from '../../base/plain-text.js';
 import { retry } from '../../base/retry.js';
 import type { PoolContext } from '../context.js';
-import { jsonText, MAX_ERROR_BYTES } from './dynamodb.js';
-import { dueOf, type Ending, maxBackoffMs, nudged, type Placement, readDue, type TaskRecord } from './store.js';
+import { jsonText } from './dynamodb.js';
+import { describeFailure, encodeFailure, summaryOf, type TaskFailure } from './failure.js';
+import { nextTryOf, ReleaseTask } from './handler-errors.js';
+import { instrumentations } from './instrumentation.js';
+import { type Parent, parents } from './parent-wait.js';
+import { DAY_MS, expiresAt, retryDelayMs } from './policy.js';
+import { progressReporter } from './progress.js';
+import {
+  delayKindOf,
+  dueOf,
+  type Ending,
+  nudged,
+  type Placement,
+  readDue,
+  type TaskRecord,
+  type TaskReply,
+} from './store.js';
 import { TaskFence } from './task-fence.js';
-
-const DAY_MS = 86_400_000;
-/** For how long an ended task, and so its key, is retained. */
-const RETENTION_MS = 7 * DAY_MS;
+import type { TraceContext } from './trace-context.js';
 
 /** A task, as passed to its handler. */
-export interface Task<Payload = unknown> {
+export interface Task<Payload = unknown> extends TraceContext {
   readonly key: string;
   readonly payload: Payload;
   /** The payload's JSON as it was submitted, in which large numbers have all their digits. */
@@ -32,22 +44,19 @@ export interface Task<Payload = unknown> {
   readonly fence: TaskFence;
   /** For how many ms this worker is guaranteed to own the task without another read of the table. */
   remainingMs(): number;
+  /**
+   * Reports progress for `Workforce.get`: any JSON value of up to 1 KB. Call it as often as you like; the latest value is
+   * stored about once per poll, in the background.
+   * @throws TenureError `BadOption` or `RecordTooLarge`
+   */
+  progress(value: unknown): void;
 }
 
 /**
- * Runs a task. The return value is the result, at most 8 KB of JSON. If the handler throws, the task is retried later.
+ * Runs a task. The return value is the result; unless it is at most 8 KB of JSON, the task is `done` without one. If the
+ * handler throws, the task is retried later; see also {@link NonRetryableError} and {@link RetryAfterError}.
  */
 export type Handler<Payload = unknown, Result = unknown> = (task: Task<Payload>) => Result | PromiseLike<Result>;
-
-/** Thrown by a handler to release the task without counting a claim or a failure. */
-export class ReleaseTask extends Error {
-  constructor() {
-    super('The task was released.');
-  }
-}
-
-/** The TTL of an item that ends now, in epoch seconds. */
-export const expiresAt = (now: number): number => Math.floor((now + RETENTION_MS) / 1000);
 
 /** How long one claim lasts. */
 export interface ClaimLease {
@@ -64,7 +73,15 @@ export interface ClaimLease {
   remainingMs(): number;
 }
 
+/** A thrown value, and its description. */
+interface Thrown {
+  readonly error: unknown;
+  readonly failure: TaskFailure;
+}
+
 export class TaskClaim {
+  #durationMs = 0;
+
   constructor(
     private readonly context: PoolContext,
     private readonly lease: ClaimLease,
@@ -75,59 +92,150 @@ export class TaskClaim {
   async run(handler: Handler): Promise<void> {
     const { task, lease } = this;
     if (task.claims > task.maxDeaths) {
-      const error = `${task.claims - 1} workers crashed or lost the task before it ended.`;
-      return this.#end({ state: 'dead', error, ...this.#listing() });
+      const error = new Error(`${task.claims - 1} workers crashed or lost the task before it ended.`);
+      const reply = await this.#end({ state: 'dead', error: error.message, ...this.#listing() });
+      return this.#reportEnd(reply?.task, { error, failure: describeFailure(error) });
     }
-    if (lease.revoked.isSet) return this.release();
+    if (lease.revoked.isSet) return this.#release();
     const fence = this.#fence();
-    let result: string | undefined;
+    let value: unknown;
     try {
-      result = jsonText('The result', await this.#callHandler(handler, fence));
-    } catch (cause) {
-      return lease.over.isSet || cause instanceof ReleaseTask ? this.release() : this.#recordFailure(cause);
+      value = await this.#callHandler(handler, fence);
+    } catch (error) {
+      return lease.over.isSet || nextTryOf(error) === 'release' ? this.#release() : this.#recordFailure(error);
     }
-    if (!fence.completes) return this.#end({ state: 'done', result });
+    if (!fence.completes) return this.#recordResult(value);
     const { key, attempt } = task;
     const found = await retryWhileOwned(this.context, lease, () => this.context.tasks.read(key));
-    if (found?.state !== 'open' || found.attempt !== attempt) return;
+    if (found?.state !== 'open' || found.attempt !== attempt) return this.#reportEnd(found);
     return this.#recordFailure(new Error('The transaction with `task.fence.complete()` has not committed.'));
   }
 
   /** Releases the task as if it had never been claimed. */
-  release(): Promise<void> {
+  async #release(): Promise<void> {
     const { key, attempt, claims, due } = this.task;
-    return this.#write(() => this.context.tasks.release(key, attempt!, { claims: claims - 1, due: nudged(due!) }));
+    const next = { claims: claims - 1, due: nudged(due!) };
+    this.#reportEnd((await this.#write(() => this.context.tasks.release(key, attempt!, next)))?.task);
   }
 
   async #callHandler(handler: Handler, fence: TaskFence): Promise<unknown> {
-    const { key, payload, tries } = this.task;
-    const { signal, release } = anySignal(this.lease.over);
-    const remainingMs = () => this.lease.remainingMs();
+    const { context, lease } = this;
+    const { clock } = context.cluster;
+    const { key, payload, tries, traceparent, tracestate, worker } = this.task;
+    const { signal, release } = anySignal(lease.over);
+    const returned = new Latch();
+    const parent: Parent = { worker, revoked: lease.revoked, over: lease.over, returned, isInterrupted: false };
+    const task: Task = {
+      key,
+      payload: JSON.parse(payload),
+      payloadJson: payload,
+      tries,
+      traceparent,
+      tracestate,
+      signal,
+      fence,
+      remainingMs: () => lease.remainingMs(),
+      progress: progressReporter(context, this.task, fence, returned, lease.over),
+    };
+    let call = async () => {
+      try {
+        return await parents.run(parent, handler, task);
+      } catch (error) {
+        throw parent.isInterrupted || lease.over.isSet ? new ReleaseTask() : error;
+      }
+    };
+    for (const hooks of instrumentations()) {
+      const inner = call;
+      call = () => hooks.around?.(context.waker.pool, task, inner) ?? inner();
+    }
+    context.events.emit('started', this.#event(this.task));
+    const startedAt = clock.now().mono;
     try {
-      return await handler({
-        key,
-        payload: JSON.parse(payload),
-        payloadJson: payload,
-        tries,
-        signal,
-        fence,
-        remainingMs,
-      });
+      return await call();
     } finally {
+      this.#durationMs = clock.now().mono - startedAt;
+      returned.set();
       release();
     }
   }
 
-  async #recordFailure(cause: unknown): Promise<void> {
+  /** A handler that has succeeded must not run again, so a value that cannot be stored is dropped. */
+  async #recordResult(value: unknown): Promise<void> {
+    let ending: Pick<Ending, 'result' | 'error'>;
+    let dropped: Error | undefined;
+    try {
+      ending = { result: jsonText('The result', value) };
+    } catch (error) {
+      const { message, cause } = describeFailure(error);
+      const why = `The handler succeeded, but its result was not stored. ${cause?.message ?? message}`;
+      ending = { error: summaryOf({ name: 'Error', message: why }) };
+      const code = isTenureError(error) ? error.code : 'BadOption';
+      dropped = new TenureError(code, `${this.#title()} is done. ${plainText(why)}`, {
+        cause: error,
+        details: this.#details(),
+      });
+    }
+    const ended = (await this.#end({ state: 'done', ...ending }))?.task;
+    if (this.#isEndedHere(ended)) this.#reportDone(ended, value, dropped);
+  }
+
+  async #recordFailure(thrown: unknown): Promise<void> {
     const { clock, chance } = this.context.cluster;
     const { key, attempt, claims, tries: before, maxTries, due } = this.task;
-    const thrown: unknown = cause instanceof Error ? cause.message : show(cause);
-    const message = typeof thrown === 'string' ? thrown : show(thrown);
-    const [tries, error] = [before + 1, truncateText(message, MAX_ERROR_BYTES)];
-    if (tries >= maxTries) return this.#end({ state: 'failed', error, tries, ...this.#listing() });
-    const pause = maxBackoffMs(before) * (1 - chance.unit() / 5);
-    const next = dueOf(readDue(due!).priority, clock.now().wall + pause, key, before);
-    await this.#write(() => this.context.tasks.retry(key, attempt!, { claims: claims - 1, tries, error, due: next }));
+    const failure = describeFailure(thrown);
+    const tries = before + 1;
+    const stored = { tries, error: summaryOf(failure), failure: encodeFailure(tries, failure) };
+    const asked = nextTryOf(thrown);
+    if (tries >= maxTries || asked === 'never') {
+      const reply = await this.#end({ state: 'failed', ...stored, ...this.#listing() });
+      return this.#reportEnd(reply?.task, { error: thrown, failure });
+    }
+    const delayMs = typeof asked === 'number' ? asked : retryDelayMs(this.task, before, chance.unit());
+    const retryAt = Math.round(clock.now().wall + delayMs);
+    const wanted = dueOf(readDue(due!).priority, retryAt, key, delayKindOf(delayMs));
+    const next = { ...stored, claims: claims - 1, due: wanted === due ? nudged(wanted) : wanted };
+    const found = (await this.#write(() => this.context.tasks.retry(key, attempt!, next)))?.task;
+    if (found?.due !== next.due) return this.#reportEnd(found);
+    const event = { ...this.#event(found), error: thrown, failure, durationMs: this.#durationMs, retryAt };
+    this.context.events.emit('retrying', event);
+  }
+
+  /** Whether this claim has ended the task, also by a write whose response was lost, or by the handler's transaction. */
+  #isEndedHere(found: TaskRecord | undefined): found is TaskRecord & { state: Ending['state'] } {
+    return found?.attempt === this.task.attempt && found?.state !== 'open' && found?.state !== 'cancelled';
+  }
+
+  #reportEnd(found: TaskRecord | undefined, thrown?: Thrown): void {
+    if (!this.#isEndedHere(found)) return;
+    const { state, result, error = '' } = found;
+    if (state === 'done') this.#reportDone(found, result === undefined ? undefined : JSON.parse(result), undefined);
+    if (state === 'done' || thrown === undefined) return;
+    const { events, cluster, waker } = this.context;
+    for (const hooks of instrumentations()) hooks.ended?.(waker.pool, state);
+    if (events.emit('failed', { ...this.#event(found), ...thrown, state, durationMs: this.#durationMs })) return;
+    const message = `${this.#title()} is ${state}, and runs again only if you retry it: ${plainText(error)}`;
+    const details = { ...this.#details(), state };
+    cluster.emitter.emit('error', new TenureError('TaskFailed', message, { cause: thrown.error, details }));
+  }
+
+  #reportDone(found: TaskRecord, value: unknown, dropped: Error | undefined): void {
+    const { events, cluster, waker } = this.context;
+    for (const hooks of instrumentations()) hooks.ended?.(waker.pool, 'done');
+    const event = { ...this.#event(found), value, durationMs: this.#durationMs, ...(dropped && { error: dropped }) };
+    if (!events.emit('completed', event) && isTenureError(dropped)) cluster.emitter.emit('error', dropped);
+  }
+
+  #event({ tries }: TaskRecord) {
+    const { key, payload, traceparent } = this.task;
+    return { key, payload: JSON.parse(payload) as unknown, tries, traceparent };
+  }
+
+  #title(): string {
+    return `Task ${show(this.task.key)} of pool ${show(this.context.pool)}`;
+  }
+
+  #details(): object {
+    return { pool: this.context.pool, key: this.task.key };
   }
 
   /** Lists a failed or dead task by the time of its end, and records its place for an explicit retry. */
@@ -142,15 +250,15 @@ export class TaskClaim {
     };
   }
 
-  #end(ending: Omit<Ending, 'expiresAt'>): Promise<void> {
+  #end(ending: Omit<Ending, 'expiresAt'>): Promise<TaskReply | undefined> {
     const { key, attempt } = this.task;
     const whole = { ...ending, expiresAt: this.#expiresAt() };
     return this.#write(() => this.context.tasks.end(key, attempt!, whole));
   }
 
   /** A refusal needs no handling: either an earlier delivery landed, or another worker has the task. */
-  async #write(send: () => Promise<unknown>): Promise<void> {
-    await retryWhileOwned(this.context, this.lease, send);
+  #write(send: () => Promise<TaskReply>): Promise<TaskReply | undefined> {
+    return retryWhileOwned(this.context, this.lease, send);
   }
 
   #fence(): TaskFence {
@@ -162,7 +270,8 @@ export class TaskClaim {
   }
 
   #expiresAt(): number {
-    return expiresAt(this.context.cluster.clock.now().wall);
+    const { cluster, retentionMs } = this.context;
+    return expiresAt(cluster.clock.now().wall, this.task.retentionMs ?? retentionMs);
   }
 }
 

@@ -5,6 +5,7 @@
  *     submit                no such item
  *     claim                 open, same `due`, no higher token, and no claim but the one that it takes over
  *     retry, release, end   open, and still this claim
+ *     progress              open, and still this claim
  *     cancel                open
  *     reopen                failed or dead, and not retried since it was read
  *
@@ -39,6 +40,8 @@ import {
 import { type Sender, sendCommand } from '../../dynamo/send.js';
 import { TABLES } from '../../names/tables.js';
 import { settleAll } from './batches.js';
+import { MAX_ERROR_CHARS } from './failure.js';
+import { YEAR_MS } from './policy.js';
 import {
   type Backlog,
   type ClaimWrite,
@@ -60,8 +63,7 @@ import {
 const FORMAT = 1;
 /** The maximum size of a payload or result. */
 export const MAX_JSON_BYTES = 8192;
-/** Longer error messages are truncated. */
-export const MAX_ERROR_BYTES = 400;
+export const MAX_PROGRESS_BYTES = 1024;
 export const MAX_KEY_BYTES = 256;
 /** The index of open tasks, by lane and then by `due`. */
 export const OPEN_INDEX = TABLES.tasks.index.name;
@@ -84,7 +86,7 @@ const TASK: Attributes = {
   tries: required(integer(0)),
   payload: required(text(1, MAX_JSON_BYTES)),
   result: optional(text(1, MAX_JSON_BYTES)),
-  error: optional(text(0, 4 * MAX_ERROR_BYTES)),
+  error: optional(text(0, 4 * MAX_ERROR_CHARS)),
   maxTries: required(integer(1)),
   maxDeaths: required(integer(1)),
   submittedAt: required(time),
@@ -100,6 +102,14 @@ const DETAILS: Attributes = {
   home: optional(integer(0, 1023)),
   retries: optional(integer(0)),
   earlier: optional(text(1, MAX_JSON_BYTES)),
+  failure: optional(text(1, MAX_JSON_BYTES)),
+  progress: optional(text(1, MAX_PROGRESS_BYTES)),
+  backoffMs: optional(integer(0, YEAR_MS)),
+  backoffPercent: optional(integer(100, 10_000)),
+  backoffMaxMs: optional(integer(0, YEAR_MS)),
+  retentionMs: optional(integer(0, YEAR_MS)),
+  traceparent: optional(text(55, 256)),
+  tracestate: optional(text(1, 512)),
 };
 
 /** Conditions that keep a malformed task from being overwritten. */
@@ -155,13 +165,13 @@ const claim = (scope: TaskScope, { due, token, attempt, worker, maxClaims, repla
     ...READABLE,
   ],
   set: { token, attempt, worker, claims: INCREMENT },
-  remove: [],
+  remove: ['progress'],
 });
 
 export const end = (attempt: string, { state, ...rest }: Ending): Update => ({
   when: claimed(attempt),
   set: { state, ...rest },
-  remove: rest.error === undefined ? [...ended, 'error'] : ended,
+  remove: [...ended, 'failure', 'progress', ...(rest.error === undefined ? ['error'] : [])],
 });
 
 const endRetryable = (scope: TaskScope, attempt: string, ending: Ending): Update => ({
@@ -181,13 +191,13 @@ export const reopen = (scope: TaskScope, seen: TaskRecord, { lane, ...fields }: 
     ...fields,
     lane: fields.ordered ? undefined : laneOf(scope, lane),
   },
-  remove: ['attempt', 'worker', 'error', 'expiresAt', ...(fields.ordered ? ['lane'] : [])],
+  remove: ['attempt', 'worker', 'error', 'failure', 'progress', 'expiresAt', ...(fields.ordered ? ['lane'] : [])],
 });
 
 const unclaim = (attempt: string, set: Update['set']): Update => ({
   when: claimed(attempt),
   set,
-  remove: ['attempt', 'worker'],
+  remove: ['attempt', 'worker', 'progress'],
 });
 
 const cancel = (set: Pick<Ending, 'expiresAt'>): Update => ({
@@ -279,6 +289,10 @@ export class DynamoTaskStore implements TaskStore {
 
   retry(key: string, attempt: string, next: Parameters<TaskStore['retry']>[2]) {
     return this.#update(key, unclaim(attempt, next));
+  }
+
+  progress(key: string, attempt: string, progress: string) {
+    return this.#update(key, { when: claimed(attempt), set: { progress }, remove: [] });
   }
 
   release(key: string, attempt: string, next: Pick<TaskRecord, 'claims' | 'due'>) {

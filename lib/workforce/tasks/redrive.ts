@@ -6,6 +6,7 @@ import { TenureError } from '../../base/errors.js';
 import { tryParseJson } from '../../base/json-text.js';
 import type { PoolContext } from '../context.js';
 import { settleAll } from './batches.js';
+import { failureOf, type TaskFailure } from './failure.js';
 import { readEach, ringing, waitAfterRace, withRetries } from './requests.js';
 import { dueOf, MAX_READ_BATCH, type RetryableState, readDue, type TaskRecord } from './store.js';
 import { laneOf } from './submission.js';
@@ -14,6 +15,7 @@ import { laneOf } from './submission.js';
 export interface EarlierOutcome {
   readonly state: RetryableState;
   readonly error?: string | undefined;
+  readonly failure?: TaskFailure | undefined;
   /** How often its handler had thrown. */
   readonly tries: number;
   /** In epoch ms. Unknown if a worker of release eca13c7 failed the task. */
@@ -125,7 +127,7 @@ export function earlierOutcomes({ earlier = '[]' }: TaskRecord): EarlierOutcome[
 
 function historyOf(task: TaskRecord, retriedAt: number): string {
   const { state, error, tries, due } = task;
-  const latest = { state, error, tries, endedAt: due && readDue(due).at, retriedAt };
+  const latest = { state, error, failure: failureOf(task), tries, endedAt: due && readDue(due).at, retriedAt };
   const outcomes = [...earlierOutcomes(task), latest].slice(-MAX_EARLIER.outcomes);
   while (outcomes.length > 1 && Buffer.byteLength(JSON.stringify(outcomes)) > MAX_EARLIER.bytes) outcomes.shift();
   return JSON.stringify(outcomes);

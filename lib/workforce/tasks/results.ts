@@ -16,7 +16,7 @@ export interface TaskResult<Result = unknown> {
   readonly state: Exclude<TaskState, 'open'>;
   /** The value returned by the handler or passed to `task.fence.complete()`, if the task is `done`. */
   readonly value?: Result;
-  /** Why it is `failed` or `dead`. */
+  /** Why it is `failed` or `dead`, or why the value of a `done` task could not be stored. */
   readonly error?: string | undefined;
   /** How often its handler has thrown. */
   readonly tries: number;
@@ -25,12 +25,18 @@ export interface TaskResult<Result = unknown> {
 /** The last read of each key: the task, a parse error, or undefined if it does not exist. */
 type TaskReads = Map<string, TaskRecord | TenureError | undefined>;
 
-/** Yields results in the order of `keys`. */
+type OnOpen = (task: TaskRecord) => Promise<void> | undefined;
+
+/**
+ * Yields results in the order of `keys`.
+ * @param onOpen called whenever a poll finds the awaited task open
+ */
 export async function* resultsOf(
   context: PoolContext,
   keys: Iterable<string>,
   stop: ReadonlyLatch,
   raw: boolean,
+  onOpen: OnOpen,
 ): AsyncGenerator<TaskResult> {
   for (const batch of batchesOf(checkList('`keys`', keys), MAX_READ_BATCH)) {
     for (const key of batch) checkTaskKey('key', key);
@@ -38,7 +44,9 @@ export async function* resultsOf(
     for (const [at, key] of batch.entries()) {
       if (isOpen(found, key)) {
         const over = firstOf(stop); // do not wait for a read in flight
-        await Promise.race([untilEnded(context, found, batch.slice(at), stop), anySet(over)]).finally(over.release);
+        await Promise.race([untilEnded(context, found, batch.slice(at), stop, onOpen), anySet(over)]).finally(
+          over.release,
+        );
       }
       if (stop.isSet) return;
       yield ended(context.pool, key, found.get(key), raw);
@@ -57,6 +65,7 @@ async function untilEnded(
   found: TaskReads,
   keys: readonly string[],
   stop: ReadonlyLatch,
+  onOpen: OnOpen,
 ): Promise<void> {
   const { clock, chance, pollMs } = cluster;
   const first = keys[0]!;
@@ -73,6 +82,7 @@ async function untilEnded(
       failures += 1;
     }
     if (!isOpen(found, first)) return;
+    if (failures === 0 && found.has(first)) await onOpen(found.get(first) as TaskRecord);
     wanted = [first];
     await sleep(clock, failures === 0 ? pollMs : backoffMs(failures, 10 * pollMs, chance.unit()), stop);
   }
@@ -80,7 +90,7 @@ async function untilEnded(
 
 function ended(pool: string, key: string, task: TaskRecord | TenureError | undefined, raw: boolean): TaskResult {
   if (task === undefined) {
-    const message = `Pool ${show(pool)} has no task ${show(key)}. Ended tasks are kept for a week.`;
+    const message = `Pool ${show(pool)} has no task ${show(key)}. Ended tasks are kept for their \`retentionMs\`, by default a week.`;
     throw new TenureError('BadOption', message, { details: { key } });
   }
   if (task instanceof TenureError) throw task;

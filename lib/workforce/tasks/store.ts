@@ -1,6 +1,8 @@
 /** The stored form of a task, and the store interface that `dynamodb.ts` implements. */
 import type { TenureError } from '../../base/errors.js';
 import { tryParseJson } from '../../base/json-text.js';
+import type { Policy } from './policy.js';
+import type { TraceContext } from './trace-context.js';
 
 /**
  * A task is `open` until it ends. `dead` means that too many workers crashed running it. Only an explicit retry opens a
@@ -15,7 +17,7 @@ export type RetryableState = 'failed' | 'dead';
 export type Priority = 1 | 2 | 3;
 
 /** A task's item. */
-export interface TaskRecord extends Placement {
+export interface TaskRecord extends Placement, Policy, TraceContext {
   readonly key: string;
   readonly state: TaskState;
   /** The random id of its submission or last explicit retry, by which the caller recognizes it after a lost response. */
@@ -36,6 +38,10 @@ export interface TaskRecord extends Placement {
   readonly result?: string | undefined;
   /** The message of the last failure. */
   readonly error?: string | undefined;
+  /** Its details, as JSON; see `failure.ts`. */
+  readonly failure?: string | undefined;
+  /** What the handler last reported, as JSON. */
+  readonly progress?: string | undefined;
   /** The number of explicit retries. */
   readonly retries?: number | undefined;
   /** The outcomes before the latest explicit retries, as a JSON array. */
@@ -64,7 +70,11 @@ export interface Reopening extends Placement, Pick<TaskRecord, 'by' | 'retries' 
   readonly due: string;
 }
 
-export interface Submission extends Placement, Pick<TaskRecord, 'by' | 'payload' | 'maxTries' | 'maxDeaths'> {
+export interface Submission
+  extends Placement,
+    Policy,
+    TraceContext,
+    Pick<TaskRecord, 'by' | 'payload' | 'maxTries' | 'maxDeaths'> {
   readonly lane: number;
   readonly due: string;
   /** Epoch ms, for display only. */
@@ -88,6 +98,7 @@ export interface Ending extends Placement {
   readonly state: Exclude<TaskState, 'open' | 'cancelled'>;
   readonly result?: string | undefined;
   readonly error?: string | undefined;
+  readonly failure?: string | undefined;
   readonly tries?: number | undefined;
   /** For a failed or dead task, its sort key in the index, by the time at which it ended. */
   readonly due?: string | undefined;
@@ -158,8 +169,10 @@ export interface TaskStore {
   retry(
     key: string,
     attempt: string,
-    next: Pick<TaskRecord, 'claims' | 'tries' | 'error'> & { readonly due: string },
+    next: Pick<TaskRecord, 'claims' | 'tries' | 'error' | 'failure'> & { readonly due: string },
   ): Promise<TaskReply>;
+  /** Stores a handler's progress if the claim is still current. */
+  progress(key: string, attempt: string, progress: string): Promise<TaskReply>;
   /** Undoes the claim if it is still current. */
   release(key: string, attempt: string, next: Pick<TaskRecord, 'claims' | 'due'>): Promise<TaskReply>;
   /** Ends an open task, regardless of any claim. */
@@ -185,13 +198,22 @@ export interface TaskStore {
 }
 
 /**
- * The kind of a task's delay: none (`#`), set by its submitter (`!`), or a retry backoff after this many earlier
- * failures.
+ * The kind of a task's delay: none (`#`), one of any length (`!`), or a retry's of at most {@link maxBackoffMs} of this
+ * digit.
  */
 type DelayKind = '#' | '!' | number;
 
-/** The upper bound of a retry's backoff: 1 s, doubling up to five minutes, plus up to a quarter of jitter. */
-export const maxBackoffMs = (before: number): number => 1.25 * Math.min(300_000, 1000 * 2 ** before);
+/** The upper bound of a retry's delay. Release eca13c7 reads the digit in the same way. */
+const maxBackoffMs = (digit: number): number => 1.25 * Math.min(300_000, 1000 * 2 ** digit);
+
+/** A worker whose clock is this far behind still waits for a retry. */
+const MAX_SKEW_MS = 10_000;
+
+/** The kind of a retry's delay: the tightest bound that holds. */
+export function delayKindOf(delayMs: number): DelayKind {
+  for (let digit = 0; digit <= 9; digit += 1) if (delayMs + MAX_SKEW_MS <= maxBackoffMs(digit)) return digit;
+  return delayMs <= maxBackoffMs(9) ? 9 : '!';
+}
 
 /**
  * An open task's sort key in the index: priority, then due time.

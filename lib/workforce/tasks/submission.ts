@@ -9,13 +9,16 @@ import { isPlain, PLAIN_TEXT_RULE } from '../../base/plain-text.js';
 import type { PoolContext } from '../context.js';
 import { batchesOf, checkList, settleAll } from './batches.js';
 import { jsonText, MAX_KEY_BYTES } from './dynamodb.js';
+import { instrumentations } from './instrumentation.js';
+import { type BackoffOptions, checkBackoff, checkRetention, YEAR_MS } from './policy.js';
 import { readEach, ringing, waitAfterRace, withRetries } from './requests.js';
 import { dueOf, MAX_SUBMIT_BATCH, type Priority, readDue, type Submission, type TaskRecord } from './store.js';
+import { checkTraceContext, type TraceContext } from './trace-context.js';
 
 /** Options of `Workforce.submit`. All are optional. */
-export interface SubmitOptions {
+export interface SubmitOptions extends TraceContext {
   /**
-   * The idempotency key, 1 to 256 bytes. A key has one task and one result, until a week after the task ends. Default:
+   * The idempotency key, 1 to 256 bytes. A key has one task and one result, until `retentionMs` after it ends. Default:
    * a random key.
    */
   readonly key?: string | undefined;
@@ -36,8 +39,15 @@ export interface SubmitOptions {
   /** The task is `failed` once its handler has thrown this many times: 1 to 100. Default 5. */
   readonly maxTries?: number | undefined;
   /**
-   * The task is `dead` once this many workers have crashed or lost it: 2 to 100. After half as many, it runs in
-   * isolation. Default 5.
+   * The delays between tries. Default: 1, 3, 9 and 27 s, which outlasts an outage of 40 s; or, if `maxTries` is given, 1 s
+   * doubling up to five minutes.
+   */
+  readonly backoff?: BackoffOptions | undefined;
+  /** For how long the ended task and its key are kept, in ms, from a minute to a year. Default: the workforce's. */
+  readonly retentionMs?: number | undefined;
+  /**
+   * The task is `dead` once this many workers have crashed or lost it: 2 to 100. On its last try, it shares its
+   * worker with no other task that a worker has died with. Default 5.
    */
   readonly maxDeaths?: number | undefined;
 }
@@ -65,8 +75,21 @@ interface SubmitProgress {
 /** The number of batches in flight. */
 const CONCURRENT_BATCHES = 4;
 const CHECKED_AT_ONCE = 1_000;
-const YEAR_MS = 366 * 86_400_000;
-const OPTION_NAMES = ['key', 'group', 'ordered', 'priority', 'delayMs', 'maxTries', 'maxDeaths'];
+const OPTION_NAMES = [
+  'key',
+  'group',
+  'ordered',
+  'priority',
+  'delayMs',
+  'maxTries',
+  'maxDeaths',
+  'backoff',
+  'retentionMs',
+  'traceparent',
+  'tracestate',
+];
+/** Five tries that double would all fall within one short outage. */
+const DEFAULT_BACKOFF = { factor: 3 };
 
 /** @throws TenureError `BadOption` */
 export function checkTaskKey(option: string, key: unknown): string {
@@ -235,7 +258,11 @@ interface ResolvedTask {
   readonly submission: Omit<Submission, 'lane'>;
 }
 
-function resolve({ cluster: { clock, chance } }: PoolContext, payload: unknown, options: SubmitOptions): ResolvedTask {
+function resolve(
+  { cluster: { clock, chance }, retentionMs }: PoolContext,
+  payload: unknown,
+  options: SubmitOptions,
+): ResolvedTask {
   checkKeys('submit()', options, OPTION_NAMES);
   const { priority = 2, delayMs = 0, maxTries = 5, maxDeaths = 5 } = options;
   const key = checkTaskKey('key', options.key ?? chance.attempt());
@@ -256,6 +283,17 @@ function resolve({ cluster: { clock, chance } }: PoolContext, payload: unknown, 
     priority: priority === 2 ? undefined : priority,
     group: options.group ?? undefined,
     ordered: ordered || undefined,
+    ...checkBackoff(options.backoff ?? (options.maxTries === undefined ? DEFAULT_BACKOFF : {})),
+    retentionMs: checkRetention(options.retentionMs) ?? retentionMs,
+    ...checkTraceContext(options.traceparent === undefined ? activeTraceContext() : options),
   };
   return { key, group: checkTaskKey('group', options.group ?? key), ordered, submission };
+}
+
+function activeTraceContext(): TraceContext {
+  for (const hooks of instrumentations()) {
+    const active = hooks.traceContext?.();
+    if (active !== undefined) return active;
+  }
+  return {};
 }

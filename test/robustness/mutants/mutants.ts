@@ -16,6 +16,7 @@ import { RECIPE_MUTANTS } from './recipes.js';
 import { SESSION_MUTANTS } from './sessions.js';
 import { SLOW_MUTANTS } from './slow.js';
 import { TABLE_MUTANTS } from './table.js';
+import { TASK_FAILURE_MUTANTS } from './task-failures.js';
 import { WORKFORCE_MUTANTS } from './workforce.js';
 
 export type { Mutant } from './mutant.js';
@@ -30,6 +31,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...CLUSTER_MUTANTS,
   ...PEERS_MUTANTS,
   ...WORKFORCE_MUTANTS,
+  ...TASK_FAILURE_MUTANTS,
   ...RECIPE_MUTANTS,
   ...CELL_MUTANTS,
   ...SESSION_MUTANTS,

@@ -208,7 +208,7 @@ describe('the Prometheus text', () => {
 plain('the documentation lists every metric, and its alerts use no other', async () => {
   const meter = new PrometheusMeter();
   measureElections(meter)();
-  measureTasks(() => {}, meter, 'shop/sums');
+  measureTasks(meter)();
   const names = meter.families().map(({ name }) => name);
   const page = read('docs/operating/metrics.md');
   expect([...page.matchAll(/^\| `tenure\.[\w.]+` \| `(\w+)`/gm)].map(([, name]) => name)).toEqual(names);

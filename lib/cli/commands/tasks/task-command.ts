@@ -9,8 +9,9 @@ import { jsonLine } from '../../../base/json-source.js';
 import { JsonText, tryParseJson } from '../../../base/json-text.js';
 import { anySet, firstOf, Latch } from '../../../base/latch.js';
 import { givenEnvironment } from '../../../local/process/environment.js';
-import { ReleaseTask, type Task } from '../../../workforce/tasks/claim.js';
+import type { Task } from '../../../workforce/tasks/claim.js';
 import { MAX_JSON_BYTES } from '../../../workforce/tasks/dynamodb.js';
+import { ReleaseTask } from '../../../workforce/tasks/handler-errors.js';
 import {
   type Deadline,
   type DeadlineEnforcerClient,

@@ -104,6 +104,7 @@ async function workIn(
   const [clusterName, poolName] = args[0]!.split('/');
   const work = await import('./task-command.js'); // loaded lazily
   const { measureTasks } = await import('../../../workforce/tasks/metrics.js');
+  const stopMeasuring = metrics && measureTasks(metrics.meter);
   const enforcer = new DeadlineEnforcerClient();
   enforcer.start();
   const commands = new work.TaskCommands(enforcer, {
@@ -129,10 +130,9 @@ async function workIn(
     if (me === undefined) return exitCode;
     report('works', `working as ${me.id}`, { member: me.id });
     const handler = reported(commands, report);
-    const measured = metrics === undefined ? handler : measureTasks(handler, metrics.meter, title);
     const { concurrency, wakePort: port, wakeAdvertise: advertise } = options;
     const wake = options.wake ? { port, advertise } : undefined;
-    const worker = pool.work(me, measured, { concurrency, wake });
+    const worker = pool.work(me, handler, { concurrency, wake });
     stopNow.onceSet(() => commands.kill());
     await anySet(stop, me.signal);
     await worker.close();
@@ -141,6 +141,7 @@ async function workIn(
     return exitCode;
   } finally {
     release();
+    stopMeasuring?.();
     enforcer.close();
   }
 }

@@ -24,6 +24,8 @@ const INCIDENTS = [
   'clock step',
   'override',
   'cancel',
+  'retry',
+  'retry all',
   'hire',
   'nothing',
 ] as const;
@@ -68,6 +70,14 @@ function incident(sim: WorkforceSimulation, random: SeededRandom, node: WorkerPr
     case 'cancel':
       node.pool.cancel(random.pick([...sim.submitted])).catch(() => {});
       break;
+    case 'retry':
+      // Twice, as two operators might.
+      for (const key of [...sim.submitted].filter((key) => ['failed', 'dead'].includes(sim.task(key).state!)))
+        for (const caller of [node, random.pick(sim.workers)]) sim.retry(caller, key).catch(() => {});
+      break;
+    case 'retry all':
+      sim.retryAll(node).catch(() => {});
+      break;
     case 'hire':
       sim.addWorker(`late-${number}`, { rate });
       break;
@@ -77,6 +87,7 @@ function incident(sim: WorkforceSimulation, random: SeededRandom, node: WorkerPr
 const randomTask = (random: SeededRandom): TaskScript => ({
   takesMs: random.pick([5, 300, 3_000, 15_000]),
   fails: random.pick([0, 0, 0, 1, 2]),
+  maxTries: random.pick([1, 2, 5]),
   pays: random.withProbability(0.4),
   isStubborn: random.withProbability(0.1),
   ...(random.withProbability(0.3) && { group: random.pick(['g', 'h', 'i']) }),

@@ -42,8 +42,11 @@ export const GROUPS = [
       ({ pk, sk }) => pk!.S!.startsWith('task#') && sk!.S !== 'doorbell',
     );
     must(
-      'every item has a TTL and has left the index',
-      items.every(({ expiresAt, lane }) => expiresAt && !lane),
+      'every item has a TTL and has left its lane',
+      items.every(
+        ({ expiresAt, lane, state }) =>
+          expiresAt && lane?.S === (state?.S === 'failed' ? 'lane#shop#work#failed' : undefined),
+      ),
     );
   }),
 

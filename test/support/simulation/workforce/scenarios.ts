@@ -7,6 +7,7 @@ import { must, runFirstSeeds, scenario } from '../cluster/scenarios.js';
 import { LEASE_MS } from '../cluster/table.js';
 import type { Scenario } from '../election/directed.js';
 import { chaos } from './chaos.js';
+import { FAILURES } from './scenarios-failures.js';
 import { GROUPS } from './scenarios-groups.js';
 import { KNOWN_BUGS } from './scenarios-known-bugs.js';
 import { SCHEDULING } from './scenarios-scheduling.js';
@@ -248,5 +249,6 @@ export const WORKFORCE_SCENARIOS: Readonly<Record<string, Scenario>> = Object.fr
   ...SCENARIOS,
   ...KNOWN_BUGS,
   ...GROUPS,
+  ...FAILURES,
   ...SCHEDULING,
 ]);

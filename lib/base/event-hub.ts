@@ -1,0 +1,40 @@
+/** Typed events. An exception in a listener is reported, and stops nothing. */
+import { show, TenureError } from './errors.js';
+
+type Listener<Event> = (event: Event) => unknown;
+
+export class EventHub<Events> {
+  readonly #listeners: ReadonlyMap<keyof Events, Set<Listener<never>>>;
+
+  /** @param report receives a `ListenerFailed` error, and the name of the event */
+  constructor(
+    names: readonly (keyof Events & string)[],
+    private readonly report: (error: TenureError, name: keyof Events) => void,
+  ) {
+    this.#listeners = new Map(names.map((name) => [name, new Set()]));
+  }
+
+  /** Returns a function that removes the listener. */
+  on<N extends keyof Events>(name: N, listener: Listener<Events[N]>): () => void {
+    const listeners = this.#listeners.get(name);
+    if (listeners === undefined || typeof listener !== 'function') {
+      const names = [...this.#listeners.keys()].map((known) => `\`${String(known)}\``);
+      const expected = `The event must be ${names.slice(0, -1).join(', ')} or ${names.at(-1)}, and its listener a function`;
+      throw new TenureError('BadOption', `${expected}, but they are ${show(name)} and ${show(listener)}.`);
+    }
+    listeners.add(listener);
+    return () => listeners.delete(listener);
+  }
+
+  /** Returns whether the event has a listener. */
+  emit<N extends keyof Events>(name: N, event: Events[N]): boolean {
+    const listeners = [...this.#listeners.get(name)!] as Listener<Events[N]>[];
+    for (const listener of listeners) {
+      void (async () => listener(event))().catch((cause) => {
+        const message = `A listener of \`${String(name)}\` failed and was ignored: ${show(cause?.message ?? cause)}`;
+        this.report(new TenureError('ListenerFailed', message, { cause }), name);
+      });
+    }
+    return listeners.length > 0;
+  }
+}

@@ -1,0 +1,93 @@
+/** Describes whatever a handler throws, in a form that can always be stored. */
+import { types } from 'node:util';
+import { show } from '../../base/errors.js';
+import { tryParseJson } from '../../base/json-text.js';
+import { truncateText } from '../../base/plain-text.js';
+import type { TaskRecord } from './store.js';
+
+/** What a handler threw. Long texts, lists and chains of causes are cut, to at most 2 KB in total. */
+export interface TaskFailure {
+  /** The error's name, such as `TypeError`. For a value that is not an error, its type, such as `string`. */
+  readonly name: string;
+  readonly message: string;
+  /** The error's `code`, such as `ECONNREFUSED`. */
+  readonly code?: string;
+  readonly cause?: TaskFailure;
+  /** The parts of an `AggregateError`. */
+  readonly errors?: readonly TaskFailure[];
+}
+
+/** Longer error messages are truncated. */
+export const MAX_ERROR_CHARS = 400;
+const MAX_FAILURE_BYTES = 2048;
+const MAX_NAME_CHARS = 60;
+const MAX_PARTS = 10;
+
+/** From generous to small. The last always fits. */
+const LIMITS = [
+  { chars: 1000, errors: 16 },
+  { chars: 200, errors: 12 },
+  { chars: 80, errors: 6 },
+  { chars: 80, errors: 1 },
+];
+
+export function describeFailure(thrown: unknown): TaskFailure {
+  let failure: TaskFailure | undefined;
+  for (const { chars, errors } of LIMITS) {
+    failure = describe(thrown, chars, { left: errors, seen: new Set() });
+    if (Buffer.byteLength(JSON.stringify(failure)) <= MAX_FAILURE_BYTES) break;
+  }
+  return failure!;
+}
+
+function describe(value: unknown, chars: number, budget: { left: number; seen: Set<unknown> }): TaskFailure {
+  budget.left -= 1;
+  if (!guarded(() => value instanceof Error || types.isNativeError(value))) {
+    return { name: typeof value, message: storable(shown(value), chars) };
+  }
+  budget.seen.add(value);
+  const read = (name: string) => guarded(() => (value as Record<string, unknown>)[name]);
+  const textOf = (part: unknown, max: number) => storable(typeof part === 'string' ? part : shown(part), max);
+  const within = (part: unknown) => (budget.left > 0 && !budget.seen.has(part) ? [describe(part, chars, budget)] : []);
+  const [code, cause, parts] = [read('code'), read('cause'), read('errors')];
+  const [described] = cause === undefined ? [] : within(cause);
+  const errors = (guarded(() => (Array.isArray(parts) ? [...parts.slice(0, MAX_PARTS)] : [])) ?? []).flatMap(within);
+  return {
+    name: textOf(read('name') ?? 'Error', MAX_NAME_CHARS),
+    message: textOf(read('message') ?? '', chars),
+    ...((typeof code === 'string' || typeof code === 'number') && { code: textOf(code, MAX_NAME_CHARS) }),
+    ...(described !== undefined && { cause: described }),
+    ...(errors.length > 0 && { errors }),
+  };
+}
+
+/** The task's `error`: the message, or what else there is if that is empty, as it is in Node's `AggregateError`s. */
+export function summaryOf({ name, message, code, cause, errors }: TaskFailure): string {
+  if (message.trim() !== '') return storable(message, MAX_ERROR_CHARS);
+  const reasons = (errors ?? (cause === undefined ? [] : [cause])).map(summaryOf).join('; ') || code;
+  return storable(reasons ? `${name}: ${reasons}` : name || 'Error', MAX_ERROR_CHARS);
+}
+
+/** Includes the number of the try, because a worker of release eca13c7 replaces `error` and leaves this attribute. */
+export const encodeFailure = (tries: number, failure: TaskFailure): string => JSON.stringify({ tries, ...failure });
+
+/** The failure that a task's `error` summarizes, if it is known. */
+export function failureOf({ state, error, tries, failure: text }: TaskRecord): TaskFailure | undefined {
+  if (text === undefined || error === undefined || state === 'dead' || state === 'done') return undefined;
+  const { tries: ofTry, ...failure } = (tryParseJson(text) ?? {}) as TaskFailure & { tries?: number };
+  return ofTry === tries ? failure : undefined;
+}
+
+/** Replaces lone surrogates, which DynamoDB rejects. */
+const storable = (text: string, max: number): string => Buffer.from(truncateText(text, max)).toString();
+
+const shown = (value: unknown): string => guarded(() => show(value)) ?? 'a value that cannot be shown';
+
+/** Getters and proxies can throw. */
+function guarded<T>(read: () => T): T | undefined {
+  try {
+    return read();
+  } catch {
+    return undefined;
+  }
+}

@@ -1,0 +1,201 @@
+/** What a handler can ask for and report, and the events of its task. */
+import { AsyncLocalStorage } from 'node:async_hooks';
+import { type Context, context, ROOT_CONTEXT, trace } from '@opentelemetry/api';
+import { expect, onTestFinished, test } from 'vitest';
+import { sleep } from '../../../lib/base/clock.js';
+import type { TenureError } from '../../../lib/base/errors.js';
+import { instrumentTasks } from '../../../lib/opentelemetry/index.js';
+import { type Handler, NonRetryableError, RetryAfterError, type SubmitOptions } from '../../../lib/workforce/index.js';
+import { workforceOf } from '../../support/simulation/workforce/setup.js';
+
+const DONE = 'done by a';
+const TRACEPARENT = '00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01';
+
+/** A pool whose only worker has this handler. */
+async function scene(handler: Handler) {
+  const [sim, node] = await workforceOf(1);
+  const { pool, cluster, membership, machine } = node!;
+  await sim.answer(node!.worker!.close());
+  const starts: number[] = [];
+  pool.work(membership!, (task) => {
+    starts.push(sim.world.now);
+    return handler(task);
+  });
+  const errors: TenureError[] = [];
+  cluster.on('error', (error) => errors.push(error));
+  const run = async (options: SubmitOptions = {}, key = 'x') => {
+    await sim.answer(pool.submit(null, { key, ...options }));
+    await sim.until('it has ended', () => sim.task(key).state !== 'open', 1_000_000);
+    await sim.pass(100);
+    return sim.answer(pool.get(key));
+  };
+  const pauses = () => starts.slice(1).map((at, n) => at - starts[n]!);
+  return { sim, pool, run, errors, starts, pauses, wait: (ms: number) => sleep(machine.clock, ms) };
+}
+
+test('events follow a task, with the very error that was thrown', async () => {
+  const thrown = new AggregateError([new Error('a')], 'all failed', { cause: 7 });
+  const { sim, pool, run, errors } = await scene(({ key }) => (key === 'x' ? Promise.reject(thrown) : DONE));
+  const events: [string, object][] = [];
+  for (const name of ['started', 'completed', 'retrying', 'failed'] as const)
+    pool.on(name, (event) => events.push([name, event]));
+  const failure = { name: 'AggregateError', cause: { message: '7' }, errors: [{ message: 'a' }] };
+  expect(await run({ maxTries: 2 })).toMatchObject({ state: 'failed', error: 'all failed', failure });
+  await run({}, 'y');
+  expect(events).toMatchObject([
+    ['started', { key: 'x', tries: 0 }],
+    ['retrying', { tries: 1, failure, retryAt: expect.any(Number) }],
+    ['started', { tries: 1 }],
+    ['failed', { tries: 2, state: 'failed', error: expect.toSatisfy((error) => error === thrown) }],
+    ['started', { key: 'y' }],
+    ['completed', { value: DONE }],
+  ]);
+  expect(errors).toEqual([]);
+  await sim.answer(sim.retry(sim.workers[0]!, 'x'));
+  expect(await sim.answer(pool.get('x'))).toMatchObject({ earlier: [{ failure }] });
+  expect(() => pool.on('done' as never, () => {})).toThrow('`started`, `completed`, `retrying` or `failed`');
+});
+
+test('without a listener, a task that fails for good is an error of the cluster', async () => {
+  const cause = new NonRetryableError('no such address');
+  const { pool, run, errors, starts } = await scene(() => Promise.reject(cause));
+  pool.on('started', () => Promise.reject(new Error('a listener')));
+  expect(await run()).toMatchObject({ state: 'failed', tries: 1 });
+  expect(starts).toHaveLength(1);
+  expect(errors).toMatchObject([{ code: 'ListenerFailed' }, { code: 'TaskFailed', cause, details: { key: 'x' } }]);
+});
+
+test.each<[SubmitOptions, number[]]>([
+  [{}, [1_000, 3_000, 9_000, 27_000]],
+  [{ maxTries: 4 }, [1_000, 2_000, 4_000]],
+  [{ maxTries: 4, backoff: { initialMs: 20_000, factor: 1.5, maxMs: 35_000 } }, [20_000, 30_000, 35_000]],
+])('with the options %j, the delays are %j', async (options, delays) => {
+  const { run, pauses } = await scene(() => Promise.reject(new Error('away')));
+  await run(options);
+  expect(pauses()).toEqual(delays.map((ms) => expect.toSatisfy((pause) => pause >= ms && pause < 1.25 * ms + 3_000)));
+});
+
+test('a handler sets the delay, also beyond the longest backoff', async () => {
+  const { run, pauses } = await scene(({ tries }) => (tries > 0 ? DONE : Promise.reject(new RetryAfterError(400_000))));
+  expect(await run()).toMatchObject({ state: 'done', tries: 1 });
+  expect(pauses()).toEqual([expect.toSatisfy((pause) => pause >= 400_000 && pause < 403_000)]);
+  expect(() => new RetryAfterError(Number.NaN)).toThrow('`delayMs`');
+});
+
+test('a result that cannot be stored ends the task without a value, and says why', async () => {
+  const circular: unknown[] = [];
+  circular.push(circular);
+  const values: Record<string, unknown> = { circular, BigInt: { id: 1n }, '9002 bytes': 'x'.repeat(9000) };
+  const { run, errors, starts } = await scene(({ key }) => values[key]);
+  for (const key of Object.keys(values)) {
+    const task = await run({}, key);
+    expect(task).toMatchObject({ state: 'done', tries: 0, error: expect.stringContaining(key) });
+    expect(task).not.toHaveProperty('value');
+  }
+  expect(starts).toHaveLength(3);
+  expect(errors.map(({ code }) => code)).toEqual(['BadOption', 'BadOption', 'RecordTooLarge']);
+});
+
+test('progress is stored about once per poll, and only while the claim lasts', async () => {
+  const { sim, pool, wait } = await scene(async ({ progress }) => {
+    for (let n = 1; n <= 2_000; n += 1) await wait(10).then(() => progress({ n: Math.min(n, 500) }));
+  });
+  const stored = new Set<string | undefined>();
+  const { changed } = sim.work;
+  sim.work.changed = (was, is) => stored.add(is.progress?.S) && changed(was, is);
+  await sim.answer(pool.submit(null, { key: 'x' }));
+  await sim.pass(10_000);
+  expect(await sim.answer(pool.get('x'))).toMatchObject({ state: 'open', progress: { n: 500 } });
+  expect(stored.size).toBeLessThan(5_000 / sim.workers[0]!.cluster.context.pollMs + 3);
+});
+
+test("a task is kept for its submitter's retention, however it ends", async () => {
+  const { sim, pool, run } = await scene(() => DONE);
+  await run({ retentionMs: 3_600_000 });
+  await run({}, 'week');
+  await sim.answer(pool.submit(null, { key: 'cancelled', delayMs: 1e6, retentionMs: 7_200_000 }));
+  await sim.answer(pool.cancel('cancelled'));
+  const hours = (key: string) => Math.round((+sim.task(key).expiresAt! - +sim.task(key).submittedAt! / 1000) / 3600);
+  expect(['x', 'week', 'cancelled'].map(hours)).toEqual([1, 168, 2]);
+});
+
+test('invalid options are rejected', async () => {
+  const { pool } = await scene(() => DONE);
+  const invalid = [
+    { backoff: 1_000 },
+    { backoff: { factor: 0.5 } },
+    { backoff: { initialMs: 5, maxMs: 4 } },
+    { retentionMs: 1 },
+    { traceparent: TRACEPARENT.replace(/4bf\w+/, '0'.repeat(32)) },
+    { traceparent: `${TRACEPARENT}-more` },
+    { traceparent: TRACEPARENT, tracestate: 'a=\n' },
+  ];
+  for (const options of invalid)
+    await expect(pool.submit(null, options as SubmitOptions)).rejects.toMatchObject({ code: 'BadOption' });
+});
+
+test("the submitter's trace context reaches the handler, explicitly or through OpenTelemetry", async () => {
+  const active = new AsyncLocalStorage<Context>();
+  context.setGlobalContextManager({
+    active: () => active.getStore() ?? ROOT_CONTEXT,
+    with: (within: Context, run: (...args: unknown[]) => unknown, _: unknown, ...args: unknown[]) =>
+      active.run(within, run, ...args),
+    disable: () => active.disable(),
+  } as never);
+  onTestFinished(() => context.disable());
+  onTestFinished(instrumentTasks());
+  const seen: unknown[] = [];
+  const { run } = await scene(({ traceparent, tracestate }) => {
+    seen.push([traceparent, tracestate, trace.getActiveSpan()?.spanContext().traceId]);
+  });
+  const [, traceId, spanId] = TRACEPARENT.split('-') as [string, string, string];
+  await run({ traceparent: TRACEPARENT, tracestate: 'a=b' });
+  await context.with(trace.setSpanContext(ROOT_CONTEXT, { traceId, spanId, traceFlags: 1 }), () => run({}, 'y'));
+  await run({}, 'z');
+  expect(seen).toEqual([
+    [TRACEPARENT, 'a=b', traceId],
+    [TRACEPARENT, undefined, traceId],
+    [undefined, undefined, '0'.repeat(32)],
+  ]);
+});
+
+test('the metrics count ended and stored tasks', async () => {
+  const values = new Map<string, number>();
+  const create = (name: string) => {
+    const of = (attributes: Record<string, string>) => `${name} ${attributes['tenure.task.state']}`;
+    return {
+      add: (value: number, at: Record<string, string>) => values.set(of(at), (values.get(of(at)) ?? 0) + value),
+      record: (value: number, at: Record<string, string>) => values.set(of(at), value),
+    };
+  };
+  const meter = { createCounter: create, createUpDownCounter: create, createGauge: create };
+  onTestFinished(instrumentTasks({ meterProvider: { getMeter: () => meter as never } }));
+  const { sim, run } = await scene(() => Promise.reject(new Error('away')));
+  await run({ maxTries: 1 });
+  await sim.pass(61_000);
+  expect(Object.fromEntries(values)).toMatchObject({
+    'tenure.task.ended failed': 1,
+    'tenure.task.ended done': 0,
+    'tenure.task.stored failed': 1,
+    'tenure.task.stored open': 0,
+  });
+});
+
+test.each(['here', 'on another worker'])('a closing pool lets a parent finish whose child runs %s', async (where) => {
+  const { sim, pool, wait, starts } = await scene(async ({ key }) => {
+    if (key === 'child') return wait(40_000).then(() => DONE);
+    if (where !== 'here') await wait(20_000);
+    await pool.submit({ takesMs: 40_000 }, { key: 'child', delayMs: where === 'here' ? 0 : 8_000 });
+    return `${(await pool.result('child')).state} by a`;
+  });
+  await sim.answer(pool.submit(null, { key: 'parent', maxTries: 1 }));
+  await sim.until('they are running', () => starts.length === (where === 'here' ? 2 : 1), 30_000);
+  if (where !== 'here') sim.addWorker('b');
+  await sim.pass(10_000);
+  let isClosed = false;
+  void pool.close().then(() => {
+    isClosed = true;
+  });
+  await sim.until('it has closed', () => isClosed, 100_000);
+  expect(sim.task('parent')).toMatchObject({ state: 'done', result: '"done by a"' });
+});
