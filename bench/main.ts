@@ -15,6 +15,7 @@ import { tables } from './report.js';
 import { type Results, saveResults } from './results.js';
 import { scale } from './scale.js';
 import { ROOT } from './setup.js';
+import { taskTargets } from './task-targets.js';
 import { HEARTBEAT_MS, LEASE_MS } from './team.js';
 import { workforce } from './workforce.js';
 import { zookeeper } from './zookeeper.js';
@@ -35,6 +36,7 @@ async function main(args: readonly string[]): Promise<void> {
   if (options.only.includes('workforce')) found.workforce = await workforce(options, args, log);
   if (options.only.includes('registry')) found.registry = await registry(options, args, log);
   if (options.only.includes('queues')) found.queues = await queues(options, args, log);
+  if (options.only.includes('tasks')) found.taskTargets = await taskTargets(options, args, log);
   if (options.only.includes('zookeeper')) found.zookeeper = await zookeeper(options, args, log);
   log(`\n${tables(found)}\n`);
   if (!options.save) return;

@@ -15,6 +15,7 @@ export const PARTS = [
   'workforce',
   'registry',
   'queues',
+  'tasks',
   'zookeeper',
 ] as const;
 export type Part = (typeof PARTS)[number];

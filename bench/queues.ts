@@ -23,7 +23,7 @@ import { bundle, describeSetting, FASTEST_ENGINE, installPeers, load } from './s
 type Found = NonNullable<Results['queues']>;
 
 /** The running backend of a system. */
-interface Server {
+export interface Server {
   readonly label: string;
   readonly endpoint?: string;
   readonly redisPort?: number;
@@ -31,7 +31,7 @@ interface Server {
   readonly stop: () => Promise<unknown>;
 }
 
-const SERVERS: Record<QueueName, (log: (line: string) => void, engine: Options['engine']) => Promise<Server>> = {
+export const SERVERS: Record<QueueName, (log: (line: string) => void, engine: Options['engine']) => Promise<Server>> = {
   tenure: async (log, engine) => {
     const { endpoint, line, stop } = await startEngine({ engine, prefer: FASTEST_ENGINE, onProgress: log });
     const client = engineClient(endpoint);

@@ -6,6 +6,7 @@ import type { QueueName } from './queues/queue.js';
 import type { Setting } from './setup.js';
 import type { Spread } from './statistics.js';
 import type { SystemName } from './systems/system.js';
+import type { TargetRow } from './task-targets.js';
 
 /** One value for each measured system. All times are in milliseconds. */
 type PerSystem<T> = Partial<Record<SystemName, T>>;
@@ -108,6 +109,18 @@ export interface Results {
     readonly rows: readonly ({ readonly system: QueueName; readonly on: string } & QueueRates)[];
     /** Why a system is left out. */
     readonly missing: readonly string[];
+  };
+  taskTargets?: {
+    readonly setting: Setting;
+    /** Tenure's is the first. */
+    readonly rows: readonly TargetRow[];
+    readonly missing: readonly string[];
+    /** From submission to start without `wake`. */
+    readonly polledStartMs: Spread;
+    /** Task items per second by unconditional `BatchWriteItem`. */
+    readonly barePerSecond: number;
+    /** A month of three members: alone, and with an idle pool. */
+    readonly idleDollars: { readonly cluster: number; readonly total: number };
   };
   /** Servers of ZooKeeper's protocol, measured by the same client. Times in ms, memory in MB. */
   zookeeper?: {

@@ -1,13 +1,15 @@
 /** The tables of pools, clusters and queues. */
+import { dollars } from '../test/support/costs.js';
 import type { QueueName } from './queues/queue.js';
 import type { Results } from './results.js';
 import type { Spread } from './statistics.js';
 import { quantiles, table, whole } from './table.js';
+import type { TargetRow } from './task-targets.js';
 
 const QUEUE_TITLES: Record<QueueName, string> = { tenure: 'Tenure', bullmq: 'BullMQ 6.7.12', sqs: 'SQS' };
 const rate = (perSecond: number): string => whole(Math.round(perSecond));
 
-export function taskTables({ workforce, registry, queues }: Results): string[][] {
+export function taskTables({ workforce, registry, queues, taskTargets }: Results): string[][] {
   const parts: string[][] = [];
   if (workforce !== undefined) {
     const { submitted, enginePerSecond, done, begunMs, claimedMs, diedMs, leaseMs } = workforce;
@@ -66,5 +68,37 @@ export function taskTables({ workforce, registry, queues }: Results): string[][]
       ...missing,
     ]);
   }
+  if (taskTargets !== undefined) parts.push(besideBullMq(taskTargets));
   return parts;
+}
+
+function besideBullMq(found: NonNullable<Results['taskTargets']>): string[] {
+  const { rows, missing, polledStartMs, barePerSecond, idleDollars } = found;
+  const each = (what: string, cell: (row: TargetRow) => string) => [what, ...rows.map(cell)];
+  const ofPool = (what: string, cell: string) => each(what, ({ system }) => (system === 'tenure' ? cell : ''));
+  const percentiles = ({ p50, p90 }: Spread) => `${p50.toFixed(1)} (${p90.toFixed(1)})`;
+  const backlogs = rows[0]!.backlogs.map(({ tasks }) => whole(tasks)).join(' and ');
+  const byBacklog = (what: string, key: 'cpuMsPerTask' | 'heapMb') =>
+    each(`${what}, backlogs of ${backlogs}`, (row) => row.backlogs.map((one) => one[key].toFixed(2)).join(' and '));
+  const limit = barePerSecond / 3;
+  return [
+    'A pool beside BullMQ',
+    table(
+      each('', ({ system }) => QUEUE_TITLES[system]),
+      [
+        each('backend', ({ on }) => on),
+        each('submission to start, idle, with `wake`: p50 (p90), ms', ({ startMs }) => percentiles(startMs)),
+        ofPool('the same with default settings', percentiles(polledStartMs)),
+        each('tasks/s, end to end', ({ perSecond }) => rate(perSecond)),
+        ofPool("share of the engine's limit", `${Math.round((100 * rows[0]!.perSecond) / limit)} % of ${rate(limit)}`),
+        ofPool('a month of three idle workers', dollars(idleDollars.total)),
+        ofPool('of that, the cluster without the pool', dollars(idleDollars.cluster)),
+        byBacklog("worker's CPU ms per task", 'cpuMsPerTask'),
+        byBacklog("worker's heap in MB", 'heapMb'),
+      ],
+    ),
+    "A task takes three writes, so the engine's limit is a third of its rate of bare batched writes. The monthly cost prices the " +
+      'counted requests at [list prices](../operating/costs.md); BullMQ costs what its Redis server does.',
+    ...missing,
+  ];
 }

@@ -1,13 +1,15 @@
 /** Measures a pool: submission rate, throughput by number of workers, and reassignment time after a worker dies. */
 import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { BatchWriteItemCommand, ScanCommand } from '@aws-sdk/client-dynamodb';
+import { BatchWriteItemCommand, type DynamoDBClient, GetItemCommand } from '@aws-sdk/client-dynamodb';
 import { Cluster } from '../lib/cluster/index.js';
+import { keyOf } from '../lib/dynamo/item.js';
 import { createTable } from '../lib/dynamo/table.js';
 import { engineClient, startEngine } from '../lib/local/engine/engine.js';
 import { SupervisedProcess } from '../lib/local/process/supervised-process.js';
 import { createWorkTable, Workforce } from '../lib/workforce/index.js';
 import { batchesOf } from '../lib/workforce/tasks/batches.js';
+import { taskKey } from '../lib/workforce/tasks/dynamodb.js';
 import { MAX_SUBMIT_BATCH } from '../lib/workforce/tasks/store.js';
 import type { Options } from './options.js';
 import type { Results } from './results.js';
@@ -80,6 +82,25 @@ export async function workforce(
   }
 }
 
+/** The engine's limit: task items per second by unconditional `BatchWriteItem`. */
+export async function bareWritesPerSecond(client: DynamoDBClient, pool: Workforce, tasks: number): Promise<number> {
+  const { key } = await pool.submit({});
+  const { tableName, cluster, pool: name } = pool.context;
+  const Key = keyOf(taskKey({ tableName, cluster: cluster.name, pool: name }, key), 'task');
+  const { Item } = await client.send(new GetItemCommand({ TableName: tableName, Key, ConsistentRead: true }));
+  const copy = (n: number) => ({ PutRequest: { Item: { ...Item, pk: { S: `${Item!.pk!.S}${n}` } } } });
+  const batches = batchesOf(
+    Array.from({ length: tasks }, (_, n) => copy(n)),
+    MAX_SUBMIT_BATCH,
+  );
+  const write = async () => {
+    for (const batch of batches) await client.send(new BatchWriteItemCommand({ RequestItems: { [tableName]: batch } }));
+  };
+  const began = performance.now();
+  await Promise.all(Array.from({ length: 16 }, write));
+  return (tasks * 1000) / (performance.now() - began);
+}
+
 /** Each measurement has its own tables. */
 class Bench {
   readonly #running = new Set<SupervisedProcess<Said, never>>();
@@ -112,26 +133,9 @@ class Bench {
     return (callers * tasks) / seconds;
   }
 
-  /** The engine's limit: task items per second by unconditional `BatchWriteItem`. */
   async bare(tasks: number): Promise<number> {
     const { pool, client, close } = await this.#pool(0);
-    await pool.submit({});
-    const { tableName } = pool.context;
-    const [task] = (await client.send(new ScanCommand({ TableName: tableName }))).Items!;
-    const copy = (n: number) => ({ PutRequest: { Item: { ...task, pk: { S: `${task!.pk!.S}${n}` } } } });
-    const batches = batchesOf(
-      Array.from({ length: tasks }, (_, n) => copy(n)),
-      MAX_SUBMIT_BATCH,
-    );
-    const write = async () => {
-      for (const batch of batches)
-        await client.send(new BatchWriteItemCommand({ RequestItems: { [tableName]: batch } }));
-    };
-    const began = performance.now();
-    await Promise.all(Array.from({ length: 16 }, write));
-    const seconds = (performance.now() - began) / 1000;
-    await close();
-    return tasks / seconds;
+    return bareWritesPerSecond(client, pool, tasks).finally(close);
   }
 
   /** Tasks completed per second, from the first poll of a full pool to the last result. */

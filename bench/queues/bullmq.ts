@@ -1,7 +1,7 @@
 /** The BullMQ package, on a Redis without persistence. */
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
-import { CONCURRENCY, type Queue, type QueuePlace } from './queue.js';
+import { CONCURRENCY, type Payload, type Queue, type QueuePlace } from './queue.js';
 
 interface Job {
   waitUntilFinished(events: object): Promise<unknown>;
@@ -14,7 +14,11 @@ interface Package {
     add(name: string, data: object): Promise<Job>;
     addBulk(jobs: readonly { name: string; data: object }[]): Promise<Job[]>;
   };
-  Worker: new (name: string, work: () => Promise<void>, options: object) => { waitUntilReady(): Promise<unknown> };
+  Worker: new (
+    name: string,
+    work: (job: { data: Payload }) => Promise<void>,
+    options: object,
+  ) => { waitUntilReady(): Promise<unknown> };
   QueueEvents: new (name: string, options: object) => { waitUntilReady(): Promise<unknown> };
 }
 
@@ -25,14 +29,17 @@ export function bullmq({ name, peers, redisPort }: QueuePlace): Queue {
   const events = new theirs.QueueEvents(name, { connection });
   let jobs: Job[] = [];
   return {
-    submit: async () => void (await queue.add('task', {})),
+    submit: async (payload = {}) => void (await queue.add('task', payload)),
     submitAll: async (tasks) => {
       await events.waitUntilReady();
       jobs = await queue.addBulk(Array.from({ length: tasks }, () => ({ name: 'task', data: {} })));
     },
     done: async () => void (await Promise.all(jobs.map((job) => job.waitUntilFinished(events)))),
-    work: async () => {
-      const worker = new theirs.Worker(name, async () => {}, { connection, concurrency: CONCURRENCY });
+    work: async ({ onStart } = {}) => {
+      const worker = new theirs.Worker(name, async ({ data }) => void onStart?.(data), {
+        connection,
+        concurrency: CONCURRENCY,
+      });
       await worker.waitUntilReady();
     },
   };

@@ -3,15 +3,20 @@
 export const QUEUES = ['tenure', 'bullmq', 'sqs'] as const;
 export type QueueName = (typeof QUEUES)[number];
 
+export interface Payload {
+  /** When it was submitted, on the host's clock. */
+  readonly sentAt?: number;
+}
+
 export interface Queue {
   /** Submits a task, and waits for the answer. */
-  submit(): Promise<void>;
+  submit(payload?: Payload): Promise<void>;
   /** Submits `count` tasks with the system's bulk API. */
   submitAll(tasks: number): Promise<void>;
   /** Resolves when the system reports all tasks of {@link submitAll} as done. */
   done(): Promise<void>;
-  /** Starts running no-op tasks in this process, {@link CONCURRENCY} at a time. */
-  work(): Promise<void>;
+  /** Starts running no-op tasks in this process, {@link CONCURRENCY} at a time. SQS ignores the options. */
+  work(options?: { readonly wake?: boolean; readonly onStart?: (payload: Payload) => unknown }): Promise<void>;
 }
 
 /** How a process reaches a queue. */

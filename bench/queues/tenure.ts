@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Cluster } from '../../lib/cluster/index.js';
 import { Workforce } from '../../lib/workforce/index.js';
-import { CONCURRENCY, type Queue, type QueuePlace } from './queue.js';
+import { CONCURRENCY, type Payload, type Queue, type QueuePlace } from './queue.js';
 
 export const TABLES = { leases: 'bench-queues', tasks: 'bench-queues-work' };
 
@@ -11,15 +11,16 @@ export function tenure({ name }: QueuePlace): Queue {
   const pool = new Workforce({ cluster, name: 'work', tableName: TABLES.tasks });
   let keys: string[] = [];
   return {
-    submit: async () => void (await pool.submit({})),
+    submit: async (payload = {}) => void (await pool.submit(payload)),
     submitAll: async (tasks) => {
       keys = await pool.scatter(Array.from({ length: tasks }, () => ({ payload: {} })));
     },
     done: async () => {
       for await (const { key, state } of pool.gather(keys)) if (state !== 'done') throw new Error(`${key} is ${state}`);
     },
-    work: async () => {
-      const worker = pool.work(await cluster.join(), () => {}, { concurrency: CONCURRENCY });
+    work: async ({ wake, onStart } = {}) => {
+      const options = { concurrency: CONCURRENCY, wake: wake ? {} : undefined };
+      const worker = pool.work(await cluster.join(), ({ payload }) => void onStart?.(payload as Payload), options);
       while (worker.lanes.length === 0) await sleep(50);
     },
   };

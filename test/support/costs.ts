@@ -51,6 +51,12 @@ const GATEWAY = { heartbeatS: 1, pollS: 0.25, cpu: 0.25, memoryGb: 0.5 };
 const sum = (items: Readonly<Record<string, number>>) => Object.values(items).reduce((total, item) => total + item, 0);
 export const dollars = (amount: number) => `$${amount.toFixed(2)}`;
 
+/** The price of DynamoDB capacity units. */
+export const priceOf = ({ writes, reads }: { writes: number; reads: number }): number =>
+  writes * PRICES.write + reads * PRICES.read;
+/** The price of this many units each second. */
+export const monthly: typeof priceOf = (perSecond) => SECONDS * priceOf(perSecond);
+
 const compute = (seconds: number, memoryMb: number) => seconds * (memoryMb / 1024) * PRICES.lambdaGbSecond;
 const invocation = (seconds: number, memoryMb: number) => PRICES.lambdaRequest + compute(seconds, memoryMb);
 

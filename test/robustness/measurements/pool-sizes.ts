@@ -5,12 +5,12 @@
 import { formatSeconds } from '../../../lib/base/durations.js';
 import '../../support/no-aws.js';
 import { parseArgs } from 'node:util';
-import { type Item, itemBytes } from '../../../lib/dynamo/item.js';
+import { meter } from '../../support/capacity-units.js';
 import { ClusterSimulation } from '../../support/simulation/cluster/simulation.js';
 import { LEASE_MS } from '../../support/simulation/cluster/table.js';
 import { WorkforceSimulation } from '../../support/simulation/workforce/simulation.js';
 
-/** The source of the cost per task in docs/operating/costs.md. */
+/** A small task takes five. */
 const MOST_WRITE_UNITS = 5.1;
 
 const { values } = parseArgs({
@@ -79,30 +79,13 @@ async function flood(tasks: number, lanes: number): Promise<void> {
   if (writes! > MOST_WRITE_UNITS) throw new Error(`That is more than ${MOST_WRITE_UNITS}.`);
 }
 
-/** The capacity units that DynamoDB would bill for the task table. */
+/** The capacity units that DynamoDB would bill for the task table, and the number of tasks that have ended. */
 function metered({ work }: WorkforceSimulation) {
-  const units = { writes: 0, reads: 0, ended: 0 };
-  const sizeOf = (item: Item | undefined) => Math.max(1, Math.ceil((item === undefined ? 0 : itemBytes(item)) / 1024));
+  const units = Object.assign(meter(work), { ended: 0 });
   const { changed } = work;
   work.changed = (was, is) => {
     changed(was, is);
-    if (is.sk!.S !== 'task') return;
-    units.writes += Math.max(sizeOf(was), sizeOf(is));
-    if (was?.due?.S !== is.due?.S) units.writes += (was?.due ? 1 : 0) + (is.due ? 1 : 0); // the index
-    if (is.state!.S !== 'open') units.ended += 1;
-  };
-  const serve = work.serve.bind(work);
-  work.serve = (command) => {
-    const { Key, IndexName } = command.input as { Key?: Item; IndexName?: string };
-    try {
-      const reply = serve(command) as { Items?: Item[] };
-      const bytes = (reply.Items ?? []).reduce((sum, item) => sum + itemBytes(item) + 250, 0); // the keys
-      if (IndexName !== undefined) units.reads += Math.max(1, Math.ceil(bytes / 4096)) / 2;
-      return reply;
-    } catch (error) {
-      if (Key?.sk?.S === 'task') units.writes += 1; // refused
-      throw error;
-    }
+    if (is.sk!.S === 'task' && is.state!.S !== 'open') units.ended += 1;
   };
   return units;
 }
