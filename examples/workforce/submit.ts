@@ -1,7 +1,7 @@
 /** The snippets of docs/guides/tasks.md, except the worker. */
 import { type DynamoDBDocumentClient, TransactWriteCommand } from '@aws-sdk/lib-dynamodb';
 import type { Membership } from 'tenure/cluster';
-import type { Workforce } from 'tenure/workforce';
+import { NonRetryableError, RetryAfterError, type Workforce } from 'tenure/workforce';
 
 /** Submits one task with an idempotency key, then a batch. */
 export async function submitting(pool: Workforce, print: (line: string) => void): Promise<void> {
@@ -38,5 +38,32 @@ export function owning(pool: Workforce, me: Membership, poll: (part: number, sig
   return pool.own(me, async ({ number, signal }) => {
     while (!signal.aborted) await poll(number, signal);
   });
+  // #endregion
+}
+
+/** Downloads pages, and tells failures that will pass from those that will not. */
+export function downloading(pool: Workforce<{ url: string }, number>, me: Membership, print: (line: string) => void) {
+  // #region workforce-failures
+  pool.on('failed', ({ key, state, failure }) => print(`${key} is ${state}: ${failure.message}`));
+
+  return pool.work(me, async ({ payload, signal, progress }) => {
+    const response = await fetch(payload.url, { signal });
+    if (response.status === 404) throw new NonRetryableError('There is no such page.');
+    if (response.status === 429) throw new RetryAfterError(60_000);
+    if (!response.ok) throw new Error(`The status is ${response.status}.`);
+    progress('reading the body');
+    return (await response.arrayBuffer()).byteLength;
+  });
+  // #endregion
+}
+
+/** What an operator does once the cause of the failures is fixed. */
+export async function retrying(pool: Workforce, print: (line: string) => void): Promise<void> {
+  // #region workforce-retry
+  const { tasks } = await pool.list({ state: 'failed', max: 20 });
+  for (const { key, error } of tasks) print(`${key}: ${error}`);
+
+  const { retried } = await pool.retryAll({ state: 'failed' });
+  print(`retried ${retried}`);
   // #endregion
 }

@@ -2,6 +2,7 @@
 import type { JsonText } from '../base/json-text.js';
 import { escapeInvisible, plainText } from '../base/plain-text.js';
 import type { RetryableState, TaskCounts, TaskView } from '../workforce/index.js';
+import { failureLines } from '../workforce/tasks/failure.js';
 
 /** What the page asks for: one page of a list, and optionally one task. */
 export interface TasksQuery {
@@ -49,6 +50,7 @@ export function detailsOf(task: RawTask, withData: boolean): TaskDetails {
   const shown = (json: JsonText | undefined) => json && (withData ? json.text : 'Hidden on the read-only page.');
   const all: { title: string; text: string | undefined; at?: number | undefined }[] = [
     { title: state === 'open' || state === 'done' ? 'Last error' : 'Error', text: error },
+    { title: 'Thrown', text: failureLines(task.failure).join('\n') || undefined },
     { title: 'Result', text: shown(value) },
     { title: 'Payload', text: shown(payload) },
     ...earlier.toReversed().map((one) => ({

@@ -9,7 +9,7 @@ import { shapeOf } from '../shared/table-rules.js';
 
 const INDEX = TABLES.tasks.index.name;
 
-/** Creates the table. Its TTL deletes finished tasks after a week. */
+/** Creates the table. Its TTL deletes finished tasks after their retention. */
 export const makeWorkTable = (scope: Construct, props: KeyedTableProps): TableV2 =>
   new TableV2(scope, 'Work', keyedTable(scope, TABLES.tasks, props));
 

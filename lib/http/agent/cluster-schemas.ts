@@ -75,10 +75,13 @@ export const MembershipQuery = z.strictObject({ program });
 export const MemberSet = z.strictObject({ program, ...Details });
 export const Leave = z.strictObject({ program });
 
+const traceparent = z.string().optional().describe("The submitter's W3C trace context");
+const tracestate = z.string().optional().describe('Goes with `traceparent`');
+
 export const Submit = z.strictObject({
   payload: z.unknown().describe("The task's input: any JSON of at most 8192 bytes"),
   key: textOf(256, 'The idempotency key. Default: random').optional(),
-  group: textOf(256, 'Tasks of one group run on one worker at a time').optional(),
+  group: textOf(256, 'Tasks of one group share a lane, and run concurrently unless they are ordered').optional(),
   ordered: z.boolean().optional().describe('Start only after the earlier ordered tasks of the group have finished'),
   priority: whole(1, 3).optional().describe('Lower runs first. Default 2'),
   delayMs: whole(0).optional().describe('Delay the start by this long'),
@@ -86,6 +89,19 @@ export const Submit = z.strictObject({
   maxDeaths: whole(2, 100)
     .optional()
     .describe('The task is dead after this many workers have died running it. Default 5'),
+  backoff: z
+    .strictObject({
+      initialMs: whole(0).optional().describe('The first delay. Default 1000'),
+      factor: z.number().optional().describe('Multiplies each further delay: 1 to 100. Default 2'),
+      maxMs: whole(0).optional().describe('The longest delay. Default 300000'),
+    })
+    .optional()
+    .describe('The delays between tries. If neither this nor `maxTries` is given: 1, 3, 9 and 27 s'),
+  retentionMs: whole(60_000)
+    .optional()
+    .describe('For how long the finished task is kept, up to a year. Default: a week'),
+  traceparent,
+  tracestate,
 });
 export const TaskQuery = z.strictObject({
   waitMs: inQuery(waitMs).optional().describe('How long to wait for the task to finish. Default 0'),
@@ -123,6 +139,10 @@ export const Complete = z.strictObject({
 export const Fail = z.strictObject({
   ...ofClaim,
   error: z.string().optional().describe('The reason. The first 400 characters are kept'),
+  retry: z.boolean().optional().describe('False fails the task at once, however many tries are left. Default true'),
+  retryAfterMs: whole(0, 366 * 86_400_000)
+    .optional()
+    .describe('The delay before the next try, instead of the backoff'),
 });
 
 const Member = z
@@ -190,6 +210,17 @@ export const Submitted = z
 const taskState = z.enum(['open', 'done', 'failed', 'dead', 'cancelled']);
 const epochMs = (what: string) => z.number().describe(`${what}, in epoch ms`);
 
+const failure = z
+  .strictObject({
+    name: z.string(),
+    message: z.string(),
+    code: z.string().optional(),
+    cause: z.unknown().optional().describe('Of the same form'),
+    errors: z.array(z.unknown()).optional().describe('The parts of an aggregate error, of the same form'),
+  })
+  .optional()
+  .describe('The details of `error`');
+
 const TaskDetails = z
   .strictObject({
     key: z.string(),
@@ -204,12 +235,16 @@ const TaskDetails = z
     payload: z.unknown(),
     value: z.unknown().optional().describe('The result, if the task is done'),
     error: z.string().optional().describe('The error of the last failed try'),
+    failure,
+    progress: z.unknown().optional().describe('What its handler last reported'),
+    traceparent,
     retries: z.int().optional().describe('How often it has been retried explicitly. Absent if never'),
     earlier: z
       .array(
         z.object({
           state: retryableState,
           error: z.string().optional(),
+          failure,
           tries: z.int(),
           endedAt: epochMs('When it failed or died').optional(),
           retriedAt: epochMs('When it was retried'),
@@ -282,6 +317,8 @@ export const Claimed = z
         claim: z.string().describe('The claim id, for later requests'),
         payload: z.unknown(),
         tries: z.int().describe('The number of failed tries so far'),
+        traceparent,
+        tracestate,
         token: z.int().describe('The fencing token, which increases whenever the task changes workers'),
         remainingMs: heldMs,
       })

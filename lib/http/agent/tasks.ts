@@ -14,7 +14,7 @@ import { MAX_REQUEST_WAIT_MS } from '../../names/limits.js';
 import type { Worker, Workforce } from '../../workforce/index.js';
 import type { Task } from '../../workforce/tasks/claim.js';
 import { jsonText } from '../../workforce/tasks/dynamodb.js';
-import { ReleaseTask } from '../../workforce/tasks/handler-errors.js';
+import { NonRetryableError, ReleaseTask, RetryAfterError } from '../../workforce/tasks/handler-errors.js';
 import { Problem } from '../api/problem.js';
 import type { RequestOf, ResponseOf } from '../api/routes.js';
 import type { ClientLiveness } from './client-liveness.js';
@@ -33,7 +33,7 @@ class TaskClaim {
   readonly id = systemRandom.attempt();
   readonly taken = new Latch();
   readonly ended = new Latch();
-  outcome: { readonly value: unknown } | { readonly error: string } | undefined;
+  outcome: { readonly value: unknown } | { readonly error: Error } | undefined;
   /** When the last grant expires, in monotonic ms. */
   #grantedUntil = 0;
 
@@ -97,9 +97,20 @@ export class AgentClaims {
     if (!isOpen()) return {};
     const claimed = this.#claimed!;
     claimed.taken.set();
-    const { key, payloadJson, tries, fence } = claimed.task;
+    const { key, payloadJson, tries, fence, traceparent, tracestate } = claimed.task;
     const payload = new JsonText(payloadJson);
-    return { task: { key, claim: claimed.id, payload, tries, token: fence.token, remainingMs: claimed.grant() } };
+    return {
+      task: {
+        key,
+        claim: claimed.id,
+        payload,
+        tries,
+        traceparent,
+        tracestate,
+        token: fence.token,
+        remainingMs: claimed.grant(),
+      },
+    };
   }
 
   state(key: string, { claim }: RequestOf<'ClaimQuery'>): ResponseOf<'ClaimState'> {
@@ -122,10 +133,15 @@ export class AgentClaims {
     throw new TenureError('RequestFailed', 'The result has not been recorded yet. Retry the request.');
   }
 
-  fail(key: string, { claim, error = 'The program gave no reason.' }: RequestOf<'Fail'>): ResponseOf<'Ended'> {
+  fail(key: string, request: RequestOf<'Fail'>): ResponseOf<'Ended'> {
+    const { claim, error: reason = 'The program gave no reason.', retry, retryAfterMs } = request;
     const claimed = this.#of(key, claim);
     const accepted = !claimed.task.signal.aborted;
-    claimed.end({ error });
+    if (retry === false) claimed.end({ error: new NonRetryableError(reason) });
+    else
+      claimed.end({
+        error: retryAfterMs === undefined ? new Error(reason) : new RetryAfterError(retryAfterMs, reason),
+      });
     return { key, accepted };
   }
 
@@ -159,7 +175,7 @@ export class AgentClaims {
         ? new Error(`The program sent no request for ${this.contact.ms} ms.`)
         : new ReleaseTask();
     }
-    if ('error' in outcome) throw new Error(outcome.error);
+    if ('error' in outcome) throw outcome.error;
     return outcome.value;
   }
 

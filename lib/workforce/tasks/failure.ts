@@ -68,6 +68,21 @@ export function summaryOf({ name, message, code, cause, errors }: TaskFailure): 
   return storable(reasons ? `${name}: ${reasons}` : name || 'Error', MAX_ERROR_CHARS);
 }
 
+/** The details of a failure for people, one error per line. Empty if its message says it all. */
+export function failureLines(failure: TaskFailure | undefined): string[] {
+  const linesOf = (
+    { name, code, message, cause, errors = [] }: TaskFailure,
+    prefix: string,
+    indent: string,
+  ): string[] => [
+    `${indent}${prefix}${name}${code === undefined ? '' : ` (${code})`}${message === '' ? '' : `: ${message}`}`,
+    ...errors.flatMap((part) => linesOf(part, '', `${indent}  `)),
+    ...(cause === undefined ? [] : linesOf(cause, 'caused by ', `${indent}  `)),
+  ];
+  const lines = failure === undefined ? [] : linesOf(failure, '', '');
+  return lines.join() === `Error: ${failure?.message}` ? [] : lines;
+}
+
 /** Includes the number of the try, because a worker of release eca13c7 replaces `error` and leaves this attribute. */
 export const encodeFailure = (tries: number, failure: TaskFailure): string => JSON.stringify({ tries, ...failure });
 
@@ -75,7 +90,14 @@ export const encodeFailure = (tries: number, failure: TaskFailure): string => JS
 export function failureOf({ state, error, tries, failure: text }: TaskRecord): TaskFailure | undefined {
   if (text === undefined || error === undefined || state === 'dead' || state === 'done') return undefined;
   const { tries: ofTry, ...failure } = (tryParseJson(text) ?? {}) as TaskFailure & { tries?: number };
-  return ofTry === tries ? failure : undefined;
+  return ofTry === tries && isFailure(failure) ? failure : undefined;
+}
+
+/** An item may have been edited by hand. */
+function isFailure(value: unknown): boolean {
+  const { name, message, cause, errors = [] } = (value ?? {}) as Partial<TaskFailure>;
+  const hasValidParts = Array.isArray(errors) && errors.every(isFailure) && (cause === undefined || isFailure(cause));
+  return typeof name === 'string' && typeof message === 'string' && hasValidParts;
 }
 
 /** Replaces lone surrogates, which DynamoDB rejects. */

@@ -122,7 +122,7 @@ async function homeOf(context: PoolContext, task: TaskRecord): Promise<number> {
 /** The outcomes before a task's latest retries, oldest first. */
 export function earlierOutcomes({ earlier = '[]' }: TaskRecord): EarlierOutcome[] {
   const outcomes = tryParseJson(earlier);
-  return Array.isArray(outcomes) ? outcomes : [];
+  return Array.isArray(outcomes) ? outcomes.filter((one) => typeof one?.state === 'string') : [];
 }
 
 function historyOf(task: TaskRecord, retriedAt: number): string {

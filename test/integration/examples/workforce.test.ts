@@ -1,8 +1,8 @@
 /** The task examples, with a real worker. */
 import { randomBytes } from 'node:crypto';
 import { DynamoDBDocumentClient, GetCommand } from '@aws-sdk/lib-dynamodb';
-import { afterEach, expect, test } from 'vitest';
-import { owning, paying, submitting } from '../../../examples/workforce/submit.js';
+import { afterEach, expect, onTestFinished, test, vi } from 'vitest';
+import { downloading, owning, paying, retrying, submitting } from '../../../examples/workforce/submit.js';
 import { Cluster } from '../../../lib/cluster/index.js';
 import { createWorkTable, Workforce } from '../../../lib/workforce/index.js';
 import { ignoreStalls } from '../../support/ignore-stalls.js';
@@ -57,5 +57,22 @@ test('a payment is booked with its result, and parts have owners', async () => {
   await until('all parts are owned', () => owned.size === 64);
   expect(worker.lanes.length).toBe(64);
   await Promise.all([parts.close(), pool.close()]);
+  await cluster.close();
+});
+
+test('a missing page fails at once, and is downloaded after a retry', async () => {
+  const { cluster, poolOf } = await scene();
+  const pages = vi.spyOn(globalThis, 'fetch').mockResolvedValue(new Response('here'));
+  pages.mockResolvedValueOnce(new Response('', { status: 404 }));
+  onTestFinished(() => pages.mockRestore());
+  const lines: string[] = [];
+  await using pool = poolOf('pages') as Workforce<{ url: string }, number>;
+  downloading(pool, await cluster.join(), (line) => lines.push(line));
+  await pool.submit({ url: 'http://127.0.0.1/page' }, { key: 'page' });
+  await until('it is listed', async () => lines.length > 0 && (await pool.counts()).failed === 1);
+  await retrying(pool, (line) => lines.push(line));
+  expect(lines).toEqual(['page is failed: There is no such page.', 'page: There is no such page.', 'retried 1']);
+  expect(await pool.result('page')).toMatchObject({ state: 'done', value: 4 });
+  await pool.close();
   await cluster.close();
 });

@@ -226,9 +226,18 @@ describe.concurrent('a cluster', () => {
     }
     expect(await pool.result('first')).toMatchObject({ state: 'done', value: 3 });
 
-    await pool.submit(0, { key: 'bad', maxTries: 1 });
+    const traceparent = '00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01';
+    await host.ask('POST', `${path}/pools/sums/tasks`, {
+      payload: 0,
+      key: 'bad',
+      traceparent,
+      backoff: { initialMs: 3_600_000 },
+    });
+    const soon = { program, claim: (await claim(program)).claim, retryAfterMs: 0 };
+    await host.ask('POST', `${path}/pools/sums/tasks/bad/fail`, soon);
     const bad = await claim(program);
-    const failed = { program, claim: bad.claim, error: 'no paper' };
+    expect(bad).toMatchObject({ key: 'bad', tries: 1, traceparent });
+    const failed = { program, claim: bad.claim, error: 'no paper', retry: false };
     expect((await host.ask('POST', `${path}/pools/sums/tasks/bad/fail`, failed)).body.accepted).toBe(true);
     expect(await pool.result('bad')).toMatchObject({ state: 'failed', error: 'no paper' });
   });

@@ -1,7 +1,7 @@
 /** Whatever a handler throws can be stored, and retry delays are trusted by both releases. */
 import { runInNewContext } from 'node:vm';
 import { expect, test } from 'vitest';
-import { describeFailure, summaryOf } from '../../../lib/workforce/tasks/failure.js';
+import { describeFailure, failureLines, summaryOf } from '../../../lib/workforce/tasks/failure.js';
 import { nextTryOf } from '../../../lib/workforce/tasks/handler-errors.js';
 import { delayKindOf, dueOf, isDue } from '../../../lib/workforce/tasks/store.js';
 
@@ -66,6 +66,17 @@ test('a failure has the name, code, cause and parts of the error', () => {
       errors: [{ name: 'Error', message: 'refused', code: 'ECONNREFUSED' }],
     },
   });
+});
+
+test('a failure is shown with its causes, unless its message says it all', () => {
+  const refused = Object.assign(new Error('refused'), { code: 'ECONNREFUSED' });
+  const failure = describeFailure(new TypeError('fetch failed', { cause: new AggregateError([refused]) }));
+  expect(failureLines(failure)).toEqual([
+    'TypeError: fetch failed',
+    '  caused by AggregateError',
+    '    Error (ECONNREFUSED): refused',
+  ]);
+  expect(failureLines(describeFailure(new Error('no paper')))).toEqual([]);
 });
 
 test.each([1, 1_000, 30_000, 300_000, 364_000, 376_000, 86_400_000])('a retry after %d ms is not due sooner', (ms) => {

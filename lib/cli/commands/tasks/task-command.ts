@@ -110,13 +110,14 @@ export class TaskCommands {
     return { isKept, last: () => last };
   }
 
-  #environment({ key, tries, fence }: Task): NodeJS.ProcessEnv {
+  #environment({ key, tries, fence, traceparent, tracestate }: Task): NodeJS.ProcessEnv {
     return {
       ...givenEnvironment(),
       ...this.options.environment,
       TENURE_TASK_KEY: key,
       TENURE_TASK_TOKEN: String(fence.token),
       TENURE_TASK_TRIES: String(tries),
+      ...(traceparent !== undefined && { TRACEPARENT: traceparent, TRACESTATE: tracestate ?? '' }),
     };
   }
 }

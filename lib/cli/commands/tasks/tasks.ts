@@ -5,6 +5,7 @@ import { show } from '../../../base/errors.js';
 import type { JsonText } from '../../../base/json-text.js';
 import { plainText } from '../../../base/plain-text.js';
 import type { EarlierOutcome, RetryableState, TaskView } from '../../../workforce/index.js';
+import { failureLines } from '../../../workforce/tasks/failure.js';
 import type { CommandCall, ToAction } from '../../command.js';
 import { EXIT } from '../../failure.js';
 import { parseCount } from '../../option-values.js';
@@ -168,7 +169,9 @@ function linesOf(task: TaskView<JsonText, JsonText>): string[] {
     ['deaths', deaths > 0 ? `${deaths} workers died running it, or lost it` : undefined],
     ['payload', payload.text],
     ['result', value?.text],
+    ['progress', (task.progress as JsonText | undefined)?.text],
     ['error', error],
+    ...failureLines(task.failure).map((line, at): [string, string] => [at === 0 ? 'thrown' : '', line]),
     ['retried', retries === undefined ? undefined : `${retries} times`],
     ...earlier.toReversed().map((outcome): [string, string] => ['earlier', describeEarlier(outcome)]),
   ];

@@ -43,7 +43,7 @@ export function registerWork(program: Command, toAction: ToAction): void {
         'SIGTERM, SIGINT, SIGHUP and SIGQUIT let running tasks finish. A second signal kills the commands and ' +
         'gives their tasks back.\n\n' +
         "The command's environment has TENURE_CLUSTER, TENURE_POOL, TENURE_TASK_KEY, TENURE_TASK_TRIES and " +
-        'TENURE_TASK_TOKEN (the fencing token).',
+        'TENURE_TASK_TOKEN (the fencing token), and TRACEPARENT and TRACESTATE if the task has a trace context.',
     )
     .usage('[options] <pool> -- <command> [arguments...]')
     .argument('<pool>', POOL_HELP)
