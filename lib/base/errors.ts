@@ -70,6 +70,8 @@ export type TenureErrorCode =
   | 'WakeFailed'
   /** A member receives no datagrams from its peers. Its membership is unaffected. */
   | 'PeersFailed'
+  /** A cluster has no registrar, so dead members are not expired and watchers see no changes. */
+  | 'NoRegistrar'
   /** A worker has been unable to start tasks for two leases. The message has the reason. */
   | 'WorkerBlocked'
   /** A task is `failed` or `dead`, and its pool has no listener for `failed`. */

@@ -83,24 +83,33 @@ export function changesIn(cluster: string, { slot, body }: Slot): readonly Chang
  * @param orphans members that are in the log but have no item, because the slot with their join landed late
  */
 export function unloggedChanges(entries: readonly MemberEntry[], orphans: Iterable<Member> = []): Change[] {
+  // Of several registrations under one id, those that have ended are logged first, and one at a time.
+  const ended = entries.filter(({ unlogged }) => unlogged).sort((a, b) => b.record.acquiredAt - a.record.acquiredAt);
+  const oldest = new Map(ended.map((entry) => [entry.id, entry]));
+  const isNext = (entry: MemberEntry) => entry.logged !== undefined || (oldest.get(entry.id) ?? entry) === entry;
   const changes = [
     ...[...orphans].map((member): Change => ({ what: 'left', member, why: 'expired' })),
-    ...entries.flatMap((entry) => changeOf(entry) ?? []),
+    ...entries.flatMap((entry) => (isNext(entry) && changeOf(entry)) || []),
   ];
   const order = ({ what }: Change) => (what === 'left' ? 0 : 1);
   return changes.sort((a, b) => order(a) - order(b)).slice(0, CHANGES_PER_SLOT);
 }
 
 function changeOf(entry: MemberEntry): Change | undefined {
-  const { record, logged } = entry;
+  const { record, logged, unlogged } = entry;
   if (logged?.left) return undefined;
   if (isLive(entry)) {
     if (logged === undefined) return { what: 'joined', member: entry.member };
     return isSame(logged.member, entry.member) ? undefined : { what: 'changed', member: entry.member };
   }
-  // A member that was never logged joined and left between two polls, so there is nothing to report.
+  // It joined and left between two polls. Its leave follows in the next slot, which mentions a member only once.
+  if (unlogged !== undefined) return { what: 'joined', member: unlogged };
   return logged && { what: 'left', member: logged.member, why: leaveReasonOf(record.reason) };
 }
+
+/** Whether the member's lease has ended and the log has everything about it. */
+export const isSettled = (entry: MemberEntry): boolean =>
+  entry.record.holder === undefined && changeOf(entry) === undefined;
 
 function leaveReasonOf(reason: string | undefined): LeaveReason {
   if (reason === 'resigned') return 'left';

@@ -1,10 +1,9 @@
 /** The public `Cluster` class, which validates input and wires the components together. */
 
 import { isTenureError, show, TenureError } from '../base/errors.js';
-import { anySet, firstOf, Latch } from '../base/latch.js';
+import { anySet, anySignal, firstOf, Latch, type ReadonlyLatch } from '../base/latch.js';
 import { badOption, checkInteger, checkKeys, definedOverrides } from '../base/option-checks.js';
 import { checkId } from '../election/candidate-id.js';
-import type { Election } from '../election/election.js';
 import { checkSignal } from '../election/election-calls.js';
 import type { WakeOptions } from '../election/options.js';
 import {
@@ -27,7 +26,8 @@ import {
 } from './membership.js';
 import { type Override, type OverrideOptions, resolveOverride } from './override.js';
 import { Peers } from './peers/peers.js';
-import { Registrar, registrarElection } from './registrar.js';
+import { Presence } from './presence.js';
+import { campaignForRegistrar, standIn } from './registrar.js';
 import { Registration } from './registration.js';
 import { type MemberChange, Watcher } from './watch.js';
 
@@ -39,6 +39,8 @@ declare const TENURE_IN_FUNCTION: true | undefined;
 
 /** A soft limit: concurrent joins may exceed it slightly. */
 const MAX_MEMBERS = 2_000;
+/** For how many leases a join removes leftover items at most: enough to expire members despite the brake. */
+const CLEAN_UP_LEASES = 5;
 
 /** Options of {@link Cluster.watch}. */
 export interface WatchOptions {
@@ -61,6 +63,7 @@ export class Cluster implements AsyncDisposable {
   readonly name: string;
   readonly #context: ClusterContext;
   readonly #directory: Directory;
+  readonly #presence: Presence;
   readonly #closed = new Latch();
   readonly #memberships = new Set<Membership>();
   readonly #joins = new Set<Promise<unknown>>();
@@ -88,12 +91,18 @@ export class Cluster implements AsyncDisposable {
   constructor(options: ClusterOptions, effects?: ClusterEffects) {
     this.#context = clusterContext(options, effects);
     this.name = this.#context.name;
-    this.#directory = new Directory(this.#context);
+    this.#presence = new Presence(this.#context, this.#closed);
+    this.#directory = new Directory(this.#context, this.#presence);
   }
 
   /** @internal For the modules that build on a cluster. */
   get context(): ClusterContext {
     return this.#context;
+  }
+
+  /** @internal For the agent's watchers. */
+  get presence(): Presence {
+    return this.#presence;
   }
 
   /**
@@ -125,6 +134,9 @@ export class Cluster implements AsyncDisposable {
    * Lists the members, sorted by id, with a strongly consistent read. A crashed member is listed until it is expired. A
    * malformed item is skipped and emitted as an `error` event.
    *
+   * If there is no registrar and a member's last heartbeat seems a lease old, the call waits up to 15 s for another.
+   * Without one, it omits the member and emits `NoRegistrar`.
+   *
    * @param filter restricts the list to a status or a zone. Default: all members
    * @throws TenureError `RequestFailed`, or a permanent failure
    * @example for (const { id, address } of await cluster.members({ status: 'up' })) console.log(id, address);
@@ -134,7 +146,7 @@ export class Cluster implements AsyncDisposable {
     const { status, zone } = filter;
     if (status !== undefined && !isStatus(status))
       throw badOption('`status`', 'starting, up, draining or down', status);
-    const { entries, malformed } = await this.#context.store.list();
+    const { entries, malformed } = await this.#presence.list();
     for (const error of malformed) this.#context.emitter.emit('error', error);
     return entries
       .filter(isLive)
@@ -144,7 +156,8 @@ export class Cluster implements AsyncDisposable {
 
   /**
    * Yields the current members, then every change, exactly once and in order. A poll costs half a read unit regardless
-   * of the cluster's size. A failed read is emitted as an `error` event and retried.
+   * of the cluster's size. A failed read is emitted as an `error` event and retried. Changes wait while there is no
+   * registrar, which is emitted as `NoRegistrar`.
    *
    * @param options see {@link WatchOptions}
    * @throws TenureError `BadOption`, or a permanent failure such as `TableMissing` before the first successful read
@@ -165,7 +178,7 @@ export class Cluster implements AsyncDisposable {
    * The member list is cached for `renewMs`.
    *
    * @param options see {@link DiscoverOptions}
-   * @returns undefined if the cluster has no members
+   * @returns undefined if the cluster has no members, as {@link members} lists them
    * @throws TenureError `BadOption`; `RequestFailed` or a permanent failure before the first successful read
    * @example
    * const target = await cluster.discover({ zone: 'eu-west-1a' });
@@ -177,7 +190,8 @@ export class Cluster implements AsyncDisposable {
 
   /**
    * Overrides the status that a member publishes, so that `discover` skips it. The override belongs to the id and
-   * survives restarts until it is cleared. It affects neither the process nor its lease.
+   * survives restarts until it is cleared. It affects neither the process nor its lease. Of the overrides for ids that
+   * are not in use, the newest 1,000 are kept.
    *
    * @param id the member's id, which need not be in use
    * @param status `undefined` clears the override
@@ -255,13 +269,13 @@ export class Cluster implements AsyncDisposable {
     const details = checkDetails({ ...joining.details, peersAt: peers?.address });
     const registration = new Registration(this.#context, joining.id, details);
     const stop = firstOf(signal, this.#closed);
-    const registered = await Promise.race([this.#checkCapacity(), anySet(stop)])
+    const registered = await Promise.race([this.#checkCapacity(joining.id, stop), anySet(stop)])
       .then(() => registration.register(stop))
       .finally(() => stop.release());
     if (registered === undefined) throw signal?.aborted ? signal.reason : this.#closedError();
-    const registrar = joining.registrar ? this.#campaignForRegistrar(joining) : undefined;
-    const membership: Membership = new Membership(this.#context, registration, registered, peers, async () => {
-      await registrar?.close();
+    const endCampaign = joining.registrar ? campaignForRegistrar(this.#context, joining.id) : undefined;
+    const membership: Membership = new Membership(this.#context, registration, registered, peers, async (resigned) => {
+      await endCampaign?.(resigned);
       void membership.leave().then(() => this.#memberships.delete(membership)); // until then, close() waits for it
     });
     this.#memberships.add(membership);
@@ -275,27 +289,33 @@ export class Cluster implements AsyncDisposable {
   ): AsyncGenerator<MemberChange, void, undefined> {
     const stop = firstOf(signal, this.#closed);
     try {
-      yield* new Watcher(this.#context, stop).watch(from);
+      yield* new Watcher(this.#context, stop, this.#presence).watch(from);
     } finally {
       stop.release();
     }
   }
 
-  #campaignForRegistrar({ id }: ResolvedJoinOptions): Election {
-    const election = registrarElection(this.#context, id);
-    void election.run((leadership) => new Registrar(this.#context, leadership).run());
-    return election;
-  }
-
   /** A cluster is one partition, limited to 1,000 writes a second, and heartbeats must not be throttled. */
-  async #checkCapacity(): Promise<void> {
-    const count = await this.#context.store.count().catch((error) => {
+  async #checkCapacity(id: string, stop: ReadonlyLatch): Promise<void> {
+    const count = await this.#countForCapacity(id, stop).catch((error) => {
       if (!isTenureError(error, 'RequestFailed')) throw error;
       return 0; // registration retries until the table is reachable
     });
     if (count < MAX_MEMBERS) return;
     const message = `Cluster ${show(this.name)} has ${count} members, and the limit is ${MAX_MEMBERS}. Split it into several clusters.`;
     throw new TenureError('ClusterFull', message, { details: { count, most: MAX_MEMBERS } });
+  }
+
+  /** Counts items, which is cheap. At the limit it counts members, after removing leftovers if no registrar does. */
+  async #countForCapacity(id: string, stop: ReadonlyLatch): Promise<number> {
+    const { store, clock, timings } = this.#context;
+    const items = await store.count();
+    if (items < MAX_MEMBERS) return items;
+    const deadline = clock.now().mono + CLEAN_UP_LEASES * timings.leaseMs;
+    const isDone = async () => clock.now().mono >= deadline || (await store.count()) < MAX_MEMBERS / 2;
+    const { signal, release } = anySignal(stop);
+    await standIn(this.#context, id, signal, isDone).finally(release);
+    return (await store.list()).entries.filter(isLive).length;
   }
 
   #closedError(): TenureError {

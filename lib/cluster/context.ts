@@ -36,15 +36,15 @@ export interface ClusterOptions {
    */
   readonly client?: AnyDynamoDBClient | undefined;
   /**
-   * The time without a heartbeat after which a member is expired, in ms: 100 to 900,000. Default 30,000. Use the same
-   * value for all members, except during a deployment that changes it.
+   * The time without a heartbeat after which a member is expired, in ms: 100 to 900,000. Default 30,000. Each member
+   * is judged by its own, so a deployment can change it.
    */
   readonly leaseMs?: number | undefined;
   /** The heartbeat interval, in ms. Default `leaseMs * 0.3` (9,000). Each heartbeat costs one write unit. */
   readonly renewMs?: number | undefined;
   /**
-   * The maximum clock drift, as a fraction of a lease: 0.0001 to 0.25. Default 0.01. **Must be the same for all
-   * members.**
+   * The maximum clock drift, as a fraction of a lease: 0.0001 to 0.25. Default 0.01. Use the same for all members.
+   * While a deployment changes it, only the smaller value is tolerated.
    */
   readonly drift?: number | undefined;
   /**

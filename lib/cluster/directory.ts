@@ -7,6 +7,8 @@ import { asTenureError } from '../election/request.js';
 import { type ClusterContext, isSuspectedByPeers } from './context.js';
 import { HeartbeatTracker } from './heartbeat-tracker.js';
 import { isLive, type Member } from './member.js';
+import type { Presence } from './presence.js';
+import type { ClusterListing } from './store.js';
 
 /** For how long a member is skipped after a failed request. */
 const FAILURE_COOLDOWN_MS = 10_000;
@@ -40,6 +42,8 @@ export interface DiscoverOptions {
 interface CachedMember {
   readonly member: Member;
   readonly isSilent: boolean;
+  /** Whether its lease seems to have run out. */
+  readonly isOverdue: boolean;
 }
 
 export class Directory {
@@ -54,7 +58,10 @@ export class Directory {
   readonly #inFlight = new Map<string, number>();
   readonly #heartbeats: HeartbeatTracker;
 
-  constructor(private readonly context: ClusterContext) {
+  constructor(
+    private readonly context: ClusterContext,
+    private readonly presence: Presence,
+  ) {
     this.#heartbeats = new HeartbeatTracker(context.timings.drift);
   }
 
@@ -73,7 +80,8 @@ export class Directory {
     const all = this.#members.map(({ member }) => member);
     const available = this.#members.filter((seen) => this.#isAvailable(seen, now)).map(({ member }) => member);
     const near = available.filter((member) => zone !== undefined && member.zone === zone);
-    const choice = [near, available, all].find(({ length }) => length > 0);
+    const leased = this.#members.filter(({ isOverdue }) => !isOverdue).map(({ member }) => member);
+    const choice = [near, available, leased, all].find(({ length }) => length > 0);
     if (choice === undefined) return undefined;
     if (by === 'two-choices') return this.#target(this.#lessBusy(choice), 1);
     const among = choice === near ? zone : undefined;
@@ -120,9 +128,9 @@ export class Directory {
     return this.#members.length === 0 ? loading : sleep(this.context.clock, REFRESH_WAIT_MS, ended);
   }
 
-  #isAvailable({ member, isSilent }: CachedMember, now: number): boolean {
+  #isAvailable({ member, isSilent, isOverdue }: CachedMember, now: number): boolean {
     const failedAt = this.#failed.get(member.incarnation) ?? Number.NEGATIVE_INFINITY;
-    const isResponsive = !isSilent && !isSuspectedByPeers(this.context, member.incarnation);
+    const isResponsive = !isSilent && !isOverdue && !isSuspectedByPeers(this.context, member.incarnation);
     return member.status === 'up' && isResponsive && now - failedAt >= FAILURE_COOLDOWN_MS;
   }
 
@@ -130,13 +138,21 @@ export class Directory {
   async #load(): Promise<void> {
     const { store, clock, emitter } = this.context;
     try {
-      const entries = (await store.list()).entries.filter(isLive);
+      const observe = ({ entries }: ClusterListing) => {
+        const live = entries.filter(isLive);
+        this.#heartbeats.observe(live, clock.now());
+        return live;
+      };
+      let entries = observe(await store.list());
+      // Either all are dead, or this machine's clock is ahead. With nobody else to call, it pays to find out.
+      if (entries.length > 0 && entries.every((entry) => this.#heartbeats.isOverdue(entry, clock.now())))
+        entries = observe(await this.presence.list());
       const now = clock.now();
-      this.#heartbeats.observe(entries, now);
       this.#loadedAt = now.mono;
       this.#members = entries.map((entry) => ({
         member: entry.member,
         isSilent: this.#heartbeats.unchangedMs(entry, now) >= UNRESPONSIVE_PERIODS * entry.record.renewMs,
+        isOverdue: this.#heartbeats.isOverdue(entry, now),
       }));
       const current = new Set(entries.map(({ incarnation }) => incarnation));
       for (const known of [this.#failed, this.#inFlight])

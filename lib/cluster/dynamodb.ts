@@ -3,19 +3,20 @@
 import type { QueryCommandInput, QueryCommandOutput } from '@aws-sdk/client-dynamodb';
 import { DeleteItemCommand, QueryCommand, UpdateItemCommand } from '@aws-sdk/client-dynamodb';
 import { isTenureError, show, type TenureError } from '../base/errors.js';
+import { tryParseJson } from '../base/json-text.js';
 import { sendUpdate } from '../dynamo/conditional-update.js';
-import { absent, below, either, is, renderUpdate, shapeOf } from '../dynamo/expression.js';
+import { absent, below, either, is, renderUpdate, shapeOf, type Update } from '../dynamo/expression.js';
 import { isConditionFailure, withClassifiedErrors } from '../dynamo/failure.js';
 import { type Item, keyOf, toItem } from '../dynamo/item.js';
 import { pages } from '../dynamo/paging.js';
-import { type Attributes, malformed, optional, parse, required, text, time } from '../dynamo/schema.js';
+import { type Attributes, integer, malformed, optional, parse, required, text, time } from '../dynamo/schema.js';
 import { type Sender, sendCommand } from '../dynamo/send.js';
 import { RECORD } from '../lease/attributes.js';
 import { clusterKey, MEMBER_PREFIX, memberKeys } from '../lease/key.js';
 import type { Change } from './changes.js';
 import { isStatus, LOGGED_ATTRIBUTES, loggedStateOf, type MemberEntry, parseEntry } from './member.js';
 import { MAX_REASON_BYTES, type Override } from './override.js';
-import type { ClusterListing, ClusterStore } from './store.js';
+import type { ClusterListing, ClusterStore, Observations } from './store.js';
 
 const OVERRIDE_PREFIX = 'override#';
 /** The first key after all overrides. Members and overrides are adjacent, so one query reads both. */
@@ -27,6 +28,10 @@ const OVERRIDE: Attributes = {
   why: optional(text(1, MAX_REASON_BYTES)),
   setAt: optional(time),
 };
+
+/** It sorts between the members and the overrides, so the same query reads it. */
+const OBSERVED_SK = 'observed';
+const OBSERVED: Attributes = { unchangedMs: required(text(2, 100_000)), brakedMs: required(integer(0)) };
 
 /** The sort key of the peers' secret. */
 const PEERS_SK = 'peers';
@@ -59,7 +64,9 @@ export class DynamoClusterStore implements ClusterStore {
       });
     const overrides = new Map(read(OVERRIDE_PREFIX, (item) => this.#override(item)));
     const entries = read(MEMBER_PREFIX, (item) => parseEntry(this.cluster, item, overrides));
-    return { entries: entries.filter((entry) => entry.id === (id ?? entry.id)), overrides, malformed }; // an id may contain `#`
+    const [observations] = read(OBSERVED_SK, (item) => this.#observations(item));
+    const ofThisId = entries.filter((entry) => entry.id === (id ?? entry.id)); // an id may contain `#`
+    return { entries: ofThisId, overrides, observations, malformed };
   }
 
   async count(): Promise<number> {
@@ -96,6 +103,11 @@ export class DynamoClusterStore implements ClusterStore {
     });
   }
 
+  async saveObservations({ unchangedMs, brakedMs }: Observations): Promise<void> {
+    if (unchangedMs.size === 0) return this.#delete(OBSERVED_SK);
+    return this.#set(OBSERVED_SK, { unchangedMs: JSON.stringify([...unchangedMs]), brakedMs }, []);
+  }
+
   async secret(candidate: string): Promise<string> {
     const update = { when: [absent('secret')], set: { secret: candidate }, remove: [] };
     const key = keyOf({ pk: clusterKey(this.cluster) }, PEERS_SK);
@@ -104,12 +116,20 @@ export class DynamoClusterStore implements ClusterStore {
   }
 
   async override(id: string, set: Omit<Override, 'id'> | undefined): Promise<void> {
-    const target = { TableName: this.tableName, Key: keyOf({ pk: clusterKey(this.cluster) }, OVERRIDE_PREFIX + id) };
-    if (set === undefined) {
-      await this.#sendWithRetry(() => sendCommand(this.client, new DeleteItemCommand(target)));
-      return;
-    }
-    const remove = set.why === undefined ? ['why'] : []; // the previous override's reason
+    if (set === undefined) return this.#delete(OVERRIDE_PREFIX + id);
+    return this.#set(OVERRIDE_PREFIX + id, set, set.why === undefined ? ['why'] : []); // the previous override's reason
+  }
+
+  #target(sk: string) {
+    return { TableName: this.tableName, Key: keyOf({ pk: clusterKey(this.cluster) }, sk) };
+  }
+
+  async #delete(sk: string): Promise<void> {
+    await this.#sendWithRetry(() => sendCommand(this.client, new DeleteItemCommand(this.#target(sk))));
+  }
+
+  async #set(sk: string, set: Update['set'], remove: string[]): Promise<void> {
+    const target = this.#target(sk);
     const { update, names, values } = renderUpdate({ when: [], set, remove });
     const how = {
       UpdateExpression: update,
@@ -152,6 +172,15 @@ export class DynamoClusterStore implements ClusterStore {
     const override = { id: item.sk!.S!.slice(OVERRIDE_PREFIX.length), ...parse(what, OVERRIDE, item) } as Override;
     if (isStatus(override.status)) return [override.id, override];
     throw malformed(what, OVERRIDE, item, 'status', 'down or draining');
+  }
+
+  #observations(item: Item): Observations {
+    const what = `registrar's observations in cluster ${show(this.cluster)}`;
+    const stored = parse(what, OBSERVED, item) as { unchangedMs: string; brakedMs: number };
+    const pairs = tryParseJson(stored.unchangedMs);
+    const isPair = (pair: unknown) => Array.isArray(pair) && Number.isSafeInteger(pair[1]);
+    if (Array.isArray(pairs) && pairs.every(isPair)) return { unchangedMs: new Map(pairs), brakedMs: stored.brakedMs };
+    throw malformed(what, OBSERVED, item, 'unchangedMs', 'JSON: [[version, ms]]');
   }
 
   /** Retries an idempotent request once, to hide a single lost request from the caller. */

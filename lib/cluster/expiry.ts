@@ -4,8 +4,13 @@ import type { ReadonlyLatch } from '../base/latch.js';
 import { waitMs } from '../lease/timing.js';
 import { brake, isMissing } from './brake.js';
 import type { ClusterContext } from './context.js';
+import { crashLooping } from './crash-loop.js';
 import { HeartbeatTracker } from './heartbeat-tracker.js';
 import type { MemberEntry } from './member.js';
+import type { Observations } from './store.js';
+
+/** Every listing reads the stored observations, so they are kept to about 5 KB. */
+const MAX_OBSERVATIONS = 100;
 
 const isHeld = ({ record }: MemberEntry): boolean => record.holder !== undefined;
 const isExpired = (entry: MemberEntry): boolean => !isHeld(entry) && entry.record.reason === 'expired';
@@ -19,14 +24,36 @@ export class Expiry {
   readonly #heartbeats: HeartbeatTracker;
   /** The monotonic time at which the brake engaged. */
   #brakedSince: number | undefined;
+  /** For how long the previous registrar's brake had been engaged, until the first decision. */
+  #inheritedBrakeMs: number | undefined;
+  #hasObserved = false;
 
   constructor(private readonly context: ClusterContext) {
     this.#heartbeats = new HeartbeatTracker(context.timings.drift);
   }
 
   /** @param now a time after the read returned */
-  observe(entries: readonly MemberEntry[], now: Instant): void {
-    this.#heartbeats.observe(entries, now);
+  observe(entries: readonly MemberEntry[], now: Instant, inherited?: Observations): void {
+    this.#heartbeats.observe(entries, now, inherited?.unchangedMs);
+    // The brake's time carries over only for the same failure: a member that it held back is still there.
+    const isSameFailure = () => entries.some((entry) => isHeld(entry) && this.isUnchangedForLease(entry, now));
+    if (!this.#hasObserved && isSameFailure()) this.#inheritedBrakeMs = inherited?.brakedMs;
+    this.#hasObserved = true;
+  }
+
+  /** What the next registrar needs to continue the waits; undefined before the first read. */
+  observations(): Observations | undefined {
+    if (!this.#hasObserved) return undefined;
+    const now = this.context.clock.now();
+    return {
+      unchangedMs: new Map(this.#heartbeats.bequest(now).slice(0, MAX_OBSERVATIONS)),
+      brakedMs: Math.floor(now.mono - (this.#brakedSince ?? now.mono)),
+    };
+  }
+
+  /** See {@link HeartbeatTracker.isOverdue}. */
+  isOverdue(entry: MemberEntry, now: Instant): boolean {
+    return this.#heartbeats.isOverdue(entry, now);
   }
 
   /** Whether the item has been observed unchanged for a whole lease. */
@@ -37,20 +64,25 @@ export class Expiry {
   /**
    * The members to expire now, as many as the brake allows. Past expiries are counted from the items, so they count
    * even if another registrar made them or the response was lost. A member whose expiry is still in flight is returned
-   * again, and since the order of items is stable, no other takes its place.
+   * again, and since the longest silent come first, no other takes its place.
    */
   due(entries: readonly MemberEntry[], now: Instant): readonly MemberEntry[] {
     const held = entries.filter(isHeld);
+    const silentMs = (entry: MemberEntry) => this.#heartbeats.unchangedMs(entry, now);
     const unresponsive = held.filter((entry) => this.isUnchangedForLease(entry, now));
-    const missing = held.filter((entry) => isMissing(this.#heartbeats.unchangedMs(entry, now), entry.record.leaseMs));
+    const missing = held.filter((entry) => isMissing(silentMs(entry), entry.record.leaseMs));
     const expired = entries.filter((entry) => isExpired(entry) && !this.isUnchangedForLease(entry, now));
+    const looping = crashLooping(entries, [...missing, ...entries.filter(isExpired)]);
+    const braked = (some: readonly MemberEntry[]) => some.filter((entry) => !looping.has(entry));
+    const waiting = braked(unresponsive).sort((a, b) => silentMs(b) - silentMs(a));
     const counts = {
-      ...{ silent: unresponsive.length, missing: missing.length, held: held.length, spent: expired.length },
-      ...{ now: now.mono, waitMs: longestWaitMs(unresponsive, this.context) },
+      ...{ silent: waiting.length, missing: braked(missing).length, held: braked(held).length },
+      ...{ spent: braked(expired).length, now: now.mono, waitMs: longestWaitMs(waiting, this.context) },
     };
-    const { allowed, since } = brake(counts, this.#brakedSince);
-    this.#reportBrake(since, missing.length, held.length);
-    return unresponsive.slice(0, allowed);
+    const { allowed, since } = brake(counts, this.#brakedSince ?? now.mono - (this.#inheritedBrakeMs ?? 0));
+    this.#inheritedBrakeMs = undefined;
+    this.#reportBrake(since, counts.missing, counts.held);
+    return [...waiting.slice(0, allowed), ...unresponsive.filter((entry) => looping.has(entry))];
   }
 
   /** The delay until the next poll. */
@@ -58,9 +90,9 @@ export class Expiry {
     return this.#heartbeats.pollDelayMs(this.context.clock.now(), this.context.pollMs);
   }
 
-  /** Disengages the brake at the end of the registrar's term. */
+  /** Reports the brake as off at the end of the registrar's term. */
   end(): void {
-    this.#reportBrake(undefined, 0, 0);
+    if (this.#brakedSince !== undefined) this.context.emitter.emit('brake', { on: false, silent: 0, members: 0 });
   }
 
   #reportBrake(since: number | undefined, unresponsive: number, members: number): void {

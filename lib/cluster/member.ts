@@ -58,6 +58,11 @@ export interface MemberEntry {
   readonly record: LeaseRecord;
   /** The current state; undefined once the lease has ended. */
   readonly member: Member | undefined;
+  /**
+   * The last state of a member whose lease ended before it was logged. Undefined if it never renewed its lease, or if an
+   * older release ended it, which removes the details.
+   */
+  readonly unlogged?: Member | undefined;
   readonly logged: LoggedState | undefined;
 }
 
@@ -119,13 +124,18 @@ export function parseEntry(cluster: string, item: Item, overrides: Overrides): M
   };
   const read = (attributes: Attributes) => parse(what, attributes, item);
   const { logged } = read(LOGGED_ATTRIBUTES) as { logged?: { slot: number; left: boolean; details: Details } };
-  const { value } = (record.holder === undefined ? {} : read(VALUE)) as { value?: Details };
+  const isHeld = record.holder !== undefined;
+  // Ending a lease raises `beat` too.
+  const isUnlogged = !isHeld && logged === undefined && record.value !== undefined && record.beat > 1;
+  const { value } = (isHeld || isUnlogged ? read(VALUE) : {}) as { value?: Details };
+  const member = value && overridden(memberOf(VALUE, 'value', value), overrides);
   return {
     id,
     incarnation,
     place,
     record,
-    member: value && overridden(memberOf(VALUE, 'value', value), overrides),
+    member: isHeld ? member : undefined,
+    unlogged: isHeld ? undefined : member,
     logged: logged && {
       slot: logged.slot,
       left: logged.left,

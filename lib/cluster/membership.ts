@@ -116,7 +116,7 @@ export class Membership implements AsyncDisposable {
     private readonly registration: Registration,
     registered: Registered,
     private readonly peerNetwork: Peers | undefined,
-    private readonly onLeave: () => Promise<void>,
+    private readonly onLeave: (resigned: Promise<unknown>) => Promise<void>,
   ) {
     this.id = registration.id;
     this.signal = this.#over.signal;
@@ -204,7 +204,8 @@ export class Membership implements AsyncDisposable {
     this.#stop.set();
     this.#over.abort(this.#lostError(how));
     this.peerNetwork?.close();
-    await Promise.all([this.#registered.leadership.resign(), this.onLeave()]);
+    const resigned = this.#registered.leadership.resign();
+    await Promise.all([resigned, this.onLeave(resigned)]);
     await this.#rejoining; // releases a registration that was in flight
   }
 

@@ -1,9 +1,11 @@
 /** Operators' overrides of the status that a member publishes. */
 import { badOption, checkKeys } from '../base/option-checks.js';
 import { isPlain, PLAIN_TEXT_RULE } from '../base/plain-text.js';
-import type { MemberStatus } from './member.js';
+import type { MemberEntry, MemberStatus } from './member.js';
 
 export const MAX_REASON_BYTES = 200;
+/** How many overrides are kept for ids that are not in use. Generated ids never return, and every listing reads them. */
+const MAX_UNUSED = 1_000;
 
 /** A status set by an operator with `Cluster.override`. */
 export interface Override {
@@ -40,4 +42,11 @@ export function resolveOverride(
   if (status === 'down' || status === 'draining') return { status, why, setAt: Math.round(now) };
   if (status !== undefined) throw badOption('`status`', 'down, draining or undefined', status);
   return undefined;
+}
+
+/** The oldest overrides of ids that are not in use, as far as they exceed the limit. */
+export function surplusOverrides(overrides: Iterable<Override>, entries: readonly MemberEntry[]): Override[] {
+  const used = new Set(entries.map(({ id }) => id));
+  const unused = [...overrides].filter(({ id }) => !used.has(id));
+  return unused.sort((a, b) => (b.setAt ?? 0) - (a.setAt ?? 0)).slice(MAX_UNUSED);
 }

@@ -4,24 +4,29 @@
  * even against a deposed registrar that is still writing.
  */
 
-import { sleep } from '../base/clock.js';
+import { type Instant, sleep } from '../base/clock.js';
 import { isTenureError, isUnreadable, TenureError } from '../base/errors.js';
 import { anySet, Latch } from '../base/latch.js';
 import { Election } from '../election/election.js';
 import { asTenureError } from '../election/request.js';
 import type { Leadership } from '../election/term/leadership.js';
+import { versionKey } from '../lease/record.js';
 import { findNewest } from '../log/ring.js';
 import type { Slot } from '../log/store.js';
-import { type Change, changesIn, superseded, unloggedChanges } from './changes.js';
+import { type Change, changesIn, isSettled, superseded, unloggedChanges } from './changes.js';
 import { type ClusterContext, registrarOf } from './context.js';
 import { Expiry } from './expiry.js';
 import type { Member } from './member.js';
+import { surplusOverrides } from './override.js';
+import type { ClusterListing } from './store.js';
 
 /** The upper bound of the registrar's lease. Watchers see no changes while there is no registrar. */
 const REGISTRAR_LEASE_MS = 10_000;
+/** How many items a round expires or deletes at most, so that a backlog does not throttle the heartbeats. */
+const MAX_WRITES = 200;
 
 /** The election for the registrar, with this id as the candidate. Its writes are conditional, so it need not drain. */
-export function registrarElection(context: ClusterContext, id: string): Election {
+function registrarElection(context: ClusterContext, id: string): Election {
   const { name, tableName, client, timings, emitter, ofElection } = context;
   const leaseMs = Math.min(REGISTRAR_LEASE_MS, timings.leaseMs);
   const options = { name: registrarOf(name), tableName, client, id, leaseMs, drift: timings.drift, drainMs: 0 };
@@ -30,13 +35,79 @@ export function registrarElection(context: ClusterContext, id: string): Election
   return election;
 }
 
+/** For how long a departing registrar waits for its last writes. */
+const HAND_OVER_MS = 1_000;
+
+/**
+ * Campaigns to be the registrar, and acts as it whenever elected.
+ * @returns a function that ends the campaign. Its argument is the member's own resignation, which is logged first
+ */
+export function campaignForRegistrar(
+  context: ClusterContext,
+  id: string,
+): (resigned: Promise<unknown>) => Promise<void> {
+  const election = registrarElection(context, id);
+  let registrar: Registrar | undefined;
+  void election.run(async (leadership) => {
+    registrar = new Registrar(context, leadership);
+    await registrar.run();
+    registrar = undefined;
+  });
+  return async (resigned) => {
+    if (registrar !== undefined)
+      await handOverInTime(
+        context,
+        resigned.then(() => registrar?.handOver()),
+      );
+    await election.close();
+  };
+}
+
+/**
+ * Acts as the registrar if nobody else does, until `signal` aborts or `isDone` holds, which is asked once per heartbeat.
+ * @returns whether it became the registrar
+ * @throws TenureError `RequestFailed`, or a permanent failure
+ */
+export async function standIn(
+  context: ClusterContext,
+  id: string,
+  signal: AbortSignal,
+  isDone: () => Promise<boolean>,
+): Promise<boolean> {
+  const election = registrarElection(context, id);
+  let registrar: Registrar | undefined;
+  const work = async (leadership: Leadership) => {
+    registrar = new Registrar(context, leadership);
+    const untilDone = async () => {
+      // A failed read is retried in the next round. The registrar reports such errors itself.
+      do await sleep(context.clock, context.timings.renewMs, leadership.signal);
+      while (!leadership.signal.aborted && !(await isDone().catch(() => false)));
+    };
+    await Promise.race([registrar.run(), untilDone()]);
+  };
+  try {
+    return (await election.tryRun(work, { signal })).led;
+  } finally {
+    if (registrar !== undefined) await handOverInTime(context, registrar.handOver());
+    await election.close();
+  }
+}
+
+function handOverInTime({ clock }: ClusterContext, handOver: Promise<void>): Promise<void> {
+  const done = new Latch();
+  void handOver.then(() => done.set());
+  return sleep(clock, HAND_OVER_MS, done);
+}
+
 /** One term of the registrar. */
-export class Registrar {
+class Registrar {
   /** The last slot, once all its changes are recorded on the members' items; undefined while that is unknown. */
   #recordedSlot: number | undefined;
   /** Members that are in the log but no longer have an item, by incarnation. */
   readonly #orphans = new Map<string, Member>();
   readonly #expiry: Expiry;
+  readonly #handingOver = new Latch();
+  #polling: Promise<void> | undefined;
   /** The monotonic times at which malformed items were last reported. */
   readonly #reportedAt = { log: Number.NEGATIVE_INFINITY, members: Number.NEGATIVE_INFINITY };
 
@@ -60,7 +131,8 @@ export class Registrar {
       cancel();
       cancel = armTimeout();
     };
-    await Promise.race([this.#rounds(stuck, finished), anySet(stuck, this.leadership.signal)]);
+    this.#polling = this.#rounds(stuck, finished);
+    await anySet(stuck, this.leadership.signal);
     cancel();
     this.#expiry.end();
     if (!stuck.isSet) return;
@@ -68,10 +140,25 @@ export class Registrar {
     emitter.emit('error', new TenureError('RequestFailed', message));
   }
 
+  /**
+   * Stops polling, saves the observations and completes the log, which may get no other registrar for a long time. Call
+   * it before resigning. It never throws: a successor makes up for a failure.
+   */
+  async handOver(): Promise<void> {
+    this.#handingOver.set();
+    const observations = this.#expiry.observations();
+    const saved = observations?.unchangedMs.size ? this.context.store.saveObservations(observations) : undefined;
+    const completeLog = async () => {
+      await this.#polling;
+      for (let isDone = false; !isDone; ) isDone = await this.#round();
+    };
+    await Promise.allSettled([saved, completeLog()]);
+  }
+
   async #rounds(stuck: Latch, finished: () => void): Promise<void> {
     const { clock, emitter } = this.context;
     const { signal } = this.leadership;
-    while (!signal.aborted && !stuck.isSet) {
+    while (!signal.aborted && !stuck.isSet && !this.#handingOver.isSet) {
       let isDone = true;
       try {
         isDone = await this.#round();
@@ -80,7 +167,7 @@ export class Registrar {
         if (signal.aborted || isTenureError(cause, 'LeadershipLost')) return;
         emitter.emit('error', asTenureError(cause, 'A round of the registrar'));
       }
-      if (isDone) await sleep(clock, this.#expiry.pollDelayMs(), signal, stuck);
+      if (isDone) await sleep(clock, this.#expiry.pollDelayMs(), signal, stuck, this.#handingOver);
     }
   }
 
@@ -90,28 +177,40 @@ export class Registrar {
     this.leadership.assertHeld();
     // Catch up before reading the members, so that their items reflect the whole log.
     const isReadable = await this.#onLog(() => this.#catchUp());
-    const { entries, malformed } = await store.list();
+    const listing = await store.list();
     const now = clock.now();
-    this.#expiry.observe(entries, now);
+    const { entries, malformed, observations } = listing;
+    this.#expiry.observe(entries, now, observations);
     this.#report('members', malformed);
     this.leadership.assertHeld();
     const at = Math.round(now.wall);
+    const due = this.#expiry.due(entries, now).slice(0, MAX_WRITES);
     const ended = [
       ...superseded(entries).map(({ place, record }) => leaseAt(place).revoke({ seen: record, dead: false, at })),
-      ...this.#expiry.due(entries, now).map(({ place, record }) => leaseAt(place).expire({ seen: record, at })),
+      ...due.map(({ place, record }) => leaseAt(place).expire({ seen: record, at })),
     ];
     const replies = await Promise.all(ended);
     // A refused write means that the member is alive after all. The next round reads it again.
     if (replies.length > 0) return !replies.every(({ applied }) => applied);
     if (!isReadable) return true;
     const changes = unloggedChanges(entries, this.#orphans.values());
-    if (changes.length > 0) return !(await this.#onLog(() => this.#append(changes)));
-    // The log is up to date. Keep an item for a lease after it ends, so that its delayed writes have landed.
-    const gone = entries.filter(
-      (entry) => entry.record.holder === undefined && this.#expiry.isUnchangedForLease(entry, now),
-    );
-    await Promise.all(gone.map((entry) => store.remove(entry)));
-    return true;
+    const isAppended = changes.length > 0 && (await this.#onLog(() => this.#append(changes)));
+    await this.#removeLeftovers(listing, now);
+    return !isAppended;
+  }
+
+  async #removeLeftovers({ entries, overrides, observations }: ClusterListing, now: Instant): Promise<void> {
+    const { store } = this.context;
+    // Keep an item for a lease after it ends, so that its delayed writes have landed and its process has stopped.
+    const gone = entries.filter((entry) => isSettled(entry) && this.#expiry.isUnchangedForLease(entry, now));
+    const surplus = surplusOverrides(overrides.values(), entries);
+    const isObsolete = observations && !entries.some(({ record }) => observations.unchangedMs.has(versionKey(record)));
+    await Promise.all([
+      ...gone.slice(0, MAX_WRITES).map((entry) => store.remove(entry)),
+      ...surplus.slice(-MAX_WRITES).map(({ id }) => store.override(id, undefined)),
+      // A registrar that is handing over has just replaced them.
+      isObsolete && !this.#handingOver.isSet && store.saveObservations({ unchangedMs: new Map(), brakedMs: 0 }),
+    ]);
   }
 
   /** Returns false if a slot is malformed. The log then waits for a repair, while expiry continues. */

@@ -4,12 +4,25 @@ import type { Change } from './changes.js';
 import type { MemberEntry } from './member.js';
 import type { Override } from './override.js';
 
+/**
+ * What a registrar had observed when its term ended. Its successor continues these waits, so leases also end in a
+ * cluster whose registrars last less than a lease.
+ */
+export interface Observations {
+  /** For how many ms each version of a member's item had been observed, by `versionKey`. */
+  readonly unchangedMs: ReadonlyMap<string, number>;
+  /** For how many ms the brake had been engaged. */
+  readonly brakedMs: number;
+}
+
 /** The result of a strongly consistent listing. */
 export interface ClusterListing {
   /** The members, with overrides applied. */
   readonly entries: readonly MemberEntry[];
   /** By member id. */
   readonly overrides: ReadonlyMap<string, Override>;
+  /** Undefined if no registrar has left any. */
+  readonly observations?: Observations | undefined;
   /** One error per malformed item. */
   readonly malformed: readonly TenureError[];
 }
@@ -27,6 +40,8 @@ export interface ClusterStore {
   note(slot: number, change: Change): Promise<boolean>;
   /** Deletes the item of a member that has left, if its lease and logged state are unchanged. */
   remove(entry: MemberEntry): Promise<void>;
+  /** Replaces the stored observations. The last write wins, because old observations stay true. */
+  saveObservations(observations: Observations): Promise<void>;
   /**
    * The secret that authenticates the peers' datagrams.
    * @param candidate becomes the secret if there is none yet

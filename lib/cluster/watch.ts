@@ -10,6 +10,7 @@ import { findNewest, slotState } from '../log/ring.js';
 import { type Change, CURSOR_STRIDE, changesIn, cursorAfter } from './changes.js';
 import type { ClusterContext } from './context.js';
 import { isSame, type LoggedState } from './member.js';
+import type { Presence } from './presence.js';
 
 /** A change yielded by `Cluster.watch`. */
 export interface MemberChange extends Change {
@@ -69,6 +70,7 @@ export class Watcher {
   constructor(
     private readonly context: ClusterContext,
     private readonly stop: ReadonlyLatch,
+    private readonly presence?: Presence,
     private readonly snapshot = () => snapshotOf(context),
   ) {}
 
@@ -90,8 +92,10 @@ export class Watcher {
       const slot = Math.max(1, Math.floor(cursor / CURSOR_STRIDE));
       const changes = await this.#readWithRetry(() => this.#read(slot));
       if (changes === 'lapped') cursor = undefined;
-      else if (changes === 'not yet' || changes === undefined) await sleep(clock, pollMs, this.stop);
-      else {
+      else if (changes === 'not yet' || changes === undefined) {
+        if (changes === 'not yet') this.presence?.checkLog();
+        await sleep(clock, pollMs, this.stop);
+      } else {
         yield* this.#unseenChanges(slot, changes, cursor % CURSOR_STRIDE);
         cursor = after(slot);
       }

@@ -24,7 +24,7 @@ export interface ClusterView {
   /** On the console's clock. */
   readonly readAt: number;
   /**
-   * `isSilent` means that the console has seen no heartbeat for a whole lease. `why` is the operator's reason for a
+   * `isSilent` means that the last heartbeat seems a whole lease old. `why` is the operator's reason for a
    * status override.
    */
   readonly members: readonly (Member & { readonly isSilent: boolean; readonly why?: string | undefined })[];

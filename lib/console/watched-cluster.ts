@@ -2,6 +2,7 @@
 import { Cluster } from '../cluster/cluster.js';
 import { registrarOf } from '../cluster/context.js';
 import { Expiry } from '../cluster/expiry.js';
+import { HeartbeatTracker } from '../cluster/heartbeat-tracker.js';
 import { isLive } from '../cluster/member.js';
 import type { AnyDynamoDBClient } from '../dynamo/client.js';
 import { electionKeys } from '../lease/key.js';
@@ -21,6 +22,8 @@ export class WatchedCluster {
   readonly #cluster: Cluster;
   readonly #expiry: Expiry;
   readonly #pools = new Map<string, WatchedPool>();
+  /** By election. A dead leader stays in its record until another replaces it. */
+  readonly #leaders = new Map<string, HeartbeatTracker>();
   #brake = false;
   #reading: Promise<ClusterView> | undefined;
   #last: ClusterView | undefined;
@@ -70,7 +73,7 @@ export class WatchedCluster {
     this.#expiry.due(entries, now);
     const members = entries.filter(isLive).map((entry) => ({
       ...entry.member,
-      isSilent: this.#expiry.isUnchangedForLease(entry, now),
+      isSilent: this.#expiry.isOverdue(entry, now),
       why: overrides.get(entry.id)?.why,
     }));
     const unreadable = malformed.length;
@@ -79,8 +82,12 @@ export class WatchedCluster {
   }
 
   async #leader(election: string): Promise<LeaderView | undefined> {
-    const { holder, acquiredAt = 0 } = (await this.#cluster.context.leaseAt(electionKeys(election)).read()) ?? {};
-    return holder === undefined ? undefined : { id: holder, since: acquiredAt };
+    const { leaseAt, clock, timings } = this.#cluster.context;
+    const record = await leaseAt(electionKeys(election)).read();
+    if (record?.holder === undefined) return undefined;
+    const heartbeats = this.#leaders.get(election) ?? new HeartbeatTracker(timings.drift);
+    this.#leaders.set(election, heartbeats);
+    return heartbeats.isRenewing(record, clock.now()) ? { id: record.holder, since: record.acquiredAt } : undefined;
   }
 
   async #listPools(): Promise<PoolView[]> {

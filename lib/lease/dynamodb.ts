@@ -39,7 +39,7 @@ export class DynamoLeaseStore implements LeaseStore {
   }
 
   resign(write: write.ResignWrite, options?: CallOptions) {
-    return this.update(writes.resign(write), options);
+    return this.update(this.#ending(writes.resign(write)), options);
   }
 
   handOver(write: write.HandOverWrite, options?: CallOptions) {
@@ -47,11 +47,11 @@ export class DynamoLeaseStore implements LeaseStore {
   }
 
   expire(write: write.ExpireWrite, options?: CallOptions) {
-    return this.update(writes.expire(write), options);
+    return this.update(this.#ending(writes.expire(write)), options);
   }
 
   revoke(write: write.RevokeWrite, options?: CallOptions) {
-    return this.update(writes.revoke(write), options);
+    return this.update(this.#ending(writes.revoke(write)), options);
   }
 
   bury(write: write.CrashReleaseWrite, options?: CallOptions) {
@@ -87,6 +87,10 @@ export class DynamoLeaseStore implements LeaseStore {
     const { fenceSk } = this.keys;
     const item = fenceSk === undefined ? undefined : await this.#get(fenceSk, false, options);
     return item && parseFence(this.keys, item);
+  }
+
+  #ending(update: Update): Update {
+    return this.keys.keepsValue ? { ...update, remove: update.remove.filter((name) => name !== 'value') } : update;
   }
 
   protected async update(update: Update, options?: CallOptions): Promise<Reply> {

@@ -9,6 +9,8 @@ export interface LeaseKeys {
   readonly sk: string;
   /** The sort key of the fence. Undefined for a lease that fences no writes. */
   readonly fenceSk?: string | undefined;
+  /** Whether the value stays in the record when the lease ends. */
+  readonly keepsValue?: boolean | undefined;
 }
 
 /** The partition key of an election's items. */
@@ -33,4 +35,5 @@ export const memberKeys = (cluster: string, id: string, incarnation: string): Le
   title: `member ${show(id)} of cluster ${show(cluster)}`,
   pk: clusterKey(cluster),
   sk: `${MEMBER_PREFIX}${id}#${incarnation}`,
+  keepsValue: true, // the registrar may not have logged the member yet
 });

@@ -3,12 +3,11 @@
  * does. It also expires members whose ECS task has stopped.
  */
 
-import { sleep } from '../base/clock.js';
 import { brake, isMissing } from '../cluster/brake.js';
 import type { Cluster } from '../cluster/cluster.js';
-import type { ClusterContext } from '../cluster/context.js';
+import { crashLooping } from '../cluster/crash-loop.js';
 import { isLive, type MemberEntry } from '../cluster/member.js';
-import { Registrar, registrarElection } from '../cluster/registrar.js';
+import { standIn } from '../cluster/registrar.js';
 import { defaultId } from '../election/candidate-id.js';
 import { asTenureError } from '../election/request.js';
 import { waitMs } from '../lease/timing.js';
@@ -59,15 +58,18 @@ export async function countCluster(cluster: Cluster): Promise<ClusterCounts> {
   for (const error of malformed) emitter.emit('error', error);
   const now = clock.now().wall;
   const held = entries.filter(isLive);
-  const silentFor = (limitMs: (record: MemberEntry['record']) => number): number =>
-    held.filter(({ record }) => now - record.renewedAt > limitMs(record)).length;
+  const silentFor = (limitMs: (record: MemberEntry['record']) => number): MemberEntry[] =>
+    held.filter(({ record }) => now - record.renewedAt > limitMs(record));
   const silent = silentFor(({ leaseMs }) => waitMs(leaseMs, timings.drift));
-  const missing = held.filter(({ record }) => isMissing(now - record.renewedAt, record.leaseMs)).length;
-  const { since } = brake({ silent, missing, held: held.length, spent: 0, now, waitMs: timings.leaseMs }, undefined);
+  const missing = held.filter(({ record }) => isMissing(now - record.renewedAt, record.leaseMs));
+  const looping = crashLooping(entries, [...missing, ...entries.filter(({ record }) => record.reason === 'expired')]);
+  const braked = (some: readonly MemberEntry[]) => some.filter((entry) => !looping.has(entry)).length;
+  const counts = { silent: braked(silent), missing: braked(missing), held: braked(held), spent: 0 };
+  const { since } = brake({ ...counts, now, waitMs: timings.leaseMs }, undefined);
   return {
     members: held.length,
-    suspects: silentFor(({ renewMs }) => SUSPECT_PERIODS * renewMs),
-    silent,
+    suspects: silentFor(({ renewMs }) => SUSPECT_PERIODS * renewMs).length,
+    silent: silent.length,
     isBraked: since !== undefined,
     pools: await countPools(cluster),
   };
@@ -109,32 +111,9 @@ async function countPools(cluster: Cluster): Promise<PoolCounts[]> {
  * @throws TenureError `RequestFailed`, or a permanent failure
  */
 export async function actAsRegistrar({ context }: Cluster, signal: AbortSignal): Promise<boolean> {
-  if ((await context.store.list()).entries.length === 0) return false;
-  const election = registrarElection(context, defaultId());
-  try {
-    const { led } = await election.tryRun(
-      async (leadership) => {
-        await Promise.race([new Registrar(context, leadership).run(), untilEmpty(context, leadership.signal)]);
-      },
-      { signal },
-    );
-    return led;
-  } finally {
-    await election.close();
-  }
-}
-
-/** Resolves when no member items are left. The registrar deletes each once its departure is in the log. */
-async function untilEmpty({ store, clock, timings }: ClusterContext, signal: AbortSignal): Promise<void> {
-  let isEmpty = false;
-  while (!isEmpty && !signal.aborted) {
-    await sleep(clock, timings.renewMs, signal);
-    // A failed read is retried in the next round. The registrar reports such errors itself.
-    isEmpty = await store.list().then(
-      ({ entries }) => entries.length === 0,
-      () => false,
-    );
-  }
+  // The registrar deletes each item once its departure is in the log.
+  const isEmpty = async () => (await context.store.list()).entries.length === 0;
+  return !(await isEmpty()) && standIn(context, defaultId(), signal, isEmpty);
 }
 
 /**

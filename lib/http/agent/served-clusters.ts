@@ -8,6 +8,7 @@ import type { ReadonlyLatch } from '../../base/latch.js';
 import { checkName } from '../../base/option-checks.js';
 import type { ClusterContext } from '../../cluster/context.js';
 import { Cluster, type Target } from '../../cluster/index.js';
+import type { Presence } from '../../cluster/presence.js';
 import { snapshotOf, Watcher } from '../../cluster/watch.js';
 import { listPools, Workforce } from '../../workforce/index.js';
 import { Problem } from '../api/problem.js';
@@ -35,7 +36,7 @@ export class ServedCluster {
   constructor({ tableName, client, drift }: ApiTable, name: string, report: (error: unknown) => void) {
     this.cluster = new Cluster({ name, tableName, client, drift });
     this.cluster.on('error', report);
-    this.reads = new SharedReads(this.cluster.context);
+    this.reads = new SharedReads(this.cluster.context, this.cluster.presence);
   }
 
   /**
@@ -137,7 +138,10 @@ class SharedReads {
   /** The initial reads that new watchers share. */
   #initial = { at: Number.NEGATIVE_INFINITY, reads: new Map() as Reads };
 
-  constructor(private readonly context: ClusterContext) {}
+  constructor(
+    private readonly context: ClusterContext,
+    private readonly presence: Presence,
+  ) {}
 
   /** Throws on a permanent error in reading the log. Transient errors are left to the watcher's retries. */
   async check(): Promise<void> {
@@ -169,7 +173,7 @@ class SharedReads {
     };
     const own = () => snapshotOf(this.context);
     const snapshot = after === undefined ? () => this.#initialRead('members', own) : own;
-    return new Watcher({ ...this.context, log: shared }, stop, snapshot).watch(after);
+    return new Watcher({ ...this.context, log: shared }, stop, this.presence, snapshot).watch(after);
   }
 
   #initialRead<T>(what: string, read: () => Promise<T>): Promise<T> {

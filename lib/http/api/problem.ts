@@ -55,6 +55,7 @@ const TENURE_STATUS: Record<TenureErrorCode, number> = {
   TaskFailed: 500,
   WakeFailed: 500,
   PeersFailed: 500,
+  NoRegistrar: 500,
   HealthCheckFailed: 500,
   ListenerFailed: 500,
   StateDiverged: 500,

@@ -103,6 +103,28 @@ function contract(fresh: () => Stores): void {
     expect((await store.list()).entries).toHaveLength(1);
   });
 
+  test('a member that leaves before it is logged keeps its details, unless it never renewed its lease', async () => {
+    const stores = fresh();
+    await joined(stores, 'a');
+    await leaseOf(stores, 'a').resign();
+    await leaseOf(stores, 'b').create();
+    await leaseOf(stores, 'b').resign(1);
+    expect(await entryOf(stores, 'a')).toMatchObject({ member: undefined, unlogged: memberOf('a') });
+    expect(await entryOf(stores, 'b')).toMatchObject({ member: undefined, unlogged: undefined });
+    await stores.store.note(1, { what: 'joined', member: memberOf('a') });
+    expect((await entryOf(stores, 'a'))?.unlogged).toBeUndefined();
+  });
+
+  test("a registrar's observations are listed until they are cleared, and do not count as a member", async () => {
+    const { store } = fresh();
+    const observations = { unchangedMs: new Map([['1.2.token', 700]]), brakedMs: 30 };
+    await store.saveObservations(observations);
+    expect(await store.list()).toEqual({ entries: [], overrides: new Map(), observations, malformed: [] });
+    expect(await store.count()).toBe(0);
+    await store.saveObservations({ unchangedMs: new Map(), brakedMs: 0 });
+    expect((await store.list()).observations).toBeUndefined();
+  });
+
   test('heartbeats and annotations do not interfere', async () => {
     const stores = fresh();
     await joined(stores, 'a');

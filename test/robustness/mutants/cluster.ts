@@ -9,6 +9,9 @@ const expiry = at('lib/cluster/expiry.ts');
 const sightings = at('lib/cluster/heartbeat-tracker.ts');
 const brake = at('lib/cluster/brake.ts');
 const watch = at('lib/cluster/watch.ts');
+const crashLoop = at('lib/cluster/crash-loop.ts');
+const presence = at('lib/cluster/presence.ts');
+const directory = at('lib/cluster/directory.ts');
 const memory = at('lib/log/memory.ts');
 
 const CHAOS = { scenario: 'clusters under random faults' };
@@ -98,7 +101,7 @@ export const CLUSTER_MUTANTS: readonly Mutant[] = [
     number: 148,
     name: 'the brake does not count past expiries',
     breaks: 'S21',
-    patches: [expiry('spent: expired.length', 'spent: 0')],
+    patches: [expiry('spent: braked(expired).length', 'spent: 0')],
     by: { scenario: 'half of the members fail: none is expired for two leases, then a few at a time' },
   },
   {
@@ -205,5 +208,61 @@ export const CLUSTER_MUTANTS: readonly Mutant[] = [
     breaks: 'it has rejoined',
     patches: [registration('others.some(hasRenewed)', 'others.length > 0')],
     by: { scenario: 'a restarted process does not lose its id to its dead predecessor' },
+  },
+  {
+    number: 500,
+    name: 'a crash loop counts towards the brake',
+    breaks: 'b is expired after its lease',
+    patches: [crashLoop('failed.filter(isShortLived)', 'failed.filter(() => false)')],
+    by: { scenario: "a crash loop neither engages the brake nor delays another member's expiry" },
+  },
+  {
+    number: 501,
+    name: 'a crash loop lifts the brake from lasting members',
+    breaks: 'none is expired yet',
+    patches: [crashLoop('failed.filter(isShortLived)', '[...failed]')],
+    by: { scenario: 'the brake holds a mass failure during a crash loop' },
+  },
+  {
+    number: 502,
+    name: 'members are omitted by the wall clock alone',
+    breaks: 'it is listed',
+    patches: [presence('if (!isConfirmed) continue;', '')],
+    by: { scenario: 'a living member is listed and discovered whatever the wall clocks say' },
+  },
+  {
+    number: 503,
+    name: 'a new caller discovers members whose lease ran out long ago',
+    breaks: 'a new caller discovers only the living member',
+    patches: [directory('!isSilent && !isOverdue', '!isSilent')],
+    by: { scenario: 'without a registrar, dead members are neither listed nor discovered' },
+  },
+  {
+    number: 504,
+    name: 'each registrar starts its observations afresh',
+    breaks: 'only the items of about a lease remain',
+    patches: [sightings('inherited?.get(version) ?? 0', '0')],
+    by: { scenario: 'short-lived registrars remove the items of their predecessors' },
+  },
+  {
+    number: 505,
+    name: 'a registrar inherits more time than was observed',
+    breaks: 'S13',
+    patches: [sightings('inherited?.get(version) ?? 0', '2 * (inherited?.get(version) ?? 0)')],
+    by: { scenario: 'short-lived registrars remove the items of their predecessors' },
+  },
+  {
+    number: 506,
+    name: "each registrar restarts the brake's hold",
+    breaks: 'the dead are expired',
+    patches: [expiry('(this.#inheritedBrakeMs ?? 0)', '0')],
+    by: { scenario: 'short-lived registrars expire dead members, subject to the brake' },
+  },
+  {
+    number: 507,
+    name: 'a member that leaves within a poll is not logged',
+    breaks: 'each is reported',
+    patches: [changes('if (unlogged !== undefined) return', 'if (unlogged === null) return')],
+    by: { scenario: 'registrations that last less than a poll join and leave, in order' },
   },
 ];

@@ -33,7 +33,9 @@ const HEAD = ['ID', 'STATUS', 'ADDRESS', 'ZONE', 'FOR', 'METADATA'];
 async function list({ args, connection, options, print, note, json, style }: CommandCall<object>): Promise<number> {
   await using cluster = await connection.cluster(args[0]!);
   const malformed: string[] = [];
-  cluster.on('error', ({ message }) => malformed.push(message));
+  cluster.on('error', ({ code, message }) =>
+    code === 'NoRegistrar' ? note(`tenure: ${message}`) : malformed.push(message),
+  );
   const members = await cluster.members();
   if (options.json) json(members);
   else if (members.length === 0) {

@@ -8,21 +8,12 @@ import type { MemberChange } from '../../../../lib/cluster/index.js';
 import type { SimulationKind } from '../../../robustness/simulation/worker.js';
 import type { Scenario } from '../election/directed.js';
 import { chaos } from './chaos.js';
-import { ClusterSimulation, type Process } from './simulation.js';
+import { agreed, cluster, historyOf, must, scenario } from './directed.js';
+import { CHURN_SCENARIOS } from './scenarios-churn.js';
+import { ClusterSimulation } from './simulation.js';
 import { LEASE_MS } from './table.js';
 
-/** Wraps `play`, turning an error from it or from the simulation's checks into a violation. */
-export const scenario = (title: string, play: () => Promise<void>): [string, Scenario] => [
-  title,
-  {
-    title,
-    play: () =>
-      play().then(
-        () => [],
-        (error: Error) => [error.message],
-      ),
-  },
-];
+export { must, scenario };
 
 /** Runs the first seeds under random faults. */
 export async function runFirstSeeds(
@@ -36,28 +27,6 @@ export async function runFirstSeeds(
     });
   }
 }
-
-export const must = (what: string, holds: boolean | undefined): void => {
-  if (!holds) throw new Error(`expected: ${what}`);
-};
-
-/** A converged cluster of members `a`, `b` and so on, with `a` as the registrar. */
-async function cluster(members: number, ring?: number): Promise<[ClusterSimulation, ...Process[]]> {
-  const sim = new ClusterSimulation(1, {}, ring);
-  for (let n = 0; n < members; n += 1) {
-    sim.start(String.fromCharCode(97 + n));
-    if (n === 0) await sim.until('there is a registrar', () => sim.registrar() !== undefined);
-  }
-  await sim.until('all views converge', () => sim.memberIds().length === members && sim.hasConverged());
-  return [sim, ...sim.processes];
-}
-
-const agreed = (sim: ClusterSimulation, ...ids: string[]) =>
-  sim.until(`all views converge on ${ids}`, () => sim.memberIds().join() === ids.join() && sim.hasConverged());
-
-/** The changes that this process has observed for the member, in order. */
-const historyOf = ({ heard }: Process, id: string): string =>
-  heard.flatMap(({ what, member, why }) => (member.id === id ? (why ?? what) : [])).join();
 
 const SCENARIOS = [
   scenario('clusters under random faults', () => runFirstSeeds('cluster', 150, chaos)),
@@ -142,6 +111,7 @@ const SCENARIOS = [
 
   scenario('a slot with a join lands long after the member has left', async () => {
     const [sim, a, b] = await cluster(2);
+    sim.table.keepsDetails = false; // otherwise the registrar writes that slot again
     let appends = 0;
     a!.script = (what) => {
       if (what !== 'append') return undefined;
@@ -360,7 +330,9 @@ const SCENARIOS = [
   scenario('a full cluster rejects new members with a clear error', async () => {
     const [sim, a] = await cluster(2);
     const { store } = a!.cluster.context;
+    const { list } = store;
     store.count = async () => 2_000;
+    store.list = async () => ({ ...(await list()), entries: Array(2_000).fill(sim.table.entries()[0]) });
     const refused = await sim.answer(a!.cluster.join({ id: 'c' }).catch(({ code, message }) => `${code}: ${message}`));
     must(
       'the error gives the reason',
@@ -382,4 +354,7 @@ const SCENARIOS = [
   }),
 ];
 
-export const CLUSTER_SCENARIOS: Readonly<Record<string, Scenario>> = Object.fromEntries(SCENARIOS);
+export const CLUSTER_SCENARIOS: Readonly<Record<string, Scenario>> = Object.fromEntries([
+  ...SCENARIOS,
+  ...CHURN_SCENARIOS,
+]);

@@ -91,6 +91,12 @@ export class ClusterSimulation extends NetworkSimulation {
     return process;
   }
 
+  /** A process that neither joins nor watches, with a wall clock that is ahead by `skewMs`. */
+  observer(skewMs = 0): Pick<Process, 'cluster'> {
+    const effects = this.#effects(new SimulatedHost(this.world, 1, skewMs), HEALTHY_LINK, NO_FAULTS);
+    return { cluster: new Cluster({ name: NAME, tableName: 'in-memory', leaseMs: LEASE_MS }, effects) };
+  }
+
   kill({ machine }: Process): void {
     machine.alive = false;
   }
@@ -119,6 +125,7 @@ export class ClusterSimulation extends NetworkSimulation {
 
   /** The stores of a separate process, for the contract tests. Each call advances virtual time. */
   stores() {
+    this.table.minKeptMs = 0; // the wait is the registrar's duty, not the store's
     const { store, leaseAt } = this.#effects(new SimulatedHost(this.world, 1, 0), HEALTHY_LINK, NO_FAULTS);
     const timed = <T extends object>(target: T): T =>
       new Proxy(target, {
@@ -165,11 +172,20 @@ export class ClusterSimulation extends NetworkSimulation {
       },
       store: {
         list: (id) =>
-          send('list', () => ({ entries: table.entries(id), overrides: new Map(table.overrides), malformed: [] })),
+          send('list', () => ({
+            entries: table.entries(id),
+            overrides: new Map(table.overrides),
+            observations: table.observations,
+            malformed: [],
+          })),
         count: () => send('count', () => table.items),
         note: (slot, change) => send('note', () => table.note(slot, change)),
         remove: (entry) => send('remove', () => table.remove(entry)),
         override: (id, set) => send('override', () => table.override(id, set)),
+        saveObservations: (saved) =>
+          send('observations', () => {
+            table.observations = saved.unchangedMs.size > 0 ? saved : undefined;
+          }),
         secret: (drawn) => send('secret', () => table.secretOr(drawn)),
       },
       leaseAt: (place) => {

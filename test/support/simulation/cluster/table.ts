@@ -11,6 +11,7 @@ import {
   registrationAt,
 } from '../../../../lib/cluster/member.js';
 import type { Override } from '../../../../lib/cluster/override.js';
+import type { Observations } from '../../../../lib/cluster/store.js';
 import { type LeaseKeys, memberKeys } from '../../../../lib/lease/key.js';
 import type { LeaseRecord } from '../../../../lib/lease/record.js';
 import { MemoryLogStore } from '../../../../lib/log/memory.js';
@@ -28,7 +29,11 @@ interface Item {
   readonly incarnation: string;
   readonly lease: Table;
   logged?: LoggedState | undefined;
+  /** The details of its last heartbeat, which stay when the lease ends. */
+  details?: MemberDetails | undefined;
   heartbeatAt: number;
+  /** When its lease was resigned or revoked. */
+  releasedAt?: number;
 }
 
 export class ClusterTable {
@@ -36,8 +41,13 @@ export class ClusterTable {
   readonly slots: Slot[] = [];
   readonly overrides = new Map<string, Override>();
   readonly violations: string[] = [];
+  observations: Observations | undefined;
+  /** False models an older release, which removes a member's details when its lease ends. */
+  keepsDetails = true;
   /** The maximum number of expiries allowed within one lease. */
   maxExpiries = Number.POSITIVE_INFINITY;
+  /** For how long a resigned or revoked item must be kept, because its process may still be running tasks. */
+  minKeptMs = LEASE_MS;
   readonly #expiries: number[] = [];
   readonly #items = new Map<string, Item>();
   readonly #electionLeases = new Map<string, Table>();
@@ -61,12 +71,15 @@ export class ClusterTable {
   }
 
   #all(): MemberEntry[] {
-    return [...this.#items.values()].flatMap(({ place, id, incarnation, lease, logged }) => {
+    return [...this.#items.values()].flatMap(({ place, id, incarnation, lease, logged, details: last }) => {
       const { record } = lease;
       if (record === undefined) return [];
       const details = record.value as MemberDetails | undefined;
       const member = details && { id, incarnation, joinedAt: record.acquiredAt, ...details };
-      return [{ place, id, incarnation, record, logged, member: member && overridden(member, this.overrides) }];
+      const isUnlogged = this.keepsDetails && record.holder === undefined && logged === undefined;
+      const ended = isUnlogged && last ? { id, incarnation, joinedAt: record.acquiredAt, ...last } : undefined;
+      const [current, unlogged] = [member, ended].map((one) => one && overridden(one, this.overrides));
+      return [{ place, id, incarnation, record, logged, member: current, unlogged }];
     });
   }
 
@@ -81,7 +94,13 @@ export class ClusterTable {
     const item = this.#items.get(place.sk);
     const isSame = item?.lease.record?.beat === record.beat && item.lease.record.holder === undefined;
     const isSettled = logged === undefined ? item?.logged === undefined : item?.logged?.left === true;
-    if (isSame && isSettled) this.#items.delete(place.sk);
+    if (isSame && isSettled) this.#delete(item!);
+  }
+
+  #delete({ place, id, releasedAt = Number.NEGATIVE_INFINITY }: Item): void {
+    const keptMs = this.world.now - releasedAt;
+    if (keptMs < this.minKeptMs) this.violated('S13', `the item of ${id} was deleted ${keptMs} ms after its release`);
+    this.#items.delete(place.sk);
   }
 
   secretOr(candidate: string): string {
@@ -143,12 +162,14 @@ export class ClusterTable {
 
   #changed(item: Item, was: LeaseRecord | undefined, is: LeaseRecord): void {
     if (is.holder !== undefined) item.heartbeatAt = this.world.now;
+    if (is.holder !== undefined && is.beat > 0) item.details = is.value as MemberDetails;
+    if (is.holder === undefined && is.reason !== 'expired') item.releasedAt ??= this.world.now;
     // A holder that gives up by itself writes a new nonce.
     const isExpired = was?.holder !== undefined && !is.holder && is.reason === 'expired' && is.mark === was.mark;
     if (!isExpired) return;
     const { now } = this.world;
     const silentMs = now - item.heartbeatAt;
-    if (silentMs < LEASE_MS) this.violated('S13', `${item.id} was expired ${silentMs} ms after a heartbeat`);
+    if (silentMs < is.leaseMs) this.violated('S13', `${item.id} was expired ${silentMs} ms after a heartbeat`);
     this.#expiries.push(now);
     const recent = this.#expiries.filter((at) => now - at < LEASE_MS).length;
     if (recent > this.maxExpiries) this.violated('S21', `${recent} members were expired within a lease`);
