@@ -47,9 +47,15 @@ class Pool:
                     continue
                 at, claim = f"{self.pool}/tasks/{quote(task['key'], safe='')}", {"program": program, "claim": task["claim"]}
                 try:
-                    self.ask(f"{at}/complete", {**claim, "value": handler(task["payload"])})
+                    value = handler(task["payload"])
                 except Exception as error:  # the task is retried later
                     self.ask(f"{at}/fail", {**claim, "error": str(error)})
+                    continue
+                try:
+                    self.ask(f"{at}/complete", {**claim, "value": value})
+                except (Problem, TypeError, ValueError) as error:  # too large, or not JSON: the task must not run again
+                    print(f"The result of {task['key']} was not stored: {error}", file=sys.stderr)
+                    self.ask(f"{at}/complete", claim)
         finally:
             self.ask(f"{self.cluster}/membership/leave", {"program": program})
 

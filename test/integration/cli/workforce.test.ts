@@ -350,13 +350,35 @@ test('a payload reaches the command as one line of unchanged text, and so does i
   const script = 'while read -r line; do printf \'[%s,\\n\\t"%s"]\\n\' "$line" "$TRACEPARENT"; done';
   cli.start(['work', title, '--wake', '--lease', '8s', '--', 'sh', '-c', script]);
   const json = '{"b":1234567890123456789,"2":1.0,"1":"\\u00fc"}';
-  const result = `[${json},""]`;
+  const traceparent = '00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01';
+  vi.stubEnv('TRACEPARENT', traceparent);
+  const result = `[${json},"${traceparent}"]`;
   const done = await tenure(scene, ['submit', title, json, '--key', 'exact', '--wait', '--json']);
   expect(done.out).toContain(`"value":${result}`);
   expect((await tenure(scene, ['task', 'wait', title, 'exact'])).out).toBe(`exact  done  ${result}\n`);
   const shown = await tenure(scene, ['task', 'show', title, 'exact', '--json']);
   expect(shown.out).toContain(`"payload":${json}`);
   expect(shown.out).toContain(`"value":${result}`);
+});
+
+test('work reports retries, final failures and output that cannot be stored', async ({ scene, cli }) => {
+  const { pool, title } = await poolOf(scene);
+  const script = `case "$TENURE_TASK_KEY" in
+    failing) exit 3 ;; ansi) printf 'M\\374ller' ;; marked) printf '\\357\\273\\2771.0' ;; large) seq 1 20000 ;; esac`;
+  const worker = cli.start(['work', title, '--lease', '8s', '--', 'sh', '-c', script]);
+  const policy = ['--backoff', '10ms', '--backoff-factor', '1.5', '--backoff-max', '1s', '--retention', '2h'];
+  await tenure(scene, ['submit', title, '1', '--key', 'failing', '--max-tries', '2', ...policy]);
+  const stored = { backoffMs: 10, backoffPercent: 150, backoffMaxMs: 1_000, retentionMs: 7_200_000 };
+  expect(await pool.context.tasks.read('failing')).toMatchObject(stored);
+  await pool.scatter(['ansi', 'marked', 'large'].map((key) => ({ key, payload: 1 })));
+
+  expect((await pool.result('marked', { raw: true })).value?.text).toBe('1.0');
+  for (const [key, why] of Object.entries({ ansi: 'is not valid UTF-8', large: 'has 108894 bytes' })) {
+    expect(await pool.result(key)).toEqual({ key, state: 'done', tries: 0, error: expect.stringContaining(why) });
+    await worker.waitForOutput(why);
+  }
+  await worker.waitForOutput('failing will be retried in');
+  await worker.waitForOutput(`failing has failed after 2 tries. To retry: tenure task retry ${title} failing`);
 });
 
 test('Ctrl-C stops waiting but not the tasks, and prints a command that resumes waiting', async ({ scene, cli }) => {

@@ -63,7 +63,7 @@ test.concurrent('docs/start/tasks.md', () =>
     reader.matchesNext(members);
 
     reader.matchesNext(await reader.runNext('--key page-1'));
-    await reader.runNext('--key book');
+    reader.matchesNext(await reader.runNext('--key book'));
     expect(await reader.killNext('tenure tasks', pidIn(members))).toMatch(/^book-\d +(running|waiting)/m);
     const results = await reader.runNext('task wait');
     reader.matchesNext(results);
@@ -74,6 +74,9 @@ test.concurrent('docs/start/tasks.md', () =>
     await Promise.all(workers.map((worker) => worker.stop()));
     const again = await reader.runNext('--key book --wait');
     for (const page of pages) expect(again).toContain(page);
+    const edited = reader.startNext('seq 0 8');
+    expect((await edited.closed).code).toBe(6);
+    reader.matchesNext(edited.output);
   }));
 
 test.concurrent('docs/start/zookeeper.md', () =>

@@ -192,7 +192,9 @@ describe.concurrent('a cluster', () => {
       return (await fetch(`${host.url}${path}/pools/sums/${route}`, request)).text();
     };
     const json = '{"b": 1234567890123456789, "2": 1.0, "1": "Müller $&"}';
-    const submission = `{"payload": ${json}, "key": "exact"}`;
+    const traceparent = '00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01';
+    const options = `"traceparent": "${traceparent}", "backoff": {"factor": 1.5}, "retentionMs": 60000`;
+    const submission = `{"payload": ${json}, "key": "exact", ${options}}`;
     expect(await send('tasks', Buffer.from(submission, 'latin1'))).toMatch(/"status":400.*not valid UTF-8/);
     expect(await send('tasks', Buffer.from(`\ufeff${submission}`, 'utf16le'))).toBe('{"key":"exact","created":true}');
     expect(await send('tasks', submission)).toBe('{"key":"exact","created":false}');
@@ -204,6 +206,8 @@ describe.concurrent('a cluster', () => {
 
     const program = await join(leaseMs);
     const task = await claim(program);
+    expect(task.traceparent).toBe(traceparent);
+    expect(await pool.context.tasks.read('exact')).toMatchObject({ backoffPercent: 150, retentionMs: 60_000 });
     expect(await send('claim', JSON.stringify({ program }))).toContain(`"payload":${json},`);
     const waiting = send('tasks/exact?waitMs=25000');
     await send('tasks/exact/complete', `{"program":"${program}","claim":"${task.claim}","value":${json}}`);

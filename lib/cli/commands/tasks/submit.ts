@@ -2,7 +2,7 @@
  * `tenure submit <cluster>/<pool> [payload]`: submits one task, or one per line of a file, and optionally waits for the
  * results.
  */
-import type { Command } from 'commander';
+import { type Command, InvalidArgumentError } from 'commander';
 import { show } from '../../../base/errors.js';
 import { JsonText } from '../../../base/json-text.js';
 import type { Priority, SubmitOptions, Submitted } from '../../../workforce/index.js';
@@ -25,6 +25,10 @@ interface SubmitFlags extends PoolFlags, WaitFlags, InputFlags {
   readonly delay?: string;
   readonly maxTries?: number;
   readonly maxDeaths?: number;
+  readonly backoff?: string;
+  readonly backoffFactor?: number;
+  readonly backoffMax?: string;
+  readonly retention?: string;
   readonly wait?: boolean;
 }
 
@@ -47,7 +51,8 @@ export function registerSubmit(program: Command, toAction: ToAction): void {
         'result. A known key with a different payload is a conflict: nothing is submitted, and the exit code is 6.\n\n' +
         'With --file each line is a task, and the keys are KEY-1, KEY-2 and so on; blank lines do not count. The ' +
         'file is JSON Lines in UTF-8 or UTF-16. Nothing is submitted unless every line is valid. Standard error ' +
-        'shows how many tasks were read, new and already there.',
+        'shows how many tasks were read, new and already there.\n\n' +
+        'The tasks carry the trace context in TRACEPARENT and TRACESTATE, if they are set.',
     )
     .argument('<pool>', POOL_HELP)
     .argument('[payload]', 'JSON, so a string needs quotes: \'"hello"\' (default: standard input)')
@@ -57,11 +62,19 @@ export function registerSubmit(program: Command, toAction: ToAction): void {
       '--key-field <name>',
       'take each key from this field of the payload, such as id or order.id; --key is then a prefix',
     )
-    .option('--group <text>', 'run all tasks of this group on one worker at a time')
+    .option('--group <text>', 'tasks of one group share a lane, and run concurrently unless --ordered')
     .option('--ordered', 'with --group: run the tasks one by one, in submission order')
     .option('--priority <number>', '1 to 3; lower runs first (default: 2)', parseCount(1, 3))
     .option('--delay <duration>', 'delay the start by this long')
     .option('--max-tries <number>', 'fail permanently after this many failed tries (default: 5)', parseCount(1, 100))
+    .option('--backoff <duration>', 'the delay after the first failed try (default: 1s)')
+    .option(
+      '--backoff-factor <number>',
+      'multiply each further delay by this, 1 to 100 (default: 3, or 2 with --max-tries or another backoff flag)',
+      parseFactor,
+    )
+    .option('--backoff-max <duration>', 'the longest delay between tries (default: 5m)')
+    .option('--retention <duration>', 'keep the finished task and its key for this long, 1m to 366d (default: 7d)')
     .option(
       '--max-deaths <number>',
       'mark the task dead after this many workers have died running it (default: 5)',
@@ -86,18 +99,26 @@ async function submit(call: CommandCall<SubmitFlags>): Promise<number> {
   const { args, options, warn } = call;
   // Validated first, because an error after submitting would hide the keys.
   if (options.wait && options.timeout !== undefined) parseDurationMs('--timeout', options.timeout);
-  const common = submitOptionsOf(options);
-  const { readTasks } = await import('./task-input.js'); // loaded lazily
+  const { inheritedTraceContext, readTasks } = await import('./task-input.js'); // loaded lazily
+  const common = { ...submitOptionsOf(options), ...inheritedTraceContext(warn) };
   const tasks = await readTasks(args[1], options, warn);
   const stop = terminationSignal();
   const tasksTable = requestedTasksTable(options.tasksTable);
   return withPool(call, (opened) => submitTo(call, opened, { tasks, common }, stop), { tasksTable });
 }
 
+function parseFactor(text: string): number {
+  if (/^\d+(\.\d+)?$/.test(text) && Number(text) >= 1 && Number(text) <= 100) return Number(text);
+  throw new InvalidArgumentError('It must be a number from 1 to 100, such as 1.5.');
+}
+
 function submitOptionsOf(flags: SubmitFlags): SubmitOptions {
-  const { group, ordered, priority, delay, maxTries, maxDeaths } = flags;
-  const delayMs = delay === undefined ? undefined : parseDurationMs('--delay', delay);
-  return { group, ordered, priority, delayMs, maxTries, maxDeaths };
+  const { group, ordered, priority, maxTries, maxDeaths, backoffFactor: factor } = flags;
+  const ms = (flag: string, text: string | undefined) => (text === undefined ? undefined : parseDurationMs(flag, text));
+  const [initialMs, maxMs] = [ms('--backoff', flags.backoff), ms('--backoff-max', flags.backoffMax)];
+  const backoff = (initialMs ?? maxMs ?? factor) === undefined ? undefined : { initialMs, factor, maxMs };
+  const [delayMs, retentionMs] = [ms('--delay', flags.delay), ms('--retention', flags.retention)];
+  return { group, ordered, priority, delayMs, maxTries, maxDeaths, backoff, retentionMs };
 }
 
 async function submitTo(

@@ -8,6 +8,7 @@ import { realClock, sleep } from '../../../base/clock.js';
 import { jsonLine } from '../../../base/json-source.js';
 import { JsonText, tryParseJson } from '../../../base/json-text.js';
 import { anySet, firstOf, Latch } from '../../../base/latch.js';
+import { decodeText } from '../../../base/text-input.js';
 import { givenEnvironment } from '../../../local/process/environment.js';
 import type { Task } from '../../../workforce/tasks/claim.js';
 import { MAX_JSON_BYTES } from '../../../workforce/tasks/dynamodb.js';
@@ -122,7 +123,7 @@ export class TaskCommands {
   }
 }
 
-/** Larger than any valid result, so truncated output is always rejected as too large. */
+/** Leaves room for the largest result with indentation. */
 const MAX_OUTPUT_BYTES = 65_536;
 /** The length of the tail of standard error that becomes the task's error. */
 const TAIL_CHARS = 320;
@@ -130,6 +131,13 @@ const TAIL_CHARS = 320;
 const LINE_CHARS = 4_096;
 
 const closing = (stream: Readable): Promise<void> => new Promise((resolve) => stream.once('close', resolve));
+
+/** A result that cannot be serialised. Its task is done without a value and says why, so the command does not run again. */
+const unstorable = (why: unknown) => ({
+  toJSON() {
+    throw why;
+  },
+});
 
 /** Collects standard output, in bounded memory. */
 class Output {
@@ -147,7 +155,14 @@ class Output {
 
   /** The output as JSON, or else as text without the final newline. Undefined if it is empty. */
   value(): unknown {
-    const text = Buffer.concat(this.#parts).toString('utf8');
+    if (this.#bytes > MAX_OUTPUT_BYTES)
+      return unstorable(new Error(`The output has ${this.#bytes} bytes, but the limit is ${MAX_JSON_BYTES}.`));
+    let text: string;
+    try {
+      text = decodeText(Buffer.concat(this.#parts), 'The output');
+    } catch (error) {
+      return unstorable(error);
+    }
     if (text.trim() === '') return undefined;
     return tryParseJson(text) === undefined ? text.replace(/\r?\n$/, '') : new JsonText(jsonLine(text, MAX_JSON_BYTES));
   }

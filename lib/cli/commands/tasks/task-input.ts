@@ -6,6 +6,7 @@ import { plainText } from '../../../base/plain-text.js';
 import { badText, readTextFile, readTextStream, type TextSource } from '../../../base/text-input.js';
 import { MAX_JSON_BYTES } from '../../../workforce/tasks/dynamodb.js';
 import { checkTaskKey } from '../../../workforce/tasks/submission.js';
+import { checkTraceContext, type TraceContext } from '../../../workforce/tasks/trace-context.js';
 import { Failure, usage } from '../../failure.js';
 
 export interface InputFlags {
@@ -44,6 +45,17 @@ export async function readTasks(
   } catch (error) {
     if (!(error instanceof Failure) && !isTenureError(error)) throw error;
     throw usage(`${error.message} Nothing was submitted.`);
+  }
+}
+
+/** The trace context in the environment. An invalid one must not stop the work that it would trace. */
+export function inheritedTraceContext(warn: (message: string) => void): TraceContext {
+  const { TRACEPARENT, TRACESTATE } = process.env;
+  try {
+    return checkTraceContext({ traceparent: TRACEPARENT || undefined, tracestate: TRACESTATE });
+  } catch (error) {
+    warn(`TRACEPARENT and TRACESTATE are ignored: ${(error as Error).message}`);
+    return {};
   }
 }
 
@@ -131,6 +143,7 @@ function causeOf(text: string, line: string, isNamedCsv: boolean): string {
   if (/^\{$|^\{.*[,{[]$/.test(line))
     return 'This looks like a JSON object on several lines: `jq -c .` writes each on one line. ';
   if (/^[{[]/.test(line)) return '';
+  if (/^(\/\/|# |```)/.test(line)) return 'Remove comments and Markdown fences. ';
   if (isNamedCsv || /[,;\t]|^#TYPE /.test(line)) return 'This looks like CSV: convert each row to a JSON object. ';
   return 'A string needs double quotes. ';
 }

@@ -70,7 +70,8 @@ function waitAgain(title: string, keys: readonly string[]): string {
 }
 
 /** Quotes one argument for a shell or `xargs`. */
-const quoted = (text: string): string => (/^[\w./:@%+-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`);
+export const quoted = (text: string): string =>
+  /^[\w./:@%+-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`;
 
 const lineOf = ({ key, state, value, error }: TaskResult): string =>
   [key, state, error ?? (value === undefined ? '' : stringifyJson(value))].join('  ').trimEnd();

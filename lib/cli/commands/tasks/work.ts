@@ -4,8 +4,9 @@
  */
 import { constants } from 'node:os';
 import { type Command, Option } from 'commander';
+import { formatDuration } from '../../../base/durations.js';
 import { anySet, Latch } from '../../../base/latch.js';
-import type { Handler } from '../../../workforce/index.js';
+import type { Handler, Workforce } from '../../../workforce/index.js';
 import type { CommandCall, ToAction } from '../../command.js';
 import { EXIT, Failure } from '../../failure.js';
 import { type MetricsFlags, metricsOption, serveMetrics } from '../../metrics.js';
@@ -18,6 +19,7 @@ import { onShutdown } from '../../process/termination.js';
 import { requestedTasksTable } from '../../tables.js';
 import { type OpenPool, POOL_HELP, type PoolFlags, TASKS_TABLE_HELP, withPool } from './pool.js';
 import type { TaskCommands } from './task-command.js';
+import { quoted } from './task-results.js';
 
 interface WorkFlags extends PoolFlags, MetricsFlags {
   readonly concurrency: number;
@@ -36,8 +38,9 @@ export function registerWork(program: Command, toAction: ToAction): void {
     .command('work')
     .summary('run a command for each task of a pool')
     .description(
-      'Joins the cluster and runs the command for each task, with the JSON payload on standard input. Standard ' +
-        'output is the result: JSON or text, at most 8 KB. A non-zero exit code fails the try, with the tail of ' +
+      'Joins the cluster and runs the command for each task, with the JSON payload as one line on standard input. Standard ' +
+        'output is the result: JSON or text, at most 8 KB of UTF-8; otherwise the task is done without a value. ' +
+        'A non-zero exit code fails the try, with the tail of ' +
         'standard error as the reason, and the task is retried later.\n\n' +
         "If this worker loses a task, the command's process group is killed before another worker starts it. " +
         'SIGTERM, SIGINT, SIGHUP and SIGQUIT let running tasks finish. A second signal kills the commands and ' +
@@ -129,6 +132,7 @@ async function workIn(
     });
     if (me === undefined) return exitCode;
     report('works', `working as ${me.id}`, { member: me.id });
+    reportOutcomes(pool, title, report);
     const handler = reported(commands, report);
     const { concurrency, wakePort: port, wakeAdvertise: advertise } = options;
     const wake = options.wake ? { port, advertise } : undefined;
@@ -162,6 +166,20 @@ function reported(commands: TaskCommands, report: ReportEvent): Handler {
       throw error;
     }
   };
+}
+
+/** Reports what the table has recorded after a failed try, and results that it could not store. */
+function reportOutcomes(pool: Workforce, title: string, report: ReportEvent): void {
+  pool.on('retrying', ({ key, tries, retryAt }) => {
+    const delay = formatDuration(Math.max(0, retryAt - Date.now()));
+    report('retrying', `${key} will be retried in ${delay}`, { key, tries, retryAt });
+  });
+  pool.on('failed', ({ key, state, tries, failure }) => {
+    const how =
+      state === 'dead' ? `is dead: ${failure.message}` : `has failed after ${tries} ${tries === 1 ? 'try' : 'tries'}.`;
+    report('error', `${key} ${how} To retry: tenure task retry ${title} ${quoted(key)}`, { key, state, tries });
+  });
+  pool.on('completed', ({ key, error }) => error && report('error', error.message, { key }));
 }
 
 /** Reports events on standard error, like `tenure run`. */
