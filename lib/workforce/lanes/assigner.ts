@@ -105,8 +105,12 @@ export class Assigner {
     };
     // After a new worker has crashed, the next may be the same process in a crash loop, so it must first last a lease.
     const isCrashLoop = [...acks.keys()].some((worker) => hasCrashed(worker) && isNew(entryOf(worker)));
+    // An older worker takes over every claim in its lanes, so it gets none until the others have had time to see it.
+    const mayMix = plan.claimants === undefined || (plan.claimants.isMixed && waited('mixed', plan.leaseMs));
     const isSuspected = (worker: string) =>
-      isSuspectedByPeers(cluster, incarnationOf(worker)) || (isCrashLoop && isNew(entryOf(worker)));
+      (!mayMix && acks.get(worker)?.hasTasks === undefined) ||
+      isSuspectedByPeers(cluster, incarnationOf(worker)) ||
+      (isCrashLoop && isNew(entryOf(worker)));
     const lanes = rebalance(plan.lanes, plan.rev + 1, ready, isLaneFree, isSuspected, isLeaving);
     // Look two polls ahead: one may pass before the plan is written, and another before a worker reads it.
     const isExpiring = ({ owner }: Lane) =>

@@ -70,6 +70,8 @@ export interface ClaimLease {
   readonly revoked: ReadonlyLatch;
   /** Set when the claim is lost or is about to be, or the task is cancelled. */
   readonly over: ReadonlyLatch;
+  /** The worker's own lease. No other worker takes the task over before that is `over`. */
+  readonly worker: { readonly over: ReadonlyLatch };
   remainingMs(): number;
 }
 
@@ -96,7 +98,7 @@ export class TaskClaim {
       const reply = await this.#end({ state: 'dead', error: error.message, ...this.#listing() });
       return this.#reportEnd(reply?.task, { error, failure: describeFailure(error) });
     }
-    if (lease.revoked.isSet) return this.#release();
+    if (lease.revoked.isSet || lease.over.isSet) return this.#release();
     const fence = this.#fence();
     let value: unknown;
     try {
@@ -106,7 +108,7 @@ export class TaskClaim {
     }
     if (!fence.completes) return this.#recordResult(value);
     const { key, attempt } = task;
-    const found = await retryWhileOwned(this.context, lease, () => this.context.tasks.read(key));
+    const found = await retryWhileOwned(this.context, lease.worker, () => this.context.tasks.read(key));
     if (found?.state !== 'open' || found.attempt !== attempt) return this.#reportEnd(found);
     return this.#recordFailure(new Error('The transaction with `task.fence.complete()` has not committed.'));
   }
@@ -258,7 +260,7 @@ export class TaskClaim {
 
   /** A refusal needs no handling: either an earlier delivery landed, or another worker has the task. */
   #write(send: () => Promise<TaskReply>): Promise<TaskReply | undefined> {
-    return retryWhileOwned(this.context, this.lease, send);
+    return retryWhileOwned(this.context, this.lease.worker, send);
   }
 
   #fence(): TaskFence {

@@ -54,6 +54,8 @@ const ENTRY: Attributes = {
   expiresAt: optional(integer(0)),
 };
 
+const dueIfOpen = (task: TaskRecord | undefined): string | undefined => (task?.state === 'open' ? task.due : undefined);
+
 const entrySk = (number: number) => `entry#${number}`;
 
 /** Extends the queue by one. An empty group enters the index; any other must still be in it. */
@@ -132,18 +134,25 @@ export class Groups {
   /**
    * Advances a group past its first task if that has ended, and updates the group's position in the index.
    * @param expiresAt the TTL of consumed items, in epoch seconds
-   * @returns the `due` of its first open task; `again` if another step is needed; undefined if the group is empty
+   * @param mayBeRunning whether the handler of a cancelled task may not have returned yet. The group waits for it
+   * @returns the `due` of its first open task; `again` if another step is needed; undefined if no task can start
    */
-  advance(name: string, expiresAt: number): Promise<{ due: string } | 'again' | undefined> {
+  advance(
+    name: string,
+    expiresAt: number,
+    mayBeRunning: (task: TaskRecord) => Promise<boolean> = async () => false,
+  ): Promise<{ due: string } | 'again' | undefined> {
     return this.#explained(name, async () => {
       const seen = await this.#group(name);
       if (seen?.due === undefined) return undefined;
       let { first } = seen;
-      let due = await this.#dueOf(name, first);
+      const head = await this.#taskAt(name, first);
+      if (head?.state === 'cancelled' && (await mayBeRunning(head))) return undefined;
+      let due = dueIfOpen(head);
       if (due === undefined) {
         await this.#update(name, entrySk(first), { when: shapeOf(ENTRY), set: { expiresAt }, remove: [] });
         first += 1;
-        if (first <= seen.last) due = await this.#dueOf(name, first);
+        if (first <= seen.last) due = dueIfOpen(await this.#taskAt(name, first));
       }
       const isChanged = first !== seen.first || due !== seen.due;
       if (isChanged) await this.#update(name, GROUP_SK, move(seen, first, due, expiresAt));
@@ -167,19 +176,19 @@ export class Groups {
   }
 
   /**
-   * The `due` of the task with this number; undefined if it has ended. A missing item has either expired or is about to
+   * The task with this number; undefined if its entry has been consumed. A missing item has either expired or is about to
    * appear, because even strongly consistent reads can see a partly committed transaction. So it is read again after a
    * transactional read.
    */
-  async #dueOf(name: string, number: number, { withCare: afterCommit = false } = {}): Promise<string | undefined> {
+  async #taskAt(name: string, number: number, afterCommit = false): Promise<TaskRecord | undefined> {
     if (afterCommit) await this.#checkCommitted(name, entrySk(number));
     const entry = await this.#read<GroupEntry>(name, entrySk(number), ENTRY);
     if (entry !== undefined && entry.expiresAt === undefined) {
       if (afterCommit) await this.#checkCommitted(entry.key);
       const task = await this.tasks.read(entry.key);
-      if (task?.by === entry.by) return task.state === 'open' ? task.due : undefined;
+      if (task?.by === entry.by) return task;
     }
-    return afterCommit ? undefined : this.#dueOf(name, number, { withCare: true });
+    return afterCommit ? undefined : this.#taskAt(name, number, true);
   }
 
   /** Fails while a transaction is writing the item. */

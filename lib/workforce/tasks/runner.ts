@@ -15,12 +15,14 @@ import { expiresAt } from './policy.js';
 import { RunningClaim } from './running-claim.js';
 import { isDue, readDue } from './store.js';
 import { Suspects } from './suspects.js';
-import { type Taken, take } from './take.js';
+import { isRunningElsewhere, type Taken, take } from './take.js';
 import { type LaneAccess, TaskQueue, titleOf, type WaitingTask } from './task-queue.js';
 import { parseHint } from './wake.js';
 
 /** For how many polls a task is skipped after an unexpected error, which usually needs an operator. */
 const POLLS_AFTER_FAULT = 60;
+/** For how many polls a suspect is skipped that cannot start yet, and a worker pauses after a permanent failure. */
+const POLLS_WHEN_BLOCKED = 10;
 /** A query returns at least this many tasks, so that a worker of low concurrency needs few. */
 const MIN_PAGE = 10;
 /** Anyone can send datagrams, so a worker acts on at most this many in one poll. */
@@ -35,6 +37,8 @@ export class TaskRunner implements WorkerRole {
   readonly holder: LaneHolder;
   readonly tasks: { wakeAt: string | undefined } = { wakeAt: undefined };
   readonly #claims = new Set<RunningClaim>();
+  /** The tasks that are being claimed or run. */
+  readonly #keys = new Set<string>();
   readonly #suspects = new Suspects();
   #freeSlots: number;
   /** The current enlistment, with its view of the lanes. Undefined until the plan has been read. */
@@ -169,7 +173,7 @@ export class TaskRunner implements WorkerRole {
 
   /** Runs a task, or the successive tasks of a group. */
   async #process(me: Enlistment, first: WaitingTask): Promise<void> {
-    const { clock, emitter } = this.context.cluster;
+    const { clock, emitter, pollMs } = this.context.cluster;
     const queue = this.#queue!;
     let task = first;
     let skip: Parameters<TaskQueue['finished']>[2] = { polls: 1 };
@@ -177,7 +181,8 @@ export class TaskRunner implements WorkerRole {
       for (let readsFirst = !first.isLikelyFree; ; readsFirst = false) {
         const taken = await this.#run(me, task, readsFirst);
         if (taken.is === 'elsewhere') skip = taken;
-        if (taken.is === 'elsewhere' || taken.is === 'later' || task.group === undefined) return;
+        if (taken.is === 'suspect') skip = { polls: POLLS_WHEN_BLOCKED };
+        if ((taken.is !== 'claimed' && taken.is !== 'gone') || task.group === undefined) return;
         const next = await this.#advance(me, task.group);
         if (next === undefined || next === task.due || !isDue(next, clock.now().wall)) return;
         // A group continues without the lagging index, but yields to waiting work after each task.
@@ -190,8 +195,11 @@ export class TaskRunner implements WorkerRole {
     try {
       if (!me.lease.revoked.isSet) await me.lease.work(steps);
     } catch (cause) {
-      emitter.emit('error', asTenureError(cause, titleOf(task)));
-      skip = { polls: POLLS_AFTER_FAULT };
+      const error = asTenureError(cause, titleOf(task));
+      emitter.emit('error', error);
+      skip = { polls: error.permanent ? 1 : POLLS_AFTER_FAULT };
+      // Every other task would fail too, so keep the slot instead of trying them all.
+      if (error.permanent) await sleep(clock, POLLS_WHEN_BLOCKED * pollMs, me.lease.revoked);
     }
     queue.finished(task, clock.now().mono, skip);
   }
@@ -199,7 +207,8 @@ export class TaskRunner implements WorkerRole {
   /** Advances a group past its ended tasks. Returns the `due` of its next task, if it has one. */
   async #advance(me: Enlistment, group: string): Promise<string | undefined> {
     const { groups, cluster } = this.context;
-    const step = () => groups.advance(group, expiresAt(cluster.clock.now().wall));
+    const step = () =>
+      groups.advance(group, expiresAt(cluster.clock.now().wall), (task) => isRunningElsewhere(this.context, me, task));
     while (!me.lease.over.isSet) {
       const next = await retryWhileOwned(this.context, me.lease, step);
       if (next !== 'again') return next?.due;
@@ -212,6 +221,9 @@ export class TaskRunner implements WorkerRole {
     const { context } = this;
     const { lane, due, group } = waiting;
     const title = titleOf(waiting);
+    const { key } = readDue(due);
+    if (this.#keys.has(key)) return { is: 'later' }; // a false hint has named it in another lane
+    this.#keys.add(key);
     try {
       const taken = await take(context, me, {
         lane,
@@ -230,6 +242,7 @@ export class TaskRunner implements WorkerRole {
       });
       return taken;
     } finally {
+      this.#keys.delete(key);
       this.#suspects.leave(title);
     }
   }

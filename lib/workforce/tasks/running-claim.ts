@@ -35,6 +35,10 @@ export class RunningClaim implements ClaimLease {
     return this.enlistment.lease.revoked;
   }
 
+  get worker(): ClaimLease['worker'] {
+    return this.enlistment.lease;
+  }
+
   remainingMs(): number {
     if (this.over.isSet) return 0;
     const laneMs = this.#unpin === undefined ? undefined : this.enlistment.lane(this.lane)?.remainingMs();
@@ -48,6 +52,8 @@ export class RunningClaim implements ClaimLease {
     const claimants = currentClaimants(plan);
     if (claimants === undefined || claimants.isMixed) this.#pin();
     else this.#unpin?.set();
+    // Its lane is about to move, perhaps to an older worker, and nothing holds it back.
+    if (claimants?.isMixed && this.#unpin === undefined && plan.lanes[this.lane]!.drain !== undefined) this.over.set();
     if (this.#poolToken() > this.token) this.#checkNow.set();
   }
 
@@ -60,7 +66,7 @@ export class RunningClaim implements ClaimLease {
   /** In a mixed pool, the task keeps its lane from moving, and ends with the lease on it. */
   #pin(): void {
     const lane = this.enlistment.lane(this.lane);
-    if (lane === undefined || this.#unpin !== undefined) return;
+    if (lane === undefined || lane.revoked.isSet || this.#unpin !== undefined) return;
     const unpin = new Latch();
     this.#unpin = unpin;
     unpin.onceSet(lane.over.onceSet(() => this.over.set()));

@@ -13,12 +13,13 @@ import { type IndexEntry, readDue, type TaskRecord } from './store.js';
  * - `claimed`: this worker has the task.
  * - `elsewhere`: another worker is running it.
  * - `gone`: it has ended or was rescheduled, and the index lags.
+ * - `suspect`: it may not run beside this worker's other suspects.
  * - `later`: this worker may not take it now.
  */
 export type Taken =
   | { readonly is: 'claimed'; readonly task: TaskRecord }
   | { readonly is: 'elsewhere'; readonly worker: string }
-  | { readonly is: 'gone' | 'later' };
+  | { readonly is: 'gone' | 'suspect' | 'later' };
 
 export interface TakeRequest extends IndexEntry {
   readonly lane: number;
@@ -33,7 +34,6 @@ export async function take(context: PoolContext, me: Enlistment, request: TakeRe
   const { lane, due } = request;
   const { key } = readDue(due);
   const send = <T>(request: () => Promise<T>) => retryWhileOwned(context, me.lease, request);
-  const isListed = (worker: string) => me.plan?.claimants?.workers.has(worker) === true;
   const inLane = request.group === undefined ? lane : undefined;
   const attempt = cluster.chance.attempt();
   let isKnown = request.readsFirst;
@@ -42,19 +42,16 @@ export async function take(context: PoolContext, me: Enlistment, request: TakeRe
     if (isKnown) {
       if (task === undefined) return { is: 'gone' };
       const { state, worker } = task;
+      if (state !== 'open') return { is: 'gone' };
       // An earlier request of this worker may have succeeded without a response.
-      if (state === 'open' && worker === me.name) return { is: 'claimed', task };
-      // The handler of a cancelled task may still be running, and its group must wait for it.
-      const mayBeRunning = state === 'open' || state === 'cancelled';
-      if (mayBeRunning && worker !== undefined && worker !== me.name) {
-        if (!isListed(worker) && (await send(() => me.readPlan())) === undefined) return { is: 'later' };
-        if (isListed(worker)) return { is: 'elsewhere', worker };
-      }
-      if (state !== 'open' || task.due !== due) return { is: 'gone' };
+      if (worker === me.name) return { is: 'claimed', task };
+      if (await isRunningElsewhere(context, me, task)) return { is: 'elsewhere', worker: worker! };
+      if (task.due !== due) return { is: 'gone' };
     }
     if (me.lease.revoked.isSet || !mayClaim(me.plan, me.name, lane)) return { is: 'later' };
     const { token } = currentClaimants(me.plan)!;
-    if (task !== undefined && (task.token > token || !request.admits(task))) return { is: 'later' };
+    if (task !== undefined && task.token > token) return { is: 'later' };
+    if (task !== undefined && !request.admits(task)) return { is: 'suspect' };
     // Without a read, only a task that no worker has died with is claimed. A refusal returns the task.
     const write = {
       due,
@@ -70,6 +67,17 @@ export async function take(context: PoolContext, me: Enlistment, request: TakeRe
     isKnown = true;
     task = reply.task;
   }
+}
+
+/** Whether another worker has claimed the task and is still listed. Also true if the plan cannot be read to rule it out. */
+export async function isRunningElsewhere(
+  context: PoolContext,
+  me: Enlistment,
+  { worker }: TaskRecord,
+): Promise<boolean> {
+  if (worker === undefined || worker === me.name) return false;
+  const isListed = () => me.plan?.claimants?.workers.has(worker) === true;
+  return isListed() || (await retryWhileOwned(context, me.lease, () => me.readPlan())) === undefined || isListed();
 }
 
 /** A refusal that shows nothing new would only be repeated. */

@@ -19,6 +19,7 @@ const MAX_POLLS = {
 /** Each active lane is queried by about this many workers besides its owner, however large the pool. */
 const HELPERS = 4;
 const MIN_OTHER_LANES_PER_POLL = 8;
+const HEAD_START_POLLS = { changed: 4, waiting: 30 };
 /** A task that is running elsewhere is read again after this many polls. */
 const POLLS_WHILE_ELSEWHERE = 30;
 
@@ -151,8 +152,8 @@ export class TaskQueue {
     const limit = Math.max(MIN_OTHER_LANES_PER_POLL, Math.ceil((HELPERS * this.#lanes.length) / access.workers));
     const others = due
       .filter((number) => !access.isOwn(number))
-      .map((number) => ({ number, lane: this.#lanes[number]!, tie: this.chance.unit() }))
-      .sort((a, b) => +b.lane.isChanged - +a.lane.isChanged || a.lane.queriedAt - b.lane.queriedAt || a.tie - b.tie);
+      .map((number) => ({ number, at: this.#turnOf(this.#lanes[number]!), tie: this.chance.unit() }))
+      .sort((a, b) => a.at - b.at || a.tie - b.tie);
     return [...due.filter(access.isOwn), ...others.slice(0, limit).map(({ number }) => number)];
   }
 
@@ -234,6 +235,13 @@ export class TaskQueue {
     if (polls > 0) lane.skipped.set(title, { due: task.due, until: now + polls * this.pollMs, worker });
     lane.hasTasks = true;
     lane.activeAt = now;
+  }
+
+  /** Other workers' lanes are queried in turn. One that has changed, or has shown a task once, moves ahead by some polls. */
+  #turnOf({ queriedAt, isChanged, waiting, isNeglected }: LaneQueue): number {
+    const polls =
+      waiting.length > 0 && !isNeglected ? HEAD_START_POLLS.waiting : isChanged ? HEAD_START_POLLS.changed : 0;
+    return queriedAt - polls * this.pollMs;
   }
 
   #isWorthTrying({ running, skipped }: LaneQueue, entry: IndexEntry): boolean {

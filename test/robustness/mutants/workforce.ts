@@ -268,7 +268,10 @@ export const WORKFORCE_MUTANTS: readonly Mutant[] = [
     number: 200,
     name: 'a task that the index shows twice runs twice concurrently',
     breaks: 'S25',
-    patches: [queue('!running.has(title) && skipped', 'skipped')],
+    patches: [
+      queue('!running.has(title) && skipped', 'skipped'),
+      runner('if (this.#keys.has(key)) return', 'if (false) return'),
+    ],
     by: { scenario: 'the index shows a task at both its old and its new position' },
   },
   {
@@ -317,7 +320,7 @@ export const WORKFORCE_MUTANTS: readonly Mutant[] = [
     number: 207,
     name: 'a group is not advanced past a task that another worker ended',
     breaks: 'all tasks have ended',
-    patches: [runner("taken.is === 'later' || task.group", "taken.is !== 'claimed' || task.group")],
+    patches: [runner("taken.is !== 'claimed' && taken.is !== 'gone'", "taken.is !== 'claimed'")],
     by: { scenario: 'a worker crashes between ending a task and advancing its group' },
   },
   {
@@ -366,14 +369,16 @@ export const WORKFORCE_MUTANTS: readonly Mutant[] = [
     number: 471,
     name: 'the claim of a listed worker is taken over',
     breaks: 'S17',
-    patches: [take("if (isListed(worker)) return { is: 'elsewhere', worker };", '')],
+    patches: [
+      take("if (await isRunningElsewhere(context, me, task)) return { is: 'elsewhere', worker: worker! };", ''),
+    ],
     by: { scenario: 'workers join and close beside long tasks' },
   },
   {
     number: 472,
     name: 'a claim is taken over on a plan that was read before the claim',
     breaks: 'S17',
-    patches: [take('(await send(() => me.readPlan())) === undefined', 'false')],
+    patches: [take('(await retryWhileOwned(context, me.lease, () => me.readPlan())) === undefined', 'false')],
     by: { scenario: "a new worker's claim is seen before the plan that lists it" },
   },
   {
@@ -444,7 +449,7 @@ export const WORKFORCE_MUTANTS: readonly Mutant[] = [
     number: 481,
     name: 'a group advances while the handler of its cancelled task runs elsewhere',
     breaks: 'z waits',
-    patches: [take(" || state === 'cancelled';", ';')],
+    patches: [groups("head?.state === 'cancelled' && ", 'false && ')],
     by: { scenario: "a group waits for a cancelled task's handler, and skips cancelled tasks that have not started" },
   },
 ];

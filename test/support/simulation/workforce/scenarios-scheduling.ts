@@ -1,4 +1,5 @@
 /** Scenarios in which tasks must not wait, and must not be aborted, whatever happens to their lanes. */
+import { TenureError } from '../../../../lib/base/errors.js';
 import { must, scenario } from '../cluster/scenarios.js';
 import { LEASE_MS } from '../cluster/table.js';
 import { done, OWNS, workforceOf } from './setup.js';
@@ -190,6 +191,47 @@ export const SCHEDULING = [
     await sim.until('all are done', () => sim.isDone());
     must('b ran them', runnerOf(sim, 't0') === b);
     mustBeUndisturbed(sim);
+  }),
+
+  scenario('a group waits for a cancelled handler, also for a worker with a stale index', async () => {
+    for (let takesMs = 200; takesMs < 2_000; takesMs += 300) {
+      const [sim, a] = await workforceOf(3);
+      sim.lagMs = 1_500;
+      const script = { group: 'g', isStubborn: true };
+      void sim.scatter(a!, [
+        ['k0', { ...script, takesMs }],
+        ['k1', { ...script, takesMs: LEASE_MS }],
+        ['k2', script],
+      ]);
+      await sim.until('k1 runs', () => sim.runs.has('k1'));
+      void a!.pool.cancel('k1');
+      await sim.pass(0.8 * LEASE_MS);
+      must('k2 waits', !sim.runs.has('k2'));
+      await done(sim);
+    }
+  }),
+
+  scenario('a false hint names a running task in another lane', async () => {
+    const [sim, a] = await workforceOf(1);
+    void sim.submit(a!, 't', { takesMs: 5_000 });
+    await sim.until('it runs', () => sim.runs.has('t'));
+    for (const worker of a!.pool.context.waker.local) {
+      for (let lane = 0; lane < LANES; lane += 1) worker.offer({ lane, due: sim.task('t').due! });
+    }
+    await done(sim);
+    mustBeUndisturbed(sim);
+  }),
+
+  scenario('a worker that may not claim does not try the whole backlog', async () => {
+    const [sim, a] = await workforceOf(1);
+    let claims = 0;
+    a!.pool.context.tasks.claim = async () => {
+      claims += 1;
+      throw new TenureError('AccessDenied', 'denied');
+    };
+    void sim.scatter(a!, tasksOf('t', 200));
+    await sim.pass(LEASE_MS);
+    must(`each slot tries about once in ten polls, not ${claims} in all`, claims > 0 && claims <= 6);
   }),
 
   scenario('a duplicated claim lands after its task was handed back', async () => {
