@@ -18,7 +18,7 @@ export const SLOW_MUTANTS: readonly Mutant[] = [
     name: 'the late reply to a heartbeat is ignored',
     breaks: 'L9',
     patches: [renewals('if (!abandon.isSet) this.#onResult', 'if (!next.isSet) this.#onResult')],
-    by: seeds(300),
+    by: { scenario: 'a table that takes 2 s for every request' },
   },
   {
     number: 442,
