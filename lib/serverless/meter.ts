@@ -48,7 +48,8 @@ export function meter(
   const off = [
     election.on('heartbeat', ({ latencyMs, leftMs }) => {
       sink.add('HeartbeatLatency', latencyMs);
-      sink.add('LeaseLeft', leftMs);
+      // The first heartbeat of a term that was handed over starts its lease, so nothing was left before it.
+      if (election.state !== 'contending') sink.add('LeaseLeft', leftMs);
     }),
     election.on('request', ({ kind, outcome }) => {
       if (kind === 'write' && outcome === 'unknown') sink.add('UnknownOutcomes', 1);

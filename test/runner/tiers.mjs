@@ -36,7 +36,7 @@ export async function ci(tally) {
       vitest('integration tests', ['integration']),
       script('the package, installed outside the checkout', PACKAGE),
       vitest('contract tests on Node 24', ['contract'], { node: '24' }),
-      endToEnd('cdk deploy and a failover on the emulator', '--only', '3'),
+      endToEnd('cdk deploy, the printed template and failovers on the emulator', '--only', '3,13'),
       client('kazoo'),
     ),
     inBackground(
