@@ -72,6 +72,10 @@ export function verdict(title: string, folder: string, outcomes: Outcomes, isPar
   for (const name of wrong) console.log(`is listed in misses.json, and did not fail: ${name}`);
   const passed = withOutcome('passed').length;
   const applied = passed + failed.length;
-  console.log(`${title}: ${passed} of ${applied} pass; ${withOutcome('skipped').length} do not apply here.`);
+  const expected = failed.length - unexpected.length;
+  const skipped = withOutcome('skipped').length;
+  console.log(
+    `${title}: ${passed} of ${applied} pass; ${expected} are listed in misses.json; ${skipped} do not apply here.`,
+  );
   return applied > 0 && unexpected.length === 0 && wrong.length === 0;
 }

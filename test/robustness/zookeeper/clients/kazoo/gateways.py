@@ -1,20 +1,67 @@
-"""A pytest plugin that gives concurrent tests separate ports, and writes all outcomes to a file."""
+"""A pytest plugin: separate ports for concurrent tests, waits that outlast a stall, expected failures, and a file of outcomes."""
 import json
+import logging
 import os
+import pathlib
+import socket
+import threading
+import time
+
+import pytest
+from kazoo.testing.common import ManagedZooKeeper, ZookeeperCluster
 
 WORKER = os.environ.get("PYTEST_XDIST_WORKER")
+MISSES = json.loads(pathlib.Path(__file__).with_name("misses.json").read_text())
+STALL_S = 5
 outcomes = {}
+
+# Clients that a test leaves open keep logging. pytest still shows the log of a test that fails.
+logging.getLogger("kazoo").addHandler(logging.NullHandler())
 
 if WORKER is not None:
     port = int(os.environ["KAZOO_FIRST_PORT"]) + 100 * int(WORKER[2:])
     os.environ["ZOOKEEPER_PORT_OFFSET"] = str(port)
 
 
+@pytest.fixture(autouse=True)
+def patient_waits(monkeypatch):
+    """Some tests wait as little as 100 ms for a response. All timed waits grow by the same amount, which keeps their order."""
+    wait = threading.Condition.wait
+    monkeypatch.setattr(threading.Condition, "wait", lambda self, timeout=None: wait(self, timeout and timeout + STALL_S))
+
+
+@pytest.fixture(autouse=True)
+def started_servers(monkeypatch):
+    """Starting a server returns once it listens. Otherwise some tests would give it only 5 s to start."""
+    run = ManagedZooKeeper.run
+
+    def start(*servers):
+        for server in servers:
+            run(server)
+        while any(server.process.poll() is None and not is_listening(server.client_port) for server in servers):
+            time.sleep(0.05)
+
+    monkeypatch.setattr(ManagedZooKeeper, "run", start)
+    monkeypatch.setattr(ZookeeperCluster, "start", lambda cluster: start(*cluster))
+
+
+def is_listening(port):
+    with socket.socket() as probe:
+        return probe.connect_ex(("127.0.0.1", port)) == 0
+
+
+def pytest_collection_modifyitems(items):
+    """An expected failure prints no traceback. One that passes fails the run: see `verdict` in suites.ts."""
+    for item in items:
+        if item.nodeid in MISSES:
+            item.add_marker(pytest.mark.xfail(reason=MISSES[item.nodeid]))
+
+
 def pytest_runtest_logreport(report):
     """Called for each phase of a test: setup and teardown count only if they fail or skip."""
     if report.when == "call" or not report.passed:
         outcomes.setdefault(report.nodeid, report.outcome)
-        if report.failed:
+        if report.failed or (report.skipped and hasattr(report, "wasxfail") and report.nodeid in MISSES):
             outcomes[report.nodeid] = "failed"
 
 

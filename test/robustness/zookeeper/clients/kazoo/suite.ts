@@ -11,8 +11,6 @@ const TITLE = "kazoo's tests";
 const HERE = join(packageRoot(), 'test', 'robustness', 'zookeeper', 'clients', 'kazoo');
 /** The number of concurrent ensembles. The tests mostly wait. */
 const WORKERS = 4;
-/** This test gives three clients only 100 ms to find and lock a queue entry, so it runs alone. */
-const HURRIED = 'test_concurrent_execution';
 /** Below the ephemeral port range and the engines' ports. */
 const FIRST_PORT = 11_000 + 1_000 * Math.floor(Math.random() * 8);
 
@@ -23,26 +21,18 @@ export async function kazoo(given: readonly string[]): Promise<boolean> {
   const python = await ensurePython({ title: TITLE, folder: 'kazoo', requirements, modules }, console.log);
   return onATable(async ({ env, folder }) => {
     const file = join(folder, 'outcomes.json');
-    const outcomesOf = async (workers: number, chosen: readonly string[]) => {
-      await runTests(python, { ...env, KAZOO_OUTCOMES: file, KAZOO_FIRST_PORT: String(FIRST_PORT) }, workers, chosen);
-      return JSON.parse(readFileSync(file, 'utf8'));
-    };
-    if (given.length > 0) return verdict(TITLE, HERE, await outcomesOf(WORKERS, given), true);
-    const all = ['--pyargs', 'kazoo.tests', '-k'];
-    const most = await outcomesOf(WORKERS, [...all, `not ${HURRIED}`]);
-    return verdict(TITLE, HERE, { ...most, ...(await outcomesOf(1, [...all, HURRIED])) }, false);
+    const isPart = given.length > 0;
+    const chosen = isPart ? given : ['--pyargs', 'kazoo.tests'];
+    await runTests(python, { ...env, KAZOO_OUTCOMES: file, KAZOO_FIRST_PORT: String(FIRST_PORT) }, chosen);
+    return verdict(TITLE, HERE, JSON.parse(readFileSync(file, 'utf8')), isPart);
   });
 }
 
-async function runTests(
-  python: string,
-  env: Record<string, string>,
-  workers: number,
-  chosen: readonly string[],
-): Promise<void> {
-  const sideBySide = ['-n', String(workers), '--dist', 'loadscope'];
+async function runTests(python: string, env: Record<string, string>, chosen: readonly string[]): Promise<void> {
+  const sideBySide = ['-n', String(WORKERS), '--dist', 'loadscope'];
   const args = ['-m', 'pytest', '-p', 'gateways', '-p', 'no:cacheprovider', '-q', '--tb=short', '--timeout=180'];
-  const child = spawn(python, [...args, ...sideBySide, ...chosen], {
+  const summary = ['--disable-warnings', '-rfEX']; // lists failures, errors and unexpected passes
+  const child = spawn(python, [...args, ...summary, ...sideBySide, ...chosen], {
     cwd: HERE,
     env: {
       ...process.env,
@@ -50,6 +40,7 @@ async function runTests(
       PATH: [HERE, join(python, '..'), process.env.PATH].join(delimiter), // puts our `java` and `python3` first
       PYTHONPATH: HERE,
       PYTHONDONTWRITEBYTECODE: '1',
+      PYTHONWARNINGS: 'ignore', // deprecations in kazoo's dependencies
       ZOOKEEPER_PATH: HERE, // where servers would be installed
       ZOOKEEPER_VERSION: '3.9.3',
       CI: '', // it only makes some tests wait longer
