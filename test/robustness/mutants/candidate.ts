@@ -20,7 +20,7 @@ export const CANDIDATE_MUTANTS: readonly Mutant[] = [
     name: 'after an unknown outcome the lease counts from the read-back',
     breaks: 'S2',
     patches: [recognisedFromNow('bid')],
-    by: seeds(500),
+    by: { scenario: 'a slow read shows that an acquisition has won' },
   },
   {
     number: 7,
@@ -164,6 +164,8 @@ export const CANDIDATE_MUTANTS: readonly Mutant[] = [
         'if (this.#staggeredFor !== seen.key) continue;',
       ),
       acquisition('      if (stop.isSet) return undefined;\n', ''),
+      acquisition('poll({ until: stop })', 'poll()'),
+      acquisition('{ isWanted: () => !stop.isSet }', '{}'),
     ],
     by: { scenario: 'a candidate is stopped during its last read' },
   },

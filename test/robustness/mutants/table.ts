@@ -104,7 +104,7 @@ export const TABLE_MUTANTS: readonly Mutant[] = [
   {
     number: 12,
     name: "release compares the holder's name only",
-    breaks: 'S3',
+    breaks: 'S2',
     patches: [
       table(
         'mine(r, office, marks) &&\n      r.beat < beat &&',

@@ -121,7 +121,7 @@ export const CAMPAIGNING = [
   scenario('an acquisition is applied while it is being retried', async (on) => {
     const a = on.node('a');
     const scripts = [
-      { landsAfterMs: 900, answers: false }, // the call gives up after 750 ms
+      { landsAfterMs: 900, answers: false, breaksAfterMs: 700 }, // before it would be hedged
       { landsAfterMs: 300, answers: true },
     ];
     a.store.script = (kind) => (kind === 'acquire' ? scripts.shift() : undefined);

@@ -36,6 +36,19 @@ export const SLOW = [
     await on.pass(2 * LEASE_MS);
   }),
 
+  scenario('a slow read shows that an acquisition has won', async (on) => {
+    const a = on.candidate('a');
+    a.store.script = (kind) => {
+      if (kind === 'acquire') return { landsAfterMs: 1, answers: false, breaksAfterMs: 2 };
+      if (kind === 'renew') return { answers: false };
+      const isReadBack = kind === 'read' && on.table.record !== undefined;
+      return isReadBack ? { landsAfterMs: 1, answers: true, answersAfterMs: 0.3 * LEASE_MS } : undefined;
+    };
+    await on.until('a holds the record', () => on.table.record?.holder === 'a');
+    on.candidate('b');
+    await on.pass(3 * LEASE_MS);
+  }),
+
   scenario('work that never stops after a close', async (on) => {
     const { a } = await campaigner(on);
     const b = on.candidate('b');
