@@ -10,7 +10,7 @@ import { describe, expect } from 'vitest';
 import { type AgentOptions, startAgent } from '../../../lib/http/agent/agent.js';
 import { ignoreStalls } from '../../support/ignore-stalls.js';
 import { LONG_TIMINGS, type Scene, test } from '../../support/scene.js';
-import { until } from '../../support/until.js';
+import { sleep, until } from '../../support/until.js';
 import { agentHost } from './hosts.js';
 
 ignoreStalls();
@@ -176,10 +176,10 @@ describe.concurrent('managed candidates', () => {
       else await scene.candidate(LONG_TIMINGS).election.challenge();
       await until('the stop', async () => !(await program.leadership()).body.held);
       const stoppedAt = performance.now();
-      await until('more than a lease', async () => {
+      while (performance.now() - stoppedAt < 7_000) {
         expect((await program.leadership()).body).toMatchObject({ held: false, finishMs: expect.any(Number) });
-        return performance.now() - stoppedAt > 7_000;
-      });
+        await sleep(100);
+      }
       expect(await scene.item()).toMatchObject({ term: { N: '1' }, holder: expect.anything() });
       expect((await program.post('leadership/resign')).body.released).toBe(true);
     },
@@ -191,10 +191,12 @@ describe.concurrent('managed candidates', () => {
     await program.campaign({ drainMs: 1_000 });
     await program.lead();
     await scene.candidate(LONG_TIMINGS).election.challenge();
+    const granted: number[] = [];
     await until('the release', async () => {
-      expect((await program.leadership()).body.finishMs ?? 0).toBeLessThanOrEqual(1_000);
+      granted.push((await program.leadership()).body.finishMs ?? 0);
       return (await scene.item())?.holder === undefined;
     });
+    expect(Math.max(...granted)).toBeLessThanOrEqual(1_000);
   });
 
   test('reports NoCandidate before a campaign', async ({ scene }) => {
