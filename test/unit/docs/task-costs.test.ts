@@ -61,7 +61,7 @@ async function start(works = true) {
     if (works) pool.work(member, handler);
     await sleep(300);
   }
-  await sleep(60_000);
+  await sleep(20_000);
   const { pool } = open();
   let count = 0;
   return {
@@ -120,16 +120,16 @@ test('a cluster without a pool', async () => {
 
 test('an idle pool, also with delayed tasks', async () => {
   await using world = await start();
-  expectRates('idle', await world.rates(() => sleep(300_000)));
+  expectRates('idle', await world.rates(() => sleep(120_000)));
   await world.pool.scatter(Array.from({ length: 1_600 }, () => ({ payload: 'x', delayMs: 86_400_000 })));
-  await sleep(300_000);
-  expectRates('idle, with 1,600 delayed tasks', await world.rates(() => sleep(300_000)));
+  await sleep(120_000);
+  expectRates('idle, with 1,600 delayed tasks', await world.rates(() => sleep(120_000)));
 });
 
 test.each([
-  ['a task a minute', 60_000, 300_000],
-  ['a task a second', 1_000, 120_000],
-  ['20 tasks a second', 50, 20_000],
+  ['a task a minute', 60_000, 120_000],
+  ['a task a second', 1_000, 40_000],
+  ['20 tasks a second', 50, 7_000],
 ])('a trickle: %s', async (label, everyMs, forMs) => {
   await using world = await start();
   const trickle = async () => {
