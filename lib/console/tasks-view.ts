@@ -18,7 +18,8 @@ export interface TasksQuery {
 type RawTask = TaskView<JsonText, JsonText>;
 type TaskRow = Pick<TaskView, 'key' | 'endedAt' | 'error' | 'retries'>;
 
-interface TaskDetails extends Pick<TaskView, 'state' | 'endedAt' | 'worker' | 'tries' | 'deaths' | 'retries'> {
+interface TaskDetails
+  extends Pick<TaskView, 'state' | 'dueAt' | 'endedAt' | 'worker' | 'tries' | 'deaths' | 'retries'> {
   /** The payload, the error and so on. `at` is epoch ms. */
   readonly texts: readonly { readonly title: string; readonly text: string; readonly at?: number | undefined }[];
 }
@@ -60,7 +61,7 @@ export function detailsOf(task: RawTask, withData: boolean): TaskDetails {
     })),
   ];
   return {
-    ...{ state, tries, deaths, worker: worker && plainText(worker) },
+    ...{ state, dueAt: task.dueAt, tries, deaths, worker: worker && plainText(worker) },
     ...(endedAt !== undefined && { endedAt }),
     ...(retries !== undefined && { retries }),
     texts: all.flatMap(({ text, ...rest }) => (text === undefined ? [] : { ...rest, text: visible(text) })),

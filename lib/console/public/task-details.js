@@ -17,9 +17,10 @@ export function showTask(key, task) {
   byId('details').replaceChildren(...(note === undefined ? detailsOf(task) : [element('p', {}, note)]));
 }
 
-function detailsOf({ state, endedAt, worker, tries, deaths, retries, texts }) {
+function detailsOf({ state, dueAt, endedAt, worker, tries, deaths, retries, texts }) {
   const facts = [
     ['State', state === 'open' ? (worker === undefined ? 'waiting' : 'running') : state],
+    ['Due', dueAt && moment(dueAt)],
     ['Ended', endedAt && moment(endedAt)],
     ['Worker', worker],
     ['Failed tries', tries],

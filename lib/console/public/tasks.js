@@ -59,7 +59,8 @@ function showSummary(view, now, trouble) {
   const isKnown = trouble === undefined && view !== undefined;
   byId('summary').dataset.state = !isKnown ? 'unknown' : failures ? 'vacant' : 'led';
   setText(byId('headline'), isKnown ? headline : seen);
-  const meaning = 'The handler of a failed task threw. The workers of a dead task crashed. Both wait for a retry.';
+  const meaning =
+    'The handler of a failed task threw. The workers of a dead task crashed. Neither runs again until you retry it.';
   setText(byId('why'), trouble ?? (failures && meaning));
   if (view === undefined) return;
   for (const state of ['open', 'failed', 'dead']) setText(byId(`count-${state}`), countOf(view.counts, state));
@@ -99,7 +100,8 @@ function rowOf({ key, endedAt, error = '–', retries = 0 }, id) {
     go({ key });
   });
   const retry = element('button', { type: 'button', className: 'quiet', ariaLabel: `Retry ${key}` }, 'Retry');
-  onPress(retry, () => act({ action: 'retry', key, retries }));
+  // The second click of a double click would hit the next task, whose row has moved up.
+  onPress(retry, ({ detail }) => detail > 1 || act({ action: 'retry', key, retries }));
   const cells = [endedAt === undefined ? '–' : moment(endedAt), error, retry].map((one) => element('td', {}, one));
   const line = element('tr', {}, element('th', { scope: 'row' }, link), ...cells);
   line.dataset.id = id;
@@ -108,7 +110,7 @@ function rowOf({ key, endedAt, error = '–', retries = 0 }, id) {
 
 /** A button that has the focus is only marked as disabled, and still receives clicks. */
 function onPress(button, then) {
-  button.addEventListener('click', () => button.ariaDisabled === 'true' || then());
+  button.addEventListener('click', (event) => button.ariaDisabled === 'true' || then(event));
 }
 
 async function act(action) {

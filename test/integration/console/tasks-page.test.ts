@@ -142,6 +142,7 @@ describe.skipIf(chromium === undefined)('the page of tasks', () => {
     await waitForText(page, '#details', 'Earlier outcome: failed');
     expect(await pool.get(KEY)).toMatchObject({ state: 'open', retries: 1 });
 
+    await page.locator('#list button:enabled').first().dispatchEvent('click', { detail: 2 }); // ends a double click
     await page.click('#retry-all');
     await page.click('#confirm [value="cancel"]');
     await page.click('#retry-all');
