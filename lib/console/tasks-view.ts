@@ -2,7 +2,7 @@
 import type { JsonText } from '../base/json-text.js';
 import { escapeInvisible, plainText } from '../base/plain-text.js';
 import type { RetryableState, TaskCounts, TaskView } from '../workforce/index.js';
-import { failureLines } from '../workforce/tasks/failure.js';
+import { errorLines } from '../workforce/tasks/failure.js';
 
 /** What the page asks for: one page of a list, and optionally one task. */
 export interface TasksQuery {
@@ -47,16 +47,16 @@ export const rowOf = ({ key, endedAt, error, retries }: RawTask): TaskRow => ({
 });
 
 export function detailsOf(task: RawTask, withData: boolean): TaskDetails {
-  const { state, endedAt, worker, tries, deaths, retries, payload, value, error, earlier = [] } = task;
+  const { state, endedAt, worker, tries, deaths, retries, payload, value, progress, earlier = [] } = task;
   const shown = (json: JsonText | undefined) => json && (withData ? json.text : 'Hidden on the read-only page.');
   const all: { title: string; text: string | undefined; at?: number | undefined }[] = [
-    { title: state === 'open' || state === 'done' ? 'Last error' : 'Error', text: error },
-    { title: 'Thrown', text: failureLines(task.failure).join('\n') || undefined },
+    { title: state === 'open' ? 'Last error' : 'Error', text: errorLines(task).join('\n') || undefined },
+    { title: 'Progress', text: shown(progress as JsonText | undefined) },
     { title: 'Result', text: shown(value) },
     { title: 'Payload', text: shown(payload) },
     ...earlier.toReversed().map((one) => ({
       title: `Earlier outcome: ${one.state}`,
-      text: one.error ?? 'No error was recorded.',
+      text: errorLines(one).join('\n') || 'No error was recorded.',
       at: one.endedAt,
     })),
   ];

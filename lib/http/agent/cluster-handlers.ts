@@ -137,6 +137,10 @@ export function agentClusters(table: ApiTable, settings: ClusterSettings, closin
         const request: RequestOf<'ClaimQuery'> = queryOf(c, ROUTES.claimed.query);
         return c.json((await working(c, request.program)).state(keyOf(c), request));
       },
+      progress: async (c) => {
+        const request: RequestOf<'Progress'> = await bodyKeeping(c, ROUTES.progress.body, 'progress');
+        return c.json((await working(c, request.program)).progress(keyOf(c), request));
+      },
       complete: async (c) => {
         const request: RequestOf<'Complete'> = await bodyKeeping(c, ROUTES.complete.body, 'value');
         return c.json(await (await working(c, request.program)).complete(keyOf(c), request));
@@ -173,10 +177,11 @@ async function taskOf(pool: Workforce, key: string, until: AbortSignal | undefin
   }
 }
 
-const taskBody = ({ key, state, result, error, tries }: TaskRecord): ResponseOf<'TaskState'> => ({
+const taskBody = ({ key, state, result, error, tries, progress }: TaskRecord): ResponseOf<'TaskState'> => ({
   key,
   state,
   ...(result !== undefined && { value: unparsed(result) }),
   ...(error !== undefined && { error }),
   tries,
+  ...(progress !== undefined && state !== 'done' && { progress: unparsed(progress) }),
 });

@@ -1,6 +1,7 @@
 /** Request and response schemas for clusters and task pools. Those for elections are in `api/schemas.ts`. */
 import * as z from 'zod';
 import { isPlain, PLAIN_TEXT_RULE } from '../../base/plain-text.js';
+import { YEAR_MS } from '../../workforce/tasks/policy.js';
 import {
   candidateId,
   inQuery,
@@ -75,8 +76,10 @@ export const MembershipQuery = z.strictObject({ program });
 export const MemberSet = z.strictObject({ program, ...Details });
 export const Leave = z.strictObject({ program });
 
-const traceparent = z.string().optional().describe("The submitter's W3C trace context");
-const tracestate = z.string().optional().describe('Goes with `traceparent`');
+const traceContext = {
+  traceparent: z.string().optional().describe("The submitter's W3C trace context"),
+  tracestate: z.string().optional().describe('Its vendor data'),
+};
 
 export const Submit = z.strictObject({
   payload: z.unknown().describe("The task's input: any JSON of at most 8192 bytes"),
@@ -90,18 +93,21 @@ export const Submit = z.strictObject({
     .optional()
     .describe('The task is dead after this many workers have died running it. Default 5'),
   backoff: z
-    .strictObject({
-      initialMs: whole(0).optional().describe('The first delay. Default 1000'),
-      factor: z.number().optional().describe('Multiplies each further delay: 1 to 100. Default 2'),
-      maxMs: whole(0).optional().describe('The longest delay. Default 300000'),
-    })
+    .strictObject(
+      {
+        initialMs: whole(0).optional().describe('The first delay. Default 1000'),
+        factor: z
+          .number({ error: 'a number from 1 to 100' })
+          .optional()
+          .describe('Multiplies each further delay. Default 2'),
+        maxMs: whole(0).optional().describe('The longest delay. Default 300000'),
+      },
+      { error: 'an object' },
+    )
     .optional()
-    .describe('The delays between tries. If neither this nor `maxTries` is given: 1, 3, 9 and 27 s'),
-  retentionMs: whole(60_000)
-    .optional()
-    .describe('For how long the finished task is kept, up to a year. Default: a week'),
-  traceparent,
-  tracestate,
+    .describe('The delays between tries. Default: 1, 3, 9 and 27 s; or, with `maxTries`, 1 s doubling'),
+  retentionMs: whole(60_000, YEAR_MS).optional().describe('How long the finished task is kept. Default a week'),
+  ...traceContext,
 });
 export const TaskQuery = z.strictObject({
   waitMs: inQuery(waitMs).optional().describe('How long to wait for the task to finish. Default 0'),
@@ -139,10 +145,15 @@ export const Complete = z.strictObject({
 export const Fail = z.strictObject({
   ...ofClaim,
   error: z.string().optional().describe('The reason. The first 400 characters are kept'),
-  retry: z.boolean().optional().describe('False fails the task at once, however many tries are left. Default true'),
-  retryAfterMs: whole(0, 366 * 86_400_000)
+  retry: z
+    .boolean({ error: 'true or false' })
     .optional()
-    .describe('The delay before the next try, instead of the backoff'),
+    .describe('False fails the task now, however many tries are left. Default true'),
+  retryAfterMs: whole(0, YEAR_MS).optional().describe('The delay before the next try, instead of the backoff'),
+});
+export const Progress = z.strictObject({
+  ...ofClaim,
+  progress: z.unknown().describe('Any JSON of at most 1024 bytes'),
 });
 
 const Member = z
@@ -210,16 +221,21 @@ export const Submitted = z
 const taskState = z.enum(['open', 'done', 'failed', 'dead', 'cancelled']);
 const epochMs = (what: string) => z.number().describe(`${what}, in epoch ms`);
 
-const failure = z
-  .strictObject({
+const progress = z.unknown().optional().describe('What its worker last reported, unless the task is done');
+
+const Failure = z
+  .object({
     name: z.string(),
     message: z.string(),
     code: z.string().optional(),
-    cause: z.unknown().optional().describe('Of the same form'),
-    errors: z.array(z.unknown()).optional().describe('The parts of an aggregate error, of the same form'),
+    get cause() {
+      return Failure.optional();
+    },
+    get errors() {
+      return z.array(Failure).optional().describe('The parts of an aggregate error');
+    },
   })
-  .optional()
-  .describe('The details of `error`');
+  .meta({ id: 'Failure' });
 
 const TaskDetails = z
   .strictObject({
@@ -235,16 +251,16 @@ const TaskDetails = z
     payload: z.unknown(),
     value: z.unknown().optional().describe('The result, if the task is done'),
     error: z.string().optional().describe('The error of the last failed try'),
-    failure,
-    progress: z.unknown().optional().describe('What its handler last reported'),
-    traceparent,
+    failure: Failure.optional(),
+    progress,
+    traceparent: traceContext.traceparent,
     retries: z.int().optional().describe('How often it has been retried explicitly. Absent if never'),
     earlier: z
       .array(
         z.object({
           state: retryableState,
           error: z.string().optional(),
-          failure,
+          failure: Failure.optional(),
           tries: z.int(),
           endedAt: epochMs('When it failed or died').optional(),
           retriedAt: epochMs('When it was retried'),
@@ -294,6 +310,7 @@ export const TaskState = z
     value: z.unknown().optional().describe('The result, if the task is done'),
     error: z.string().optional().describe('The error of the last failed try'),
     tries: z.int().describe('The number of failed tries'),
+    progress,
     details: TaskDetails.optional(),
   })
   .meta({ id: 'Task' });
@@ -317,10 +334,9 @@ export const Claimed = z
         claim: z.string().describe('The claim id, for later requests'),
         payload: z.unknown(),
         tries: z.int().describe('The number of failed tries so far'),
-        traceparent,
-        tracestate,
         token: z.int().describe('The fencing token, which increases whenever the task changes workers'),
         remainingMs: heldMs,
+        ...traceContext,
       })
       .optional()
       .describe('Absent if no task became available within `waitMs`'),
@@ -347,6 +363,7 @@ export const NAMED_OF_CLUSTERS = {
   Left,
   Submitted,
   TaskState,
+  Failure,
   TaskDetails,
   Tasks,
   TaskCounts,

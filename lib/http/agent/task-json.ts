@@ -10,7 +10,7 @@ import { bodyWithText } from '../api/request-parsing.js';
 export async function bodyKeeping<S extends z.ZodObject>(
   c: Context,
   schema: S,
-  field: 'payload' | 'value',
+  field: 'payload' | 'value' | 'progress',
 ): Promise<z.output<S>> {
   const { body, text } = await bodyWithText(c, schema);
   const json = jsonMembers(text).get(field);

@@ -15,7 +15,7 @@ import type { Worker, Workforce } from '../../workforce/index.js';
 import type { Task } from '../../workforce/tasks/claim.js';
 import { jsonText } from '../../workforce/tasks/dynamodb.js';
 import { NonRetryableError, ReleaseTask, RetryAfterError } from '../../workforce/tasks/handler-errors.js';
-import { Problem } from '../api/problem.js';
+import { invalid, Problem } from '../api/problem.js';
 import type { RequestOf, ResponseOf } from '../api/routes.js';
 import type { ClientLiveness } from './client-liveness.js';
 import { openPool } from './served-clusters.js';
@@ -60,6 +60,13 @@ class TaskClaim {
   }
 }
 
+/** The error that a handler would throw for this request. */
+function errorOf({ error = 'The program gave no reason.', retry = true, retryAfterMs }: RequestOf<'Fail'>): Error {
+  if (retryAfterMs === undefined) return retry ? new Error(error) : new NonRetryableError(error);
+  if (!retry) throw invalid('`retryAfterMs`', 'omitted if `retry` is false', retryAfterMs);
+  return new RetryAfterError(retryAfterMs, error);
+}
+
 /** One client's claims in one pool. */
 export class AgentClaims {
   /** The current claim, and the previous one, whose completion the client may retry. */
@@ -99,22 +106,18 @@ export class AgentClaims {
     claimed.taken.set();
     const { key, payloadJson, tries, fence, traceparent, tracestate } = claimed.task;
     const payload = new JsonText(payloadJson);
-    return {
-      task: {
-        key,
-        claim: claimed.id,
-        payload,
-        tries,
-        traceparent,
-        tracestate,
-        token: fence.token,
-        remainingMs: claimed.grant(),
-      },
-    };
+    const task = { key, claim: claimed.id, payload, tries, token: fence.token };
+    return { task: { ...task, remainingMs: claimed.grant(), traceparent, tracestate } };
   }
 
   state(key: string, { claim }: RequestOf<'ClaimQuery'>): ResponseOf<'ClaimState'> {
     return { key, remainingMs: this.#of(key, claim).grant() };
+  }
+
+  progress(key: string, { claim, progress }: RequestOf<'Progress'>): ResponseOf<'ClaimState'> {
+    const claimed = this.#of(key, claim);
+    claimed.task.progress(progress);
+    return { key, remainingMs: claimed.grant() };
   }
 
   /** Resolves when the result has been recorded or rejected. */
@@ -134,14 +137,10 @@ export class AgentClaims {
   }
 
   fail(key: string, request: RequestOf<'Fail'>): ResponseOf<'Ended'> {
-    const { claim, error: reason = 'The program gave no reason.', retry, retryAfterMs } = request;
-    const claimed = this.#of(key, claim);
+    const error = errorOf(request);
+    const claimed = this.#of(key, request.claim);
     const accepted = !claimed.task.signal.aborted;
-    if (retry === false) claimed.end({ error: new NonRetryableError(reason) });
-    else
-      claimed.end({
-        error: retryAfterMs === undefined ? new Error(reason) : new RetryAfterError(retryAfterMs, reason),
-      });
+    claimed.end({ error });
     return { key, accepted };
   }
 

@@ -83,6 +83,13 @@ export function failureLines(failure: TaskFailure | undefined): string[] {
   return lines.join() === `Error: ${failure?.message}` ? [] : lines;
 }
 
+/** The details of a task's failure, or else its `error`. */
+export function errorLines(task: Pick<TaskRecord, 'error'> & { readonly failure?: TaskFailure | undefined }): string[] {
+  const lines = failureLines(task.failure);
+  const message = task.failure?.message || task.error;
+  return lines.length > 0 || message === undefined ? lines : [message];
+}
+
 /** Includes the number of the try, because a worker of release eca13c7 replaces `error` and leaves this attribute. */
 export const encodeFailure = (tries: number, failure: TaskFailure): string => JSON.stringify({ tries, ...failure });
 

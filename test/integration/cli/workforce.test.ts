@@ -122,7 +122,9 @@ describe('without a worker', () => {
   test('failed tasks are counted, listed, shown and retried', async ({ scene }) => {
     const { cluster, pool, title } = await poolOf(scene);
     const keys = await pool.scatter(['a', 'b', 'c'].map((key) => ({ key, payload: [key], maxTries: 1 })));
-    const worker = pool.work(await cluster.join({ id: 'ada' }), () => Promise.reject(new Error('no paper')));
+    const part = Object.assign(new Error('tray 1'), { code: 'EMPTY' });
+    const error = new Error('no paper', { cause: new AggregateError([part]) });
+    const worker = pool.work(await cluster.join({ id: 'ada' }), () => Promise.reject(error));
     await until('three failures', async () => (await pool.counts()).failed === 3);
     await worker.close();
 
@@ -153,7 +155,7 @@ describe('without a worker', () => {
       err: expect.stringMatching(/^made .* it is open.*\n.* has no task "none"/),
     });
     expect((await tenure(scene, ['task', 'show', title, 'a'])).out).toMatch(
-      /state +waiting.*earlier +failed at .*: no paper\n/s,
+      /state +waiting.*earlier +failed at .*Error: no paper\n +caused by AggregateError\n +Error \(EMPTY\): tray 1\n/s,
     );
     expect(await tenure(scene, ['task', 'retry', title, '--failed', '--dead', '--json'])).toEqual({
       code: 0,

@@ -85,6 +85,9 @@ describe.skipIf(chromium === undefined)('the page of tasks', () => {
     expect(new URL(page.url()).searchParams.get('key')).toBe(KEY);
     expect(await page.locator('main img').count()).toBe(0);
 
+    await page.locator('#list a').nth(1).click();
+    await waitForText(page, '#details', 'Error: The mail server is away\n  caused by Error: connect ECONNREFUSED');
+
     await page.click('#older');
     await until('the second page', async () => (await page.locator('#list tbody tr').count()) === 2);
     await page.click('#states [value="dead"]');

@@ -246,19 +246,56 @@ describe.concurrent('a cluster', () => {
     expect(await pool.result('bad')).toMatchObject({ state: 'failed', error: 'no paper' });
   });
 
+  test('lets a client report progress, and decide when a task is retried', async ({ scene }) => {
+    const { host, pool, path, join, claim } = await programsOf(scene);
+    await pool.submit(0, { delayMs: 3_600_000 });
+    const tasks = `${path}/pools/sums/tasks`;
+    const traceparent = '00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01';
+    const options = { key: 'a', payload: 1, traceparent, backoff: { initialMs: 3_600_000 }, retentionMs: 86_400_000 };
+    expect((await host.ask('POST', tasks, options)).body.created).toBe(true);
+    const program = await join(600_000);
+    const send = async (route: string, task: { key: string; claim: string }, body: object) =>
+      (await host.ask('POST', `${tasks}/${task.key}/${route}`, { program, claim: task.claim, ...body })).body;
+
+    const first = await claim(program);
+    expect(first).toMatchObject({ key: 'a', traceparent });
+    expect((await send('progress', first, { progress: 'x'.repeat(1_024) })).code).toBe('RecordTooLarge');
+    expect((await send('progress', first, { progress: { page: 3 } })).remainingMs).toBeGreaterThan(0);
+    await until('the progress', async () => (await host.ask('GET', `${tasks}/a`)).body.progress?.page === 3);
+    for (const bad of [{ retry: false, retryAfterMs: 1 }, { retryAfterMs: -1 }, { retry: 'no' }]) {
+      expect((await send('fail', first, bad)).code).toBe('BadOption');
+    }
+    await send('fail', first, { error: 'over quota', retryAfterMs: 0 }); // instead of the backoff of an hour
+    const second = await claim(program);
+    expect(second).toMatchObject({ key: 'a', tries: 1 });
+    await send('fail', second, { error: 'no such address', retry: false });
+    expect(await pool.result('a')).toMatchObject({ state: 'failed', error: 'no such address', tries: 2 });
+    expect((await host.ask('GET', `${tasks}/a?details=true`)).body.details).toMatchObject({
+      failure: { name: 'NonRetryableError' },
+      traceparent,
+    });
+  });
+
   test('counts, lists, shows and retries failed tasks', async ({ scene }) => {
     const { host, pool, path } = await programsOf(scene);
     const ask = async (method: 'GET' | 'POST', route: string, body?: object) =>
       (await host.ask(method, `${path}/pools/sums/${route}`, body)).body;
     const keys = await pool.scatter(['a/1', 'b', 'c'].map((key) => ({ key, payload: { key }, maxTries: 1 })));
-    const worker = pool.work(await clusterOf(scene).join({ id: 'ada' }), () => Promise.reject(new Error('no paper')));
+    const error = new Error('no paper', { cause: new AggregateError([new Error('tray 1')]) });
+    const worker = pool.work(await clusterOf(scene).join({ id: 'ada' }), () => Promise.reject(error));
     await until('three failures', async () => (await ask('GET', 'counts')).failed === 3);
     await worker.close();
 
     const first = await ask('GET', 'tasks?state=failed&max=2');
     const second = await ask('GET', `tasks?state=failed&max=2&cursor=${first.cursor}`);
     expect([...first.tasks, ...second.tasks].map(({ key }) => key).sort()).toEqual(keys);
-    const failed = { state: 'failed', error: 'no paper', tries: 1 };
+    const cause = { name: 'AggregateError', message: '', errors: [{ name: 'Error', message: 'tray 1' }] };
+    const failed = {
+      state: 'failed',
+      error: 'no paper',
+      failure: { name: 'Error', message: 'no paper', cause },
+      tries: 1,
+    };
     expect(second).toEqual({ tasks: [expect.objectContaining({ ...failed, worker: 'ada' })], malformed: [] });
     expect(await ask('GET', 'tasks?state=dead')).toEqual({ tasks: [], malformed: [] });
     for (const query of ['state=done', 'max=0', 'cursor=nonsense', `state=dead&cursor=${first.cursor}`]) {

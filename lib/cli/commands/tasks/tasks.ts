@@ -5,7 +5,7 @@ import { show } from '../../../base/errors.js';
 import type { JsonText } from '../../../base/json-text.js';
 import { plainText } from '../../../base/plain-text.js';
 import type { EarlierOutcome, RetryableState, TaskView } from '../../../workforce/index.js';
-import { failureLines } from '../../../workforce/tasks/failure.js';
+import { errorLines } from '../../../workforce/tasks/failure.js';
 import type { CommandCall, ToAction } from '../../command.js';
 import { EXIT } from '../../failure.js';
 import { parseCount } from '../../option-values.js';
@@ -143,21 +143,7 @@ function showOne(call: CommandCall<object>): Promise<number> {
 }
 
 function linesOf(task: TaskView<JsonText, JsonText>): string[] {
-  const {
-    key,
-    state,
-    dueAt,
-    worker,
-    tries,
-    deaths,
-    payload,
-    value,
-    error,
-    endedAt,
-    group,
-    retries,
-    earlier = [],
-  } = task;
+  const { key, state, dueAt, worker, tries, deaths, payload, value, endedAt, group, retries, earlier = [] } = task;
   const [how, forMs] = progressOf(task);
   const facts: [string, string | undefined][] = [
     ['state', state === 'open' ? `${how}, ${forMs}` : state],
@@ -170,10 +156,10 @@ function linesOf(task: TaskView<JsonText, JsonText>): string[] {
     ['payload', payload.text],
     ['result', value?.text],
     ['progress', (task.progress as JsonText | undefined)?.text],
-    ['error', error],
-    ...failureLines(task.failure).map((line, at): [string, string] => [at === 0 ? 'thrown' : '', line]),
+    ...labelled('error', errorLines(task)),
+    ['trace', task.traceparent],
     ['retried', retries === undefined ? undefined : `${retries} times`],
-    ...earlier.toReversed().map((outcome): [string, string] => ['earlier', describeEarlier(outcome)]),
+    ...earlier.toReversed().flatMap((outcome) => labelled('earlier', earlierLines(outcome))),
   ];
   return [
     plainText(key),
@@ -181,8 +167,13 @@ function linesOf(task: TaskView<JsonText, JsonText>): string[] {
   ];
 }
 
-const describeEarlier = ({ state, endedAt, error }: EarlierOutcome): string =>
-  `${state}${endedAt === undefined ? '' : ` at ${formatTime(endedAt)}`}${error === undefined ? '' : `: ${error}`}`;
+const labelled = (name: string, lines: readonly string[]) =>
+  lines.map((line, at): [string, string] => [at === 0 ? name : '', line]);
+
+function earlierLines(outcome: EarlierOutcome): string[] {
+  const { state, endedAt } = outcome;
+  return [endedAt === undefined ? state : `${state} at ${formatTime(endedAt)}`, ...errorLines(outcome)];
+}
 
 function cancel(call: CommandCall<object>): Promise<number> {
   const { args, options, print, note, json } = call;
