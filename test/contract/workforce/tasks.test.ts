@@ -197,6 +197,35 @@ function contract(given: () => { client: Sender; tableName: string }): void {
     }
   });
 
+  test('failed tasks are paged in both directions, and a retry applies once', async () => {
+    const dueKeys = ['a', 'a b', 'é'].map((key) => dueOf(1, NOW, key));
+    for (const due of dueKeys) {
+      const { key } = readDue(due);
+      await tasks.submit(key, submission(key));
+      await claimOf(key, 5);
+      expect((await tasks.progress(key, `${key}-5`, '50')).task?.progress).toBe('50');
+      await tasks.end(key, `${key}-5`, { state: 'failed', error: 'gone', tries: 5, due, ...EXPIRES });
+    }
+    await until('the index to include them', async () => (await tasks.page('failed', { max: 9 })).length === 3);
+    expect(await tasks.page('failed', { after: dueKeys[0], max: 1 })).toEqual([dueKeys[1]]);
+    expect(await tasks.page('failed', { after: dueKeys[2], max: 9, lastFirst: true })).toEqual([
+      dueKeys[1],
+      dueKeys[0],
+    ]);
+    const seen = (await tasks.read('a'))!;
+    const reopening = { by: 'again', lane: 0, due: dueOf(2, NOW + 1, 'a'), retries: 1, earlier: '[]' };
+    const { task } = await tasks.reopen(seen, reopening);
+    expect(task).toMatchObject({ state: 'open', tries: 0, claims: 0, token: 5, retries: 1 });
+    for (const late of [
+      tasks.reopen(seen, reopening),
+      tasks.progress('a', 'a-5', '99'),
+      tasks.end('a', 'a-5', { state: 'done', ...EXPIRES }),
+      claimOf('a', 5),
+    ]) {
+      expect(await late).toEqual({ applied: false, task });
+    }
+  });
+
   test('dead tasks leave their lane, and are listed newest first', async () => {
     for (const [at, key] of ['a', 'b', 'c'].entries()) {
       await tasks.submit(key, submission(key));

@@ -96,7 +96,7 @@ test('a result that cannot be stored ends the task without a value, and says why
   expect(errors.map(({ code }) => code)).toEqual(['BadOption', 'BadOption', 'RecordTooLarge']);
 });
 
-test('progress is stored about once per poll, and only while the claim lasts', async () => {
+test('progress is stored about once per poll', async () => {
   const { sim, pool, wait } = await scene(async ({ progress }) => {
     for (let n = 1; n <= 2_000; n += 1) await wait(10).then(() => progress({ n: Math.min(n, 500) }));
   });
