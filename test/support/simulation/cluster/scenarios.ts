@@ -175,6 +175,7 @@ const SCENARIOS = [
 
   scenario('a registrar crashes while logging a leave', async () => {
     const [sim, a, b, c] = await cluster(3);
+    sim.table.minKeptMs = 0; // an early deletion must show as a wrong leave
     a!.script = (what) => {
       if (what !== 'append') return undefined;
       sim.kill(a!);
