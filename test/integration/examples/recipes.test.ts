@@ -11,14 +11,15 @@ import { until } from '../../support/until.js';
 ignoreStalls();
 
 test('each example behaves as documented', async () => {
-  const { client, tableName, endpoint } = await freshTable();
+  const { client, tableName, endpoint, item } = await freshTable();
+  const tokenOf = async (election: string) => Number((await item(election))!.term!.N);
   for (const [name, value] of Object.entries(engineEnv(endpoint))) vi.stubEnv(name, value);
   const documents = DynamoDBDocumentClient.from(client);
 
   await examples.oneAtATime(tableName, documents, tableName);
   const Key = { pk: 'invoice#17', sk: 'x' };
   const { Item } = await documents.send(new GetCommand({ TableName: tableName, Key, ConsistentRead: true }));
-  expect(Item).toEqual({ ...Key, total: 30, 'fence:mutex.invoices': 1 });
+  expect(Item).toEqual({ ...Key, total: 30, 'fence:mutex.invoices': await tokenOf('mutex.invoices') });
 
   let isAtWork = false;
   const end = new AbortController();
@@ -35,7 +36,7 @@ test('each example behaves as documented', async () => {
   expect(await examples.fiveAtATime(tableName, async () => 'an answer')).toBe('an answer');
   const tokens: number[] = [];
   const prices = { read: async () => tokens, write: async (token: number) => void tokens.push(token) };
-  expect(await examples.pricesAsAWhole(tableName, prices)).toEqual([1]);
+  expect(await examples.pricesAsAWhole(tableName, prices)).toEqual([await tokenOf('lock.prices')]);
 
   await Promise.all([1, 2, 3].map((shard) => examples.together(tableName, shard)));
   expect(await examples.agreed(tableName, 'a')).toBe('a');
