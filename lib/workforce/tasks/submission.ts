@@ -70,6 +70,7 @@ interface SubmitProgress {
   readonly appending: PoolContext['appending'];
   /** The number of tasks accepted so far. While it rises, the table is throttling rather than unreachable. */
   taken: number;
+  isFirstBatch?: boolean;
 }
 
 /** The number of batches in flight. */
@@ -155,7 +156,7 @@ async function submitInBatches<R>(
   report: (batch: readonly ResolvedTask[], existing: ReadonlySet<string>) => Promise<R[]>,
 ): Promise<R[]> {
   const reports: R[][] = [];
-  const progress = { appending: new Map(context.appending), taken: 0 };
+  const progress = { appending: new Map(context.appending), taken: 0, isFirstBatch: true };
   const resolved = resolveEach(context, tasks);
   // An array is already in memory. Another iterable may be too large for that, so it is validated as it is sent.
   const batches = batchesOf(Array.isArray(tasks) ? await collect(context, resolved) : resolved, MAX_SUBMIT_BATCH);
@@ -216,7 +217,12 @@ async function submitUnordered(
       progress.taken += before - left.size;
     });
   };
+  // A long list would flood the workers with datagrams, and keeps them polling anyway.
+  const announced = progress.isFirstBatch ? [...left].filter(([, { due }]) => readDue(due).waits === '#') : [];
+  progress.isFirstBatch = false;
+  if (announced.length > 0) context.waker.prepare();
   if (left.size > 0) await withRetries(context, send, progress);
+  for (const [key, { lane, due }] of announced) if (!existing.has(key)) await context.waker.notify({ lane, due });
 }
 
 /**

@@ -55,8 +55,13 @@ export class TaskWaker {
     this.#plan = { at, read: this.plans.read().catch(() => undefined) };
   }
 
+  /** Offers a task to this process's workers, or else notifies another. */
   async announce(task: WaitingTask): Promise<void> {
-    if ([...this.local].some((worker) => worker.offer(task))) return;
+    if (![...this.local].some((worker) => worker.offer(task))) await this.notify(task);
+  }
+
+  /** Sends a datagram about a task, if any worker listens. */
+  async notify(task: WaitingTask): Promise<void> {
     const plan = await this.#plan?.read;
     if (plan !== undefined) this.send({ ...task, hops: 0 }, plan, undefined);
   }

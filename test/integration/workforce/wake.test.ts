@@ -35,9 +35,9 @@ async function poolOf(scene: Scene, workers: number) {
     return listed.filter(({ isReady, wakeAt }) => isReady && wakeAt).length === workers && listed;
   });
   /** A worker may not have read the plan that admits it yet, so this tries new tasks until one starts. */
-  const startOne = async () => {
+  const startOne = async (submit = () => pool.submit({}) as Promise<unknown>) => {
     const before = started.length;
-    await until('a task starts', async () => started.length > before || void (await pool.submit({})));
+    await until('a task starts', async () => started.length > before || void (await submit()));
   };
   return { pool, started, startOne, addresses: addresses.map(({ wakeAt }) => wakeAt) };
 }
@@ -48,6 +48,12 @@ describe.concurrent('wake', () => {
     await startOne();
     if (started.length < 2) await startOne();
     expect(new Set(started).size).toBe(2);
+  });
+
+  test('starts a task of a list', async ({ scene }) => {
+    const { pool, started, startOne } = await poolOf(scene, 1);
+    await startOne(() => pool.scatter([{ payload: {} }]));
+    expect(started).toHaveLength(1);
   });
 
   test('a forged datagram starts no ordered task out of turn, and garbage is ignored', async ({ scene }) => {

@@ -40,7 +40,7 @@ export const BIASED_RUN_MUTANTS: readonly Mutant[] = [
     name: 'work begins although the fence was refused',
     breaks: 'to which it never raised the fence',
     patches: [fence("return { is: 'ahead', term: fence.term };", "return { is: 'raised' };")],
-    by: { seeds: 200 },
+    by: { seeds: 3_000 },
   },
   {
     number: 60,
