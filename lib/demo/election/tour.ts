@@ -102,8 +102,9 @@ async function killLeader(context: ElectionTourContext): Promise<void> {
   const victim = await stableLeader(group);
   if (victim.guardian === undefined) return log('skipped: guardians are not available on this machine');
   const killedAt = Date.now();
-  await group.kill(victim);
+  // Logged first, because its successor may be elected before its exit is noticed.
   log(`${victim.id} (process ${victim.pid}), leader of term ${victim.term}, is killed`);
+  await group.kill(victim);
   const { acquiredAt } = await nextLeader(context, victim.term);
   measurements.crashMs = acquiredAt - killedAt;
   await addStandby(context);

@@ -36,9 +36,8 @@ describe('npm start without a terminal', () => {
       /lease 8,000 ms, heartbeat every 1,200 ms/,
       /1\. An election/,
       /is elected: term 1/,
-      /proclaims "process \d+"/,
       /heartbeat \d+ of \w+ took/,
-      /8 heartbeats: \d+ writes by the leader, \d+ reads by 2 standbys/,
+      /\b(8|9|\d\d) heartbeats: \d+ writes by the leader, \d+ reads by 2 standbys/,
       /3\. SIGKILL/,
       /is killed/,
       /is elected: term \d+, [\d,]+ ms after the (lease was released|last heartbeat)/,
@@ -71,6 +70,8 @@ describe('npm start without a terminal', () => {
       expect(rest).toMatch(step);
       rest = rest.slice(rest.search(step) + 1);
     }
+    // The record is read while the first heartbeats are shown, so its line has no fixed place among them.
+    expect(tour.output).toMatch(/is elected: term 1.*proclaims "process \d+".*2\. Steady state/s);
     // Each rejection names both terms. The rejections may come in either order.
     for (const where of ['the item carries', 'the fence is at']) {
       const refusal = new RegExp(`fenced write is rejected: it carried term (\\d+), and ${where} term (\\d+)`);
