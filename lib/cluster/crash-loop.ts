@@ -7,9 +7,11 @@
  */
 import type { MemberEntry } from './member.js';
 
-/** The heartbeat counter keeps an old member whose clock was set back from passing for a new one. */
-const isShortLived = ({ record }: MemberEntry): boolean =>
-  record.renewedAt - record.acquiredAt < record.leaseMs && record.beat * record.renewMs < 2 * record.leaseMs;
+/** An old member whose clock was set back must not pass for a new one, hence the lower bound and the counter. */
+function isShortLived({ record }: MemberEntry): boolean {
+  const livedMs = record.renewedAt - record.acquiredAt;
+  return livedMs >= 0 && livedMs < record.leaseMs && record.beat * record.renewMs < 2 * record.leaseMs;
+}
 
 const missedAt = ({ record }: MemberEntry): number => record.renewedAt + record.renewMs;
 
