@@ -9,7 +9,6 @@ import zookeeper from 'node-zookeeper-client';
 import type { LeaderStatus, TenureError } from 'tenure';
 import { afterAll, beforeAll, describe, expect, inject, test, vi } from 'vitest';
 import { engineEnv } from '../../lib/local/engine/engine.js';
-import { ignoreStalls } from '../support/ignore-stalls.js';
 import { until } from '../support/until.js';
 import { unexplained } from './accepted.js';
 import { workingTree } from './builds.js';
@@ -19,8 +18,6 @@ import { type Deployment, deploymentOf, LEASE_MS, VALUE } from './stored/deploym
 import { readTree, type StoredCell, startGateway } from './stored/gateway.js';
 import { modelOfOutputs, type Outputs, readData, runCommands } from './stored/read.js';
 import { loadTable, type TableDump } from './stored/tables.js';
-
-ignoreStalls();
 
 vi.setConfig({ maxConcurrency: 50 });
 afterAll(() => vi.resetConfig());
