@@ -13,7 +13,7 @@ import { memberKeys } from '../lease/key.js';
 import { sameVersion } from '../lease/record.js';
 import { type ClusterContext, registrarOf } from './context.js';
 import { HeartbeatTracker } from './heartbeat-tracker.js';
-import { isLive, type MemberDetails, type MemberEntry } from './member.js';
+import { isLive, leaseValueOf, type MemberDetails, type MemberEntry } from './member.js';
 
 /** A registration whose lease has been created and renewed once. */
 export interface Registered {
@@ -73,7 +73,7 @@ export class Registration {
 
   async #tryOnce(stop: ReadonlyLatch): Promise<Registered | undefined> {
     const { name, tableName, timings, clock, chance, leaseAt, lent, emitter } = this.context;
-    const value = this.details;
+    const value = leaseValueOf(this.details);
     const incarnation = chance.attempt();
     this.#own.add(incarnation);
     const place = memberKeys(name, this.id, incarnation);
