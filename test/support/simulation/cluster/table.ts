@@ -22,6 +22,12 @@ import type { Scheduler } from '../../../../lib/simulation/kernel/scheduler.js';
 export const NAME = 'shop';
 export const LEASE_MS = 10_000;
 
+/** As in DynamoDB, a reader keeps only the details of a lease's value. */
+function detailsOf(value: unknown): MemberDetails {
+  const { v, ...details } = value as MemberDetails & { v?: number };
+  return details;
+}
+
 /** One member's item. */
 interface Item {
   readonly place: LeaseKeys;
@@ -74,7 +80,7 @@ export class ClusterTable {
     return [...this.#items.values()].flatMap(({ place, id, incarnation, lease, logged, details: last }) => {
       const { record } = lease;
       if (record === undefined) return [];
-      const details = record.value as MemberDetails | undefined;
+      const details = record.value === undefined ? undefined : detailsOf(record.value);
       const member = details && { id, incarnation, joinedAt: record.acquiredAt, ...details };
       const isUnlogged = this.keepsDetails && record.holder === undefined && logged === undefined;
       const ended = isUnlogged && last ? { id, incarnation, joinedAt: record.acquiredAt, ...last } : undefined;
@@ -162,7 +168,7 @@ export class ClusterTable {
 
   #changed(item: Item, was: LeaseRecord | undefined, is: LeaseRecord): void {
     if (is.holder !== undefined) item.heartbeatAt = this.world.now;
-    if (is.holder !== undefined && is.beat > 0) item.details = is.value as MemberDetails;
+    if (is.holder !== undefined && is.beat > 0) item.details = detailsOf(is.value);
     if (is.holder === undefined && is.reason !== 'expired') item.releasedAt ??= this.world.now;
     // A holder that gives up by itself writes a new nonce.
     const isExpired = was?.holder !== undefined && !is.holder && is.reason === 'expired' && is.mark === was.mark;
