@@ -49,7 +49,8 @@ export interface RecipeEffects {
   readonly chance: Random;
 }
 
-export interface RecipeContext extends RecipeEffects {
+/** What a lock needs to queue its callers. */
+export interface LockContext extends RecipeEffects {
   readonly name: string;
   readonly tableName: string;
   readonly id: string;
@@ -57,10 +58,13 @@ export interface RecipeContext extends RecipeEffects {
   readonly pollMs: number;
   readonly gate: Limiter;
   /** The application's client, by which the objects of one lock recognize each other. Undefined for the default one. */
-  readonly givenClient: object | undefined;
+  readonly givenClient?: object | undefined;
+  readonly onError: (error: TenureError) => void;
+}
+
+export interface RecipeContext extends LockContext {
   /** DynamoDB's time in epoch ms, to within minutes even if this machine's clock is wrong. */
   readonly tableTime: () => number;
-  readonly onError: (error: TenureError) => void;
 }
 
 /** For requests that no lease depends on: a read is hedged after half of this. */

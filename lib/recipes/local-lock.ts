@@ -4,7 +4,7 @@
  */
 
 import { processWide } from '../base/process-wide.js';
-import type { RecipeContext } from './context.js';
+import type { LockContext } from './context.js';
 import type { Grant } from './lease.js';
 import type { ReadShare } from './read-share.js';
 import { Turns } from './turns.js';
@@ -64,7 +64,7 @@ const DEFAULT_CLIENT = processWide('local-locks.default-client', () => ({}));
 const locksByClient = processWide('local-locks', () => new WeakMap<object, LocksOfClient>());
 
 /** The state of a lock. Look it up for each call, and add a waiter before yielding: an idle lock may be forgotten. */
-export function localLock({ givenClient, tableName, clock }: RecipeContext, title: string, count: number): LocalLock {
+export function localLock({ givenClient, tableName, clock }: LockContext, title: string, count: number): LocalLock {
   const client = givenClient ?? DEFAULT_CLIENT;
   const locks = locksByClient.get(client) ?? { byName: new Map<string, LocalLock>(), sweepAt: 0 };
   locksByClient.set(client, locks);

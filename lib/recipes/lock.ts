@@ -6,7 +6,7 @@ import { firstOf, onceSet } from '../base/latch.js';
 import { badOption, checkMs } from '../base/option-checks.js';
 import { checkSignal } from '../election/election-calls.js';
 import type { Leadership } from '../election/term/leadership.js';
-import type { RecipeContext } from './context.js';
+import type { LockContext } from './context.js';
 import type { FencedLease, Grant, Lease } from './lease.js';
 import { type LocalLock, localLock } from './local-lock.js';
 import { Waiter } from './waiting.js';
@@ -41,7 +41,7 @@ interface Sharing {
  * name, table and client wait in one queue.
  */
 export class Lock<L extends Lease = FencedLease> {
-  readonly #context: RecipeContext;
+  readonly #context: LockContext;
   readonly #title: string;
   readonly #take: (waiting: Waiter, local: LocalLock) => Promise<Grant | undefined>;
   readonly #Held: new (
@@ -52,7 +52,7 @@ export class Lock<L extends Lease = FencedLease> {
 
   /** @internal Created by the recipes. `take` must return a `Leadership` if `Held` needs one. */
   constructor(
-    context: RecipeContext,
+    context: LockContext,
     title: string,
     take: (waiting: Waiter, local: LocalLock) => Promise<Grant | undefined>,
     Held: new (leadership: Leadership, released: () => void) => L,
@@ -154,7 +154,7 @@ export class Lock<L extends Lease = FencedLease> {
       return { lease, waiting };
     } finally {
       if (grant === undefined) endTurn?.();
-      waiting.endTurn();
+      waiting.turn?.end();
       local.waiters.delete(waiting);
       stop.release();
     }

@@ -101,7 +101,7 @@ export class ReadWriteLock {
     } finally {
       cancel();
       waiting.failure = queued.failure;
-      queued.endTurn();
+      queued.turn?.end();
       local.waiters.delete(queued);
       stop.release();
     }
@@ -122,7 +122,7 @@ export class ReadWriteLock {
       local.reading = { share, clearAt: clock.now().mono };
       return share;
     };
-    await waiting.takeTurn();
+    await waiting.turn?.take();
     // One check for a writer serves all the readers that were queued behind it.
     const isChecked = !waiting.stop.isSet && local.reading !== undefined && local.reading.clearAt > calledAt;
     const queued = isChecked ? local.reading?.share.join(false) : undefined;

@@ -1,6 +1,6 @@
 /** The polling loop that recipes use to wait for other processes. */
 
-import { sleep } from '../base/clock.js';
+import { type Clock, sleep } from '../base/clock.js';
 import { isTenureError, TenureError } from '../base/errors.js';
 import type { ReadonlyLatch } from '../base/latch.js';
 import { backoffMs } from '../base/retry.js';
@@ -12,6 +12,30 @@ import type { Turns } from './turns.js';
 /** After how many consecutive failures a call past its deadline rejects. */
 const MAX_FAILURES = 3;
 
+/** Lets one of the callers in a process poll at a time. */
+class PollingTurn {
+  #end: (() => void) | undefined;
+
+  constructor(
+    private readonly polling: Turns,
+    private readonly clock: Clock,
+    private readonly waiter: Waiter,
+  ) {}
+
+  /** Waits until no other caller polls, or the wait ends. Returns whether it had to wait. */
+  async take(): Promise<boolean> {
+    const { polling, clock, waiter } = this;
+    if (this.#end !== undefined || waiter.leftMs() <= 0) return false;
+    const { isFree } = polling;
+    this.#end = await polling.take(clock, waiter.stop, waiter.leftMs());
+    return !isFree;
+  }
+
+  end(): void {
+    this.#end?.();
+  }
+}
+
 /** The deadline and failure state of one waiting call. */
 export class Waiter {
   /** The last failure, while requests are failing. */
@@ -21,38 +45,26 @@ export class Waiter {
   readonly #until: number;
   /** The first version of each lease observed after the deadline. */
   readonly #seen = new Map<unknown, string>();
-
-  #endTurn: (() => void) | undefined;
+  /** Its turn to poll, if it shares the polling with other callers. */
+  readonly turn?: PollingTurn;
 
   /**
    * @param timeoutMs how long to wait for live holders
    * @param polling shared with the other callers in this process that wait for the same thing
    */
   constructor(
-    private readonly context: RecipeContext,
+    private readonly context: Pick<RecipeContext, 'clock'>,
     readonly stop: ReadonlyLatch,
     timeoutMs = Number.POSITIVE_INFINITY,
-    private readonly polling?: Turns,
+    polling?: Turns,
   ) {
     this.#until = context.clock.now().mono + timeoutMs;
+    if (polling !== undefined) this.turn = new PollingTurn(polling, context.clock, this);
   }
 
   /** The ms until the deadline; zero or less once it has passed. */
   leftMs(): number {
     return this.#until - this.context.clock.now().mono;
-  }
-
-  /** Waits until no other caller polls, or the wait ends. Returns whether it had to wait. */
-  async takeTurn(): Promise<boolean> {
-    const { polling } = this;
-    if (polling === undefined || this.#endTurn !== undefined || this.leftMs() <= 0) return false;
-    const { isFree } = polling;
-    this.#endTurn = await polling.take(this.context.clock, this.stop, this.leftMs());
-    return !isFree;
-  }
-
-  endTurn(): void {
-    this.#endTurn?.();
   }
 
   /**
@@ -103,7 +115,7 @@ export async function pollUntil<T>(
       if (found !== 'again') waiting.failure = undefined;
       if (found !== 'wait' && found !== 'again') return found;
       // Jitter keeps waiters out of step with each other and with the holder.
-      if (found === 'wait' && !(await waiting.takeTurn())) pauseMs = pollMs * (0.5 + chance.unit() / 2);
+      if (found === 'wait' && !(await waiting.turn?.take())) pauseMs = pollMs * (0.5 + chance.unit() / 2);
     } catch (error) {
       if (!isTenureError(error) || (error.code !== 'RequestFailed' && !waiting.keepsTrying)) throw error;
       failures += 1;
