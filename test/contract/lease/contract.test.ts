@@ -220,7 +220,7 @@ const contract =
         const vacancy = { beat: 3, vacatedAt: AT + 1, reason: 'resigned', previous: 'a', transition: 'resigned' };
         expect(await store.resign({ ...by(a), beat: 3, at: AT + 1, successor })).toEqual({
           applied: true,
-          record: { ...rest, ...vacancy, ...(successor && { successor }) },
+          record: { ...rest, ...vacancy, ...(placeOf('any').keepsValue && { value }), ...(successor && { successor }) },
         });
       });
 
