@@ -158,7 +158,7 @@ function linesOf(task: TaskView<JsonText, JsonText>): string[] {
     ['progress', (task.progress as JsonText | undefined)?.text],
     ...labelled('error', errorLines(task)),
     ['trace', task.traceparent],
-    ['retried', retries === undefined ? undefined : `${retries} times`],
+    ['retried', retries === undefined ? undefined : `${retries} ${retries === 1 ? 'time' : 'times'}`],
     ...earlier.toReversed().flatMap((outcome) => labelled('earlier', earlierLines(outcome))),
   ];
   return [
