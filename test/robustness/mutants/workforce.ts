@@ -164,9 +164,9 @@ export const WORKFORCE_MUTANTS: readonly Mutant[] = [
   {
     number: 185,
     name: 'a submission overwrites an existing task',
-    breaks: 'S17',
-    patches: [tasks("when: [absent('pk')],", "when: [either(absent('pk'), absent('nothing'))],")],
-    by: ANSWERS,
+    breaks: 'S16',
+    patches: [tasks("when: [absent('pk')],", "when: [absent('nothing')],")],
+    by: { scenario: 'a task that is submitted again after its end does not run again' },
   },
   {
     number: 186,
@@ -187,7 +187,7 @@ export const WORKFORCE_MUTANTS: readonly Mutant[] = [
     name: 'a task on its last try runs alongside other suspects',
     breaks: 'the others are done',
     patches: [at('lib/workforce/tasks/suspects.ts')('other || isLastTry', 'other && false')],
-    by: KILLER,
+    by: { scenario: 'tasks that always share a worker with a crashing task outlive it' },
   },
   {
     number: 189,

@@ -141,6 +141,31 @@ const SCENARIOS = [
     );
   }),
 
+  scenario('tasks that always share a worker with a crashing task outlive it', async () => {
+    const [sim, a] = await workforceOf(1, { concurrency: 5 });
+    const others = ['t0', 't1', 't2', 't3'];
+    void sim.submit(a!, 'killer', { kills: true, killsAfterMs: 10_000 });
+    for (const key of others) void sim.submit(a!, key, { takesMs: 20_000 });
+    for (let n = 0; n < 40 && !sim.isDone(); n += 1) {
+      await sim.pass(LEASE_MS);
+      if (!sim.workers.some(({ machine }) => machine.alive)) sim.addWorker(`more-${n}`, { concurrency: 5 });
+    }
+    must('the killer is dead', sim.task('killer').state === 'dead');
+    must(
+      'the others are done',
+      others.every((key) => sim.task(key).state === 'done'),
+    );
+  }),
+
+  scenario('a task that is submitted again after its end does not run again', async () => {
+    const [sim, a] = await workforceOf(1);
+    for (let n = 0; n < 2; n += 1) {
+      await sim.answer(sim.submit(a!, 't'));
+      await done(sim);
+    }
+    must('it has run once', sim.runs.get('t') === 1);
+  }),
+
   scenario('every response to a task write is lost once', async () => {
     const [sim, a] = await workforceOf(1);
     let writes = 0;
@@ -189,14 +214,19 @@ const SCENARIOS = [
   scenario("a crashed worker's effects land after another has completed the task", async () => {
     const late = (what: string) =>
       /^(effect|transact)$/.test(what) ? { landsAfterMs: 4 * LEASE_MS, answers: false } : undefined;
-    const [sim, a, b] = await workforceOf(2);
-    a!.script = late;
-    for (let n = 0; n < 8; n += 1) void sim.submit(b!, `t${n}`, { pays: n % 2 === 0 });
-    await sim.until('all have started', () => sim.runs.size === 8);
-    await sim.pass(200);
-    sim.kill(a!);
-    await done(sim);
-    must('some have started twice', [...sim.runs.values()].includes(2));
+    for (const pays of [false, true]) {
+      const [sim, a] = await workforceOf(1);
+      a!.script = late;
+      void sim.submit(a!, 't', { pays });
+      await sim.until('it has started', () => sim.runs.size === 1);
+      await sim.pass(200);
+      sim.kill(a!);
+      sim.addWorker('b');
+      await sim.until('b has completed it', () => sim.isDone(), 4 * LEASE_MS - 500);
+      await sim.pass(4 * LEASE_MS);
+      await done(sim);
+      must('it has started twice', sim.runs.get('t') === 2);
+    }
   }),
 
   scenario('a paused worker resumes as a new worker', async () => {

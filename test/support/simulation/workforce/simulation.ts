@@ -36,6 +36,8 @@ export interface TaskScript {
   readonly isStubborn?: boolean;
   /** Whether it crashes the process that runs it. */
   readonly kills?: boolean;
+  /** For how long it runs before it does so. Default: not at all. */
+  readonly killsAfterMs?: number;
 }
 
 export interface WorkerProcess extends Process {
@@ -199,6 +201,7 @@ export class WorkforceSimulation extends ClusterSimulation {
     this.runs.set(key, run);
     if (payloadScript.group !== undefined) this.#checkOrder(key, this.#groups.get(payloadScript.group)!);
     if (payloadScript.kills) {
+      if (payloadScript.killsAfterMs) await sleep(machine.clock, payloadScript.killsAfterMs);
       machine.alive = false;
       await new Promise(() => {});
     }
