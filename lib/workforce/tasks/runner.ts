@@ -135,7 +135,8 @@ export class TaskRunner implements WorkerRole {
       const { me, access } = this.#current!;
       if (me.lease.revoked.isSet) return queue.failed(lane);
       const { wall, mono } = cluster.clock.now();
-      const size = queue.pageSize(lane, Math.max(MIN_PAGE, this.options.concurrency));
+      const wanted = access.isOwn(lane) ? this.options.concurrency : this.#freeSlots;
+      const size = queue.pageSize(lane, Math.max(MIN_PAGE, wanted));
       try {
         const { due, nextAt } = await tasks.peek(lane, wall, size);
         queue.see(

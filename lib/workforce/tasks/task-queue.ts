@@ -20,6 +20,8 @@ const MAX_POLLS = {
 const HELPERS = 4;
 const MIN_OTHER_LANES_PER_POLL = 8;
 const HEAD_START_POLLS = { changed: 4, waiting: 30 };
+/** By how many polls another worker's task must be older to go before this worker's own. */
+const OVERTAKE_POLLS = 5;
 /** A task that is running elsewhere is read again after this many polls. */
 const POLLS_WHILE_ELSEWHERE = 30;
 
@@ -200,7 +202,7 @@ export class TaskQueue {
 
   /** Removes the task to try next, and counts it as running until {@link finished}. */
   next(access: LaneAccess): WaitingTask | undefined {
-    let [first, foreign]: (number | undefined)[] = [];
+    let [own, neglected, foreign]: (number | undefined)[] = [];
     let lastPriority = 3;
     const rankOf = (number: number) => this.#lanes[number]!.waiting[0]!.rank;
     const earlier = (one: number | undefined, other: number) =>
@@ -213,9 +215,11 @@ export class TaskQueue {
       if (lane.needsRefill) lastPriority = Math.min(lastPriority, lane.cutAt!);
       const head = lane.waiting[0];
       if (head === undefined) continue;
-      if (head.isLikelyFree || lane.isNeglected || access.isOwn(number)) first = earlier(first, number);
+      if (head.isLikelyFree || access.isOwn(number)) own = earlier(own, number);
+      else if (lane.isNeglected) neglected = earlier(neglected, number);
       else foreign = earlier(foreign, number);
     }
+    const first = neglected !== undefined && (own === undefined || this.#overtakes(neglected, own)) ? neglected : own;
     if (first === undefined) return undefined;
     const priorityOf = (number: number) => Number(rankOf(number)[0]);
     const number = foreign !== undefined && priorityOf(foreign) < priorityOf(first) ? foreign : first;
@@ -235,6 +239,16 @@ export class TaskQueue {
     if (polls > 0) lane.skipped.set(title, { due: task.due, until: now + polls * this.pollMs, worker });
     lane.hasTasks = true;
     lane.activeAt = now;
+  }
+
+  /**
+   * Whether another worker's waiting task goes before this worker's own. Of equal priority, it must be much older:
+   * otherwise all workers would race for the oldest task of a backlog.
+   */
+  #overtakes(other: number, own: number): boolean {
+    const [theirs, ours] = [this.#lanes[other]!.waiting[0]!, this.#lanes[own]!.waiting[0]!];
+    if (theirs.rank[0] !== ours.rank[0] || ours.rank !== ours.due) return theirs.rank < ours.rank;
+    return readDue(ours.due).at - readDue(theirs.due).at > OVERTAKE_POLLS * this.pollMs;
   }
 
   /** Other workers' lanes are queried in turn. One that has changed, or has shown a task once, moves ahead by some polls. */
