@@ -232,7 +232,7 @@ export const quotedAmounts = (metricCount: number): string[] => [
   `all of them would cost ${dollars(metricCount * PRICES.metric)}`,
   `standby counter adds ${dollars(sum(STANDBY_COUNTER))}`,
   `${dollars(clusterFunctions().registrar)} for its function`,
-  `${dollars(7 * PRICES.metric)} for metrics and ${dollars(5 * PRICES.alarm)} for alarms`,
+  `${dollars(8 * PRICES.metric)} for metrics and ${dollars(8 * PRICES.alarm)} for alarms`,
   `registrar, it costs ${dollars(compute(SECONDS, 128))}`,
   `${dollars(clusterFunctions().idleWorker)} while idle, and ${dollars(compute(3600, 256))} per hour`,
   `From ${BREAK_EVEN_WRITES} writes a second`,

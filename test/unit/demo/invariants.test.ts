@@ -88,7 +88,7 @@ describe('the invariants of the candidates', () => {
     expect(invariants.violations).toEqual([]);
     invariants.failover('SIGKILL of ben', most + 1);
     expect(invariants.violations).toEqual([
-      expect.stringMatching(/^L1: the failover after SIGKILL of ben took 7212 ms/),
+      expect.stringMatching(/^L1: the failover after SIGKILL of ben took 9212 ms/),
     ]);
   });
 

@@ -10,10 +10,12 @@ import { sectionOf } from '../../support/markdown.js';
 
 const section = (heading: string) => sectionOf('docs/operating/runbook.md', heading);
 
-// The `runbook` option links each alarm to the heading of its name.
+// The `runbook` option links each alarm to the heading of its name, so a name that two constructs use has one heading.
+const ownClusterAlarms = Object.entries({ ...CLUSTER_ALARMS, ...POOL_ALARMS }).filter(([name]) => !(name in ALARMS));
+
 test.each([
   ['Election alarms', ALARMS],
-  ['Cluster alarms', { ...CLUSTER_ALARMS, ...POOL_ALARMS }],
+  ['Cluster alarms', Object.fromEntries(ownClusterAlarms)],
   ['Cell alarms', { ...CELL_ALARMS, ...GATEWAY_ALARMS }],
 ])('%s: each has a heading', (heading, alarms) => {
   expect(
