@@ -35,7 +35,8 @@ export async function differences(options: {
   seed: number;
   endpoint: string;
 }): Promise<readonly string[]> {
-  const client = engineClient(options.endpoint);
+  // Mutants run at a low priority, where a busy machine can stall a request for longer than the default deadline.
+  const client = Object.assign(engineClient(options.endpoint), { sendPolicy: { timeoutMs: 120_000 } });
   const tableName = `simulation-${randomBytes(6).toString('hex')}`;
   const found: string[] = [];
   try {
