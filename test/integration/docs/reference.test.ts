@@ -61,7 +61,9 @@ const IMPORTS: Record<string, string> = {
     "import { UpdateCommand } from '@aws-sdk/lib-dynamodb';\n" +
     'declare const mutex: Mutex, lock: ReadWriteLock, limits: Configuration<{ perSecond: number }>;\n' +
     'declare const readPrices: any, replacePrices: any, addUp: any, limiter: any, query: any;\n',
-  'opentelemetry.md': "import { instrumentElections } from 'tenure/opentelemetry';\n",
+  'opentelemetry.md':
+    "import { instrumentElections, instrumentTasks } from 'tenure/opentelemetry';\n" +
+    'declare const me: any, handler: any;\n',
   'testing.md': "import { TestWorld } from 'tenure/testing';\n",
   'http.md': "import { leaseApi, openApiDocument, startAgent } from 'tenure/http';\n",
 };

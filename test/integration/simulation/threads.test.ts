@@ -4,7 +4,7 @@ import { describe, expect, onTestFinished, test } from 'vitest';
 import { SeededRandom } from '../../../lib/base/seeded-random.js';
 import { resolveTimings } from '../../../lib/lease/timing.js';
 import type { Cause } from '../../../lib/simulation/election/failovers.js';
-import { FAULTS, type Fault } from '../../../lib/simulation/election/faults.js';
+import { FAULTS, type Fault, SLOW_CONDITIONS } from '../../../lib/simulation/election/faults.js';
 import { type SimulationOptions, simulate } from '../../../lib/simulation/election/run.js';
 import type { SeedRange } from '../../../lib/simulation/election/seeds.js';
 import { NEVER_PLANNED, settingsOf } from '../../../lib/simulation/election/settings.js';
@@ -37,6 +37,10 @@ test('the result is the same on one thread and on three', async () => {
   }
 });
 
+/** Whether the run has only short outages, or only the faults that go with a slow table or a slow shutdown. */
+const isSpecialRun = (faults: Readonly<Record<Fault, number>>) =>
+  (['short outage', ...SLOW_CONDITIONS] as const).some((fault) => faults[fault] === 1);
+
 describe('a constraint changes no other setting', () => {
   const settings = (seed: number, asked?: SimulationOptions) => settingsOf(new SeededRandom(seed), asked);
 
@@ -47,7 +51,7 @@ describe('a constraint changes no other setting', () => {
       expect(FAULTS.filter((fault) => faults[fault] > 0).sort()).toEqual([...only].sort());
       expect([quiet, bias, wakes]).toEqual([false, undefined, false]);
       const { faults: drawn, quiet: _, bias: leaning, wakes: __, ...same } = settings(seed);
-      if (drawn['short outage'] === 1) continue; // an outage-only run has its own network settings
+      if (isSpecialRun(drawn)) continue; // it has its own network settings
       // That bias sets its own lease and network, and a run with named faults has no bias.
       const { leaseMs, maxDelayMs } = leaning === 'clocks at the margin' ? others : same;
       expect(others).toEqual({ ...same, leaseMs, maxDelayMs });
@@ -67,7 +71,7 @@ describe('a constraint changes no other setting', () => {
       const planned = settings(seed, { plan });
       expect(planned).toMatchObject({ leaseMs: 5_000, renewMs: 1_000, drift: 0.02, processes: 4, functions: 0 });
       const drawn = settings(seed);
-      if (drawn.faults['short outage'] === 1) continue; // an outage-only run, which a plan never has
+      if (isSpecialRun(drawn.faults)) continue; // a plan never has one
       for (const fault of FAULTS) {
         expect(planned.faults[fault]).toBe(NEVER_PLANNED.includes(fault) ? 0 : drawn.faults[fault]);
       }
