@@ -30,8 +30,10 @@ class Unavailable {}
 export const [openSync, readSync, closeSync, readlinkSync, randomBytes, hash] = Array(6).fill(
   unavailable('device'),
 ) as (() => never)[];
-export const [spawn, basename] = Array(2).fill(unavailable('process')) as (() => never)[];
-export const [createSocket, isIPv6, networkInterfaces] = Array(3).fill(unavailable('network')) as (() => never)[];
+export const [spawn, basename, resolve] = Array(3).fill(unavailable('process')) as (() => never)[];
+export const [createSocket, isIP, isIPv6, networkInterfaces] = Array(4).fill(unavailable('network')) as (() => never)[];
+export default { lookup: unavailable('network') };
+export const channel = () => ({ publish: console.error, subscribe() {}, unsubscribe() {} });
 export const hostname = () => 'browser';
 /** The simulation uses the result only to measure sizes. */
 export const marshall = (item: object) =>
@@ -41,10 +43,12 @@ export const setMaxListeners = () => {};
 export const isDeepStrictEqual = (a: unknown, b: unknown) => JSON.stringify(a) === JSON.stringify(b);
 export {
   Unavailable as Agent,
+  Unavailable as BatchGetItemCommand,
   Unavailable as DeleteItemCommand,
   Unavailable as DynamoDBClient,
   Unavailable as GetItemCommand,
   Unavailable as NumberValueImpl,
   Unavailable as QueryCommand,
+  Unavailable as ScanCommand,
   Unavailable as UpdateItemCommand,
 };
