@@ -15,6 +15,8 @@ export interface CellTimings {
   readonly drift: number;
   /** How often a gateway polls the log. A notification triggers an immediate read. */
   readonly pollMs: number;
+  /** The write units per second that the cell may use on average. Default: as much as the table takes. */
+  readonly writeBudget?: number | undefined;
 }
 
 /** The I/O of a cell, which the simulator replaces. */

@@ -2,12 +2,13 @@
 
 import { type Clock, realClock } from '../base/clock.js';
 import { isTenureError, show, TenureError } from '../base/errors.js';
-import { checkMs } from '../base/option-checks.js';
+import { checkInteger, checkMs } from '../base/option-checks.js';
 import { type Random, systemRandom } from '../base/random.js';
 import { retry } from '../base/retry.js';
 import { type AnyDynamoDBClient, acquireClient } from '../dynamo/client.js';
 import { isTableName } from '../dynamo/table-name.js';
 import { MemoryLogStore } from '../log/memory.js';
+import { WRITE_BUDGET_RANGE } from '../names/limits.js';
 import { Cell } from './cell.js';
 import type { CellContext, CellEffects, CellTimings, Notifier, Transport } from './context.js';
 import { effectsOf, findHead, headOf, titleOf } from './dynamodb.js';
@@ -36,6 +37,11 @@ export interface CellOptions {
   readonly leaseMs?: number | undefined;
   /** How often a gateway polls the log: 5 to 60,000 ms, default 250. A notification triggers an immediate read. */
   readonly pollMs?: number | undefined;
+  /**
+   * The write units per second that the whole cell may use on average, snapshots included: at least 10. The cell keeps to
+   * it by writing larger batches less often. **Use the same value for all gateways.** Default: as much as the table takes.
+   */
+  readonly writeBudget?: number | undefined;
 }
 
 /** The table of a cell. Its keys are the strings `pk` and `sk`. */
@@ -185,13 +191,15 @@ function contextOf<S, C, R, E>(
   return { ...effects, title: titleOf(name), machine, timings, report, notifier, transport };
 }
 
-function checked({ name, leaseMs = DEFAULT_LEASE_MS, pollMs = 250 }: CellOptions) {
+function checked({ name, leaseMs = DEFAULT_LEASE_MS, pollMs = 250, writeBudget }: CellOptions) {
   if (typeof name !== 'string' || !/^[A-Za-z0-9._-]{1,64}$/.test(name)) {
     throw bad('name', '1 to 64 letters, digits, `.`, `_` or `-`', name);
   }
   checkMs('leaseMs', leaseMs, 500, 60_000);
   checkMs('pollMs', pollMs, 5, 60_000);
-  return { name, timings: { leaseMs, drift: 0.01, pollMs } };
+  if (writeBudget !== undefined)
+    checkInteger('writeBudget', writeBudget, ...WRITE_BUDGET_RANGE, 'write units a second');
+  return { name, timings: { leaseMs, drift: 0.01, pollMs, writeBudget } };
 }
 
 const bad = (option: string, expected: string, found: unknown) =>

@@ -40,7 +40,7 @@ export async function joinCell<S, C, R, E>(
   options: JoinCellOptions,
   listener: CellListener<E>,
 ): Promise<OpenCell<S, C, R, E>> {
-  const { name = 'main', leaseMs, pollMs, table, memory = cellInMemory(), report = () => {} } = options;
+  const { name = 'main', leaseMs, pollMs, writeBudget, table, memory = cellInMemory(), report = () => {} } = options;
   const { host = LOOPBACK, peers } = options;
   let opened: OpenCell<S, C, R, E> | undefined;
   const isShared = table !== undefined || peers !== undefined;
@@ -57,7 +57,7 @@ export async function joinCell<S, C, R, E>(
     : undefined;
   const { notifier, transport } = network ?? {};
   const bindings: CellBindings<S, C, R, E> = { machine, listener, report, notifier, transport, snapshotProgram };
-  const cellOptions = { name, leaseMs, pollMs };
+  const cellOptions = { name, leaseMs, pollMs, writeBudget };
   try {
     opened = await (table
       ? openCell({ ...cellOptions, ...table }, bindings)

@@ -16,3 +16,6 @@ export const MAX_WATCHDOG_WAIT_MS = 2_000;
 export const SCHEDULED_RESERVED_MS = 150_000;
 /** The maximum `waitMs` of a lease API request, below the 29 s and 30 s timeouts of API gateways and proxies. */
 export const MAX_REQUEST_WAIT_MS = 25_000;
+
+/** The least and the greatest write budget of a cell, in write units a second. The latter is a table's default quota. */
+export const WRITE_BUDGET_RANGE = [10, 40_000] as const;

@@ -5,11 +5,12 @@ import { every, realClock } from '../../../base/clock.js';
 import { parseAddress } from '../../../base/udp.js';
 import type { Gateway, GatewayOptions } from '../../../gateway/gateway.js';
 import { ALL_CELL_METRICS } from '../../../names/cell-metrics.js';
+import { WRITE_BUDGET_RANGE } from '../../../names/limits.js';
 import { PROTOCOLS, type ProtocolName } from '../../../names/protocols.js';
 import { metricLine } from '../../../serverless/metric-line.js';
 import type { CommandCall, ToAction } from '../../command.js';
 import { EXIT, Failure, usage } from '../../failure.js';
-import { parseDurationMs, parsePort } from '../../option-values.js';
+import { parseCount, parseDurationMs, parsePort } from '../../option-values.js';
 import { explainError } from '../../output/explain-error.js';
 import { repeatFilter } from '../../output/terminal.js';
 import { untilTerminated } from '../../process/termination.js';
@@ -28,6 +29,7 @@ interface ServeFlags extends ProtocolFlags {
   readonly cell?: string;
   readonly file?: string;
   readonly lease?: string;
+  readonly writeBudget?: number;
 }
 
 export function registerServe(program: Command, toAction: ToAction): void {
@@ -46,6 +48,14 @@ export function registerServe(program: Command, toAction: ToAction): void {
     .option(
       '--lease <duration>',
       'evict a gateway that is unresponsive for this long; the same for all gateways of a cell (default: 3s)',
+    )
+    .addOption(
+      new Option(
+        '--write-budget <units>',
+        'keep the whole cell to this many write units a second on average; the same for all its gateways (default: no limit)',
+      )
+        .argParser(parseCount(...WRITE_BUDGET_RANGE))
+        .env('TENURE_WRITE_BUDGET'),
     )
     .addOption(
       new Option('--peer-host <address>', 'the address to bind to for other gateways (default: --host)').env(
@@ -99,6 +109,7 @@ async function serve(call: CommandCall<ServeFlags>): Promise<number> {
     host: call.isDefault('host') ? (own.host ?? host) : host,
     ...(admin !== undefined && { admin: { ...own.admin, port: admin } }),
     ...(cell !== undefined && {
+      writeBudget: options.writeBudget,
       peers: { host: options.peerHost, port: options.peerPort, advertise: options.peerAddress },
     }),
     report(error) {
