@@ -1,0 +1,91 @@
+/**
+ * Work that grows with the state, as a generator that yields after each slice. The scheduler runs other clients and the
+ * cell's heartbeats in between, so the state may change at every `yield`: read from a view that does not.
+ */
+import type { Scheduler } from './scheduler.js';
+
+/** A slice should take well below a millisecond. */
+export type Sliced<T> = Generator<void, T, void>;
+
+/** The number of cheap steps in a slice, such as visiting or comparing a key. */
+export const SLICE_ITEMS = 1_000;
+
+/** Runs all slices now. */
+export function runAtOnce<T>(work: Sliced<T>): T {
+  for (;;) {
+    const next = work.next();
+    if (next.done) return next.value;
+  }
+}
+
+/** Runs the slices as a job of the scheduler. The first ones may run inside this call. */
+export function runInSlices<T>(scheduler: Scheduler, work: Sliced<T>): Promise<T> {
+  return new Promise((resolve, reject) => {
+    const job = {
+      isReady: true,
+      isLight: false,
+      step() {
+        try {
+          const next = work.next();
+          if (!next.done) return;
+          resolve(next.value);
+        } catch (error) {
+          reject(error);
+        }
+        job.isReady = false;
+      },
+    };
+    scheduler.wake(job);
+  });
+}
+
+/**
+ * The body of a large response. Each chunk is made in a slice, and only once the reader asks for it, so a slow client
+ * holds one chunk and not the whole body.
+ * @param chunks yields undefined after a slice that has no output
+ */
+export function streamInSlices(
+  scheduler: Scheduler,
+  chunks: Iterator<Uint8Array | undefined, void>,
+): ReadableStream<Uint8Array> {
+  let isCancelled = false;
+  function* nextChunk(): Sliced<Uint8Array | undefined> {
+    while (!isCancelled) {
+      const next = chunks.next();
+      if (next.done) break;
+      if (next.value !== undefined) return next.value;
+      yield;
+    }
+    return undefined;
+  }
+  return new ReadableStream(
+    {
+      async pull(controller) {
+        const chunk = await runInSlices(scheduler, nextChunk());
+        if (chunk !== undefined) controller.enqueue(chunk);
+        else if (!isCancelled) controller.close();
+      },
+      cancel() {
+        isCancelled = true;
+        chunks.return?.();
+      },
+    },
+    { highWaterMark: 0 },
+  );
+}
+
+/** A stable merge sort. It returns a new list. */
+export function* sortInSlices<T>(items: readonly T[], order: (a: T, b: T) => number): Sliced<T[]> {
+  if (items.length <= SLICE_ITEMS / 4) return items.toSorted(order);
+  const half = items.length >>> 1;
+  const left = yield* sortInSlices(items.slice(0, half), order);
+  yield;
+  const right = yield* sortInSlices(items.slice(half), order);
+  const merged = new Array<T>(items.length);
+  for (let [l, r] = [0, 0]; l + r < items.length; ) {
+    if ((l + r) % SLICE_ITEMS === 0) yield;
+    const isLeft = r === right.length || (l < left.length && order(left[l]!, right[r]!) <= 0);
+    merged[l + r] = isLeft ? left[l++]! : right[r++]!;
+  }
+  return merged;
+}
