@@ -2,6 +2,7 @@
 import { type Item, itemBytes } from '../lib/dynamo/item.js';
 import { createTable } from '../lib/dynamo/table.js';
 import { type Engine, engineClient } from '../lib/local/engine/engine.js';
+import { writeUnitsOfBytes } from '../test/support/capacity-units.js';
 import { type FaultProxy, startProxy } from '../test/support/fault-proxy.js';
 import { Gateway } from './gateway-process.js';
 
@@ -62,7 +63,7 @@ export function writeUnitsSince({ log }: FaultProxy, from: number): number {
     const bytes = itemBytes(
       JSON.parse(JSON.stringify(item), (name, value) => (name === 'B' ? Buffer.from(value, 'base64') : value)),
     );
-    if (n > from) units += Math.ceil(Math.max(bytes, sizes.get(key) ?? 0) / 1024);
+    if (n > from) units += writeUnitsOfBytes(sizes.get(key) ?? 0, bytes);
     if (op === 'PutItem') sizes.set(key, bytes);
   }
   return units;

@@ -3,11 +3,13 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type AttributeValue, type DynamoDBClient, paginateScan } from '@aws-sdk/client-dynamodb';
+import { type DynamoDBClient, paginateScan } from '@aws-sdk/client-dynamodb';
+import { itemBytes } from '../lib/dynamo/item.js';
 import { createTable } from '../lib/dynamo/table.js';
 import { type Engine, engineClient, startEngine } from '../lib/local/engine/engine.js';
 import { DynamoLogStore } from '../lib/log/dynamodb.js';
 import { missingHere, startZooKeeper } from '../test/robustness/zookeeper/real/server.js';
+import { writeUnitsOfBytes } from '../test/support/capacity-units.js';
 import { Gateway } from './gateway-process.js';
 import { type HerdSize, herd } from './herd.js';
 import type { Options } from './options.js';
@@ -195,20 +197,13 @@ async function writtenIn(dynamo: DynamoDBClient): Promise<{ units: number; bytes
     { client: dynamo },
     { TableName: TABLE, FilterExpression, ConsistentRead: true },
   )) {
-    for (const bytes of (Items ?? []).map(sizeOf)) {
-      written.units += Math.ceil(bytes / 1_024);
+    for (const bytes of (Items ?? []).map(itemBytes)) {
+      written.units += writeUnitsOfBytes(bytes);
       written.bytes += bytes;
     }
   }
   return written;
 }
-
-/** DynamoDB's item size, to within a few bytes. */
-const sizeOf = (item: Record<string, AttributeValue>): number =>
-  Object.entries(item).reduce(
-    (sum, [name, { B, S, N }]) => sum + name.length + (B?.length ?? S?.length ?? N!.length),
-    0,
-  );
 
 async function measurePair(
   first: Gateway,

@@ -1,5 +1,6 @@
-/** The capacity units that DynamoDB bills for requests. */
+/** The capacity units that DynamoDB bills: the one definition, for the proxy, the virtual table, the cost tables and the benchmarks. */
 import { type Item, itemBytes } from '../../lib/dynamo/item.js';
+import { type KeyNames, TABLES } from '../../lib/names/tables.js';
 import type { MemoryTable } from './simulation/workforce/memory-table.js';
 
 export interface Units {
@@ -9,6 +10,7 @@ export interface Units {
 
 interface Input {
   readonly Key?: Item;
+  readonly Item?: Item;
   readonly ConsistentRead?: boolean;
   readonly RequestItems?: Record<string, { readonly ConsistentRead?: boolean }>;
 }
@@ -23,11 +25,18 @@ const blocks = (bytes: number, blockBytes: number) => Math.max(1, Math.ceil(byte
 const bytesOf = (item: Item | undefined) => (item === undefined ? 0 : itemBytes(item));
 const sum = (values: readonly number[]) => values.reduce((total, value) => total + value, 0);
 
-export const isRead = (commandName: string): boolean => /Get|Query/.test(commandName);
+export const isRead = (commandName: string): boolean => /Get|Query|Scan/.test(commandName);
 
-/** The units of a read. A query is billed for its total size, and eventual consistency costs half. */
+/** The units of reading this many bytes at once. Eventual consistency costs half. */
+export const readUnitsOfBytes = (bytes: number, isConsistent: boolean): number =>
+  blocks(bytes, 4096) / (isConsistent ? 1 : 2);
+
+/** The units of writing an item that had and has these sizes: the larger one counts. */
+export const writeUnitsOfBytes = (...bytes: number[]): number => blocks(Math.max(...bytes), 1024);
+
+/** The units of a read. A query is billed for its total size. */
 export function readUnits(commandName: string, input: Input, { Item, Items, Responses }: Output): number {
-  const units = (bytes: number, isConsistent = input.ConsistentRead) => blocks(bytes, 4096) / (isConsistent ? 1 : 2);
+  const units = (bytes: number, isConsistent = input.ConsistentRead) => readUnitsOfBytes(bytes, isConsistent === true);
   if (commandName === 'TransactGetItemsCommand') {
     return sum((Responses as Output[]).map((one) => 2 * units(bytesOf(one.Item), true)));
   }
@@ -43,12 +52,21 @@ export function readUnits(commandName: string, input: Input, { Item, Items, Resp
 }
 
 /** The units of writing an item, without its index: the larger of its sizes before and after. */
-export const writeUnits = (...versions: (Item | undefined)[]): number =>
-  blocks(Math.max(...versions.map(bytesOf)), 1024);
+export const writeUnits = (...versions: (Item | undefined)[]): number => writeUnitsOfBytes(...versions.map(bytesOf));
 
-/** The index of tasks holds only keys. Moving an entry is a delete and a put. */
-function indexUnits(was: Item | undefined, is: Item): number {
-  const [before, after] = [was, is].map((item) => item?.lane && item.due && `${item.lane.S} ${item.due.S}`);
+/** An item before and after a write. A refused write leaves it as it was, and is billed for that. */
+export type Change = readonly [was: Item | undefined, is: Item | undefined];
+
+/** The units of a write in the table itself. A transaction writes each item twice. */
+export const changeUnits = (change: Change, isTransaction: boolean): number =>
+  (isTransaction ? 2 : 1) * writeUnits(...change);
+
+/** The units of a write in an index that holds only keys, as all of Tenure's do. Moving an entry is a delete and a put. */
+export function indexUnits(change: Change, { partitionKey, sortKey }: KeyNames): number {
+  const [before, after] = change.map((item) => {
+    const key = [item?.[partitionKey], item?.[sortKey]];
+    return key.includes(undefined) ? undefined : JSON.stringify(key);
+  });
   return before === after ? 0 : Number(before !== undefined) + Number(after !== undefined);
 }
 
@@ -60,7 +78,7 @@ export function meter(table: MemoryTable, onWrite: (units: number, sk: string | 
   const units = { writes: 0, reads: 0 };
   const { changed } = table;
   const serve = table.serve.bind(table);
-  let changes: [Item | undefined, Item][] = [];
+  let changes: Change[] = [];
   const bill = (amount: number, item: Item | undefined) => {
     units.writes += amount;
     onWrite(amount, item?.sk?.S);
@@ -77,16 +95,18 @@ export function meter(table: MemoryTable, onWrite: (units: number, sk: string | 
       units.reads += readUnits(name, input, output);
       return output;
     }
-    const factor = name.startsWith('Transact') ? 2 : 1;
-    const { Key } = input;
-    const before = Key && table.items.get(`${Key.pk!.S} ${Key.sk!.S}`);
+    const isTransaction = name.startsWith('Transact');
+    const Key = input.Key ?? input.Item;
+    const stored = () => Key && table.items.get(`${Key.pk!.S} ${Key.sk!.S}`);
+    const before = stored();
     changes = [];
     try {
       return serve(command);
     } finally {
-      // A refused write is billed too.
-      if (changes.length === 0) bill(factor * writeUnits(before), Key);
-      for (const [was, is] of changes) bill(factor * writeUnits(was, is) + indexUnits(was, is), is);
+      // The table reports neither puts and deletes, nor refused writes.
+      if (changes.length === 0) bill(changeUnits([before, stored()], isTransaction), Key);
+      for (const change of changes)
+        bill(changeUnits(change, isTransaction) + indexUnits(change, TABLES.tasks.index), change[1] ?? change[0]);
     }
   };
   return units;

@@ -1,4 +1,5 @@
 /** The cost model behind docs/operating/costs.md. Amounts are dollars per month, unless stated otherwise. */
+import { readUnitsOfBytes } from './capacity-units.js';
 
 /** On-demand list prices in us-east-1 in 2026, without the free tier. */
 export const PRICES = {
@@ -127,7 +128,7 @@ const STANDBY_COUNTER = {
   logs: ((MINUTES * 0.8) / 1e6) * PRICES.logGb,
 };
 
-const memberReadUnits = (members: number) => Math.ceil((members * CLUSTER.memberKb) / 4);
+const memberReadUnits = (members: number) => readUnitsOfBytes(members * CLUSTER.memberKb * 1024, true);
 
 /** A cluster with the default timings, in which every member watches. */
 function cluster(members: number) {

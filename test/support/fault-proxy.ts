@@ -189,7 +189,12 @@ export async function startProxy(options: { target: string }): Promise<FaultProx
   };
 }
 
-function forward(target: URL, agent: Agent, incoming: IncomingMessage, body: Buffer): Promise<Reply> {
+export function forward(
+  target: URL,
+  agent: Agent,
+  incoming: Pick<IncomingMessage, 'method' | 'url' | 'headers'>,
+  body: Buffer,
+): Promise<Reply> {
   return new Promise((resolve, reject) => {
     const { hostname, port } = target;
     const { method, url: path, headers } = incoming;
@@ -205,17 +210,17 @@ function forward(target: URL, agent: Agent, incoming: IncomingMessage, body: Buf
   });
 }
 
-function send(outgoing: ServerResponse, { status, headers, body }: Reply): void {
+export function send(outgoing: ServerResponse, { status, headers, body }: Reply): void {
   outgoing.writeHead(status, headers).end(body);
 }
 
-async function readAll(stream: IncomingMessage): Promise<Buffer> {
+export async function readAll(stream: IncomingMessage): Promise<Buffer> {
   const chunks: Buffer[] = [];
   for await (const chunk of stream) chunks.push(chunk);
   return Buffer.concat(chunks);
 }
 
-function operationOf({ headers, method, url }: IncomingMessage): string {
+export function operationOf({ headers, method, url }: IncomingMessage): string {
   const target = headers['x-amz-target'];
   return typeof target === 'string' ? target.slice(target.indexOf('.') + 1) : `${method} ${url}`;
 }

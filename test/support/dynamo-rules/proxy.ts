@@ -1,0 +1,136 @@
+/**
+ * An HTTP proxy that puts DynamoDB's rules before a local engine, which has none: permissions, throughput limits,
+ * billing and latency. To inject faults as well, put the fault proxy before it.
+ *
+ * It remembers the items that were written through it, so it misjudges the next write of one that was changed past it.
+ * A batch is throttled as a whole, and a full index throttles only its queries.
+ */
+import { once } from 'node:events';
+import { createServer, type IncomingMessage } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { SeededRandom } from '../../../lib/base/seeded-random.js';
+import { isRead, type Units } from '../capacity-units.js';
+import { operationOf, readAll, send } from '../fault-proxy.js';
+import { errorReply, type Reply } from '../faults.js';
+import { sleep } from '../until.js';
+import { type Access, accessesOf } from './accesses.js';
+import { bill, type Request } from './billing.js';
+import { decode, EngineLink, textOf } from './engine.js';
+import { latencyMs } from './latency.js';
+import { isAllowed, type PolicyStatement, tableArn } from './policy.js';
+import { Throughput } from './throughput.js';
+
+export interface RulesOptions {
+  /** The engine's URL. */
+  readonly target: string;
+  /** The address to listen on. Default: 127.0.0.1. */
+  readonly host?: string;
+  /** The seed of the latencies. The caller prints it. */
+  readonly seed: number;
+  /** The caller's permissions. Default: everything is allowed. */
+  readonly policy?: readonly PolicyStatement[];
+  /** The units a second of a provisioned table. Default: the limits of a new table that is billed on demand. */
+  readonly provisioned?: Partial<Units>;
+  /** The clock of the throughput limits. Default: `performance.now()`. */
+  readonly nowMs?: () => number;
+  /** Called for each request, before its client gets the response. */
+  readonly onRequest?: (request: RuledRequest) => void;
+}
+
+export interface RuledRequest extends Readonly<Units> {
+  readonly op: string;
+  readonly accesses: readonly Access[];
+  /** The client's IP address. */
+  readonly from: string | undefined;
+  /** `failed` is any error of the engine, such as a condition that does not hold. */
+  readonly outcome: 'done' | 'failed' | 'throttled' | 'denied';
+}
+
+export interface RulesProxy {
+  /** The endpoint that clients use instead of the engine's. */
+  readonly endpoint: string;
+  /** The units of all requests so far, those of indexes included. */
+  readonly billed: Readonly<Units>;
+  stop(): Promise<void>;
+}
+
+type Ruling = Pick<RuledRequest, 'outcome'> & Partial<Units> & { readonly reply: Reply };
+
+const ON_ITEMS = /Item|Query|Scan|Execute/;
+
+export async function startRulesProxy(options: RulesOptions): Promise<RulesProxy> {
+  const { host = '127.0.0.1', policy, provisioned, nowMs = () => performance.now(), onRequest } = options;
+  const engine = new EngineLink(new URL(options.target));
+  const throughput = new Throughput(nowMs, provisioned);
+  const random = new SeededRandom(options.seed);
+  const billed: Units = { writes: 0, reads: 0 };
+
+  async function rule(request: Omit<Request, 'accesses'>, wanted: readonly Access[]): Promise<Ruling> {
+    const { op, headers, body } = request;
+    const kind = isRead(op) ? 'reads' : 'writes';
+    const accesses: Request['accesses'][number][] = [];
+    for (const access of wanted) {
+      const { action, tableName, indexName, item } = access;
+      const schema = ON_ITEMS.test(op) ? await engine.schema(headers, tableName) : undefined;
+      const keys = indexName === undefined ? schema : schema?.indexes.get(indexName);
+      const partition = textOf(keys ? item[keys.partitionKey] : Object.values(item)[0]);
+      const table = indexName === undefined ? tableName : `${tableName}/index/${indexName}`;
+      const attempt = { action, resource: tableArn(table), leadingKeys: partition === undefined ? [] : [partition] };
+      if (policy !== undefined && !isAllowed(policy, attempt)) {
+        const message = `User is not authorized to perform: ${action} on resource: ${attempt.resource}`;
+        return { outcome: 'denied', reply: errorReply(400, 'AccessDeniedException', message) };
+      }
+      if (schema !== undefined) accesses.push({ ...access, schema, draw: { kind, table, partition } });
+    }
+    if (accesses.length < wanted.length) {
+      const reply = await engine.send(headers, op, body);
+      if (/^(Create|Update|Delete)Table$/.test(op)) engine.forget(wanted[0]!.tableName);
+      return { outcome: outcomeOf(reply), reply };
+    }
+    if (!accesses.every(({ draw }) => throughput.admits(draw))) {
+      const type = provisioned ? 'ProvisionedThroughputExceededException' : 'ThrottlingException';
+      const message = 'Throughput exceeds the current capacity of your table or index.';
+      return { outcome: 'throttled', reply: errorReply(400, type, message) };
+    }
+    const { reply, charges } = await bill(engine, { ...request, accesses });
+    for (const [draw, units] of charges) throughput.charge(draw, units);
+    const total = charges.reduce((sum, [, units]) => sum + units, 0);
+    billed[kind] += total;
+    return { outcome: outcomeOf(reply), reply, [kind]: total };
+  }
+
+  async function answer(incoming: IncomingMessage): Promise<Reply> {
+    const { headers, socket } = incoming;
+    const from = socket.remoteAddress;
+    const body = await readAll(incoming);
+    const [op, input] = [operationOf(incoming), decode(body)];
+    // The engine's own time counts towards the latency.
+    const due = sleep(latencyMs(random, !isRead(op)));
+    const accesses = accessesOf(op, input);
+    const { reply, ...ruling } = await rule({ op, headers, body, input }, accesses);
+    onRequest?.({ op, accesses, from, writes: 0, reads: 0, ...ruling });
+    await due;
+    return reply;
+  }
+
+  // Node's timeouts would close connections unexpectedly.
+  const server = createServer({ keepAliveTimeout: 0, requestTimeout: 0, headersTimeout: 0 }, (incoming, outgoing) => {
+    void answer(incoming)
+      // The test must see the proxy's own failure, so this is an error that the SDK does not retry.
+      .catch((error) => errorReply(400, 'ValidationException', `the proxy with DynamoDB's rules failed: ${error}`))
+      .then((reply) => send(outgoing, reply));
+  });
+  await once(server.listen(0, host), 'listening');
+  return {
+    endpoint: `http://${host}:${(server.address() as AddressInfo).port}`,
+    billed,
+    async stop() {
+      const closed = new Promise((resolve) => server.close(resolve));
+      server.closeAllConnections();
+      engine.close();
+      await closed;
+    },
+  };
+}
+
+const outcomeOf = ({ status }: Reply) => (status === 200 ? 'done' : 'failed');
