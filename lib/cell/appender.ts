@@ -84,6 +84,10 @@ export class Appender<State, Command, Result, Event> {
     return this.#queue.bytes;
   }
 
+  queuedBytesOf(flow: unknown): number {
+    return this.#queue.bytesOf(flow);
+  }
+
   /** @throws TenureError `BadOption` for an entry that readers would reject */
   submit<T>(entry: Entry<Command>, callback: OutcomeCallback<T>, options?: WriteOptions): void {
     this.#queue.add(entry, callback, options);

@@ -107,6 +107,10 @@ export class Cell<State, Command, Result, Event> implements CellView<State, Comm
     return this.#generation.appender.queuedBytes;
   }
 
+  queuedBytesOf(flow: unknown): number {
+    return this.#generation.appender.queuedBytesOf(flow);
+  }
+
   openSession(ttlMs: number, secret: Uint8Array, callback: OutcomeCallback<SessionHandle>, client?: string): void {
     this.#submit({ do: 'open', ttlMs, hash: hashOf(secret), ...(this.replicated.sharesSlots && { client }) }, callback);
   }

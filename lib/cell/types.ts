@@ -61,6 +61,8 @@ export interface CellView<State, Command, Result> {
   readonly gateways: ReadonlyMap<number, { readonly pokedAt?: string | undefined }>;
   /** The size of this gateway's commands that wait for the log. */
   readonly queuedBytes: number;
+  /** One flow's part of {@link queuedBytes}. See {@link WriteOptions.flow}. */
+  queuedBytesOf(flow: unknown): number;
 
   /**
    * @param secret the credential for `attachSession`; the log stores only its hash

@@ -78,6 +78,12 @@ export class WriteQueue<Command> {
     return this.#bytes + (this.#split?.rest.length ?? 0);
   }
 
+  /** One flow's part of {@link bytes}. */
+  bytesOf(flow: unknown): number {
+    const split = this.#split;
+    return (this.#flows.get(flow)?.bytes ?? 0) + (split !== undefined && split.flow === flow ? split.rest.length : 0);
+  }
+
   /** @throws TenureError `BadOption` for an entry that readers would reject */
   add(entry: Entry<Command>, callback: EntryCallback, options: WriteOptions = {}): void {
     const { flow: key = 'session' in entry ? entry.session : entry, isUrgent = entry.do !== 'run' } = options;

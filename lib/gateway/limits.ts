@@ -1,21 +1,41 @@
 /** The limits that hold for every protocol, and the warnings with which a gateway explains a limit that was reached. */
 import { type Clock, every } from '../base/clock.js';
 import { TenureError } from '../base/errors.js';
+import type { CellView } from '../cell/types.js';
 import type { StateSize, Warn } from './protocol.js';
 
 /** Every gateway writes heartbeats to the log, and reads all of it from one partition. */
 export const MAX_GATEWAYS = 500;
 
-/** While this many bytes wait for the log, each connection may have only one write in flight. */
-export const BUSY_QUEUE_BYTES = 4 << 20;
+/** While this many bytes wait for the log, a connection may pipeline only a few small writes. */
+const BUSY_QUEUE_BYTES = 4 << 20;
 /** About half a minute of the log's throughput. */
 const FULL_QUEUE_BYTES = 32 << 20;
-/** Small writes have more room, so that large ones cannot lock them out. */
+/** Small writes have twice the room, so that large ones cannot lock them out. */
 export const SMALL_WRITE_BYTES = 4 << 10;
+/** The room beyond that, which only flows with little queued can reach. */
+const RESERVE_BYTES = 4 << 20;
+/** What a flow may hold in a queue that has just become full: the largest write of any protocol. */
+const MAX_SHARE_BYTES = 1.5 * 2 ** 20;
 
-/** Whether a write of this size must be refused, because too many bytes wait for the log. */
-export const isQueueFull = (queuedBytes: number, bytes: number, fullBytes = FULL_QUEUE_BYTES): boolean =>
-  queuedBytes > (bytes <= SMALL_WRITE_BYTES ? 2 : 1) * fullBytes;
+type Queue = Pick<CellView<unknown, unknown, unknown>, 'queuedBytes' | 'queuedBytesOf'>;
+
+/** Whether a write should wait until the flow's earlier ones are answered. */
+export const isQueueBusy = (queue: Queue, flow: unknown, bytes: number): boolean =>
+  queue.queuedBytes >= BUSY_QUEUE_BYTES && queue.queuedBytesOf(flow) + bytes > SMALL_WRITE_BYTES;
+
+/**
+ * Whether a flow's write must be refused. A full queue has a dynamic threshold, like the shared buffer of a switch: a flow
+ * may hold a share that shrinks with the room that is left. However many flows a client uses, it is therefore refused
+ * while there is still room for those that hold less.
+ */
+export function isQueueFull(queue: Queue, flow: unknown, bytes: number, fullBytes = FULL_QUEUE_BYTES): boolean {
+  const { queuedBytes } = queue;
+  if (queuedBytes <= (bytes <= SMALL_WRITE_BYTES ? 2 : 1) * fullBytes) return false;
+  const maxBytes = 2 * fullBytes + RESERVE_BYTES;
+  const share = (MAX_SHARE_BYTES * (maxBytes - queuedBytes)) / (maxBytes - fullBytes);
+  return queue.queuedBytesOf(flow) + bytes > share;
+}
 
 const REPEAT_MS = 60_000;
 

@@ -87,14 +87,14 @@ export class Context {
     if (!this.admit(call)) return;
     const { cell } = this;
     const { connection } = call;
-    if (isQueueFull(cell.queuedBytes, bytes, FULL_QUEUE_BYTES)) {
+    // Concurrent calls have no order, so a connection's small writes need not wait for its large ones.
+    const flow = bytes <= SMALL_WRITE_BYTES ? connection : connection.address;
+    if (isQueueFull(cell, flow, bytes, FULL_QUEUE_BYTES)) {
       const why = `${cell.queuedBytes} bytes wait for the log, which takes about 1 MB a second. Write less, or use more cells`;
       this.warn('writes', `Refused a write from ${connection.address}: ${why}.`);
       this.counts.failed += 1;
       return void call.fail(ERRORS.tooManyRequests);
     }
-    // Concurrent calls have no order, so a connection's small writes need not wait for its large ones.
-    const flow = bytes <= SMALL_WRITE_BYTES ? connection : connection.address;
     this.pendingWrites += 1;
     cell.write(
       0,

@@ -93,7 +93,7 @@ export class RegistryContext {
   /** @param call the request, if a client waits for the result */
   async write(command: Command, call?: Pick<Call, 'flow' | 'body'>): Promise<Result> {
     this.#checkLease();
-    if (isQueueFull(this.cell.queuedBytes, call?.body?.length ?? 0))
+    if (isQueueFull(this.cell, call?.flow ?? 0, call?.body?.length ?? 0))
       throw this.#busy('queue', 'Too many writes wait for the table. Write less, or try again later.');
     const options = { flow: call?.flow, isUrgent: command.do === 'destroySession' };
     return new Promise((resolve) =>

@@ -5,7 +5,7 @@
 import { randomBytes } from 'node:crypto';
 import type { Socket } from 'node:net';
 import type { Outcome, SessionHandle } from '../../cell/types.js';
-import { BUSY_QUEUE_BYTES, isQueueFull } from '../../gateway/limits.js';
+import { isQueueBusy, isQueueFull } from '../../gateway/limits.js';
 import type { Identity, Query, QueryResult, Stat } from '../machine/types.js';
 import { ERROR, type ErrorName, LimitError, OPERATION, RequestError } from '../wire/codes.js';
 import { JuteReader, JuteWriter, MalformedPacket } from '../wire/jute.js';
@@ -90,7 +90,7 @@ export class Connection implements ReadClient, ClientPeer, Receiver {
     if (this.#order.length === 0) return true;
     if (this.#order.length >= MAX_OUTSTANDING || this.#outstandingBytes >= MAX_OUTSTANDING_BYTES) return false;
     const operation = operationOf(packet);
-    if (isWrite(operation)) return this.#context.cell.queuedBytes < BUSY_QUEUE_BYTES;
+    if (isWrite(operation)) return !isQueueBusy(this.#context.cell, this.session, packet.length);
     // A read behind a write runs while the log is applied, outside the scheduler's budget, so only a cheap one may
     // queue there. A large write may be about to make its node large.
     return this.#outstandingBytes <= LIGHT_BYTES && this.isLight(packet);
@@ -239,13 +239,13 @@ export class Connection implements ReadClient, ClientPeer, Receiver {
     const { command, encode } = readWrite(header.operation, packet);
     reportOldCell(this.#context, command);
     checkWrite(command, this.identities);
-    const { queuedBytes } = this.#context.cell;
-    if (isQueueFull(queuedBytes, header.bytes)) {
-      const why = `${queuedBytes} bytes already wait for the log, which takes about 1 MB a second. Write less`;
+    const { cell } = this.#context;
+    if (isQueueFull(cell, this.session, header.bytes)) {
+      const why = `${cell.queuedBytes} bytes already wait for the log, which takes about 1 MB a second. Write less`;
       throw new LimitError('OPERATIONTIMEOUT', 'queuedBytes', why);
     }
     this.#order.write((done) =>
-      this.#context.cell.write(this.session, { ...command, as: this.identities }, (outcome) => {
+      cell.write(this.session, { ...command, as: this.identities }, (outcome) => {
         if (outcome.ok) done(() => this.#respond(header, outcome.index, (reply) => encode(reply, outcome.value)));
         else this.hangUp();
       }),

@@ -139,16 +139,16 @@ test('an ACL that would be too large is refused before it reaches the log', asyn
   expect(limits).toEqual(['writeSize']);
 });
 
-test('while the log is behind, large writes are refused at once, and small ones still wait for it', async () => {
+test('while the log is behind, large writes are refused at once, and smaller ones still wait for it', async () => {
   const { client, connect, memory, limits } = await serve();
-  const writers = await Promise.all(range(36).map(connect));
+  const writers = await Promise.all(range(50).map(connect));
   const isBack = new Latch();
   const put = memory.log.put.bind(memory.log);
   memory.log.put = (slot) => anySet(isBack).then(() => put(slot));
   const large = writers.map((writer) => set(writer, '/missing', Buffer.alloc(1_000_000)));
   expect((await Promise.race(large)).error).toBe(ERROR.OPERATIONTIMEOUT);
   expect((await client.request(OPERATION.ping)).error).toBe(0);
-  const small = create(client, '/small');
+  const small = create(client, '/small', Buffer.alloc(6_000));
   isBack.set();
   expect((await small).error).toBe(0);
   expect(limits).toEqual(['queuedBytes']);

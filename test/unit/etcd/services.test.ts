@@ -89,10 +89,12 @@ describe('writes', () => {
     expect(writes).toEqual([]);
   });
 
-  test('a long queue refuses large writes first, and never a keep-alive', async () => {
+  test('a long queue refuses the client that filled it, its large writes first, and never a keep-alive', async () => {
     const { cell, run, start, apply, pass, settle, warnings } = steppedApi();
     apply({ do: 'grant', id: '1', ttl: 60 });
     cell.queuedBytes = 8 * MIB + 1;
+    expect(run('put', { key }, { bytes: 5_000 }).error).toBeUndefined();
+    cell.queuedBytesOf = () => cell.queuedBytes;
     expect(run('put', { key }, { bytes: 5_000 }).error).toBe(ERRORS.tooManyRequests);
     expect(run('put', { key }).error).toBeUndefined();
     cell.queuedBytes = 16 * MIB + 1;

@@ -102,6 +102,7 @@ export function steppedApi() {
     gateway: 1,
     gateways: new Map([[1, {}]]),
     queuedBytes: 0,
+    queuedBytesOf: (_flow: unknown) => 0,
     write: (_: number, command: Command, callback: OutcomeCallback<Result>) => writes.push({ command, callback }),
     sync: (callback: () => void) => syncs.push(callback),
   };
