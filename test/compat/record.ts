@@ -15,7 +15,9 @@ if (revision === undefined || rest.length > 0) {
   console.error('Usage: npm run compat:record -- <commit> [<folder in which it is already built>]');
   process.exit(2);
 }
-const release = fullCommit(revision).slice(0, 7);
+const commit = fullCommit(revision);
+// A release keeps the abbreviation by which it was named.
+const release = commit.startsWith(revision) ? revision : commit.slice(0, 7);
 console.log(folder ? `Using the build in ${folder}` : `Building ${release}`);
 const build = folder ? builtIn(folder) : await buildRelease(release);
 

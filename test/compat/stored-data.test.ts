@@ -7,7 +7,7 @@ import { gunzipSync } from 'node:zlib';
 import { PutCommand, TransactWriteCommand } from '@aws-sdk/lib-dynamodb';
 import zookeeper from 'node-zookeeper-client';
 import type { LeaderStatus, TenureError } from 'tenure';
-import { afterAll, beforeAll, describe, expect, inject, test, vi } from 'vitest';
+import { afterAll, beforeAll, describe, expect, inject, type TestContext, test, vi } from 'vitest';
 import { engineEnv } from '../../lib/local/engine/engine.js';
 import { until } from '../support/until.js';
 import { unexplained } from './accepted.js';
@@ -16,8 +16,9 @@ import { breakingChanges, changedValues } from './shapes.js';
 import { hasSnapshot, readSnapshot, releases, snapshotPath } from './snapshots.js';
 import { type Deployment, deploymentOf, LEASE_MS, VALUE } from './stored/deployment.js';
 import { readTree, type StoredCell, startGateway } from './stored/gateway.js';
+import { type Answers, etcdPut, type HttpCellName, startHttpGateway } from './stored/http-cells.js';
 import { modelOfOutputs, type Outputs, readData, runCommands } from './stored/read.js';
-import { loadTable, type TableDump } from './stored/tables.js';
+import { type Item, loadTable, type TableDump } from './stored/tables.js';
 
 vi.setConfig({ maxConcurrency: 50 });
 afterAll(() => vi.resetConfig());
@@ -36,6 +37,13 @@ const stampedItem = ({ tables }: Deployment, election: string) => ({
   TableName: tables.own,
   Item: { pk: election === 'handed-over' ? 'invoice' : election, sk: '1' },
 });
+
+/** The last token of a lock. Since `ed588e9c`, the first token of a lock is the time. */
+function storedToken(release: string, lock: string): number {
+  const dumps: TableDump[] = readSnapshot(release, 'tables');
+  const isFence = ({ pk, sk }: Item) => pk!.S!.endsWith(`.${lock}`) && sk!.S === 'fence';
+  return Number(dumps.flatMap(({ items }) => items as Item[]).find(isFence)!.term!.N);
+}
 
 const deployments = new Map<string, Deployment>();
 beforeAll(async () => {
@@ -137,8 +145,11 @@ describe.concurrent.each(releases())('taking over from the dead processes of rel
         ),
         afterStoredLease(() => semaphore.run(() => semaphore.run(() => {}, limited()), limited())),
       ]);
-      expect({ free, taken }).toEqual({ free: 2, taken: 2 });
-      expect(writer).toBeGreaterThan(1);
+      expect({ free, taken }).toEqual({
+        free: storedToken(release, 'free') + 1,
+        taken: storedToken(release, 'taken') + 1,
+      });
+      expect(writer).toBeGreaterThan(storedToken(release, 'prices'));
     });
   }
 
@@ -192,6 +203,34 @@ describe.concurrent.each(releases())('taking over from the dead processes of rel
       const flags = ['--file', join(folder, 'cell.db')];
       const continued = await continueCell(readSnapshot(release, 'file'), flags);
       await continueCell(continued, flags); // the new writes are in the file too
+    });
+  }
+
+  /** Starts a gateway on the stored cell, and compares its answers with those of the release. */
+  async function openHttpCell(name: HttpCellName, { onTestFinished }: TestContext) {
+    const gateway = await startHttpGateway(workingTree(), name, current.tables.cells);
+    onTestFinished(async () => void (await gateway.stop('SIGTERM')));
+    const stored: Answers = readSnapshot(release, name);
+    expect(changedValues(stored, await gateway.read())).toEqual([]);
+    return { call: gateway.call, stored };
+  }
+
+  if (hasSnapshot(release, 'etcd')) {
+    test('an etcd cell keeps its keys, history and leases, and continues with the next revision', async (context) => {
+      const { call, stored } = await openHttpCell('etcd', context);
+      const { header } = await etcdPut(call, '/next', '');
+      expect(Number(header.revision)).toBe(Number(stored.revision) + 1);
+    });
+
+    test('a registry keeps its values, sessions, services and instances, and its locks stay held', async (context) => {
+      const { call } = await openHttpCell('registry', context);
+      const { ID } = await call('PUT', '/v1/session/create', { NodeChecks: [] });
+      const acquire = (key: string) => call('PUT', `/v1/kv/app/${key}?acquire=${ID}`, '');
+      expect([await acquire('before/lock'), await acquire('after/lock'), await acquire('free')]).toEqual([
+        false,
+        false,
+        true,
+      ]);
     });
   }
 });

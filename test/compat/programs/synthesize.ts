@@ -83,12 +83,41 @@ function cell(): void {
   new cloud.Cell(scope, 'Shop', { cell: 'shop', vpc, image }).grantGateway(taskIn('Gateway').taskRole);
 }
 
+/** Each protocol, standalone with and without TLS, and as a sidecar in another stack. */
+function cellsOfEachProtocol(): void {
+  const scope = stack('Protocols');
+  const vpc = new cdk.aws_ec2.Vpc(scope, 'Vpc', { maxAzs: 2 });
+  const cluster = new cdk.aws_ecs.Cluster(scope, 'Cluster', { vpc });
+  const secret = cdk.aws_ecs.Secret.fromSecretsManager(new cdk.aws_secretsmanager.Secret(scope, 'Secret'));
+  const tls = { key: secret, cert: secret };
+  const variants: Record<string, Partial<Cloud.CellProps>> = {
+    ZooKeeper: { zookeeper: { jaas: secret } },
+    Etcd: { protocol: 'etcd' },
+    EtcdTls: { protocol: 'etcd', etcd: { tls } },
+    Registry: { protocol: 'registry', registry: { token: false } },
+    RegistryTls: { protocol: 'registry', registry: { token: secret, tls } },
+  };
+  for (const [cell, props] of Object.entries(variants)) {
+    const standalone = new cloud.Cell(scope, cell, { ...props, cell, vpc, image });
+    const client = taskIn(`${cell}Client`).defaultContainer!;
+    client.addEnvironment('ADDRESS', standalone.address!);
+    if (cell.endsWith('Tls')) continue;
+    const taskDefinition = taskIn(`${cell}Sidecar`);
+    const service = new cdk.aws_ecs.FargateService(taskDefinition.stack, 'Service', { cluster, taskDefinition });
+    for (const one of [standalone, new cloud.Cell(scope, `${cell}Alone`, { ...props, cell, image })]) {
+      one.addSidecar(taskDefinition, one === standalone ? {} : { port: 12_000 });
+      one.allowPeers(service);
+    }
+  }
+}
+
 electionForOtherStacks();
 electionsOnOneTable();
 multiRegionElection();
 separateConstructs();
 if ('TenureCluster' in cloud) cluster();
 if ('Cell' in cloud) cell();
+if ('Cell' in cloud && 'eurekaAddress' in cloud.Cell.prototype) cellsOfEachProtocol();
 app.synth();
 
 // As under the CDK CLI, the build's own app synthesizes itself when the process ends.

@@ -80,7 +80,9 @@ async function writeClusterAndPools(): Promise<void> {
   await sums.submit(0, { key: 'cancelled' });
   await sums.cancel('cancelled');
   const started = new Set<string>();
-  sums.work(member, ({ key, payload }) => {
+  sums.work(member, async (task) => {
+    const { key, payload } = task;
+    if (key === 'running' && 'progress' in task) await task.progress(VALUE);
     started.add(key);
     if (key === 'failed') throw new Error('no such customer');
     return ['running', 'ordered-2'].includes(key) ? new Promise(() => {}) : { echo: payload };
@@ -95,6 +97,11 @@ async function writeClusterAndPools(): Promise<void> {
 
   // In a pool without workers, the task stays open however old the dump is.
   await make.pool(cluster, 'idle', 1).submit(VALUE, { key: 'delayed', delayMs: 86_400_000, priority: 3, group: 'g' });
+  if ('list' in sums) {
+    const traceparent = '00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01';
+    const tuned = { backoff: { initialMs: 2_000 }, retentionMs: 3_600_000, traceparent };
+    await make.pool(cluster, 'idle', 1).submit(VALUE, { key: 'tuned', ...tuned });
+  }
 
   const fatal = make.pool(cluster, 'fatal', 1);
   await fatal.submit(0, { key: 'dead', maxDeaths: 2 });

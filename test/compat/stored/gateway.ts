@@ -22,13 +22,18 @@ export interface StoredCell {
 
 export type Gateway = Awaited<ReturnType<typeof startGateway>>;
 
-/** Starts a gateway and connects to it, in a new session or in the given one. */
-export async function startGateway(build: Build, flags: string[], resume?: Session) {
-  const args = [...TSX, build.cli, 'serve', '--zookeeper', '0', '--lease', `${LEASE_MS}ms`, '--json', ...flags];
+/** Resolves when the gateway serves. */
+export async function serve(build: Build, flags: string[]) {
+  const args = [...TSX, build.cli, 'serve', '--lease', `${LEASE_MS}ms`, '--json', ...flags];
   const child = new Subprocess(process.execPath, args, { output: 'show errors' });
   const [line] = await child.waitFor(/.*\n/);
+  return { child, addresses: JSON.parse(line) as Record<string, string | undefined> };
+}
 
-  const client = zookeeper.createClient(JSON.parse(line).zookeeper, { sessionTimeout: 40_000 });
+/** Starts a gateway and connects to it, in a new session or in the given one. */
+export async function startGateway(build: Build, flags: string[], resume?: Session) {
+  const { child, addresses } = await serve(build, ['--zookeeper', '0', ...flags]);
+  const client = zookeeper.createClient(addresses.zookeeper!, { sessionTimeout: 40_000 });
   const connection = (client as unknown as { connectionManager: object }).connectionManager;
   if (resume) {
     Object.assign(connection, {

@@ -88,7 +88,9 @@ export const COMMAND_LINES = {
     'task show shop/idle delayed',
     'task show shop/sums done',
   ],
+  failedTasks: ['tasks shop/sums --failed', 'task show shop/sums running', 'task show shop/idle tuned'],
   cells: ['cell quota --cell shop'],
+  httpCells: ['cell ls', 'cell quota --cell etcd', 'cell quota --cell registry'],
 };
 
 export async function runCommands({ build, tables }: Deployment, lines: string[]): Promise<Outputs> {

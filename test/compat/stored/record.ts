@@ -10,8 +10,9 @@ import { type Build, runProgram } from '../builds.js';
 import { readSnapshot, snapshotPath, writeSnapshot } from '../snapshots.js';
 import { type Deployment, deploymentOf, LEASE_MS } from './deployment.js';
 import { startGateway } from './gateway.js';
+import { HTTP_CELLS, type HttpCellName, startHttpGateway } from './http-cells.js';
 import { COMMAND_LINES, readData, runCommands } from './read.js';
-import { dumpTable, scan } from './tables.js';
+import { dumpTable, type Item, scan } from './tables.js';
 import { writeCell } from './write-cell.js';
 
 /** Needs an empty engine, named by the environment. */
@@ -19,6 +20,7 @@ export async function recordStoredData(build: Build, release: string): Promise<v
   const deployment = await deploymentOf(build, release);
   const { client, pools } = deployment;
   const hasCells = 'tenure serve' in readSnapshot(release, 'commands').values;
+  const hasHttpCells = hasFlag(release, '--etcd');
   await runProgram('write-data.ts', build, { release }).catch((error) => {
     if (error.signal !== 'SIGKILL') throw error;
   });
@@ -26,6 +28,8 @@ export async function recordStoredData(build: Build, release: string): Promise<v
     await recordCell(deployment, release);
     await recordFile(build, release);
   }
+  if (hasHttpCells)
+    for (const name of Object.keys(HTTP_CELLS)) await recordHttpCell(deployment, release, name as HttpCellName);
   await sleep(2 * LEASE_MS); // the release must see the holders as dead, like every later reader
 
   const tableNames = (await client.send(new ListTablesCommand())).TableNames!;
@@ -35,8 +39,18 @@ export async function recordStoredData(build: Build, release: string): Promise<v
     ...COMMAND_LINES.elections,
     ...(pools ? COMMAND_LINES.pools : []),
     ...(hasCells ? COMMAND_LINES.cells : []),
+    ...(hasHttpCells ? COMMAND_LINES.httpCells : []),
+    ...(pools && 'list' in pools.Workforce.prototype ? COMMAND_LINES.failedTasks : []),
   ];
   writeSnapshot(release, 'outputs', await runCommands(deployment, lines));
+}
+
+const hasFlag = (release: string, flag: string): boolean =>
+  JSON.stringify(readSnapshot(release, 'commands')).includes(flag);
+
+async function snapshotOf({ client, tables }: Deployment, cell: string): Promise<void> {
+  const isPointer = ({ pk, sk }: Item) => pk?.S === `cell#${cell}` && sk?.S === 'snapshot';
+  await until('a snapshot', async () => (await scan(client, tables.cells)).some(isPointer));
 }
 
 async function recordCell(deployment: Deployment, release: string): Promise<void> {
@@ -44,11 +58,29 @@ async function recordCell(deployment: Deployment, release: string): Promise<void
   await core.createTable({ client, tableName: tables.cells, stream: false });
   const gateway = await startGateway(build, ['--cell', 'shop', '--table', tables.cells]);
   try {
-    const hasSnapshot = async () => (await scan(client, tables.cells)).some(({ sk }) => sk?.S === 'snapshot');
-    writeSnapshot(release, 'cell', await writeCell(gateway, () => until('a snapshot', hasSnapshot)));
+    const stored = await writeCell(gateway, hasFlag(release, '--jaas'), () => snapshotOf(deployment, 'shop'));
+    writeSnapshot(release, 'cell', stored);
     await runCommands(deployment, ['cell quota --cell shop --mb 77']);
   } finally {
     await gateway.stop('SIGKILL');
+  }
+}
+
+/** Writes once before a snapshot and once after it. For etcd, a second gateway forwards the later writes. */
+async function recordHttpCell(deployment: Deployment, release: string, name: HttpCellName): Promise<void> {
+  const start = () => startHttpGateway(deployment.build, name, deployment.tables.cells);
+  const { write, writeLarge } = HTTP_CELLS[name];
+  const first = await start();
+  const second = name === 'etcd' ? await start() : first;
+  try {
+    await write(first.call, 'before', 1);
+    // More than a megabyte of log triggers a snapshot. Repeated bytes keep the dump small.
+    for (const letter of 'abcd') await writeLarge(first.call, letter.repeat(300_000));
+    await snapshotOf(deployment, name);
+    await write(second.call, 'after', 2);
+    writeSnapshot(release, name, await second.read());
+  } finally {
+    await Promise.all([first.stop('SIGKILL'), second.stop('SIGKILL')]);
   }
 }
 
@@ -60,7 +92,8 @@ async function recordFile(build: Build, release: string): Promise<void> {
   try {
     // Only the pointer to a complete snapshot has this attribute.
     const hasSnapshot = () => contents().some(([, bytes]) => bytes.includes('logBytes'));
-    writeSnapshot(release, 'file', await writeCell(gateway, () => until('a snapshot', hasSnapshot)));
+    const stored = await writeCell(gateway, hasFlag(release, '--jaas'), () => until('a snapshot', hasSnapshot));
+    writeSnapshot(release, 'file', stored);
   } finally {
     await gateway.stop('SIGTERM');
   }
