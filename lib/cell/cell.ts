@@ -166,16 +166,17 @@ export class Cell<State, Command, Result, Event> implements CellView<State, Comm
   }
 
   /**
-   * Handles a notification that a slot was written. Reads the log at once, unless the slot is known or the write in
-   * flight will return it.
+   * Handles a notification that a slot was written. Reads the log, unless the slot is known or the write in flight will
+   * return it.
+   * @param from the sender's address
    */
-  notify(slot = Number.POSITIVE_INFINITY): void {
+  notify(slot = Number.POSITIVE_INFINITY, from?: string): void {
     if (this.#generation === undefined) return;
     const { replica, appender } = this.#generation;
-    if (slot > replica.replicated.slot && slot !== appender.writing) replica.notify();
+    if (slot > replica.replicated.slot && slot !== appender.writing) replica.notifications.receive(slot, from);
   }
 
-  /** Handles a frame from another gateway. Returns false, and ignores it, unless a member sent it. */
+  /** Handles a frame from another gateway. Returns false, and ignores it, unless a member sent it and it is new. */
   receive(frame: Buffer): boolean {
     return this.#generation?.peers.receive(frame) ?? false;
   }

@@ -5,11 +5,14 @@ import { Latch, type ReadonlyLatch } from '../base/latch.js';
 import type { Slot } from '../log/store.js';
 import type { SlotBody } from './batch.js';
 import type { CellContext } from './context.js';
+import { Notifications } from './peers/notifications.js';
 import type { AppliedEntry, ReplicatedState } from './replicated-state.js';
 
 const MAX_SLOTS_PER_READ = 64;
 
 export class Replica<State, Command, Result, Event> {
+  /** Takes the notifications from the network, which anyone can send. */
+  readonly notifications: Notifications;
   /** The read in flight, and the one that is queued behind it. */
   #reading: Promise<void> = Promise.resolve();
   #next: Promise<void> | undefined;
@@ -31,7 +34,9 @@ export class Replica<State, Command, Result, Event> {
     readonly replicated: ReplicatedState<State, Command, Result, Event>,
     private readonly onApplied: (entry: AppliedEntry<Command, Event>) => void,
     private readonly onSlot: (slot: Slot, body: SlotBody<Command>) => void = () => {},
-  ) {}
+  ) {
+    this.notifications = new Notifications(context.clock, replicated, () => this.notify());
+  }
 
   /** Whether reads of the table have been failing for a lease. */
   get isCutOff(): boolean {
@@ -61,7 +66,7 @@ export class Replica<State, Command, Result, Event> {
     return this.#next;
   }
 
-  /** Triggers an immediate read. The notification itself is not trusted. */
+  /** Triggers an immediate read. */
   notify(): void {
     this.#notified.set();
   }
@@ -77,6 +82,7 @@ export class Replica<State, Command, Result, Event> {
       try {
         // After a notification the read is strongly consistent: an eventually consistent one could miss the new slot.
         await this.#readOn(!isNotified);
+        this.notifications.onRead();
         failures = 0;
       } catch (error) {
         reportRecoverable(this.context, error);

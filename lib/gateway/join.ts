@@ -49,7 +49,7 @@ export async function joinCell<S, C, R, E>(
         name,
         { ...peers, host: peers?.host ?? host },
         {
-          notify: (slot) => opened?.cell.notify(slot),
+          notify: (slot, from) => opened?.cell.notify(slot, from),
           receive: (frame) => opened?.cell.receive(frame) ?? false,
           onUnreachable: (address) => opened?.cell.onUnreachable(address),
         },

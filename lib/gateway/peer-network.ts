@@ -3,10 +3,12 @@
  * over TCP. Each connection carries frames in one direction. The cell encrypts and authenticates them.
  */
 import { connect, type Socket } from 'node:net';
+import { type Clock, realClock } from '../base/clock.js';
 import { TenureError } from '../base/errors.js';
 import { PacketSplitter } from '../base/packet-splitter.js';
 import { bindEndpoint, openUdp, parseAddress, type UdpOptions, type UdpSocket } from '../base/udp.js';
 import type { Notifier, Transport } from '../cell/context.js';
+import { senderOf } from '../cell/peers/cipher.js';
 import { listenPlain } from './listeners.js';
 
 /** A notification names its cell, because the port may have belonged to a gateway of another cell. */
@@ -16,6 +18,8 @@ const MAX_NOTIFICATION_BYTES = 128;
 const MAX_FRAME_BYTES = 4_000_000;
 /** A new connection must deliver a valid frame within this time. Only so many may be trying at once. */
 const [FIRST_FRAME_MS, MAX_UNPROVEN] = [5_000, 64];
+/** What those may buffer together. Gateways of earlier releases can begin a connection with a frame of any size. */
+const MAX_UNPROVEN_BYTES = MAX_FRAME_BYTES + 100_000;
 /** The sender closes an idle connection, and the receiver does so after twice this time. */
 const IDLE_MS = 60_000;
 /** A free TCP port may be taken for UDP. */
@@ -23,8 +27,8 @@ const BIND_ATTEMPTS = 10;
 
 export interface PeerHandlers {
   /** Receives the slot number of a notification. It is only a hint: anyone who reaches the port can send one. */
-  notify(slot: number): void;
-  /** Returns false for a frame that no member has sent. Its connection is closed. */
+  notify(slot: number, from: string): void;
+  /** Returns false for a frame that no member has sent, or that has come before. Its connection is closed. */
   receive(frame: Buffer): boolean;
   onUnreachable(address: string): void;
 }
@@ -36,14 +40,19 @@ export interface PeerNetwork {
 }
 
 /** @throws TenureError `BadOption` if the port cannot be bound */
-export async function openPeerNetwork(cell: string, options: UdpOptions, handlers: PeerHandlers): Promise<PeerNetwork> {
+export async function openPeerNetwork(
+  cell: string,
+  options: UdpOptions,
+  handlers: PeerHandlers,
+  clock: Clock = realClock,
+): Promise<PeerNetwork> {
   const { host, port } = bindEndpoint(options);
-  const onDatagram = (bytes: Buffer) => {
+  const onDatagram = (bytes: Buffer, from: string) => {
     const [, name, slot] =
       (bytes.length <= MAX_NOTIFICATION_BYTES && NOTIFICATION.exec(bytes.toString('latin1'))) || [];
-    if (name === cell) handlers.notify(Number(slot));
+    if (name === cell) handlers.notify(Number(slot), from);
   };
-  const inbound = new Inbound(handlers);
+  const inbound = new Inbound(handlers, clock);
   for (let attempt = 1; ; attempt += 1) {
     const tcp = await listenPlain(host, port, (socket) => inbound.accept(socket));
     try {
@@ -70,40 +79,82 @@ const notifierOf = (cell: string, udp: UdpSocket): Notifier => ({
   },
 });
 
-class Inbound {
-  readonly #sockets = new Set<Socket>();
-  readonly #unproven = new Set<Socket>();
+/** A connection that has not delivered a member's frame yet. */
+interface Unproven {
+  readonly socket: Socket;
+  readonly host: string | undefined;
+  readonly splitter: PacketSplitter;
+  readonly cancelDeadline: () => void;
+}
 
-  constructor(private readonly handlers: PeerHandlers) {}
+class Inbound {
+  /** The oldest first. */
+  readonly #unproven = new Map<Socket, Unproven>();
+  /** By the member's id. A member sends on one connection at a time, so a new one replaces the last. */
+  readonly #proven = new Map<number, Socket>();
+
+  constructor(
+    private readonly handlers: PeerHandlers,
+    private readonly clock: Clock,
+  ) {}
 
   accept(socket: Socket): void {
-    // The oldest makes room, so that idle strangers cannot keep a member out.
-    if (this.#unproven.size >= MAX_UNPROVEN) this.#drop(this.#unproven.values().next().value as Socket);
-    this.#sockets.add(socket);
-    this.#unproven.add(socket);
     const splitter = new PacketSplitter(MAX_FRAME_BYTES);
-    socket.setTimeout(FIRST_FRAME_MS, () => this.#drop(socket));
+    const cancelDeadline = this.clock.after(FIRST_FRAME_MS, () => this.#drop(socket));
+    this.#unproven.set(socket, { socket, host: socket.remoteAddress, splitter, cancelDeadline });
     socket.on('error', () => {}).on('close', () => this.#drop(socket));
     socket.on('data', (chunk: Buffer) => {
       try {
         for (const frame of splitter.split(chunk)) {
           if (!this.handlers.receive(frame)) return this.#drop(socket);
-          if (this.#unproven.delete(socket)) socket.setTimeout(2 * IDLE_MS);
+          if (this.#unproven.has(socket)) this.#admit(socket, senderOf(frame));
         }
+        if (this.#unproven.has(socket)) this.#limitBytes();
       } catch {
         this.#drop(socket); // a length out of range
       }
     });
+    this.#limitConnections();
   }
 
   close(): void {
-    for (const socket of this.#sockets) this.#drop(socket);
+    for (const socket of [...this.#unproven.keys(), ...this.#proven.values()]) this.#drop(socket);
+  }
+
+  #admit(socket: Socket, member: number): void {
+    this.#endTrial(socket);
+    this.#proven.get(member)?.destroy();
+    this.#proven.set(member, socket);
+    socket.setTimeout(2 * IDLE_MS, () => socket.destroy());
+    socket.on('close', () => this.#proven.get(member) === socket && this.#proven.delete(member));
+  }
+
+  /** The oldest connection of the host that has the most makes room, so that strangers cannot keep a member out. */
+  #limitConnections(): void {
+    if (this.#unproven.size <= MAX_UNPROVEN) return;
+    const counts = new Map<string | undefined, number>();
+    for (const { host } of this.#unproven.values()) counts.set(host, (counts.get(host) ?? 0) + 1);
+    this.#dropHighest(({ host }) => counts.get(host)!);
+  }
+
+  /** The largest buffer makes room, so that a small first frame always gets through. */
+  #limitBytes(): void {
+    const bytes = () => [...this.#unproven.values()].reduce((sum, { splitter }) => sum + splitter.buffered, 0);
+    while (bytes() > MAX_UNPROVEN_BYTES) this.#dropHighest(({ splitter }) => splitter.buffered);
+  }
+
+  #dropHighest(rank: (connection: Unproven) => number): void {
+    this.#drop([...this.#unproven.values()].reduce((worst, one) => (rank(one) > rank(worst) ? one : worst)).socket);
   }
 
   #drop(socket: Socket): void {
-    this.#sockets.delete(socket);
-    this.#unproven.delete(socket);
+    this.#endTrial(socket);
     socket.destroy();
+  }
+
+  #endTrial(socket: Socket): void {
+    this.#unproven.get(socket)?.cancelDeadline();
+    this.#unproven.delete(socket);
   }
 }
 

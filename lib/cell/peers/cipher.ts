@@ -14,6 +14,8 @@ import {
 /** A frame is the sender's id, a counter that is also the nonce, the ciphertext and its tag. */
 const [ID_BYTES, NONCE_BYTES, TAG_BYTES] = [8, 12, 16];
 const HEAD_BYTES = ID_BYTES + NONCE_BYTES;
+/** A frame that fewer than this many have overtaken is still accepted. */
+const REPLAY_WINDOW = 256;
 
 /** The key pair of one membership. It never leaves the process. */
 export class Identity {
@@ -37,6 +39,8 @@ export class Channel {
   sent = 0;
   /** The highest number of a frame received. */
   received = 0;
+  /** The highest number received with each remainder. */
+  readonly #window = new Float64Array(REPLAY_WINDOW);
 
   constructor(
     private readonly me: number,
@@ -53,8 +57,10 @@ export class Channel {
     return Buffer.concat([head, cipher.update(text), cipher.final(), cipher.getAuthTag()]);
   }
 
-  /** Returns undefined unless the peer sent this frame to this gateway. */
+  /** Returns undefined unless the peer sent this frame to this gateway, and it is not a replay. */
   open(frame: Buffer): string | undefined {
+    const number = frame.readDoubleBE(ID_BYTES);
+    if (number <= (this.#window[number % REPLAY_WINDOW] ?? number)) return undefined;
     const decipher = createDecipheriv('aes-256-gcm', this.receiveKey, frame.subarray(ID_BYTES, HEAD_BYTES));
     decipher.setAuthTag(frame.subarray(-TAG_BYTES));
     const text = decipher.update(frame.subarray(HEAD_BYTES, -TAG_BYTES));
@@ -63,7 +69,8 @@ export class Channel {
     } catch {
       return undefined;
     }
-    this.received = Math.max(this.received, frame.readDoubleBE(ID_BYTES));
+    this.#window[number % REPLAY_WINDOW] = number;
+    this.received = Math.max(this.received, number);
     return text.toString();
   }
 }

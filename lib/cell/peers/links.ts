@@ -22,6 +22,11 @@ export interface Update {
   readonly isWriting: boolean;
 }
 
+/** A message that every release accepts and ignores. */
+const GREETING = '{}';
+/** In characters. A connection may always buffer that much. */
+const SMALL_MESSAGE = 10_000;
+
 const count = z.number().check(z.int(), z.gte(0));
 const MESSAGE = z.union([
   z.object({ applied: count, batch: z.optional(BATCH), mayWait: z.optional(z.boolean()) }),
@@ -41,6 +46,7 @@ export interface Received<Command> {
 export class Links {
   readonly #identity = new Identity();
   readonly #channels = new Map<number, Channel>();
+  readonly #greeted = new WeakSet<Channel>();
 
   constructor(
     readonly me: number,
@@ -64,10 +70,22 @@ export class Links {
   send(peer: number, json: string): void {
     const address = this.gateways.get(peer)?.pokedAt;
     const channel = this.channel(peer);
-    if (address !== undefined && channel !== undefined) this.transport.send(channel.seal(json), address);
+    if (address === undefined || channel === undefined) return;
+    // Until a connection has delivered a frame, it competes with strangers for memory. So a large one is never the first.
+    if (json.length > SMALL_MESSAGE && !this.#greeted.has(channel)) {
+      this.#greeted.add(channel);
+      this.transport.send(channel.seal(GREETING), address);
+    }
+    this.transport.send(channel.seal(json), address);
   }
 
-  /** Returns undefined unless a member sent this frame to this gateway. */
+  /** Called when the connection to this member has closed. The next frame opens a new one. */
+  onClosed(peer: number): void {
+    const channel = this.#channels.get(peer);
+    if (channel !== undefined) this.#greeted.delete(channel);
+  }
+
+  /** Returns undefined unless a member sent this frame to this gateway, and it is not a replay. */
   open<Command>(frame: Buffer): Received<Command> | undefined {
     const from = senderOf(frame);
     const json = this.channel(from)?.open(frame);

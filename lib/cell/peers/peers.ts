@@ -37,7 +37,7 @@ export class Peers<State, Command, Result, Event> {
     private readonly writer: () => Writer,
   ) {}
 
-  /** Handles a frame from the network. Returns false, and ignores it, unless a member sent it. */
+  /** Handles a frame from the network. Returns false, and ignores it, unless a member sent it and it is new. */
   receive(frame: Buffer): boolean {
     const received = this.#links?.open<Command>(frame);
     if (received?.message === undefined) return received !== undefined;
@@ -55,8 +55,11 @@ export class Peers<State, Command, Result, Event> {
 
   /** Called when the connection to this address has failed. */
   onUnreachable(address: string): void {
-    for (const [id, { pokedAt }] of this.replica.replicated.gateways)
-      if (pokedAt === address) this.forwarder?.doubt(id);
+    for (const [id, { pokedAt }] of this.replica.replicated.gateways) {
+      if (pokedAt !== address) continue;
+      this.#links?.onClosed(id);
+      this.forwarder?.doubt(id);
+    }
     this.writer().wake();
   }
 

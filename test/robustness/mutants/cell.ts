@@ -281,7 +281,7 @@ export const CELL_MUTANTS: readonly Mutant[] = [
     breaks: 'had a different state',
     patches: [
       cell(
-        'appender.writing) replica.notify();',
+        'appender.writing) replica.notifications.receive(slot, from);',
         'appender.writing) { if (slot < Infinity) replica.replicated.slot = slot - 1; replica.notify(); }',
       ),
     ],
