@@ -4,14 +4,13 @@ import { isSame } from '../machine/state.js';
 import type { Check, Probe } from '../machine/types.js';
 import { Unavailable } from '../server/call.js';
 import type { RegistryContext } from '../server/context.js';
+import { GOLDEN_RATIO } from '../server/outputs.js';
 import { isLoopbackAddress } from './guard.js';
 import type { CheckNetwork } from './network.js';
 import { type ProbeResult, ProbeRunner } from './probe.js';
 
 const SCAN_EVERY_MS = 500;
 const MIN_INTERVAL_MS = 1_000;
-/** Multiples of it spread evenly over an interval, however many there are. */
-const GOLDEN_RATIO = 0.618034;
 
 export class Prober {
   /** By node, id and definition. */
@@ -93,7 +92,8 @@ export class Prober {
   /** The machine ignores the result if the check has another definition by then. The next probe repeats a lost write. */
   #write({ node, id, probe }: Check, result: ProbeResult): void {
     const stored = this.context.cell.state.nodes.get(node)?.checks.get(id);
-    if (stored?.status === result.status && stored.output === result.output) return;
+    // The first output is not deferred, because it tells the next gateway that the check is not new.
+    if (stored?.output !== '' && this.context.outputs.absorbs(stored, result)) return;
     this.context
       .write({ do: 'updateCheck', node, id, ...result, probe })
       .catch((error) => error instanceof Unavailable || this.context.host.report(error));

@@ -37,7 +37,7 @@ export const agentRoutes: Routes = {
   async 'GET agent/checks'(request) {
     const node = await ownNode(request);
     const checks = [...(node?.checks.values() ?? [])].filter(({ id }) => id !== SERF_HEALTH);
-    return request.json(byId(checks, (check) => checkView(node!, check)));
+    return request.json(byId(checks, (check) => checkView(node!, request.context.outputs.latest(check))));
   },
   'GET agent/health/service/id/': (request) => serviceHealth(request, 'id'),
   'GET agent/health/service/name/': (request) => serviceHealth(request, 'name'),
@@ -87,7 +87,7 @@ async function deregister(request: ConsulRequest, what: { service: string } | { 
   return plain();
 }
 
-/** A heartbeat that changes nothing is a renewal, which shares its write with others. */
+/** A heartbeat that keeps the status is a renewal, which shares its write with others. */
 async function updateCheck(
   request: ConsulRequest,
   status: Health,
@@ -96,9 +96,9 @@ async function updateCheck(
   const { context, rest: id } = request;
   const [node, output] = [request.node.name, truncated(note)];
   const stored = () => context.state.nodes.get(node)?.checks.get(id);
-  const isStored = () => stored()?.status === status && stored()?.output === output;
+  const isRenewal = () => stored()?.ttlMs !== undefined && context.outputs.absorbs(stored(), { status, output });
   // The state may have lagged, so it is read again after the renewal.
-  if (isStored() && (await context.renew('ttl', node, id)) && isStored()) return plain();
+  if (isRenewal() && (await context.renew('ttl', node, id)) && isRenewal()) return plain();
   if (stored()?.ttlMs === undefined) await context.sync();
   const isMissing =
     stored()?.ttlMs === undefined || (await request.write({ do: 'updateCheck', node, id, status, output })).error;
@@ -130,7 +130,7 @@ async function serviceHealth(request: ConsulRequest, by: 'id' | 'name'): Promise
     return {
       AggregatedStatus,
       Service: agentServiceView(service),
-      Checks: checks.map((check) => checkView(node!, check)),
+      Checks: checks.map((check) => checkView(node!, request.context.outputs.latest(check))),
     };
   };
   const found = sortedBy(node?.services.values() ?? [], ({ id }) => id)

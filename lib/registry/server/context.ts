@@ -17,6 +17,7 @@ import type { RegistrySettings } from '../options.js';
 import { ExpiryBrake } from './brake.js';
 import { ReadCache } from './cache.js';
 import { type Call, Unavailable } from './call.js';
+import { DeferredOutputs } from './outputs.js';
 import { Waiters, type Watch } from './waiters.js';
 
 export type RegistryCell = CellView<State, Command, Result>;
@@ -34,6 +35,7 @@ const digestOf = (token: string): Buffer => createHash('sha256').update(token).d
 export class RegistryContext {
   readonly brake: ExpiryBrake;
   readonly waiters: Waiters;
+  readonly outputs: DeferredOutputs;
   /** Once it is set, no query waits. */
   isClosing = false;
   readonly #keeper: LeaseKeeper<State>;
@@ -55,6 +57,7 @@ export class RegistryContext {
     const { clock, leaseMs } = host;
     this.brake = new ExpiryBrake(this, clock);
     this.waiters = new Waiters(clock);
+    this.outputs = new DeferredOutputs(clock);
     this.#syncs = new SyncGroups(cell, clock);
     this.#cache = new ReadCache(clock);
     this.#token = settings.token === undefined ? undefined : digestOf(settings.token);

@@ -91,12 +91,16 @@ test('the first gateway calls the caller at each interval, and writes only chang
     [429, 'warning'],
     [204, 'passing'],
     [302, 'critical'],
-    [503, 'critical'],
   ] as const) {
     world.answer = () => code;
     await pass(10_000);
     expect(check()).toMatchObject({ status, output: expect.stringContaining(`: ${code} `) });
   }
+  world.answer = () => 503;
+  await pass(145_000);
+  expect(updates(), 'a change of only the output is deferred').toHaveLength(4);
+  await pass(315_000);
+  expect(check()).toMatchObject({ status: 'critical', output: expect.stringContaining(': 503 ') });
   expect(updates()).toHaveLength(5);
   expect(new Set(sent.map(({ address }) => address))).toEqual(new Set([CALLER]));
 });

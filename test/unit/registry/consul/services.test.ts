@@ -34,6 +34,37 @@ test('a TTL check fails a second after its TTL, and its service goes after at le
   });
 });
 
+test('a new note shows at once at its agent, and in the catalog after minutes or with a new status', async () => {
+  const { write, read, watch, pass } = await startVirtualConsul();
+  const beat = (verb: string, note: string) => write(`agent/check/${verb}/service:a?note=${note}`);
+  await write('agent/service/register', { Name: 'a', Check: { TTL: '30s' } });
+  await beat('pass', 'first');
+  const query = await watch('health/service/a');
+  let beats = 0;
+  const beatFor = async (ms: number) => {
+    for (; ms > 0; ms -= 20_000) await beat('pass', `${++beats}`).then(() => pass(20_000));
+  };
+  await beatFor(140_000);
+  expect(query.reply).toBeUndefined();
+  expect(await read('health/checks/a', { gateway: 0 })).toMatchObject([{ Status: 'passing', Output: 'first' }]);
+  expect(await read('agent/checks', { gateway: 0 })).toMatchObject({ 'service:a': { Output: '7' } });
+  expect(await read('agent/health/service/id/a', { gateway: 0 })).toMatchObject({ Checks: [{ Output: '7' }] });
+  await beatFor(340_000);
+  expect(Number((await read('health/checks/a'))[0].Output)).toBeGreaterThan(7);
+  await beat('warn', 'slow');
+  expect(await read('health/checks/a')).toMatchObject([{ Status: 'warning', Output: 'slow' }]);
+});
+
+test('a deferred note does not prolong its check, or outlive its status', async () => {
+  const { write, read, pass } = await startVirtualConsul();
+  await write('agent/service/register', { Name: 'a', Check: { TTL: '8m', Status: 'passing' } });
+  await write('agent/check/pass/service:a?note=last');
+  await pass(487_000);
+  expect(await read('agent/checks', { gateway: 0 })).toMatchObject({
+    'service:a': { Status: 'critical', Output: 'TTL expired' },
+  });
+});
+
 test("heartbeats, a repeated registration and other services do not wake a service's query", async () => {
   const { write, watch, pass } = await startVirtualConsul();
   const service = { Name: 'a', Meta: { x: '1', y: '2' }, Check: { TTL: '5s' } };

@@ -7,14 +7,21 @@ import type { Comparison } from '../../../compare-seeds.js';
 import { startConsul } from '../../consul-server.js';
 import { Difference, Pair, type Request } from './pair.js';
 import { Requests } from './requests.js';
-import { activeChecks, blockingQuery, expiry, keyEdges, serviceEdges, sessionEdges } from './scenarios.js';
+import {
+  activeChecks,
+  blockingQuery,
+  deferredOutputs,
+  expiry,
+  keyEdges,
+  serviceEdges,
+  sessionEdges,
+} from './scenarios.js';
 
 const MAX_SESSIONS = 5;
 
 /** @param count how many random requests to compare, besides the scenarios */
 export async function compare(seed: number, count: number): Promise<Comparison> {
-  // By default, a change of only a check's output takes up to five minutes to reach the catalog.
-  const consul = await startConsul({ check_update_interval: '0s' }, ['-dev']);
+  const consul = await startConsul({}, ['-dev']);
   const registry = { consul: 0, node: 'n1', advertise: '127.0.0.1' };
   const options = { memory: cellInMemory(), peers: {}, leaseMs: 30_000, registry };
   const gateways = [await startGateway(registryProtocol, options), await startGateway(registryProtocol, options)];
@@ -28,7 +35,7 @@ export async function compare(seed: number, count: number): Promise<Comparison> 
     // A Consul server lists itself, so its node always exists.
     const body = JSON.stringify({ Name: 'consul' });
     await fetch(`http://127.0.0.1:${gateways[0]!.port}/v1/agent/service/register`, { method: 'PUT', body });
-    for (const scenario of [keyEdges, sessionEdges, serviceEdges]) await scenario(pair);
+    for (const scenario of [keyEdges, sessionEdges, serviceEdges, deferredOutputs]) await scenario(pair);
     const [step, end] = [stepsOf(pair), pair.compared + count];
     while (pair.compared < end) await step();
     for (const scenario of [activeChecks, expiry]) await scenario(pair);
@@ -53,6 +60,7 @@ function stepsOf(pair: Pair): () => Promise<unknown> {
     if (status === 200 && sessions.push(pair.lastSession) > MAX_SESSIONS)
       await pair.call('PUT', `session/destroy/${sessions.shift()}`);
   };
+  const updateCheck = async () => pair.call(...requests.updateCheck(await pair.readConsul('agent/checks')));
   const steps: [weight: number, step: () => Promise<unknown>][] = [
     [120, send(requests.getKey)],
     [100, send(requests.listKeys)],
@@ -65,7 +73,7 @@ function stepsOf(pair: Pair): () => Promise<unknown> {
     [40, send(requests.readSessions)],
     [30, send(requests.registerService)],
     [15, send(requests.registerCheck)],
-    [30, send(requests.updateCheck)],
+    [30, updateCheck],
     [15, send(requests.deregister)],
     [15, send(requests.maintenance)],
     [35, send(requests.catalogRegister)],

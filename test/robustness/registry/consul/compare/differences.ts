@@ -134,6 +134,10 @@ export const KNOWN_DIFFERENCES: readonly KnownDifference[] = [
     reason: "Consul's catalog ignores case where its agent does not. The order differs only from U+E000 on",
   },
   {
+    what: 'a deferred output is written with a later result, is not quoted when the TTL expires, and is never the first of an HTTP or TCP check',
+    reason: 'only one gateway has it, and a write of its own would restart the TTL',
+  },
+  {
     what: 'a delete-tree after another write in one transaction',
     reason: 'it can make a later write crash Consul 1.7.3',
   },

@@ -104,6 +104,8 @@ export class Pair {
   compared = 0;
   /** The placeholder of the session that was created last. */
   lastSession = '';
+  /** While it is set, all requests go to the first gateway, as those of a sidecar's clients do. */
+  isSidecar = false;
   readonly #sides: readonly [real: Side, ours: Side];
   readonly #recent: Request[] = [];
 
@@ -114,7 +116,10 @@ export class Pair {
     gatewayPorts: readonly number[],
   ) {
     const gateways = random.fork();
-    this.#sides = [new Side(() => realPort), new Side(() => gateways.pick(gatewayPorts))];
+    this.#sides = [
+      new Side(() => realPort),
+      new Side(() => (this.isSidecar ? gatewayPorts[0]! : gateways.pick(gatewayPorts))),
+    ];
   }
 
   close(): void {
@@ -148,6 +153,10 @@ export class Pair {
     return real;
   }
 
+  async readConsul(path: string): Promise<Json> {
+    return JSON.parse((await this.#sides[0].send(['GET', path])).text);
+  }
+
   /** Waits until something that a server does in the background shows on both. */
   async untilBoth(request: Request, expected: RegExp): Promise<void> {
     const isMet = (side: Side) =>
@@ -160,20 +169,16 @@ export class Pair {
 
   /** Consul's agent answers from its own state, and copies that to the catalog, possibly after it has answered. */
   async #settle(): Promise<void> {
-    const read = async (path: string) => JSON.parse((await this.#sides[0].send(['GET', path])).text);
     const summary = (...lists: Json[]) =>
       lists
         .flatMap((list) => Object.values<Json>(list))
         .filter(({ ID, CheckID }) => ID !== 'consul' && CheckID !== 'serfHealth')
-        .map(
-          ({ ID, Port, Tags, Address, CheckID, Status, Output }) =>
-            `${[ID, Port, Tags, Address, CheckID, Status, Output]}`,
-        )
+        .map(({ ID, Port, Tags, Address, CheckID, Status }) => `${[ID, Port, Tags, Address, CheckID, Status]}`)
         .sort()
         .join('\n');
     const isCopied = async () => {
       const paths = ['agent/services', 'agent/checks', 'catalog/node/n1', 'health/node/n1'];
-      const [services, checks, node, health] = await Promise.all(paths.map(read));
+      const [services, checks, node, health] = await Promise.all(paths.map((path) => this.readConsul(path)));
       return summary(services, checks) === summary(node.Services, health);
     };
     await until("Consul's catalog to agree with its agent", isCopied);

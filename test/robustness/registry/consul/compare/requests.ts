@@ -117,15 +117,17 @@ export class Requests {
     return ['PUT', 'agent/check/register', this.#spelled({ Name, ServiceID, ...this.#ttlCheck() })];
   }
 
-  updateCheck(): Request {
-    const [id, output] = [this.#check(), this.random.pick(['', '', 'fine', '<b>é'])];
-    if (this.random.withProbability(0.3))
-      return [
-        'PUT',
-        this.#url('agent/check/update', id),
-        { Status: this.#rarely(['ok']) ?? this.#status(), Output: output },
-      ];
-    const verb = this.random.pick(['pass', 'pass', 'pass', 'warn', 'fail']);
+  /** It changes an output only with the status. A deferred one shows at one gateway alone, which a scenario compares. */
+  updateCheck(checks: Record<string, { Status: string; Output: string } | undefined>): Request {
+    const id = this.#check();
+    const outputFor = (status: string) =>
+      checks[id]?.Status === status ? checks[id].Output : this.random.pick(['', '', 'fine', '<b>é']);
+    if (this.random.withProbability(0.3)) {
+      const Status = this.#rarely(['ok']) ?? this.#status();
+      return ['PUT', this.#url('agent/check/update', id), { Status, Output: outputFor(Status) }];
+    }
+    const verb = this.random.pick(['pass', 'pass', 'pass', 'warn', 'fail'] as const);
+    const output = outputFor({ pass: 'passing', warn: 'warning', fail: 'critical' }[verb]);
     return ['PUT', this.#url(`agent/check/${verb}`, id, output && `note=${encodeURIComponent(output)}`)];
   }
 

@@ -110,6 +110,18 @@ export async function serviceEdges(pair: Pair): Promise<void> {
   ]);
 }
 
+/** A new output shows at once in the agent's routes, and in the catalog with the next change of status. */
+export async function deferredOutputs(pair: Pair): Promise<void> {
+  const reads = gets('agent/checks', 'agent/health/service/id/noted', 'health/service/noted', 'health/state/any');
+  const beats = ['pass?note=1', 'pass?note=2', 'pass?note=3', 'pass', 'warn?note=4', 'warn?note=5', 'warn?note=4'];
+  pair.isSidecar = true;
+  await pair.call('PUT', 'agent/service/register', { Name: 'noted', Check: { TTL: '1h' } });
+  for (const beat of beats)
+    await callAll(pair, [['PUT', `agent/check/${beat.replace(/^\w+/, '$&/service:noted')}`], ...reads]);
+  await pair.call('PUT', 'agent/service/deregister/noted');
+  pair.isSidecar = false;
+}
+
 /** A query waits while nothing changes, and returns a change that is made meanwhile. */
 export async function blockingQuery(pair: Pair): Promise<void> {
   const value = `${pair.compared}`;
@@ -142,7 +154,12 @@ export async function activeChecks(pair: Pair): Promise<void> {
   const address = `127.0.0.1:${(server.address() as AddressInfo).port}`;
   const targets = [{ TCP: address }, ...[204, 429, 503].map((status) => ({ HTTP: `http://${address}/${status}` }))];
   try {
-    const Checks = targets.map((target) => ({ ...target, Interval: '1s' }));
+    // Each first result changes the status, or Consul would defer its output.
+    const Checks = targets.map((target) => ({
+      ...target,
+      Interval: '1s',
+      Status: target === targets.at(-1) ? 'passing' : 'critical',
+    }));
     await pair.call('PUT', 'agent/service/register', { Name: 'probed', Checks });
     await pair.untilBoth(['GET', 'health/checks/probed'], /passing.*passing.*warning.*critical.*Output": ?"[^"]*503/s);
     await callAll(pair, [
