@@ -15,7 +15,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        part: [seeds, mutants, models, nemesis, e2e, clients, robustness, etcd, registry, package, coverage]
+        part: [seeds, mutants, models, nemesis, rehearsal, e2e, clients, robustness, etcd, registry, package, coverage]
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
@@ -29,4 +29,6 @@ jobs:
           distribution: temurin
           java-version: 21
       - run: sudo apt-get update && sudo apt-get install --yes zsh fish spin faketime
+      - run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0 # the rehearsal's containers
+        if: matrix.part == 'rehearsal'
       - run: npm run test:long -- ${{ matrix.part }}

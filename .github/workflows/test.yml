@@ -37,4 +37,6 @@ jobs:
           java-version: 21
       - run: sudo apt-get update && sudo apt-get install --yes zsh fish
         if: matrix.command == '.ci/run'
+      - run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0 # the rehearsal's containers
+        if: matrix.command == '.ci/run'
       - run: ${{ matrix.command }}

@@ -1,13 +1,13 @@
 /**
  * System packages that CI needs besides Node, Java and Python. Without them, the browser, shell, etcdctl and
- * clock-skew tests are skipped.
+ * clock-skew tests are skipped, and the rehearsal fails.
  */
 import { spawnSync } from 'node:child_process';
 import { run } from './steps.mjs';
 
-const PROGRAMS = ['chromium-headless-shell', 'zsh', 'fish', 'spin', 'gcc', 'faketime', 'etcdctl'];
+const PROGRAMS = ['chromium-headless-shell', 'zsh', 'fish', 'spin', 'gcc', 'faketime', 'etcdctl', 'ip'];
 /** The Debian packages that are not named after their program. */
-const PACKAGES = { etcdctl: 'etcd-client' };
+const PACKAGES = { etcdctl: 'etcd-client', ip: 'iproute2' };
 /** Recommended dependencies of those packages that the tests require. */
 const BESIDES = ['libc6-dev', 'fonts-dejavu-core'];
 

@@ -7,6 +7,7 @@ const PACKAGE = 'test/e2e/package/smoke.ts';
 
 const seeds = (kind, count, from) =>
   script(`${count} seeds: ${kind}`, SIMULATE, kind, '--seeds', `${count}`, '--from', `${from}`);
+const rehearsal = (title, ...args) => script(`rehearsal: ${title}`, 'test/robustness/rehearsal/main.ts', ...args);
 const client = (name) => script(`${name} on gateways`, 'test/robustness/clients/main.ts', name);
 /** Concurrent test runs would each download DynamoDB Local. */
 const fetchEngine = script('DynamoDB Local', 'test/support/prepare.ts');
@@ -68,6 +69,10 @@ export const LONG_PARTS = {
     script('nemesis: elections', NEMESIS, '--seconds', '60'),
     script('nemesis: workers', NEMESIS, '--workers', '--each', '24'),
     script('nemesis: gateways', NEMESIS, '--gateways', '--each', '24'),
+  ],
+  rehearsal: [
+    rehearsal('each protocol'),
+    rehearsal('a blocked Put must fail it', '--plant', 'blocked-put', '--expect', 'its event loop was blocked'),
   ],
   e2e: [endToEnd('all scenarios on the emulator')],
   clients: ['kazoo', 'go', 'curator', 'kafka'].map(client),

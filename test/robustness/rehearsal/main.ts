@@ -1,0 +1,112 @@
+/** `npm run rehearse`: runs the gateways as they ship. docs/internals/verification.md describes it. */
+import '../../support/no-aws.js';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { programBeside } from '../../../lib/base/thread.js';
+import { BadArguments } from '../../../lib/local/process/arguments.js';
+import { describeExit, Subprocess } from '../../../lib/local/process/subprocess.js';
+import type { ProtocolName } from '../../../lib/names/protocols.js';
+import { run } from '../../e2e/package/checks.js';
+import { nodeRelease } from '../../e2e/package/nodes.js';
+import { buildImage, permitAs } from './fargate/dockerfile.js';
+import { HUB, ISOLATED } from './fargate/namespaces.js';
+import { deploymentOf } from './fargate/template.js';
+import { type Options, parseOptions, USAGE } from './options.js';
+import { packedPackage, writeContext } from './package.js';
+import type { Plan } from './plan.js';
+import { plant } from './plants.js';
+
+/** The short form must survive a frozen process, so it waits for no lease. */
+const SHORT_PROPS = { gateways: 1, leaseMs: 30_000 };
+
+async function main(options: Options, folder: string): Promise<boolean> {
+  const { code, err } = await run('unshare', [...ISOLATED, 'true'], folder);
+  if (code !== 0) {
+    const advice = 'On Ubuntu, allow them with: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0';
+    throw new BadArguments(
+      `The rehearsal needs Linux with user namespaces, but \`unshare\` ended with ${code}. ${err}${advice}`,
+    );
+  }
+  console.log(`To repeat the data and the latencies: --seed ${options.seed}`);
+  const built = options.package ?? (await packedPackage(folder));
+  const context = join(folder, 'context');
+  await writeContext(built, context, options.umask);
+  if (options.plant) plant(options.plant, context);
+  const plans: Plan[] = [];
+  for (const protocol of options.protocols) plans.push(await planOf(protocol, options, built, context, folder));
+
+  const problems: string[] = [];
+  const rehearseOne = async (plan: Plan) => problems.push(...(await rehearse(plan, folder)));
+  if (options.isShort) await Promise.all(plans.map(rehearseOne));
+  else for (const plan of plans) await rehearseOne(plan);
+  console.log(
+    problems.length === 0 ? '\nThe rehearsal passed.' : `\nThe rehearsal failed:\n- ${problems.join('\n- ')}`,
+  );
+  if (options.expected === undefined) return problems.length === 0;
+  const isFound = problems.some((problem) => problem.includes(options.expected!));
+  console.log(`It had to fail with "${options.expected}", and ${isFound ? 'did' : 'did not'}.`);
+  return isFound;
+}
+
+async function planOf(
+  protocol: ProtocolName,
+  options: Options,
+  built: string,
+  context: string,
+  folder: string,
+): Promise<Plan> {
+  const deployment = await deploymentOf(
+    built,
+    protocol,
+    { ...(options.isShort && SHORT_PROPS), ...options.props },
+    HUB,
+  );
+  const image = buildImage(context, join(folder, protocol));
+  permitAs(deployment.user ?? image.user, image);
+  const { file: node } = await nodeRelease(image.nodeVersion, console.log);
+  return { ...options, protocol, image, node, deployment };
+}
+
+/** Returns the problems. The short forms run at the same time, so each prints its figures at its end. */
+async function rehearse(plan: Plan, folder: string): Promise<string[]> {
+  const { protocol, deployment, image, isShort } = plan;
+  const file = join(folder, `${protocol}.json`);
+  writeFileSync(file, JSON.stringify(plan));
+  const title = `\n${protocol}: ${deployment.count} × ${deployment.cpus} CPU and ${deployment.memoryMiB} MiB, on Node ${image.nodeVersion}`;
+  const program = [
+    process.execPath,
+    '--import',
+    import.meta.resolve('tsx'),
+    programBeside(import.meta.url, 'rehearsal-program'),
+    file,
+  ];
+  let problems: string[] | undefined;
+  const onMessage = (found: string[]) => {
+    problems = found;
+  };
+  const rehearsal = new Subprocess('unshare', [...ISOLATED, ...program], { group: true, onMessage });
+  if (!isShort) {
+    console.log(title);
+    for (const stream of [rehearsal.child.stdout!, rehearsal.child.stderr!])
+      stream.on('data', (text) => process.stdout.write(text));
+  }
+  const exit = await rehearsal.closed;
+  if (isShort) console.log(`${title}\n${rehearsal.output.trimEnd()}`);
+  return (problems ?? [`the rehearsal itself broke off (${describeExit(exit)})`]).map((one) => `${protocol}, ${one}`);
+}
+
+try {
+  const options = parseOptions(process.argv.slice(2));
+  if (options === undefined) console.log(USAGE);
+  else {
+    const folder = mkdtempSync(join(tmpdir(), 'tenure-rehearsal-'));
+    process.on('exit', () => rmSync(folder, { recursive: true, force: true }));
+    for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => process.exit(1));
+    process.exitCode = (await main(options, folder)) ? 0 : 1;
+  }
+} catch (error) {
+  if (!(error instanceof BadArguments)) throw error;
+  console.error(error.message);
+  process.exitCode = 2;
+}

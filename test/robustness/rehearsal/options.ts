@@ -1,0 +1,57 @@
+/** The command line of `npm run rehearse`. */
+import { randomInt } from 'node:crypto';
+import { resolve } from 'node:path';
+import { invalidArgument, oneOf, parseArguments, parseInteger } from '../../../lib/local/process/arguments.js';
+import { PROTOCOLS, type ProtocolName } from '../../../lib/names/protocols.js';
+import { PLANTS, type PlantName } from './plants.js';
+
+const ALL = Object.keys(PROTOCOLS) as ProtocolName[];
+
+export const USAGE = `Runs the gateways as they ship: the image, on the synthesised task, under DynamoDB's rules.
+
+npm run rehearse -- [OPTION ...]
+
+  --protocol NAME    only ${ALL.join(' or ')}
+  --short            only start each protocol, and take a snapshot in its thread
+  --seed N           the seed of the data and of the table's latencies
+  --write-units N    a provisioned table with this many write units a second (default: a new table, on demand)
+  --props JSON       further properties of the Cell construct, such as '{"cpu":512}'
+  --package FOLDER   a built package that has its dependencies (default: pack the working tree)
+  --umask OCTAL      the umask with which the image is written (default: 077)
+  --keep-going       go on after the first problem, until a task fails
+  --plant NAME       plant a bug in the image, which must fail the run: ${Object.keys(PLANTS).join(', ')}
+  --expect TEXT      succeed only if the run fails with a problem that contains this text`;
+
+export type Options = NonNullable<ReturnType<typeof parseOptions>>;
+
+/** Returns undefined for `--help`. @throws BadArguments */
+export function parseOptions(argv: readonly string[]) {
+  const [text, flag] = [{ type: 'string' }, { type: 'boolean', default: false }] as const;
+  const texts = { protocol: text, seed: text, 'write-units': text, props: text, package: text, umask: text };
+  const flags = { short: flag, 'keep-going': flag, help: flag };
+  const given = parseArguments(argv, { ...texts, plant: text, expect: text, ...flags }, 'npm run rehearse');
+  if (given.help) return undefined;
+  const { seed = `${randomInt(2 ** 31)}`, umask = '077', 'write-units': units } = given;
+  if (!/^[0-7]{3}$/.test(umask)) throw invalidArgument('--umask', umask, 'three octal digits');
+  const plant = oneOf('--plant', given.plant, Object.keys(PLANTS) as PlantName[]);
+  const protocol = oneOf('--protocol', given.protocol, ALL) ?? (plant && PLANTS[plant].protocol);
+  return {
+    protocols: protocol === undefined ? ALL : [protocol],
+    isShort: given.short,
+    seed: parseInteger('--seed', seed, 0, 2 ** 32 - 1),
+    writeUnits: units === undefined ? undefined : parseInteger('--write-units', units, 1, 40_000),
+    props: parseProps(given.props ?? '{}'),
+    package: given.package && resolve(given.package),
+    umask,
+    keepsGoing: given['keep-going'],
+    plant,
+    expected: given.expect,
+  };
+}
+
+function parseProps(text: string): object {
+  try {
+    if (text.trim().startsWith('{')) return JSON.parse(text);
+  } catch {}
+  throw invalidArgument('--props', text, 'a JSON object');
+}
