@@ -18,13 +18,17 @@ export function runAtOnce<T>(work: Sliced<T>): T {
   }
 }
 
-/** Runs the slices as a job of the scheduler. The first ones may run inside this call. */
-export function runInSlices<T>(scheduler: Scheduler, work: Sliced<T>): Promise<T> {
+/**
+ * Runs the slices as a job of the scheduler. The first ones may run inside this call.
+ * @param startsLight lets the first slice overtake the busy jobs, for work that usually has no other
+ */
+export function runInSlices<T>(scheduler: Scheduler, work: Sliced<T>, { startsLight = false } = {}): Promise<T> {
   return new Promise((resolve, reject) => {
     const job = {
       isReady: true,
-      isLight: false,
+      isLight: startsLight,
       step() {
+        job.isLight = false;
         try {
           const next = work.next();
           if (!next.done) return;

@@ -1,5 +1,6 @@
 /** Runs this gateway's share of the HTTP and TCP checks, and writes the results that differ from the state. */
 import { every, sleep } from '../../base/clock.js';
+import { SLICE_ITEMS, type Sliced } from '../../gateway/slices.js';
 import { isSame } from '../machine/state.js';
 import type { Check, Probe } from '../machine/types.js';
 import { Unavailable } from '../server/call.js';
@@ -11,6 +12,8 @@ import { type ProbeResult, ProbeRunner } from './probe.js';
 
 const SCAN_EVERY_MS = 500;
 const MIN_INTERVAL_MS = 1_000;
+/** Starting or stopping one takes several microseconds. */
+const CHECKS_PER_SLICE = SLICE_ITEMS / 10;
 
 export class Prober {
   /** By node, id and definition. */
@@ -18,6 +21,8 @@ export class Prober {
   readonly #runner: ProbeRunner;
   readonly #stopScanning: () => void;
   #scanned: unknown;
+  #isScanning = false;
+  #isClosed = false;
   #started = 0;
 
   constructor(
@@ -31,7 +36,8 @@ export class Prober {
 
   close(): void {
     this.#stopScanning();
-    this.#keepOnly(new Map());
+    this.#isClosed = true;
+    for (const stopping of this.#running.values()) stopping.abort();
   }
 
   /** A loopback address means something only on its own machine. The first gateway calls all others. */
@@ -44,27 +50,34 @@ export class Prober {
     const { cell, isFirst } = this.context;
     const state = cell.isServing ? cell.state : undefined;
     const version = [state?.indexOf('checks'), isFirst, cell.gateway];
-    if (isSame(version, this.#scanned)) return;
+    if (this.#isScanning || isSame(version, this.#scanned)) return;
     this.#scanned = version;
-    const mine = [...(state?.nodes.values() ?? [])]
-      .flatMap(({ checks }) => [...checks.values()])
-      .filter((check) => this.#isMine(check));
-    const keyOf = ({ node, id, type, probe }: Check) => JSON.stringify([cell.gateway, node, id, type, probe]);
-    this.#keepOnly(new Map(mine.map((check) => [keyOf(check), check])));
+    this.context.inBackground(this.#runOnly(state?.view().checks.list() ?? [], cell.gateway));
   }
 
-  #keepOnly(checks: ReadonlyMap<string, Check>): void {
-    for (const [key, stopping] of this.#running) {
-      if (checks.has(key)) continue;
-      stopping.abort();
-      this.#running.delete(key);
-    }
-    for (const [key, check] of checks) {
+  /** Starts those of the checks that are this gateway's, and stops all others. */
+  *#runOnly(checks: Iterable<Check>, gateway: number): Sliced<void> {
+    this.#isScanning = true;
+    const wanted = new Set<string>();
+    let visited = 0;
+    for (const check of checks) {
+      if (++visited % CHECKS_PER_SLICE === 0) yield;
+      if (this.#isClosed) return;
+      if (!this.#isMine(check)) continue;
+      const key = JSON.stringify([gateway, check.node, check.id, check.type, check.probe]);
+      wanted.add(key);
       if (this.#running.has(key)) continue;
       const stopping = new AbortController();
       this.#running.set(key, stopping);
       this.#repeat(check, check.probe!, stopping.signal).catch(this.context.host.report);
     }
+    for (const [key, stopping] of this.#running) {
+      if (++visited % CHECKS_PER_SLICE === 0) yield;
+      if (wanted.has(key)) continue;
+      stopping.abort();
+      this.#running.delete(key);
+    }
+    this.#isScanning = false;
   }
 
   async #repeat(check: Check, probe: Probe, stop: AbortSignal): Promise<void> {

@@ -1,13 +1,15 @@
 /** The routes below `agent/`. They act on the caller's node, at any gateway. */
+import { SLICE_ITEMS, type Sliced } from '../../gateway/slices.js';
 import { SERF_HEALTH } from '../machine/catalog.js';
-import type { Node } from '../machine/state.js';
-import type { CheckDefinition, Health, Service } from '../machine/types.js';
+import type { Node, View } from '../machine/state.js';
+import type { Check, CheckDefinition, Health, Service } from '../machine/types.js';
 import { MAX_BODY_BYTES } from '../server/call.js';
 import { register } from './catalog.js';
 import { AGENT_CHECK, AGENT_SERVICE, agentCheckOf, agentServiceOf, health, truncated } from './definitions.js';
-import { fields, parseBoolean, refuse, sortedBy, text } from './input.js';
+import { fields, parseBoolean, refuse, text } from './input.js';
+import { Lazy, mapped } from './json.js';
 import { type ConsulRequest, plain, type Routes } from './request.js';
-import { agentServiceView, byId, checksFor, checkView, nodeView } from './views.js';
+import { agentServiceView, byId, checksFor, checkView, nodeView, withChecks } from './views.js';
 
 /** The release of Consul whose behaviour the API follows. */
 const VERSION = '1.7.3';
@@ -28,16 +30,19 @@ export const agentRoutes: Routes = {
     const Member = { Name: Node, Addr: Address, Port: 8301, Status: 1, Tags: { dc: Datacenter, id: ID } };
     return request.json({ Config, DebugConfig: {}, Member, Meta });
   },
-  'GET agent/services': async (request) =>
-    request.json(byId((await ownNode(request))?.services.values() ?? [], agentServiceView)),
+  async 'GET agent/services'(request) {
+    const [{ services }, node] = [await currentView(request), request.node.name];
+    return request.largeJson(() => request.jsonParts(byId(services.list({ node }), agentServiceView)));
+  },
   async 'GET agent/service/'(request) {
     const service = (await ownNode(request))?.services.get(request.rest);
     return request.json(agentServiceView(service ?? refuse(404, `unknown service ID: ${request.rest}`)));
   },
   async 'GET agent/checks'(request) {
-    const node = await ownNode(request);
-    const checks = [...(node?.checks.values() ?? [])].filter(({ id }) => id !== SERF_HEALTH);
-    return request.json(byId(checks, (check) => checkView(node!, request.context.outputs.latest(check))));
+    const [view, node] = [await currentView(request), request.node.name];
+    const json = (check: Check) =>
+      check.id === SERF_HEALTH ? undefined : checkView(view, request.context.outputs.latest(check));
+    return request.largeJson(() => request.jsonParts(byId(view.checks.list({ node }), json)));
   },
   'GET agent/health/service/id/': (request) => serviceHealth(request, 'id'),
   'GET agent/health/service/name/': (request) => serviceHealth(request, 'name'),
@@ -82,6 +87,8 @@ export const agentRoutes: Routes = {
 const ownNode = async (request: ConsulRequest): Promise<Node | undefined> =>
   (await request.current()).nodes.get(request.node.name);
 
+const currentView = async (request: ConsulRequest): Promise<View> => (await request.current()).view();
+
 async function deregister(request: ConsulRequest, what: { service: string } | { check: string }): Promise<Response> {
   await request.write({ do: 'deregister', node: request.node.name, ...what });
   return plain();
@@ -121,26 +128,37 @@ async function setMaintenance(request: ConsulRequest, service: string | undefine
 
 /** Reports the worst health of the caller's services with this id or name, also as the HTTP status. */
 async function serviceHealth(request: ConsulRequest, by: 'id' | 'name'): Promise<Response> {
-  const [wanted, node] = [request.name(`service ${by}`), await ownNode(request)];
-  const worst = (states: string[]) =>
-    (['maintenance', 'critical', 'warning'] as const).find((state) => states.includes(state)) ?? 'passing';
-  const view = (service: Service) => {
-    const checks = checksFor(node!, service).filter(({ id }) => id !== SERF_HEALTH);
-    const AggregatedStatus = worst(checks.map(({ type, status }) => (type === 'maintenance' ? type : status)));
-    return {
-      AggregatedStatus,
-      Service: agentServiceView(service),
-      Checks: checks.map((check) => checkView(node!, request.context.outputs.latest(check))),
-    };
-  };
-  const found = sortedBy(node?.services.values() ?? [], ({ id }) => id)
-    .filter((one) => one[by] === wanted)
-    .map(view);
-  const state = found.length > 0 ? worst(found.map((one) => one.AggregatedStatus)) : undefined;
+  const [wanted, node] = [request.name(`service ${by}`), request.node.name];
+  const view = await currentView(request);
+  const candidates = () =>
+    by === 'id' ? view.services.list({ node, id: wanted }) : view.servicesByName.list({ name: wanted, node });
+  const ownChecks = (service: Service) => checksFor(view, service).filter(({ id }) => id !== SERF_HEALTH);
+  const healthOf = (service: Service) =>
+    worst(ownChecks(service).map(({ type, status }) => (type === 'maintenance' ? type : status)));
+  function* aggregate(): Sliced<AggregatedHealth | undefined> {
+    let state: AggregatedHealth | undefined;
+    let visited = 0;
+    for (const service of candidates()) {
+      if (service[by] === wanted) state = worst([state, healthOf(service)]);
+      if (++visited % (SLICE_ITEMS / 20) === 0) yield;
+    }
+    return state;
+  }
+  const state = await request.context.inSlices(aggregate());
   const status = state ? HTTP_STATUS[state] : 404;
   if (request.params.get('format') === 'text') return plain(state ?? `No service has the ${by} ${wanted}`, status);
-  return request.json(
-    by === 'name' ? found : (found[0] ?? { AggregatedStatus: 'critical', Service: null, Checks: null }),
-    status,
-  );
+  const json = (service: Service) => {
+    if (service[by] !== wanted) return undefined;
+    const checks = ownChecks(service).map((check) => request.context.outputs.latest(check));
+    return withChecks({ AggregatedStatus: healthOf(service), Service: agentServiceView(service) }, view, checks);
+  };
+  const missing = { AggregatedStatus: 'critical', Service: null, Checks: null };
+  const body = () =>
+    by === 'name' ? Lazy.list(mapped(candidates(), json)) : (Array.from(candidates(), json)[0] ?? missing);
+  return request.largeJson(() => request.jsonParts(body()), status);
 }
+
+type AggregatedHealth = keyof typeof HTTP_STATUS;
+
+const worst = (states: readonly (string | undefined)[]): AggregatedHealth =>
+  (['maintenance', 'critical', 'warning'] as const).find((state) => states.includes(state)) ?? 'passing';

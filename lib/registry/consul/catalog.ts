@@ -1,12 +1,14 @@
 /** The routes below `catalog/`, `health/` and `status/`. */
 import { isIPv6 } from 'node:net';
 import * as z from 'zod';
-import { type Node, type State, serviceTopic } from '../machine/state.js';
-import type { Check, Register, Result, Service, Topic } from '../machine/types.js';
+import { sortInSlices } from '../../gateway/slices.js';
+import { serviceTopic, type View } from '../machine/state.js';
+import type { Check, NodeRecord, Register, Result, Service, Topic } from '../machine/types.js';
 import { CATALOG_CHECK, CATALOG_SERVICE, catalogCheckOf, metadata, serviceOf } from './definitions.js';
-import { fields, mapOf, name, parseBoolean, refuse, sortedBy, text } from './input.js';
+import { fields, mapOf, name, parseBoolean, refuse, text } from './input.js';
+import { Lazy, mapped } from './json.js';
 import type { ConsulRequest, Routes } from './request.js';
-import { byId, checksFor, checkView, indexesOf, nodeView, serviceNodeView, serviceView } from './views.js';
+import { byId, checksFor, checkView, indexesOf, nodeView, serviceNodeView, serviceView, withChecks } from './views.js';
 
 /** Of one service, or of a node itself. */
 const MAX_CHECKS = 64;
@@ -55,63 +57,59 @@ export const catalogRoutes: Routes = {
   },
 
   'GET catalog/nodes': (request) =>
-    readNodes(request, 'nodes', (nodes) => nodes.map((node) => fullNodeView(request, node))),
+    readAll(request, 'nodes', ({ nodes }, isSelected) =>
+      Lazy.list(mapped(nodes.list(), (node) => (isSelected(node.name) ? fullNodeView(request, node) : undefined))),
+    ),
   'GET catalog/services': (request) =>
-    readNodes(request, 'services', (nodes) => {
-      const tags = new Map<string, Set<string>>();
-      for (const service of nodes.flatMap((node) => [...node.services.values()]))
-        tags.set(
-          service.name,
-          service.tags.reduce((all, tag) => all.add(tag), tags.get(service.name) ?? new Set<string>()),
-        );
-      return Object.fromEntries(sortedBy(tags, ([name]) => name).map(([name, all]) => [name, [...all].sort()]));
-    }),
-  'GET catalog/node/': (request) => readNode(request, null, (services) => byId(services, serviceView)),
+    readAll(request, 'services', (view, isSelected) => Lazy.object(tagsByName(view, isSelected))),
+  'GET catalog/node/': (request) =>
+    readNode(request, null, ({ services }, node) => byId(services.list({ node }), serviceView)),
   'GET catalog/node-services/': (request) =>
-    readNode(request, { Node: null, Services: null }, (services) =>
-      services.length > 0 ? sortedBy(services, ({ id }) => id).map(serviceView) : null,
+    readNode(request, { Node: null, Services: null }, ({ services }, node) =>
+      services.first({ node }) ? Lazy.list(mapped(services.list({ node }), serviceView)) : null,
     ),
   'GET catalog/service/': (request) =>
-    readService(request, (node, service) =>
+    readService(request, (_, node, service) =>
       hasTags(request, service) ? [serviceNodeView(node, service, datacenterOf(request))] : [],
     ),
 
   'GET health/service/'(request) {
     const passing = request.params.get('passing') ?? 'false';
     const onlyPassing = parseBoolean(passing || 'true') ?? refuse(400, 'Invalid value for ?passing');
-    return readService(request, (node, service) => {
-      const checks = checksFor(node, service);
+    return readService(request, (view, node, service) => {
+      const checks = checksFor(view, service);
       if (!hasTags(request, service) || (onlyPassing && checks.some(({ status }) => status !== 'passing'))) return [];
-      const Checks = checks.map((check) => checkView(node, check));
-      return [{ Node: fullNodeView(request, node), Service: serviceView(service), Checks }];
+      return [withChecks({ Node: fullNodeView(request, node), Service: serviceView(service) }, view, checks)];
     });
   },
   'GET health/checks/': (request) =>
-    readService(request, (node, service) =>
-      checksFor(node, service).flatMap((check) => (check.service ? [checkView(node, check)] : [])),
+    readService(request, (view, _, service) =>
+      checksFor(view, service).flatMap((check) => (check.service ? [checkView(view, check)] : [])),
     ),
   'GET health/node/'(request) {
-    const name = request.name('node name');
-    return request.read({ topics: ['checks'] }, ({ nodes }) =>
-      nodes.has(name) ? checkViews(nodes.get(name)!, () => true) : [],
+    const node = request.name('node name');
+    return request.read({ topics: ['checks'] }, (view) =>
+      Lazy.list(mapped(view.checks.list({ node }), (check) => checkView(view, check))),
     );
   },
   'GET health/state/'(request) {
     const wanted = request.name('check state');
-    const matches = ({ status }: Check) => wanted === 'any' || wanted === status;
-    return readNodes(request, 'checks', (nodes) => nodes.flatMap((node) => checkViews(node, matches)));
+    return readAll(request, 'checks', (view, isSelected) => {
+      const matches = ({ status, node }: Check) => (wanted === 'any' || wanted === status) && isSelected(node);
+      return Lazy.list(mapped(view.checks.list(), (check) => (matches(check) ? checkView(view, check) : undefined)));
+    });
   },
 };
 
 /** The result's only error is `missingService`. */
 export function register(request: ConsulRequest, command: Omit<Register, 'do'>): Promise<Result> {
-  const stored = command.replacesChecks
-    ? []
-    : (request.context.state.nodes.get(command.node.name)?.checks.values() ?? []);
-  const checks = new Map([...stored, ...(command.checks ?? [])].map(({ id, service }) => [id, service]));
-  for (const service of new Set(command.checks?.map((check) => check.service)))
-    if ([...checks.values()].filter((other) => other === service).length > MAX_CHECKS)
+  const node = command.replacesChecks ? undefined : request.context.state.nodes.get(command.node.name);
+  const given = new Map(command.checks?.map(({ id, service }) => [id, service]));
+  for (const service of new Set(given.values())) {
+    const kept = [...(node?.checksByService.get(service) ?? [])].filter((id) => !given.has(id));
+    if (kept.length + [...given.values()].filter((other) => other === service).length > MAX_CHECKS)
       refuse(400, `A ${service ? 'service' : 'node'} may have at most ${MAX_CHECKS} checks. Deregister some.`);
+  }
   return request.write({ do: 'register', ...command });
 }
 
@@ -128,19 +126,40 @@ function nodeNameOf(request: ConsulRequest, { Node, Datacenter }: { Node: string
   return Node || refuse(500, 'Must provide node');
 }
 
-function fullNodeView(request: ConsulRequest, { record }: Node): object {
+function fullNodeView(request: ConsulRequest, record: NodeRecord): object {
   return { ...nodeView(record, datacenterOf(request)), ...indexesOf(record) };
 }
 
-function checkViews(node: Node, matches: (check: Check) => boolean): object[] {
-  return sortedBy([...node.checks.values()].filter(matches), ({ id }) => id).map((check) => checkView(node, check));
+/** The name of each service with the tags of all its instances. Undefined stands for a step without output. */
+function* tagsByName({ servicesByName }: View, isSelected: (node: string) => boolean) {
+  /** Names that differ only in case are listed together. */
+  const spellings = new Map<string, Set<string>>();
+  function* flush() {
+    for (const name of [...spellings.keys()].sort()) {
+      const tags = yield* sortInSlices([...spellings.get(name)!], (a, b) => (a < b ? -1 : 1));
+      yield [name, Lazy.list(tags)] as const;
+    }
+    spellings.clear();
+  }
+  let topic: Topic | undefined;
+  for (const { name, node, tags } of servicesByName.list()) {
+    if (serviceTopic(name) !== topic) yield* flush();
+    topic = serviceTopic(name);
+    if (isSelected(node))
+      spellings.set(
+        name,
+        tags.reduce((all, tag) => all.add(tag), spellings.get(name) ?? new Set<string>()),
+      );
+    yield;
+  }
+  yield* flush();
 }
 
 function hasTags({ params }: ConsulRequest, { tags }: Service): boolean {
   return params.getAll('tag').every((wanted) => tags.some((tag) => tag.toLowerCase() === wanted.toLowerCase()));
 }
 
-function hasNodeMeta(request: ConsulRequest, { record }: Node): boolean {
+function hasNodeMeta(request: ConsulRequest, record: NodeRecord): boolean {
   return request.params.getAll('node-meta').every((pair) => {
     const [key, ...value] = pair.split(':');
     return nodeView(record, '').Meta?.[key!] === value.join(':');
@@ -151,29 +170,41 @@ function hasNodeMeta(request: ConsulRequest, { record }: Node): boolean {
 function readNode(
   request: ConsulRequest,
   ifMissing: unknown,
-  view: (services: Service[]) => unknown,
+  servicesOf: (view: View, node: string) => unknown,
 ): Promise<Response> {
   const name = request.name('node name');
-  return request.read({ topics: ['nodes', 'services'] }, ({ nodes }) => {
-    const node = nodes.get(name);
-    return node ? { Node: fullNodeView(request, node), Services: view([...node.services.values()]) } : ifMissing;
+  return request.read({ topics: ['nodes', 'services'] }, (view) => {
+    const node = view.nodes.get({ name });
+    if (node === undefined) return ifMissing;
+    return Lazy.object(Object.entries({ Node: fullNodeView(request, node), Services: servicesOf(view, name) }));
   });
 }
 
-/** Reads something of all the nodes that `node-meta` selects, in order. */
-function readNodes(request: ConsulRequest, topic: Topic, view: (nodes: Node[]) => unknown): Promise<Response> {
-  const selected = (state: State) => [...state.nodes.values()].filter((node) => hasNodeMeta(request, node));
-  const topics: Topic[] = request.params.has('node-meta') && topic !== 'nodes' ? [topic, 'nodes'] : [topic];
-  return request.read({ topics }, (state) => view(sortedBy(selected(state), ({ record }) => record.name)));
+/** Reads something of all the nodes that `node-meta` selects. */
+function readAll(
+  request: ConsulRequest,
+  topic: Topic,
+  json: (view: View, isSelected: (node: string) => boolean) => unknown,
+): Promise<Response> {
+  const selects = request.params.has('node-meta');
+  const topics: Topic[] = selects && topic !== 'nodes' ? [topic, 'nodes'] : [topic];
+  return request.read({ topics }, (view) =>
+    json(view, (name) => !selects || hasNodeMeta(request, view.nodes.get({ name })!)),
+  );
 }
 
 /** Reads the instances of the service that the path names, on the nodes that `node-meta` selects. */
-function readService(request: ConsulRequest, view: (node: Node, service: Service) => object[]): Promise<Response> {
-  const topic = serviceTopic(request.name('service name'));
-  return request.read({ topics: [topic] }, ({ byService, nodes }) =>
-    sortedBy(byService.get(topic) ?? [], ({ node, id }) => `${node}\0${id}`).flatMap((service) => {
-      const node = nodes.get(service.node)!;
-      return hasNodeMeta(request, node) ? view(node, service) : [];
-    }),
-  );
+function readService(
+  request: ConsulRequest,
+  itemsOf: (view: View, node: NodeRecord, service: Service) => object[],
+): Promise<Response> {
+  const name = request.name('service name');
+  function* items(view: View) {
+    for (const service of view.servicesByName.list({ name })) {
+      const node = view.nodes.get({ name: service.node })!;
+      const found = hasNodeMeta(request, node) ? itemsOf(view, node, service) : [];
+      yield* found.length > 0 ? found : [undefined];
+    }
+  }
+  return request.read({ topics: [serviceTopic(name)] }, (view) => Lazy.list(items(view)));
 }

@@ -1,17 +1,20 @@
 /** The routes `kv` and `txn`. */
 import * as z from 'zod';
-import type { State } from '../machine/state.js';
+import type { View } from '../machine/state.js';
 import { MAX_RESULT_WEIGHT, Transaction } from '../machine/transaction.js';
 import type { Entry, KvFailure, KvOperation } from '../machine/types.js';
 import { MAX_BODY_BYTES } from '../server/call.js';
+import type { Parts } from '../server/chunks.js';
 import { fields, isUint64, refuse, text } from './input.js';
+import { Lazy, mapped } from './json.js';
 import type { ConsulRequest, Routes } from './request.js';
 import { indexesOf } from './views.js';
 
 const MAX_KEY_BYTES = 4 << 10;
 const MAX_VALUE_BYTES = 512 << 10;
 const MAX_OPERATIONS = 64;
-const ITEMS_PER_PART = 16;
+/** A longer value is sent in pieces. Each is whole groups of base64. */
+const PIECE_LENGTH = 32 << 10;
 const READ_VERBS = ['get', 'get-tree', 'check-index', 'check-session', 'check-not-exists'] as const;
 const VERBS = [...READ_VERBS, 'set', 'cas', 'lock', 'unlock', 'delete', 'delete-cas', 'delete-tree'] as const;
 
@@ -65,27 +68,38 @@ export const kvRoutes: Routes = {
 
 function get(request: ConsulRequest): Promise<Response> {
   const { params, rest: prefix } = request;
-  const listed = (items: unknown[]) => (items.length > 0 ? encodeList(request, items) : undefined);
-  if (params.has('keys')) {
+  const listsKeys = params.has('keys');
+  if (listsKeys || params.has('recurse')) {
     const separator = params.get('separator') ?? params.get('seperator') ?? ''; // Consul accepts the misspelling
-    const shorten = ({ key }: Entry) => {
-      const at = separator === '' ? -1 : key.indexOf(separator, prefix.length);
-      return at < 0 ? key : key.slice(0, at + separator.length);
-    };
-    const none = prefix === '' ? Buffer.from('[]') : undefined;
-    return request.readBytes(
-      { prefix },
-      ({ keys }) => listed([...new Set(Array.from(keys.list(prefix), shorten))]) ?? none,
+    const itemsOf = (entries: Iterable<Entry>) =>
+      listsKeys ? namesOf(entries, prefix, separator) : mapped(entries, entryView);
+    return request.readParts({ prefix }, ({ keys }) =>
+      keys.list(prefix).next().done && !(listsKeys && prefix === '')
+        ? undefined
+        : () => withFlags(request, Lazy.list(itemsOf(keys.list(prefix)))),
     );
   }
-  if (params.has('recurse'))
-    return request.readBytes({ prefix }, ({ keys }) => listed(Array.from(keys.list(prefix), entryView)));
   const [key, isRaw] = [request.name('key name'), params.has('raw')];
-  const render = (state: State) => {
-    const entry = state.keys.get(key);
-    return entry && (isRaw ? Buffer.from(entry.value, 'base64') : listed([entryView(entry)]));
+  const render = (entry: Entry) =>
+    isRaw
+      ? mapped(piecesOf(entry.value), (piece) => Buffer.from(piece, 'base64'))
+      : withFlags(request, Lazy.list([entryView(entry)]));
+  const find = ({ keys }: View) => {
+    const entry = keys.get(key);
+    return entry && (() => render(entry));
   };
-  return request.readBytes({ key }, render, !isRaw);
+  return request.readParts({ key }, find, !isRaw);
+}
+
+/** The keys up to their first separator after the prefix. Undefined stands for a repetition. */
+function* namesOf(entries: Iterable<Entry>, prefix: string, separator: string): Generator<string | undefined> {
+  let last: string | undefined;
+  for (const { key } of entries) {
+    const at = separator === '' ? -1 : key.indexOf(separator, prefix.length);
+    const name = at < 0 ? key : key.slice(0, at + separator.length);
+    yield name === last ? undefined : name;
+    last = name;
+  }
 }
 
 async function write(request: ConsulRequest, operation: KvOperation): Promise<Response> {
@@ -119,14 +133,16 @@ async function transact(request: ConsulRequest): Promise<Response> {
   );
   if (keyless.length > 0) return failed(keyless);
   const { error, failures, entries } = operations.every(({ verb }) => READ_VERBS.some((read) => read === verb))
-    ? new Transaction(await request.current()).run(operations)
+    ? await request.context.inSlices(new Transaction(await request.current()).runInSlices(operations))
     : await request.write({ do: 'kv', operations, returns: true });
   if (error === 'tooLarge')
     refuse(413, `The results of a transaction may take ${MAX_RESULT_WEIGHT} bytes. Read large trees with ?recurse.`);
   if (failures)
     return failed(failures.map((one) => ({ OpIndex: one.step, What: explain(operations[one.step]!, one) })));
-  const body = { Results: entries!.map((entry) => ({ KV: entryView(entry) })), Errors: null };
-  return request.json(body, 200, withFlags(request, body));
+  const results = () => mapped(entries!, (entry) => Lazy.object([['KV', entryView(entry)]]));
+  return request.largeJson(() =>
+    withFlags(request, Lazy.object(Object.entries({ Results: Lazy.list(results()), Errors: null }))),
+  );
 }
 
 /** Consul's text for a failure. Clients match on some of them. */
@@ -172,20 +188,23 @@ function uint64(params: URLSearchParams, option: string): string {
 
 function entryView(entry: Entry): object {
   const { lockIndex, key, flags, value, session } = entry;
-  return { LockIndex: lockIndex, Key: key, Flags: flags, Value: value || null, Session: session, ...indexesOf(entry) };
+  const view = {
+    LockIndex: lockIndex,
+    Key: key,
+    Flags: flags,
+    Value: value || null,
+    Session: session,
+    ...indexesOf(entry),
+  };
+  if (value.length <= PIECE_LENGTH) return view;
+  const [Flags, Value] = [Lazy.verbatim([flags]), Lazy.verbatim(['"', ...piecesOf(value), '"'])];
+  return Lazy.object(Object.entries({ ...view, Flags, Value }));
 }
 
-/** In parts, because one string with all keys would take several times their size. */
-function encodeList(request: ConsulRequest, items: readonly unknown[]): Buffer {
-  const parts: Buffer[] = [];
-  for (let from = 0; from < items.length; from += ITEMS_PER_PART) {
-    const json = withFlags(request, items.slice(from, from + ITEMS_PER_PART));
-    const isLast = from + ITEMS_PER_PART >= items.length;
-    parts.push(Buffer.from(json.slice(from === 0 ? 0 : 1, isLast ? undefined : -1).trimEnd() + (isLast ? '' : ',')));
-  }
-  return Buffer.concat(parts);
+function* piecesOf(base64: string): Generator<string> {
+  for (let at = 0; at < base64.length; at += PIECE_LENGTH) yield base64.slice(at, at + PIECE_LENGTH);
 }
 
 /** JSON with each `Flags` as a number. The pattern cannot match inside a string, where quotes are escaped. */
-const withFlags = (request: ConsulRequest, value: unknown): string =>
-  request.stringify(value).replace(/("Flags": ?)"(\d+)"/g, '$1$2');
+const withFlags = (request: ConsulRequest, value: unknown): Parts =>
+  request.jsonParts(value, (plain) => request.stringify(plain).replace(/("Flags": ?)"(\d+)"/g, '$1$2'));

@@ -1,13 +1,15 @@
 /** One request to Consul's API: its options and body, and the reads and writes that answer it. */
 import type * as z from 'zod';
 import { tryParseJson } from '../../base/json-text.js';
-import type { State } from '../machine/state.js';
+import type { State, View } from '../machine/state.js';
 import { MAX_DELETED_KEYS } from '../machine/transaction.js';
 import type { Command, NodeDefinition, Result } from '../machine/types.js';
 import { type Call, MAX_BODY_BYTES } from '../server/call.js';
+import type { Parts } from '../server/chunks.js';
 import type { Query, RegistryContext } from '../server/context.js';
 import type { Watch } from '../server/waiters.js';
 import { isUint64, parseDuration, refuse, toMs } from './input.js';
+import { jsonParts } from './json.js';
 
 export type Handler = (request: ConsulRequest) => Response | Promise<Response>;
 /** By method and path below `/v1/`. A path that ends in a slash is followed by a name. */
@@ -66,8 +68,18 @@ export class ConsulRequest {
     return JSON.stringify(value, null, this.params.has('pretty') ? 4 : 0);
   }
 
-  json(value: unknown, status = 200, text = this.stringify(value)): Response {
-    return new Response(text, { status, headers: JSON_TYPE });
+  json(value: unknown, status = 200): Response {
+    return new Response(this.stringify(value), { status, headers: JSON_TYPE });
+  }
+
+  /** @param value may be `Lazy` */
+  jsonParts(value: unknown, stringify = (plain: unknown) => this.stringify(plain)): Parts {
+    return jsonParts(value, this.params.has('pretty') ? '    ' : '', stringify);
+  }
+
+  /** Answers with JSON that may be large, and that no other request shares. */
+  async largeJson(render: () => Parts, status = 200): Promise<Response> {
+    return new Response(await this.context.bodies.make(this.call, render), { status, headers: JSON_TYPE });
   }
 
   /** Refuses the errors that any command can have, and returns the others. */
@@ -87,18 +99,22 @@ export class ConsulRequest {
     return this.context.state;
   }
 
-  /** Answers a read that may block. `view` must depend only on what is watched, and on the request's path and options. */
-  read(watch: Watch, view: (state: State) => unknown): Promise<Response> {
-    return this.readBytes(watch, (state) => Buffer.from(this.stringify(view(state))));
+  /**
+   * Answers a read that may block.
+   * @param json may return a `Lazy`. It must depend only on what is watched, and on the request's path and options.
+   */
+  read(watch: Watch, json: (view: View) => unknown): Promise<Response> {
+    return this.readParts(watch, (view) => () => this.jsonParts(json(view)));
   }
 
-  /** @param render returns undefined for 404 */
-  readBytes(watch: Watch, render: (state: State) => Buffer | undefined, isJson = true): Promise<Response> {
+  /** @param find returns undefined for 404 */
+  readParts(watch: Watch, find: (view: View) => (() => Parts) | undefined, isJson = true): Promise<Response> {
     const key = JSON.stringify([this.path, ...[...this.params].filter(([name]) => !NOT_IN_CACHE_KEY.has(name))]);
-    return this.context.query(watch, this.#query(), this.call, (state, index) => {
-      const body = this.context.cached(key, index, () => render(state));
+    return this.context.query(watch, this.#query(), this.call, async (state, index) => {
+      const render = find(state.view());
       const meta = { 'X-Consul-Index': `${index}`, 'X-Consul-KnownLeader': 'true', 'X-Consul-LastContact': '0' };
-      if (body === undefined) return plain('', 404, meta);
+      if (render === undefined) return plain('', 404, meta);
+      const body = await this.context.bodies.make(this.call, render, { key, index });
       return new Response(body, { headers: { ...(isJson ? JSON_TYPE : TEXT_TYPE), ...meta } });
     });
   }

@@ -1,9 +1,10 @@
 /** The routes below `session/`. */
 import * as z from 'zod';
 import { SERF_HEALTH } from '../machine/catalog.js';
-import type { State } from '../machine/state.js';
+import type { View } from '../machine/state.js';
 import type { Session } from '../machine/types.js';
 import { duration, fields, name, parseDuration, refuse, text, toMs } from './input.js';
+import { Lazy, mapped } from './json.js';
 import type { ConsulRequest, Routes } from './request.js';
 import { indexesOf, uuidOf } from './views.js';
 
@@ -39,13 +40,13 @@ export const sessionRoutes: Routes = {
   },
   'GET session/info/'(request) {
     const id = request.name('session');
-    return list(request, ({ sessions }) => (sessions.has(id) ? [id] : []));
+    return list(request, ({ sessions }) => sessions.list({ id }));
   },
   'GET session/node/'(request) {
     const node = request.name('node name');
-    return list(request, ({ nodes }) => nodes.get(node)?.sessions ?? []);
+    return list(request, ({ sessionsByNode }) => sessionsByNode.list({ node }));
   },
-  'GET session/list': (request) => list(request, ({ sessions }) => sessions.keys()),
+  'GET session/list': (request) => list(request, ({ sessions }) => sessions.list()),
 };
 
 async function create(request: ConsulRequest): Promise<Response> {
@@ -81,10 +82,8 @@ async function create(request: ConsulRequest): Promise<Response> {
   return request.json({ ID: id });
 }
 
-function list(request: ConsulRequest, idsOf: (state: State) => Iterable<string>): Promise<Response> {
-  return request.read({ topics: ['sessions'] }, (state) =>
-    [...idsOf(state)].sort().map((id) => sessionView(state.sessions.get(id)!)),
-  );
+function list(request: ConsulRequest, select: (view: View) => Iterable<Session>): Promise<Response> {
+  return request.read({ topics: ['sessions'] }, (view) => Lazy.list(mapped(select(view), sessionView)));
 }
 
 function sessionView(session: Session): object {

@@ -1,10 +1,13 @@
 /** The JSON of nodes, services and checks. */
 import { hash } from 'node:crypto';
 import { isIP } from 'node:net';
-import { checksOf, isAgent } from '../machine/catalog.js';
-import type { Node } from '../machine/state.js';
-import type { Check, Indexed, Metadata, NodeDefinition, Service } from '../machine/types.js';
-import { sortedBy } from './input.js';
+import { isAgent } from '../machine/catalog.js';
+import type { View } from '../machine/state.js';
+import type { Check, Indexed, Metadata, NodeDefinition, NodeRecord, Service } from '../machine/types.js';
+import { Lazy, mapped } from './json.js';
+
+/** An instance with more checks is encoded in parts. */
+const FEW_CHECKS = 4;
 
 export const indexesOf = (record: Indexed): object => ({
   CreateIndex: record.createIndex,
@@ -38,8 +41,8 @@ export function serviceView(service: Service): object {
 }
 
 /** One flat object, in which the service's fields have a prefix. */
-export function serviceNodeView(node: Node, service: Service, datacenter: string): object {
-  const { Meta: NodeMeta, ...others } = nodeView(node.record, datacenter);
+export function serviceNodeView(node: NodeRecord, service: Service, datacenter: string): object {
+  const { Meta: NodeMeta, ...others } = nodeView(node, datacenter);
   const { Service: Name, ...fields } = agentServiceView(service);
   const prefixed = Object.entries({ Kind: '', Name, ...fields, ...NO_MESH }).map(([name, value]) => [
     `Service${name}`,
@@ -48,8 +51,8 @@ export function serviceNodeView(node: Node, service: Service, datacenter: string
   return { ...others, NodeMeta, ...Object.fromEntries(prefixed), ...indexesOf(service) };
 }
 
-export function checkView(node: Node, check: Check): object {
-  const service = check.service === undefined ? undefined : node.services.get(check.service);
+export function checkView({ services }: View, check: Check): object {
+  const service = check.service === undefined ? undefined : services.get({ node: check.node, id: check.service });
   return {
     Node: check.node,
     CheckID: check.id,
@@ -68,10 +71,19 @@ export function checkView(node: Node, check: Check): object {
 }
 
 /** The checks that decide the health of a service: those of its node, and then its own. */
-export function checksFor(node: Node, service: Service): Check[] {
-  return [undefined, service.id].flatMap((id) => checksOf(node, id));
+export function checksFor({ checksByService }: View, { node, id }: Service): Check[] {
+  return [undefined, id].flatMap((service) =>
+    [...checksByService.list({ node, service })].sort((a, b) => (a.id < b.id ? -1 : 1)),
+  );
 }
 
-/** A JSON object of the items by their ids. */
-export const byId = <T extends { id: string }>(items: Iterable<T>, view: (item: T) => object): object =>
-  Object.fromEntries(sortedBy(items, ({ id }) => id).map((item) => [item.id, view(item)]));
+/** The fields, followed by `Checks`. */
+export function withChecks(fields: object, view: View, checks: readonly Check[]): object {
+  const views = mapped(checks, (check) => checkView(view, check));
+  if (checks.length <= FEW_CHECKS) return { ...fields, Checks: [...views] };
+  return Lazy.object(Object.entries({ ...fields, Checks: Lazy.list(views) }));
+}
+
+/** A JSON object of the items by their ids. `json` returns undefined for one that is left out. */
+export const byId = <T extends { id: string }>(items: Iterable<T>, json: (item: T) => object | undefined): Lazy =>
+  Lazy.object(mapped(items, (item) => [item.id, json(item)] as const));

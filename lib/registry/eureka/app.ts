@@ -1,13 +1,12 @@
 /** Eureka's HTTP API, under `/eureka/` and `/eureka/v2/`. */
-import { gzipSync } from 'node:zlib';
 import { type Context, Hono } from 'hono';
 import { HTTPException } from 'hono/http-exception';
 import { MAX_INSTANCE_BYTES } from '../machine/eureka.js';
-import { instanceKey } from '../machine/state.js';
+import { instanceKey, type View } from '../machine/state.js';
 import type { EurekaCommand } from '../machine/types.js';
 import { type Env, Unavailable } from '../server/call.js';
 import type { RegistryContext } from '../server/context.js';
-import { Documents } from './documents.js';
+import { type Document, Documents } from './documents.js';
 import {
   deleteOverrideQuery,
   heartbeatQuery,
@@ -16,7 +15,6 @@ import {
   parseRegistration,
   setOverrideQuery,
 } from './requests.js';
-import { toXml } from './xml.js';
 
 const INSTANCE = '/apps/:app/:id';
 const TOO_LARGE = `An instance may have ${MAX_INSTANCE_BYTES} bytes of JSON. Shorten its metadata.`;
@@ -39,16 +37,20 @@ export function eurekaApp(context: RegistryContext): Hono<Env> {
   const root = new Hono<Env>({ getPath: (_, options) => pathOf(options!.env!.url) });
 
   /** Reads are local, but this gateway may lag behind a registration, so it catches up before it answers 404. */
-  async function read(c: Context<Env>, make: () => object | undefined, mayCompress = false): Promise<Response> {
+  async function read(
+    c: Context<Env>,
+    find: (view: View, version: number) => Document | undefined,
+    mayCompress = false,
+  ): Promise<Response> {
     const format = c.req.header('accept')?.includes('json') ? 'json' : 'xml';
-    const isGzip = mayCompress && c.req.header('accept-encoding')?.includes('gzip');
-    const encode = () => {
-      const document = make();
-      const text = document && (format === 'json' ? JSON.stringify(document) : toXml(document));
-      return text && (isGzip ? gzipSync(text) : Buffer.from(text));
+    const isGzip = mayCompress && c.req.header('accept-encoding')?.includes('gzip') === true;
+    const lookUp = () => {
+      const { state } = context;
+      const [key, index] = [`eureka ${format} ${isGzip} ${c.req.path}`, state.indexOf('eureka')];
+      const document = find(state.view(), index);
+      return document && context.bodies.make(c.env, () => document({ format, isGzip }), { key, index });
     };
-    const lookUp = () => context.cached(`eureka ${format} ${!!isGzip} ${c.req.path}`, documents.version, encode);
-    const body = lookUp() ?? (await context.sync().then(lookUp));
+    const body = await (lookUp() ?? context.sync().then(lookUp));
     if (body === undefined) return c.body(null, 404);
     const headers = { 'Content-Type': `application/${format}`, ...(isGzip && { 'Content-Encoding': 'gzip' }) };
     return new Response(body, { headers });
@@ -80,13 +82,13 @@ export function eurekaApp(context: RegistryContext): Hono<Env> {
   });
 
   const api = root.basePath('/eureka');
-  api.get('/apps', (c) => read(c, () => documents.all(), true));
-  api.get('/apps/delta', (c) => read(c, () => documents.delta(), true));
-  api.get('/apps/:app', (c) => read(c, () => documents.application(appOf(c))));
-  api.get(INSTANCE, (c) => read(c, () => documents.instance(appOf(c), c.req.param('id'))));
-  api.get('/instances/:id', (c) => read(c, () => documents.instance(undefined, c.req.param('id'))));
-  api.get('/vips/:vip', (c) => read(c, () => documents.vip('vipAddress', c.req.param('vip'))));
-  api.get('/svips/:vip', (c) => read(c, () => documents.vip('secureVipAddress', c.req.param('vip'))));
+  api.get('/apps', (c) => read(c, (view, version) => documents.all(view, version), true));
+  api.get('/apps/delta', (c) => read(c, (view, version) => documents.delta(view, version), true));
+  api.get('/apps/:app', (c) => read(c, (view) => documents.application(view, appOf(c))));
+  api.get(INSTANCE, (c) => read(c, (view) => documents.instance(view, appOf(c), c.req.param('id'))));
+  api.get('/instances/:id', (c) => read(c, (view) => documents.instance(view, undefined, c.req.param('id'))));
+  api.get('/vips/:vip', (c) => read(c, (view) => documents.vip(view, 'vipAddress', c.req.param('vip'))));
+  api.get('/svips/:vip', (c) => read(c, (view) => documents.vip(view, 'secureVipAddress', c.req.param('vip'))));
 
   api.post('/apps/:app', async (c) => {
     const { body } = c.env;

@@ -1,58 +1,55 @@
-/** The responses to Eureka's reads, in the shape of its JSON. Each is undefined if its subject is unknown. */
-import { instanceKey, timerId } from '../machine/state.js';
+/** The responses to Eureka's reads, each from the view of one moment. Each is undefined if its subject is unknown. */
+import type { StatusCounts } from '../machine/listings.js';
+import { timerId, type View } from '../machine/state.js';
 import type { Instance } from '../machine/types.js';
+import type { Parts } from '../server/chunks.js';
 import type { RegistryContext } from '../server/context.js';
+import { Encoder, type Encoding } from './encoder.js';
 import { NO_METADATA } from './xml.js';
 
-export class Documents {
-  constructor(private readonly context: RegistryContext) {}
+export type Document = (encoding: Encoding) => Parts;
 
-  /** It rises with each change. Python's client skips a delta whose version and hash it has seen. */
-  get version(): number {
-    return this.context.state.indexOf('eureka');
+export class Documents {
+  readonly #encoder: Encoder;
+
+  constructor(private readonly context: RegistryContext) {
+    this.#encoder = new Encoder(context.host.clock, (instance) => this.#record(instance));
   }
 
-  all(): object {
-    const instances = this.#where(() => true);
-    return this.#applications(instances, this.version, hashOf(instances));
+  /** @param version rises with each change. Python's client skips a delta whose version and hash it has seen. */
+  all({ instances, statuses }: View, version: number): Document {
+    return (encoding) => this.#encoder.applications(headOf(version, statuses), instances.list(), encoding);
   }
 
   /** The last state of each instance that has changed recently, and the hash that a client has after applying them. */
-  delta(): object {
-    const { state } = this.context;
-    const changed = this.#where(({ app, id }) => state.isRunning('delta', app, id));
-    const delta = [...state.deletedInstances.values(), ...changed];
-    return this.#applications(delta, this.version, hashOf(state.instances.values()));
+  delta({ delta, statuses }: View, version: number): Document {
+    return (encoding) => this.#encoder.applications(headOf(version, statuses), delta.list(), encoding);
   }
 
-  vip(field: 'vipAddress' | 'secureVipAddress', vip: string): object {
-    const instances = this.#where(({ fields }) => (fields[field] as string | undefined)?.split(',').includes(vip));
-    return this.#applications(instances, -1, hashOf(instances));
+  vip({ instances }: View, field: 'vipAddress' | 'secureVipAddress', vip: string): Document {
+    const encoder = this.#encoder;
+    function* matches() {
+      for (const one of instances.list())
+        yield (one.fields[field] as string | undefined)?.split(',').includes(vip) ? one : undefined;
+    }
+    return function* (encoding) {
+      const statuses: StatusCounts = {};
+      for (const one of matches()) {
+        if (one !== undefined) statuses[one.status] = (statuses[one.status] ?? 0) + 1;
+        yield;
+      }
+      yield* encoder.applications(headOf(-1, statuses), matches(), encoding);
+    };
   }
 
-  application(name: string): object | undefined {
-    const instance = this.#where(({ app }) => app === name).map((one) => this.#record(one));
-    return instance.length === 0 ? undefined : { application: { name, instance } };
+  application({ instances }: View, app: string): Document | undefined {
+    return instances.first({ app }) && ((encoding) => this.#encoder.application(instances.list({ app }), encoding));
   }
 
   /** @param app undefined for any application */
-  instance(app: string | undefined, id: string): object | undefined {
-    const { instances } = this.context.state;
-    const found = app === undefined ? this.#where((one) => one.id === id)[0] : instances.get(instanceKey(app, id));
-    return found && { instance: this.#record(found) };
-  }
-
-  #where(isWanted: (instance: Instance) => boolean | undefined): Instance[] {
-    return [...this.context.state.instances.values()].filter(isWanted);
-  }
-
-  #applications(instances: readonly Instance[], version: number, hash: string): object {
-    const apps = new Map<string, { name: string; instance: object[] }>();
-    for (const one of instances) {
-      if (!apps.has(one.app)) apps.set(one.app, { name: one.app, instance: [] });
-      apps.get(one.app)!.instance.push(this.#record(one));
-    }
-    return { applications: { versions__delta: `${version}`, apps__hashcode: hash, application: [...apps.values()] } };
+  instance({ instances, instancesById }: View, app: string | undefined, id: string): Document | undefined {
+    const found = app === undefined ? instancesById.first({ id }) : instances.get({ app, id });
+    return found && ((encoding) => this.#encoder.instance(found, encoding));
   }
 
   #record({ app, id, fields, metadata, leaseMs, updatedAt, action, ...instance }: Instance): object {
@@ -80,12 +77,8 @@ export class Documents {
   }
 }
 
-/** Counts instances by status, as in `DOWN_1_UP_2_`. A client whose own count differs fetches the whole registry. */
-function hashOf(instances: Iterable<Instance>): string {
-  const counts = new Map<string, number>();
-  for (const { status } of instances) counts.set(status, (counts.get(status) ?? 0) + 1);
-  return [...counts]
-    .map(([status, count]) => `${status}_${count}_`)
-    .sort()
-    .join('');
+/** The hash counts instances by status, as in `DOWN_1_UP_2_`. A client whose own count differs fetches the whole registry. */
+function headOf(version: number, statuses: StatusCounts): object {
+  const counts = Object.entries(statuses).map(([status, count]) => (count > 0 ? `${status}_${count}_` : ''));
+  return { versions__delta: `${version}`, apps__hashcode: counts.sort().join('') };
 }

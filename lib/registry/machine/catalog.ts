@@ -1,6 +1,6 @@
 /** Consul's nodes, services and checks. Each function keeps the indexes, timers and sessions that depend on them right. */
 import { endSession } from './sessions.js';
-import { isSame, link, type Node, newNode, type State, serviceTopic, timerId, weightOf } from './state.js';
+import { isSame, type Node, type State, serviceTopic, timerId } from './state.js';
 import type { Check, CheckDefinition, NodeDefinition, Service, ServiceDefinition } from './types.js';
 
 export const SERF_HEALTH = 'serfHealth';
@@ -17,11 +17,8 @@ export function putNode(state: State, definition: NodeDefinition): Node {
   // The catalog may describe an agent's node, but does not take it over.
   const kind = known && definition.kind === 'catalog' ? known.record.kind : definition.kind;
   const record = state.stamp({ ...definition, kind }, known?.record);
-  const node = known ?? newNode(record!);
+  const node = record ? state.putNode(record) : known!;
   if (record !== undefined) {
-    state.recordWeight += weightOf(record) - weightOf(known?.record);
-    node.record = record;
-    state.nodes.set(record.name, node);
     state.touch('nodes');
     touchServices(state, node.services.values());
   }
@@ -40,9 +37,7 @@ export function putService(state: State, node: Node, definition: ServiceDefiniti
   const before = node.services.get(definition.id);
   const service = state.stamp({ ...definition, node: node.record.name }, before);
   if (service === undefined) return;
-  if (before !== undefined) link(state.byService, serviceTopic(before.name), before, false);
-  link(state.byService, serviceTopic(service.name), service, true);
-  state.put(node.services, service.id, service);
+  state.putService(node, service.id, service);
   state.touch('services');
   touchServices(state, [service, before ?? service]);
   // Checks show the name and the tags of their service.
@@ -83,8 +78,7 @@ export function removeService(state: State, node: Node, id: string): void {
   const service = node.services.get(id);
   if (service === undefined) return;
   for (const check of checksOf(node, id)) removeCheck(state, node, check.id);
-  state.put(node.services, id, undefined);
-  link(state.byService, serviceTopic(service.name), service, false);
+  state.putService(node, id, undefined);
   state.touch('services', serviceTopic(service.name));
 }
 
@@ -93,8 +87,7 @@ export function removeNode(state: State, node: Node): void {
   for (const id of [...node.checks.keys()]) removeCheck(state, node, id);
   for (const id of [...node.services.keys()]) removeService(state, node, id);
   state.stop('host', node.record.name);
-  state.nodes.delete(node.record.name);
-  state.recordWeight -= weightOf(node.record);
+  state.deleteNode(node);
   state.touch('nodes');
 }
 

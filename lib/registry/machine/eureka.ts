@@ -67,9 +67,8 @@ function publish(state: State, given: Instance): void {
   const key = instanceKey(app, id);
   const isDeleted = instance.action === 'DELETED';
   const before = state.instances.get(key);
-  state.put(state.instances, key, isDeleted ? undefined : instance);
-  state.put(state.deletedInstances, key, isDeleted ? instance : undefined);
   state.start(['delta', app, id], DELTA_MS);
+  state.putInstance(instance);
   state.touch('eureka');
 
   // Escaped, so that no two instances have one id. App names that differ only in lower case are one service.

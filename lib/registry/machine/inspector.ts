@@ -41,7 +41,7 @@ function instancesOf({ record, services, checks }: Node): InspectedInstance[] {
 }
 
 /** The `serfHealth` of a client on another machine always passes, and only a request changes a check without a TTL or a probe. */
-function isEndless({ ttlMs, checks }: Session, node: Node): boolean {
+export function isEndless({ ttlMs, checks }: Session, node: Node): boolean {
   const canFail = (id: string) => {
     const { ttlMs, probe } = node.checks.get(id) ?? {};
     return id === SERF_HEALTH ? node.record.kind === 'host' : (ttlMs ?? probe) !== undefined;

@@ -1,10 +1,7 @@
 /** Consul's keys in order, with an exact index for every prefix. */
-import btree from 'sorted-btree';
+import { runAtOnce, type Sliced } from '../../gateway/slices.js';
+import { BTree, maxUnder, type Tree } from './tree.js';
 import type { Entry } from './types.js';
-
-// The package is CommonJS. Node imports its exports as the default, and bundlers import the class.
-const BTree = btree.default ?? btree;
-type Tree<T> = InstanceType<typeof BTree<string, T>>;
 
 const compare = (a: string, b: string): number => (a < b ? -1 : a === b ? 0 : 1);
 
@@ -15,18 +12,20 @@ const weightOfDeletion = (prefix: string): number => 50 + prefix.length;
 
 export class KeyStore {
   constructor(
-    readonly entries: Tree<Entry> = new BTree(undefined, compare),
+    readonly entries: Tree<string, Entry> = new BTree(undefined, compare),
     /**
      * The index of each deletion, filed under the longest prefix of the deleted key that other keys still have. So it counts
      * for exactly the prefixes that had the key, and goes when they are empty: no tombstone has to be collected.
      */
-    readonly deletions: Tree<number> = new BTree(undefined, compare),
+    readonly deletions: Tree<string, number> = new BTree(undefined, compare),
     public weight = 0,
+    /** The weight of all entries that were overwritten or deleted since the state was loaded. */
+    public discarded = 0,
   ) {}
 
   /** Takes constant time: the copies share what neither has changed. */
   clone(): KeyStore {
-    return new KeyStore(this.entries.clone(), this.deletions.clone(), this.weight);
+    return new KeyStore(this.entries.clone(), this.deletions.clone(), this.weight, this.discarded);
   }
 
   get(key: string): Entry | undefined {
@@ -39,20 +38,23 @@ export class KeyStore {
 
   /** The index of the last change under the prefix, or undefined if it has no keys. */
   indexOf(prefix: string): number | undefined {
-    let index = 0;
-    for (const { modifyIndex } of this.list(prefix)) index = Math.max(index, modifyIndex);
-    if (index === 0) return undefined;
-    for (const [, deletedAt] of under(this.deletions, prefix)) index = Math.max(index, deletedAt);
-    return index;
+    return runAtOnce(this.findIndex(prefix));
+  }
+
+  /** The same in slices. Only the first call needs many. */
+  *findIndex(prefix: string): Sliced<number | undefined> {
+    const index = yield* maxUnder(this.entries, prefix, ({ modifyIndex }) => modifyIndex);
+    return index === 0 ? undefined : Math.max(index, yield* maxUnder(this.deletions, prefix, (deletedAt) => deletedAt));
   }
 
   set(entry: Entry): void {
-    this.weight += weightOfEntry(entry) - weightOfEntry(this.get(entry.key));
+    this.#discard(entry.key);
+    this.weight += weightOfEntry(entry);
     this.entries.set(entry.key, entry);
   }
 
   delete(key: string, index: number): void {
-    this.weight -= weightOfEntry(this.get(key));
+    this.#discard(key);
     this.entries.delete(key);
     const neighbours = [this.entries.nextLowerKey(key), this.entries.nextHigherKey(key)];
     const shared = Math.max(...neighbours.map((other) => (other === undefined ? -1 : sharedLength(key, other))));
@@ -66,9 +68,15 @@ export class KeyStore {
   noteDeletion(prefix: string, index: number): void {
     if (this.deletions.set(prefix, index)) this.weight += weightOfDeletion(prefix);
   }
+
+  #discard(key: string): void {
+    const weight = weightOfEntry(this.get(key));
+    this.weight -= weight;
+    this.discarded += weight;
+  }
 }
 
-function* under<T>(tree: Tree<T>, prefix: string): Generator<[string, T]> {
+function* under<T>(tree: Tree<string, T>, prefix: string): Generator<[string, T]> {
   for (const pair of tree.entries(prefix)) {
     if (!pair[0].startsWith(prefix)) return;
     yield pair;

@@ -71,8 +71,7 @@ function expire(state: State, id: string, at: number): void {
   else if (kind === 'instance' && instance) {
     removeInstance(state, instance, at);
     state.changes.add(`expired:${id}`);
-  } else if (kind === 'delta' && !state.isRunning('delta', subject, part))
-    state.put(state.deletedInstances, instanceKey(subject, part), undefined);
+  } else if (kind === 'delta' && !state.isRunning('delta', subject, part)) state.leaveDelta(subject, part);
 }
 
 /** Clients may hold sessions and indexes that the backup lacks. So no session stays, and no index is used again. */

@@ -9,7 +9,7 @@ const TTL_FACTOR = 2;
 /** Its node must exist. */
 export function startSession(state: State, definition: SessionDefinition): void {
   const { id, node, ttlMs } = definition;
-  state.put(state.sessions, id, state.stamp(definition, undefined));
+  state.putSession(id, state.stamp(definition, undefined));
   state.nodes.get(node)!.sessions.add(id);
   if (ttlMs > 0) state.start(['session', id], TTL_FACTOR * ttlMs);
   state.touch('sessions');
@@ -19,7 +19,7 @@ export function startSession(state: State, definition: SessionDefinition): void 
 export function endSession(state: State, id: string): void {
   const session = state.sessions.get(id);
   if (session === undefined) return;
-  state.put(state.sessions, id, undefined);
+  state.putSession(id, undefined);
   state.nodes.get(session.node)!.sessions.delete(id);
   state.stop('session', id);
   state.touch('sessions');

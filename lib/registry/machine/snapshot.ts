@@ -1,13 +1,13 @@
 /** The snapshot format: the counters, the timers, and then the records as tagged rows, each node before what is on it. */
 import type { LeasePart } from '../../cell/leases/table.js';
-import { instanceKey, link, type Node, newNode, type State, serviceTopic, weightOf } from './state.js';
-import type { Check, Entry, Instance, Service, Session, Topic } from './types.js';
+import { link, type State } from './state.js';
+import type { Check, Entry, Instance, NodeRecord, Service, Session, Topic } from './types.js';
 
 type Row =
   | ['index', Topic, number]
   | ['key', Entry]
   | ['deletion', string, number]
-  | ['node', Node['record']]
+  | ['node', NodeRecord]
   | ['service', Service]
   | ['check', Check]
   | ['session', Session]
@@ -60,18 +60,11 @@ function restoreRow(state: State, [kind, record, index]: Row): void {
   else if (kind === 'key') {
     state.keys.set(record);
     if (record.session !== undefined) link(state.keysBySession, record.session, record.key, true);
-  } else if (kind === 'node') {
-    state.nodes.set(record.name, newNode(record));
-    state.recordWeight += weightOf(record);
-  } else if (kind === 'service') {
-    state.put(state.nodes.get(record.node)!.services, record.id, record);
-    link(state.byService, serviceTopic(record.name), record, true);
-  } else if (kind === 'check') state.putCheck(state.nodes.get(record.node)!, record.id, record);
+  } else if (kind === 'node') state.putNode(record);
+  else if (kind === 'service') state.putService(state.nodes.get(record.node)!, record.id, record);
+  else if (kind === 'check') state.putCheck(state.nodes.get(record.node)!, record.id, record);
   else if (kind === 'session') {
-    state.put(state.sessions, record.id, record);
+    state.putSession(record.id, record);
     state.nodes.get(record.node)!.sessions.add(record.id);
-  } else {
-    const table = record.action === 'DELETED' ? state.deletedInstances : state.instances;
-    state.put(table, instanceKey(record.app, record.id), record);
-  }
+  } else state.putInstance(record);
 }

@@ -1,24 +1,36 @@
 /** The state of the registry, and the bookkeeping that all its rules share: indexes, timers and the quota. */
 import { LeaseTable } from '../../cell/leases/table.js';
 import { KeyStore } from './key-store.js';
-import type { Change, Check, Indexed, Instance, NodeDefinition, Service, Session, Topic } from './types.js';
+import { Listings, type ListingsView } from './listings.js';
+import type { Change, Check, Indexed, Instance, NodeRecord, Service, Session, Topic } from './types.js';
 
 export interface Node {
-  record: NodeDefinition & Indexed;
+  record: NodeRecord;
   readonly services: Map<string, Service>;
   readonly checks: Map<string, Check>;
   /** The ids of each service's checks, and under `undefined` those of the node's own. */
   readonly checksByService: Map<string | undefined, Set<string>>;
+  /** The same for the checks that are critical. */
+  readonly criticalByService: Map<string | undefined, Set<string>>;
   readonly sessions: Set<string>;
 }
 
-export const newNode = (record: Node['record']): Node => ({
+/** The state at one moment. It takes constant time to make, and never changes. */
+export interface View extends ListingsView {
+  readonly keys: Pick<KeyStore, 'get' | 'list'>;
+}
+
+const newNode = (record: NodeRecord): Node => ({
   record,
   services: new Map(),
   checks: new Map(),
   checksByService: new Map(),
+  criticalByService: new Map(),
   sessions: new Set(),
 });
+
+const criticalServicesOf = ({ services, criticalByService }: Node): number =>
+  criticalByService.has(undefined) ? services.size : criticalByService.size;
 
 /** Everything that runs out is a lease, whose id is one of these in JSON. */
 export type Timer =
@@ -47,6 +59,7 @@ export class State {
   quota = 64_000_000;
   /** The index of each topic. A service has one while it has instances. */
   readonly indexes = new Map<Topic, number>(TABLES.map((table) => [table, 1]));
+  /** A transaction replaces it, and never changes it. */
   keys = new KeyStore();
   readonly nodes = new Map<string, Node>();
   readonly sessions = new Map<string, Session>();
@@ -58,7 +71,11 @@ export class State {
   /** These follow from the records above. The order of their sets differs between gateways. */
   readonly byService = new Map<Topic, Set<Service>>();
   readonly keysBySession = new Map<string, Set<string>>();
+  readonly listings = new Listings();
+  /** The services with a critical check of their own or of their node. */
+  criticalServices = 0;
   recordWeight = 0;
+  #discarded = 0;
 
   /** The current command's index in the log, and its changes. */
   logIndex = 0;
@@ -66,6 +83,15 @@ export class State {
 
   get weight(): number {
     return this.keys.weight + this.recordWeight;
+  }
+
+  /** The weight of all that was overwritten or deleted since this state was loaded. A view keeps its part of it alive. */
+  get discardedBytes(): number {
+    return this.keys.discarded + this.#discarded;
+  }
+
+  view(): View {
+    return { ...this.listings.view(), keys: this.keys };
   }
 
   /** The index that the current command has if it changes anything. */
@@ -101,17 +127,59 @@ export class State {
     return before && isSame({ ...record, modifyIndex: before.modifyIndex }, before) ? undefined : record;
   }
 
-  /** Sets or deletes a record, and counts its weight. */
-  put<T extends object>(table: Map<string, T>, id: string, record: T | undefined): void {
-    this.recordWeight += weightOf(record) - weightOf(table.get(id));
-    if (record === undefined) table.delete(id);
-    else table.set(id, record);
+  /** Creates a node, or replaces its record. */
+  putNode(record: NodeRecord): Node {
+    const known = this.nodes.get(record.name);
+    this.#weigh(known?.record, record);
+    this.listings.node(known?.record, record);
+    const node = Object.assign(known ?? newNode(record), { record });
+    this.nodes.set(record.name, node);
+    return node;
+  }
+
+  /** It must be empty. */
+  deleteNode({ record }: Node): void {
+    this.#weigh(record, undefined);
+    this.listings.node(record, undefined);
+    this.nodes.delete(record.name);
+  }
+
+  putService(node: Node, id: string, service: Service | undefined): void {
+    this.criticalServices -= criticalServicesOf(node);
+    const before = this.#put(node.services, id, service);
+    if (before !== undefined) link(this.byService, serviceTopic(before.name), before, false);
+    if (service !== undefined) link(this.byService, serviceTopic(service.name), service, true);
+    this.listings.service(before, service);
+    this.criticalServices += criticalServicesOf(node);
   }
 
   putCheck(node: Node, id: string, check: Check | undefined): void {
-    link(node.checksByService, node.checks.get(id)?.service, id, false);
+    this.criticalServices -= criticalServicesOf(node);
+    const before = this.#put(node.checks, id, check);
+    for (const sets of [node.checksByService, node.criticalByService]) link(sets, before?.service, id, false);
     if (check !== undefined) link(node.checksByService, check.service, id, true);
-    this.put(node.checks, id, check);
+    if (check?.status === 'critical') link(node.criticalByService, check.service, id, true);
+    this.listings.check(before, check);
+    this.criticalServices += criticalServicesOf(node);
+  }
+
+  putSession(id: string, session: Session | undefined): void {
+    this.listings.session(this.#put(this.sessions, id, session), session);
+  }
+
+  /** Stores the last state of an instance, which is in the delta while its timer runs. */
+  putInstance(instance: Instance): void {
+    const key = instanceKey(instance.app, instance.id);
+    const [live, deleted] = instance.action === 'DELETED' ? [undefined, instance] : [instance, undefined];
+    this.listings.instance(this.#put(this.instances, key, live), live);
+    this.#put(this.deletedInstances, key, deleted);
+    this.listings.delta(instance, this.isRunning('delta', instance.app, instance.id));
+  }
+
+  leaveDelta(app: string, id: string): void {
+    const key = instanceKey(app, id);
+    const instance = this.#put(this.deletedInstances, key, undefined) ?? this.instances.get(key);
+    if (instance !== undefined) this.listings.delta(instance, false);
   }
 
   /** Starts or restarts a timer. */
@@ -134,6 +202,21 @@ export class State {
   isFull(growth: number, use: 'data' | 'registration' | 'lock'): boolean {
     const halfReserve = Math.max(500_000, Math.floor(this.quota / 20));
     return growth > 0 && this.weight + growth > this.quota + halfReserve * { data: 0, registration: 1, lock: 2 }[use];
+  }
+
+  /** Sets or deletes a record, and returns the one before it. */
+  #put<T extends object>(table: Map<string, T>, id: string, record: T | undefined): T | undefined {
+    const before = table.get(id);
+    this.#weigh(before, record);
+    if (record === undefined) table.delete(id);
+    else table.set(id, record);
+    return before;
+  }
+
+  #weigh(before: object | undefined, after: object | undefined): void {
+    const discarded = weightOf(before);
+    this.recordWeight += weightOf(after) - discarded;
+    this.#discarded += discarded;
   }
 }
 

@@ -1,4 +1,5 @@
 /** Consul's operations on keys. Every write is a transaction, which works on a copy of the keys until it commits. */
+import { runAtOnce, SLICE_ITEMS, type Sliced } from '../../gateway/slices.js';
 import { type KeyStore, weightOfEntry } from './key-store.js';
 import { link, type State } from './state.js';
 import type { Entry, KvFailure, KvOperation, Result } from './types.js';
@@ -14,15 +15,22 @@ export class Transaction {
   readonly #keys: KeyStore;
   readonly #changed = new Set<string>();
   readonly #entries: Entry[] = [];
+  readonly #weightBefore: number;
   #resultWeight = 0;
   #treeKeys = 0;
 
   constructor(private readonly state: State) {
     this.#keys = state.keys.clone();
+    this.#weightBefore = state.keys.weight;
   }
 
   /** Changes nothing in the state. As in Consul, the steps after a failure run too, and all failures are reported. */
   run(operations: readonly KvOperation[]): Result {
+    return runAtOnce(this.runInSlices(operations));
+  }
+
+  /** The state may change between the slices only if all operations are reads, which see the keys of the constructor. */
+  *runInSlices(operations: readonly KvOperation[]): Sliced<Result> {
     const { state } = this;
     const delayed = operations.flatMap(({ verb, key }, step): KvFailure[] =>
       verb === 'lock' && state.isRunning('lockDelay', key) ? [{ step, reason: 'lockDelay' }] : [],
@@ -31,13 +39,14 @@ export class Transaction {
     const failures: KvFailure[] = [];
     for (const [step, operation] of operations.entries()) {
       const current = this.#keys.get(operation.key);
-      const reason = this.#step(operation, current);
+      const reason =
+        operation.verb === 'get-tree' ? yield* this.#getTree(operation.key) : this.#step(operation, current);
       if (reason) failures.push({ step, reason, index: current?.modifyIndex, holder: current?.session });
       if (this.#resultWeight > MAX_RESULT_WEIGHT) return { error: 'tooLarge' };
       if (this.#treeKeys > MAX_DELETED_KEYS) return { error: 'tooManyKeys' };
     }
     if (failures.length > 0) return { error: 'failed', failures };
-    const growth = this.#keys.weight - state.keys.weight;
+    const growth = this.#keys.weight - this.#weightBefore;
     const isLock = growth <= SMALL_LOCK_WEIGHT && operations.some(({ verb }) => verb === 'lock' || verb === 'unlock');
     return state.isFull(growth, isLock ? 'lock' : 'data') ? { error: 'full' } : { entries: this.#entries };
   }
@@ -81,12 +90,6 @@ export class Transaction {
         return verb === 'delete-cas' && index !== current.modifyIndex ? 'index' : this.#delete(key);
       case 'delete-tree':
         return this.#deleteTree(key);
-      case 'get-tree':
-        for (const entry of this.#keys.list(key)) {
-          this.#return(entry);
-          if (this.#resultWeight > MAX_RESULT_WEIGHT) break;
-        }
-        return undefined;
       case 'check-not-exists':
         return current && 'exists';
       case 'get':
@@ -108,6 +111,14 @@ export class Transaction {
       this.#changed.add(key);
     }
     return this.#return({ ...(entry ?? before!), value: '' });
+  }
+
+  *#getTree(prefix: string): Sliced<undefined> {
+    for (const entry of this.#keys.list(prefix)) {
+      this.#return(entry);
+      if (this.#resultWeight > MAX_RESULT_WEIGHT) return;
+      if (this.#entries.length % SLICE_ITEMS === 0) yield;
+    }
   }
 
   #deleteTree(prefix: string): undefined {

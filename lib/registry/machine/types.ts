@@ -105,6 +105,7 @@ export interface SessionDefinition {
   readonly fields?: Readonly<Record<string, unknown>> | undefined;
 }
 
+export type NodeRecord = NodeDefinition & Indexed;
 export type Service = ServiceDefinition & Indexed & { readonly node: string };
 export type Check = CheckDefinition & Indexed & { readonly node: string };
 export type Session = SessionDefinition & Indexed;

@@ -1,6 +1,7 @@
 /** The brake on the expiry of Eureka's instances, in place of its self-preservation. It slows a mass expiry, but never stops it. */
 import type { Clock } from '../../base/clock.js';
 import { brake, isMissing } from '../../cluster/brake.js';
+import { SLICE_ITEMS, type Sliced } from '../../gateway/slices.js';
 import { type State, timerId } from '../machine/state.js';
 
 /** The brake's unit of time: Eureka's default interval between renewals. */
@@ -14,6 +15,7 @@ export interface BrakeView {
   /** Reading its state must not throw, although the lease can lapse while the keeper's timer runs. */
   readonly cell: { readonly state: State };
   readonly isFirst: boolean;
+  inBackground(work: Sliced<void>): void;
   remainingMs(timer: string): number | undefined;
 }
 
@@ -21,6 +23,7 @@ export class ExpiryBrake {
   /** When instances expired within the last period, or this gateway proposed it. */
   readonly #spent = new Map<string, number>();
   #decidedAt = Number.NEGATIVE_INFINITY;
+  #isDeciding = false;
   #since: number | undefined;
   #allowed = 0;
   #overdue = 0;
@@ -39,7 +42,10 @@ export class ExpiryBrake {
   holds(timer: string): boolean {
     if (!timer.startsWith(INSTANCE_TIMER)) return false;
     const now = this.clock.now().mono;
-    if (now - this.#decidedAt >= DECIDE_EVERY_MS) this.#decide(now);
+    if (now - this.#decidedAt >= DECIDE_EVERY_MS && !this.#isDeciding) {
+      if (now - this.#decidedAt >= IDLE_MS) [this.#allowed, this.#since] = [0, undefined];
+      this.view.inBackground(this.#decide());
+    }
     if (this.#allowed === 0 || !this.view.isFirst) return true;
     this.#allowed -= 1;
     this.#overdue -= 1;
@@ -51,16 +57,24 @@ export class ExpiryBrake {
     if (!this.#spent.has(timer)) this.#spent.set(timer, this.clock.now().mono);
   }
 
-  #decide(now: number): void {
-    for (const [timer, at] of this.#spent) if (now - at >= PERIOD_MS) this.#spent.delete(timer);
+  /** The last decision holds meanwhile. The counts are estimates, so they need no consistent view. */
+  *#decide(): Sliced<void> {
+    this.#isDeciding = true;
     const { instances } = this.view.cell.state;
-    let [silent, missing] = [0, 0];
+    let [silent, missing, visited] = [0, 0, 0];
     for (const { app, id, leaseMs } of instances.values()) {
+      if (++visited % (SLICE_ITEMS / 4) === 0) yield;
       const remainingMs = this.view.remainingMs(timerId('instance', app, id)) ?? leaseMs;
       silent += Number(remainingMs === 0);
       missing += Number(isMissing(leaseMs - remainingMs, leaseMs));
     }
-    const engagedAt = now - this.#decidedAt < IDLE_MS ? this.#since : undefined;
+    this.#isDeciding = false;
+    const now = this.clock.now().mono;
+    for (const [timer, at] of this.#spent) {
+      if (now - at < PERIOD_MS) break;
+      this.#spent.delete(timer);
+    }
+    const engagedAt = this.#since;
     // It stays on while any instance is overdue. After a network fault, the last to renew would otherwise expire.
     if (engagedAt !== undefined) missing = Number.POSITIVE_INFINITY;
     const input = { silent, missing, held: instances.size, spent: this.#spent.size, now, waitMs: PERIOD_MS };

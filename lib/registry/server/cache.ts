@@ -1,38 +1,32 @@
-/** Keeps the bodies of responses, so that many readers of one state share the work and the memory. */
+/** Keeps encoded data for a while, so that many readers share the work and the memory. The oldest makes room. */
 import type { Clock } from '../../base/clock.js';
 
-const MAX_BYTES = 64 << 20;
-/** Eureka's lists show the time of each last renewal, which no index follows. Eureka's own cache has the same age. */
-const MAX_AGE_MS = 30_000;
-
-interface Cached {
-  readonly index: number;
-  readonly madeAt: number;
-  readonly value: unknown;
-  readonly bytes: number;
-}
-
-export class ReadCache {
+export class ReadCache<T> {
   /** The oldest first. */
-  readonly #entries = new Map<string, Cached>();
+  readonly #entries = new Map<string, { readonly value: T; readonly madeAt: number; readonly bytes: number }>();
   #bytes = 0;
 
-  constructor(private readonly clock: Clock) {}
+  constructor(
+    private readonly clock: Clock,
+    private readonly maxBytes: number,
+    private readonly maxAgeMs: number,
+  ) {}
 
-  get<T extends string | Uint8Array | number | undefined>(key: string, index: number, compute: () => T): T {
-    const now = this.clock.now().mono;
+  get(key: string): T | undefined {
     const known = this.#entries.get(key);
-    if (known?.index === index && now - known.madeAt < MAX_AGE_MS) return known.value as T;
-    const value = compute();
+    return known && this.clock.now().mono - known.madeAt < this.maxAgeMs ? known.value : undefined;
+  }
+
+  set(key: string, value: T, valueBytes: number): void {
+    const now = this.clock.now().mono;
+    const bytes = 200 + key.length + valueBytes;
     this.#delete(key);
-    const bytes = 200 + key.length + (typeof value === 'number' ? 0 : (value?.length ?? 0));
     for (const [oldest, { madeAt }] of this.#entries) {
-      if (this.#bytes + bytes <= MAX_BYTES && now - madeAt < MAX_AGE_MS) break;
+      if (this.#bytes + bytes <= this.maxBytes && now - madeAt < this.maxAgeMs) break;
       this.#delete(oldest);
     }
-    this.#entries.set(key, { index, madeAt: now, value, bytes });
+    this.#entries.set(key, { value, madeAt: now, bytes });
     this.#bytes += bytes;
-    return value;
   }
 
   #delete(key: string): void {

@@ -8,17 +8,22 @@ import { LeaseKeeper } from '../../cell/leases/keeper.js';
 import type { CellView } from '../../cell/types.js';
 import { isQueueFull } from '../../gateway/limits.js';
 import type { Host } from '../../gateway/protocol.js';
+import { Scheduler } from '../../gateway/scheduler.js';
+import { runInSlices, type Sliced } from '../../gateway/slices.js';
 import { SyncGroups } from '../../gateway/sync-groups.js';
 import { isLoopbackAddress } from '../checks/guard.js';
 import { HOST_TTL_MS } from '../machine/catalog.js';
 import { type State, type Timer, timerId } from '../machine/state.js';
 import type { Change, Command, NodeDefinition, Result } from '../machine/types.js';
 import type { RegistrySettings } from '../options.js';
+import { Bodies } from './bodies.js';
 import { ExpiryBrake } from './brake.js';
-import { ReadCache } from './cache.js';
 import { type Call, Unavailable } from './call.js';
+import { EndlessSessions } from './endless-sessions.js';
 import { DeferredOutputs } from './outputs.js';
-import { Waiters, type Watch } from './waiters.js';
+import { Streams } from './streams.js';
+import { Turnstile } from './turnstile.js';
+import { WAKES_PER_TURN, Waiters, type Watch } from './waiters.js';
 
 export type RegistryCell = CellView<State, Command, Result>;
 
@@ -36,11 +41,15 @@ export class RegistryContext {
   readonly brake: ExpiryBrake;
   readonly waiters: Waiters;
   readonly outputs: DeferredOutputs;
+  readonly bodies: Bodies;
+  readonly endlessSessions: EndlessSessions;
   /** Once it is set, no query waits. */
   isClosing = false;
   readonly #keeper: LeaseKeeper<State>;
   readonly #syncs: SyncGroups;
-  readonly #cache: ReadCache;
+  /** One sync may answer thousands of requests. */
+  readonly #synced: Turnstile;
+  readonly #scheduler: Scheduler;
   readonly #token: Buffer | undefined;
   readonly #stopRenewingHost: () => void;
   #hangUps = 0;
@@ -58,8 +67,11 @@ export class RegistryContext {
     this.brake = new ExpiryBrake(this, clock);
     this.waiters = new Waiters(clock);
     this.outputs = new DeferredOutputs(clock);
+    this.endlessSessions = new EndlessSessions(cell, (work) => this.inBackground(work));
     this.#syncs = new SyncGroups(cell, clock);
-    this.#cache = new ReadCache(clock);
+    this.#synced = new Turnstile(clock, WAKES_PER_TURN);
+    this.#scheduler = new Scheduler(clock, host.report);
+    this.bodies = new Bodies(clock, this.#scheduler, new Streams(host, this.#scheduler, cell));
     this.#token = settings.token === undefined ? undefined : digestOf(settings.token);
     const holds = (timer: string) => this.brake.holds(timer);
     this.#keeper = new LeaseKeeper(cell, (state) => state.timers, clock, leaseMs, holds);
@@ -127,12 +139,23 @@ export class RegistryContext {
    * Runs a read, blocking or not.
    * @param read makes the response from the state, and from the index of what is watched in that state
    */
-  async query<T>(watch: Watch, query: Query, call: Call, read: (state: State, index: number) => T): Promise<T> {
+  async query<T>(
+    watch: Watch,
+    query: Query,
+    call: Call,
+    read: (state: State, index: number) => T | Promise<T>,
+  ): Promise<T> {
     const { clock } = this.host;
     const deadline = clock.now().mono + query.waitMs;
     const earlierSyncs = this.#lastSyncBegun;
     let isSynced = false;
     this.#checkLease();
+    // After this, the index of the prefix takes little time however many keys it has.
+    const indexing = 'prefix' in watch && this.cell.state.keys.findIndex(watch.prefix);
+    if (indexing && !indexing.next().done) {
+      await this.inSlices(indexing);
+      if (!this.cell.isServing) return new Promise(() => call.hangUp());
+    }
     for (;;) {
       const { state } = this.cell;
       const index = this.#indexOf(state, watch);
@@ -151,9 +174,14 @@ export class RegistryContext {
     }
   }
 
-  /** Computes a value once for each `index`, which must change whenever the value does. */
-  cached<T extends string | Uint8Array | number | undefined>(key: string, index: number, compute: () => T): T {
-    return this.#cache.get(key, index, compute);
+  /** Runs the slices between other requests. The first overtakes those that have many. */
+  inSlices<T>(work: Sliced<T>): Promise<T> {
+    return runInSlices(this.#scheduler, work, { startsLight: true });
+  }
+
+  /** Runs the first slice now, and any others between requests. */
+  inBackground(work: Sliced<void>): void {
+    if (!work.next().done) runInSlices(this.#scheduler, work).catch(this.host.report);
   }
 
   events(changes: readonly Change[]): void {
@@ -185,13 +213,14 @@ export class RegistryContext {
     const number = ++this.#lastSyncBegun;
     await new Promise<void>((resolve) => this.#syncs.sync(resolve));
     this.#lastSyncDone = number;
+    await this.#synced.pass();
   }
 
   #indexOf(state: State, watch: Watch): number {
     if ('topics' in watch) return Math.max(...watch.topics.map((topic) => state.indexOf(topic)));
     const all = state.indexOf('keys');
     if ('key' in watch) return state.keys.get(watch.key)?.modifyIndex ?? all;
-    return this.cached(`\0${watch.prefix}`, all, () => state.keys.indexOf(watch.prefix) ?? all);
+    return state.keys.indexOf(watch.prefix) ?? all;
   }
 
   #wait(watch: Watch, ms: number, call: Call): Promise<void> {
@@ -208,7 +237,7 @@ export class RegistryContext {
         stop();
         if (hangUps === this.#hangUps) resolve();
       };
-      const cancelTimeout = this.host.clock.after(ms, wake);
+      const cancelTimeout = this.host.clock.after(ms, () => this.waiters.wakeSoon(wake));
       this.waiters.add(watch, wake);
       call.onAbort(stop);
     });

@@ -4,13 +4,17 @@ import type { RegistryMetricName } from '../../names/cell-metrics.js';
 import { inspector } from '../machine/inspector.js';
 import type { RegistryContext } from './context.js';
 
-export function figuresOf({ cell: { state }, waiters, brake }: RegistryContext): Record<RegistryMetricName, number> {
-  const instances = inspector.instances(state);
+export function figuresOf(context: RegistryContext): Record<RegistryMetricName, number> {
+  const {
+    cell: { state },
+    waiters,
+    brake,
+  } = context;
   return {
-    Instances: instances.length,
-    CriticalInstances: instances.filter(({ health }) => health === 'critical').length,
+    Instances: state.listings.serviceCount,
+    CriticalInstances: state.criticalServices,
     Sessions: state.sessions.size,
-    EndlessSessions: inspector.sessions(state).filter(({ isEndless }) => isEndless).length,
+    EndlessSessions: context.endlessSessions.sample(),
     WaitingQueries: waiters.size,
     BrakeOn: Number(brake.held > 0),
   };

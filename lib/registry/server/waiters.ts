@@ -3,12 +3,13 @@ import type { Clock } from '../../base/clock.js';
 import { type Interval, RangeIndex } from '../../gateway/range-index.js';
 import { link } from '../machine/state.js';
 import type { Change, Topic } from '../machine/types.js';
+import { Turnstile } from './turnstile.js';
 
 /** The part of the state on which a read depends. */
 export type Watch = { readonly key: string } | { readonly prefix: string } | { readonly topics: readonly Topic[] };
 
 /** The cell's heartbeats get a turn after this many queries have been answered. */
-const WAKES_PER_TURN = 100;
+export const WAKES_PER_TURN = 100;
 
 type Wake = () => void;
 
@@ -25,14 +26,14 @@ function endOf(prefix: string): string {
 }
 
 export class Waiters {
-  /** With the function that removes each. */
-  readonly #all = new Map<Wake, () => void>();
+  readonly #all = new Map<Wake, { readonly step: Wake; unlink: (() => void) | undefined }>();
   readonly #byChange = new Map<Change, Set<Wake>>();
   readonly #byPrefix = new RangeIndex<Interval & { readonly wake: Wake }>();
-  readonly #due = new Set<Wake>();
-  #isTurnDue = false;
+  readonly #turnstile: Turnstile;
 
-  constructor(private readonly clock: Clock) {}
+  constructor(clock: Clock) {
+    this.#turnstile = new Turnstile(clock, WAKES_PER_TURN);
+  }
 
   get size(): number {
     return this.#all.size;
@@ -40,10 +41,14 @@ export class Waiters {
 
   /** Calls `wake` once, after a change of what is watched or at {@link wakeAll}, unless it is removed first. */
   add(watch: Watch, wake: Wake): void {
+    const step = () => {
+      this.remove(wake);
+      wake();
+    };
     if ('prefix' in watch) {
       const range = { key: watch.prefix, end: endOf(watch.prefix), wake };
       this.#byPrefix.add(range);
-      this.#all.set(wake, () => this.#byPrefix.delete(range));
+      this.#all.set(wake, { step, unlink: () => this.#byPrefix.delete(range) });
       return;
     }
     const changes: readonly Change[] = 'key' in watch ? [`key:${watch.key}`] : watch.topics;
@@ -51,36 +56,36 @@ export class Waiters {
       for (const change of changes) link(this.#byChange, change, wake, isMember);
     };
     linkAll(true);
-    this.#all.set(wake, () => linkAll(false));
+    this.#all.set(wake, { step, unlink: () => linkAll(false) });
   }
 
   remove(wake: Wake): void {
-    this.#all.get(wake)?.();
+    const waiter = this.#all.get(wake);
+    if (waiter === undefined) return;
+    waiter.unlink?.();
+    this.#turnstile.withdraw(waiter.step);
     this.#all.delete(wake);
-    this.#due.delete(wake);
   }
 
   /** @param changes sorted */
   notify(changes: readonly Change[]): void {
-    for (const change of changes) for (const wake of this.#byChange.get(change) ?? []) this.#due.add(wake);
+    const due = changes.flatMap((change) => [...(this.#byChange.get(change) ?? [])]);
     const keys = changes.filter((change) => change.startsWith('key:')).map((change) => change.slice('key:'.length));
-    this.#byPrefix.visit(keys, ({ wake }) => this.#due.add(wake));
-    if (!this.#isTurnDue) this.#wakeSome();
+    this.#byPrefix.visit(keys, ({ wake }) => due.push(wake));
+    for (const wake of due) this.wakeSoon(wake);
   }
 
   wakeAll(): void {
-    for (const wake of this.#all.keys()) this.#due.add(wake);
-    if (!this.#isTurnDue) this.#wakeSome();
+    for (const wake of [...this.#all.keys()]) this.wakeSoon(wake);
   }
 
-  #wakeSome(): void {
-    let left = WAKES_PER_TURN;
-    for (const wake of this.#due) {
-      if (left-- === 0) break;
-      this.remove(wake);
-      wake();
-    }
-    this.#isTurnDue = this.#due.size > 0;
-    if (this.#isTurnDue) this.clock.after(0, () => this.#wakeSome());
+  /** Wakes it now, or in a later turn if this one has woken enough. */
+  wakeSoon(wake: Wake): void {
+    const waiter = this.#all.get(wake);
+    if (waiter?.unlink === undefined) return;
+    // Further changes need not find it again.
+    waiter.unlink();
+    waiter.unlink = undefined;
+    this.#turnstile.enter(waiter.step);
   }
 }

@@ -120,7 +120,7 @@ export const REGISTRY_MUTANTS: readonly Mutant[] = [
     number: 711,
     name: "a deletion leaves its prefix's index as it was",
     breaks: 'D4',
-    patches: [keyStore('index = Math.max(index, deletedAt);', ';')],
+    patches: [keyStore('(deletedAt) => deletedAt', '() => 0')],
     by: INDEXES,
   },
   {
@@ -218,14 +218,19 @@ export const REGISTRY_MUTANTS: readonly Mutant[] = [
     number: 722,
     name: 'the hash of a delta counts only the delta',
     breaks: 'D5',
-    patches: [documents('hashOf(state.instances.values())', 'hashOf(changed)')],
+    patches: [
+      documents(
+        'statuses), delta.list()',
+        "[...delta.list()].reduce((all, one) => one.action === 'DELETED' ? all : { ...all, [one.status]: (all[one.status] ?? 0) + 1 }, {})), delta.list()",
+      ),
+    ],
     by: DELTAS,
   },
   {
     number: 723,
     name: 'the version of the delta is constant',
     breaks: 'D5',
-    patches: [documents('(delta, this.version, ', '(delta, 1, ')],
+    patches: [documents('headOf(version, statuses), delta', 'headOf(1, statuses), delta')],
     by: DELTAS,
   },
   {
@@ -235,7 +240,7 @@ export const REGISTRY_MUTANTS: readonly Mutant[] = [
     patches: [
       machine(
         'removeInstance(state, instance, at);',
-        'removeInstance(state, instance, at); state.put(state.deletedInstances, instanceKey(subject, part), undefined);',
+        'removeInstance(state, instance, at); state.leaveDelta(subject, part);',
       ),
     ],
     by: DELTAS,

@@ -1,10 +1,20 @@
 import { expect } from 'vitest';
+import type { Clock } from '../../../lib/base/clock.js';
 import type { State } from '../../../lib/registry/machine/state.js';
 import { resolveSettings } from '../../../lib/registry/options.js';
 import { RegistryContext } from '../../../lib/registry/server/context.js';
 
-/** A context on a state that the test changes by itself. Its clock stands still, and it cannot write. */
-export function contextOn(state: State, hasLease = () => true): RegistryContext {
+/** It stands still, so only the timers for the next turn of the event loop fire. */
+const STILL_CLOCK: Clock = {
+  now: () => ({ mono: 0, wall: 0 }),
+  after(ms, run) {
+    const immediate = ms === 0 ? setImmediate(run) : undefined;
+    return () => clearImmediate(immediate);
+  },
+};
+
+/** A context on a state that the test changes by itself. It cannot write. */
+export function contextOn(state: State, hasLease = () => true, clock = STILL_CLOCK): RegistryContext {
   const cell = {
     state,
     gateway: 1,
@@ -14,7 +24,6 @@ export function contextOn(state: State, hasLease = () => true): RegistryContext 
       return hasLease();
     },
   };
-  const clock = { now: () => ({ mono: 0, wall: 0 }), after: () => () => {} };
   const host = { address: '127.0.0.1', leaseMs: 3_000, clock, warn() {}, report: expect.fail };
   return new RegistryContext(cell as never, resolveSettings({}, host.address), host as never);
 }

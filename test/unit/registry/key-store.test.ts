@@ -34,6 +34,23 @@ test.each([1, 2, 3, 4, 5])(
   },
 );
 
+test('the index of a prefix stays exact in a tree of several levels (seed 1)', () => {
+  const random = new SeededRandom(1);
+  const words = wordsOf('abc', 7);
+  const prefixes = wordsOf('abc', 2);
+  const store = new KeyStore();
+  const changedAt = new Map(prefixes.map((prefix) => [prefix, 0]));
+  for (let index = 1; index <= 8_000; index += 1) {
+    const key = random.pick(words);
+    if (store.get(key) && random.withProbability(0.7)) store.delete(key, index);
+    else store.set({ key, value: '', flags: '0', lockIndex: 0, createIndex: index, modifyIndex: index });
+    for (const prefix of prefixes) if (key.startsWith(prefix)) changedAt.set(prefix, index);
+    if (index > 1_000 && index % 10 === 0)
+      expect(prefixes.map((prefix) => store.indexOf(prefix))).toEqual([...changedAt.values()]);
+  }
+  expect(store.entries.height).toBeGreaterThan(1);
+});
+
 test('a change of a key wakes the queries of exactly its prefixes, also at the end of the alphabet', () => {
   const words = wordsOf('a\ufffe\uffff', 3);
   for (const key of words.slice(1)) {

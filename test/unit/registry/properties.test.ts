@@ -3,6 +3,7 @@ import { deepStrictEqual, ok } from 'node:assert';
 import { expect, test } from 'vitest';
 import { SeededRandom } from '../../../lib/base/seeded-random.js';
 import { consulApp } from '../../../lib/registry/consul/app.js';
+import { inspector } from '../../../lib/registry/machine/inspector.js';
 import { registry } from '../../../lib/registry/machine/machine.js';
 import type { State } from '../../../lib/registry/machine/state.js';
 import type { Change, Command } from '../../../lib/registry/machine/types.js';
@@ -14,6 +15,9 @@ const seeds = (count: number): number[] =>
   Array.from({ length: Number(process.env.FUZZ_RUNS ?? count) }, (_, n) => FIRST_SEED + n);
 
 const saved = (state: State): string => JSON.stringify([...registry.save(state)]);
+
+const listed = (state: State): string =>
+  JSON.stringify(Object.values(state.listings.view()).map((listing) => ('list' in listing ? [...listing.list()] : 0)));
 
 function reloaded(state: State): State {
   const copy = registry.create();
@@ -47,6 +51,12 @@ test('a state that is saved and restored at any point goes on like the original,
       // The digest of the log covers the order of fields too.
       deepStrictEqual(JSON.stringify(apply(copy, JSON.parse(text), index)), JSON.stringify(applied), text);
       deepStrictEqual([saved(copy), copy.weight], [saved(state), state.weight], text);
+      const critical = inspector.instances(state).filter(({ health }) => health === 'critical').length;
+      deepStrictEqual(
+        [listed(copy), copy.criticalServices, state.criticalServices],
+        [listed(state), critical, critical],
+        text,
+      );
       if (applied.result.error) deepStrictEqual([saved(state), applied.events], [before, []], text);
     }
   }));
@@ -64,6 +74,7 @@ test('once everything is removed, no weight, timer or index of a service is left
     run({ do: 'expire', leases: timers.map(([id, { since }]) => [id, since]) });
     const { weight, byService, keysBySession, sessions, indexes } = state;
     deepStrictEqual([weight, state.timers.size, byService.size, keysBySession.size, sessions.size], [0, 0, 0, 0, 0]);
+    deepStrictEqual(listed(state), listed(registry.create()));
     deepStrictEqual([...indexes.keys()], [...registry.create().indexes.keys()]);
   }));
 
@@ -77,7 +88,8 @@ const READS = [
 /** Consul's API on a state, without a cache, which would hide a change under an unchanged index. */
 function apiOf(state: State) {
   const context = contextOn(state);
-  context.cached = (_key, _index, compute) => compute();
+  const make = context.bodies.make.bind(context.bodies);
+  context.bodies.make = (call, render) => make(call, render);
   const app = consulApp(context);
   const read = async (path: string, index: number) => {
     const url = `/v1/${path}${path.includes('?') ? '&' : '?'}index=${index}`;

@@ -46,7 +46,7 @@ async function startFleet(size: number) {
   const { cell, register, send } = eureka;
   const silent = new Set<string>();
   const refused = new Set<string>();
-  const all = Array.from({ length: size }, (_, n) => `${n}`);
+  const all = Array.from({ length: size }, (_, n) => `${100 + n}`);
   const beat = (id: string) => {
     cell.world.after(30_000, () => beat(id));
     if (silent.has(id)) return;
