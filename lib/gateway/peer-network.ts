@@ -18,8 +18,8 @@ const MAX_NOTIFICATION_BYTES = 128;
 const MAX_FRAME_BYTES = 4_000_000;
 /** A new connection must deliver a valid frame within this time. Only so many may be trying at once. */
 const [FIRST_FRAME_MS, MAX_UNPROVEN] = [5_000, 64];
-/** What those may buffer together. Gateways of earlier releases can begin a connection with a frame of any size. */
-const MAX_UNPROVEN_BYTES = MAX_FRAME_BYTES + 100_000;
+/** What those may buffer together. Gateways of earlier releases can begin a connection with a megabyte of slots. */
+const MAX_UNPROVEN_BYTES = 1_500_000;
 /** The sender closes an idle connection, and the receiver does so after twice this time. */
 const IDLE_MS = 60_000;
 /** A free TCP port may be taken for UDP. */

@@ -52,10 +52,10 @@ test('a stranger is closed after five seconds although it keeps sending, and a m
   await deliver(member);
 });
 
-test('strangers share the buffer of one frame, and make room for the first frame of a member', async () => {
+test('strangers share one buffer, and make room for the first frame of a member', async () => {
   const { open, openMany, deliver } = await start();
   const strangers = await openMany(8);
-  for (const socket of strangers) socket.write(packetOf(2, 4_000_000).subarray(0, 3_000_000));
+  for (const socket of strangers) socket.write(packetOf(2, 1_400_000).subarray(0, 1_300_000));
   await until('at most one is left', () => stillOpen(strangers).length <= 1);
   await deliver(await open(), packetOf(1, 1_000_000));
 });
