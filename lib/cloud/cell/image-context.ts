@@ -1,18 +1,18 @@
 /** The Docker build context of the gateway's image. It loads no CDK code, because `tenure cell image` writes it too. */
-import { existsSync, writeFileSync } from 'node:fs';
+import { chmodSync, existsSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { TenureError } from '../../base/errors.js';
 import { PROTOCOLS } from '../../names/protocols.js';
 
 /**
  * The digest is that of the index of all architectures. There is no `RUN` step, so any machine can build the image for
- * any of them.
+ * any of them. `COPY` keeps file modes, so `--chown` lets the image start even from a private copy of the context.
  */
 const DOCKERFILE = `ARG BASE=public.ecr.aws/docker/library/node:24.21.0-slim@sha256:d6aa754f16b3197301076f047b5def2f02ea1dbbc2ca920407d46d7ec7f87b20
 FROM $BASE
-COPY *.mjs /
+COPY --chown=node:node *.mjs /
 USER node
 ENTRYPOINT ["node", "/tenure.mjs"]
 `;
@@ -20,16 +20,23 @@ ENTRYPOINT ["node", "/tenure.mjs"]
 /** CommonJS packages call `require`, which an ES module lacks. */
 const REQUIRE = "import { createRequire as requireOf } from 'node:module'; const require = requireOf(import.meta.url);";
 
+/** The CLI, and every program that it starts by its path. */
+const PROGRAMS = [
+  'bin/tenure',
+  ...Object.values(PROTOCOLS).map(({ snapshotProgram }) => snapshotProgram),
+  'lib/cli/process/deadline-enforcer',
+  'lib/simulation/election/worker',
+];
+
 export const writeDockerfile = (folder: string): void => writeFileSync(join(folder, 'Dockerfile'), DOCKERFILE);
 
 /**
- * Bundles the `tenure` CLI and the snapshot threads from the installed copy of this package.
+ * Bundles the programs from the installed copy of this package.
  * @throws TenureError `BadOption` if esbuild or a part of the package is missing
  */
 export function writePrograms(folder: string): void {
-  const snapshotPrograms = Object.values(PROTOCOLS).map(({ snapshotProgram }) => snapshotProgram);
   loadEsbuild().buildSync({
-    entryPoints: ['bin/tenure', ...snapshotPrograms].map(moduleOf),
+    entryPoints: PROGRAMS.map(moduleOf),
     outdir: folder,
     entryNames: '[name]',
     outExtension: { '.js': '.mjs' },
@@ -39,8 +46,11 @@ export function writePrograms(folder: string): void {
     target: 'node20',
     mainFields: ['module', 'main'],
     banner: { js: REQUIRE },
+    define: { TENURE_BUNDLE_URL: 'import.meta.url' },
     logLevel: 'error',
   });
+  // Whatever the umask, because an orchestrator may run the image as another user.
+  for (const program of PROGRAMS) chmodSync(join(folder, `${basename(program)}.mjs`), 0o644);
 }
 
 /** Resolves a module of this package, in the sources or in the build. */
