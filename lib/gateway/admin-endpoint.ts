@@ -6,14 +6,15 @@ export interface AdminEndpoint {
   readonly url: string;
   /** Records that the start is waiting for something outside the gateway, such as the table. */
   markDelayed(): void;
-  /** Passes every route but `/live` to `app` from now on. Until then they answer 503. */
+  /** Passes every route but `/live` and `/started` to `app` from now on. Until then they answer 503. */
   mount(app: Hono): void;
   close(): Promise<void>;
 }
 
 /**
  * `/live` tells an orchestrator whether to keep the process. It fails only during an undisturbed start, so an application
- * can wait for it, and never because of the table, which a restart would not bring back.
+ * can wait for it, and never because of the table, which a restart would not bring back. `/started` tells it whether the
+ * gateway may replace another. It fails until the gateway has joined its cell, and never afterwards.
  *
  * @throws TenureError `BadOption` if the port cannot be bound
  */
@@ -24,6 +25,10 @@ export async function openAdminEndpoint(host: string, port: number): Promise<Adm
   app.get('/live', (c) => {
     const live = mounted !== undefined || isDelayed;
     return c.json({ live }, live ? 200 : 503);
+  });
+  app.get('/started', (c) => {
+    const started = mounted !== undefined;
+    return c.json({ started }, started ? 200 : 503);
   });
   app.all('*', (c) => mounted?.fetch(c.req.raw, c.env) ?? c.json({ serving: false }, 503));
   const { server, url } = await listen('The admin endpoint', app, host, port);

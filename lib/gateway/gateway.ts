@@ -10,7 +10,7 @@ import { createWarn, MAX_GATEWAYS, watchQuota } from './limits.js';
 import type { Protocol, ProtocolServer } from './protocol.js';
 
 export interface GatewayOptions extends JoinCellOptions {
-  /** The HTTP endpoint for `/live`, `/health`, `/metrics` and the protocol's admin routes. Default: none. Its `host` defaults to the gateway's. */
+  /** The HTTP endpoint for `/started`, `/live`, `/health`, `/metrics` and the protocol's admin routes. Default: none. Its `host` defaults to the gateway's. */
   readonly admin?: { readonly port: number; readonly host?: string | undefined } | undefined;
 }
 

@@ -44,7 +44,7 @@ export const GATEWAY_ALARMS = {
     ...minutes(2),
     describe: (_, when) =>
       `No gateway was healthy ${when}: clients cannot connect. No session or lease expires until a gateway is back. ` +
-      'FIRST check the logs of the service. A gateway that may not use the table logs the error and exits. ' +
+      'FIRST check the logs of the service. A new gateway is healthy only once it has reached the table. ' +
       'THEN, if no task starts, check the events of the ECS service. Also fires once after the first deployment.',
   }),
 
@@ -77,8 +77,8 @@ export const GATEWAY_ALARMS = {
 } as const satisfies Record<string, (monitored: MonitoredGateways) => AlarmSpec>;
 
 /**
- * Health checks pass while a gateway cannot reach the table, so only its own metric shows that. A gateway that has not
- * joined the cell yet emits none, which counts only where gateways always run.
+ * A gateway that has joined its cell passes the health checks even while it cannot reach the table, so only its own metric
+ * shows that. Missing data counts only where gateways always run.
  */
 export const notServing = (serving: Metric, alwaysRun: boolean): AlarmSpec => ({
   metric: serving,
@@ -90,6 +90,21 @@ export const notServing = (serving: Metric, alwaysRun: boolean): AlarmSpec => ({
     'FIRST check its logs for errors from the table. THEN check its route to DynamoDB and its permissions.',
 });
 
+/**
+ * A gateway that is cut off from CloudWatch too cannot report that it does not serve, and the load balancer still finds it healthy.
+ * @param serving the sum over all gateways
+ */
+export const fewServing = (serving: Metric, count: number): AlarmSpec => ({
+  metric: serving,
+  ...belowOrMissing(count),
+  treatMissingData: TreatMissingData.NOT_BREACHING, // `notServing` reports that
+  ...minutes(5),
+  describe: ({ threshold }, when) =>
+    `Fewer than ${threshold} gateways reported that they serve clients ${when}. ` +
+    'FIRST look for a running task whose logs have stopped: it has lost its route to CloudWatch, and perhaps to DynamoDB. ' +
+    'THEN check the NAT gateway or the endpoints of its subnet.',
+});
+
 /** @param usage in percent */
 export const quota = (usage: Metric): AlarmSpec => ({
   metric: usage,
@@ -98,7 +113,7 @@ export const quota = (usage: Metric): AlarmSpec => ({
   describe: ({ threshold }, when) =>
     `The cell used more than ${threshold}% of its quota ${when}. A full cell refuses writes that add data. ` +
     'FIRST find the nodes or keys that grow, with `tenure console`, and delete what is not needed. ' +
-    'THEN raise the quota with `tenure cell quota`, after giving each gateway eight times as much memory.',
+    'THEN raise the quota with `tenure cell quota`, after giving each gateway 512 MiB plus eight times the new quota.',
 });
 
 /** Only for a registry. */
@@ -117,5 +132,6 @@ export type CellAlarmName =
   | keyof typeof CELL_ALARMS
   | keyof typeof GATEWAY_ALARMS
   | 'notServing'
+  | 'fewServing'
   | 'quota'
   | 'massExpiry';

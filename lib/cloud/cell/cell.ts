@@ -8,6 +8,7 @@ import type { IKey } from 'aws-cdk-lib/aws-kms';
 import { LogGroup, RetentionDays } from 'aws-cdk-lib/aws-logs';
 import { type RemovalPolicy, Stack } from 'aws-cdk-lib/core';
 import { Construct } from 'constructs';
+import { WRITE_BUDGET_RANGE } from '../../names/limits.js';
 import { DEFAULT_PROTOCOL, PROTOCOLS, type ProtocolDescription, type ProtocolName } from '../../names/protocols.js';
 import { checkInteger, checkName, synthesisError } from '../shared/errors.js';
 import { grantKeyToLogs } from '../shared/function.js';
@@ -16,6 +17,7 @@ import { grantCell, makeCellTable } from './cell-table.js';
 import { type CellEtcdOptions, etcdSettings } from './etcd.js';
 import { addGatewayContainer, type Placement, type ProtocolSettings } from './gateway-container.js';
 import { type Architecture, gatewayImage } from './gateway-image.js';
+import { DEFAULT_MEMORY_MIB } from './gateway-memory.js';
 import { Gateways } from './gateways.js';
 import { CellMonitoring, type CellMonitoringOptions } from './monitoring.js';
 import { Peers } from './peers.js';
@@ -43,24 +45,37 @@ export interface CellProps {
    * gateway endpoint. Default: no standalone gateways; add one to each of your tasks with `addSidecar()`.
    */
   readonly vpc?: IVpc;
-  /** The subnets to run in. Default: the private subnets. */
+  /** The subnets to run in. Default: the private subnets, or the public ones if the VPC has no others. */
   readonly vpcSubnets?: SubnetSelection;
+  /**
+   * Gives each gateway a public address, for its own requests to AWS. Its security group admits nobody from the internet.
+   * Default: only in public subnets, where a gateway could otherwise not pull its image.
+   */
+  readonly assignPublicIp?: boolean;
   /** The number of gateways, from 1 to 100. One is enough to serve; with two, clients fail over at once. Default 2. */
   readonly gateways?: number;
   /** The ECS cluster for the gateways. Default: a new cluster. */
   readonly cluster?: ICluster;
   /** The CPU of each gateway, in units of 1/1024 vCPU. Default 256. */
   readonly cpu?: number;
-  /** The memory of each gateway in MiB, except in a task that has a memory size. Every gateway holds the entire state. Default 512. */
+  /**
+   * The memory of each gateway in MiB, from which its heap is sized. Every gateway holds the entire state, and a second copy
+   * while it takes a snapshot. Default 1 024; for a sidecar in a task that has a memory size, that size.
+   */
   readonly memoryLimitMiB?: number;
   /**
    * The time after which an unresponsive gateway is evicted, from 500 to 60 000 ms. It is also the minimum session
    * timeout. Default 3 000.
    */
   readonly leaseMs?: number;
+  /**
+   * The write units a second that the whole cell may use on average, snapshots included: at least 10. Gateways keep to it by
+   * batching, so it caps the bill and raises the latency of a busy cell. Default: no limit.
+   */
+  readonly writeBudget?: number;
   /** An existing table with the string keys `pk` and `sk`. Several cells can share one. Default: a new table. */
   readonly table?: ITable | ITableV2;
-  /** The gateways' image, whose entry point must be the `tenure` CLI. Default: built from this package with Docker. */
+  /** The gateways' image, whose entry point must be the `tenure` CLI, with `node` on its path. Default: built from this package with Docker. */
   readonly image?: ContainerImage;
   /** A customer managed key for the table and the logs. Default: AWS owned keys. */
   readonly encryptionKey?: IKey;
@@ -80,8 +95,6 @@ const SETTINGS: Readonly<
   etcd: (scope, _, props) => etcdSettings(scope, props.etcd),
   registry: (scope, _, props) => registrySettings(scope, props.vpc !== undefined, props.registry),
 };
-
-const DEFAULT_MEMORY_MIB = 512;
 
 /** A client divides its session timeout by the number of addresses, and spends that long on each attempt to connect. */
 const CONNECT_ATTEMPTS = 3;
@@ -120,19 +133,20 @@ export class Cell extends Construct implements IConnectable {
     this.#props = props;
     checkInteger(this, 'leaseMs', leaseMs, 500, 60_000);
     checkInteger(this, 'gateways', count, 1, 100);
+    if (props.writeBudget !== undefined) checkInteger(this, 'writeBudget', props.writeBudget, ...WRITE_BUDGET_RANGE);
     this.table = props.table ?? makeCellTable(this, props);
     const { flags, ...settings } = SETTINGS[protocol](this, leaseMs, props);
-    const { ports = description.ports, deregistrationDelay } = settings;
+    const { ports = description.ports } = settings;
     this.#ports = ports;
     this.#settings = { ...settings, flags: { table: this.table.tableName, cell, lease: `${leaseMs}ms`, ...flags } };
     this.node.addValidation({ validate: () => problemsOfCellTable(this.table) });
     if (vpc) {
-      const { vpcSubnets, cluster, cpu = 256, memoryLimitMiB = DEFAULT_MEMORY_MIB } = props;
-      const balancing = { ports, deregistrationDelay };
+      const { vpcSubnets, assignPublicIp, cluster, cpu = 256, memoryLimitMiB = DEFAULT_MEMORY_MIB } = props;
+      const network = { vpc, vpcSubnets, assignPublicIp, ports };
       const size = { count, cpu, memoryLimitMiB };
       const addGateway = (task: TaskDefinition, placement: Placement) =>
         this.#addGateway(task, placement, () => 'ARM64');
-      this.gateways = new Gateways(this, 'Gateways', { vpc, vpcSubnets, cluster, ...balancing, ...size, addGateway });
+      this.gateways = new Gateways(this, 'Gateways', { cluster, ...network, ...size, addGateway });
       this.allowPeers(this.gateways.service);
     }
     const { securityGroups } = this.gateways?.loadBalancer.connections ?? {};
@@ -187,13 +201,13 @@ export class Cell extends Construct implements IConnectable {
   /**
    * Adds a gateway to your own Linux task in the network mode `awsvpc` or `host`, whose containers then connect to
    * `127.0.0.1:2181`, or port 2379 for etcd, 8500 for Consul and 8761 for Eureka. Make them wait for it:
-   * `container.addContainerDependencies({ container: sidecar, condition: ContainerDependencyCondition.HEALTHY })`. An outage
-   * of the table does not make it unhealthy. Pass the task's service to {@link allowPeers}.
+   * `container.addContainerDependencies({ container: sidecar, condition: ContainerDependencyCondition.HEALTHY })`. It is healthy
+   * once it has joined the cell, and stays so during an outage of the table. Pass the task's service to {@link allowPeers}.
    *
    * @returns the gateway's container
    */
   addSidecar(task: TaskDefinition, options: SidecarOptions = {}): ContainerDefinition {
-    const { memoryLimitMiB = DEFAULT_MEMORY_MIB } = this.#props;
+    const { memoryLimitMiB } = this.#props;
     const placement = placeSidecar(this, task, this.#ports, { ...options, memoryLimitMiB });
     const sidecar = this.#addGateway(task, placement, () => pinArchitecture(this, task, options.cpuArchitecture));
     guardSidecar(this, sidecar, placement);
@@ -229,9 +243,11 @@ export class Cell extends Construct implements IConnectable {
 
   /** @param architecture is not called for the user's own image */
   #addGateway(task: TaskDefinition, placement: Placement, architecture: () => Architecture): ContainerDefinition {
-    const image = this.#props.image ?? ContainerImage.fromDockerImageAsset(gatewayImage(this, architecture()));
+    const { image: own, writeBudget } = this.#props;
+    const image = own ?? ContainerImage.fromDockerImageAsset(gatewayImage(this, architecture()));
     this.grantGateway(task.taskRole);
-    return addGatewayContainer(task, placement, { ...this.#settings, image, logGroup: this.#logGroup() });
+    const common = { image, isOwnImage: own !== undefined, logGroup: this.#logGroup(), writeBudget };
+    return addGatewayContainer(task, placement, { ...this.#settings, ...common });
   }
 
   #logGroup(): LogGroup {

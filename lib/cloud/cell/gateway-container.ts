@@ -1,5 +1,6 @@
 /** The container of a gateway, standalone or as a sidecar. */
 import {
+  AwsLogDriverMode,
   type ContainerDefinition,
   type ContainerImage,
   LinuxParameters,
@@ -8,9 +9,11 @@ import {
   type TaskDefinition,
 } from 'aws-cdk-lib/aws-ecs';
 import type { ILogGroup } from 'aws-cdk-lib/aws-logs';
-import { Aspects, Duration, Validations } from 'aws-cdk-lib/core';
+import { Aspects, Token, Validations } from 'aws-cdk-lib/core';
 import type { ProtocolDescription } from '../../names/protocols.js';
 import { acknowledgeOwnSettings } from '../shared/connect.js';
+import { memoryEnvironment } from './gateway-memory.js';
+import { containerHealthCheck } from './health-check.js';
 
 /** The settings that a protocol's properties add to each gateway. */
 export interface ProtocolSettings {
@@ -25,8 +28,6 @@ export interface ProtocolSettings {
   readonly ports?: ProtocolDescription['ports'];
   /** The one of them that serves Eureka's API. */
   readonly eurekaPort?: number | undefined;
-  /** How long a gateway keeps running after it was taken out of the load balancer. Default: 10 s. */
-  readonly deregistrationDelay?: Duration;
 }
 
 /** A gateway's place in its task. */
@@ -41,14 +42,21 @@ export interface Placement {
   readonly ports: Readonly<Record<string, number>>;
   readonly adminPort: number;
   readonly peerPort: number;
+  /** The route of the admin endpoint that the container's health check requests. */
+  readonly healthPath: string;
+  /** The memory for which the heap is sized. Default: Node's own choice. */
+  readonly memoryMiB?: number | undefined;
+  /** The container's own limit. Default: only the task has one. */
   readonly memoryLimitMiB?: number | undefined;
 }
 
-/**
- * The check by which ECS replaces a gateway. An image of an earlier release answers 404, and only once it serves
- * clients, which is just as good.
- */
-export const LIVENESS = { path: '/live', statuses: [200, 404], startPeriod: Duration.minutes(5) } as const;
+/** What all gateways of a cell have in common. */
+interface ContainerSettings extends ProtocolSettings {
+  readonly image: ContainerImage;
+  readonly isOwnImage: boolean;
+  readonly logGroup: ILogGroup;
+  readonly writeBudget: number | undefined;
+}
 
 const SIGN_IN = {
   id: 'AwsSolutions-IAM5[Resource::*]',
@@ -66,21 +74,13 @@ export const portsOf = ({ ports, adminPort, peerPort }: Placement): number[] => 
 export function addGatewayContainer(
   task: TaskDefinition,
   placement: Placement,
-  {
-    flags,
-    secrets,
-    placedFlags = ({ ports }) => ports,
-    image,
-    logGroup,
-  }: ProtocolSettings & { readonly image: ContainerImage; readonly logGroup: ILogGroup },
+  settings: ContainerSettings,
 ): ContainerDefinition {
-  const { suffix, host, adminPort, peerPort, memoryLimitMiB } = placement;
+  const { flags, secrets, placedFlags = ({ ports }) => ports, image, isOwnImage, logGroup, writeBudget } = settings;
+  const { suffix, host, adminPort, peerPort, healthPath, memoryMiB, memoryLimitMiB } = placement;
   Validations.of(task.obtainExecutionRole()).acknowledge(SIGN_IN);
   Aspects.of(task).add({ visit: (node) => node === task && acknowledgeOwnSettings(task) });
   const options = { ...flags, host, ...placedFlags(placement), admin: adminPort };
-  const isLive =
-    `fetch('http://127.0.0.1:${adminPort}${LIVENESS.path}')` +
-    `.then(({ status }) => process.exit([${LIVENESS.statuses}].includes(status) ? 0 : 1), () => process.exit(1))`;
   return task.addContainer(`gateway${suffix}`, {
     image,
     command: [
@@ -88,8 +88,13 @@ export function addGatewayContainer(
       '--emf',
       ...Object.entries(options).flatMap(([name, value]) => [`--${name}`, ...[value].flat().map(String)]),
     ],
-    // An image of an earlier release ignores these variables, but would reject the flags.
-    environment: { TENURE_PEER_HOST: '0.0.0.0', TENURE_PEER_PORT: `${peerPort}` },
+    environment: {
+      // An image of an earlier release ignores these variables, but would reject the flags.
+      TENURE_PEER_HOST: '0.0.0.0',
+      TENURE_PEER_PORT: `${peerPort}`,
+      ...(writeBudget !== undefined && { TENURE_WRITE_BUDGET: `${writeBudget}` }),
+      ...(memoryMiB !== undefined && !Token.isUnresolved(memoryMiB) && memoryEnvironment(memoryMiB)),
+    },
     secrets,
     memoryLimitMiB,
     essential: true,
@@ -97,11 +102,8 @@ export function addGatewayContainer(
     linuxParameters: new LinuxParameters(task, `GatewayInit${suffix}`, { initProcessEnabled: true }),
     // ECS maps a port for one protocol only. The peer port gets UDP all the same, because no address is translated.
     portMappings: portsOf(placement).map((containerPort) => ({ containerPort })),
-    healthCheck: {
-      command: ['CMD', 'node', '-e', isLive],
-      interval: Duration.seconds(10),
-      startPeriod: LIVENESS.startPeriod,
-    },
-    logging: LogDrivers.awsLogs({ streamPrefix: 'gateway', logGroup }),
+    healthCheck: containerHealthCheck(adminPort, healthPath, !isOwnImage),
+    // In blocking mode, an outage of CloudWatch Logs would stall the gateway.
+    logging: LogDrivers.awsLogs({ streamPrefix: 'gateway', logGroup, mode: AwsLogDriverMode.NON_BLOCKING }),
   });
 }

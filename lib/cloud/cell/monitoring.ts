@@ -13,6 +13,7 @@ import { graph, row } from '../monitoring/widgets.js';
 import {
   CELL_ALARMS,
   type CellAlarmName,
+  fewServing,
   GATEWAY_ALARMS,
   healthyGateways,
   type MonitoredGateways,
@@ -42,7 +43,7 @@ export class CellMonitoring extends Monitor<CellAlarmName> {
 
   /** @internal */
   constructor(scope: Construct, id: string, props: CellMonitoringProps) {
-    super(scope, id, props, { ...CELL_ALARMS, ...GATEWAY_ALARMS, notServing, quota, massExpiry });
+    super(scope, id, props, { ...CELL_ALARMS, ...GATEWAY_ALARMS, notServing, fewServing, quota, massExpiry });
     this.#props = props;
     const { cell, table, gateways } = props;
     this.ensureAlarm('throttled', `Cell ${cell}`, CELL_ALARMS.throttled(table));
@@ -52,6 +53,7 @@ export class CellMonitoring extends Monitor<CellAlarmName> {
     if (props.protocol === 'registry')
       this.ensureAlarm('massExpiry', `Cell ${cell}`, massExpiry(this.metric('BrakeOn')));
     if (gateways === undefined) return;
+    this.ensureAlarm('fewServing', `Cell ${cell}`, fewServing(this.metric('Gateways'), gateways.count));
     for (const [name, spec] of Object.entries(GATEWAY_ALARMS)) {
       this.ensureAlarm(name as CellAlarmName, `Cell ${cell}`, spec(gateways));
     }

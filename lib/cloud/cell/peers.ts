@@ -1,6 +1,7 @@
 /** The security group rules with which the gateways of a cell reach each other, and the services that they check. */
 import { type Connections, type IConnectable, Port } from 'aws-cdk-lib/aws-ec2';
 import { Stack } from 'aws-cdk-lib/core';
+import { allowInternally, allowTo } from '../shared/outbound-rules.js';
 
 /** The first gateway of a task uses the first port, and gateways of other cells in the same task the next ones. */
 export const PEER_PORTS = { first: 21_820, count: 10 } as const;
@@ -25,11 +26,11 @@ export class Peers {
     if (this.#members.has(connections)) return;
     const rank = this.#rankOf(connections);
     for (const port of PORTS) {
-      connections.allowInternally(port, DESCRIPTION);
+      allowInternally(connections, port, DESCRIPTION);
       for (const member of this.#members) {
         const [owner, other] = rank >= this.#rankOf(member) ? [connections, member] : [member, connections];
         owner.allowFrom(other, port, DESCRIPTION);
-        owner.allowTo(other, port, DESCRIPTION);
+        allowTo(owner, other, port, DESCRIPTION);
       }
     }
     this.#members.add(connections);
@@ -43,7 +44,7 @@ export class Peers {
   }
 
   #allowCheck(gateway: Connections, service: Connections, port: Port): void {
-    if (this.#rankOf(gateway) > this.#rankOf(service)) gateway.allowTo(service, port, CHECKS);
+    if (this.#rankOf(gateway) > this.#rankOf(service)) allowTo(gateway, service, port, CHECKS);
     else service.allowFrom(gateway, port, CHECKS);
   }
 

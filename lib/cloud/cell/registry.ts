@@ -1,7 +1,7 @@
 /** The settings of Consul's and Eureka's APIs in the `Cell` construct. */
 import { isIP } from 'node:net';
 import type { Secret } from 'aws-cdk-lib/aws-ecs';
-import { Duration, Token } from 'aws-cdk-lib/core';
+import { Token } from 'aws-cdk-lib/core';
 import type { Construct } from 'constructs';
 import { PROTOCOLS, type ProtocolPort } from '../../names/protocols.js';
 import { show, synthesisError } from '../shared/errors.js';
@@ -32,12 +32,6 @@ export interface CellRegistryOptions {
 }
 
 const TLS_PORT: ProtocolPort = { id: 'Tls', flag: 'tls', port: 8501 };
-
-/**
- * AWS's recommended minimum. A load balancer keeps sending new connections to a target for some time after its
- * deregistration, and Consul's clients give up a lock if one connection is refused.
- */
-const DEREGISTRATION_DELAY = Duration.seconds(120);
 
 /** Applies the gateway's own rules at synthesis, so that a bad value does not fail a deployment. */
 export function registrySettings(
@@ -72,7 +66,6 @@ export function registrySettings(
     },
     secrets: { ...tlsSecrets(scope, 'registry.tls', tls), ...(token && { TENURE_REGISTRY_TOKEN: token }) },
     ports: tls ? [TLS_PORT] : [first, ...others],
-    deregistrationDelay: DEREGISTRATION_DELAY,
     urlAt: ({ loadBalancerName, ports }) =>
       consul ? `${tls ? 'https' : 'http'}://${loadBalancerName}:${ports.tls ?? ports.consul}` : undefined,
     eurekaPort: eureka ? (tls ? TLS_PORT : (others[0] ?? first)).port : undefined,

@@ -15,6 +15,8 @@ import type { ProtocolDescription } from '../../names/protocols.js';
 import { checkInteger, show, synthesisError } from '../shared/errors.js';
 import { type Placement, portsOf } from './gateway-container.js';
 import type { Architecture } from './gateway-image.js';
+import { DEFAULT_MEMORY_MIB } from './gateway-memory.js';
+import { LIVE, STARTED } from './health-check.js';
 import { PEER_PORTS } from './peers.js';
 
 /** Options of `Cell.addSidecar()`. */
@@ -29,6 +31,11 @@ export interface SidecarOptions {
    * all have the same.
    */
   readonly cpuArchitecture?: CpuArchitecture;
+  /**
+   * Counts a new sidecar as healthy even if it cannot reach the table. The application can then start during an outage of
+   * the table, but a deployment that cannot reach the table replaces the tasks that can. Default `false`.
+   */
+  readonly startWithoutTable?: boolean;
 }
 
 /** Like the peer ports, it is below the ephemeral range and far from what applications use. */
@@ -44,7 +51,7 @@ export function placeSidecar(
   cell: Construct,
   task: TaskDefinition,
   [main, ...others]: ProtocolDescription['ports'],
-  { port = main.port, memoryLimitMiB }: SidecarOptions & { readonly memoryLimitMiB: number },
+  { port = main.port, startWithoutTable, memoryLimitMiB }: SidecarOptions & { readonly memoryLimitMiB?: number },
 ): Placement {
   const refuse = (problem: string) => synthesisError(cell, `the task ${task.node.path} ${problem}`);
   const { operatingSystemFamily: system = 'LINUX' } = platformOf(task);
@@ -69,9 +76,20 @@ export function placeSidecar(
     ports: Object.fromEntries([main, ...others].map((one) => [one.flag, one.port + shift])),
     adminPort: FIRST_ADMIN_PORT + index,
     peerPort: PEER_PORTS.first + index,
-    // ECS needs a memory size for the task, or for each container.
-    memoryLimitMiB: resourceOf(task).memory === undefined ? memoryLimitMiB : undefined,
+    healthPath: startWithoutTable ? LIVE : STARTED,
+    ...memoryIn(task, memoryLimitMiB),
   };
+}
+
+/** @param given the cell's `memoryLimitMiB` */
+function memoryIn(task: TaskDefinition, given: number | undefined): Pick<Placement, 'memoryMiB' | 'memoryLimitMiB'> {
+  const { memory } = resourceOf(task);
+  // ECS needs a memory size for the task, or for each container.
+  if (memory === undefined)
+    return { memoryMiB: given ?? DEFAULT_MEMORY_MIB, memoryLimitMiB: given ?? DEFAULT_MEMORY_MIB };
+  // The user sized the task for the cell's quota, so a default must not lower the heap below that.
+  const sizes = [given, Number(memory)].filter((size): size is number => size !== undefined && size > 0);
+  return { memoryMiB: sizes.length > 0 ? Math.min(...sizes) : undefined };
 }
 
 /** Keeps a sidecar out of the way of the task's other containers, including those that are added later. */

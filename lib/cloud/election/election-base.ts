@@ -12,6 +12,7 @@ import { applyEnvironment, type Connectable, type ConnectOptions } from '../shar
 import { checkCandidateId, show, synthesisError } from '../shared/errors.js';
 import { combine, grantSend } from '../shared/grants.js';
 import type { ILeaseTable } from '../shared/lease-table-grants.js';
+import { allowInternally } from '../shared/outbound-rules.js';
 
 /** An election that candidates can join, whether this app or another one created it. */
 export interface IElection extends IConstruct {
@@ -83,7 +84,7 @@ export abstract class ElectionBase extends Construct implements IElection {
       throw synthesisError(this, `\`wakePort\` must be a port, 1 to 65535, but is ${show(port)}.`);
     }
     const description = `Tenure, election ${this.election}: its candidates wake each other`;
-    target.connections.allowInternally(Port.udp(port), description);
+    allowInternally(target.connections, Port.udp(port), description);
     if (!this.hasRoster) this.table.grantRoster(target.taskDefinition.taskRole, this.election);
   }
 

@@ -60,9 +60,13 @@ class ContainerEnvironment implements IAspect {
 /** cdk-nag reports a task definition as a whole, so its finding stands if any container has other variables. */
 export function acknowledgeOwnSettings(task: TaskDefinition): void {
   const containers = task.node.children.filter((child) => child instanceof ContainerDefinition);
-  const names = containers.flatMap((container) => {
+  const areOwn = containers.flatMap((container) => {
     const { environment = [] } = container.renderContainerDefinition();
-    return Array.isArray(environment) ? environment.map((one) => ('name' in one ? one.name : undefined)) : [undefined];
+    return Array.isArray(environment) ? environment.map((one) => 'name' in one && isOwnSetting(one)) : [false];
   });
-  if (names.every((name) => name?.startsWith('TENURE_'))) Validations.of(task).acknowledge(OWN_SETTINGS);
+  if (areOwn.every(Boolean)) Validations.of(task).acknowledge(OWN_SETTINGS);
 }
+
+/** A gateway also has heap sizes. */
+const isOwnSetting = ({ name = '', value = '' }: { name?: string; value?: string }): boolean =>
+  name.startsWith('TENURE_') || (name === 'NODE_OPTIONS' && /^(--max-\w+-space-size=\d+ ?)+$/.test(value));

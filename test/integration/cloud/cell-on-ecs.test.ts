@@ -1,20 +1,13 @@
 /** A cell's gateways under the rules by which ECS starts, connects and stops tasks. */
-import { execFile } from 'node:child_process';
+import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
-import { createServer } from 'node:http';
 import { join } from 'node:path';
-import type { App, Stack } from 'aws-cdk-lib';
-import { InstanceType, Vpc } from 'aws-cdk-lib/aws-ec2';
+import { type App, CfnParameter, type Stack } from 'aws-cdk-lib';
+import { InstanceType, Subnet, type SubnetConfiguration, SubnetType, Vpc } from 'aws-cdk-lib/aws-ec2';
 import * as ecs from 'aws-cdk-lib/aws-ecs';
 import { Secret } from 'aws-cdk-lib/aws-secretsmanager';
-import { expect, onTestFinished, test } from 'vitest';
-import { Cell } from '../../../lib/cloud/index.js';
-import { startGateway } from '../../../lib/gateway/gateway.js';
-import { freePort } from '../../../lib/local/engine/server.js';
-import { zookeeperProtocol } from '../../../lib/zookeeper/protocol.js';
-import { ignoreStalls } from '../../support/ignore-stalls.js';
-import { freshTable } from '../../support/table.js';
-import { until } from '../../support/until.js';
+import { expect, test } from 'vitest';
+import { Cell, type CellProps } from '../../../lib/cloud/index.js';
 import { makeStack, Synthesised, withNag } from './template.js';
 
 const { ARM64, X86_64 } = ecs.CpuArchitecture;
@@ -193,76 +186,100 @@ test('SASL users come from a secret that ECS may read', () => {
   );
 });
 
-/** The checks by which ECS stops a task, aimed at a local admin port: the container's and the load balancer's. */
-function healthChecks(port: number): () => Promise<boolean[]> {
-  const stack = newStack();
-  const cell = new Cell(stack, 'Cell', { cell: 'shop', vpc: vpcOf(stack), image });
-  const { healthCheck } = cell.addSidecar(new ecs.FargateTaskDefinition(stack, 'Task')).renderContainerDefinition();
-  const args = (healthCheck as { command: string[] }).command
-    .slice(2)
-    .map((word) => word.replace(':21810/', `:${port}/`));
-  const { HealthCheckPath, Matcher } = new Synthesised(stack).only('AWS::ElasticLoadBalancingV2::TargetGroup');
-  const passing = (Matcher as { HttpCode: string }).HttpCode.split(',').map(Number);
-  return () =>
-    Promise.all([
-      new Promise<boolean>((resolve) => execFile(process.execPath, args, (error) => resolve(error === null))),
-      fetch(`http://127.0.0.1:${port}${HealthCheckPath}`).then(
-        ({ status }) => passing.includes(status),
-        () => false,
-      ),
-    ]);
-}
+const environmentOf = (container: ecs.ContainerDefinition): Record<string, string> => {
+  const variables = container.renderContainerDefinition().environment as { name: string; value: string }[];
+  return Object.fromEntries(variables.map(({ name, value }) => [name, value]));
+};
 
-test('health checks wait for a gateway to start, and pass during any outage of the table', async () => {
-  ignoreStalls();
-  const port = await freePort('127.0.0.1');
-  const check = healthChecks(port);
-  const readiness = () =>
-    fetch(`http://127.0.0.1:${port}/health`).then(
-      ({ status }) => status,
-      () => undefined,
-    );
-  const { tableName, endpoint, clientAt } = await freshTable();
-  const client = clientAt(endpoint);
-  let table: 'slow' | 'out' | 'up' = 'slow';
-  client.middlewareStack.add(
-    (next) => async (args) => {
-      await until('the table to answer', () => table !== 'slow');
-      if (table === 'out') throw Object.assign(new Error('Internal server error'), { name: 'InternalServerError' });
-      return next(args);
-    },
-    { step: 'initialize' },
-  );
-  const start = (name: string, leaseMs: number) =>
-    startGateway(zookeeperProtocol, {
-      name,
-      leaseMs,
-      table: { tableName, client },
-      zookeeper: { port: 0 },
-      admin: { port },
-    });
-
-  const starting = start('slow', 60_000);
-  await until('the admin endpoint', async () => (await readiness()) === 503);
-  expect(await check()).toEqual([false, false]);
-  table = 'out';
-  await until('the checks to pass', async () => (await check()).every(Boolean));
-  expect(await readiness()).toBe(503);
-  table = 'up';
-  await (await starting).close();
-  expect(await check()).toEqual([false, false]);
-
-  const gateway = await start('shop', 1_000);
-  onTestFinished(() => gateway.close());
-  table = 'out';
-  await until('the lease to end', async () => (await readiness()) === 503);
-  expect(await check()).toEqual([true, true]);
+test('every gateway gets the write budget', () => {
+  const budgets = (writeBudget?: number) => {
+    const stack = newStack();
+    const cell = new Cell(stack, 'Cell', { cell: 'shop', vpc: vpcOf(stack), image, writeBudget });
+    const containers = [cell.gateways!.taskDefinition.defaultContainer!, cell.addSidecar(fargate()(stack))];
+    return containers.map((container) => environmentOf(container).TENURE_WRITE_BUDGET);
+  };
+  expect([budgets(200), budgets()]).toEqual([
+    ['200', '200'],
+    [undefined, undefined],
+  ]);
 });
 
-test('an image of an earlier release, which has no liveness route, passes the health checks', async () => {
-  const server = createServer((_, response) => response.writeHead(404).end());
-  const port = await freePort('127.0.0.1');
-  await new Promise<void>((resolve) => server.listen(port, '127.0.0.1', resolve));
-  onTestFinished(() => void server.close());
-  expect(await healthChecks(port)()).toEqual([true, true]);
+test.each<[string, number | undefined, ((stack: Stack) => ecs.TaskDefinition) | undefined, number]>([
+  ['a standalone gateway', undefined, undefined, 1_024],
+  ['a standalone gateway of a chosen size', 2_048, undefined, 2_048],
+  ['a sidecar in a task without a size', undefined, onEc2(AWS_VPC), 1_024],
+  ['a sidecar in a large task', undefined, fargate({ memoryLimitMiB: 2_048 }), 2_048],
+  ['a sidecar of a chosen size in a large task', 512, fargate({ memoryLimitMiB: 2_048 }), 512],
+  ['a sidecar in a task that is smaller than the chosen size', 2_048, fargate(), 512],
+])('each thread of %s has half of the memory for its heap', (_, memoryLimitMiB, makeTask, memoryMiB) => {
+  const stack = newStack();
+  const cell = new Cell(stack, 'Cell', { cell: 'shop', vpc: vpcOf(stack), image, memoryLimitMiB });
+  const container = makeTask ? cell.addSidecar(makeTask(stack)) : cell.gateways!.taskDefinition.defaultContainer!;
+  const print = "require('fs').writeSync(1, require('v8').getHeapStatistics().heap_size_limit / 2 ** 20 + ' ')";
+  const program = `${print}; void new (require('worker_threads').Worker)(${JSON.stringify(print)}, { eval: true })`;
+  const limits = execFileSync(process.execPath, ['-e', program], { env: environmentOf(container), encoding: 'utf8' });
+  const youngGenerationMiB = 24;
+  expect(limits.trim().split(' ').map(Number)).toEqual(Array(2).fill(memoryMiB / 2 + youngGenerationMiB));
+});
+
+test('a memory size that is known only at deployment becomes the limit of the container, which Node can see', () => {
+  const stack = newStack();
+  const memoryLimitMiB = new CfnParameter(stack, 'Memory', { type: 'Number' }).valueAsNumber;
+  new Cell(stack, 'Cell', { cell: 'shop', vpc: vpcOf(stack), image, memoryLimitMiB });
+  const [container] = new Synthesised(stack).only('AWS::ECS::TaskDefinition').ContainerDefinitions as Container[];
+  expect(container!.Memory).toEqual({ Ref: 'Memory' });
+  expect(container!.Environment.map(({ Name }) => Name)).not.toContain('NODE_OPTIONS');
+});
+
+test.each<Partial<CellProps>>([{}, { protocol: 'etcd' }, { protocol: 'registry', registry: { token: false } }])(
+  'a gateway of %o keeps running for the two minutes in which the load balancer may still send it clients',
+  (props) => {
+    const stack = newStack();
+    new Cell(stack, 'Cell', { cell: 'shop', vpc: vpcOf(stack), image, ...props });
+    const groups = Object.values(new Synthesised(stack).of('AWS::ElasticLoadBalancingV2::TargetGroup'));
+    const delay = { Key: 'deregistration_delay.timeout_seconds', Value: '120' };
+    expect(groups).not.toEqual([]);
+    for (const { Properties } of groups) expect(Properties.TargetGroupAttributes).toContainEqual(delay);
+  },
+);
+
+const PUBLIC = { name: 'Public', subnetType: SubnetType.PUBLIC };
+const PRIVATE = { name: 'Private', subnetType: SubnetType.PRIVATE_WITH_EGRESS };
+
+test.each<[string, SubnetConfiguration[], (vpc: Vpc) => Partial<CellProps>, string, string]>([
+  ['only public subnets', [PUBLIC], () => ({}), 'Public', 'ENABLED'],
+  ['two public subnets in each zone', [PUBLIC, { ...PUBLIC, name: 'Public2' }], () => ({}), 'Public', 'ENABLED'],
+  ['both kinds', [PUBLIC, PRIVATE], () => ({}), 'Private', 'DISABLED'],
+  [
+    'both kinds, choosing by type',
+    [PUBLIC, PRIVATE],
+    () => ({ vpcSubnets: { subnetType: SubnetType.PUBLIC } }),
+    'Public',
+    'ENABLED',
+  ],
+  [
+    'both kinds, choosing by id',
+    [PUBLIC, PRIVATE],
+    (vpc) => ({ vpcSubnets: { subnets: [Subnet.fromSubnetId(vpc, 'Chosen', vpc.publicSubnets[0]!.subnetId)] } }),
+    'Public',
+    'ENABLED',
+  ],
+  ['public subnets and endpoints', [PUBLIC], () => ({ assignPublicIp: false }), 'Public', 'DISABLED'],
+  ['both kinds, asking for an address', [PUBLIC, PRIVATE], () => ({ assignPublicIp: true }), 'Private', 'ENABLED'],
+])('gateways can pull their image in a VPC with %s', (_, subnetConfiguration, propsIn, kind, AssignPublicIp) => {
+  const stack = newStack();
+  const vpc = new Vpc(stack, 'Vpc', { subnetConfiguration, maxAzs: 2 });
+  new Cell(stack, 'Cell', { cell: 'shop', vpc, image, ...propsIn(vpc) });
+  const template = new Synthesised(stack);
+  const network = template.only('AWS::ECS::Service').NetworkConfiguration;
+  const { AwsvpcConfiguration: tasks } = network as { AwsvpcConfiguration: { Subnets: { Ref: string }[] } };
+  expect(tasks).toMatchObject({ AssignPublicIp });
+  for (const { Ref } of tasks.Subnets) expect(Ref).toMatch(`Vpc${kind}`);
+  const { Scheme, Subnets } = template.only('AWS::ElasticLoadBalancingV2::LoadBalancer');
+  const zones = (Subnets as { Ref: string }[]).map(
+    ({ Ref }) => template.json.Resources[Ref]!.Properties.AvailabilityZone,
+  );
+  expect(zones, 'a load balancer takes one subnet in each zone').toEqual([...new Set(zones)]);
+  expect(Scheme).toBe('internal');
+  expect(JSON.stringify(template.of('AWS::EC2::SecurityGroupIngress'))).not.toContain('Cidr');
 });

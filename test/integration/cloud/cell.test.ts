@@ -1,7 +1,7 @@
 /** The `Cell` construct: least-privilege gateways, a working image, and configurations that follow AWS's rules. */
 import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { cpSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { cpSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
@@ -16,7 +16,7 @@ import { Secret } from 'aws-cdk-lib/aws-secretsmanager';
 import { expect, onTestFinished, test } from 'vitest';
 import { withEtcd } from '../../../examples/etcd/stack.js';
 import { withGateways, withSidecar } from '../../../examples/zookeeper/stack.js';
-import { DynamoSnapshots, headOf } from '../../../lib/cell/dynamodb.js';
+import { type CellPlace, DynamoSnapshots, headOf } from '../../../lib/cell/dynamodb.js';
 import { Cell, type CellProps } from '../../../lib/cloud/index.js';
 import { Deployment } from '../../../lib/cloud/rules/deployment.js';
 import { isAllowed } from '../../../lib/cloud/rules/policies.js';
@@ -217,16 +217,27 @@ test('the connect string gives a client three attempts within its session timeou
 function unpack(context: string, root: string): string[] {
   const dockerfile = readFileSync(join(context, 'Dockerfile'), 'utf8');
   expect(dockerfile).toMatch(
-    /^ARG BASE=\S+@sha256:[0-9a-f]{64}\nFROM \$BASE\nCOPY \*\.mjs \/\nUSER node\nENTRYPOINT .*\n$/,
+    /^ARG BASE=\S+@sha256:[0-9a-f]{64}\nFROM \$BASE\nCOPY --chown=node:node \*\.mjs \/\nUSER node\nENTRYPOINT .*\n$/,
   );
   expect(readFileSync('examples/ecs-service/Dockerfile', 'utf8')).toContain(dockerfile.split('\n')[0]);
-  for (const file of readdirSync(context)) if (file.endsWith('.mjs')) cpSync(join(context, file), join(root, file));
+  for (const file of readdirSync(context).filter((name) => name.endsWith('.mjs'))) {
+    expect(statSync(join(context, file)).mode & 0o777, `the mode of ${file}`).toBe(0o644);
+    cpSync(join(context, file), join(root, file));
+  }
   const [program, ...args]: string[] = JSON.parse(/ENTRYPOINT (.*)/.exec(dockerfile)![1]!);
   expect(program).toBe('node');
   return args.map((path) => join(root, path));
 }
 
+/** A thread that fails is logged, and the serving thread takes over. So a snapshot without a log line is the thread's. */
+async function expectSnapshotByThread(place: CellPlace, log: string): Promise<void> {
+  expect(log).toBe('');
+  expect(await new DynamoSnapshots(place, 16, () => 'unused').pointer()).toBeDefined();
+}
+
 test('the image, with or without the CDK, is a self-contained gateway that runs the command of its container', async () => {
+  const umask = process.umask(0o077);
+  onTestFinished(() => void process.umask(umask));
   const stack = new Stack(newApp({ bundling: true }), 'Stack', {
     env: { account: '123456789012', region: 'eu-west-1' },
   });
@@ -285,9 +296,13 @@ test('the image, with or without the CDK, is a self-contained gateway that runs 
   for (let n = 0; n < ring; n += 1) await (await until('a session', () => WireClient.connect(port))).hangUp();
   child.kill('SIGTERM');
   expect(await closed).toEqual([0, null]);
-  expect(Buffer.concat(errors).toString()).not.toContain('snapshot thread');
+  await expectSnapshotByThread({ client, tableName, name: 'short' }, Buffer.concat(errors).toString());
   await serveEtcdWithTls(unpack(context, root));
   await serveRegistry(unpack(context, root));
+  // `run` also starts a program by its path.
+  const tenure = (...args: string[]) => promisify(execFile)(process.execPath, [...unpack(context, root), ...args]);
+  const run = ['run', 'job', '--once', '--endpoint', endpoint, '--table', tableName, '--lease', '60s', '--', 'echo', 'led'];
+  expect(await tenure(...run)).toMatchObject({ stdout: 'led\n', stderr: expect.not.stringContaining('Error') });
 });
 
 /** Runs an etcd gateway as ECS would, with its secrets in the environment. */
@@ -323,7 +338,7 @@ async function serveEtcdWithTls(entryPoint: readonly string[]): Promise<void> {
   for (let n = 0; n < ring; n += 1) await member.call('put', { key: Buffer.of(n) });
   for (const one of [stranger, member]) one.close();
   expect(await gateway.end('SIGTERM')).toMatchObject({ code: 0 });
-  expect(gateway.err).not.toContain('snapshot thread');
+  await expectSnapshotByThread({ client, tableName, name: 'shop' }, gateway.err);
 }
 
 /** Runs a gateway for Consul and Eureka as ECS would, with its token in the environment. */
@@ -354,7 +369,7 @@ async function serveRegistry(entryPoint: readonly string[]): Promise<void> {
   expect(await (await fetch(urls[0]!, { headers })).json()).toEqual(['west']);
   for (let n = 0; n < ring; n += 1) await fetch(`http://${consul}/v1/kv/${n}`, { method: 'PUT', headers });
   expect(await gateway.end('SIGTERM')).toMatchObject({ code: 0 });
-  expect(gateway.err).not.toContain('snapshot thread');
+  await expectSnapshotByThread({ client, tableName, name: 'shop' }, gateway.err);
 }
 
 test.each<[Partial<CellProps>, string]>([
@@ -367,6 +382,8 @@ test.each<[Partial<CellProps>, string]>([
   [{ protocol: 'etcd', etcd: { progressIntervalMs: 1 } }, '`etcd.progressIntervalMs` must be a whole number from 100'],
   [{ protocol: 'etcd', etcd: { tls: {} as never } }, '`etcd.tls` needs both `key` and `cert`'],
   [{ gateways: 0 }, '`gateways` must be a whole number from 1 to 100'],
+  [{ writeBudget: 9 }, '`writeBudget` must be a whole number from 10'],
+  [{ writeBudget: 10.5 }, '`writeBudget` must be a whole number from 10'],
   [{ leaseMs: 10 }, '`leaseMs` must be a whole number from 500 to 60000'],
   [{ zookeeper: { minSessionTimeoutMs: 2_000 } }, '`zookeeper.minSessionTimeoutMs` must be a whole number from 3000'],
   [{ zookeeper: { maxSessionTimeoutMs: 3_500 } }, '`zookeeper.maxSessionTimeoutMs` must be a whole number from 4000'],

@@ -1,6 +1,13 @@
 /** The runbook covers every alarm and metric of the constructs. */
 import { expect, test } from 'vitest';
-import { CELL_ALARMS, GATEWAY_ALARMS, massExpiry, notServing, quota } from '../../../lib/cloud/cell/alarm-table.js';
+import {
+  CELL_ALARMS,
+  fewServing,
+  GATEWAY_ALARMS,
+  massExpiry,
+  notServing,
+  quota,
+} from '../../../lib/cloud/cell/alarm-table.js';
 import { CLUSTER_ALARMS, POOL_ALARMS } from '../../../lib/cloud/cluster/alarm-table.js';
 import { ALARMS } from '../../../lib/cloud/election/monitoring/alarm-table.js';
 import { ALL_CELL_METRICS } from '../../../lib/names/cell-metrics.js';
@@ -16,7 +23,7 @@ const ownClusterAlarms = Object.entries({ ...CLUSTER_ALARMS, ...POOL_ALARMS }).f
 test.each([
   ['Election alarms', ALARMS],
   ['Cluster alarms', Object.fromEntries(ownClusterAlarms)],
-  ['Cell alarms', { ...CELL_ALARMS, ...GATEWAY_ALARMS, notServing, quota, massExpiry }],
+  ['Cell alarms', { ...CELL_ALARMS, ...GATEWAY_ALARMS, notServing, fewServing, quota, massExpiry }],
 ])('%s: each has a heading', (heading, alarms) => {
   expect(
     section(heading)

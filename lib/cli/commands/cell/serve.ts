@@ -77,7 +77,7 @@ export function registerServe(program: Command, toAction: ToAction): void {
     )
     .option(
       '--admin <port>',
-      "serve /live, /health, /metrics and ZooKeeper's /commands over HTTP on this port",
+      "serve /started, /live, /health, /metrics and ZooKeeper's /commands over HTTP on this port",
       parsePort,
     )
     .option('--emf', 'print metrics each minute in CloudWatch Embedded Metric Format')
@@ -94,8 +94,36 @@ export function registerServe(program: Command, toAction: ToAction): void {
   command.action(toAction(serve));
 }
 
+/** Metrics are printed from the start, so that a gateway that never reaches its table raises an alarm too. */
 async function serve(call: CommandCall<ServeFlags>): Promise<number> {
-  const { options, connection, print, note, json } = call;
+  const { options, print, json } = call;
+  let started: Started | undefined;
+  const printMetrics = () =>
+    json(metricLine({ Cell: options.cell ?? 'main' }, ALL_CELL_METRICS, started?.gateway.meter() ?? { Gateways: 0 }));
+  const stopMetrics = options.emf ? every(realClock, METER_MS, printMetrics) : undefined;
+  try {
+    started = await start(call);
+    const { protocol, gateway, store } = started;
+    const terminated = untilTerminated(); // before printing: a parent that reads the address may send SIGTERM at once
+    if (options.json) json({ ...gateway.addresses, admin: gateway.adminUrl });
+    else print(`${directions(protocol, gateway)}; ${store.words}.`);
+    await terminated;
+  } finally {
+    stopMetrics?.();
+    await started?.gateway.close().finally(started.store.close);
+  }
+  return EXIT.done;
+}
+
+interface Started {
+  readonly protocol: ProtocolName;
+  readonly gateway: Gateway;
+  readonly store: Store;
+}
+
+/** Resolves when the gateway serves clients, which may take as long as an outage of the table. */
+async function start(call: CommandCall<ServeFlags>): Promise<Started> {
+  const { options, connection, note } = call;
   const { host, cell, file, lease, admin } = options;
   if (cell !== undefined && file !== undefined) throw usage('--cell and --file exclude each other: choose one place.');
   const where = file === undefined ? connection : { tableName: 'cells', place: `in ${file}` };
@@ -123,19 +151,11 @@ async function serve(call: CommandCall<ServeFlags>): Promise<number> {
   const { startGateway } = await import('../../../gateway/gateway.js');
   try {
     const gateway = await startGateway(await PROTOCOL_CLIS[protocol].load(), { ...common, ...store.options });
-    const { addresses, adminUrl } = gateway;
-    const terminated = untilTerminated(); // before printing: a parent that reads the address may send SIGTERM at once
-    if (options.json) json({ ...addresses, admin: adminUrl });
-    else print(`${directions(protocol, gateway)}; ${store.words}.`);
-    const figures = () => json(metricLine({ Cell: cell ?? 'main' }, ALL_CELL_METRICS, gateway.meter()));
-    const stopFigures = options.emf ? every(realClock, METER_MS, figures) : undefined;
-    await terminated;
-    stopFigures?.();
-    await gateway.close();
-  } finally {
+    return { protocol, gateway, store };
+  } catch (error) {
     await store.close();
+    throw error;
   }
-  return EXIT.done;
 }
 
 function directions(protocol: ProtocolName, { address, addresses: { consul, eureka } }: Gateway): string {

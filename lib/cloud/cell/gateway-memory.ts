@@ -1,0 +1,11 @@
+/** How a gateway's process is kept within its memory. */
+
+export const DEFAULT_MEMORY_MIB = 1_024;
+
+/**
+ * A container cannot see the limit of its Fargate task, so V8 would size its heaps for the host and collect too late.
+ * The flags apply to each thread: the serving thread and the snapshot thread each hold a copy of the state.
+ */
+export function memoryEnvironment(memoryMiB: number): Record<string, string> {
+  return { NODE_OPTIONS: `--max-old-space-size=${Math.floor(memoryMiB / 2)} --max-semi-space-size=8` };
+}
