@@ -38,14 +38,13 @@ export class RangeIndex<T extends Interval> {
   /** Visits each range once that contains any of the keys, which must be sorted. */
   visit(keys: readonly string[], visit: (range: T) => void): void {
     for (const [length, byPrefix] of this.#byLength) {
-      let previous: string | undefined;
-      for (const key of keys) {
-        if (key.length < length) continue;
-        const prefix = key.slice(0, length);
-        if (prefix === previous) continue;
-        previous = prefix;
+      // A large delete has more keys than there are prefixes.
+      const prefixes =
+        byPrefix.size < keys.length
+          ? [...byPrefix.keys()].filter((prefix) => firstFrom(keys, prefix)?.startsWith(prefix))
+          : new Set(keys.map((key) => key.slice(0, length)));
+      for (const prefix of prefixes)
         for (const range of byPrefix.get(prefix) ?? []) if (containsAny(range, keys)) visit(range);
-      }
     }
   }
 
@@ -57,13 +56,18 @@ export class RangeIndex<T extends Interval> {
 export const contains = (range: Interval, key: string): boolean => range.key <= key && key < range.end;
 
 function containsAny(range: Interval, sorted: readonly string[]): boolean {
+  const first = firstFrom(sorted, range.key);
+  return first !== undefined && first < range.end;
+}
+
+function firstFrom(sorted: readonly string[], key: string): string | undefined {
   let [low, high] = [0, sorted.length];
   while (low < high) {
     const middle = (low + high) >>> 1;
-    if (sorted[middle]! < range.key) low = middle + 1;
+    if (sorted[middle]! < key) low = middle + 1;
     else high = middle;
   }
-  return low < sorted.length && sorted[low]! < range.end;
+  return sorted[low];
 }
 
 function prefixOf({ key, end }: Interval): string {

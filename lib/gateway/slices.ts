@@ -11,7 +11,7 @@ export type Sliced<T> = Generator<void, T, void>;
 export const SLICE_ITEMS = 1_000;
 
 /** Runs all slices now. */
-export function runAtOnce<T>(work: Sliced<T>): T {
+export function runAtOnce<T>(work: Iterator<unknown, T>): T {
   for (;;) {
     const next = work.next();
     if (next.done) return next.value;
@@ -78,16 +78,32 @@ export function streamInSlices(
   );
 }
 
-/** A stable merge sort. It returns a new list. */
-export function* sortInSlices<T>(items: readonly T[], order: (a: T, b: T) => number): Sliced<T[]> {
-  if (items.length <= SLICE_ITEMS / 4) return items.toSorted(order);
+export function* eachInSlices<T>(items: Iterable<T>, visit: (item: T) => void): Sliced<void> {
+  let count = 0;
+  for (const item of items) {
+    visit(item);
+    if (++count % SLICE_ITEMS === 0) yield;
+  }
+}
+
+/**
+ * A stable merge sort. It returns a new list.
+ * @param sliceItems lower it if comparisons are expensive
+ */
+export function* sortInSlices<T>(
+  items: readonly T[],
+  order: (a: T, b: T) => number,
+  sliceItems = SLICE_ITEMS,
+): Sliced<T[]> {
+  if (items.length <= Math.ceil(sliceItems / 4)) return items.toSorted(order);
   const half = items.length >>> 1;
-  const left = yield* sortInSlices(items.slice(0, half), order);
+  const left = yield* sortInSlices(items.slice(0, half), order, sliceItems);
   yield;
-  const right = yield* sortInSlices(items.slice(half), order);
+  const right = yield* sortInSlices(items.slice(half), order, sliceItems);
+  if (order(left.at(-1)!, right[0]!) <= 0) return left.concat(right);
   const merged = new Array<T>(items.length);
-  for (let [l, r] = [0, 0]; l + r < items.length; ) {
-    if ((l + r) % SLICE_ITEMS === 0) yield;
+  for (let l = 0, r = 0; l + r < items.length; ) {
+    if ((l + r) % sliceItems === 0) yield;
     const isLeft = r === right.length || (l < left.length && order(left[l]!, right[r]!) <= 0);
     merged[l + r] = isLeft ? left[l++]! : right[r++]!;
   }

@@ -1,7 +1,9 @@
 /** etcd's key-value store as a state machine, with the semantics of etcd 3.7. Every command runs in session 0. */
 import type { CommandMeta, Machine } from '../../cell/machine.js';
+import { runAtOnce } from '../../gateway/slices.js';
+import { hashOf } from './hash.js';
 import { isFull, plan } from './plan.js';
-import { changesFrom, hashOf } from './reads.js';
+import { changesFrom } from './reads.js';
 import { restore, save } from './snapshot.js';
 import { isDeletion, Store } from './store.js';
 import {
@@ -115,12 +117,13 @@ function put(store: Store, request: Put, revision: number): 1 {
 }
 
 function deleteRange(store: Store, request: Delete, revision: number): number {
-  const keys: string[] = [];
-  store.scan(request, (versions) => {
-    if (!isDeletion(versions.at(-1)!)) keys.push(versions[0]!.key);
-  });
-  for (const key of keys) store.delete(key, revision);
-  return keys.length;
+  const before = store.size;
+  runAtOnce(
+    store.scan(request, (versions) => {
+      if (!isDeletion(versions.at(-1)!)) store.delete(versions[0]!.key, revision, versions);
+    }),
+  );
+  return before - store.size;
 }
 
 function grant(store: Store, { id = NO_LEASE, ttl: asked }: Grant, index: number): Result {
@@ -142,7 +145,7 @@ function nextLeaseId(store: Store, index: number): string {
 }
 
 function deleteKeysOf(store: Store, lease: string): void {
-  const keys = store.keysOf(lease);
+  const keys = store.keysOf(lease).sort();
   if (keys.length > 0) store.revision += 1;
   for (const key of keys) store.delete(key, store.revision);
 }

@@ -1,5 +1,6 @@
 /** Decides, on the state before it, what an operation will do and whether it is refused. Nothing here writes. */
-import { countUpTo, isDeletion, type Store } from './store.js';
+import { runAtOnce, type Sliced } from '../../gateway/slices.js';
+import { countUpTo, type Store, type View, versionAt } from './store.js';
 import {
   type Compare,
   type Delete,
@@ -12,6 +13,7 @@ import {
   type Refused,
 } from './types.js';
 import { validate } from './validation.js';
+import { compareValues } from './value-order.js';
 import { weightOf } from './weight.js';
 
 export interface Plan {
@@ -29,30 +31,43 @@ const CHARACTERS_PER_VISIT = 64;
 const MISSING: KeyValue = { key: '', value: '', createRevision: 0, modRevision: 0, version: 0, lease: NO_LEASE };
 
 export function plan(store: Store, operation: Operation): Plan | Refused {
+  const chosen = runAtOnce(choose(store, operation));
+  const error = chosen.error ?? refusalOf(store, chosen);
+  return error === undefined ? chosen : { error };
+}
+
+/** The plan of an operation that `isReadOnly`. */
+export function* planRead(view: View, operation: Operation): Sliced<Plan | Refused> {
+  const chosen = yield* choose(view, operation);
+  if (chosen.error) return chosen;
+  const error = chosen.steps.map((step) => refusalOfRange(view, step as Range, chosen)).find(Boolean);
+  return error === undefined ? chosen : { error };
+}
+
+function* choose(store: View, operation: Operation): Sliced<Plan | Refused> {
   const invalid = validate(operation);
   if (invalid !== undefined) return { error: invalid };
   const chosen: Plan = { branches: [], steps: [] };
   const visits = { left: 2 * store.index.size + MAX_EXTRA_VISITS };
   let written = 0;
-  const choose = (next: Operation): void => {
-    if (visits.left < 0) return;
+  const stack = [operation];
+  for (let next = stack.pop(); next !== undefined && visits.left >= 0; next = stack.pop()) {
     if (next.do === 'txn') {
-      const succeeded = next.compare.every((compare) => visits.left >= 0 && holds(store, compare, visits));
+      let succeeded = true;
+      for (const compare of next.compare) succeeded &&= visits.left >= 0 && (yield* holds(store, compare, visits));
       chosen.branches.push(succeeded);
-      for (const nested of succeeded ? next.success : next.failure) choose(nested);
-      return;
+      stack.push(...(succeeded ? next.success : next.failure).toReversed());
+      continue;
     }
     if (next.do === 'put') written += next.ignoreValue ? (store.get(next.key)?.value.length ?? 0) : next.value.length;
-    else if (next !== operation) visits.left -= visitsOf(store, next, written);
+    else if (next !== operation) visits.left -= yield* visitsOf(store, next, written);
     chosen.steps.push(next);
-  };
-  choose(operation);
-  const error = visits.left < 0 ? 'tooManyOperations' : refusalOf(store, chosen);
-  return error === undefined ? chosen : { error };
+  }
+  return visits.left < 0 ? { error: 'tooManyOperations' } : chosen;
 }
 
 /** Why a revision cannot be read, if so. 0 or less means the current one. */
-export function unreadable(store: Store, revision = 0): 'compacted' | 'futureRevision' | undefined {
+export function unreadable(store: View, revision = 0): 'compacted' | 'futureRevision' | undefined {
   if (revision > store.revision) return 'futureRevision';
   return revision > 0 && revision < store.compacted ? 'compacted' : undefined;
 }
@@ -61,30 +76,27 @@ export function unreadable(store: Store, revision = 0): 'compacted' | 'futureRev
 export const isFull = (store: Store, more: number): boolean => more > 0 && 2 * (store.liveWeight + more) > store.quota;
 
 /** @param written the length of the values that the Txn has put before this step */
-function visitsOf(store: Store, step: Range | Delete, written: number): number {
-  if (step.do === 'delete' || step.sortTarget !== 'value') return store.scan(step);
-  const revision = step.revision && step.revision > 0 ? step.revision : store.revision;
+function* visitsOf(store: View, step: Range | Delete, written: number): Sliced<number> {
+  if (step.end) yield;
+  if (step.do === 'delete' || step.sortTarget !== 'value') return store.count(step);
+  const revision = step.revision && step.revision > 0 ? Math.min(step.revision, store.revision) : store.revision;
   let length = written;
-  const keys = store.scan(step, (versions) => {
+  const keys = yield* store.scan(step, (versions) => {
     length += versions[countUpTo(versions, revision) - 1]?.value.length ?? 0;
   });
   return keys + Math.floor(length / CHARACTERS_PER_VISIT);
 }
 
-/** Compares base64 by its bytes. It decodes little more than the shorter value. */
-function compareValues(a: string, b: string): number {
-  const length = Math.min(a.length, b.length) + 4;
-  return Buffer.from(a.slice(0, length), 'base64').compare(Buffer.from(b.slice(0, length), 'base64'));
+function refusalOfRange(store: View, { revision }: Range, { branches }: Plan): Refusal | undefined {
+  // Only inside a Txn does etcd compare a negative revision with the compacted one.
+  return branches.length > 0 && revision && revision < store.compacted ? 'compacted' : unreadable(store, revision);
 }
 
-function refusalOf(store: Store, { branches, steps }: Plan): Refusal | undefined {
+function refusalOf(store: Store, chosen: Plan): Refusal | undefined {
   let growth = 0;
-  for (const step of steps) {
-    const refusal = step.do === 'range' ? unreadable(store, step.revision) : undefined;
+  for (const step of chosen.steps) {
+    const refusal = step.do === 'range' ? refusalOfRange(store, step, chosen) : undefined;
     if (refusal !== undefined) return refusal;
-    // Only inside a Txn does etcd compare a negative revision with the compacted one.
-    if (step.do === 'range' && branches.length > 0 && step.revision && step.revision < store.compacted)
-      return 'compacted';
     if (step.do !== 'put') continue;
     const { key, lease = NO_LEASE } = step;
     const current = store.get(key);
@@ -95,12 +107,13 @@ function refusalOf(store: Store, { branches, steps }: Plan): Refusal | undefined
   return isFull(store, growth) ? 'noSpace' : undefined;
 }
 
-function holds(store: Store, compare: Compare, visits: { left: number }): boolean {
+function* holds(store: View, compare: Compare, visits: { left: number }): Sliced<boolean> {
+  if (compare.end) yield;
   let isEmpty = true;
   let isTrue = true;
-  const visited = store.scan(compare, (versions) => {
-    const kv = versions.at(-1)!;
-    if (!isTrue || isDeletion(kv)) return;
+  const visited = yield* store.scan(compare, (versions) => {
+    const kv = isTrue ? versionAt(versions, store.revision) : undefined;
+    if (kv === undefined) return;
     if (compare.target === 'value')
       visits.left -= Math.floor(Math.min(kv.value.length, compare.operand.length) / CHARACTERS_PER_VISIT);
     isEmpty = false;

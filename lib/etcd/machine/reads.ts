@@ -1,7 +1,7 @@
-/** The reads of the store. None of them changes it. */
-import { createHash } from 'node:crypto';
-import { plan, unreadable } from './plan.js';
-import { compareKeys, countUpTo, isDeletion, type Store } from './store.js';
+/** The reads of the store. They run in slices, on a view. */
+import { SLICE_ITEMS, sortInSlices } from '../../gateway/slices.js';
+import { planRead } from './plan.js';
+import { compareKeys, countUpTo, isDeletion, type View } from './store.js';
 import {
   type Done,
   type KeyValue,
@@ -13,91 +13,102 @@ import {
   type Response,
   type ResponseTo,
 } from './types.js';
+import { compareValues } from './value-order.js';
+import { weightOf } from './weight.js';
+
+/** Like `Sliced`, and it may yield the weight of the versions that it has collected. */
+// biome-ignore lint/suspicious/noConfusingVoidType: it delegates to generators that yield nothing
+export type Reading<T> = Generator<number | void, T, void>;
+
+/** The weight of the keys in a response so far. */
+export interface Tally {
+  weight: number;
+}
 
 /** Answers a Range, or a Txn that `isReadOnly`. */
-export function read<T extends Operation>(store: Store, operation: T): ResponseTo<T> | Refused {
-  const chosen = plan(store, operation);
-  return chosen.error ? chosen : respond(store, operation, { revision: store.revision, branches: chosen.branches });
+export function* read<T extends Operation>(view: View, operation: T, tally?: Tally): Reading<ResponseTo<T> | Refused> {
+  const chosen = yield* planRead(view, operation);
+  if (chosen.error) return chosen;
+  return yield* respond(view, operation, { revision: view.revision, branches: chosen.branches }, tally);
 }
 
 /** Builds the response to an operation from the history. No compaction may have passed what it reads. */
-export function respond<T extends Operation>(store: Store, operation: T, done: Done): ResponseTo<T> {
+export function* respond<T extends Operation>(
+  view: View,
+  operation: T,
+  done: Done,
+  tally: Tally = { weight: 0 },
+): Reading<ResponseTo<T>> {
   const { branches = [], counts = [] } = done;
-  const changes = counts.some((count) => count > 0) ? changesFrom(store, done.revision) : [];
-  /** The changes of the operations that come after the current one. */
-  const later = new Set(changes);
+  const hasWritten = counts.some((count) => count > 0);
+  const first = hasWritten ? countUpTo(view.history, done.revision - 1) : 0;
+  /** The operation's changes before the current step. Only a Range needs them, so they are added late. */
+  const earlier = new Set<KeyValue>();
+  const isLater = (kv: KeyValue) => hasWritten && kv.modRevision === done.revision && !earlier.has(kv);
   let [branch, write, place] = [0, 0, 0];
-  const revision = () => (place === 0 && changes.length > 0 ? done.revision - 1 : done.revision);
-  const answer = (next: Operation): Response => {
-    if (next.do === 'range') return range(store, next, revision(), later);
+  const revision = () => (place === 0 && hasWritten ? done.revision - 1 : done.revision);
+  function* answer(next: Operation): Reading<Response> {
     if (next.do === 'txn') {
       const succeeded = branches[branch++]!;
-      const responses = (succeeded ? next.success : next.failure).map(answer);
+      const responses: Response[] = [];
+      for (const nested of succeeded ? next.success : next.failure) {
+        responses.push(yield* answer(nested));
+        if ('end' in nested && nested.end) yield tally.weight;
+      }
       return { do: 'txn', revision: revision(), succeeded, responses };
     }
-    const own = changes.slice(place, place + counts[write++]!);
-    place += own.length;
-    for (const change of own) later.delete(change);
-    const prevKvs = next.prevKv ? own.flatMap((change) => store.previous(change) ?? []) : [];
+    if (next.do === 'range') {
+      while (earlier.size < place) {
+        if (earlier.add(view.history[first + earlier.size]!).size % SLICE_ITEMS === 0) yield;
+      }
+      return yield* range(view, next, revision(), isLater, tally);
+    }
+    const count = counts[write++]!;
+    const prevKvs: KeyValue[] = [];
+    for (let at = 0; next.prevKv && at < count; at += 1) {
+      if (at > 0 && at % SLICE_ITEMS === 0) yield tally.weight;
+      const previous = view.previous(view.history[first + place + at]!);
+      if (previous === undefined) continue;
+      prevKvs.push(previous);
+      tally.weight += weightOf(previous);
+    }
+    place += count;
     return next.do === 'put'
       ? { do: 'put', revision: revision(), prevKv: prevKvs[0] }
-      : { do: 'delete', revision: revision(), deleted: own.length, prevKvs };
-  };
-  return answer(operation) as ResponseTo<T>;
+      : { do: 'delete', revision: revision(), deleted: count, prevKvs };
+  }
+  return (yield* answer(operation)) as ResponseTo<T>;
 }
 
-/**
- * The cursor of a watch: all changes of the first revision from `revision` on, in order, or none if there is no such
- * revision yet. Check first that `revision` is not below `store.compacted`. `store.previous` gives a change's `prev_kv`.
- */
-export function changesFrom({ history }: Store, revision: number): readonly KeyValue[] {
+/** All changes of the first revision from `revision` on, in order, or none if there is no such revision yet. */
+export function changesFrom({ history }: View, revision: number): readonly KeyValue[] {
   const from = countUpTo(history, revision - 1);
   return from === history.length ? [] : history.slice(from, countUpTo(history, history[from]!.modRevision));
 }
 
-/** A uint32 over all versions up to `revision`, or up to the current one for 0. It is not comparable with etcd's. */
-export function hashKv(
-  store: Store,
-  revision: number,
-): { error?: undefined; hash: number; revision: number } | Refused {
-  const error = unreadable(store, revision);
-  if (error !== undefined) return { error };
-  const upTo = revision > 0 ? revision : store.revision;
-  const kvs: KeyValue[] = [];
-  store.index.forEachPair((_, versions) => {
-    for (const kv of versions) if (kv.modRevision <= upTo) kvs.push(kv);
-  });
-  return { hash: hashOf(kvs).readUInt32BE(), revision: upTo };
+const ORDERS: Record<NonNullable<Range['sortTarget']>, (a: KeyValue, b: KeyValue) => number> = {
+  key: (a, b) => compareKeys(a.key, b.key),
+  version: (a, b) => a.version - b.version,
+  create: (a, b) => a.createRevision - b.createRevision,
+  mod: (a, b) => a.modRevision - b.modRevision,
+  value: (a, b) => compareValues(a.value, b.value),
+};
+
+function sorted(kvs: readonly KeyValue[], { sortTarget = 'key', sortOrder }: Range): Reading<KeyValue[]> {
+  const order = ORDERS[sortTarget];
+  const sliceItems = sortTarget === 'value' ? SLICE_ITEMS / 20 : SLICE_ITEMS;
+  return sortInSlices(kvs, sortOrder === 'descend' ? (a, b) => order(b, a) : order, sliceItems);
 }
 
-export function hashOf(kvs: readonly KeyValue[]): Buffer {
-  const hash = createHash('sha256');
-  for (const { key, value, createRevision, modRevision, version, lease } of kvs)
-    hash.update(`${createRevision} ${modRevision} ${version} ${lease} ${key.length} ${key}${value} `, 'latin1');
-  return hash.digest();
-}
+const weightOfAll = (kvs: readonly KeyValue[]): number => kvs.reduce((sum, kv) => sum + weightOf(kv), 0);
 
-function orderOf(
-  target: NonNullable<Range['sortTarget']>,
-  kvs: readonly KeyValue[],
-): (a: KeyValue, b: KeyValue) => number {
-  switch (target) {
-    case 'key':
-      return (a, b) => compareKeys(a.key, b.key);
-    case 'version':
-      return (a, b) => a.version - b.version;
-    case 'create':
-      return (a, b) => a.createRevision - b.createRevision;
-    case 'mod':
-      return (a, b) => a.modRevision - b.modRevision;
-    case 'value': {
-      const decoded = new Map(kvs.map((kv) => [kv, Buffer.from(kv.value, 'base64').toString('latin1')]));
-      return (a, b) => compareKeys(decoded.get(a)!, decoded.get(b)!);
-    }
-  }
-}
-
-function range(store: Store, request: Range, current: number, later: ReadonlySet<KeyValue>): RangeResponse {
+function* range(
+  view: View,
+  request: Range,
+  current: number,
+  isLater: (kv: KeyValue) => boolean,
+  tally: Tally,
+): Reading<RangeResponse> {
   const { sortTarget = 'key', sortOrder, countOnly } = request;
   const { minModRevision, maxModRevision, minCreateRevision, maxCreateRevision } = request;
   const revision = request.revision && request.revision > 0 ? request.revision : current;
@@ -107,25 +118,38 @@ function range(store: Store, request: Range, current: number, later: ReadonlySet
   // Given a target but no order, etcd sorts only the first keys.
   const needsAll = !isInKeyOrder && (sortOrder !== undefined || isFiltered);
   const wanted = countOnly ? 0 : needsAll ? Number.POSITIVE_INFINITY : limit + 1;
-  const found: KeyValue[] = [];
-  let count = 0;
-  store.scan(request, (versions) => {
+  let found: KeyValue[] = [];
+  let [count, weight] = [0, 0];
+  const scan = view.scan(request, (versions) => {
     let at = versions.length - 1;
     if (versions[at]!.modRevision > revision) at = countUpTo(versions, revision) - 1;
-    while (later.size > 0 && at >= 0 && later.has(versions[at]!)) at -= 1;
+    while (at >= 0 && isLater(versions[at]!)) at -= 1;
     const kv = at < 0 ? undefined : versions[at];
     if (kv === undefined || isDeletion(kv)) return;
     count += 1;
-    if (found.length < wanted && (!isFiltered || passesFilters(kv, request))) found.push(kv);
+    if (found.length >= wanted || (isFiltered && !passesFilters(kv, request))) return;
+    found.push(kv);
+    weight += weightOf(kv);
   });
-  const order = orderOf(sortTarget, found);
-  if (!isInKeyOrder) found.sort(sortOrder === 'descend' ? (a, b) => order(b, a) : order);
+  for (const _ of scan) {
+    // A lock asks for the first key of its whole queue, and needs no memory for the others.
+    if (found.length > 2 * limit + 2) {
+      found = (yield* sorted(found, request)).slice(0, limit + 1);
+      weight = weightOfAll(found);
+    }
+    yield tally.weight + weight;
+  }
+  if (!isInKeyOrder) found = yield* sorted(found, request);
   const more = found.length > limit;
   if (more) found.length = limit;
-  // etcd answers `keysOnly` from its index, which has no leases, unless it must sort by value.
-  const blank = sortTarget === 'value' ? { value: '' } : { value: '', lease: NO_LEASE };
-  const kvs = request.keysOnly ? found.map((kv) => ({ ...kv, ...blank })) : found;
-  return { do: 'range', revision: current, kvs, more, count };
+  for (let at = 0; at < found.length; at += 1) {
+    if (at > 0 && at % SLICE_ITEMS === 0) yield;
+    // etcd answers `keysOnly` from its index, which has no leases, unless it must sort by value.
+    const kv = found[at]!;
+    if (request.keysOnly) found[at] = { ...kv, value: '', lease: sortTarget === 'value' ? kv.lease : NO_LEASE };
+    tally.weight += weightOf(found[at]!);
+  }
+  return { do: 'range', revision: current, kvs: found, more, count };
 }
 
 const isWithin = (revision: number, min = 0, max = 0): boolean => revision >= min && (max === 0 || revision <= max);

@@ -1,6 +1,7 @@
 /** The state of the machine: every version of every key since the last compaction, the leases and the gateways. */
 import btree from 'sorted-btree';
 import { LeaseTable } from '../../cell/leases/table.js';
+import { SLICE_ITEMS, type Sliced } from '../../gateway/slices.js';
 import { type KeyRange, type KeyValue, type Member, NO_LEASE } from './types.js';
 import { byteLength, DEFAULT_QUOTA, LEASE_WEIGHT, weightOf } from './weight.js';
 
@@ -9,6 +10,9 @@ const BTree = btree.default ?? btree;
 
 /** Sorts after every latin1 string. */
 const AFTER_ALL_KEYS = '\u0100';
+
+/** Looking a key up costs as much as passing this many. */
+const KEYS_PER_LOOKUP = 16;
 
 export const compareKeys = (a: string, b: string): number => (a < b ? -1 : a === b ? 0 : 1);
 
@@ -28,10 +32,66 @@ export function countUpTo(sorted: readonly KeyValue[], revision: number): number
   return low;
 }
 
-export class Store {
+/** What reads need of the store. Ignore the versions above {@link revision}, which later writes append. */
+export class View {
   revision = 1;
   /** The oldest revision that can be read or watched, or -1 before the first compaction. */
   compacted = -1;
+  /** The versions of each key, oldest first. Views share these lists, so they only grow, or are replaced. */
+  index = new BTree<string, KeyValue[]>(undefined, compareKeys);
+  /** The changes from revision {@link compacted} on, in the order in which they were made. Views share it too. */
+  history: KeyValue[] = [];
+
+  /** Visits the versions of each key in a range, in key order. Returns the number of keys, deleted ones included. */
+  *scan(range: KeyRange, visit: (versions: KeyValue[]) => void): Sliced<number> {
+    if (!range.end) {
+      const versions = this.index.get(range.key);
+      if (versions !== undefined) visit(versions);
+      return versions === undefined ? 0 : 1;
+    }
+    const end = endOf(range);
+    let count = 0;
+    for (let from = range.key; from < end; ) {
+      const next = this.index.forRange(from, end, false, (key, versions, inSlice) => {
+        if (inSlice === SLICE_ITEMS) return { break: key };
+        visit(versions);
+        return undefined;
+      });
+      if (typeof next === 'number') return count + next;
+      count += SLICE_ITEMS;
+      from = next;
+      yield;
+    }
+    return count;
+  }
+
+  /** The same number as {@link scan} returns. It visits only the tree's nodes. */
+  count(range: KeyRange): number {
+    const end = endOf(range);
+    return end <= range.key ? 0 : this.index.forRange(range.key, end, false);
+  }
+
+  /** The version that a change replaced, unless the key was new or that version has been compacted. */
+  previous(change: KeyValue): KeyValue | undefined {
+    const versions = this.index.get(change.key) ?? [];
+    const before = versions[versions.lastIndexOf(change, countUpTo(versions, change.modRevision) - 1) - 1];
+    return before && !isDeletion(before) ? before : undefined;
+  }
+
+  /** The version of a key at {@link revision}, if it exists. */
+  get(key: string): KeyValue | undefined {
+    return versionAt(this.index.get(key) ?? [], this.revision);
+  }
+}
+
+/** The version that was current at `revision`, unless the key did not exist. */
+export function versionAt(versions: readonly KeyValue[], revision: number): KeyValue | undefined {
+  let kv = versions.at(-1);
+  if (kv !== undefined && kv.modRevision > revision) kv = versions[countUpTo(versions, revision) - 1];
+  return kv && !isDeletion(kv) ? kv : undefined;
+}
+
+export class Store extends View {
   /** The revision after the last import, or that of a new store. A higher one means that clients have written. */
   imported = 1;
   quota = DEFAULT_QUOTA;
@@ -42,10 +102,6 @@ export class Store {
   readonly leases = new LeaseTable();
   /** The last lease id that the machine chose, less 2^52. */
   lastLease = 0;
-  /** The versions of each key, oldest first. */
-  readonly index = new BTree<string, KeyValue[]>(undefined, compareKeys);
-  /** The changes from revision {@link compacted} on, in the order in which they were made. */
-  readonly history: KeyValue[] = [];
   /** The number of live keys, and the size of their keys and values. */
   size = 0;
   bytes = 0;
@@ -53,48 +109,40 @@ export class Store {
   historyWeight = 0;
   #keysWeight = 0;
   readonly #keysByLease = new Map<string, Set<string>>();
+  #view: View | undefined;
 
   get liveWeight(): number {
     return this.#keysWeight + this.leases.size * LEASE_WEIGHT;
   }
 
-  /** The current version of a key, if it exists. */
-  get(key: string): KeyValue | undefined {
+  /** The present state, for a read that runs in slices. The tree is copied on write, so this takes constant time. */
+  view(): View {
+    const { revision, compacted, index, history } = this;
+    this.#view ??= Object.assign(new View(), { revision, compacted, index: index.clone(), history });
+    return this.#view;
+  }
+
+  /** It also sees the writes of the command that is being applied. */
+  override get(key: string): KeyValue | undefined {
     const last = this.index.get(key)?.at(-1);
     return last && !isDeletion(last) ? last : undefined;
   }
 
-  /** The keys that are attached to a lease, sorted. */
+  /** The keys that are attached to a lease, in no order. */
   keysOf(lease: string): string[] {
-    return [...(this.#keysByLease.get(lease) ?? [])].sort(compareKeys);
+    return [...(this.#keysByLease.get(lease) ?? [])];
   }
 
   countKeysOf(lease: string): number {
     return this.#keysByLease.get(lease)?.size ?? 0;
   }
 
-  /** Visits the versions of each key in a range, in key order. Returns the number of keys, deleted ones included. */
-  scan(range: KeyRange, visit?: (versions: readonly KeyValue[]) => void): number {
-    if (range.end) {
-      const end = endOf(range);
-      if (end <= range.key) return 0;
-      return this.index.forRange(range.key, end, false, visit && ((_, versions) => void visit(versions)));
-    }
-    const versions = this.index.get(range.key);
-    if (versions !== undefined) visit?.(versions);
-    return versions === undefined ? 0 : 1;
-  }
-
-  /** The version that a change replaced, unless the key was new or that version has been compacted. */
-  previous(change: KeyValue): KeyValue | undefined {
-    const versions = this.index.get(change.key) ?? [];
-    const before = versions[versions.lastIndexOf(change, countUpTo(versions, change.modRevision) - 1) - 1];
-    return before && !isDeletion(before) ? before : undefined;
-  }
-
-  /** Adds the newest version of a key. One that is older than {@link compacted} does not enter the history. */
-  add(change: KeyValue): void {
-    const versions = this.index.get(change.key);
+  /**
+   * Adds the newest version of a key. One that is older than {@link compacted} does not enter the history.
+   * @param versions the key's entry in the index, if the caller has it
+   */
+  add(change: KeyValue, versions = this.index.get(change.key)): void {
+    this.#view = undefined;
     const replaced = versions?.at(-1);
     if (replaced !== undefined && !isDeletion(replaced)) {
       this.#count(replaced, -1);
@@ -108,8 +156,8 @@ export class Store {
   }
 
   /** Deletes a live key as a part of `revision`. */
-  delete(key: string, revision: number): void {
-    this.add({ key, value: '', createRevision: 0, modRevision: revision, version: 0, lease: NO_LEASE });
+  delete(key: string, revision: number, versions?: KeyValue[]): void {
+    this.add({ key, value: '', createRevision: 0, modRevision: revision, version: 0, lease: NO_LEASE }, versions);
   }
 
   /** Sets a key and leaves no trace of its earlier version. The history must be empty. */
@@ -123,21 +171,25 @@ export class Store {
     const current = this.get(key);
     if (current !== undefined) this.#count(current, -1);
     this.index.delete(key);
+    this.#view = undefined;
   }
 
-  /** Drops what neither a read at `revision` nor a watch from it needs. It visits only the changes up to there. */
+  /** Drops what neither a read at `revision` nor a watch from it needs. */
   compact(revision: number): void {
-    const keys = new Set(this.history.slice(0, countUpTo(this.history, revision)).map(({ key }) => key));
-    for (const key of keys) {
-      const versions = this.index.get(key)!;
+    const trim = (_: string, versions: KeyValue[]) => {
       const older = countUpTo(versions, revision - 1);
       const isLastNeeded = older > 0 && !isDeletion(versions[older - 1]!) && versions[older]?.modRevision !== revision;
-      for (const dropped of versions.splice(0, isLastNeeded ? older - 1 : older))
-        this.historyWeight -= weightOf(dropped);
-      if (versions.length === 0) this.index.delete(key);
-    }
-    this.history.splice(0, countUpTo(this.history, revision - 1));
+      const dropped = isLastNeeded ? older - 1 : older;
+      for (let at = 0; at < dropped; at += 1) this.historyWeight -= weightOf(versions[at]!);
+      if (dropped === 0) return undefined;
+      return dropped === versions.length ? { delete: true } : { value: versions.slice(dropped) };
+    };
+    const changes = countUpTo(this.history, revision);
+    if (changes * KEYS_PER_LOOKUP > this.index.size) this.index.editRange('', AFTER_ALL_KEYS, false, trim);
+    else for (const { key } of this.history.slice(0, changes)) this.index.editRange(key, key, true, trim);
+    this.history = this.history.slice(countUpTo(this.history, revision - 1));
     this.compacted = revision;
+    this.#view = undefined;
   }
 
   #count(kv: KeyValue, sign: 1 | -1): void {

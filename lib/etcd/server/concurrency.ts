@@ -2,10 +2,10 @@
  * The Lock and Election services. They use the keys of the Go client's `concurrency` package, so both can share a lock:
  * each contender puts `name/<lease in hex>`, and the key that was created first holds it.
  */
-import { read } from '../machine/reads.js';
-import { countUpTo, endOf, type Store } from '../machine/store.js';
+import { type Reading, read } from '../machine/reads.js';
+import { countUpTo, endOf, type View } from '../machine/store.js';
 import { type Compare, type Done, type KeyValue, NO_LEASE, type Operation, type Txn } from '../machine/types.js';
-import type { Call, Services, StreamCall } from '../wire/calls.js';
+import type { Call, Services, StreamCall, UnaryCall, Work } from '../wire/calls.js';
 import { Code, type Status } from '../wire/errors.js';
 import type * as m from '../wire/messages.js';
 import type { Caller, Context } from './context.js';
@@ -85,15 +85,16 @@ export function concurrencyServices(
       const txn = withdrawal({ key: keyOf(leader.key), createRevision: Number(leader.rev) });
       write(call, txn, bytes, () => call.respond({ header: context.header() }));
     },
-    leader({ name }, call) {
-      context.readLatest(call, () => {
-        const kv = firstOf(context.store, keyOf(name));
-        if (kv === undefined) call.fail(NO_LEADER);
-        else call.respond({ header: context.header(), kv: keyValue(kv) });
-      });
-    },
+    leader: ({ name }, call) => context.readLatest(call, () => call.inSlices(sendLeader(context, call, keyOf(name)))),
     observe: ({ name }, call) => context.readLatest(call, () => observe(context, call, keyOf(name))),
   };
+}
+
+function* sendLeader(context: Context, call: UnaryCall<m.LeaderResponse>, name: string): Work {
+  const view = context.store.view();
+  const kv = yield* firstOf(view, name);
+  if (kv === undefined) call.fail(NO_LEADER);
+  else call.respond({ header: context.header(view.revision), kv: keyValue(kv) });
 }
 
 /** Waits until no older key is left, and tells whether the contender's own is still there. */
@@ -120,13 +121,15 @@ function contend(
     check();
   };
   // It scans the whole queue, and one batch can add or wake thousands of contenders, so each waits for its turn.
-  const check = () =>
-    context.readLocal(call, () => {
-      const predecessor = predecessorOf(context.store, contender);
-      if (predecessor === undefined) return observer === undefined ? finish() : context.readLatest(call, finish);
-      observer = { key: predecessor.key, end: endOf({ key: predecessor.key }), wake };
-      observers.add(observer);
-    });
+  const check = () => context.readLocal(call, () => call.inSlices(search()));
+  function* search(): Work {
+    const predecessor = yield* predecessorOf(context.store.view(), contender);
+    if (predecessor === undefined) return observer === undefined ? finish() : context.readLatest(call, finish);
+    observer = { key: predecessor.key, end: endOf({ key: predecessor.key }), wake };
+    // It may have left during the search.
+    if (context.store.get(predecessor.key) === predecessor) observers.add(observer);
+    else check();
+  }
   call.onCancel(() => {
     if (observer !== undefined) observers.delete(observer);
     // A key that an earlier call has put may hold the lock, unless this call has found an older one.
@@ -144,14 +147,17 @@ function observe(context: Context, call: StreamCall<m.LeaderResponse>, name: str
     isStepDue = true;
     call.whenWritable(() => {
       isStepDue = false;
-      if (!context.admit(call)) return stop();
-      const next = nextToObserve(context.store, name, sent);
-      if (next === undefined) return;
-      sent = next;
-      call.send({ header: context.header(), kv: keyValue(next) });
-      if (context.store.get(next.key) !== next) context.clock.after(0, wake);
+      if (context.admit(call)) call.inSlices(sendNext());
+      else stop();
     });
   };
+  function* sendNext(): Work {
+    const next = yield* nextToObserve(context.store.view(), name, sent);
+    if (next === undefined) return;
+    sent = next;
+    call.send({ header: context.header(), kv: keyValue(next) });
+    if (context.store.get(next.key) !== next) context.clock.after(0, wake);
+  }
   const observer = { ...keysOf(name), wake };
   const stop = () => context.observers.delete(observer);
   context.observers.add(observer);
@@ -159,12 +165,12 @@ function observe(context: Context, call: StreamCall<m.LeaderResponse>, name: str
   wake();
 }
 
-function nextToObserve(store: Store, name: string, sent: KeyValue | undefined): KeyValue | undefined {
-  if (sent === undefined) return firstOf(store, name);
-  const versions = store.index.get(sent.key) ?? [];
+function* nextToObserve(view: View, name: string, sent: KeyValue | undefined): Reading<KeyValue | undefined> {
+  if (sent === undefined) return yield* firstOf(view, name);
+  const versions = view.index.get(sent.key) ?? [];
   if (versions.at(-1) === sent) return undefined;
   const next = versions[countUpTo(versions, sent.modRevision)];
-  return next?.createRevision === sent.createRevision ? next : firstOf(store, name);
+  return next?.createRevision === sent.createRevision ? next : yield* firstOf(view, name);
 }
 
 /** `0` is the character after `/`. */
@@ -172,8 +178,8 @@ const keysOf = (name: string) => ({ key: `${name}/`, end: `${name}0` });
 
 const contenderKey = (name: string, lease: string): string => `${name}/${BigInt(lease).toString(16)}`;
 
-function findKey(store: Store, name: string, sortOrder: 'ascend' | 'descend', maxCreateRevision?: number) {
-  const found = read(store, {
+function* findKey(view: View, name: string, sortOrder: 'ascend' | 'descend', maxCreateRevision?: number) {
+  const found = yield* read(view, {
     do: 'range',
     ...keysOf(name),
     sortTarget: 'create',
@@ -184,10 +190,10 @@ function findKey(store: Store, name: string, sortOrder: 'ascend' | 'descend', ma
   return found.error ? undefined : found.kvs[0];
 }
 
-const firstOf = (store: Store, name: string): KeyValue | undefined => findKey(store, name, 'ascend');
+const firstOf = (view: View, name: string): Reading<KeyValue | undefined> => findKey(view, name, 'ascend');
 
-const predecessorOf = (store: Store, { name, createRevision }: Contender): KeyValue | undefined =>
-  findKey(store, name, 'descend', createRevision - 1);
+const predecessorOf = (view: View, { name, createRevision }: Contender): Reading<KeyValue | undefined> =>
+  findKey(view, name, 'descend', createRevision - 1);
 
 const onlyIf = (compare: Compare, operation: Operation): Txn => ({
   do: 'txn',

@@ -72,6 +72,11 @@ export class Context {
     });
   }
 
+  /** Calls back once the state holds every write that was acknowledged before this call. */
+  sync(callback: () => void): void {
+    this.#syncs.sync(callback);
+  }
+
   /** Runs `step` on a state that holds every write that was acknowledged before this call. */
   readLatest(call: Call, step: () => void): void {
     if (this.admit(call)) this.#syncs.sync(() => this.readLocal(call, step));

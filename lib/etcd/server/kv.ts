@@ -1,10 +1,13 @@
 /** The KV service. */
-import { read, respond } from '../machine/reads.js';
-import type { Done, Operation, Range, ResponseTo } from '../machine/types.js';
+import { runAtOnce } from '../../gateway/slices.js';
+import { type Reading, read, respond, type Tally } from '../machine/reads.js';
+import type { View } from '../machine/store.js';
+import type { Operation, Range, Refused, ResponseTo } from '../machine/types.js';
 import { isReadOnly } from '../machine/validation.js';
-import type { Call, Services, UnaryCall } from '../wire/calls.js';
-import { Code, ERRORS, type Status } from '../wire/errors.js';
+import type { Call, Services, UnaryCall, Work } from '../wire/calls.js';
+import { Code, type Status } from '../wire/errors.js';
 import type * as m from '../wire/messages.js';
+import { mapLazily } from '../wire/messages.js';
 import type { Context } from './context.js';
 import { type Parsed, parseDelete, parsePut, parseRange, parseTxn } from './requests.js';
 import {
@@ -16,12 +19,9 @@ import {
   REFUSALS,
   rangeResponse,
   txnResponse,
-  weightOfResponse,
 } from './responses.js';
 
 const STREAM_PART_BYTES = 1 << 20;
-/** A write's response up to this weight is sent at once. */
-const LIGHT_WEIGHT = 16 << 10;
 const MIN_RESPONSE_LIMIT = 64_000_000;
 
 export function kvServices(
@@ -55,15 +55,12 @@ export function kvServices(
       if (parsed.invalid) return call.fail(parsed.invalid);
       const unsupported = unsupportedInStream(parsed.operation);
       if (unsupported) return call.fail(unsupported);
-      readThen(context, call, parsed.operation, request.serializable, (response) => {
-        const parts = partsOf(response.kvs, STREAM_PART_BYTES, encodedBytes);
+      readThen(context, call, parsed.operation, request.serializable, function* (response) {
+        const parts = yield* partsOf(response.kvs, STREAM_PART_BYTES, encodedBytes);
         const last = { ...response, kvs: parts.pop()! };
-        const header = context.header(response.revision);
-        for (const part of parts) call.whenWritable(() => call.send({ rangeResponse: { kvs: part.map(keyValue) } }));
-        call.whenWritable(() => {
-          call.send({ rangeResponse: rangeResponse(last, header) });
-          call.end();
-        });
+        for (const part of parts) call.send({ rangeResponse: { kvs: mapLazily(part, keyValue) } });
+        call.send({ rangeResponse: rangeResponse(last, context.header(response.revision)) });
+        call.end();
       });
     },
   };
@@ -74,76 +71,71 @@ function run<T extends Operation, Message>(
   call: UnaryCall<Message>,
   parsed: Parsed<T>,
   { bytes, isSerializable = false }: { bytes: number; isSerializable?: boolean },
-  toMessage: (response: ResponseTo<T>, header: m.ResponseHeader) => m.Init<Message>,
+  toMessage: (response: ResponseTo<T>, header: m.ResponseHeader) => m.Lazy<Message>,
 ): void {
   if (parsed.invalid) return void call.fail(parsed.invalid);
   const { operation } = parsed;
-  const answer = (response: ResponseTo<T>) => {
-    const tooLarge = response.do === 'txn' && checkWeight(context, weightOfResponse(response));
-    if (tooLarge) call.fail(tooLarge);
-    else call.respond(toMessage(response, context.header(response.revision)));
-  };
+  const answer = (response: ResponseTo<T>) => call.respond(toMessage(response, context.header(response.revision)));
   if (isReadOnly(operation)) return void readThen(context, call, operation, isSerializable, answer);
   context.write(call, operation, bytes, (done) => {
-    if (!call.isOpen) return;
-    if (rangesOf(operation).some(({ end }) => end)) return respondInTurn(context, call, operation, done, answer);
-    const response = respond(context.store, operation, done);
-    if (weightOfResponse(response) <= LIGHT_WEIGHT) answer(response);
-    else call.whenWritable(() => answer(response));
+    if (call.isOpen) build(context, call, operation, (view, tally) => respond(view, operation, done, tally), answer);
   });
 }
 
-const rangesOf = (operation: Operation): Range[] => {
-  if (operation.do === 'txn') return [...operation.success, ...operation.failure].flatMap(rangesOf);
-  return operation.do === 'range' ? [operation] : [];
-};
-
-/**
- * A batch can hold a thousand transactions that each scan many keys, such as those of the contenders for a lock. Their
- * responses are read from the history when each call has its turn, so that the gateway keeps its lease.
- */
-function respondInTurn<T extends Operation>(
-  { store }: Context,
-  call: Call,
-  operation: T,
-  done: Done,
-  answer: (response: ResponseTo<T>) => void,
-): void {
-  const revisions = rangesOf(operation).flatMap(({ revision = 0 }) => (revision > 0 ? [revision] : []));
-  const oldest = Math.max(store.compacted, Math.min(done.revision - 1, ...revisions));
-  call.whenWritable(() => {
-    // "Compacted" would tell the client that its writes were not applied.
-    if (store.compacted > oldest) call.fail(ERRORS.timeout);
-    else answer(respond(store, operation, done));
-  });
-}
+/** It may return more work. */
+// biome-ignore lint/suspicious/noConfusingVoidType: most callbacks return nothing
+type Then<T> = (result: T) => Work | void;
 
 function readThen<T extends Operation>(
   context: Context,
   call: Call,
   operation: T,
   isSerializable: boolean,
-  answer: (response: ResponseTo<T>) => void,
+  answer: Then<ResponseTo<T>>,
 ): void {
-  const step = () => {
-    const response = read(context.store, operation);
+  const then = (response: ResponseTo<T> | Refused) => {
     // The client may have that revision from a gateway that is ahead of this one.
-    if (response.error === 'futureRevision' && isSerializable) readThen(context, call, operation, false, answer);
-    else if (response.error) call.fail(REFUSALS[response.error]);
-    else answer(response);
+    if (response.error === 'futureRevision' && isSerializable) return readThen(context, call, operation, false, answer);
+    return response.error ? call.fail(REFUSALS[response.error]) : answer(response);
   };
+  const step = () => build(context, call, operation, (view, tally) => read(view, operation, tally), then);
   if (isSerializable) context.readLocal(call, step);
   else context.readLatest(call, step);
 }
 
-/** One Range returns less than the quota, but a Txn can repeat it until the gateway runs out of memory. */
-function checkWeight({ store }: Context, weight: number): Status | undefined {
-  const limit = Math.max(store.quota, MIN_RESPONSE_LIMIT);
-  if (weight <= limit) return undefined;
+/** Builds a response from the present state: at once if it concerns single keys, and otherwise in slices. */
+function build<T>(
+  { store }: Context,
+  call: Call,
+  operation: Operation,
+  start: (view: View, tally: Tally) => Reading<T>,
+  then: Then<T>,
+): void {
+  const isSliced = hasRanges(operation);
+  const tally = { weight: 0 };
+  const reading = start(isSliced ? store.view() : store, tally);
+  // One Range returns less than the quota, but a Txn can repeat it until the gateway runs out of memory.
+  const limit = operation.do === 'txn' ? Math.max(store.quota, MIN_RESPONSE_LIMIT) : Number.POSITIVE_INFINITY;
+  const work = within(limit, tally, reading, call, then);
+  if (isSliced) call.inSlices(work);
+  else runAtOnce(work);
+}
+
+function* within<T>(limit: number, tally: Tally, reading: Reading<T>, call: Call, then: Then<T>): Work {
+  for (let next = reading.next(); tally.weight <= limit; next = reading.next()) {
+    yield next.done ? tally.weight : next.value;
+    if (next.done) return yield* then(next.value) ?? [];
+  }
   const message =
-    `tenure: the response to this transaction would take ${weight} bytes, and the limit is ${limit}. ` +
+    `tenure: the response to this transaction would take more than the limit of ${limit} bytes. ` +
     'Its writes, if any, were applied. Read the keys in several requests';
-  return { code: Code.ResourceExhausted, message };
+  call.fail({ code: Code.ResourceExhausted, message });
+}
+
+function hasRanges(operation: Operation): boolean {
+  if (operation.do !== 'txn') return operation.do !== 'put' && Boolean(operation.end);
+  const { compare, success, failure } = operation;
+  return compare.some(({ end }) => end) || success.some(hasRanges) || failure.some(hasRanges);
 }
 
 /** A Txn with only compares is linearizable here, although etcd answers it from local state. */

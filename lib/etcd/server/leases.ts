@@ -1,9 +1,12 @@
 /** The Lease service. `LeaseKeeper` does the timing. */
 import type { LeaseKeeper, Renewed } from '../../cell/leases/keeper.js';
-import type { Store } from '../machine/store.js';
+import { SLICE_ITEMS, sortInSlices } from '../../gateway/slices.js';
+import { compareKeys, type Store } from '../machine/store.js';
 import { NO_LEASE } from '../machine/types.js';
-import type { DuplexCall, Receiver, Services } from '../wire/calls.js';
+import { weightOf } from '../machine/weight.js';
+import type { DuplexCall, Receiver, Services, UnaryCall, Work } from '../wire/calls.js';
 import type * as m from '../wire/messages.js';
+import { mapLazily } from '../wire/messages.js';
 import type { Context } from './context.js';
 import { keyBytes } from './responses.js';
 
@@ -43,16 +46,26 @@ export function leaseServices(
         if (lease === undefined) return call.respond({ header, ID, TTL: -1n });
         const TTL = BigInt(Math.floor(keeper.remainingMs(id)! / 1_000));
         const grantedTTL = BigInt(lease.ttlMs / 1_000);
-        call.respond({ header, ID, TTL, grantedTTL, keys: keys ? store.keysOf(id).map(keyBytes) : [] });
+        call.inSlices(respondWithKeys(call, { header, ID, TTL, grantedTTL }, keys ? store.keysOf(id) : []));
       });
     },
     leaseLeases(_, call) {
       context.readLatest(call, () => {
-        const leases = Array.from(context.store.leases.entries(), ([id]) => ({ ID: BigInt(id) }));
-        call.respond({ header: context.header(), leases });
+        const ids: string[] = [];
+        for (const entry of context.store.leases.entries()) ids.push(entry[0]);
+        call.respond({ header: context.header(), leases: mapLazily(ids, (id) => ({ ID: BigInt(id) })) });
       });
     },
   };
+}
+
+function* respondWithKeys(
+  call: UnaryCall<m.LeaseTimeToLiveResponse>,
+  response: m.Init<m.LeaseTimeToLiveResponse>,
+  keys: readonly string[],
+): Work {
+  if (keys.length > SLICE_ITEMS) yield keys.length * weightOf({ key: '', value: '' });
+  call.respond({ ...response, keys: mapLazily(yield* sortInSlices(keys, compareKeys), keyBytes) });
 }
 
 function keepAlive(

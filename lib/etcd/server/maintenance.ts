@@ -1,11 +1,11 @@
 /** The calls of the Maintenance, Cluster and Auth services that a cell can answer. The transports refuse the others. */
 import { quotaPercent } from '../../gateway/limits.js';
+import { hashKv } from '../machine/hash.js';
 import { inspector } from '../machine/inspector.js';
-import { hashKv } from '../machine/reads.js';
-import type { Store } from '../machine/store.js';
-import type { Services } from '../wire/calls.js';
+import type { Store, View } from '../machine/store.js';
+import type { Services, UnaryCall, Work } from '../wire/calls.js';
 import { Code, ERRORS } from '../wire/errors.js';
-import { AlarmAction, AlarmType } from '../wire/messages.js';
+import { AlarmAction, AlarmType, type HashKVResponse } from '../wire/messages.js';
 import { type Context, RAFT_TERM } from './context.js';
 import type { Membership } from './membership.js';
 import { REFUSALS } from './responses.js';
@@ -69,16 +69,17 @@ export function maintenanceServices(
     // There is no file to defragment.
     defragment: (_, call) => context.readLocal(call, () => call.respond({})),
     hashKV({ revision }, call) {
-      context.readLatest(call, () => {
-        const { store } = context;
-        const result = hashKv(store, Number(revision));
-        if (result.error) return call.fail(REFUSALS[result.error]);
-        const [hashRevision, compactRevision] = [BigInt(result.revision), BigInt(store.compacted)];
-        call.respond({ header: context.header(), hash: result.hash, hashRevision, compactRevision });
-      });
+      context.readLatest(call, () => call.inSlices(hash(context, call, context.store.view(), Number(revision))));
     },
     authenticate: (_, call) => call.fail(ERRORS.authNotEnabled),
     authStatus: (_, call) =>
       context.readLocal(call, () => call.respond({ header: context.header(), authRevision: 1n })),
   };
+}
+
+function* hash(context: Context, call: UnaryCall<HashKVResponse>, view: View, revision: number): Work {
+  const result = yield* hashKv(view, revision);
+  if (result.error) return call.fail(REFUSALS[result.error]);
+  const [hashRevision, compactRevision] = [BigInt(result.revision), BigInt(view.compacted)];
+  call.respond({ header: context.header(view.revision), hash: result.hash, hashRevision, compactRevision });
 }

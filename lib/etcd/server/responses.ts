@@ -1,4 +1,6 @@
 /** Converts what the machine returns to etcd's messages. */
+
+import { eachInSlices, type Sliced } from '../../gateway/slices.js';
 import {
   type DeleteResponse,
   type KeyValue,
@@ -9,13 +11,13 @@ import {
   type Response,
   type TxnResponse,
 } from '../machine/types.js';
-import { weightOf } from '../machine/weight.js';
 import { ERRORS, type Status } from '../wire/errors.js';
 import type * as m from '../wire/messages.js';
+import { mapLazily } from '../wire/messages.js';
 
 export const REFUSALS: Readonly<Record<Refusal, Status>> = { ...ERRORS, tooManyOperations: ERRORS.tooManyOps };
 
-type Header = m.Init<m.ResponseHeader>;
+type Header = m.Lazy<m.ResponseHeader>;
 
 export const keyBytes = (key: string): Buffer => Buffer.from(key, 'latin1');
 
@@ -28,30 +30,30 @@ export const keyValue = (kv: KeyValue): m.KeyValue => ({
   lease: kv.lease === NO_LEASE ? 0n : BigInt(kv.lease),
 });
 
-export const rangeResponse = ({ kvs, more, count }: RangeResponse, header: Header): m.Init<m.RangeResponse> => ({
+export const rangeResponse = ({ kvs, more, count }: RangeResponse, header: Header): m.Lazy<m.RangeResponse> => ({
   header,
-  kvs: kvs.map(keyValue),
+  kvs: mapLazily(kvs, keyValue),
   more,
   count: BigInt(count),
 });
 
-export const putResponse = ({ prevKv }: PutResponse, header: Header): m.Init<m.PutResponse> =>
+export const putResponse = ({ prevKv }: PutResponse, header: Header): m.Lazy<m.PutResponse> =>
   prevKv === undefined ? { header } : { header, prevKv: keyValue(prevKv) };
 
-export const deleteResponse = (response: DeleteResponse, header: Header): m.Init<m.DeleteRangeResponse> => ({
+export const deleteResponse = (response: DeleteResponse, header: Header): m.Lazy<m.DeleteRangeResponse> => ({
   header,
   deleted: BigInt(response.deleted),
-  prevKvs: response.prevKvs.map(keyValue),
+  prevKvs: mapLazily(response.prevKvs, keyValue),
 });
 
-export const txnResponse = ({ succeeded, responses }: TxnResponse, header: Header): m.Init<m.TxnResponse> => ({
+export const txnResponse = ({ succeeded, responses }: TxnResponse, header: Header): m.Lazy<m.TxnResponse> => ({
   header,
   succeeded,
-  responses: responses.map(responseOp),
+  responses: mapLazily(responses, responseOp),
 });
 
 /** The header of an operation in a Txn holds only its revision, and that of a nested Txn is empty. */
-function responseOp(response: Response): m.Init<m.ResponseOp> {
+function responseOp(response: Response): m.Lazy<m.ResponseOp> {
   const header = { revision: BigInt(response.revision) };
   switch (response.do) {
     case 'range':
@@ -65,18 +67,11 @@ function responseOp(response: Response): m.Init<m.ResponseOp> {
   }
 }
 
-/** The weight of the keys in a response, in the units of the quota. */
-export function weightOfResponse(response: Response): number {
-  if (response.do === 'txn') return response.responses.reduce((sum, one) => sum + weightOfResponse(one), 0);
-  if (response.do === 'put') return response.prevKv ? weightOf(response.prevKv) : 0;
-  return (response.do === 'range' ? response.kvs : response.prevKvs).reduce((sum, kv) => sum + weightOf(kv), 0);
-}
-
 /** Splits a list into parts of at most `maxBytes`, or of one item. An empty list has one empty part. */
-export function partsOf<T>(items: readonly T[], maxBytes: number, bytesOf: (item: T) => number): T[][] {
+export function* partsOf<T>(items: readonly T[], maxBytes: number, bytesOf: (item: T) => number): Sliced<T[][]> {
   const parts: T[][] = [[]];
   let bytes = 0;
-  for (const item of items) {
+  yield* eachInSlices(items, (item) => {
     const size = bytesOf(item);
     if (bytes > 0 && bytes + size > maxBytes) {
       parts.push([]);
@@ -84,7 +79,7 @@ export function partsOf<T>(items: readonly T[], maxBytes: number, bytesOf: (item
     }
     parts.at(-1)!.push(item);
     bytes += size;
-  }
+  });
   return parts;
 }
 

@@ -1,10 +1,10 @@
 /** The Watch service: the requests of one stream, and the turns that its watchers take to send. */
 import { every } from '../../base/clock.js';
 import { isDeletion } from '../machine/store.js';
-import type { DuplexCall, Receiver } from '../wire/calls.js';
+import type { DuplexCall, Receiver, Work } from '../wire/calls.js';
 import { ERRORS } from '../wire/errors.js';
 import type * as m from '../wire/messages.js';
-import { EventType } from '../wire/messages.js';
+import { EventType, mapLazily } from '../wire/messages.js';
 import type { Context } from './context.js';
 import { keyValue, partsOf } from './responses.js';
 import { bytesOfChange, type Change, Watcher, type WatcherOwner } from './watcher.js';
@@ -73,10 +73,10 @@ class WatchStream implements Receiver<m.WatchRequest>, WatcherOwner {
 
   message({ requestUnion: request }: m.WatchRequest): void {
     if (request.case === undefined || !this.#admit()) return;
-    const waiting = { request, isReady: request.case === 'cancelRequest' };
+    const waiting = { request, isReady: !this.#needsSync(request) };
     if (this.#requests.push(waiting) === MAX_WAITING) this.call.pause();
     if (waiting.isReady) return void this.wake();
-    this.#context.cell.sync(() => {
+    this.#context.sync(() => {
       waiting.isReady = true;
       this.wake();
     });
@@ -92,11 +92,7 @@ class WatchStream implements Receiver<m.WatchRequest>, WatcherOwner {
     try {
       while (!this.#isStepDue && this.call.isOpen && this.#hasWork) {
         this.#isStepDue = true;
-        this.call.whenWritable(() => {
-          this.#isStepDue = false;
-          if (this.#admit()) this.#step();
-          this.wake();
-        });
+        this.call.whenWritable(() => this.call.inSlices(this.#step()));
       }
     } finally {
       this.#isWaking = false;
@@ -109,19 +105,29 @@ class WatchStream implements Receiver<m.WatchRequest>, WatcherOwner {
     );
   }
 
+  /** A watch that resumes names its first revision. If this gateway has reached it, the log has nothing to add. */
+  #needsSync(request: m.WatchRequest['requestUnion']): boolean {
+    if (request.case !== 'createRequest') return request.case === 'progressRequest';
+    const { startRevision } = request.value;
+    return startRevision <= 0n || startRevision > this.#context.store.revision + 1;
+  }
+
   #admit(): boolean {
     if (this.#context.admit(this.call)) return true;
     this.#close();
     return false;
   }
 
-  #step(): void {
+  *#step(): Work {
+    if (!this.#admit()) return;
     const [watcher] = this.behind;
     const [quiet] = this.#progressDue;
     if (this.#requests[0]?.isReady) this.#answer();
     else if (quiet !== undefined) this.#sendProgressOf(quiet);
-    else if (watcher !== undefined) this.#sendEvents(watcher);
+    else if (watcher !== undefined) yield* this.#sendEvents(watcher);
     else if (this.#progressRequests > 0) this.#sendProgress();
+    this.#isStepDue = false;
+    this.wake();
   }
 
   #answer(): void {
@@ -174,7 +180,7 @@ class WatchStream implements Receiver<m.WatchRequest>, WatcherOwner {
     if (this.#remove(watchId)) this.call.send({ header: this.#context.header(), watchId, canceled: true });
   }
 
-  #sendEvents(watcher: Watcher): void {
+  *#sendEvents(watcher: Watcher): Work {
     const context = this.#context;
     const { store } = context;
     const watchId = watcher.id;
@@ -184,17 +190,15 @@ class WatchStream implements Receiver<m.WatchRequest>, WatcherOwner {
       const compactRevision = BigInt(store.compacted);
       return void this.call.send({ header: context.header(0), watchId, canceled: true, compactRevision });
     }
-    const { changes, isBehind } = watcher.advance(store);
-    this.behind.delete(watcher);
-    if (isBehind) this.behind.add(watcher);
+    const { changes, revision } = yield* watcher.advance(store.view());
     if (changes.length === 0) return;
     watcher.isQuiet = false;
     context.counts.events += changes.length;
     // Some clients resume after the header's revision, so it must not cover events that are still to come.
-    const header = context.header(isBehind ? watcher.next - 1 : store.revision);
-    const parts = watcher.allowsFragments ? partsOf(changes, FRAGMENT_BYTES, bytesOfChange) : [changes];
+    const header = context.header(revision);
+    const parts = watcher.allowsFragments ? yield* partsOf(changes, FRAGMENT_BYTES, bytesOfChange) : [changes];
     for (const part of parts)
-      this.call.send({ header, watchId, events: part.map(eventOf), fragment: part !== parts.at(-1) });
+      this.call.send({ header, watchId, events: mapLazily(part, eventOf), fragment: part !== parts.at(-1) });
   }
 
   /** It speaks for every watcher of the stream, so none may be behind or start in the future. */

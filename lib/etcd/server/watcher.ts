@@ -1,7 +1,9 @@
 /** One watch: a cursor into the history. It buffers nothing, so a slow client costs no memory. */
 import { contains } from '../../gateway/range-index.js';
-import { countUpTo, endOf, isDeletion, type Store } from '../machine/store.js';
+import { SLICE_ITEMS } from '../../gateway/slices.js';
+import { countUpTo, endOf, isDeletion, type View } from '../machine/store.js';
 import type { KeyValue } from '../machine/types.js';
+import type { Work } from '../wire/calls.js';
 import { FilterType, type WatchCreateRequest } from '../wire/messages.js';
 import type { KeyObserver } from './key-observers.js';
 import { keyOf } from './requests.js';
@@ -70,30 +72,40 @@ export class Watcher implements KeyObserver {
 
   /**
    * Reads on by whole revisions. Check first that {@link next} is not compacted.
-   * @returns the events, and whether there may be more
+   * @returns the events, and the revision up to which they are complete
    */
-  advance(store: Store): { changes: Change[]; isBehind: boolean } {
-    const { history } = store;
-    const from = countUpTo(history, this.next - 1);
+  *advance(view: View): Work<{ changes: Change[]; revision: number }> {
+    const { history } = view;
+    const { behind } = this.owner;
+    const last = this.#last;
+    let revision = this.next;
+    // A change between two slices marks it anew.
+    behind.delete(this);
+    const from = countUpTo(history, revision - 1);
     const changes: Change[] = [];
     let bytes = 0;
-    for (let at = from; at < history.length && history[at]!.modRevision <= this.#last; at += 1) {
+    for (let at = from; at < history.length && history[at]!.modRevision <= last; at += 1) {
+      if (at > from && (at - from) % SLICE_ITEMS === 0) yield bytes;
       const kv = history[at]!;
-      if (kv.modRevision > this.next) {
-        this.next = kv.modRevision;
-        if (bytes >= STEP_BYTES || at - from >= STEP_CHANGES) return { changes, isBehind: true };
+      if (kv.modRevision > revision) {
+        revision = kv.modRevision;
+        if (bytes >= STEP_BYTES || at - from >= STEP_CHANGES) {
+          this.next = revision;
+          behind.add(this);
+          return { changes, revision: revision - 1 };
+        }
       }
       if (!contains(this, kv.key) || (isDeletion(kv) ? this.#skipsDeletes : this.#skipsPuts)) continue;
-      const change = { kv, previous: this.#wantsPrevious ? previousOf(store, kv) : undefined };
+      const change = { kv, previous: this.#wantsPrevious ? previousOf(view, kv) : undefined };
       changes.push(change);
       bytes += bytesOfChange(change);
     }
-    return { changes, isBehind: false };
+    return { changes, revision: view.revision };
   }
 }
 
 /** The key as it was in the revision before. A Txn can change a key twice, and both events then have the same one. */
-function previousOf(store: Store, kv: KeyValue): KeyValue | undefined {
+function previousOf(store: View, kv: KeyValue): KeyValue | undefined {
   if (kv.createRevision === kv.modRevision || kv.modRevision <= store.compacted) return undefined;
   const versions = store.index.get(kv.key)!;
   const previous = versions[countUpTo(versions, kv.modRevision - 1) - 1];

@@ -5,6 +5,13 @@
 import type { Status } from './errors.js';
 import type * as m from './messages.js';
 
+/**
+ * Yields after each slice, and may yield how many bytes it keeps in memory. Work that keeps much waits until the gateway has
+ * room for another large response.
+ */
+// biome-ignore lint/suspicious/noConfusingVoidType: it delegates to generators that yield nothing
+export type Work<T = void> = Generator<number | void, T, void>;
+
 /** A client's connection. All of its calls share this object, so it can be the `flow` of their writes. */
 export interface Connection {
   /** The client's `host:port`, for the log. */
@@ -31,16 +38,22 @@ export interface Call {
    * be large in such a step: a thousand reads that one `sync` releases must not run in one turn of the event loop.
    */
   whenWritable(step: () => void): void;
+  /**
+   * Runs `work` one slice at a time, in turns with other calls, and drops it when the call ends. The first slices may run
+   * inside this call. It does not wait for the client. A call has one such work at a time, which may start the next as its
+   * last action.
+   */
+  inSlices(work: Work): void;
 }
 
 export interface UnaryCall<Response> extends Call {
   /** Ends the call with its response, which may be encoded later and so must not be changed. */
-  respond(response: m.Init<Response>): void;
+  respond(response: m.Lazy<Response>): void;
 }
 
 export interface StreamCall<Response> extends Call {
   /** Queues a response without any limit. Use {@link Call.whenWritable} for all that do not answer a request one to one. */
-  send(response: m.Init<Response>): void;
+  send(response: m.Lazy<Response>): void;
   /** Ends the call without an error, after the responses that were already sent. */
   end(): void;
 }

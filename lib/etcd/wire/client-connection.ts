@@ -23,6 +23,8 @@ export class ClientConnection implements Connection, Job {
   readonly calls = new Set<Task>();
   /** The size of the requests that are incomplete or wait for their turn. */
   receivedBytes = 0;
+  /** The number of its calls with a large response in progress. */
+  largeResponses = 0;
   readonly #scheduler: Scheduler;
   /** The calls that have work. A keep-alive must not wait behind the same client's lists. */
   readonly #light: Task[] = [];

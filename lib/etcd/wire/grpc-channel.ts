@@ -1,7 +1,10 @@
 /** A gRPC call on an HTTP/2 stream: its headers, its frames, and its status in the trailers. */
 import { constants, type IncomingHttpHeaders, type OutgoingHttpHeaders, type ServerHttp2Stream } from 'node:http2';
+import type { Work } from './calls.js';
+import type { Encoded } from './codec.js';
 import { Code, type Status } from './errors.js';
-import { encodeFrame, FrameReader } from './grpc-codec.js';
+import { FrameReader } from './grpc-codec.js';
+import { measureFrame } from './grpc-frame.js';
 import { GRPC_ROUTES, type Method } from './methods.js';
 import type { Channel } from './server-call.js';
 
@@ -46,7 +49,7 @@ export class GrpcChannel implements Channel {
   readonly reader: FrameReader;
   readonly requiresLeader: boolean;
   readonly timeout: string | undefined;
-  readonly pieceBytes = 256 << 10;
+  readonly needsWholeMessages = false;
   readonly #method: Method;
 
   constructor(
@@ -60,8 +63,8 @@ export class GrpcChannel implements Channel {
     this.#method = method;
   }
 
-  encode(response: object): Buffer {
-    return encodeFrame(this.#method.response, response);
+  encode(response: object): Work<Encoded> {
+    return measureFrame(this.#method.response, response);
   }
 
   write(bytes: Buffer, done: () => void): void {

@@ -4,14 +4,15 @@ import { create, type DescField, type DescMessage, fromBinary, ScalarType, toBin
 import { BinaryReader, WireType } from '@bufbuild/protobuf/wire';
 import type { Decoded, MessageReader } from './codec.js';
 import { Code, ERRORS } from './errors.js';
+import { PREFIX_BYTES } from './grpc-frame.js';
 import { BadRequest, MAX_DEPTH, MAX_FIELDS, MAX_MESSAGE_BYTES, tooLarge } from './limits.js';
 import { PartialMessage } from './partial-message.js';
 
-const PREFIX_BYTES = 5;
 const READ_OPTIONS = { readUnknownFields: false, recursionLimit: MAX_DEPTH + 1 };
 
 const malformed = (message: string) => new BadRequest({ code: Code.Internal, message: `grpc: ${message}` });
 
+/** For requests. Responses may be large, and use `measureFrame`. */
 export function encodeFrame(schema: DescMessage, message: object): Buffer {
   const body = toBinary(schema, create(schema, message as Record<string, unknown>));
   const frame = Buffer.allocUnsafe(PREFIX_BYTES + body.length);

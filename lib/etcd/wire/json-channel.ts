@@ -1,9 +1,11 @@
 /** A call of the JSON gateway, on HTTP/1.1 or HTTP/2. */
 import type { IncomingHttpHeaders } from 'node:http';
 import type { Readable, Writable } from 'node:stream';
-import type { Page } from './calls.js';
+import type { Page, Work } from './calls.js';
+import type { Encoded } from './codec.js';
 import { Code, type Status } from './errors.js';
-import { encodeJson, JsonReader } from './json-codec.js';
+import { JsonReader } from './json-codec.js';
+import { measureJson } from './json-text.js';
 import { JSON_ROUTES, type Method } from './methods.js';
 import type { Channel } from './server-call.js';
 
@@ -59,7 +61,7 @@ export class JsonChannel implements Channel {
   readonly body: Readable;
   readonly requiresLeader: boolean;
   readonly timeout: string | undefined;
-  readonly pieceBytes: number;
+  readonly needsWholeMessages: boolean;
   readonly #exchange: Exchange;
   readonly #method: Method;
   /** The size of a unary response. */
@@ -71,17 +73,17 @@ export class JsonChannel implements Channel {
     this.requiresLeader = exchange.headers['grpc-metadata-hasleader'] === 'true';
     this.timeout = exchange.headers['grpc-timeout'] as string | undefined;
     // Some clients parse each HTTP chunk of a stream as one message.
-    this.pieceBytes = method.kind === 'unary' ? 256 << 10 : Number.POSITIVE_INFINITY;
+    this.needsWholeMessages = method.kind !== 'unary';
     this.#exchange = exchange;
     this.#method = method;
   }
 
-  encode(response: object): Buffer {
-    const json = encodeJson(this.#method.response, response);
-    if (this.#method.kind !== 'unary') return Buffer.from(`{"result":${json}}\n`);
-    const bytes = Buffer.from(json);
-    this.#length = bytes.length;
-    return bytes;
+  *encode(response: object): Work<Encoded> {
+    const schema = this.#method.response;
+    if (this.#method.kind !== 'unary') return yield* measureJson(schema, response, '{"result":', '}\n');
+    const encoded = yield* measureJson(schema, response);
+    this.#length = encoded.bytes;
+    return encoded;
   }
 
   write(bytes: Buffer, done: () => void): void {

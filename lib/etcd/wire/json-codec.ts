@@ -1,13 +1,5 @@
 /** The JSON gateway's encoding: a body is a sequence of JSON objects in protobuf's JSON mapping. */
-import {
-  create,
-  type DescField,
-  type DescMessage,
-  fromJson,
-  type JsonValue,
-  ScalarType,
-  toBinary,
-} from '@bufbuild/protobuf';
+import { create, type DescMessage, fromJson, type JsonValue, ScalarType, toBinary } from '@bufbuild/protobuf';
 import type { Decoded, MessageReader } from './codec.js';
 import { Code, ERRORS } from './errors.js';
 import { BadRequest, MAX_DEPTH, MAX_FIELDS, MAX_JSON_BYTES, MAX_MESSAGE_BYTES, tooLarge } from './limits.js';
@@ -17,31 +9,6 @@ const [QUOTE, BACKSLASH, COMMA, OPEN_OBJECT, CLOSE_OBJECT, OPEN_ARRAY, CLOSE_ARR
 const SPACE = Buffer.from(' \t\r\n');
 
 const malformed = (message: string) => new BadRequest({ code: Code.InvalidArgument, message: message.slice(0, 300) });
-
-/** The library builds base64 by the character: a response of 22 MB takes it 5 s and a gigabyte of memory. */
-export const encodeJson = (schema: DescMessage, message: object): string => JSON.stringify(jsonOf(schema, message));
-
-function jsonOf(schema: DescMessage, message: object): JsonValue {
-  const json: Record<string, JsonValue> = {};
-  for (const field of schema.fields) {
-    const value = Reflect.get(message, (field.oneof ?? field).localName);
-    if (field.oneof !== undefined) {
-      if (value?.case === field.localName) json[field.name] = jsonOfValue(field, value.value);
-    } else if (value && value.length !== 0) {
-      json[field.name] = Array.isArray(value)
-        ? value.map((item) => jsonOfValue(field, item))
-        : jsonOfValue(field, value);
-    }
-  }
-  return json;
-}
-
-function jsonOfValue(field: DescField, value: unknown): JsonValue {
-  if (field.message !== undefined) return jsonOf(field.message, value as object);
-  if (field.enum !== undefined) return field.enum.value[value as number]?.name ?? (value as number);
-  if (value instanceof Uint8Array) return Buffer.from(value.buffer, value.byteOffset, value.length).toString('base64');
-  return typeof value === 'bigint' ? String(value) : (value as JsonValue);
-}
 
 /** Finds the end of each object by its brackets, and checks its size before anything is parsed. */
 export class JsonReader implements MessageReader {

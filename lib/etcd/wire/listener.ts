@@ -72,8 +72,10 @@ export class Listener implements Transport {
       ...healthService(backend),
     };
     // Large responses are normal here, so only a call that makes no progress is closed.
-    const backlog = new Backlog(host.clock, host.warn, { freeBytes: 4 << 10, ownBytes: Number.POSITIVE_INFINITY });
-    this.#context = { host, backlog, handlers, traffic: { outstanding: 0, responses: 0, totalMs: 0 } };
+    const backlog = () =>
+      new Backlog(host.clock, host.warn, { freeBytes: 4 << 10, ownBytes: Number.POSITIVE_INFINITY });
+    const traffic = { outstanding: 0, responses: 0, totalMs: 0 };
+    this.#context = { host, backlog: backlog(), responses: backlog(), handlers, traffic };
   }
 
   async listen(port: number, tls?: Omit<TlsOptions, 'port'>): Promise<string> {

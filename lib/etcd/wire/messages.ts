@@ -3,12 +3,34 @@
  * its zero value if it was not sent. An enum field may hold any number, because proto3 does not reject unknown values.
  */
 
-/** A message in which fields with their zero value may be left out. Responses are given in this form. */
+/** A message in which fields with their zero value may be left out. */
 export type Init<T> = T extends Uint8Array | bigint | number | string | boolean | undefined
   ? T
   : T extends readonly (infer Item)[]
     ? readonly Init<Item>[]
     : { readonly [Name in keyof T]?: Init<T[Name]> };
+
+/** Like {@link Init}, and a list may be any iterable that gives the same items each time. See {@link mapLazily}. */
+export type Lazy<T> = T extends Uint8Array | bigint | number | string | boolean | undefined
+  ? T
+  : T extends readonly (infer Item)[]
+    ? Iterable<Lazy<Item>>
+    : { readonly [Name in keyof T]?: Lazy<T[Name]> };
+
+/** A list whose items exist only while they are being encoded. */
+export const mapLazily = <T, Item>(sources: readonly T[], convert: (source: T) => Item): Iterable<Item> =>
+  new MappedList(sources, convert);
+
+class MappedList<T, Item> {
+  constructor(
+    private readonly sources: readonly T[],
+    private readonly convert: (source: T) => Item,
+  ) {}
+
+  *[Symbol.iterator](): Generator<Item> {
+    for (const source of this.sources) yield this.convert(source);
+  }
+}
 
 /** A `oneof`: the name of the field that is set, and its value. */
 type OneOf<Fields> =

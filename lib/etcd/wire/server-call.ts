@@ -2,9 +2,10 @@
 import type { Readable } from 'node:stream';
 import type { Backlog, Holder } from '../../gateway/backlog.js';
 import type { Host } from '../../gateway/protocol.js';
-import type { Duplex, DuplexCall, Receiver, Unary, UnaryCall } from './calls.js';
+import { Booking } from './booking.js';
+import type { Duplex, DuplexCall, Receiver, Unary, UnaryCall, Work } from './calls.js';
 import type { ClientConnection, Task } from './client-connection.js';
-import type { Decoded, MessageReader } from './codec.js';
+import type { Decoded, Encoded, MessageReader } from './codec.js';
 import { Code, ERRORS, type Status } from './errors.js';
 import { BadRequest, CONNECTION_BYTES, STREAM_WINDOW_BYTES } from './limits.js';
 import type { Method, MethodName } from './methods.js';
@@ -12,6 +13,8 @@ import { isCheapRequest } from './request-cost.js';
 
 /** While this much of a call's output is unsent, it gets no more responses, and its requests wait. */
 const FULL_BYTES = 64 << 10;
+/** A large value is written in parts of this size, so that the client's progress can be seen. */
+const WRITE_BYTES = 256 << 10;
 /** Smaller requests are accepted even if their connection holds too much, so that uploads cannot end its keep-alives. */
 const SMALL_BYTES = 4 << 10;
 
@@ -26,9 +29,9 @@ export interface Channel {
   readonly requiresLeader: boolean;
   /** The header `grpc-timeout`. */
   readonly timeout: string | undefined;
-  /** A larger response is written in pieces, so that the client's progress can be seen. */
-  readonly pieceBytes: number;
-  encode(response: object): Buffer;
+  /** Whether each response must be one write. */
+  readonly needsWholeMessages: boolean;
+  encode(response: object): Work<Encoded>;
   write(bytes: Buffer, done: () => void): void;
   end(status: Status | undefined): void;
   destroy(): void;
@@ -38,7 +41,10 @@ export interface Channel {
 /** The shared state of one gateway's calls. */
 export interface CallContext {
   readonly host: Host;
+  /** The buffers of requests and responses. */
   readonly backlog: Backlog;
+  /** The responses in progress. They have their own limit, so that lists do not hold up small calls. */
+  readonly responses: Backlog;
   readonly handlers: Readonly<Record<MethodName, unknown>>;
   readonly traffic: { outstanding: number; responses: number; totalMs: number };
 }
@@ -69,8 +75,13 @@ export class ServerCall implements UnaryCall<object>, DuplexCall<object>, Task, 
   #receivedBytes = 0;
 
   #steps: (() => void)[] = [];
+  #work: Work | undefined;
+  /** A response stays here until its last piece has been encoded. */
   #outbox: object[] = [];
-  /** The part of a large response that the channel does not have yet. */
+  /** Measures, encodes and writes the first of those. */
+  #sending: Work | undefined;
+  readonly #booking: Booking;
+  /** The part of a large piece that the channel does not have yet. */
   #rest: Buffer | undefined;
   #unsentBytes = 0;
 
@@ -79,6 +90,8 @@ export class ServerCall implements UnaryCall<object>, DuplexCall<object>, Task, 
     this.#method = method;
     this.#channel = channel;
     this.#context = context;
+    // A whole message takes the memory that it books.
+    this.#booking = new Booking(this, connection, context.responses, !channel.needsWholeMessages);
     this.#startMs = context.host.clock.now().mono;
   }
 
@@ -138,6 +151,12 @@ export class ServerCall implements UnaryCall<object>, DuplexCall<object>, Task, 
     this.wake();
   }
 
+  inSlices(work: Work): void {
+    if (!this.isOpen) return;
+    this.#work = work;
+    this.wake();
+  }
+
   pause(): void {
     this.#isPaused = true;
   }
@@ -158,12 +177,12 @@ export class ServerCall implements UnaryCall<object>, DuplexCall<object>, Task, 
   }
 
   get isCheap(): boolean {
-    const isReading = this.#wantsInput && this.#steps.length === 0 && this.#outbox.length === 0;
+    const isReading = this.#wantsInput && this.#steps.length === 0 && !this.#isBusy;
     return this.#hasCheapRequest || (isReading && this.#chunkBytes + this.#channel.reader.buffered <= SMALL_BYTES);
   }
 
   get isReady(): boolean {
-    return this.#mayEncode || this.#mayEnd || this.#mayRunStep || this.#mustOpen || this.#mayRead;
+    return this.#mayWork || this.#mayEncode || this.#mayEnd || this.#mayRunStep || this.#mustOpen || this.#mayRead;
   }
 
   step(): void {
@@ -173,7 +192,9 @@ export class ServerCall implements UnaryCall<object>, DuplexCall<object>, Task, 
       if (this.#mustOpen) this.#receiver = (this.#context.handlers[this.#method.name] as Duplex<unknown, object>)(this);
       if (this.#mayRead) this.#read();
       if (hadSteps && this.#mayRunStep) this.#steps.shift()!();
-      while (this.#mayEncode) this.#write(this.#channel.encode(this.#outbox.shift()!));
+      if (this.#mayWork) this.#runWork();
+      while (this.#mayEncode && this.#sendNext());
+      if (!this.#isBusy) this.#booking.release();
     } catch (error) {
       if (error instanceof BadRequest) this.#cancel(error.status);
       else this.#crash(error);
@@ -199,7 +220,9 @@ export class ServerCall implements UnaryCall<object>, DuplexCall<object>, Task, 
     this.#state = 'closed';
     this.#cancelDeadline?.();
     this.#outbox.length = 0;
+    this.#sending = undefined;
     this.#rest = undefined;
+    this.#booking.release();
     this.connection.remove(this);
     this.#addUnsent(-this.#unsentBytes);
     this.#notify(listeners);
@@ -217,8 +240,19 @@ export class ServerCall implements UnaryCall<object>, DuplexCall<object>, Task, 
     );
   }
 
+  get #isBusy(): boolean {
+    return this.#work !== undefined || this.#outbox.length > 0;
+  }
+
+  get #mayWork(): boolean {
+    return this.#work !== undefined && this.#booking.hasRoom;
+  }
+
   get #mayEncode(): boolean {
-    return this.#outbox.length > 0 && this.#hasRoom;
+    if (this.#outbox.length === 0) return false;
+    // Once it has booked its memory, waiting for others would make it look stalled.
+    const hasBegun = this.#sending !== undefined || this.#booking.isAdmitted;
+    return (hasBegun ? !this.#isFull : this.#hasRoom) && this.#booking.hasRoom;
   }
 
   get #mayEnd(): boolean {
@@ -226,7 +260,7 @@ export class ServerCall implements UnaryCall<object>, DuplexCall<object>, Task, 
   }
 
   get #mayRunStep(): boolean {
-    return this.#steps.length > 0 && this.#outbox.length === 0 && this.#hasRoom;
+    return this.#steps.length > 0 && !this.#isBusy && this.#hasRoom;
   }
 
   get #mustOpen(): boolean {
@@ -317,19 +351,58 @@ export class ServerCall implements UnaryCall<object>, DuplexCall<object>, Task, 
     this.#context.backlog.update(this, bytes + this.#unsentBytes);
   }
 
+  #runWork(): void {
+    const work = this.#work!;
+    if (this.#runSlice(work) && this.#work === work) this.#work = undefined;
+  }
+
+  /** Returns whether a response is complete. */
+  #sendNext(): boolean {
+    this.#sending ??= this.#send(this.#outbox[0]!);
+    if (!this.#runSlice(this.#sending)) return false;
+    this.#sending = undefined;
+    this.#outbox.shift();
+    return true;
+  }
+
+  /** Returns whether the work is done. */
+  #runSlice(work: Work): boolean {
+    this.#booking.admit();
+    const { done = false, value } = work.next();
+    if (this.#state !== 'closed') this.#booking.grow(value ?? 0);
+    return done;
+  }
+
+  *#send(response: object): Work {
+    const { bytes, pieces } = yield* this.#channel.encode(response);
+    this.#booking.measured(bytes);
+    let whole: Buffer | undefined;
+    let length = 0;
+    for (const piece of pieces) {
+      if (this.#channel.needsWholeMessages && piece.length < bytes) {
+        whole ??= Buffer.allocUnsafe(bytes);
+        piece.copy(whole, length);
+      } else this.#write(piece);
+      length += piece.length;
+      if (length < bytes) yield;
+    }
+    if (whole !== undefined) this.#write(whole);
+  }
+
   #write(bytes: Buffer): void {
     this.#addUnsent(bytes.length);
     this.#writePiece(bytes);
   }
 
   #writePiece(bytes: Buffer): void {
-    const length = Math.min(bytes.length, this.#channel.pieceBytes);
+    const length = this.#channel.needsWholeMessages ? bytes.length : Math.min(bytes.length, WRITE_BYTES);
     const isLast = length === bytes.length;
     this.#rest = isLast ? undefined : bytes.subarray(length);
     this.#channel.write(isLast ? bytes : bytes.subarray(0, length), () => {
       if (this.#state === 'closed') return;
       if (!isLast) this.#writePiece(this.#rest!);
       this.#context.backlog.update(this, 0); // the client is reading, so it does not count as stalled
+      this.#booking.progress();
       this.#addUnsent(-length);
       this.wake();
     });
@@ -344,6 +417,7 @@ export class ServerCall implements UnaryCall<object>, DuplexCall<object>, Task, 
   #leaveOpen(): void {
     this.#state = 'ending';
     this.#steps.length = 0;
+    this.#work = undefined;
     this.#cancelListeners = [];
     this.#stopInput();
     if (this.#method.kind !== 'unary') return;
@@ -368,6 +442,8 @@ export class ServerCall implements UnaryCall<object>, DuplexCall<object>, Task, 
 
   #crash(error: unknown): void {
     this.#context.host.report(error);
+    // No status can follow half a message.
+    if (this.#sending !== undefined) return void this.destroy();
     this.#outbox.length = 0;
     this.#cancel(INTERNAL);
     this.#status = INTERNAL;

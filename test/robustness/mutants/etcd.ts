@@ -201,8 +201,8 @@ export const ETCD_MUTANTS: readonly Mutant[] = [
     breaks: 'E1',
     patches: [
       plan(
-        'holds(store, compare, visits))',
-        "(chosen.steps.some((step) => step.do === 'put' && step.key === compare.key) ? holdsFor({ ...MISSING, version: 1 }, compare) : holds(store, compare, visits)))",
+        'yield* holds(store, compare, visits)',
+        "chosen.steps.some((step) => step.do === 'put' && step.key === compare.key) ? holdsFor({ ...MISSING, version: 1 }, compare) : yield* holds(store, compare, visits)",
       ),
     ],
     by: { scenario: 'a nested compare sees the state before its Txn' },
@@ -213,8 +213,8 @@ export const ETCD_MUTANTS: readonly Mutant[] = [
     breaks: 'E1',
     patches: [
       reads(
-        'range(store, next, revision(), later)',
-        '{ ...range(store, next, done.revision, new Set()), revision: revision() }',
+        'yield* range(view, next, revision(), isLater, tally)',
+        '{ ...(yield* range(view, next, done.revision, () => false, tally)), revision: revision() }',
       ),
     ],
     by: RANGE_IN_TXN,
@@ -238,8 +238,8 @@ export const ETCD_MUTANTS: readonly Mutant[] = [
     breaks: 'E4',
     patches: [
       stream(
-        'else if (watcher !== undefined) this.#sendEvents',
-        'else if (watcher !== undefined && this.#progressRequests === 0) this.#sendEvents',
+        'else if (watcher !== undefined) yield* this.#sendEvents',
+        'else if (watcher !== undefined && this.#progressRequests === 0) yield* this.#sendEvents',
       ),
       stream('!this.behind.has(watcher) && watcher.start', 'watcher.start'),
     ],
@@ -271,7 +271,7 @@ export const ETCD_MUTANTS: readonly Mutant[] = [
     patches: [
       stream(
         'const compactRevision = BigInt(store.compacted);',
-        'const compactRevision = BigInt(store.compacted); this.call.send({ header: context.header(), watchId, events: watcher.advance(store).changes.map(eventOf) });',
+        'const compactRevision = BigInt(store.compacted); this.call.send({ header: context.header(), watchId, events: (yield* watcher.advance(store)).changes.map(eventOf) });',
       ),
     ],
     by: COMPACTED,
@@ -313,7 +313,7 @@ export const ETCD_MUTANTS: readonly Mutant[] = [
         'compareKeys(a.key, b.key)',
         "compareKeys(String(Buffer.from(a.key, 'latin1')), String(Buffer.from(b.key, 'latin1')))",
       ),
-      reads('if (!isInKeyOrder) found.sort', 'found.sort'),
+      reads('if (!isInKeyOrder) found =', 'found ='),
     ],
     by: RANGE_IN_TXN,
   },

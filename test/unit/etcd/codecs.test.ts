@@ -6,10 +6,15 @@ import { describe, expect, test } from 'vitest';
 import type { MessageReader } from '../../../lib/etcd/wire/codec.js';
 import { ERRORS, type Status } from '../../../lib/etcd/wire/errors.js';
 import { encodeFrame, FrameReader } from '../../../lib/etcd/wire/grpc-codec.js';
-import { encodeJson, JsonReader } from '../../../lib/etcd/wire/json-codec.js';
+import { measureFrame } from '../../../lib/etcd/wire/grpc-frame.js';
+import { JsonReader } from '../../../lib/etcd/wire/json-codec.js';
+import { measureJson } from '../../../lib/etcd/wire/json-text.js';
 import { BadRequest, MAX_MESSAGE_BYTES } from '../../../lib/etcd/wire/limits.js';
+import { mapLazily } from '../../../lib/etcd/wire/messages.js';
 import { METHODS } from '../../../lib/etcd/wire/methods.js';
 import { schemaOf } from '../../../lib/etcd/wire/schema.js';
+import { runAtOnce } from '../../../lib/gateway/slices.js';
+import { withArrays } from '../../support/etcd/lazy.js';
 
 const [TXN, PUT] = [schemaOf('TxnRequest'), schemaOf('PutRequest')];
 const SCHEMAS = [...new Set(Object.values(METHODS).flatMap(({ request, response }) => [request, response]))];
@@ -70,6 +75,16 @@ const DAMAGE = fc.array(fc.tuple(fc.nat(), fc.oneof(fc.nat(255), fc.constantFrom
 
 const hex = (schema: DescMessage, message: unknown) =>
   Buffer.from(toBinary(schema, create(schema, message as Record<string, unknown>))).toString('hex');
+
+function piecesOf(measure: typeof measureFrame, schema: DescMessage, message: object): Buffer[] {
+  const { bytes, pieces } = runAtOnce(measure(schema, message));
+  const all = [...pieces];
+  expect(Buffer.concat(all).length).toBe(bytes);
+  return all;
+}
+
+const encodeJson = (schema: DescMessage, message: object) =>
+  String(Buffer.concat(piecesOf(measureJson, schema, message)));
 
 /** Reads a body in chunks of the given sizes. Only `BadRequest` may be thrown. */
 function read(reader: MessageReader, schema: DescMessage, body: Buffer, cuts: readonly number[] = []) {
@@ -172,6 +187,33 @@ test("frames hold the library's encoding", () => {
     }),
     { numRuns: 300 },
   );
+});
+
+test("the frame of a response holds the library's encoding", () => {
+  const responses = [...new Set(Object.values(METHODS).map(({ response }) => response))];
+  const bodies = responses.map((schema) => fc.tuple(fc.constant(schema.name), messageOf(schema)));
+  fc.assert(
+    fc.property(fc.oneof(...bodies), ([name, message]) => {
+      const schema = schemaNamed(name);
+      expect(Buffer.concat(piecesOf(measureFrame, schema, message))).toEqual(encodeFrame(schema, message));
+    }),
+    { numRuns: 1_000 },
+  );
+});
+
+test('lazy lists, also nested ones, are encoded in small pieces that add up to the whole message', () => {
+  const schema = METHODS.txn.response;
+  const kvs = mapLazily([...Array(2_000).keys()], (n) => ({
+    key: Buffer.from(`${n}`),
+    value: Buffer.alloc(n % 200, n),
+  }));
+  const range = { response: { case: 'responseRange', value: { kvs, count: 2_000n } } };
+  const message = { responses: [range, { response: { case: 'responseTxn', value: { responses: [range, range] } } }] };
+  const whole = create(schema, withArrays<object>(message));
+  const [frames, texts] = [piecesOf(measureFrame, schema, message), piecesOf(measureJson, schema, message)];
+  expect(Buffer.concat(frames).equals(encodeFrame(schema, whole))).toBe(true);
+  expect(String(Buffer.concat(texts))).toBe(toJsonString(schema, whole, { useProtoFieldName: true }));
+  expect(Math.max(...[...frames, ...texts].map(({ length }) => length))).toBeLessThan(66_000);
 });
 
 test("JSON is the library's encoding", () => {

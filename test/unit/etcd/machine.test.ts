@@ -1,12 +1,16 @@
 import { deepStrictEqual } from 'node:assert';
+import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { SeededRandom } from '../../../lib/base/seeded-random.js';
+import { hashKv } from '../../../lib/etcd/machine/hash.js';
 import { inspector } from '../../../lib/etcd/machine/inspector.js';
 import { etcd } from '../../../lib/etcd/machine/machine.js';
-import { changesFrom, hashKv, read, respond } from '../../../lib/etcd/machine/reads.js';
-import type { Store } from '../../../lib/etcd/machine/store.js';
-import type { Command, KeyValue, Operation, Put, Txn } from '../../../lib/etcd/machine/types.js';
+import { changesFrom, read as readInSlices, respond } from '../../../lib/etcd/machine/reads.js';
+import type { Store, View } from '../../../lib/etcd/machine/store.js';
+import type { Command, KeyValue, Operation, Put, Range, Txn } from '../../../lib/etcd/machine/types.js';
 import { isReadOnly, validate } from '../../../lib/etcd/machine/validation.js';
+import { compareValues } from '../../../lib/etcd/machine/value-order.js';
+import { runAtOnce } from '../../../lib/gateway/slices.js';
 import { EMPTY_MODEL, liveWeight, type ModelCommand, revisionAt, step } from '../../support/etcd/model.js';
 import { LEASES, Operations } from '../../support/etcd/operations.js';
 
@@ -21,6 +25,8 @@ function reloaded(store: Store): Store {
   for (const part of JSON.parse(saved(store))) etcd.restore(copy, part);
   return copy;
 }
+
+const read = <T extends Operation>(store: Store, operation: T) => runAtOnce(readInSlices(store.view(), operation));
 
 class Subject {
   store = etcd.create();
@@ -50,18 +56,27 @@ function compareWithModel(seed: number): void {
       { do: 'compact', revision: operations.nearRevision() },
       { do: 'quota', bytes: random.pick([2_500, 6_000, 1e6]) },
     ]);
+  /** They run on views, after all later commands. */
+  const lateChecks: (() => void)[] = [];
   for (let n = 0; n < 150; n += 1) {
     if (random.withProbability(0.1)) subject.store = reloaded(subject.store);
     const { store } = subject;
     const operation = random.withProbability(0.75) ? operations.any() : undefined;
-    if (operation && isReadOnly(operation)) deepStrictEqual(read(store, operation), step(model, operation).response);
+    if (operation && isReadOnly(operation)) {
+      const [reading, { response }] = [readInSlices(store.view(), operation), step(model, operation)];
+      lateChecks.push(() => deepStrictEqual(runAtOnce(reading), response));
+    }
     // Any command first trims the history, which the model only follows.
     subject.run({ do: 'renew', ids: [] });
     deepStrictEqual(2 * store.historyWeight <= store.quota || store.compacted >= store.revision - 1, true);
     const command = operation ?? other();
     const expected = step({ ...model, compacted: store.compacted }, command);
     const { result, events } = subject.apply(command);
-    deepStrictEqual(result.error ? result : operation && respond(store, operation, result), expected.response);
+    const responseOf = (view: View) =>
+      result.error ? result : operation && runAtOnce(respond(view, operation, result));
+    deepStrictEqual(responseOf(store), expected.response);
+    const view = store.view();
+    lateChecks.push(() => deepStrictEqual(responseOf(view), expected.response));
     deepStrictEqual(events.length, expected.model.head.revision - model.head.revision);
     model = expected.model;
     deepStrictEqual([store.revision, store.compacted], [model.head.revision, model.compacted]);
@@ -76,13 +91,76 @@ function compareWithModel(seed: number): void {
       })),
     );
   }
+  for (const check of lateChecks) check();
   const copy = reloaded(subject.store);
-  deepStrictEqual([saved(copy), hashKv(copy, 0)], [saved(subject.store), hashKv(subject.store, 0)]);
+  deepStrictEqual(
+    [saved(copy), runAtOnce(hashKv(copy, 0))],
+    [saved(subject.store), runAtOnce(hashKv(subject.store, 0))],
+  );
   deepStrictEqual([copy.historyWeight, copy.bytes], [subject.store.historyWeight, subject.store.bytes]);
 }
 
 test('responses, history and snapshots equal those of a naive model', () => {
   for (let seed = 1; seed <= 100; seed += 1) expect(() => compareWithModel(seed), `seed ${seed}`).not.toThrow();
+});
+
+test('views of a deep tree keep their keys through deletions and compactions of any size', () => {
+  const random = new SeededRandom(1);
+  const subject = new Subject();
+  const live = new Set<string>();
+  const views: [View, string[]][] = [];
+  const anyKey = () => String(10_000 + Math.floor(random.unit() * 6_000));
+  for (let round = 0; round < 200; round += 1) {
+    for (const key of times(random.pick([1, 10, 400]), anyKey)) if (live.add(key)) subject.run(put(key));
+    const key = anyKey();
+    const end = String(Number(key) + random.pick([3, 50, 2_000]));
+    subject.run({ do: 'delete', key, end });
+    for (const one of live) if (one >= key && one < end) live.delete(one);
+    views.push([subject.store.view(), [...live].sort()]);
+    subject.run(put('10000'), { do: 'delete', key: '10000' }, { do: 'compact', revision: subject.store.revision + 1 });
+    live.delete('10000');
+    subject.store.index.checkValid();
+  }
+  for (const [view, keys] of views) {
+    const found = runAtOnce(readInSlices(view, ALL));
+    deepStrictEqual(found.error ?? found.kvs.map(({ key }) => key), keys);
+  }
+});
+
+test('a range of several slices is sorted, filtered and limited as a whole', () => {
+  const subject = new Subject();
+  const keys = times(3_500, (n) => String(10_000 + ((n * 37) % 3_500)));
+  for (const [n, key] of keys.entries()) subject.run(put(key, String(n % 7)));
+  const keysOf = (range: Partial<Range>) => {
+    const found = read(subject.store, { ...ALL, ...range });
+    return found.error ?? [found.count, found.more, ...found.kvs.map(({ key }) => key)];
+  };
+  const lowest = keys.filter((_, n) => n % 7 === 0).sort();
+  expect(keysOf({ sortTarget: 'mod', sortOrder: 'ascend' })).toEqual([3_500, false, ...keys]);
+  expect(keysOf({ sortTarget: 'value', sortOrder: 'ascend', limit: 300 })).toEqual([
+    3_500,
+    true,
+    ...lowest.slice(0, 300),
+  ]);
+  expect(keysOf({ sortTarget: 'create', sortOrder: 'descend', limit: 1, maxCreateRevision: 101 })).toEqual([
+    3_500,
+    true,
+    keys[99],
+  ]);
+});
+
+test('values in base64 are ordered as their bytes', () => {
+  const bytes = fc.uint8Array({ maxLength: 4 });
+  fc.assert(
+    fc.property(fc.uint8Array({ maxLength: 400, size: 'max' }), bytes, bytes, fc.nat(300), (common, a, b, more) => {
+      const [left, right] = [
+        Buffer.concat([common, a, Buffer.alloc(more)]),
+        Buffer.concat([common, b, Buffer.alloc(more)]),
+      ];
+      expect(Math.sign(compareValues(left.toString('base64'), right.toString('base64')))).toBe(left.compare(right));
+    }),
+    { numRuns: 2_000 },
+  );
 });
 
 describe('validation', () => {

@@ -73,7 +73,7 @@ describe('reads', () => {
     const { put, run } = steppedApi();
     put('k', 'v'.repeat(MIB));
     const { error } = run('txn', { success: Array(128).fill({ request_range: { key } }) });
-    expect(error).toMatchObject({ code: 8, message: expect.stringContaining('the limit is 64000000') });
+    expect(error).toMatchObject({ code: 8, message: expect.stringContaining('the limit of 64000000') });
   });
 });
 
@@ -106,25 +106,19 @@ describe('writes', () => {
     expect(warnings).toEqual(['writes', 'writes']);
   });
 
-  test.for([
-    [2, [base64('a'), key], undefined],
-    [3, undefined, ERRORS.timeout],
-  ] as const)(
-    'a transaction that scans is answered in its turn, after a compaction at %i',
-    ([revision, keys, error]) => {
-      const { put, apply, start, settle } = steppedApi();
-      put('a');
-      const scan = { request_range: { key: base64('a'), range_end: base64('z') } };
-      const call = start('txn', { success: [{ request_put: { key } }, scan] });
-      call.stopReading();
-      settle();
-      apply({ do: 'delete', key: 'a' });
+  test('a transaction that scans is answered from its own revision, also if that is compacted between two slices', () => {
+    const { put, apply, run, betweenSlices } = steppedApi();
+    put('a');
+    betweenSlices.push(() => {
+      apply({ do: 'delete', key: 'a', end: 'z' });
       put('b');
-      apply({ do: 'compact', revision });
-      const found = call.read()[0]?.responses[1].response_range.kvs.map((kv: Json) => kv.key);
-      expect([found, call.error]).toEqual([keys, error]);
-    },
-  );
+      apply({ do: 'compact', revision: 5 });
+    });
+    const scan = { request_range: { key: base64('a'), range_end: base64('z') } };
+    const call = run('txn', { success: [scan, { request_put: { key } }, scan] });
+    expect(betweenSlices).toEqual([]);
+    expect(call.responses[0].responses[2].response_range.kvs.map((kv: Json) => kv.key)).toEqual([base64('a'), key]);
+  });
 
   test('a large response that waits for its client shows the state at its own revision', () => {
     const { put, start, settle, apply } = steppedApi();
@@ -190,6 +184,36 @@ describe('watches', () => {
       [2, 2],
       [3, 3],
       [4, 4],
+    ]);
+  });
+
+  test('a watch that resumes at a revision in memory needs no read of the log, and the others share one', () => {
+    const { put, start, syncs, settle } = steppedApi();
+    put('k');
+    const from = (start_revision: number) => start('watch', { create_request: { key, start_revision } });
+    expect(from(2).read()).toMatchObject([{ created: true }, { events: [{ kv: { mod_revision: '2' } }] }]);
+    expect(from(3).read()).toMatchObject([{ created: true }]);
+    expect(syncs).toEqual([]);
+    const others = [from(0), from(4), from(0)];
+    expect([syncs.length, others.flatMap((call) => call.read())]).toEqual([1, []]);
+    settle();
+    expect(others.map((call) => call.read().length)).toEqual([1, 1, 1]);
+  });
+
+  test('a change between two slices of a large revision follows it, and is not covered by its header', () => {
+    const { put, apply, run, betweenSlices } = steppedApi();
+    for (let n = 0; n < 1_500; n++) put(`k${n}`);
+    const call = run('watch', { create_request: { key, range_end: base64('l'), prev_kv: true } });
+    call.read();
+    betweenSlices.push(() => {
+      put('k');
+      apply({ do: 'compact', revision: 1_503 });
+    });
+    apply({ do: 'delete', key: 'k', end: 'l' });
+    const sent = call.read().map(({ header, events }) => [header.revision, events.length, events.at(-1).prev_kv?.key]);
+    expect(sent).toEqual([
+      ['1502', 1_500, base64('k999')],
+      ['1503', 1, undefined],
     ]);
   });
 
@@ -314,6 +338,15 @@ describe('locks and elections', () => {
     waiter.read();
     settle();
     expect(waiter.responses).toMatchObject([{ key: base64('n/2') }]);
+  });
+
+  test('a waiter gets the lock if the holder leaves while it looks at the queue', () => {
+    const { apply, put, run, betweenSlices } = steppedApi();
+    apply({ do: 'grant', id: '1', ttl: 60 });
+    for (let n = 0; n < 1_500; n++) put(`lock/x${n}`);
+    betweenSlices.push(() => apply({ do: 'delete', key: 'lock/x', end: 'lock/y' }));
+    expect(run('lock', { name: base64('lock'), lease: 1 }).responses).toMatchObject([{ key: base64('lock/1') }]);
+    expect(betweenSlices).toEqual([]);
   });
 
   test('a lock is not granted if its lease has ended before its first turn', () => {

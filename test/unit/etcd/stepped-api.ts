@@ -6,10 +6,11 @@ import { etcd } from '../../../lib/etcd/machine/machine.js';
 import type { Command, Result } from '../../../lib/etcd/machine/types.js';
 import { EtcdApi } from '../../../lib/etcd/server/api.js';
 import type { EtcdCell } from '../../../lib/etcd/server/context.js';
-import type { Duplex, DuplexCall, Receiver, Services, Unary, UnaryCall } from '../../../lib/etcd/wire/calls.js';
+import type { Duplex, DuplexCall, Receiver, Services, Unary, UnaryCall, Work } from '../../../lib/etcd/wire/calls.js';
 import type { Status } from '../../../lib/etcd/wire/errors.js';
 import { METHODS, type Method } from '../../../lib/etcd/wire/methods.js';
 import { base64, type Json } from '../../support/etcd/client.js';
+import { withArrays } from '../../support/etcd/lazy.js';
 import { manualClock } from '../../support/manual-clock.js';
 
 export const PROGRESS_MS = 1_000;
@@ -23,18 +24,23 @@ class RecordedCall implements UnaryCall<object>, DuplexCall<object> {
   isPaused = false;
   receiver: Receiver<unknown> | undefined;
   #isReading = true;
+  #work: Work | undefined;
   readonly #steps: (() => void)[] = [];
   readonly #onCancel: (() => void)[] = [];
 
   constructor(
     private readonly method: Method,
     readonly requiresLeader: boolean,
+    /** Runs after each slice. */
+    private readonly between: () => void,
   ) {}
 
   send(response: object): void {
     const schema = this.method.response;
     if (this.isOpen)
-      this.responses.push(toJson(schema, create(schema, response as Json), { useProtoFieldName: true }) as Json);
+      this.responses.push(
+        toJson(schema, create(schema, withArrays<object>(response) as Json), { useProtoFieldName: true }) as Json,
+      );
   }
 
   respond(response: object): void {
@@ -56,8 +62,15 @@ class RecordedCall implements UnaryCall<object>, DuplexCall<object> {
   }
 
   whenWritable(step: () => void): void {
-    if (this.#isReading) step();
+    if (this.#isReading && this.#work === undefined) step();
     else this.#steps.push(step);
+  }
+
+  inSlices(work: Work): void {
+    this.#work = work;
+    while (this.isOpen && !work.next().done) this.between();
+    this.#work = undefined;
+    if (this.#isReading) for (const step of this.#steps.splice(0)) step();
   }
 
   pause(): void {
@@ -95,6 +108,8 @@ export function steppedApi() {
   const writes: { command: Command; callback: OutcomeCallback<Result> }[] = [];
   const syncs: (() => void)[] = [];
   const warnings: string[] = [];
+  /** What happens after each of the next slices. */
+  const betweenSlices: (() => void)[] = [];
   const cell = {
     state: etcd.create(),
     index: 1,
@@ -128,7 +143,7 @@ export function steppedApi() {
   };
   const start = (name: keyof Services, request: Json = {}, { requiresLeader = false, bytes = 10 } = {}) => {
     const method = METHODS[name];
-    const call = new RecordedCall(method, requiresLeader);
+    const call = new RecordedCall(method, requiresLeader, () => betweenSlices.shift()?.());
     if (method.kind === 'duplex') {
       call.receiver = (api.services[name] as Duplex<unknown, object>)(call);
       call.request(request);
@@ -147,5 +162,5 @@ export function steppedApi() {
     api.hangUp();
   };
   const metric = (name: string) => api.metrics().find((sample) => sample.name === name)?.value;
-  return { api, cell, writes, syncs, warnings, pass, apply, settle, start, run, put, hangUp, metric };
+  return { api, cell, writes, syncs, warnings, betweenSlices, pass, apply, settle, start, run, put, hangUp, metric };
 }

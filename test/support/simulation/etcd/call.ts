@@ -1,8 +1,11 @@
 /** A call of any kind, as a transport would hand it to the services. */
 import type { Clock } from '../../../../lib/base/clock.js';
-import type { Connection, DuplexCall, UnaryCall } from '../../../../lib/etcd/wire/calls.js';
+import type { Connection, DuplexCall, UnaryCall, Work } from '../../../../lib/etcd/wire/calls.js';
 import type { Status } from '../../../../lib/etcd/wire/errors.js';
-import type { Init } from '../../../../lib/etcd/wire/messages.js';
+import type { Init, Lazy } from '../../../../lib/etcd/wire/messages.js';
+import { withArrays } from '../../etcd/lazy.js';
+
+const SLICE_MS = 2;
 
 /** It runs at the moment at which the gateway sends. */
 export interface CallListener<Response> {
@@ -26,10 +29,22 @@ export class SimulatedCall<Response> implements UnaryCall<Response>, DuplexCall<
   /** The client does not read for this long. */
   stall(ms: number): void {
     this.#stalls += 1;
-    this.clock.after(ms, () => {
-      this.#stalls -= 1;
-      while (this.isOpen && this.#stalls === 0 && this.#steps.length > 0) this.#steps.shift()!();
-    });
+    this.clock.after(ms, () => this.#goOn());
+  }
+
+  #goOn(): void {
+    this.#stalls -= 1;
+    while (this.isOpen && this.#stalls === 0 && this.#steps.length > 0) this.#steps.shift()!();
+  }
+
+  /** Time passes between the slices, so the state can change. */
+  inSlices(work: Work): void {
+    const next = () => {
+      if (this.isOpen && !work.next().done) this.clock.after(SLICE_MS, next);
+      else this.#goOn();
+    };
+    this.#stalls += 1;
+    next();
   }
 
   /** Ends the call from the transport's side. */
@@ -44,11 +59,11 @@ export class SimulatedCall<Response> implements UnaryCall<Response>, DuplexCall<
     else if (this.isOpen) step();
   }
 
-  send(response: Init<Response>): void {
-    if (this.isOpen) this.listener.message(response);
+  send(response: Lazy<Response>): void {
+    if (this.isOpen) this.listener.message(withArrays<Response>(response));
   }
 
-  respond(response: Init<Response>): void {
+  respond(response: Lazy<Response>): void {
     this.send(response);
     this.end();
   }

@@ -8,6 +8,7 @@ import {
   txnResponse,
 } from '../../../../lib/etcd/server/responses.js';
 import type * as m from '../../../../lib/etcd/wire/messages.js';
+import { withArrays } from '../../etcd/lazy.js';
 
 export const keysOf = ({ key, end = '' }: KeyRange) => ({
   key: Buffer.from(key, 'latin1'),
@@ -78,12 +79,12 @@ export function messageOf(response: Response | Refused): object {
   const header = { revision: BigInt(response.revision) };
   switch (response.do) {
     case 'range':
-      return rangeResponse(response, header);
+      return withArrays<object>(rangeResponse(response, header));
     case 'put':
       return putResponse(response, header);
     case 'delete':
-      return deleteResponse(response, header);
+      return withArrays<object>(deleteResponse(response, header));
     case 'txn':
-      return txnResponse(response, header);
+      return withArrays<object>(txnResponse(response, header));
   }
 }

@@ -96,7 +96,9 @@ export class WatchClient {
       for (const one of this.watches.values()) if (one.isCreated) this.#checkProgress(one, revision);
     } else if (watch === undefined) return;
     else if (created) {
-      if (revision < watch.revisionAtStart) checker.violated(`E1: a watch was created at the old revision ${revision}`);
+      // A watch with a start needs only the revisions before it. The history has the others.
+      const needed = watch.start > 0 ? Math.min(watch.revisionAtStart, watch.start - 1) : watch.revisionAtStart;
+      if (revision < needed) checker.violated(`E1: a watch was created at the old revision ${revision}`);
       Object.assign(watch, { isCreated: true, next: watch.next || revision + 1 });
     } else if (canceled) {
       const compacted = Number(compactRevision);
