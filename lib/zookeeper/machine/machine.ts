@@ -31,7 +31,7 @@ export const zookeeper: ZooKeeperMachine<Tree> = {
   },
   endSession: (tree, meta) =>
     forDigest(
-      tree.ephemeralsOf(meta.session).flatMap((path) => drop(tree, path, meta.index)),
+      [...tree.ephemeralsOf(meta.session)].sort().flatMap((path) => drop(tree, path, meta.index)),
       meta,
     ),
   skip,

@@ -4,8 +4,7 @@ import { statOf, type Tree } from './tree.js';
 import { type Identity, PERMISSION, type Query, type QueryResult, type Reap, type Refused } from './types.js';
 
 export function read(tree: Tree, query: Query, as: readonly Identity[]): QueryResult | Refused {
-  if (query.get === 'ephemerals')
-    return { names: tree.ephemeralsOf(query.session).filter((path) => path.startsWith(query.prefix)) };
+  if (query.get === 'ephemerals') return { names: tree.ephemeralsOf(query.session) };
   const { get, path } = query;
   if (get === 'stat' && path.includes('\0')) return { error: 'BADARGUMENTS' };
   const node = tree.at(path);
@@ -19,12 +18,7 @@ export function read(tree: Tree, query: Query, as: readonly Identity[]): QueryRe
     case 'data':
       return { stat, data: node.data };
     case 'children':
-      return {
-        stat,
-        get names() {
-          return [...(node.children ?? [])].sort();
-        },
-      };
+      return { stat, names: node.children ?? new Set() };
     case 'acl':
       return { stat, acl: allows(node.acl, PERMISSION.admin, as) ? node.acl : withoutHashes(node.acl) };
     case 'count':
@@ -36,13 +30,10 @@ export function read(tree: Tree, query: Query, as: readonly Identity[]): QueryRe
  * Finds the childless nodes to delete: containers that once had children, and TTL nodes that were not modified within
  * their TTL.
  */
-export function reapable(tree: Tree, now: number, max: number): Reap[] {
-  const found: Reap[] = [];
+export function* reapable(tree: Tree, now: number): Generator<Reap | undefined> {
   for (const path of tree.expirable) {
-    if (found.length >= max) break;
     const { kind, children, created, ttlMs, mtime, mzxid, pzxid } = tree.at(path)!;
     const isExpired = kind === 'container' ? created !== 0 : now - mtime > ttlMs!;
-    if (isExpired && !children?.size) found.push({ do: 'reap', path, mzxid, pzxid });
+    yield isExpired && !children?.size ? { do: 'reap', path, mzxid, pzxid } : undefined;
   }
-  return found;
 }

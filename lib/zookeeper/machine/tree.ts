@@ -94,9 +94,9 @@ export class Tree {
     return this.#nodes.entries();
   }
 
-  /** The paths of the ephemeral nodes of a session, sorted. */
-  ephemeralsOf(session: number): string[] {
-    return [...(this.#ephemerals.get(session) ?? [])].sort();
+  /** The paths of the ephemeral nodes of a session. */
+  ephemeralsOf(session: number): ReadonlySet<string> {
+    return this.#ephemerals.get(session) ?? new Set();
   }
 
   countOwnedBy(session: number): number {

@@ -188,8 +188,8 @@ export interface TreeEvent {
 /** A read of the local replica, which bypasses the log. */
 export type Query =
   | { readonly get: 'data' | 'stat' | 'acl' | 'children' | 'count'; readonly path: string }
-  /** The paths of a session's ephemeral nodes that start with a prefix. */
-  | { readonly get: 'ephemerals'; readonly session: number; readonly prefix: string };
+  /** The paths of a session's ephemeral nodes. */
+  | { readonly get: 'ephemerals'; readonly session: number };
 
 /** The result of a query: the requested field and the node's `stat`. */
 export interface QueryResult {
@@ -197,8 +197,8 @@ export interface QueryResult {
   readonly stat?: Stat | undefined;
   readonly data?: string | null | undefined;
   readonly acl?: readonly AclEntry[] | undefined;
-  /** Child names or paths of ephemeral nodes, sorted. Child names are computed on each access. */
-  readonly names?: readonly string[] | undefined;
+  /** Child names or paths of ephemeral nodes, in no order. The set changes with the tree. */
+  readonly names?: ReadonlySet<string> | undefined;
   /** The number of descendants. */
   readonly count?: number | undefined;
 }
@@ -206,8 +206,8 @@ export interface QueryResult {
 /** The state machine, with the queries that the server needs. */
 export interface ZooKeeperMachine<Tree = unknown> extends Machine<Tree, AnyCommand, Result, TreeEvent> {
   read(tree: Tree, query: Query, as: readonly Identity[]): QueryResult | Refused;
-  /** Returns up to `max` commands that delete expired container and TTL nodes. */
-  reapable(tree: Tree, now: number, max: number): Reap[];
+  /** Yields once for each container and TTL node: the command that deletes it, if it has expired. The tree may change meanwhile. */
+  reapable(tree: Tree, now: number): Iterable<Reap | undefined>;
   /** Whether a watcher may read the node of an event, and so is notified. A one-time watch is consumed either way. */
   maySee(event: TreeEvent, as: readonly Identity[]): boolean;
   /** For metrics. `bytes` is the size of all paths and data, and `usedBytes` is what counts against the quota. */

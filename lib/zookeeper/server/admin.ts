@@ -1,6 +1,7 @@
 /** The applicable commands of ZooKeeper's `AdminServer`, served as JSON under `/commands/`. */
 
 import type { Hono } from 'hono';
+import { eachInSlices, runInSlices, type Sliced } from '../../gateway/slices.js';
 import type { ClientPeer, ServerContext } from './context.js';
 import { conf, metrics, NOT_SERVING, VERSION } from './statistics.js';
 
@@ -9,21 +10,20 @@ interface AdminCommand {
   readonly names: readonly string[];
   /** Available even while the gateway is not serving. */
   readonly always?: boolean;
+  /** Whether the list of connections follows the answer. */
+  readonly listsConnections?: boolean;
   readonly answer: (context: ServerContext) => object;
 }
 
 const COMMANDS: readonly AdminCommand[] = [
   { names: ['configuration', 'conf', 'config'], answer: ({ settings }) => snakeCased(conf(settings)) },
-  { names: ['connections', 'cons'], answer: ({ peers }) => ({ connections: [...peers].map(connection) }) },
+  { names: ['connections', 'cons'], listsConnections: true, answer: () => ({}) },
   { names: ['environment', 'env', 'envi'], always: true, answer: () => ({ 'zookeeper.version': VERSION }) },
   { names: ['is_read_only', 'isro'], answer: () => ({ read_only: false }) },
   { names: ['monitor', 'mntr'], answer: metrics },
   { names: ['ruok'], always: true, answer: () => ({}) },
   { names: ['server_stats', 'srvr'], answer: serverStats },
-  {
-    names: ['stats', 'stat'],
-    answer: (context) => ({ ...serverStats(context), connections: [...context.peers].map(connection) }),
-  },
+  { names: ['stats', 'stat'], listsConnections: true, answer: serverStats },
   {
     names: ['watch_summary', 'wchs'],
     answer({ watches }) {
@@ -35,13 +35,22 @@ const COMMANDS: readonly AdminCommand[] = [
 
 export function addCommandRoutes(app: Hono, context: ServerContext): void {
   app.get('/commands', (c) => c.json({ commands: COMMANDS.map(({ names }) => names[0]) }));
-  app.get('/commands/:name', (c) => {
+  app.get('/commands/:name', async (c) => {
     const found = COMMANDS.find(({ names }) => names.includes(c.req.param('name')));
     if (found === undefined) return c.json({ error: 'There is no such command; /commands lists them.' }, 404);
     const command = found.names[0];
     if (!found.always && !context.cell.isServing) return c.json({ command, error: NOT_SERVING }, 503);
-    return c.json({ ...found.answer(context), command, error: null });
+    const answer = { ...found.answer(context), command, error: null };
+    if (!found.listsConnections) return c.json(answer);
+    const text = await runInSlices(context.scheduler, withConnections(answer, [...context.peers]));
+    return c.body(text, 200, { 'content-type': 'application/json' });
   });
+}
+
+function* withConnections(answer: object, peers: readonly ClientPeer[]): Sliced<string> {
+  const texts: string[] = [];
+  yield* eachInSlices(peers, (peer) => texts.push(JSON.stringify(connection(peer))));
+  return `${JSON.stringify(answer).slice(0, -1)},"connections":[${texts.join(',')}]}`;
 }
 
 function serverStats(context: ServerContext): object {

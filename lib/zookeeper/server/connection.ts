@@ -6,6 +6,7 @@ import { randomBytes } from 'node:crypto';
 import type { Socket } from 'node:net';
 import type { Outcome, SessionHandle } from '../../cell/types.js';
 import { isQueueBusy, isQueueFull } from '../../gateway/limits.js';
+import { runAtOnce, runInSlices, type Sliced } from '../../gateway/slices.js';
 import type { Identity, Query, QueryResult, Stat } from '../machine/types.js';
 import { ERROR, type ErrorName, LimitError, OPERATION, RequestError } from '../wire/codes.js';
 import { JuteReader, JuteWriter, MalformedPacket } from '../wire/jute.js';
@@ -13,11 +14,11 @@ import { authenticated, plainAddress } from './authentication.js';
 import { type ClientPeer, type ServerContext, Traffic } from './context.js';
 import { answerWord } from './four-letter-words.js';
 import { type ConnectRequest, connectResponse, readConnect } from './handshake.js';
-import { PacketSocket, type Receiver } from './packet-socket.js';
-import { isLightRead, READS, type ReadClient } from './reads.js';
+import { PacketSocket, type Packets, pausing, type Receiver } from './packet-socket.js';
+import { isLightRead, isLongRead, READS, type Read, type ReadClient, SLICE_BYTES } from './reads.js';
 import { RequestOrder } from './request-order.js';
 import { reportOldCell, SaslLogin } from './sasl.js';
-import { inOrder, type Notifications } from './watches.js';
+import { inOrder, type Notifications, setWatches } from './watches.js';
 import { checkWrite } from './write-limits.js';
 import { isWrite, readWrite } from './writes.js';
 
@@ -32,8 +33,13 @@ const LIGHT_BYTES = 32 << 10;
 const HEADER_BYTES = 8;
 const operationOf = (packet: Buffer): number => (packet.length < HEADER_BYTES ? 0 : packet.readInt32BE(4));
 
+const SET_WATCHES: readonly number[] = [OPERATION.setWatches, OPERATION.setWatches2];
+
 /** Bypasses ACL checks. */
 const SUPERUSER: readonly Identity[] = [{ scheme: 'super', id: '' }];
+
+/** Writes the body of a response. */
+type Write = (reply: JuteWriter) => ReturnType<Read>;
 
 interface Header {
   readonly xid: number;
@@ -99,11 +105,20 @@ export class Connection implements ReadClient, ClientPeer, Receiver {
   isLight(packet: Buffer): boolean {
     if (packet.length > LIGHT_BYTES) return false;
     if (this.#phase === 'new') return true;
+    return this.#judge(packet, isLightRead) ?? true;
+  }
+
+  isLong(packet: Buffer): boolean {
+    return this.#phase === 'open' && this.#judge(packet, isLongRead) === true;
+  }
+
+  /** Undefined for a malformed packet. */
+  #judge(packet: Buffer, test: typeof isLightRead): boolean | undefined {
     try {
-      return isLightRead(operationOf(packet), new JuteReader(packet.subarray(HEADER_BYTES)), this);
+      return test(operationOf(packet), new JuteReader(packet.subarray(HEADER_BYTES)), this);
     } catch (error) {
       if (!(error instanceof MalformedPacket)) throw error;
-      return true;
+      return undefined;
     }
   }
 
@@ -124,8 +139,8 @@ export class Connection implements ReadClient, ClientPeer, Receiver {
     if (this.#phase === 'open') this.#socket.notify(notifications);
   }
 
-  *encode(notifications: Notifications): Generator<Buffer | undefined> {
-    for (const notification of inOrder(notifications)) {
+  *encode(notifications: Notifications): Packets {
+    for (const notification of yield* pausing(inOrder(notifications))) {
       const maySee = this.#context.machine.maySee(notification.event, this.identities);
       if (maySee) this.#countSent();
       yield maySee ? notification.packet : undefined;
@@ -142,7 +157,8 @@ export class Connection implements ReadClient, ClientPeer, Receiver {
     if (this.#phase === 'closed') return;
     this.#phase = 'closed';
     this.#order.clear();
-    this.watches.removeAll(this);
+    const removal = this.watches.removeAll(this);
+    if (!removal.next().done) runInSlices(this.#context.scheduler, removal).catch(this.#context.report);
     this.#context.leave(this);
   }
 
@@ -154,7 +170,11 @@ export class Connection implements ReadClient, ClientPeer, Receiver {
       this.#context.warn('requestSize', `Disconnected ${this.address}: ${why}.`);
       return void this.hangUp();
     }
-    this.#socket.end(answer);
+    this.#socket.continueInSlices(this.#endWith(answer));
+  }
+
+  *#endWith(answer: Sliced<string>): Sliced<void> {
+    this.#socket.end(yield* answer);
     this.closed();
   }
 
@@ -213,23 +233,39 @@ export class Connection implements ReadClient, ClientPeer, Receiver {
       if (operation === OPERATION.auth) this.#authenticate(header, packet);
       else if (operation === OPERATION.sasl) this.#logIn(header, packet);
       else if (this.#sasl.isMissing) this.#refuse(header, 'SESSIONCLOSEDREQUIRESASLAUTH');
+      else if (SET_WATCHES.includes(operation) && header.bytes > LIGHT_BYTES)
+        this.#socket.continueInSlices(this.#setWatches(header, packet));
       else if (read !== undefined) this.#read(header, (reply) => read(packet, this, reply));
       else if (isWrite(operation)) this.#write(header, packet);
       else if (operation === OPERATION.sync) this.#sync(header, packet.text());
       else if (operation === OPERATION.closeSession) this.#close(header);
       else this.#order.read(() => this.#refuse(header, 'UNIMPLEMENTED'));
     } catch (error) {
-      this.#read(header, () => {
-        throw error;
-      });
+      this.#fail(header, error);
     }
   }
 
-  #read(header: Header, write: (reply: JuteWriter) => void): void {
+  /** So large a request is accepted only when no other is in flight. */
+  *#setWatches(header: Header, packet: JuteReader): Sliced<void> {
+    try {
+      yield* setWatches(packet, this, header.operation === OPERATION.setWatches2);
+      this.#read(header, () => {});
+    } catch (error) {
+      this.#fail(header, error);
+    }
+  }
+
+  #fail(header: Header, error: unknown): void {
+    this.#read(header, () => {
+      throw error;
+    });
+  }
+
+  #read(header: Header, write: Write): void {
     this.#order.read(() => this.#respondToRead(header, write));
   }
 
-  #respondToRead(header: Header, write: (reply: JuteWriter) => void): void {
+  #respondToRead(header: Header, write: Write): void {
     const { cell } = this.#context;
     if (cell.isServing && this.#socket.isOpen) this.#respond(header, cell.index, write);
     else this.hangUp();
@@ -246,7 +282,7 @@ export class Connection implements ReadClient, ClientPeer, Receiver {
     }
     this.#order.write((done) =>
       cell.write(this.session, { ...command, as: this.identities }, (outcome) => {
-        if (outcome.ok) done(() => this.#respond(header, outcome.index, (reply) => encode(reply, outcome.value)));
+        if (outcome.ok) done(() => this.#respond(header, outcome.index, (reply) => void encode(reply, outcome.value)));
         else this.hangUp();
       }),
     );
@@ -254,7 +290,7 @@ export class Connection implements ReadClient, ClientPeer, Receiver {
 
   #sync(header: Header, path: string): void {
     this.#order.sync((done) =>
-      this.#context.cell.sync(() => done(() => this.#respondToRead(header, (reply) => reply.text(path)))),
+      this.#context.cell.sync(() => done(() => this.#respondToRead(header, (reply) => void reply.text(path)))),
     );
   }
 
@@ -291,7 +327,7 @@ export class Connection implements ReadClient, ClientPeer, Receiver {
       return void this.#end();
     }
     if (step.identities !== undefined) this.identities = [...this.identities, ...step.identities];
-    this.#respond(header, 0, (reply) => reply.bytes(step.token));
+    this.#respond(header, 0, (reply) => void reply.bytes(step.token));
   }
 
   /** Responds with an error and closes the connection. */
@@ -302,19 +338,42 @@ export class Connection implements ReadClient, ClientPeer, Receiver {
     this.#end();
   }
 
-  #respond({ xid, bytes, receivedAtMs }: Header, zxid: number, write: (reply: JuteWriter) => void): void {
-    const startReply = (error: number) => new JuteWriter().int(xid).long(zxid).int(error);
+  #respond(header: Header, zxid: number, write: Write): void {
+    const startReply = (error: number) => new JuteWriter().int(header.xid).long(zxid).int(error);
+    const refusal = (error: unknown) => startReply(ERROR[this.#codeOf(error)]);
     let reply = startReply(0);
     try {
-      write(reply);
+      const rest = write(reply);
+      const work = rest?.write(reply);
+      if (work !== undefined && rest!.size > SLICE_BYTES)
+        return void this.#sendInSlices(this.#finish(header, reply, work, refusal), rest!.size);
+      if (work !== undefined) runAtOnce(work);
     } catch (error) {
-      reply = startReply(ERROR[this.#codeOf(error)]);
+      reply = refusal(error);
     }
+    this.#send(this.#answered(header, reply));
+  }
+
+  *#finish(
+    header: Header,
+    reply: JuteWriter,
+    work: Sliced<void>,
+    refusal: (error: unknown) => JuteWriter,
+  ): Sliced<Buffer[]> {
+    try {
+      yield* work;
+    } catch (error) {
+      return this.#answered(header, refusal(error));
+    }
+    return this.#answered(header, reply);
+  }
+
+  #answered({ bytes, receivedAtMs }: Header, reply: JuteWriter): Buffer[] {
     this.#outstandingBytes -= bytes;
     const tookMs = this.#context.clock.now().mono - receivedAtMs;
     this.traffic.answered(tookMs);
     this.#context.traffic.answered(tookMs);
-    this.#send(reply.parts());
+    return reply.parts();
   }
 
   #codeOf(error: unknown): ErrorName {
@@ -330,6 +389,12 @@ export class Connection implements ReadClient, ClientPeer, Receiver {
     if (this.#phase !== 'open') return;
     this.#countSent();
     this.#socket.send(parts);
+  }
+
+  #sendInSlices(parts: Sliced<Buffer[]>, size: number): void {
+    if (this.#phase !== 'open') return;
+    this.#countSent();
+    this.#socket.sendInSlices(parts, size);
   }
 
   #countSent(): void {

@@ -8,6 +8,7 @@ import type { Scheduler } from '../../gateway/scheduler.js';
 import type { AnyCommand, Result, ZooKeeperMachine } from '../machine/types.js';
 import type { ZooKeeperSettings } from '../options.js';
 import type { EncodedCache } from './encoded-cache.js';
+import type { ReplyBudget } from './reply-budget.js';
 import type { Watches } from './watches.js';
 
 /** A connection, as the server and the monitoring commands see it. */
@@ -31,6 +32,7 @@ export interface ServerContext {
   readonly clock: Clock;
   readonly watches: Watches;
   readonly cache: EncodedCache;
+  readonly replies: ReplyBudget;
   readonly scheduler: Scheduler;
   readonly backlog: Backlog;
   readonly warn: Warn;

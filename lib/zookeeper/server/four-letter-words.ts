@@ -1,16 +1,19 @@
 /** ZooKeeper's four-letter commands, sent instead of a first packet: `echo srvr | nc 127.0.0.1 2181`. */
+import { eachInSlices, type Sliced } from '../../gateway/slices.js';
 import type { ClientPeer, ServerContext } from './context.js';
 import { conf, latencies, metrics, NOT_SERVING, outstandingOf, VERSION } from './statistics.js';
 
-const WORDS: Readonly<Record<string, (context: ServerContext) => string>> = {
+type Answer = (context: ServerContext) => string | Sliced<string>;
+
+const WORDS: Readonly<Record<string, Answer>> = {
   ruok: () => 'imok',
   envi: () => `Environment:\nzookeeper.version=${VERSION}\n`,
   isro: ({ cell }) => (cell.isServing ? 'rw' : 'null'),
   srvr: whenServing((context) => `Zookeeper version: ${VERSION}\n${summary(context)}`),
-  stat: whenServing(
-    (context) => `Zookeeper version: ${VERSION}\nClients:\n${lines([...context.peers], briefly)}\n${summary(context)}`,
-  ),
-  cons: whenServing(({ peers }) => `${lines([...peers], inFull)}\n`),
+  stat: whenServing(function* (context) {
+    return `Zookeeper version: ${VERSION}\nClients:\n${yield* clients(context, briefly)}${summary(context)}`;
+  }),
+  cons: whenServing((context) => clients(context, inFull)),
   mntr: whenServing((context) => lines(Object.entries(metrics(context)), ([name, value]) => `zk_${name}\t${value}`)),
   conf: whenServing(({ settings }) => lines(Object.entries(conf(settings)), ([name, value]) => `${name}=${value}`)),
   wchs: whenServing(({ watches }) => {
@@ -26,15 +29,25 @@ const REFUSED = ['crst', 'dirs', 'dump', 'gtmk', 'hash', 'srst', 'stmk', 'wchc',
  * Returns the response, or undefined if the bytes are not a command.
  * @param length the first four bytes of a connection, read as an integer
  */
-export function answerWord(length: number, context: ServerContext): string | undefined {
+export function answerWord(length: number, context: ServerContext): Sliced<string> | undefined {
   const bytes = Buffer.alloc(4);
   bytes.writeInt32BE(length);
   const word = bytes.toString('latin1');
-  if (REFUSED.includes(word)) return `${word} is not executed because it is not in the whitelist.\n`;
-  return Object.hasOwn(WORDS, word) ? WORDS[word]!(context) : undefined;
+  if (REFUSED.includes(word)) return sliced(`${word} is not executed because it is not in the whitelist.\n`);
+  return Object.hasOwn(WORDS, word) ? sliced(WORDS[word]!(context)) : undefined;
 }
 
-function whenServing(answer: (context: ServerContext) => string): (context: ServerContext) => string {
+function* sliced(answer: ReturnType<Answer>): Sliced<string> {
+  return typeof answer === 'string' ? answer : yield* answer;
+}
+
+function* clients({ peers }: ServerContext, line: (peer: ClientPeer) => string): Sliced<string> {
+  const all: string[] = [];
+  yield* eachInSlices([...peers], (peer) => all.push(`${line(peer)}\n`));
+  return `${all.join('')}\n`;
+}
+
+function whenServing(answer: Answer): Answer {
   return (context) => (context.cell.isServing ? answer(context) : `${NOT_SERVING}\n`);
 }
 

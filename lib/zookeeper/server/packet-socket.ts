@@ -3,6 +3,7 @@ import type { Socket } from 'node:net';
 import { BadLength, PacketSplitter } from '../../base/packet-splitter.js';
 import type { Holder } from '../../gateway/backlog.js';
 import type { Job } from '../../gateway/scheduler.js';
+import type { Sliced } from '../../gateway/slices.js';
 import type { ServerContext } from './context.js';
 import type { Notifications } from './watches.js';
 
@@ -17,22 +18,44 @@ const STEP_PACKETS = 200;
 const STEP_BYTES = 32 << 10;
 const LIGHT_PACKETS = 10;
 
+/** Yielded between two slices of work. It ends the step. */
+export const PAUSE = Symbol('pause');
+
+/** Undefined stands for a notification that the client may not see. */
+export type Packets = Generator<Buffer | undefined | typeof PAUSE, void, void>;
+
+/** A packet whose parts are still to be encoded. */
+class Pending {
+  constructor(readonly parts: Sliced<readonly Buffer[]>) {}
+}
+
+type Output = Buffer | Notifications | Pending;
+
+/** Runs `work` as a part of {@link Packets}. */
+export function* pausing<T>(work: Sliced<T>): Generator<typeof PAUSE, T, void> {
+  for (let next = work.next(); ; next = work.next()) {
+    if (next.done) return next.value;
+    yield PAUSE;
+  }
+}
+
 export interface Receiver {
   readonly address: string;
   /** Whether it accepts this packet now. Asked again after each send, and after {@link PacketSocket.wake}. */
   accepts(packet: Buffer): boolean;
   /** Whether this packet is cheap to process and has a small response. */
   isLight(packet: Buffer): boolean;
+  /** Whether its response may need {@link PacketSocket.sendInSlices}. */
+  isLong(packet: Buffer): boolean;
   onPacket(packet: Buffer): void;
   /** Called for an invalid length prefix. */
   onBadLength(length: number): void;
-  /** Yields the packet of each notification, or undefined if the client may not see it. */
-  encode(notifications: Notifications): Iterable<Buffer | undefined>;
+  encode(notifications: Notifications): Packets;
   /** Called when either side has closed the socket. */
   closed(): void;
 }
 
-type SocketContext = Pick<ServerContext, 'clock' | 'settings' | 'backlog' | 'scheduler' | 'warn'>;
+type SocketContext = Pick<ServerContext, 'clock' | 'settings' | 'backlog' | 'replies' | 'scheduler' | 'warn'>;
 
 export class PacketSocket implements Job, Holder {
   readonly #socket: Socket;
@@ -46,12 +69,16 @@ export class PacketSocket implements Job, Holder {
   /** The first packet that is not processed yet. */
   #next: Buffer | BadLength | undefined;
   /** Notifications that are not encoded yet, and the responses behind them. */
-  #outbox: (Buffer | Notifications)[] = [];
+  #outbox: Output[] = [];
   #outboxBytes = 0;
   /** The notifications since the outbox was last empty. */
   #outboxPackets = 0;
   /** The part of the outbox that is being written. */
-  #sending: Iterator<Buffer | undefined> | undefined;
+  #sending: Packets | undefined;
+  /** The number of packets in the outbox that are still to be encoded. No request is processed meanwhile. */
+  #pending = 0;
+  /** The rest of the current request. */
+  #work: Sliced<void> | undefined;
   #isCorked = false;
   #isEnding = false;
   #hasClientEnded = false;
@@ -93,21 +120,23 @@ export class PacketSocket implements Job, Holder {
   }
 
   get isReady(): boolean {
-    return this.isOpen && !this.#isFull && (this.#hasOutput || this.#mayProcess);
+    return this.isOpen && !this.#isFull && (this.#hasOutput || this.#work !== undefined || this.#mayProcess);
   }
 
   get isLight(): boolean {
-    return this.#outboxPackets <= LIGHT_PACKETS && this.#isNextLight;
+    return !this.#isWorking && this.#outboxPackets <= LIGHT_PACKETS && this.#isNextLight;
   }
 
   /** Whether a request waits for the gateway, and not for the client to read its responses. */
   get isHeldBack(): boolean {
-    return this.#next !== undefined && !this.#isFull;
+    return (this.#next !== undefined || this.#isWorking) && !this.#isFull;
   }
 
   step(): void {
     if (this.#hasOutput) this.#writeOutbox();
-    if (this.#mayProcess) {
+    if (this.#work !== undefined) {
+      if (this.#work.next().done) this.#work = undefined;
+    } else if (this.#mayProcess) {
       const next = this.#next!;
       this.#next = this.#split();
       if (next instanceof BadLength) this.#receiver.onBadLength(next.length);
@@ -134,6 +163,23 @@ export class PacketSocket implements Job, Holder {
       else this.#socket.write(part);
     }
     this.#account();
+  }
+
+  /**
+   * Sends one packet before any later one. It is encoded when this connection has its turn.
+   * @param size about how much memory that takes
+   */
+  sendInSlices(parts: Sliced<readonly Buffer[]>, size: number): void {
+    if (!this.#admit(1)) return;
+    this.#pending += 1;
+    this.#context.replies.take(this, size);
+    this.#enqueue(new Pending(parts));
+    this.#account();
+  }
+
+  /** Goes on with the current request in later steps, and only then takes the next. */
+  continueInSlices(work: Sliced<void>): void {
+    this.#work = work;
   }
 
   /** Sends watch events before any later packet. They are encoded when this connection has its turn. */
@@ -166,6 +212,7 @@ export class PacketSocket implements Job, Holder {
     this.#outbox = [];
     this.#sending = undefined;
     this.#socket.destroy();
+    this.#context.replies.release(this);
     this.#account();
   }
 
@@ -177,6 +224,10 @@ export class PacketSocket implements Job, Holder {
     return this.#sending !== undefined || this.#outbox.length > 0;
   }
 
+  get #isWorking(): boolean {
+    return this.#pending > 0 || this.#work !== undefined;
+  }
+
   get #isNextLight(): boolean {
     const next = this.#next;
     return next === undefined || (!(next instanceof BadLength) && this.#receiver.isLight(next));
@@ -184,8 +235,12 @@ export class PacketSocket implements Job, Holder {
 
   get #mayProcess(): boolean {
     const next = this.#next;
-    if (next === undefined || !(next instanceof BadLength || this.#receiver.accepts(next))) return false;
-    return (!this.#hasOutput && this.#context.backlog.hasRoomFor(this)) || this.#isNextLight;
+    if (next === undefined || this.#isWorking) return false;
+    if (!(next instanceof BadLength || this.#receiver.accepts(next))) return false;
+    if (this.#isNextLight) return true;
+    const { backlog, replies } = this.#context;
+    if (this.#hasOutput || !backlog.hasRoomFor(this)) return false;
+    return next instanceof BadLength || !this.#receiver.isLong(next) || replies.hasRoomFor(this);
   }
 
   /** Prepares for output, unless the client is too far behind. Packets sent in the same tick are flushed together. */
@@ -210,7 +265,7 @@ export class PacketSocket implements Job, Holder {
     return true;
   }
 
-  #enqueue(output: Buffer | Notifications): void {
+  #enqueue(output: Output): void {
     this.#outbox.push(output);
     this.#outboxBytes += heldBy(output);
   }
@@ -221,6 +276,7 @@ export class PacketSocket implements Job, Holder {
       this.#sending ??= this.#packetsOf(this.#outbox.splice(0));
       const { done, value } = this.#sending.next();
       if (done) this.#sending = undefined;
+      else if (value === PAUSE) break;
       else if (value !== undefined) {
         packets.push(value);
         bytes += value.length;
@@ -230,19 +286,29 @@ export class PacketSocket implements Job, Holder {
     if (packets.length > 0) this.#socket.write(packets.length === 1 ? packets[0]! : Buffer.concat(packets));
   }
 
-  *#packetsOf(outbox: readonly (Buffer | Notifications)[]): Generator<Buffer | undefined> {
+  *#packetsOf(outbox: readonly Output[]): Packets {
     for (const output of outbox) {
       this.#outboxBytes -= heldBy(output);
       if (Buffer.isBuffer(output)) yield output;
+      else if (output instanceof Pending) yield* this.#encode(output);
       else yield* this.#receiver.encode(output);
     }
+  }
+
+  *#encode({ parts }: Pending): Packets {
+    yield PAUSE; // so that the earlier packets are written
+    const encoded = yield* pausing(parts);
+    this.#socket.cork();
+    for (const part of encoded) this.#socket.write(part);
+    this.#socket.uncork();
+    if (--this.#pending === 0) this.#context.replies.release(this);
   }
 
   /** Keeps the socket paused while a packet waits, and ends it once nothing is left to do. */
   #settle(): void {
     const socket = this.#socket;
     if (this.#next !== undefined) socket.pause();
-    else if (this.#hasClientEnded && !this.#isEnding) this.end();
+    else if (this.#hasClientEnded && !this.#isEnding && this.#work === undefined) this.end();
     else if (socket.isPaused()) socket.resume();
     if (this.#isEnding && !this.#hasOutput && !socket.writableEnded) socket.end();
     this.#account();
@@ -278,7 +344,8 @@ export class PacketSocket implements Job, Holder {
   #dropInput(): void {
     this.#inbox = [];
     this.#next = undefined;
+    this.#work = undefined;
   }
 }
 
-const heldBy = (output: Buffer | Notifications): number => ENTRY_BYTES + (Buffer.isBuffer(output) ? output.length : 0);
+const heldBy = (output: Output): number => ENTRY_BYTES + (Buffer.isBuffer(output) ? output.length : 0);

@@ -7,12 +7,14 @@ import { Backlog } from '../../gateway/backlog.js';
 import { listenPlain, listenTls, type PortListener } from '../../gateway/listeners.js';
 import type { Host, ProtocolServer, Sample, ServerLoad, Warn } from '../../gateway/protocol.js';
 import { Scheduler } from '../../gateway/scheduler.js';
+import { runInSlices, SLICE_ITEMS, type Sliced } from '../../gateway/slices.js';
 import type { AnyCommand, Result, TreeEvent, ZooKeeperMachine } from '../machine/types.js';
 import type { ZooKeeperSettings } from '../options.js';
 import { addCommandRoutes } from './admin.js';
 import { Connection } from './connection.js';
 import { type ClientPeer, type ServerContext, Traffic } from './context.js';
 import { EncodedCache } from './encoded-cache.js';
+import { ReplyBudget } from './reply-budget.js';
 import { reportOldCell } from './sasl.js';
 import { outstandingOf, samples } from './statistics.js';
 import { Watches } from './watches.js';
@@ -25,6 +27,7 @@ export class ZooKeeperServer implements ServerContext, ProtocolServer<TreeEvent>
   readonly report: (error: unknown) => void;
   readonly watches: Watches;
   readonly cache = new EncodedCache();
+  readonly replies = new ReplyBudget();
   readonly scheduler: Scheduler;
   readonly backlog: Backlog;
   readonly warn: Warn;
@@ -56,7 +59,7 @@ export class ZooKeeperServer implements ServerContext, ProtocolServer<TreeEvent>
     const accept = (socket: Socket) => this.#accept(socket);
     reportOldCell(this);
     this.#stopTimers = [
-      every(this.clock, containerCheckMs, () => this.#reap()),
+      every(this.clock, containerCheckMs, () => void runInSlices(this.scheduler, this.#reap()).catch(this.report)),
       every(this.clock, minSessionTimeoutMs / 4, () => this.#keepHeldSessions()),
     ];
     if (port !== undefined) this.#plain = await listenPlain(this.#bindAddress, port, accept);
@@ -120,9 +123,18 @@ export class ZooKeeperServer implements ServerContext, ProtocolServer<TreeEvent>
   }
 
   /** Deletes expired container and TTL nodes. Every gateway does so; the command is conditional, so duplicates have no effect. */
-  #reap(): void {
+  *#reap(): Sliced<void> {
     const { cell, machine, clock } = this;
+    let [visited, reaped] = [0, 0];
     if (!cell.isServing) return;
-    for (const reap of machine.reapable(cell.state, clock.now().wall, MAX_REAPED)) cell.write(0, reap, () => {});
+    for (const reap of machine.reapable(cell.state, clock.now().wall)) {
+      if (reap !== undefined) {
+        cell.write(0, reap, () => {});
+        if (++reaped === MAX_REAPED) return;
+      }
+      if (++visited % SLICE_ITEMS > 0) continue;
+      yield;
+      if (!cell.isServing) return;
+    }
   }
 }

@@ -1,4 +1,5 @@
 /** The watches of this gateway's clients. They are not replicated: a client that reconnects sets them again. */
+import { eachInSlices, SLICE_ITEMS, type Sliced, sortInSlices } from '../../gateway/slices.js';
 import { PathSet } from '../machine/path-set.js';
 import type { Stat, TreeEvent } from '../machine/types.js';
 import { LimitError, RequestError } from '../wire/codes.js';
@@ -56,11 +57,11 @@ export class Notification {
 export type Notifications = readonly (readonly Notification[])[];
 
 /** Merges the lists. A client hears of an event once, however many of its watches it fires. */
-export function inOrder(lists: Notifications): readonly Notification[] {
+export function* inOrder(lists: Notifications): Sliced<readonly Notification[]> {
   if (lists.length === 1) return lists[0]!;
   const all = new Set<Notification>();
-  for (const list of lists) for (const one of list) all.add(one);
-  return [...all].sort((a, b) => a.position - b.position);
+  for (const list of lists) for (const one of list) if (all.add(one).size % SLICE_ITEMS === 0) yield;
+  return yield* sortInSlices([...all], (a, b) => a.position - b.position);
 }
 
 export interface WatchingClient {
@@ -123,9 +124,9 @@ export class Watches {
     return this.#listsOf(kind).filter(({ list, mode }) => list.remove(path, watcher, mode)).length > 0;
   }
 
-  removeAll(watcher: WatchingClient): void {
-    this.#data.removeAll(watcher);
-    this.#children.removeAll(watcher);
+  *removeAll(watcher: WatchingClient): Sliced<void> {
+    yield* this.#data.removeAll(watcher);
+    yield* this.#children.removeAll(watcher);
   }
 
   /** Notifies the watchers of one command's changes. */
@@ -175,9 +176,9 @@ interface Client extends WatchingClient {
 
 /**
  * Restores the watches of a client that has reconnected. A watch fires at once if its node changed after the client's
- * last zxid.
+ * last zxid, so each path can be checked at its own time.
  */
-export function setWatches(packet: JuteReader, client: Client, withPersistent: boolean): void {
+export function* setWatches(packet: JuteReader, client: Client, withPersistent: boolean): Sliced<void> {
   const { watches } = client;
   const known = packet.long();
   const paths = () => packet.list(() => packet.text());
@@ -185,24 +186,24 @@ export function setWatches(packet: JuteReader, client: Client, withPersistent: b
   const [persistent, recursive] = withPersistent ? [paths(), paths()] : [[], []];
   const fire = (type: TreeEvent['type'], path: string) => client.notify([[new Notification({ type, path }, -1)]]);
 
-  for (const path of nodes) {
+  yield* eachInSlices(nodes, (path) => {
     const stat = client.statOf(path);
     if (stat === undefined) fire('deleted', path);
     else if (stat.mzxid > known) fire('changed', path);
     else watches.watchData(path, client);
-  }
-  for (const path of absent) {
+  });
+  yield* eachInSlices(absent, (path) => {
     if (client.statOf(path) !== undefined) fire('created', path);
     else watches.watchData(path, client);
-  }
-  for (const path of parents) {
+  });
+  yield* eachInSlices(parents, (path) => {
     const stat = client.statOf(path);
     if (stat === undefined) fire('deleted', path);
     else if (stat.pzxid > known) fire('children', path);
     else watches.watchChildren(path, client);
-  }
-  for (const path of persistent) watches.add(path, client, 0);
-  for (const path of recursive) watches.add(path, client, 1);
+  });
+  yield* eachInSlices(persistent, (path) => watches.add(path, client, 0));
+  yield* eachInSlices(recursive, (path) => watches.add(path, client, 1));
 }
 
 const weightOf = (path: string): number => 1 + Math.floor(path.length / PATH_LENGTH_PER_WATCH);
@@ -275,8 +276,8 @@ class WatchList {
     return true;
   }
 
-  removeAll(watcher: WatchingClient): void {
-    for (const path of [...(this.#paths.get(watcher) ?? [])]) this.remove(path, watcher);
+  removeAll(watcher: WatchingClient): Sliced<void> {
+    return eachInSlices(this.#paths.get(watcher) ?? [], (path) => this.remove(path, watcher));
   }
 
   countOf(watcher: WatchingClient): number {

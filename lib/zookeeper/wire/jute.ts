@@ -144,18 +144,6 @@ export class JuteWriter {
     return this;
   }
 
-  /** Discards the output of `write` if it throws. */
-  attempt(write: () => void): void {
-    const [end, shared] = [this.#end, this.#shared.length];
-    try {
-      write();
-    } catch (error) {
-      this.#end = end;
-      this.#shared.length = shared;
-      throw error;
-    }
-  }
-
   /** Returns the packet with its length prefix. */
   packet(): Buffer {
     const parts = this.parts();
