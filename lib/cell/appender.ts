@@ -5,13 +5,15 @@
  */
 
 import { type Instant, sleep } from '../base/clock.js';
+import type { TenureError } from '../base/errors.js';
 import { Latch, type ReadonlyLatch } from '../base/latch.js';
 import { backoffMs } from '../base/retry.js';
+import { isThrottled } from '../dynamo/failure.js';
 import { remainingLeaseMs } from '../lease/timing.js';
-import type { Slot } from '../log/store.js';
-import { type Batch, type Entry, isHeartbeat, type SlotBody } from './batch.js';
+import { type Slot, writeUnitsOf } from '../log/store.js';
+import { type Batch, type Entry, isHeartbeat, type SlotBody, storedBytesOf } from './batch.js';
 import type { CellContext } from './context.js';
-import { Pacer } from './pacing.js';
+import type { Pacer } from './pacing.js';
 import { HEARTBEAT_WAIT } from './peers/followers.js';
 import type { Peers } from './peers/peers.js';
 import { OutOfSync, type Replica, reportRecoverable } from './replica.js';
@@ -19,10 +21,12 @@ import type { AppliedEntry } from './replicated-state.js';
 import type { Snapshotter } from './snapshot/snapshotter.js';
 import { Turns } from './turns.js';
 import type { OutcomeCallback, WriteOptions } from './types.js';
-import { type EntryCallback, PRIORITY, WriteQueue } from './write-queue.js';
+import { type EntryCallback, WriteQueue } from './write-queue.js';
 
 /** How long a forwarded batch may take, as a share of the lease, in addition to the writer's own latency, and at most. */
 const [FORWARD_TIMEOUT, MAX_FORWARD_TIMEOUT] = [1 / 12, 1 / 4];
+/** A throttled write costs nothing, so it is sent again after this share of the lease at the latest. */
+const THROTTLED_RETRY = 1 / 24;
 /** After finding slots that it did not know of, a gateway reads before it writes for this many leases. */
 const READ_FIRST_LEASES = 3;
 
@@ -55,7 +59,6 @@ export class Appender<State, Command, Result, Event> {
   #behindAt = Number.NEGATIVE_INFINITY;
   /** The number of entries that the last write acknowledged, and until when the next one waits for as many. */
   #expected = { entries: 0, until: 0 };
-  readonly #pacer: Pacer;
   readonly #turns: Turns;
 
   constructor(
@@ -63,10 +66,10 @@ export class Appender<State, Command, Result, Event> {
     private readonly replica: Replica<State, Command, Result, Event>,
     private readonly snapshotter: Snapshotter<State, Command, Result, Event>,
     private readonly peers: Peers<State, Command, Result, Event>,
+    private readonly pacer: Pacer,
   ) {
     this.#nonce = context.chance.attempt();
     this.#queue = new WriteQueue(this.context.log.slotBytes);
-    this.#pacer = new Pacer(context.clock, context.log);
     this.#turns = new Turns(context.timings.leaseMs);
   }
 
@@ -131,8 +134,12 @@ export class Appender<State, Command, Result, Event> {
 
   /** Called after every applied slot. */
   onSlot(slot: Slot, body: SlotBody<Command>): void {
-    const { forwarded = [] } = body;
-    this.#pacer.charge(slot.bytes ?? forwarded.reduce((sum, { bytes }) => sum + bytes, body.bytes));
+    // A gateway without a lease may be far behind, and old slots say nothing about the table's load.
+    if (this.hasLease) {
+      this.pacer.charge(writeUnitsOf(storedBytesOf(slot, body)));
+      for (const { gateway, usage } of [body, ...(body.forwarded ?? [])])
+        if (usage !== undefined && gateway !== this.gateway) this.pacer.onUsage(usage);
+    }
     if (body.gateway !== this.gateway) this.#turns.onRivalSlot(slot.slot, body);
     this.#dropAccepted();
     if (this.#sealed === undefined || this.#forwarded !== undefined) this.wake();
@@ -152,12 +159,22 @@ export class Appender<State, Command, Result, Event> {
         await this.#write(stop);
         failures = 0;
       } catch (error) {
-        reportRecoverable(this.context, error);
-        this.peers.followers?.onFailure();
         failures += 1;
-        await sleep(clock, backoffMs(failures, timings.leaseMs / 3, chance.unit()), stop);
+        if (isThrottled(error)) this.#onThrottled(error, failures);
+        else {
+          reportRecoverable(this.context, error);
+          this.peers.followers?.onFailure();
+        }
+        const maxDelayMs = timings.leaseMs * (isThrottled(error) ? THROTTLED_RETRY : 1 / 3);
+        await sleep(clock, backoffMs(failures, maxDelayMs, chance.unit()), stop);
       }
     }
+  }
+
+  /** Followers keep forwarding, because the table would throttle them too. */
+  #onThrottled(error: TenureError, failures: number): void {
+    if (failures === 1) this.pacer.onThrottled(error);
+    if (!this.hasLease) this.context.report(error);
   }
 
   /** The time until the next write is due. An idle gateway writes a heartbeat three times per lease. */
@@ -181,7 +198,7 @@ export class Appender<State, Command, Result, Event> {
   /** The time until something in the queue may be sent. */
   #queueMs(): number {
     const priority = this.#queue.priority(this.replica.replicated.sharesSlots);
-    return priority === undefined ? Number.POSITIVE_INFINITY : this.#pacer.waitMs(priority);
+    return priority === undefined ? Number.POSITIVE_INFINITY : this.pacer.waitMs(priority);
   }
 
   /** Clients that were answered together send their next requests at almost the same time, so a write waits for them. */
@@ -248,12 +265,13 @@ export class Appender<State, Command, Result, Event> {
       return { gateway: 0, seq: 0, bytes: 0, entries };
     }
     if (this.#sealed !== undefined) return this.#sealed;
-    const [priority, bytes] = [this.#pacer.allowed(), this.#pacer.batchBytes(replicated.gateways.size)];
-    const { callbacks, ...content } = this.#queue.take({ priority, bytes, mayInterleave: replicated.sharesSlots });
-    if (priority === PRIORITY.heavy) this.#pacer.onHeavyTurn(content.bytes / bytes);
+    const { callbacks, ...content } = this.pacer.fill(replicated.gateways.size, (room) =>
+      this.#queue.take({ ...room, mayInterleave: replicated.sharesSlots }),
+    );
+    const usage = this.pacer.takeUsage();
     const seq = replicated.gateways.get(this.gateway)!.accepted + 1;
     this.#pending = { seq, callbacks };
-    this.#sealed = { gateway: this.gateway, seq, ...content };
+    this.#sealed = { gateway: this.gateway, seq, ...content, ...(usage && { usage }) };
     return this.#sealed;
   }
 
@@ -270,7 +288,7 @@ export class Appender<State, Command, Result, Event> {
     const body: SlotBody<Command> = { ...batch, ...head, ...(forwarded.length > 0 && { forwarded }) };
     const by = `${batch.gateway}.${batch.seq}`;
     this.writing = slot;
-    const { applied, found } = await log.put({ slot, by, body });
+    const { applied, found, replacedBytes = 0 } = await log.put({ slot, by, body });
     if (found?.slot !== slot) throw new OutOfSync();
     this.#answeredAt = clock.now().mono;
     this.#writeMs = this.#answeredAt - sentAt.mono;
@@ -278,8 +296,10 @@ export class Appender<State, Command, Result, Event> {
     if (followers !== undefined) followers.isWriting = true;
     const theirs = forwarded.reduce((sum, { entries }) => sum + entries.length, 0);
     // The rejected writes of its rivals are billed too, and only they see those.
-    if (!applied) this.#pacer.charge((found.bytes ?? 0) * Math.max(1, this.#turns.rivals));
+    const units = writeUnitsOf(found.bytes ?? 0);
+    if (!applied) this.pacer.charge(units * Math.max(1, this.#turns.rivals));
     else if (theirs + this.#pending.callbacks.length > 0) this.#notifyOthers(slot);
+    if (writeUnitsOf(replacedBytes) > units) this.pacer.chargeUnseen(writeUnitsOf(replacedBytes) - units);
     const waiting = this.#queue.length + (followers?.entries ?? 0) - theirs;
     this.replica.applyIfNext(found);
     if (this.gateway === 0 && (found.body as SlotBody).gateway === 0) this.#postponeJoin();

@@ -58,6 +58,17 @@ export interface Batch<Command = unknown> {
    * entry, which precedes that batch's own.
    */
   readonly piece?: string | undefined;
+  readonly usage?: Usage | undefined;
+}
+
+/** What a gateway tells the others about the table. It never affects the state, and earlier releases ignore it. */
+export interface Usage {
+  /** The write units that it has used since its last batch, beyond the size of its slots. */
+  readonly units?: number | undefined;
+  /** The write units per second to which it has slowed down, because the table throttled. */
+  readonly limit?: number | undefined;
+  /** It is taking a snapshot. */
+  readonly isSaving?: boolean | undefined;
 }
 
 /** The batch of the gateway that wrote the slot, and what concerns the whole slot. */
@@ -73,6 +84,10 @@ export interface SlotBody<Command = unknown> extends Batch<Command> {
 }
 
 export const isHeartbeat = ({ bytes, entries }: Batch): boolean => bytes === 0 && entries.length === 0;
+
+/** The size of a slot's body in the table, or that of its entries if the store does not know it. */
+export const storedBytesOf = (slot: Slot, { bytes, forwarded = [] }: SlotBody): number =>
+  slot.bytes ?? forwarded.reduce((sum, batch) => sum + batch.bytes, bytes);
 
 const number = z.number().check(z.int(), z.gte(0));
 /** Clients supply session ids, possibly those of another server, so any JSON number is valid. */
@@ -103,6 +118,9 @@ export const BATCH = z.object({
   bytes: number,
   entries: ENTRIES,
   piece: z.optional(z.string()),
+  usage: z.optional(
+    z.object({ units: z.optional(number), limit: z.optional(number), isSaving: z.optional(z.boolean()) }),
+  ),
 });
 const BODY = z.extend(BATCH, { at: number, tookMs: number, digest: z.string(), forwarded: z.optional(z.array(BATCH)) });
 

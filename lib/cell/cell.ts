@@ -10,13 +10,18 @@ import { anySet, Latch } from '../base/latch.js';
 import { backoffMs } from '../base/retry.js';
 import type { Slot } from '../log/store.js';
 import { Appender } from './appender.js';
-import type { Entry, SlotBody } from './batch.js';
+import { Background } from './background.js';
+import { type Entry, type SlotBody, storedBytesOf } from './batch.js';
 import type { CellContext } from './context.js';
 import { FailureDetector } from './liveness.js';
+import { Stopped } from './pace.js';
+import { Pacer } from './pacing.js';
 import { Peers } from './peers/peers.js';
 import { OutOfSync, Replica } from './replica.js';
 import type { AppliedEntry, ReplicatedState } from './replicated-state.js';
-import { loadSnapshot, Snapshotter } from './snapshot/snapshotter.js';
+import { loadSnapshot, replay } from './snapshot/load.js';
+import { Snapshotter } from './snapshot/snapshotter.js';
+import { Trimmer } from './trimmer.js';
 import type { CellListener, CellView, OutcomeCallback, SessionHandle, WriteOptions } from './types.js';
 
 /** How often per lease a gateway checks sessions, other gateways and its own lease. */
@@ -28,6 +33,8 @@ interface Generation<State, Command, Result, Event> {
   readonly snapshotter: Snapshotter<State, Command, Result, Event>;
   readonly appender: Appender<State, Command, Result, Event>;
   readonly peers: Peers<State, Command, Result, Event>;
+  readonly pacer: Pacer;
+  readonly trimmer: Trimmer;
   readonly detector: FailureDetector;
   readonly end: Latch;
 }
@@ -235,6 +242,7 @@ export class Cell<State, Command, Result, Event> implements CellView<State, Comm
         isLoaded = true;
         await this.#serve(generation);
       } catch (error) {
+        if (error instanceof Stopped) continue;
         if (!(error instanceof OutOfSync)) this.context.report(asFailure(this.context.title, error));
         else if (isLoaded && this.#isOpen.isSet) this.context.report(fellBehind(this.context.title));
         if (clock.now().mono - startedAt > 10 * timings.leaseMs) failures = 1; // it was healthy for a long time
@@ -245,7 +253,8 @@ export class Cell<State, Command, Result, Event> implements CellView<State, Comm
 
   /** @throws any error after which the state must be reloaded */
   async #serve(generation: Generation<State, Command, Result, Event>): Promise<void> {
-    const { appender, replica, snapshotter, peers, end } = generation;
+    const { appender, replica, snapshotter, peers, pacer, trimmer, end } = generation;
+    const pace = new Background(this.context, pacer, end);
     const isFirst = () => appender.hasLease && appender.gateway === Math.min(...replica.replicated.gateways.keys());
     // Clients that connected during the reload have used the previous state.
     if (this.#isOpen.isSet) this.#hangUp();
@@ -254,6 +263,8 @@ export class Cell<State, Command, Result, Event> implements CellView<State, Comm
       replica.follow(end),
       peers.run(end),
       snapshotter.run(end, isFirst),
+      snapshotter.sweep(end, pace),
+      trimmer.run(end, pace, isFirst),
       this.#checkLiveness(generation),
     ];
     try {
@@ -269,26 +280,36 @@ export class Cell<State, Command, Result, Event> implements CellView<State, Comm
 
   async #load(): Promise<Generation<State, Command, Result, Event>> {
     const { context } = this;
-    const replicated = await loadSnapshot(context);
+    const pacer = new Pacer(context);
+    const pace = new Background(context, pacer, this.#closing);
+    const replicated = await loadSnapshot(context, pace);
+    if (!(await replay(context, replicated, pace))) throw new OutOfSync();
     const replica = new Replica(
       context,
       replicated,
       (applied: AppliedEntry<Command, Event>) => this.#onApplied(generation, applied),
       (slot, body) => this.#onSlot(generation, slot, body),
     );
-    const snapshotter = new Snapshotter(context, replica);
+    const snapshotter = new Snapshotter(context, replica, pacer);
+    const trimmer = new Trimmer(
+      context,
+      () => replicated.slot,
+      () => snapshotter.covered,
+    );
     const peers: Peers<State, Command, Result, Event> = new Peers(context, replica, () => appender);
-    const appender = new Appender(context, replica, snapshotter, peers);
+    const appender = new Appender(context, replica, snapshotter, peers, pacer);
     const detector = new FailureDetector(context.clock, context.timings, this.#checkIntervalMs);
     const generation: Generation<State, Command, Result, Event> = {
       replica,
       snapshotter,
       appender,
       peers,
+      pacer,
+      trimmer,
       detector,
       end: new Latch(),
     };
-    await replica.catchUp();
+    await pace.run(() => replica.catchUp());
     replicated.verifyDigests = true;
     return generation;
   }
@@ -353,7 +374,8 @@ export class Cell<State, Command, Result, Event> implements CellView<State, Comm
 
   #onSlot(generation: Generation<State, Command, Result, Event>, slot: Slot, body: SlotBody<Command>): void {
     if (generation !== this.#generation) return;
-    const { appender, peers } = generation;
+    const { appender, peers, trimmer } = generation;
+    trimmer.onSlot(storedBytesOf(slot, body));
     appender.onSlot(slot, body);
     peers.onSlot(slot, body);
   }

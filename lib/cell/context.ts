@@ -6,7 +6,8 @@ import type { ReadonlyLatch } from '../base/latch.js';
 import type { Random } from '../base/random.js';
 import type { LogStore } from '../log/store.js';
 import type { Machine } from './machine.js';
-import type { SnapshotPointer, SnapshotStore } from './snapshot/store.js';
+import type { Pace } from './pace.js';
+import type { SnapshotStore } from './snapshot/store.js';
 
 export interface CellTimings {
   /** How long a gateway may be unresponsive before it is evicted. No session timeout is shorter. */
@@ -47,14 +48,15 @@ export interface Transport {
 }
 
 /**
- * Saves the state as of slot `end` in a worker thread, and resolves with the current snapshot.
+ * Saves the state as of slot `end`, which a worker thread builds.
  * @param inProcess the fallback, which does the same on the calling thread
  */
 export type SnapshotThread = (
   end: number,
+  pace: Pace,
   stop: ReadonlyLatch,
-  inProcess: () => Promise<SnapshotPointer | undefined>,
-) => Promise<SnapshotPointer | undefined>;
+  inProcess: () => Promise<void>,
+) => Promise<void>;
 
 export interface CellContext<State, Command, Result, Event> extends CellEffects {
   /** The cell's name in messages: `cell "shop"`. */

@@ -10,18 +10,22 @@ import { systemRandom } from '../base/random.js';
 import { sendUpdate } from '../dynamo/conditional-update.js';
 import { absent, below, either } from '../dynamo/expression.js';
 import { withClassifiedErrors } from '../dynamo/failure.js';
-import { type Item, keyOf, toItem } from '../dynamo/item.js';
+import { type Item, itemBytes, keyOf, toItem } from '../dynamo/item.js';
 import { itemsWithPrefix } from '../dynamo/paging.js';
-import { type Attributes, integer, parse, required, text } from '../dynamo/schema.js';
+import { type Attributes, integer, optional, parse, required, text } from '../dynamo/schema.js';
 import { type Sender, sendCommand } from '../dynamo/send.js';
 import { DynamoLogStore } from '../log/dynamodb.js';
+import { UNIT_BYTES } from '../log/store.js';
 import type { CellEffects } from './context.js';
-import type { SnapshotPointer, SnapshotStore } from './snapshot/store.js';
+import { type Pace, UNPACED } from './pace.js';
+import type { SnapshotPointer, SnapshotPosition, SnapshotStore } from './snapshot/store.js';
 
 /** The item format that this version reads and writes. */
 const FORMAT = 1;
-/** DynamoDB limits an item to 400 KB. */
-const CHUNK_BYTES = 350_000;
+/** The size of the chunks of earlier releases, whose pointers lack `storedBytes`. */
+const OLD_CHUNK_BYTES = 350_000;
+/** The chunks that are read at the same time. */
+const READ_AHEAD = 4;
 
 const HEAD: Attributes = {
   format: required(integer(1, FORMAT)),
@@ -36,6 +40,7 @@ const POINTER: Attributes = {
   chunks: required(integer(1)),
   logBytes: required(integer(0)),
   bytes: required(integer(0)),
+  storedBytes: optional(integer(0)),
 };
 const ATTEMPT: Attributes = { slot: required(integer(1)), id: required(text(1, 64)) };
 
@@ -100,6 +105,33 @@ export function effectsOf(place: CellPlace, head: Head, machine: { readonly name
   };
 }
 
+/** A snapshot as it is stored: its parts as lines of JSON, compressed. */
+export interface Packed {
+  readonly pieces: AsyncIterable<Uint8Array>;
+  /** The size of the parts. It is complete when the last piece has come. */
+  readonly bytes: number;
+}
+
+export function pack(parts: AsyncIterable<unknown>): Packed {
+  async function* lines() {
+    for await (const part of parts) {
+      const line = `${JSON.stringify(part)}\n`;
+      packed.bytes += line.length;
+      yield line;
+    }
+  }
+  // A generator, so that the stream starts only when its errors have a reader.
+  async function* pieces(): AsyncGenerator<Uint8Array> {
+    yield* Readable.from(lines(), { objectMode: false }).compose(createDeflateRaw({ chunkSize: 65_536 })) as Readable;
+  }
+  const packed = { pieces: pieces(), bytes: 0 };
+  return packed;
+}
+
+type StoredPointer = SnapshotPointer & { readonly chunks: number };
+
+const unitsOf = (item: Item): number => Math.ceil(itemBytes(item) / UNIT_BYTES);
+
 export class DynamoSnapshots implements SnapshotStore {
   /** @param newId returns a unique id */
   constructor(
@@ -108,80 +140,92 @@ export class DynamoSnapshots implements SnapshotStore {
     private readonly newId: () => string,
   ) {}
 
-  async pointer(): Promise<(SnapshotPointer & { readonly chunks: number }) | undefined> {
+  async pointer(): Promise<StoredPointer | undefined> {
     const item = await this.#read(this.#key('snapshot'));
-    return item && (parse(`snapshot of ${titleOf(this.place.name)}`, POINTER, item) as never);
+    if (item === undefined) return undefined;
+    const pointer = parse(`snapshot of ${titleOf(this.place.name)}`, POINTER, item) as unknown as StoredPointer;
+    return { storedBytes: Math.min(pointer.bytes, pointer.chunks * OLD_CHUNK_BYTES), ...pointer };
   }
 
-  async *load(pointer: SnapshotPointer): AsyncGenerator<unknown> {
-    const { chunks } = pointer as SnapshotPointer & { readonly chunks: number };
-    const read = async function* (this: DynamoSnapshots) {
-      for (let i = 0; i < chunks; i += 1)
-        yield (await this.#read(this.#chunkKey(pointer.id, i)))?.body?.B ?? gone(this.place.name);
-    };
-    const unpacked = Readable.from(read.call(this)).compose(createInflateRaw());
-    for await (const line of splitLines(unpacked as Readable)) yield JSON.parse(line);
+  async *load(pointer: SnapshotPointer, pace: Pace = UNPACED): AsyncGenerator<unknown> {
+    const { id, chunks } = pointer as StoredPointer;
+    const read = async (i: number) =>
+      (await pace.run(() => this.#read(this.#chunkKey(id, i))))?.body?.B ?? gone(this.place.name);
+    const packed = Readable.from(Array(chunks).keys()).map(read, { concurrency: READ_AHEAD });
+    for await (const line of splitLines(packed.compose(createInflateRaw()) as Readable)) yield JSON.parse(line);
   }
 
-  async save(at: Pick<SnapshotPointer, 'slot' | 'logBytes'>, parts: AsyncIterable<unknown>): Promise<void> {
+  save(at: SnapshotPosition, parts: AsyncIterable<unknown>, pace: Pace = UNPACED): Promise<void> {
+    return this.store(at, pack(parts), pace);
+  }
+
+  /** Saves parts that are packed already. */
+  async store(at: SnapshotPosition, packed: Packed, pace: Pace): Promise<void> {
     const { client, tableName } = this.place;
     const id = this.newId();
-    // Written first, so that the chunks of an unfinished snapshot can be found and deleted.
-    await this.#put(this.#key(`attempt#${id}`), { slot: at.slot, id });
-    let bytes = 0;
-    const lines = async function* () {
-      for await (const part of parts) {
-        const line = `${JSON.stringify(part)}\n`;
-        bytes += line.length;
-        yield line;
-      }
-    };
-    const chunks = await this.#saveChunks(id, Readable.from(lines()).compose(createDeflateRaw()) as Readable);
+    // Written first, so that a sweep finds the chunks of a gateway that died.
+    await this.#put(this.#key(`attempt#${id}`), { slot: at.slot, id }, pace);
+    const sizes = await this.#saveChunks(id, packed.pieces, pace).catch(async (error: unknown) => {
+      await this.#remove(id, pace).catch(() => {}); // or else a later sweep does
+      throw error;
+    });
     const write = {
       when: [either(absent('pk'), below('slot', at.slot))],
-      set: { format: FORMAT, ...at, id, chunks, bytes },
+      set: { format: FORMAT, ...at, id, bytes: packed.bytes, ...sizes },
       remove: [],
     };
-    const { item } = await this.#sent(() => sendUpdate(client, tableName, this.#key('snapshot'), write));
-    if (item?.id?.S !== id) await this.#remove(id); // a newer snapshot won
-    await this.#sweep();
+    const point = () => this.#sent(() => sendUpdate(client, tableName, this.#key('snapshot'), write));
+    const { item } = await pace.run(point, 1);
+    if (item?.id?.S !== id) await this.#remove(id, pace); // a newer snapshot won
   }
 
-  async #saveChunks(id: string, packed: AsyncIterable<Buffer>): Promise<number> {
-    let chunks = 0;
-    let rest = Buffer.alloc(0);
-    const save = async (body: Buffer) => {
-      await this.#put(this.#chunkKey(id, chunks), { body });
-      chunks += 1;
-    };
-    for await (const piece of packed) {
-      rest = Buffer.concat([rest, piece]);
-      for (; rest.length > CHUNK_BYTES; rest = rest.subarray(CHUNK_BYTES)) await save(rest.subarray(0, CHUNK_BYTES));
-    }
-    await save(rest);
-    return chunks;
-  }
-
-  /** Deletes snapshots that are older than the oldest slot of the log, and so cannot be used. */
-  async #sweep(): Promise<void> {
+  async sweep(pace: Pace = UNPACED): Promise<void> {
     const { client, tableName, name } = this.place;
-    const current = await this.pointer();
+    const current = await pace.run(() => this.pointer());
     const prefix = { pk: partition(name), prefix: 'attempt#' };
-    for (const item of await this.#sent(() => itemsWithPrefix(client, tableName, prefix))) {
+    for (const item of await pace.run(() => this.#sent(() => itemsWithPrefix(client, tableName, prefix)))) {
       const { slot, id } = parse(`attempt at a snapshot of ${titleOf(name)}`, ATTEMPT, item) as {
         slot: number;
         id: string;
       };
-      if (slot < current!.slot - this.ring) await this.#remove(id);
+      if (slot < (current?.slot ?? 0) - this.ring) await this.#remove(id, pace);
     }
   }
 
-  /** Deletes the chunks in reverse order, so that the next sweep finds the rest if this one is interrupted. */
-  async #remove(id: string): Promise<void> {
-    let chunks = 0;
-    while ((await this.#read(this.#chunkKey(id, chunks))) !== undefined) chunks += 1;
-    for (let i = chunks - 1; i >= 0; i -= 1) await this.#delete(this.#chunkKey(id, i));
-    await this.#delete(this.#key(`attempt#${id}`));
+  /** Each chunk fills the units of one step of `pace`. */
+  async #saveChunks(
+    id: string,
+    pieces: Packed['pieces'],
+    pace: Pace,
+  ): Promise<{ chunks: number; storedBytes: number }> {
+    const sizes = { chunks: 0, storedBytes: 0 };
+    let rest = Buffer.alloc(0);
+    const room = () => pace.stepUnits * UNIT_BYTES - itemBytes(this.#chunkKey(id, sizes.chunks)) - 'body'.length;
+    const saveNext = async () => {
+      const body = rest.subarray(0, room());
+      rest = rest.subarray(body.length);
+      await this.#put(this.#chunkKey(id, sizes.chunks), { body }, pace);
+      sizes.chunks += 1;
+      sizes.storedBytes += body.length;
+    };
+    for await (const piece of pieces) {
+      rest = Buffer.concat([rest, piece]);
+      while (rest.length > room()) await saveNext();
+    }
+    while (rest.length > 0) await saveNext();
+    return sizes;
+  }
+
+  /**
+   * Deletes the chunks in reverse order, so that the next sweep finds the rest if this one is interrupted. A delete is
+   * billed by the size of its item.
+   */
+  async #remove(id: string, pace: Pace): Promise<void> {
+    const units: number[] = [];
+    const readNext = () => pace.run(() => this.#read(this.#chunkKey(id, units.length)));
+    for (let chunk = await readNext(); chunk !== undefined; chunk = await readNext()) units.push(unitsOf(chunk));
+    for (let i = units.length - 1; i >= 0; i -= 1) await pace.run(() => this.#delete(this.#chunkKey(id, i)), units[i]);
+    await pace.run(() => this.#delete(this.#key(`attempt#${id}`)), 1);
   }
 
   async #read(key: Item): Promise<Item | undefined> {
@@ -189,9 +233,10 @@ export class DynamoSnapshots implements SnapshotStore {
     return (await this.#sent(() => sendCommand(this.place.client, command))).Item;
   }
 
-  async #put(key: Item, values: Record<string, unknown>): Promise<void> {
-    const command = new PutItemCommand({ TableName: this.place.tableName, Item: { ...key, ...toItem(values) } });
-    await this.#sent(() => sendCommand(this.place.client, command));
+  async #put(key: Item, values: Record<string, unknown>, pace: Pace): Promise<void> {
+    const Item = { ...key, ...toItem(values) };
+    const put = () => sendCommand(this.place.client, new PutItemCommand({ TableName: this.place.tableName, Item }));
+    await pace.run(() => this.#sent(put), unitsOf(Item));
   }
 
   async #delete(key: Item): Promise<void> {
@@ -203,7 +248,7 @@ export class DynamoSnapshots implements SnapshotStore {
     return keyOf({ pk: partition(this.place.name) }, sk);
   }
 
-  /** Each chunk has its own partition, so that a large snapshot takes no write capacity from the log. */
+  /** Each chunk has its own partition key, so that loading a snapshot is not limited by one partition. */
   #chunkKey(id: string, i: number): Item {
     return keyOf({ pk: `snap#${this.place.name}#${id}#${i}` }, 'chunk');
   }
@@ -213,7 +258,11 @@ export class DynamoSnapshots implements SnapshotStore {
   }
 }
 
-function sent<T>({ tableName, name }: Pick<CellPlace, 'tableName' | 'name'>, send: () => Promise<T>): Promise<T> {
+/** Sends a request for a cell, and classifies its error. */
+export function sent<T>(
+  { tableName, name }: Pick<CellPlace, 'tableName' | 'name'>,
+  send: () => Promise<T>,
+): Promise<T> {
   return withClassifiedErrors(() => `The request to table ${show(tableName)} for ${titleOf(name)}`, send);
 }
 

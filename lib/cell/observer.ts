@@ -3,7 +3,7 @@ import { isTenureError, TenureError } from '../base/errors.js';
 import type { CellContext } from './context.js';
 import { OutOfSync, Replica } from './replica.js';
 import type { AppliedEntry, ReplicatedState } from './replicated-state.js';
-import { loadSnapshot } from './snapshot/snapshotter.js';
+import { loadSnapshot } from './snapshot/load.js';
 
 export class CellObserver<State, Command, Result, Event> {
   #replica: Replica<State, Command, Result, Event> | undefined;

@@ -17,14 +17,15 @@ export interface UpdateResult {
 
 /**
  * Sends the update once. Rejects with the client's error, unless that is a failed condition.
- * @param options.returns `NONE` omits the item from a successful response, for writers that already know it
+ * @param options.returns `NONE` omits the item from a successful response, for writers that already know it, and
+ * `ALL_OLD` returns the item that was replaced
  */
 export async function sendUpdate(
   client: Sender,
   tableName: string,
   key: Item,
   update: Update,
-  options: SendOptions & { readonly returns?: 'ALL_NEW' | 'NONE' } = {},
+  options: SendOptions & { readonly returns?: 'ALL_NEW' | 'ALL_OLD' | 'NONE' } = {},
 ): Promise<UpdateResult> {
   const command = new UpdateItemCommand({
     ...updateInput(tableName, key, update),

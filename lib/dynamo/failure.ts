@@ -114,3 +114,14 @@ export function classifyError(what: string, cause: unknown): TenureError {
 export function isConditionFailure(error: unknown): error is Error & { Item?: Item } {
   return error instanceof Error && error.name === 'ConditionalCheckFailedException';
 }
+
+const THROTTLED_NAMES: readonly unknown[] = [
+  'ThrottlingException',
+  'ProvisionedThroughputExceededException',
+  'RequestLimitExceeded',
+];
+
+/** Whether DynamoDB refused a request for its rate. It had no effect, and was not billed. */
+export function isThrottled(error: unknown): error is TenureError {
+  return isTenureError(error, 'RequestFailed') && THROTTLED_NAMES.includes(error.details.name);
+}

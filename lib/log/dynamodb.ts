@@ -15,7 +15,16 @@ import { type Attributes, integer, malformed, parse, required, text } from '../d
 import { type Sender, sendCommand } from '../dynamo/send.js';
 import type { LeaseKeys } from '../lease/key.js';
 import { positionOf, slotBefore, slotState } from './ring.js';
-import { type AppendResult, type LogStore, SLOT_BYTES, type Slot, type SlotRange } from './store.js';
+import {
+  type AppendResult,
+  type LargeSlots,
+  type LogStore,
+  type OldSlots,
+  SLOT_BYTES,
+  type Slot,
+  type SlotRange,
+  TRIMMED,
+} from './store.js';
 
 /** The slot format that this version reads and writes. A slot in a newer format is neither skipped nor overwritten. */
 const FORMAT = 1;
@@ -23,6 +32,7 @@ const FORMAT = 1;
 const MAX_BODY_BYTES = 300_000;
 /** The limit of a decompressed body. */
 const MAX_JSON_BYTES = 16_000_000;
+const SLOT_PREFIX = 'slot#';
 
 const SLOT: Attributes = {
   format: required(integer(1, FORMAT)),
@@ -37,18 +47,26 @@ const SLOT: Attributes = {
  * @throws TenureError `NewerFormat` or `MalformedRecord`, with the item in `details.item`
  */
 export function slotOf(title: string, item: Item): Slot {
-  const what = `item ${show(item.sk?.S)} of the log of ${title}`;
-  const { slot, by, body } = parse(what, SLOT, item) as { slot: number; by: string; body: Uint8Array };
+  const { slot, by, body } = parseSlot(title, item);
   try {
     const json = inflateRawSync(body, { maxOutputLength: MAX_JSON_BYTES });
     return { slot, by, body: JSON.parse(json.toString()), bytes: body.byteLength };
   } catch {
-    throw malformed(what, SLOT, item, 'body', 'deflated JSON');
+    throw malformed(describe(title, item), SLOT, item, 'body', 'deflated JSON');
   }
 }
 
+const describe = (title: string, item: Item): string => `item ${show(item.sk?.S)} of the log of ${title}`;
+
+const parseSlot = (title: string, item: Item) =>
+  parse(describe(title, item), SLOT, item) as { slot: number; by: string; body: Uint8Array };
+
 export class DynamoLogStore implements LogStore {
   readonly slotBytes = SLOT_BYTES;
+  readonly oldSlots: OldSlots = {
+    findLarge: (from, to, bytes) => this.#findLarge(from, to, bytes),
+    trim: (slot) => this.#trim(slot),
+  };
 
   /**
    * @param location the log's title and partition; its sort keys begin with `slot#`
@@ -72,12 +90,16 @@ export class DynamoLogStore implements LogStore {
         this.tableName,
         this.#key(slot),
         { when, set, remove: [] },
-        { ...options, returns: 'NONE', isIdempotent: true },
+        { ...options, returns: 'ALL_OLD', isIdempotent: true },
       ),
     );
-    // Return the body as readers will parse it.
-    if (applied) return { applied, found: { slot, by, body: JSON.parse(json), bytes: set.body.byteLength } };
-    return { applied, found: item && slotOf(this.location.title, item) };
+    if (applied) {
+      // Return the body as readers will parse it.
+      const found = { slot, by, body: JSON.parse(json), bytes: set.body.byteLength };
+      return { applied, found, replacedBytes: item?.body?.B?.byteLength };
+    }
+    const found = item && slotOf(this.location.title, item);
+    return { applied, found: found?.body === TRIMMED ? undefined : found };
   }
 
   async read(slot: number, { eventual = false, ...options }: CallOptions & { eventual?: boolean } = {}) {
@@ -96,23 +118,18 @@ export class DynamoLogStore implements LogStore {
     { eventual = false, ...options }: CallOptions & { eventual?: boolean } = {},
   ): Promise<SlotRange> {
     const command = new QueryCommand({
-      TableName: this.tableName,
-      KeyConditionExpression: '#pk = :pk AND #sk BETWEEN :from AND :to',
-      ExpressionAttributeNames: { '#pk': 'pk', '#sk': 'sk' },
-      ExpressionAttributeValues: toItem({
-        ':pk': this.location.pk,
-        ':from': this.#sk(slot),
-        ':to': this.#sk(this.ring),
-      }),
+      ...this.#query(slot, this.ring),
       ConsistentRead: !eventual,
       Limit: max,
     });
     const { Items = [], LastEvaluatedKey } = await this.#send(() => sendCommand(this.client, command, options));
     const slots: Slot[] = [];
     for (const item of Items) {
-      const found = slotOf(this.location.title, item);
-      const is = slotState(slot + slots.length, found.slot);
+      // A slot of another lap may be large, so it is not decompressed.
+      const is = slotState(slot + slots.length, parseSlot(this.location.title, item).slot);
       if (is !== 'there') return { slots, lapped: is === 'lapped', isEnd: is === 'not yet' };
+      const found = slotOf(this.location.title, item);
+      if (found.body === TRIMMED) return { slots, lapped: true, isEnd: false };
       slots.push(found);
     }
     // A query stops at the end of the ring, but the log wraps around.
@@ -120,12 +137,46 @@ export class DynamoLogStore implements LogStore {
     return { slots, lapped: false, isEnd: LastEvaluatedKey === undefined && !isRingsEnd };
   }
 
+  async #findLarge(from: number, to: number, bytes: number): Promise<LargeSlots> {
+    const last = Math.min(to, from + this.ring - 1 - positionOf(this.ring, from));
+    const query = this.#query(from, last);
+    const command = new QueryCommand({
+      ...query,
+      FilterExpression: 'size(#body) > :bytes',
+      ExpressionAttributeNames: { ...query.ExpressionAttributeNames, '#body': 'body' },
+      ExpressionAttributeValues: { ...query.ExpressionAttributeValues, ...toItem({ ':bytes': bytes }) },
+    });
+    const { Items = [], LastEvaluatedKey } = await this.#send(() => sendCommand(this.client, command));
+    const large = Items.map((item) => parseSlot(this.location.title, item))
+      .filter(({ slot }) => slot >= from && slot <= last)
+      .map(({ slot, body }) => ({ slot, bytes: body.byteLength }));
+    // A query ends after 1 MB.
+    const position = Number(LastEvaluatedKey?.sk?.S?.slice(SLOT_PREFIX.length));
+    return { large, last: LastEvaluatedKey === undefined ? last : from + position - positionOf(this.ring, from) };
+  }
+
+  async #trim(slot: number): Promise<void> {
+    const set = { body: this.#compress(JSON.stringify(TRIMMED)) };
+    const write = { when: [is('slot', slot), ...shapeOf(SLOT)], set, remove: [] };
+    await this.#send(() => sendUpdate(this.client, this.tableName, this.#key(slot), write, { returns: 'NONE' }));
+  }
+
+  /** The input of a query for the positions of these slots and those between them. */
+  #query(from: number, to: number) {
+    return {
+      TableName: this.tableName,
+      KeyConditionExpression: '#pk = :pk AND #sk BETWEEN :from AND :to',
+      ExpressionAttributeNames: { '#pk': 'pk', '#sk': 'sk' },
+      ExpressionAttributeValues: toItem({ ':pk': this.location.pk, ':from': this.#sk(from), ':to': this.#sk(to) }),
+    };
+  }
+
   #key(slot: number): Item {
     return keyOf(this.location, this.#sk(slot));
   }
 
   #sk(slot: number): string {
-    return `slot#${String(positionOf(this.ring, slot)).padStart(5, '0')}`;
+    return `${SLOT_PREFIX}${String(positionOf(this.ring, slot)).padStart(5, '0')}`;
   }
 
   #compress(json: string): Buffer {

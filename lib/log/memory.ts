@@ -1,7 +1,15 @@
 /** An in-memory log for tests and simulations. Slots are frozen, because all readers share them. */
 import { setImmediate } from 'node:timers/promises';
 import { positionOf, slotBefore, slotState } from './ring.js';
-import { type AppendResult, type LogStore, SLOT_BYTES, type Slot, type SlotRange } from './store.js';
+import {
+  type AppendResult,
+  type LargeSlots,
+  type LogStore,
+  SLOT_BYTES,
+  type Slot,
+  type SlotRange,
+  TRIMMED,
+} from './store.js';
 
 export class MemoryLogStore implements LogStore {
   /** Keyed by ring position. */
@@ -30,11 +38,17 @@ export class MemoryLogStore implements LogStore {
 
   /** A synchronous `put`, for simulations that schedule requests themselves. */
   append(slot: Slot): AppendResult {
-    const isNext = this.at(slot.slot)?.slot === slotBefore(this.ring, slot.slot);
+    const replaced = this.at(slot.slot);
+    const isNext = replaced?.slot === slotBefore(this.ring, slot.slot);
     const applied = isNext && slot.slot > this.#dropped;
     // Round-trip through JSON, as the table does.
     if (applied) this.#slots.set(positionOf(this.ring, slot.slot), deepFreeze(JSON.parse(JSON.stringify(slot))));
-    return { applied, found: this.at(slot.slot) };
+    const found = this.at(slot.slot);
+    return {
+      applied,
+      found: found?.body === TRIMMED ? undefined : found,
+      ...(applied && { replacedBytes: replaced?.bytes }),
+    };
   }
 
   range(slot: number, max: number): SlotRange {
@@ -44,9 +58,26 @@ export class MemoryLogStore implements LogStore {
       const found = this.at(n);
       const is = slotState(n, found?.slot);
       if (is !== 'there') return { slots, lapped: is === 'lapped', isEnd: is === 'not yet' };
+      if (found!.body === TRIMMED) return { slots, lapped: true, isEnd: false };
       slots.push(found!);
     }
     return { slots, lapped: false, isEnd: false };
+  }
+
+  /** A synchronous `OldSlots.findLarge`. */
+  findLarge(from: number, to: number, bytes: number): LargeSlots {
+    const large = Array.from({ length: to - from + 1 }, (_, n) => from + n).flatMap((slot) => {
+      const found = this.at(slot);
+      const size = found?.slot === slot ? (found.bytes ?? JSON.stringify(found.body).length) : 0;
+      return size > bytes ? [{ slot, bytes: size }] : [];
+    });
+    return { large, last: to };
+  }
+
+  /** A synchronous `OldSlots.trim`. */
+  trim(slot: number): void {
+    const found = this.at(slot);
+    if (found?.slot === slot) this.#slots.set(positionOf(this.ring, slot), { ...found, body: TRIMMED, bytes: 0 });
   }
 
   /** Discards slots up to this one, for a log whose ring never fills. Readers see them as overwritten. */

@@ -19,10 +19,39 @@ export const SLOT_BYTES = 250_000;
 /** The write units that one DynamoDB partition accepts per second. A log is one partition. */
 export const PARTITION_WRITE_UNITS = 1_000;
 
+/** The bytes that one write unit pays for. */
+export const UNIT_BYTES = 1_024;
+/** An item's keys and attribute names, about. */
+const ITEM_BYTES = 100;
+
+/** The write units of an item whose body has this size. */
+export const writeUnitsOf = (bytes: number): number => Math.ceil((bytes + ITEM_BYTES) / UNIT_BYTES);
+
 /** The result of a write: the slot now at that position, which is another writer's if the write was not applied. */
 export interface AppendResult {
   readonly applied: boolean;
   readonly found: Slot | undefined;
+  /** The stored size of the body that the write replaced, if the store knows it. The larger of the two is billed. */
+  readonly replacedBytes?: number | undefined;
+}
+
+/** The body of a slot that was trimmed. Its number remains, which the next lap's write requires. */
+export const TRIMMED = null;
+
+/** Frees the space of slots that nobody needs any more. Readers see such a slot as overwritten. */
+export interface OldSlots {
+  /**
+   * Finds the slots from `from` to `to` whose stored body exceeds `bytes`.
+   * @returns also the last slot that was searched, which may come before `to`
+   */
+  findLarge(from: number, to: number, bytes: number): Promise<LargeSlots>;
+  /** Replaces the body with {@link TRIMMED}, unless the slot has been overwritten. */
+  trim(slot: number): Promise<void>;
+}
+
+export interface LargeSlots {
+  readonly large: readonly { readonly slot: number; readonly bytes: number }[];
+  readonly last: number;
 }
 
 /**
@@ -36,6 +65,8 @@ export interface LogStore {
   readonly slotBytes: number;
   /** The rate above which the store throttles writes. Default: {@link PARTITION_WRITE_UNITS}. */
   readonly writeUnitsPerSecond?: number;
+  /** Absent if the size of an old slot costs nothing. */
+  readonly oldSlots?: OldSlots;
   /**
    * Writes a slot if its position holds the previous lap's slot. Otherwise another writer has won this slot, unless the
    * caller is more than a lap behind or ahead of the log.
@@ -53,7 +84,7 @@ export interface LogStore {
 /** Consecutive slots of a log. */
 export interface SlotRange {
   readonly slots: readonly Slot[];
-  /** The requested slot has been overwritten by a later lap. */
+  /** The requested slot has been trimmed, or overwritten by a later lap. */
   readonly lapped: boolean;
   /** The log ended here at the time of the read. If false, there may be more slots. */
   readonly isEnd: boolean;

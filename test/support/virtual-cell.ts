@@ -1,41 +1,29 @@
-/**
- * The shipping cell in virtual time, on a model of its table. The table bills as DynamoDB does, rejected writes
- * included, and throttles the partition above 1,000 write units a second.
- */
+/** The shipping cell in virtual time, on a model of its table that bills and throttles as DynamoDB does. */
 import { createHash } from 'node:crypto';
-import { deflateRawSync } from 'node:zlib';
-import { TenureError } from '../../lib/base/errors.js';
+import type { TenureError } from '../../lib/base/errors.js';
 import { SeededRandom } from '../../lib/base/seeded-random.js';
 import type { Cell } from '../../lib/cell/cell.js';
 import type { CellEffects } from '../../lib/cell/context.js';
 import type { Machine } from '../../lib/cell/machine.js';
 import { openCellInMemory } from '../../lib/cell/options.js';
-import { MemorySnapshots } from '../../lib/cell/snapshot/store.js';
 import type { CellListener } from '../../lib/cell/types.js';
-import { MemoryLogStore } from '../../lib/log/memory.js';
-import { type LogStore, PARTITION_WRITE_UNITS, type Slot } from '../../lib/log/store.js';
 import { SimulatedHost } from '../../lib/simulation/kernel/machine.js';
 import { Scheduler } from '../../lib/simulation/kernel/scheduler.js';
 import { zookeeper } from '../../lib/zookeeper/machine/machine.js';
+import { emptyBill, VirtualCellTable, type VirtualTableOptions } from './virtual-cell-table.js';
 
-/** An item's keys and attribute names. */
-const ITEM_BYTES = 100;
-
-export interface VirtualCellOptions {
+export interface VirtualCellOptions extends VirtualTableOptions {
   readonly gateways: number;
   /** Whether gateways can reach each other. Default: true. */
   readonly isConnected?: boolean;
-  /** The latency of the table, and of one message between gateways. Default 5 and 0.4. */
-  readonly tableMs?: number;
+  /** The latency of one message between gateways. Default 0.4. */
   readonly networkMs?: number;
   readonly leaseMs?: number;
+  readonly writeBudget?: number;
   readonly seed?: number;
   /** Default: ZooKeeper's. */
   readonly machine?: Machine<unknown, unknown, unknown, unknown>;
 }
-
-/** The requests to the log. Snapshots are not included. */
-const emptyBill = () => ({ slots: 0, rejected: 0, throttled: 0, reads: 0, writeUnits: 0, readUnits: 0 });
 
 export interface VirtualGateway {
   cell: Cell<unknown, unknown, unknown, unknown>;
@@ -50,13 +38,7 @@ export interface VirtualGateway {
 export class VirtualCell {
   readonly world: Scheduler;
   readonly gateways: VirtualGateway[] = [];
-  bill = emptyBill();
-  /** While true, every request to the log fails. */
-  isDown = false;
-  readonly #log = new MemoryLogStore(Number.MAX_SAFE_INTEGER);
-  readonly #snapshots = new MemorySnapshots(() => {});
-  #units = PARTITION_WRITE_UNITS;
-  #filledAt = 0;
+  readonly table: VirtualCellTable;
 
   /** Starts the gateways one after the other, and returns them settled, with an empty bill. */
   static async start(options: VirtualCellOptions): Promise<VirtualCell> {
@@ -72,10 +54,15 @@ export class VirtualCell {
 
   private constructor(private readonly options: VirtualCellOptions) {
     this.world = new Scheduler(new SeededRandom(options.seed ?? 1));
+    this.table = new VirtualCellTable(this.world, options);
+  }
+
+  get bill(): ReturnType<typeof emptyBill> {
+    return this.table.bill;
   }
 
   resetBill(): void {
-    this.bill = emptyBill();
+    this.table.bill = emptyBill();
   }
 
   pass(ms: number): Promise<unknown> {
@@ -90,7 +77,7 @@ export class VirtualCell {
 
   /** Starts a gateway without waiting for it. Its `cell` is undefined until it serves. */
   launch(): VirtualGateway {
-    const { isConnected = true, networkMs = 0.4, leaseMs, machine = zookeeper } = this.options;
+    const { isConnected = true, networkMs = 0.4, leaseMs, writeBudget, machine = zookeeper } = this.options;
     const host = new SimulatedHost(this.world, 1, 0);
     const gateway = { host, hangUps: 0, errors: [] } as unknown as VirtualGateway;
     const address = `${this.gateways.push(gateway) - 1}`;
@@ -99,12 +86,11 @@ export class VirtualCell {
       if (isConnected) this.world.after(networkMs, () => other.host.run(() => other.cell && run(other.cell)));
     };
     const effects: CellEffects = {
-      log: this.#logOf(host),
-      snapshots: this.#snapshots,
+      ...this.table.storesOf(host),
       clock: host.clock,
       chance: host.chance,
     };
-    void openCellInMemory({ name: 'model', leaseMs }, effects, {
+    void openCellInMemory({ name: 'model', leaseMs, writeBudget }, effects, {
       machine,
       listener: {
         events: (events, index) => gateway.listener?.events(events as never[], index),
@@ -128,73 +114,27 @@ export class VirtualCell {
     return createHash('shake256', { outputLength: length }).update(`${this.world.random.unit()}`).digest();
   }
 
-  /** Runs a client that sends its next command when the last was answered. */
-  client({ cell }: VirtualGateway, command: () => unknown): { writes: number; longestMs: number } {
-    const client = { writes: 0, longestMs: 0 };
+  /** Runs a client that sends its next command when the last was answered, and `restMs` have passed. */
+  client({ cell }: VirtualGateway, command: () => unknown, restMs = 0) {
+    let isStopped = false;
+    const client = {
+      writes: 0,
+      longestMs: 0,
+      stop() {
+        isStopped = true;
+      },
+    };
     const next = () => {
       const sentAt = this.world.now;
       const onOutcome = () => {
         client.writes += 1;
         client.longestMs = Math.max(client.longestMs, this.world.now - sentAt);
-        this.world.after(this.world.random.between(0.05, 0.3), next);
+        this.world.after(restMs + this.world.random.between(0.05, 0.3), next);
       };
-      cell.write(0, command(), onOutcome, { flow: client });
+      if (!isStopped) cell.write(0, command(), onOutcome, { flow: client });
     };
     next();
     return client;
-  }
-
-  #logOf(host: SimulatedHost): LogStore {
-    const { tableMs = 5 } = this.options;
-    const halfWay = () => tableMs * this.world.random.between(0.45, 0.55);
-    const request = <T>(serve: () => T) =>
-      new Promise<T>((resolve, reject) =>
-        this.world.after(halfWay(), () => {
-          const answer = (run: () => void) => this.world.after(halfWay(), () => host.run(run));
-          try {
-            if (this.isDown) throw new TenureError('RequestFailed', 'The table is down.');
-            const result = serve();
-            answer(() => resolve(result));
-          } catch (error) {
-            answer(() => reject(error));
-          }
-        }),
-      );
-    return {
-      ring: this.#log.ring,
-      slotBytes: this.#log.slotBytes,
-      put: (slot) => request(() => this.#put(slot)),
-      read: (slot) => request(() => this.#log.at(slot)),
-      readOn: (slot, max, { eventual = false } = {}) =>
-        request(() => {
-          const range = this.#log.range(slot, max);
-          const bytes = range.slots.reduce((sum, one) => sum + one.bytes! + ITEM_BYTES, 0);
-          this.bill.reads += 1;
-          this.bill.readUnits += Math.max(1, Math.ceil(bytes / 4_096)) / (eventual ? 2 : 1);
-          return range;
-        }),
-    };
-  }
-
-  #put(slot: Slot) {
-    const { now } = this.world;
-    this.#units = Math.min(
-      PARTITION_WRITE_UNITS,
-      this.#units + ((now - this.#filledAt) * PARTITION_WRITE_UNITS) / 1_000,
-    );
-    this.#filledAt = now;
-    if (this.#units <= 0) {
-      this.bill.throttled += 1;
-      throw new TenureError('RequestFailed', 'The partition is throttled.');
-    }
-    const bytes = this.#log.at(slot.slot) ? 0 : deflateRawSync(JSON.stringify(slot.body)).length;
-    const result = this.#log.append({ ...slot, bytes });
-    // A rejected write is billed by the size of the item that is there.
-    const units = Math.ceil((result.found!.bytes! + ITEM_BYTES) / 1_024);
-    this.#units -= units;
-    this.bill.writeUnits += units;
-    this.bill[result.applied ? 'slots' : 'rejected'] += 1;
-    return result;
   }
 }
 

@@ -5,6 +5,7 @@
  */
 import { type Clock, every } from '../../base/clock.js';
 import type { CellView } from '../types.js';
+import { SequentialClient } from './sequential.js';
 import type { Lease, LeaseCommand, LeaseTable } from './table.js';
 
 /** The part of the cell that the keeper uses. The machine must pass its commands to {@link LeaseTable.apply}. */
@@ -20,7 +21,7 @@ const CHECK_MS = 100;
 const HOLD_MS = 500;
 /** Each gateway proposes an expiry or a tick this much later than the one with the next lower id. */
 const STAGGER_MS = 500;
-/** A gateway writes renewals at most this often. */
+/** A gateway writes renewals at most this often, unless a client renews one lease after the other. */
 const RENEW_EVERY_MS = 250;
 /** How often the passing of time is recorded while a lease exists. A tick takes the place of a heartbeat. */
 const TICK_MS = 5_000;
@@ -57,6 +58,8 @@ export class LeaseKeeper<State> {
   #renewals = new Map<string, Renewed[]>();
   #renewedAt = Number.NEGATIVE_INFINITY;
   #cancelRenewal: (() => void) | undefined;
+  /** By connection. The keeper itself stands for all its clients together, because one may connect anew for each renewal. */
+  #clients = new WeakMap<object, SequentialClient>();
   readonly #stop: () => void;
 
   /**
@@ -75,13 +78,19 @@ export class LeaseKeeper<State> {
     this.#check();
   }
 
-  /** Renews a lease through the log. After {@link hangUp}, the callback never runs. */
-  renew(id: string, callback: Renewed): void {
-    const waiting = this.#renewals.get(id);
-    if (waiting === undefined) this.#renewals.set(id, [callback]);
-    else waiting.push(callback);
-    const waitMs = this.#renewedAt + RENEW_EVERY_MS - this.clock.now().mono;
-    this.#cancelRenewal ??= this.clock.after(Math.max(0, waitMs), () => this.#writeRenewals());
+  /**
+   * Renews a lease through the log. After {@link hangUp}, the callback never runs.
+   * @param connection identifies the client's connection
+   */
+  renew(id: string, callback: Renewed, connection?: object): void {
+    const clients = (connection === undefined ? [this] : [this, connection]).map((key) => this.#clientOf(key));
+    const now = this.clock.now().mono;
+    const isSequential = clients.map((client) => client.onRenewal(now)).includes(true);
+    this.#enqueue(id, (remainingMs) => {
+      for (const client of clients) client.onAnswer(this.clock.now().mono);
+      callback(remainingMs);
+    });
+    if (isSequential) this.#writeRenewals();
   }
 
   /** This gateway's estimate of a lease's remaining time, or undefined if it does not exist. */
@@ -97,6 +106,7 @@ export class LeaseKeeper<State> {
   hangUp(): void {
     this.#servingSince = undefined;
     this.#renewals = new Map();
+    this.#clients = new WeakMap();
   }
 
   close(): void {
@@ -105,7 +115,22 @@ export class LeaseKeeper<State> {
     if (this.#table !== undefined) this.#table.observer = undefined;
   }
 
+  #clientOf(key: object): SequentialClient {
+    const client = this.#clients.get(key) ?? new SequentialClient(RENEW_EVERY_MS);
+    this.#clients.set(key, client);
+    return client;
+  }
+
+  #enqueue(id: string, callback: Renewed): void {
+    const waiting = this.#renewals.get(id);
+    if (waiting === undefined) this.#renewals.set(id, [callback]);
+    else waiting.push(callback);
+    const waitMs = this.#renewedAt + RENEW_EVERY_MS - this.clock.now().mono;
+    this.#cancelRenewal ??= this.clock.after(Math.max(0, waitMs), () => this.#writeRenewals());
+  }
+
   #writeRenewals(): void {
+    this.#cancelRenewal?.();
     const renewals = [...this.#renewals];
     const sentAt = this.clock.now();
     this.#renewals = new Map();
@@ -122,7 +147,7 @@ export class LeaseKeeper<State> {
         for (const [id, callbacks] of part) {
           const ttlMs = table.get(id)?.ttlMs;
           for (const callback of callbacks) {
-            if (ttlMs !== undefined && ttlMs <= tookMs) this.renew(id, callback);
+            if (ttlMs !== undefined && ttlMs <= tookMs) this.#enqueue(id, callback);
             else callback(ttlMs === undefined ? undefined : ttlMs - tookMs);
           }
         }

@@ -1,47 +1,57 @@
 /**
- * Takes snapshots, which bound the replay at startup and let the ring reuse its slots. Any gateway can take one: it
- * loads the previous snapshot into a separate state, applies the log to it, and saves the result.
+ * Takes snapshots, and deletes old ones. Any gateway can take one: it loads the previous snapshot into a separate state,
+ * applies the log to it, and saves the result.
  */
 import { sleep } from '../../base/clock.js';
-import type { ReadonlyLatch } from '../../base/latch.js';
+import { Latch, type ReadonlyLatch } from '../../base/latch.js';
+import { Background, reportingFailure } from '../background.js';
 import type { CellContext } from '../context.js';
+import type { Pace } from '../pace.js';
+import type { Pacer } from '../pacing.js';
 import { type Replica, reportRecoverable } from '../replica.js';
-import { ReplicatedState } from '../replicated-state.js';
+import { loadSnapshot, replay, type Stored } from './load.js';
+import { isSnapshotDue } from './schedule.js';
 import type { SnapshotPointer } from './store.js';
 
-/** No snapshot is taken for a shorter log. */
-const MIN_BYTES = 1_000_000;
-const MIN_SLOTS = 1_000;
-/** A snapshot is due when the log since the last one is this many times its size. */
-const GROWTH = 4;
-/** Replaying even a tiny slot takes as long as loading this many bytes of a snapshot. */
-const SLOT_BYTES = 10_000;
+/** When the log since the last snapshot fills this share of the ring, the next one goes before the clients' large writes. */
+const OVERDUE = 7 / 8;
 
 export class Snapshotter<State, Command, Result, Event> {
   /** The latest snapshot known to this gateway. */
   #last: SnapshotPointer | undefined;
-  #making: Promise<void> | undefined;
+  /** Set while writes wait for a snapshot. */
+  #needed = new Latch();
+  /** Set, and replaced, whenever this gateway has taken one. */
+  #taken = new Latch();
+  #isSweepDue = false;
 
   constructor(
     private readonly context: CellContext<State, Command, Result, Event>,
     private readonly replica: Replica<State, Command, Result, Event>,
+    private readonly pacer: Pacer,
   ) {}
+
+  /** The last slot that a snapshot is known to cover. */
+  get covered(): number {
+    return this.#last?.slot ?? 0;
+  }
 
   /**
    * Whether a snapshot covers the slot that this one would overwrite. The snapshot pointer is the authority, and not a
    * log entry, because a full log could not accept that entry.
    */
   hasRoom(slot: number): boolean {
-    return slot - this.context.log.ring <= (this.#last?.slot ?? 0);
+    return slot - this.context.log.ring <= this.covered;
   }
 
-  /** Takes snapshots until the slot can be written. */
+  /** Waits until the slot can be written, by this gateway's snapshot or by another's. */
   async makeRoom(slot: number, stop: ReadonlyLatch): Promise<void> {
     const { snapshots, clock, timings } = this.context;
-    this.#last = await snapshots.pointer();
-    while (!this.hasRoom(slot) && !stop.isSet) {
-      await this.#make(stop);
-      if (!this.hasRoom(slot)) await sleep(clock, timings.leaseMs / 10, stop);
+    while (!stop.isSet) {
+      this.#learn(await snapshots.pointer());
+      if (this.hasRoom(slot)) return;
+      this.#needed.set();
+      await sleep(clock, timings.leaseMs / 10, stop, this.#taken);
     }
   }
 
@@ -51,88 +61,81 @@ export class Snapshotter<State, Command, Result, Event> {
    */
   async run(stop: ReadonlyLatch, isFirst: () => boolean): Promise<void> {
     const { clock, timings, snapshots } = this.context;
-    while (!stop.isSet) {
-      await sleep(clock, timings.leaseMs, stop);
-      if (stop.isSet || !this.#isDue(isFirst() ? 1 : 2)) continue;
+    const pace = new Background(this.context, this.pacer, stop, () => this.#isOverdue());
+    for (let dueAfter: number | undefined; !stop.isSet; ) {
+      await sleep(clock, timings.leaseMs, stop, this.#needed);
+      this.#needed = new Latch();
+      if (stop.isSet || !this.#isDue(isFirst())) continue;
       try {
-        const before = this.#last?.slot;
-        this.#last = await snapshots.pointer();
-        // Under heavy load a snapshot is always due. The others stay out of it as long as the first gateway keeps
-        // taking them.
-        const isHandled = !isFirst() && this.#last?.slot !== before;
-        if (!isHandled && this.#isDue(isFirst() ? 1 : 2)) await this.#make(stop);
+        this.#learn(await snapshots.pointer());
+        if (!this.#isDue(isFirst())) continue;
+        // The others step in only if the same snapshot is still due at their next check, and nobody is taking it.
+        const isMine = isFirst() || dueAfter === this.covered;
+        dueAfter = this.covered;
+        if (isMine && !this.#isAnotherSaving()) await this.#take(pace, stop);
       } catch (error) {
         reportRecoverable(this.context, error);
       }
     }
   }
 
-  /** @param slack multiplies the thresholds, so that other gateways step in only if the first one does not */
-  #isDue(slack: number): boolean {
-    const { slot = 0, logBytes = 0, bytes = 0 } = this.#last ?? {};
-    const { replicated } = this.replica;
-    const maxBytes = GROWTH * bytes;
-    const maxSlots = Math.min(Math.max(MIN_SLOTS, maxBytes / SLOT_BYTES), this.context.log.ring / 4);
-    return (
-      replicated.bytes - logBytes > slack * Math.max(MIN_BYTES, maxBytes) || replicated.slot - slot > slack * maxSlots
-    );
+  /** Deletes the snapshots that this gateway's new ones have made useless. It takes as long as writing them did. */
+  async sweep(stop: ReadonlyLatch, pace: Pace): Promise<void> {
+    const { clock, timings, snapshots } = this.context;
+    while (!stop.isSet && snapshots.sweep !== undefined) {
+      await sleep(clock, timings.leaseMs, stop, this.#taken);
+      if (!this.#isSweepDue) continue;
+      this.#isSweepDue = false;
+      await reportingFailure(this.context, () => snapshots.sweep?.(pace));
+    }
   }
 
-  #make(stop: ReadonlyLatch): Promise<void> {
+  #isDue(isFirst: boolean): boolean {
+    return isSnapshotDue(this.#last, this.replica.replicated, this.context.log.ring, isFirst);
+  }
+
+  #isOverdue(): boolean {
+    return this.replica.replicated.slot - this.covered > OVERDUE * this.context.log.ring;
+  }
+
+  /** A gateway that takes a snapshot says so in its batches, which stop when the ring is full. */
+  #isAnotherSaving(): boolean {
+    const { clock, timings } = this.context;
+    return clock.now().mono - this.pacer.otherSavingAt < timings.leaseMs;
+  }
+
+  #learn(pointer: SnapshotPointer | undefined): void {
+    if (pointer !== undefined && pointer.slot >= this.covered) this.#last = pointer;
+  }
+
+  async #take(pace: Pace, stop: ReadonlyLatch): Promise<void> {
+    const { snapshots, snapshotThread } = this.context;
     const { slot } = this.replica.replicated;
-    const inProcess = () => makeSnapshot(this.context, slot);
-    this.#making ??= (this.context.snapshotThread?.(slot, stop, inProcess) ?? inProcess())
-      .then((pointer) => {
-        this.#last = pointer;
-      })
-      .finally(() => {
-        this.#making = undefined;
-      });
-    return this.#making;
+    const inProcess = () => makeSnapshot(this.context, slot, pace);
+    this.pacer.isSaving = true;
+    try {
+      await (snapshotThread?.(slot, pace, stop, inProcess) ?? inProcess());
+    } finally {
+      this.pacer.isSaving = false;
+      this.#isSweepDue = true;
+    }
+    this.#learn(await pace.run(() => snapshots.pointer()));
+    this.#taken.set();
+    this.#taken = new Latch();
   }
-}
-
-type Stored<S, C, R, E> = Pick<CellContext<S, C, R, E>, 'title' | 'machine' | 'log' | 'snapshots' | 'clock'>;
-
-/** Slots per read. */
-const PAGE = 16;
-
-/** Loads the latest snapshot, or an empty state if there is none. Yields to the event loop between parts. */
-export async function loadSnapshot<S, C, R, E>(context: Stored<S, C, R, E>): Promise<ReplicatedState<S, C, R, E>> {
-  const { title, machine, snapshots, clock } = context;
-  const replicated = new ReplicatedState(title, machine);
-  const pointer = await snapshots.pointer();
-  if (pointer === undefined) return replicated;
-  for await (const part of snapshots.load(pointer)) {
-    replicated.restore(part);
-    await sleep(clock, 0);
-  }
-  return replicated;
 }
 
 /**
- * Saves the state as of slot `end`. Resolves with the current snapshot, which may by then be another gateway's.
+ * Saves the state as of slot `end` or a little later, unless a newer snapshot has let the ring wrap.
  * @param end a written slot. It is fixed, because the end of a busy log would never be reached
  */
-export async function makeSnapshot<S, C, R, E>(
-  context: Stored<S, C, R, E>,
-  end: number,
-): Promise<SnapshotPointer | undefined> {
-  const { log, snapshots, clock } = context;
-  const replicated = await loadSnapshot(context);
+export async function makeSnapshot<S, C, R, E>(context: Stored<S, C, R, E>, end: number, pace: Pace): Promise<void> {
+  const { snapshots, clock } = context;
+  const replicated = await loadSnapshot(context, pace);
   const from = replicated.slot;
-  while (replicated.slot < end) {
-    const { slots, lapped } = await log.readOn(replicated.slot + 1, PAGE);
-    if (lapped) return snapshots.pointer(); // a newer snapshot let the ring wrap
-    if (slots.length === 0) break;
-    for (const slot of slots) {
-      replicated.apply(slot, () => {});
-      await sleep(clock, 0);
-    }
-  }
+  if (!(await replay(context, replicated, pace, end))) return;
   const at = { slot: replicated.slot, logBytes: replicated.bytes };
-  if (replicated.slot > from) await snapshots.save(at, yielding(replicated.save()));
-  return snapshots.pointer();
+  if (replicated.slot > from) await snapshots.save(at, yielding(replicated.save()), pace);
 
   async function* yielding(parts: Iterable<unknown>) {
     for (const part of parts) {

@@ -2,31 +2,35 @@
  * The snapshot store interface and its in-memory implementation. The DynamoDB implementation is in `../dynamodb.ts`.
  */
 
-import type { CallOptions } from '../../base/call-options.js';
 import { TenureError } from '../../base/errors.js';
+import type { Pace } from '../pace.js';
+
+/** The end of the log that a snapshot covers. */
+export interface SnapshotPosition {
+  readonly slot: number;
+  /** The total size of the log up to that slot. */
+  readonly logBytes: number;
+}
 
 /** Identifies the current snapshot. */
-export interface SnapshotPointer {
-  /** The last slot that it covers. */
-  readonly slot: number;
+export interface SnapshotPointer extends SnapshotPosition {
   readonly id: string;
-  /** The total size of the log up to that slot. `bytes` is the size of the snapshot. */
-  readonly logBytes: number;
+  /** The size of its parts. */
   readonly bytes: number;
+  /** The size in the table, if storing it is billed. */
+  readonly storedBytes?: number | undefined;
 }
 
 /** A replaced snapshot is kept while the log still reaches back to it, because a slow reader may be loading it. */
 export interface SnapshotStore {
   /** A strongly consistent read. Undefined if there is no snapshot yet. */
-  pointer(options?: CallOptions): Promise<SnapshotPointer | undefined>;
+  pointer(): Promise<SnapshotPointer | undefined>;
   /** Yields the saved parts. Throws `SnapshotGone` if one is missing; read the pointer again then. */
-  load(pointer: SnapshotPointer, options?: CallOptions): AsyncIterable<unknown>;
+  load(pointer: SnapshotPointer, pace?: Pace): AsyncIterable<unknown>;
   /** Stores the parts under a new id, then points to them, unless the current snapshot is newer. */
-  save(
-    at: Pick<SnapshotPointer, 'slot' | 'logBytes'>,
-    parts: AsyncIterable<unknown>,
-    options?: CallOptions,
-  ): Promise<void>;
+  save(at: SnapshotPosition, parts: AsyncIterable<unknown>, pace?: Pace): Promise<void>;
+  /** Deletes the snapshots that are older than the log, finished or not. Absent if `save` does that. */
+  sweep?(pace?: Pace): Promise<void>;
 }
 
 /** Snapshots in memory, for in-memory cells and tests. */
@@ -47,7 +51,7 @@ export class MemorySnapshots implements SnapshotStore {
     for (const part of parts) yield JSON.parse(part);
   }
 
-  async save(at: Pick<SnapshotPointer, 'slot' | 'logBytes'>, parts: AsyncIterable<unknown>): Promise<void> {
+  async save(at: SnapshotPosition, parts: AsyncIterable<unknown>): Promise<void> {
     const texts: string[] = [];
     for await (const part of parts) texts.push(JSON.stringify(part));
     if (at.slot <= (this.#current?.pointer.slot ?? 0)) return;

@@ -1,35 +1,23 @@
 /**
- * Takes snapshots in a worker thread, which decompresses the log, applies it to its own state and compresses the
- * result. The worker has no DynamoDB client. The serving thread sends its requests, so the user's credentials, proxy
- * and middleware apply, and only compressed bytes cross between the threads.
+ * Builds snapshots in a worker thread, which decompresses the log, applies it to its own state and compresses the
+ * result. The worker has no DynamoDB client. The serving thread sends its reads and stores the result, so the user's
+ * credentials, proxy and middleware apply, and only compressed bytes cross between the threads.
  */
 import { once } from 'node:events';
+import { PassThrough } from 'node:stream';
 import { MessageChannel, type MessagePort, parentPort, workerData } from 'node:worker_threads';
-import {
-  DeleteItemCommand,
-  GetItemCommand,
-  PutItemCommand,
-  QueryCommand,
-  UpdateItemCommand,
-} from '@aws-sdk/client-dynamodb';
-import { isBug, show, TenureError } from '../../base/errors.js';
+import { GetItemCommand, QueryCommand } from '@aws-sdk/client-dynamodb';
+import { isBug, show, TenureError, type TenureErrorCode } from '../../base/errors.js';
 import type { ReadonlyLatch } from '../../base/latch.js';
+import { systemRandom } from '../../base/random.js';
 import { startThread } from '../../base/thread.js';
-import type { Item } from '../../dynamo/item.js';
 import { type Sender, sendCommand } from '../../dynamo/send.js';
 import type { SnapshotThread } from '../context.js';
-import { type CellPlace, effectsOf, type Head, titleOf } from '../dynamodb.js';
+import { type CellPlace, DynamoSnapshots, effectsOf, type Head, pack, sent, titleOf } from '../dynamodb.js';
 import type { Machine } from '../machine.js';
+import { type Pace, Stopped, UNPACED } from '../pace.js';
 import { makeSnapshot } from './snapshotter.js';
-import type { SnapshotPointer } from './store.js';
-
-const COMMANDS: readonly (new (input: never) => object)[] = [
-  GetItemCommand,
-  QueryCommand,
-  PutItemCommand,
-  UpdateItemCommand,
-  DeleteItemCommand,
-];
+import type { SnapshotPosition, SnapshotStore } from './store.js';
 
 /** The worker's input: save the state as of slot `end`. */
 interface SnapshotJob extends Omit<CellPlace, 'client'> {
@@ -37,15 +25,17 @@ interface SnapshotJob extends Omit<CellPlace, 'client'> {
   readonly end: number;
 }
 
-/** A message from the worker. `command` is an index into {@link COMMANDS}. */
+/** A message from the worker, which waits for the answer. */
 type Message =
-  | { readonly is: 'request'; readonly command: number; readonly input: object; readonly answerTo: MessagePort }
-  | { readonly is: 'made'; readonly pointer: SnapshotPointer | undefined };
+  | { readonly is: 'read'; readonly isQuery: boolean; readonly input: never }
+  /** The next compressed bytes of the snapshot, and the size of all parts so far. */
+  | { readonly is: 'piece'; readonly at: SnapshotPosition; readonly piece: Uint8Array; readonly bytes: number }
+  | { readonly is: 'done' }
+  /** The table's content is the cause, and not the thread. */
+  | { readonly is: 'unreadable'; readonly code: TenureErrorCode; readonly message: string };
 
-/** The fields of an SDK error that the stores use. */
-interface Failure extends Pick<Error, 'name' | 'message'> {
-  readonly Item?: Item | undefined;
-}
+/** The worker crashed or could not start. */
+class WorkerFailure extends Error {}
 
 /**
  * Starts a new worker for each snapshot, so that the second copy of the state uses no memory in between.
@@ -59,74 +49,105 @@ export function inThread(
   head: Head,
   report: (error: TenureError) => void,
 ): SnapshotThread {
-  const { client, tableName, name } = place;
+  const { tableName, name } = place;
   let hasFailed = false;
-  return async (end, stop, inProcess) => {
+  return async (end, pace, stop, inProcess) => {
     try {
-      if (!hasFailed) return await supervise(program, { tableName, name, head, end }, client, stop);
+      if (!hasFailed) return await supervise(program, { tableName, name, head, end }, place, pace, stop);
     } catch (error) {
+      if (!(error instanceof WorkerFailure)) throw error;
       hasFailed = true;
-      const message = `The snapshot thread of ${titleOf(name)} failed, and the serving thread takes over: ${show(error)}`;
-      report(new TenureError(isBug(error) ? 'InternalError' : 'RequestFailed', message, { cause: error }));
+      const message =
+        `The snapshot thread of ${titleOf(name)} failed, and the serving thread takes over, which delays its clients. ` +
+        `Check that the installation is complete, and that the gateway has enough memory. The thread said: ${error.message}`;
+      // The cause of a `RequestFailed` is taken for an answer of DynamoDB.
+      const { cause } = error;
+      report(
+        isBug(cause) ? new TenureError('InternalError', message, { cause }) : new TenureError('RequestFailed', message),
+      );
     }
-    const pointer = await inProcess();
+    await inProcess();
     hasFailed = false;
-    return pointer;
   };
 }
 
-/**
- * Resolves with the current snapshot, or with undefined if `stop` is set first. A later sweep deletes any unfinished
- * chunks.
- */
+/** @throws Stopped if `stop` is set first, WorkerFailure, or the error of a request or of the table's content */
 async function supervise(
   program: string,
   job: SnapshotJob,
-  client: Sender,
+  place: CellPlace,
+  pace: Pace,
   stop: ReadonlyLatch,
-): Promise<SnapshotPointer | undefined> {
+): Promise<void> {
   const thread = startThread(program, { workerData: job });
+  const pieces = new PassThrough().on('error', () => {}); // its reader gets the error
+  const packed = { pieces, bytes: 0 };
+  let stored: Promise<void> | undefined;
   let unsubscribe = () => {};
   try {
-    return await new Promise((resolve, reject) => {
-      unsubscribe = stop.onceSet(() => resolve(undefined));
-      thread.on('error', reject);
-      thread.on('exit', (code) => reject(new Error(`it exited with code ${code}`)));
-      thread.on('message', (message: Message) => {
-        if (message.is === 'request') void answer(client, message);
-        else resolve(message.pointer);
+    await new Promise<void>((resolve, reject) => {
+      const answer = async (message: Message): Promise<unknown> => {
+        if (message.is === 'done') return resolve();
+        if (message.is === 'unreadable') throw new TenureError(message.code, message.message);
+        if (message.is === 'read') {
+          const command = message.isQuery ? new QueryCommand(message.input) : new GetItemCommand(message.input);
+          return pace.run(() => sent(place, () => sendCommand(place.client, command as never)));
+        }
+        packed.bytes = message.bytes;
+        stored ??= new DynamoSnapshots(place, job.head.ring, () => systemRandom.attempt()).store(
+          message.at,
+          packed,
+          pace,
+        );
+        stored.catch(reject);
+        if (!pieces.write(message.piece)) await once(pieces, 'drain');
+        return undefined;
+      };
+      unsubscribe = stop.onceSet(() => reject(new Stopped()));
+      thread.on('error', (cause) => reject(new WorkerFailure(cause.message ?? show(cause), { cause })));
+      thread.on('exit', (code) => reject(new WorkerFailure(`exit code ${code}`)));
+      thread.on('message', ({ answerTo, ...message }: Message & { answerTo: MessagePort }) => {
+        answer(message).then((output) => answerTo.postMessage(output), reject);
       });
     });
+    pieces.end();
+  } catch (error) {
+    pieces.destroy(error as Error);
+    throw error;
   } finally {
     unsubscribe();
     await thread.terminate();
   }
-}
-
-async function answer(client: Sender, { command, input, answerTo }: Extract<Message, { is: 'request' }>) {
-  try {
-    answerTo.postMessage({ output: await sendCommand(client, new COMMANDS[command]!(input as never) as never) });
-  } catch (cause) {
-    const { name, message, Item }: Failure = cause instanceof Error ? cause : new Error(show(cause));
-    answerTo.postMessage({ failure: { name, message, Item } });
-  }
+  await stored;
 }
 
 /** The main function of a snapshot worker. */
 export async function runSnapshotThread<S, C, R, E>(machine: Machine<S, C, R, E>): Promise<void> {
   const { head, end, ...place }: SnapshotJob = workerData;
-  const effects = effectsOf({ ...place, client: { send: sendByParent } as Sender }, head, machine);
-  post({ is: 'made', pointer: await makeSnapshot({ ...effects, title: titleOf(place.name), machine }, end) });
+  const send = (command: { readonly input: object }) =>
+    ask({ is: 'read', isQuery: command instanceof QueryCommand, input: command.input as never });
+  const effects = effectsOf({ ...place, client: { send } as Sender }, head, machine);
+  const snapshots: SnapshotStore = {
+    pointer: () => effects.snapshots.pointer(),
+    load: (pointer) => effects.snapshots.load(pointer),
+    async save(at, parts) {
+      const packed = pack(parts);
+      for await (const piece of packed.pieces) await ask({ is: 'piece', at, piece, bytes: packed.bytes });
+    },
+  };
+  try {
+    await makeSnapshot({ ...effects, snapshots, title: titleOf(place.name), machine }, end, UNPACED);
+  } catch (error) {
+    if (!(error instanceof TenureError)) throw error;
+    await ask({ is: 'unreadable', code: error.code, message: error.message });
+  }
+  await ask({ is: 'done' });
 }
 
-async function sendByParent(sent: { readonly input: object }): Promise<unknown> {
+async function ask(message: Message): Promise<unknown> {
   const { port1: answers, port2: answerTo } = new MessageChannel();
-  const command = COMMANDS.findIndex((kind) => sent instanceof kind);
-  post({ is: 'request', command, input: sent.input, answerTo }, [answerTo]);
-  const [{ output, failure }] = await once(answers, 'message');
+  parentPort!.postMessage({ ...message, answerTo }, [answerTo]);
+  const [output] = await once(answers, 'message');
   answers.close();
-  if (failure !== undefined) throw Object.assign(new Error(), failure);
   return output;
 }
-
-const post = (message: Message, ports: MessagePort[] = []) => parentPort!.postMessage(message, ports);

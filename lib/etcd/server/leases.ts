@@ -80,7 +80,7 @@ function keepAlive(
       if (!context.admit(call)) return;
       waiting += 1;
       if (waiting === MAX_WAITING) call.pause();
-      renew(context, keeper, String(ID), (remainingMs = 0) => {
+      renew(context, keeper, call.connection, String(ID), (remainingMs = 0) => {
         if (remainingMs > 0) context.counts.renewed += 1;
         // Rounded up: a TTL of 0 would tell the client that the lease has ended.
         call.send({ header: context.header(), ID, TTL: BigInt(Math.ceil(remainingMs / 1_000)) });
@@ -97,8 +97,8 @@ function keepAlive(
 }
 
 /** Renewals are not paced, so ids that do not exist must stay out of the log. */
-function renew(context: Context, keeper: LeaseKeeper<Store>, id: string, renewed: Renewed): void {
+function renew(context: Context, keeper: LeaseKeeper<Store>, connection: object, id: string, renewed: Renewed): void {
   const exists = () => context.store.leases.get(id) !== undefined;
-  if (exists()) keeper.renew(id, renewed);
-  else context.cell.sync(() => (exists() ? keeper.renew(id, renewed) : renewed(undefined)));
+  if (exists()) keeper.renew(id, renewed, connection);
+  else context.cell.sync(() => (exists() ? keeper.renew(id, renewed, connection) : renewed(undefined)));
 }

@@ -128,9 +128,11 @@ describe.concurrent('the table of a cell', () =>
       await snapshots.save({ slot: 2, logBytes: 1 }, parts('first'));
       await snapshots.save({ slot: 2 + RING, logBytes: 1 }, parts('second')); // the log may still reach back to the first
       await snapshots.save({ slot: 3, logBytes: 1 }, parts('too late'));
+      await snapshots.sweep();
       const present = (id: string) => [`cell#${name} attempt#${id}`, `snap#${name}#${id}#0 chunk`];
       expect(await kept(name)).toEqual([...present('s2'), ...present('s3'), `cell#${name} snapshot`].sort());
       await snapshots.save({ slot: 3 + 2 * RING, logBytes: 1 }, parts('third'));
+      await snapshots.sweep();
       expect(await kept(name)).toEqual([...present('s5'), `cell#${name} snapshot`].sort());
     });
 

@@ -18,7 +18,10 @@ function contract(fresh: () => LogStore, size = {}): void {
   const stored = (number: number) => ({ ...slot(number), ...size });
   const filled = async (slots: number) => {
     const log = fresh();
-    for (let n = 1; n <= slots; n += 1) expect(await log.put(slot(n))).toEqual({ applied: true, found: stored(n) });
+    for (let n = 1; n <= slots; n += 1) {
+      const replacedBytes = n > RING ? (await log.read(n))?.bytes : undefined;
+      expect(await log.put(slot(n))).toEqual({ applied: true, found: stored(n), replacedBytes });
+    }
     return log;
   };
 
@@ -96,6 +99,38 @@ onEachEngine('the log', (endpoint) => {
     return new DynamoLogStore(table.client, table.tableName, { title: 'a test', pk }, RING);
   };
   contract(fresh, { bytes: expect.any(Number) });
+
+  const sized = (number: number, bytes: number) => ({ ...slot(number), body: randomBytes(bytes).toString('base64') });
+
+  test('a trimmed slot counts as overwritten, and the next lap replaces it at the cost of a small one', async () => {
+    const log = fresh();
+    for (const n of [1, 2, 3, 4]) await log.put(sized(n, n === 2 ? 20_000 : 10));
+    const large = [{ slot: 2, bytes: (await log.read(2))!.bytes }];
+    expect(await log.oldSlots.findLarge(1, 3, 1_000)).toEqual({ large, last: 3 });
+    await log.oldSlots.trim(2);
+    expect((await log.oldSlots.findLarge(1, 3, 1_000)).large).toEqual([]);
+    expect(await log.readOn(1, 4)).toMatchObject({ slots: [{ slot: 1 }], lapped: true });
+    expect(await log.put(slot(2, 'late'))).toEqual({ applied: false, found: undefined });
+    await log.put(slot(5));
+    expect(await log.readOn(6, 4)).toEqual({ slots: [], lapped: false, isEnd: true });
+    expect((await log.put(slot(6))).replacedBytes).toBeLessThan(10);
+    await log.oldSlots.trim(2); // late
+    expect(await log.read(6)).toMatchObject(slot(6));
+  });
+
+  test("a search for large slots stops at the ring's end and after 1 MB, and skips those of another lap", async () => {
+    const ring = 8;
+    const log = new DynamoLogStore(table.client, table.tableName, { title: 'a test', pk: `large#${pk}` }, ring);
+    for (let n = 1; n <= ring + 1; n += 1) await log.put(sized(n, 240_000));
+    const found: number[] = [];
+    let searches = 0;
+    for (let from = 1; from <= ring + 2; searches += 1) {
+      const { large, last } = await log.oldSlots.findLarge(from, ring + 2, 1_000);
+      found.push(...large.map(({ slot }) => slot));
+      from = last + 1;
+    }
+    expect([found, searches > 1]).toEqual([[2, 3, 4, 5, 6, 7, 8, 9], true]);
+  });
 
   const spoil = (attribute: string, value: object) =>
     table.client.send(

@@ -5,7 +5,9 @@ import { Latch } from '../../../lib/base/latch.js';
 import { programBeside } from '../../../lib/base/thread.js';
 import { DynamoSnapshots, headOf } from '../../../lib/cell/dynamodb.js';
 import { openCell } from '../../../lib/cell/options.js';
+import { Stopped, UNPACED } from '../../../lib/cell/pace.js';
 import { inThread } from '../../../lib/cell/snapshot/thread.js';
+import { explainError } from '../../../lib/cli/output/explain-error.js';
 import { runnable } from '../../../lib/local/process/runnable.js';
 import { ignoreStalls } from '../../support/ignore-stalls.js';
 import { gate, type Scene, test } from '../../support/scene.js';
@@ -43,7 +45,8 @@ async function cellOf(scene: Scene, snapshotProgram: string, beforePut: () => un
     for (const line of lines) await new Promise((resolve) => cell.write(0, { do: 'write', page: 'a', line }, resolve));
     expect((await open()).state.pages.get('a')).toEqual(lines);
   };
-  const make = (stop: Latch) => inThread(snapshotProgram, place, HEAD, report)(1, stop, () => expect.unreachable());
+  const make = (stop: Latch) =>
+    inThread(snapshotProgram, place, HEAD, report)(1, UNPACED, stop, () => expect.unreachable());
   return { keeps, make, reported, savesHere, snapshots: new DynamoSnapshots(place, HEAD.ring, () => 'another') };
 }
 
@@ -53,37 +56,36 @@ test('the ring wraps, and the serving thread takes no snapshot', async ({ scene 
   expect(savesHere).not.toHaveBeenCalled();
 });
 
-test('failing snapshot writes start one worker, not one per retry, and workers resume afterwards', async ({
-  scene,
-}) => {
+test('failing snapshot writes are reported as errors of the table, and only they are repeated', async ({ scene }) => {
   const denied = Object.assign(new Error('not authorized'), { name: 'AccessDeniedException' });
-  const beforePut = vi.fn();
+  const beforePut = vi.fn().mockResolvedValueOnce(undefined); // the attempt's item
   for (let tries = 0; tries < 3; tries += 1) beforePut.mockRejectedValueOnce(denied);
   const { keeps, reported, savesHere } = await cellOf(scene, PROGRAM, beforePut);
-  await keeps(2 * HEAD.ring + 4);
-  const refusals = reported.filter(({ message }) => message.includes('not authorized'));
-  expect(refusals).toMatchObject([
-    { message: expect.stringContaining('snapshot thread') },
-    { code: 'AccessDenied', cause: denied },
-    { code: 'AccessDenied', cause: denied },
-  ]);
-  expect(savesHere).toHaveBeenCalledTimes(1); // the first snapshot, but not the second
+  await keeps(HEAD.ring);
+  expect(reported.filter(({ message }) => message.includes('not authorized'))).toMatchObject(
+    Array(3).fill({ code: 'AccessDenied', cause: denied }),
+  );
+  expect(reported.join()).not.toContain('snapshot thread');
+  expect([beforePut.mock.calls.length, savesHere.mock.calls.length]).toEqual([5, 0]);
 });
 
 test('a worker that cannot start is reported, and blocks no write', async ({ scene }) => {
   const { keeps, reported } = await cellOf(scene, '/no/such/program.js');
   await keeps(HEAD.ring);
-  expect(reported.join()).toMatch(/snapshot thread of cell .* failed.*no\/such\/program/);
+  const logged = reported.map((error) => explainError(error, { tableName: 'cells', place: 'here' }).message);
+  expect(logged.filter((line) => line.includes('program') && line.includes('DynamoDB'))).toEqual([]);
+  expect(logged.join()).toMatch(/snapshot thread of cell .* failed.*no\/such\/program/);
 });
 
-test("another gateway's newer snapshot is kept, and the worker returns it", async ({ scene }) => {
+test("another gateway's newer snapshot is kept", async ({ scene }) => {
   const beforePut = vi.fn();
   const { make, snapshots } = await cellOf(scene, SOURCES, beforePut);
   async function* parts() {
     yield 'newer';
   }
   beforePut.mockImplementationOnce(() => snapshots.save({ slot: 99, logBytes: 1 }, parts()));
-  expect(await make(new Latch())).toMatchObject({ slot: 99, id: 'another' });
+  await make(new Latch());
+  expect(await snapshots.pointer()).toMatchObject({ slot: 99, id: 'another' });
 });
 
 test('a closing gateway does not wait for its snapshot', async ({ scene }) => {
@@ -92,7 +94,7 @@ test('a closing gateway does not wait for its snapshot', async ({ scene }) => {
     stop.set();
     return gate().release;
   });
-  await make(stop);
+  await expect(make(stop)).rejects.toThrow(Stopped);
   expect(await snapshots.pointer()).toBeUndefined();
   expect(reported.join()).not.toContain('snapshot thread');
 });

@@ -65,6 +65,7 @@ async function requestsOfGateway(): Promise<SeenRequest[]> {
     yield {};
   };
   for (const slot of [1, 1_000]) await snapshots.save({ slot, logBytes: 0 }, parts());
+  await snapshots.sweep();
   return seen;
 }
 

@@ -6,6 +6,7 @@ import '../../support/no-aws.js';
 import { Latch } from '../../../lib/base/latch.js';
 import { Cell } from '../../../lib/cell/cell.js';
 import { effectsOf } from '../../../lib/cell/dynamodb.js';
+import { UNPACED } from '../../../lib/cell/pace.js';
 import { makeSnapshot } from '../../../lib/cell/snapshot/snapshotter.js';
 import { inThread } from '../../../lib/cell/snapshot/thread.js';
 import { createTable } from '../../../lib/dynamo/table.js';
@@ -40,10 +41,10 @@ for (let n = 0; n < NODES; n += AT_A_TIME) {
   await Promise.all(Array.from({ length: AT_A_TIME }, (_, more) => create(`/${n + more}`, data)));
 }
 
-const here = () => makeSnapshot(context, Number.MAX_SAFE_INTEGER);
+const here = () => makeSnapshot(context, Number.MAX_SAFE_INTEGER, UNPACED);
 const thread = inThread(runnable(SNAPSHOT_PROGRAM), place, HEAD, context.report);
 const WAYS = Object.entries({
-  'in a thread': () => thread(Number.MAX_SAFE_INTEGER, new Latch(), here),
+  'in a thread': () => thread(Number.MAX_SAFE_INTEGER, UNPACED, new Latch(), here),
   'in steps': here,
 });
 for (const [n, [way, make]] of [...WAYS, ...WAYS, ...WAYS].entries()) {
@@ -57,10 +58,10 @@ for (const [n, [way, make]] of [...WAYS, ...WAYS, ...WAYS].entries()) {
     before = now;
   }, 1);
   const from = performance.now();
-  const made = await make();
+  await make();
   const tookMs = performance.now() - from;
   clearInterval(looking);
-  const megabytes = (made!.bytes / 1e6).toFixed(0);
+  const megabytes = ((await context.snapshots.pointer())!.bytes / 1e6).toFixed(0);
   const busyMs = performance.eventLoopUtilization(used).active;
   console.log(
     `${way}: ${megabytes} MB in ${tookMs.toFixed(0)} ms, serving thread busy for ${busyMs.toFixed(0)} ms, longest pause ${longest.toFixed(0)} ms`,

@@ -32,6 +32,13 @@ export const CELL_MUTANTS: readonly Mutant[] = [
     by: CHAOS,
   },
   {
+    number: 363,
+    name: 'a slot is trimmed before a snapshot covers it',
+    breaks: 'C10',
+    patches: [at('lib/cell/trimmer.ts')(', this.covered())', ')')],
+    by: CHAOS,
+  },
+  {
     number: 303,
     name: 'a gateway does not notice that the ring has wrapped',
     breaks: 'R3',

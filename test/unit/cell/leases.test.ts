@@ -116,6 +116,48 @@ describe('the keeper', () => {
     expect(answers).toEqual(Array.from({ length: 190 }, (_, n) => [n % 2 === 0 ? 10_000 : undefined]));
   });
 
+  describe('a client that renews one lease after the other', () => {
+    /** Returns how long each of 60 renewals took. */
+    async function loop(on: OneGateway, connection: () => object, restMs = 1): Promise<number[]> {
+      const tookMs: number[] = [];
+      const next = () => {
+        const sentAt = on.world.now;
+        const renewed = () => tookMs.push(Math.round(on.world.now - sentAt)) < 60 && on.world.after(restMs, next);
+        on.keeper.renew('a', renewed, connection());
+      };
+      next();
+      await on.pass(20_000);
+      return tookMs;
+    }
+    const gateway = () => Object.assign(new OneGateway(), { latencyMs: 5 });
+    const connection = {};
+
+    test.each([
+      ['on one connection', () => connection, 1],
+      ['on a new connection each time', () => ({}), 1],
+      ['with work in between', () => connection, 100],
+    ])('waits only once, %s', async (_, connect, restMs) => {
+      const tookMs = await loop(gateway(), connect, restMs);
+      expect([tookMs.length, tookMs.filter((ms) => ms > 5).length]).toEqual([60, 1]);
+    });
+
+    test('does so among other clients, who still share their writes', async () => {
+      const on = gateway();
+      for (let atMs = 0; atMs < 20_000; atMs += 3) on.world.after(atMs, () => on.keeper.renew('b', () => {}, {}));
+      const tookMs = await loop(on, () => connection);
+      expect([tookMs.length, tookMs.filter((ms) => ms > 5).length <= 2]).toEqual([60, true]);
+      expect(on.commands.length).toBeLessThanOrEqual(60 + 4 * 20);
+    });
+
+    test.each([3, 20, 60])('is not one that sends a renewal every %i ms without waiting', async (everyMs) => {
+      const on = gateway();
+      for (let atMs = 0; atMs < 10_000; atMs += everyMs)
+        on.world.after(atMs, () => on.keeper.renew('a', () => {}, connection));
+      await on.pass(10_000);
+      expect(on.commands.length).toBeLessThanOrEqual(41);
+    });
+  });
+
   test('commands stay small when thousands of leases are renewed or end at once', async () => {
     const on = new OneGateway();
     for (let n = 0; n < 4_500; n += 1) on.state.grant(`${n}`, 2_000, 0);

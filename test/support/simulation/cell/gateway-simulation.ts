@@ -54,7 +54,8 @@ export abstract class GatewaySimulation<
     super(seed, LEASE_MS, rates);
     const now = () => this.world.now;
     const wrote = (slot: Slot) => this.checker.wrote(slot, ring, this.table.pointer?.slot ?? 0);
-    this.table = new CellTable(ring, now, wrote, (slot, parts) => this.checker.covered(slot, parts));
+    const trimmed = (slot: number) => this.checker.trimmed(slot, this.table.pointer?.slot ?? 0);
+    this.table = new CellTable(ring, now, wrote, (slot, parts) => this.checker.covered(slot, parts), trimmed);
   }
 
   /** The state machine of a gateway that is started now. */

@@ -48,6 +48,10 @@ export class LogChecker<State = unknown, Command = unknown, Result = unknown, Ev
     this.forwarded += (slot.body as SlotBody).forwarded?.length ?? 0;
   }
 
+  trimmed(slot: number, covered: number): void {
+    if (slot > covered) this.violated(`C10: slot ${slot} was trimmed before a snapshot covered it`);
+  }
+
   /** Checks a snapshot that has just become current. */
   covered(slot: number, parts: readonly string[]): void {
     const { digest, gateways = [] } = JSON.parse(parts[0] ?? '{}');

@@ -2,6 +2,7 @@
 
 import { TenureError } from '../../../../lib/base/errors.js';
 import type { CellEffects } from '../../../../lib/cell/context.js';
+import { UNPACED } from '../../../../lib/cell/pace.js';
 import type { SnapshotPointer } from '../../../../lib/cell/snapshot/store.js';
 import { MemoryLogStore } from '../../../../lib/log/memory.js';
 import type { AppendResult, Slot, SlotRange } from '../../../../lib/log/store.js';
@@ -24,6 +25,8 @@ export class CellTable {
     private readonly wrote: (slot: Slot) => void,
     /** Called with the parts of each snapshot that becomes current. */
     private readonly covered: (slot: number, parts: readonly string[]) => void,
+    /** Called for each slot that is trimmed. */
+    private readonly trimmed: (slot: number) => void,
   ) {
     this.log = new MemoryLogStore(ring, SLOT_BYTES);
   }
@@ -35,6 +38,11 @@ export class CellTable {
       this.wrote(appended.found!);
     }
     return appended;
+  }
+
+  trim(slot: number): void {
+    this.log.trim(slot);
+    this.trimmed(slot);
   }
 
   following(slot: number, max: number, isStale: boolean): SlotRange {
@@ -85,27 +93,31 @@ export function storesOf(
       read: (slot) => send('read', () => table.log.at(slot)),
       readOn: (slot, max, { eventual = false } = {}) =>
         send(eventual ? 'follow' : 'read on', () => table.following(slot, max, eventual && isStale())),
+      oldSlots: {
+        findLarge: (from, to, bytes) => send('find large', () => table.log.findLarge(from, to, bytes)),
+        trim: (slot) => send('trim', () => table.trim(slot)),
+      },
     },
     snapshots: {
       pointer: () => send('pointer', () => table.pointer),
-      async *load({ id }) {
+      async *load({ id }, pace = UNPACED) {
         for (let place = 0; ; place += 1) {
-          const parts = await send('load', () => table.parts(id));
+          const parts = await pace.run(() => send('load', () => table.parts(id)));
           if (parts === undefined) throw new TenureError('SnapshotGone', 'A newer snapshot has replaced it.');
           if (place === parts.length) return;
           yield JSON.parse(parts[place]!);
         }
       },
-      async save(at, parts) {
+      async save(at, parts, pace = UNPACED) {
         const id = newId();
         let [bytes, places] = [0, 0];
         for await (const part of parts) {
           const [text, place] = [JSON.stringify(part), places];
           places += 1;
           bytes += text.length;
-          await send('save', () => table.putPart(at.slot, id, place, text));
+          await pace.run(() => send('save', () => table.putPart(at.slot, id, place, text)), 1);
         }
-        await send('present', () => table.present({ ...at, id, bytes }));
+        await pace.run(() => send('present', () => table.present({ ...at, id, bytes })), 1);
       },
     },
   };

@@ -93,7 +93,7 @@ test('a query beyond the limit of waiting ones gets 429, and a closing gateway a
 
 test('a gateway that cannot reach its table serves nothing, not even its status', async () => {
   const { cell, pass, get } = await startVirtualConsul();
-  cell.isDown = true;
+  cell.table.isDown = true;
   await pass(30_000);
   for (const path of ['kv/a?stale', 'status/leader'])
     expect(await get(path)).toMatchObject({ status: 500, text: 'No cluster leader' });

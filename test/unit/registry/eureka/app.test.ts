@@ -184,7 +184,7 @@ describe('lists', () => {
     const { register, cell, call, ids } = await startEureka();
     await register('a');
     await ids();
-    cell.isDown = true;
+    cell.table.isDown = true;
     await cell.pass(5_000);
     for (const line of ['GET apps', 'GET apps/delta', 'GET apps/NOPE', 'PUT apps/SHOP/a', 'DELETE apps/SHOP/a'])
       expect(await call(line), line).toMatchObject({ status: 503, text: 'This gateway cannot reach its table.' });

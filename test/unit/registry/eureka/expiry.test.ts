@@ -33,9 +33,9 @@ test('lastRenewalTimestamp follows the heartbeats', async () => {
 test('an outage of the table expires nothing', async () => {
   const { register, ids, cell } = await startEureka();
   await register('a');
-  cell.isDown = true;
+  cell.table.isDown = true;
   await cell.pass(200_000);
-  cell.isDown = false;
+  cell.table.isDown = false;
   await cell.pass(30_000);
   expect(await ids()).toEqual(['a']);
 });

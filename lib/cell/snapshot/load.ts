@@ -1,0 +1,61 @@
+/** Builds a cell's state from the table: from the latest snapshot, and then from the log. */
+import { sleep } from '../../base/clock.js';
+import type { CellContext } from '../context.js';
+import { type Pace, UNPACED } from '../pace.js';
+import { ReplicatedState } from '../replicated-state.js';
+
+export type Stored<S, C, R, E> = Pick<CellContext<S, C, R, E>, 'title' | 'machine' | 'log' | 'snapshots' | 'clock'>;
+
+/** The slots of one read. Within these bounds, a page has about as many as decompress to {@link PAGE_BYTES}. */
+const [LEAST_PAGE, MOST_PAGE] = [16, 512];
+const PAGE_BYTES = 1_000_000;
+/** The event loop gets a turn after this many slots, or after fewer that have this size. */
+const [TURN_SLOTS, TURN_BYTES] = [64, 64_000];
+/** Half of the 3,000 read units a second of the log's partition. The serving gateways need the rest. */
+const READ_BYTES_PER_MS = 6_144;
+
+/** Loads the latest snapshot, or an empty state if there is none. Yields to the event loop between parts. */
+export async function loadSnapshot<S, C, R, E>(
+  context: Stored<S, C, R, E>,
+  pace: Pace = UNPACED,
+): Promise<ReplicatedState<S, C, R, E>> {
+  const { title, machine, snapshots, clock } = context;
+  const replicated = new ReplicatedState(title, machine);
+  const pointer = await pace.run(() => snapshots.pointer());
+  if (pointer === undefined) return replicated;
+  for await (const part of snapshots.load(pointer, pace)) {
+    replicated.restore(part);
+    await sleep(clock, 0);
+  }
+  return replicated;
+}
+
+/**
+ * Applies the log up to its end, or until slot `end` is included. Resolves with false if the log no longer reaches back
+ * to the state.
+ */
+export async function replay<S, C, R, E>(
+  { log, clock }: Stored<S, C, R, E>,
+  replicated: ReplicatedState<S, C, R, E>,
+  pace: Pace,
+  end = Number.POSITIVE_INFINITY,
+): Promise<boolean> {
+  for (let page = LEAST_PAGE; replicated.slot < end; ) {
+    const [startedAt, bytesBefore] = [clock.now().mono, replicated.bytes];
+    const { slots, lapped, isEnd } = await pace.run(() => log.readOn(replicated.slot + 1, page));
+    if (lapped) return false;
+    let turn = { slot: replicated.slot, bytes: replicated.bytes };
+    for (const slot of slots) {
+      replicated.apply(slot, () => {});
+      if (replicated.slot - turn.slot < TURN_SLOTS && replicated.bytes - turn.bytes < TURN_BYTES) continue;
+      await sleep(clock, 0);
+      turn = { slot: replicated.slot, bytes: replicated.bytes };
+    }
+    if (isEnd || slots.length === 0) break;
+    const fitting = Math.floor((slots.length * PAGE_BYTES) / (replicated.bytes - bytesBefore + 1));
+    page = Math.max(LEAST_PAGE, Math.min(MOST_PAGE, 2 * page, fitting));
+    const readBytes = slots.reduce((sum, { bytes = 0 }) => sum + bytes, 0);
+    await sleep(clock, Math.max(0, startedAt + readBytes / READ_BYTES_PER_MS - clock.now().mono));
+  }
+  return true;
+}

@@ -1,0 +1,178 @@
+/** A model of a cell's table in virtual time, with DynamoDB's billing and throughput limits. */
+import { deflateRawSync } from 'node:zlib';
+import { TenureError } from '../../lib/base/errors.js';
+import type { CellEffects } from '../../lib/cell/context.js';
+import { UNPACED } from '../../lib/cell/pace.js';
+import { MemorySnapshots, type SnapshotStore } from '../../lib/cell/snapshot/store.js';
+import { classifyError } from '../../lib/dynamo/failure.js';
+import { MemoryLogStore } from '../../lib/log/memory.js';
+import { type LogStore, type Slot, UNIT_BYTES } from '../../lib/log/store.js';
+import type { SimulatedHost } from '../../lib/simulation/kernel/machine.js';
+import type { Scheduler } from '../../lib/simulation/kernel/scheduler.js';
+import { readUnitsOfBytes, writeUnitsOfBytes } from './capacity-units.js';
+import { Throughput } from './dynamo-rules/throughput.js';
+
+/** An item's keys and attribute names. */
+const ITEM_BYTES = 100;
+
+export interface VirtualTableOptions {
+  /** The latency of a request. Default 5. */
+  readonly tableMs?: number;
+  /** The slots of the log. Default: it never wraps. */
+  readonly ring?: number;
+  /** The write units a second of a provisioned table. Default: the table is billed on demand. */
+  readonly provisioned?: number;
+}
+
+/** `writeUnits` includes `snapshotUnits`. Of the reads, only those of the log are counted. */
+export const emptyBill = () => ({
+  slots: 0,
+  rejected: 0,
+  throttled: 0,
+  reads: 0,
+  snapshots: 0,
+  writeUnits: 0,
+  snapshotUnits: 0,
+  readUnits: 0,
+});
+
+export class VirtualCellTable {
+  bill = emptyBill();
+  /** While true, every request to the log fails. */
+  isDown = false;
+  /** Throttles a write for another reason than the cell's own load. */
+  throttles: (of: 'log' | 'snapshot') => boolean = () => false;
+  readonly log: MemoryLogStore;
+  readonly #snapshots = new MemorySnapshots();
+  /** The units of each chunk, by the slot of its snapshot. */
+  readonly #chunks = new Map<number, number[]>();
+  readonly #throughput: Throughput;
+
+  constructor(
+    private readonly world: Scheduler,
+    private readonly options: VirtualTableOptions,
+  ) {
+    this.log = new MemoryLogStore(options.ring ?? Number.MAX_SAFE_INTEGER);
+    this.#throughput = new Throughput(() => world.now, { writes: options.provisioned });
+  }
+
+  storesOf(host: SimulatedHost): Pick<CellEffects, 'log' | 'snapshots'> {
+    return { log: this.#logOf(host), snapshots: this.#snapshotsOf(host) };
+  }
+
+  #logOf(host: SimulatedHost): LogStore {
+    const { log } = this;
+    const sizeAt = (slot: number) => (log.at(slot) === undefined ? 0 : log.at(slot)!.bytes! + ITEM_BYTES);
+    const read = (from: number, count: number, isConsistent: boolean) => {
+      const bytes = Array.from({ length: count }, (_, n) => sizeAt(from + n)).reduce((sum, one) => sum + one, 0);
+      this.bill.reads += 1;
+      this.bill.readUnits += readUnitsOfBytes(bytes, isConsistent);
+    };
+    const change = <T>(slot: number, run: () => T): T => {
+      this.#admit('log');
+      const [before, result] = [sizeAt(slot), run()];
+      this.#charge('log', writeUnitsOfBytes(before, sizeAt(slot)));
+      return result;
+    };
+    const put = (slot: Slot) => {
+      const isTaken = log.at(slot.slot)?.slot === slot.slot;
+      const bytes = isTaken ? 0 : deflateRawSync(JSON.stringify(slot.body)).length;
+      const result = log.append({ ...slot, bytes });
+      this.bill[result.applied ? 'slots' : 'rejected'] += 1;
+      return result;
+    };
+    return {
+      ring: log.ring,
+      slotBytes: log.slotBytes,
+      put: (slot) => this.#request(host, () => change(slot.slot, () => put(slot))),
+      read: (slot) => this.#request(host, () => log.at(slot)),
+      readOn: (slot, max, { eventual = false } = {}) =>
+        this.#request(host, () => {
+          read(slot, max, !eventual);
+          return log.range(slot, max);
+        }),
+      oldSlots: {
+        findLarge: (from, to, bytes) =>
+          this.#request(host, () => {
+            read(from, to - from + 1, false);
+            return log.findLarge(from, to, bytes);
+          }),
+        trim: (slot) => this.#request(host, () => change(slot, () => log.trim(slot))),
+      },
+    };
+  }
+
+  /** Writes and deletes chunks as the store on DynamoDB does, which cannot run here because it compresses on real threads. */
+  #snapshotsOf(host: SimulatedHost): SnapshotStore {
+    const write = (units: number) => () =>
+      this.#request(host, () => {
+        this.#admit('snapshot');
+        this.#charge('snapshot', units);
+      });
+    const pointer = async () => {
+      const found = await this.#snapshots.pointer();
+      const units = found && this.#chunks.get(found.slot)!.reduce((sum, one) => sum + one);
+      return found && { ...found, storedBytes: units! * UNIT_BYTES };
+    };
+    return {
+      pointer,
+      load: (found) => this.#snapshots.load(found),
+      save: async (at, parts, pace = UNPACED) => {
+        const texts: string[] = [];
+        for await (const part of parts) texts.push(JSON.stringify(part));
+        const chunks: number[] = [];
+        for (let rest = writeUnitsOfBytes(deflateRawSync(texts.join('\n')).length); rest > 0; rest -= chunks.at(-1)!) {
+          chunks.push(Math.min(rest, pace.stepUnits));
+          await pace.run(write(chunks.at(-1)!), chunks.at(-1));
+        }
+        this.#chunks.set(at.slot, chunks);
+        this.bill.snapshots += 1;
+        await this.#snapshots.save(at, parsed(texts));
+      },
+      sweep: async (pace = UNPACED) => {
+        const oldest = ((await pointer())?.slot ?? 0) - this.log.ring;
+        for (const [slot, chunks] of this.#chunks) {
+          if (slot < oldest && this.#chunks.delete(slot))
+            for (const units of chunks) await pace.run(write(units), units);
+        }
+      },
+    };
+  }
+
+  #request<T>(host: SimulatedHost, serve: () => T): Promise<T> {
+    const { world } = this;
+    const halfWay = () => (this.options.tableMs ?? 5) * world.random.between(0.45, 0.55);
+    return new Promise<T>((resolve, reject) =>
+      world.after(halfWay(), () => {
+        const answer = (run: () => void) => world.after(halfWay(), () => host.run(run));
+        try {
+          if (this.isDown) throw new TenureError('RequestFailed', 'The table is down.');
+          const result = serve();
+          answer(() => resolve(result));
+        } catch (error) {
+          answer(() => reject(error));
+        }
+      }),
+    );
+  }
+
+  #admit(of: 'log' | 'snapshot'): void {
+    if (this.#throughput.admits(drawOf(of)) && !this.throttles(of)) return;
+    this.bill.throttled += 1;
+    throw classifyError('A write', Object.assign(new Error('Rate exceeded'), { name: 'ThrottlingException' }));
+  }
+
+  #charge(of: 'log' | 'snapshot', units: number): void {
+    this.#throughput.charge(drawOf(of), units);
+    this.bill.writeUnits += units;
+    if (of === 'snapshot') this.bill.snapshotUnits += units;
+  }
+}
+
+/** Each chunk has a partition key of its own. */
+const drawOf = (of: 'log' | 'snapshot') =>
+  ({ kind: 'writes', table: 'cells', partition: of === 'log' ? of : undefined }) as const;
+
+async function* parsed(texts: readonly string[]): AsyncGenerator<unknown> {
+  for (const text of texts) yield JSON.parse(text);
+}
