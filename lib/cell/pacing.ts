@@ -19,14 +19,17 @@ const SHARE = 0.75;
 const DECAY_MS = 2_000;
 /** How full the bucket may be for each priority, in seconds of the limit. */
 const DEPTH = { [PRIORITY.urgent]: 0.6, [PRIORITY.light]: 0.4, [PRIORITY.heavy]: 0.05 } as const;
-/** Light writes can keep the bucket too full for heavy ones, so those count as light for one full batch in this time. */
-const HEAVY_TURN_MS = 1_000;
+/**
+ * Light writes can keep the bucket too full for heavy ones, so those count as light for one full batch in this time. It is
+ * longer than the bucket takes to drain a full slot, so that heavy writes alone leave room for light ones.
+ */
+const HEAVY_TURN_MS = 400;
 /** Heavy writes that have missed their turn by this long go along with a heartbeat. */
 const STARVED_MS = 3_000;
 /** With more gateways than this, batches get no smaller. */
 const MOST_SHARES = 32;
 /** A low limit makes batches no smaller than this, because every slot is rounded up to whole units. */
-const LEAST_BATCH_BYTES = 4_096;
+const LEAST_BATCH_BYTES = 8_192;
 
 /** When the table throttles, the limit falls to this share of the recent rate, at most once in this time. */
 const [DECREASE, DECREASE_MS] = [0.8, 1_000];

@@ -1,6 +1,7 @@
 /** A model of a cell's table in virtual time, with DynamoDB's billing and throughput limits. */
 import { deflateRawSync } from 'node:zlib';
 import { TenureError } from '../../lib/base/errors.js';
+import { type SlotBody, storedBytesOf } from '../../lib/cell/batch.js';
 import type { CellEffects } from '../../lib/cell/context.js';
 import { UNPACED } from '../../lib/cell/pace.js';
 import { MemorySnapshots, type SnapshotStore } from '../../lib/cell/snapshot/store.js';
@@ -27,6 +28,9 @@ export interface VirtualTableOptions {
 /** `writeUnits` includes `snapshotUnits`. Of the reads, only those of the log are counted. */
 export const emptyBill = () => ({
   slots: 0,
+  /** The size of those slots' entries, and of their items. */
+  bytes: 0,
+  storedBytes: 0,
   rejected: 0,
   throttled: 0,
   reads: 0,
@@ -79,6 +83,9 @@ export class VirtualCellTable {
       const bytes = isTaken ? 0 : deflateRawSync(JSON.stringify(slot.body)).length;
       const result = log.append({ ...slot, bytes });
       this.bill[result.applied ? 'slots' : 'rejected'] += 1;
+      if (!result.applied) return result;
+      this.bill.bytes += storedBytesOf({ ...slot, bytes: undefined }, slot.body as SlotBody);
+      this.bill.storedBytes += sizeAt(slot.slot);
       return result;
     };
     return {

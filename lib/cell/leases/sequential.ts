@@ -5,12 +5,14 @@
 
 /** The trust ends after this time, and the next renewal waits again to renew it. */
 const TRUST_MS = 60_000;
+/** A client is not trusted for this long after two of its renewals have overlapped. */
+const DISTRUST_MS = 2_000;
 
 export class SequentialClient {
   #unanswered = 0;
-  /** When the oldest unanswered renewal came, or undefined if another came while it waited. */
-  #aloneSince: number | undefined;
+  #sentAt = 0;
   #answeredAt = Number.NEGATIVE_INFINITY;
+  #overlappedAt = Number.NEGATIVE_INFINITY;
   #trustedUntil = Number.NEGATIVE_INFINITY;
 
   /** @param holdMs how long a renewal is held back at most */
@@ -18,16 +20,16 @@ export class SequentialClient {
 
   /** Records a renewal. Returns whether it continues a loop, and so should be written at once. */
   onRenewal(now: number): boolean {
-    this.#aloneSince = this.#unanswered === 0 ? now : undefined;
-    if (this.#unanswered > 0) this.#trustedUntil = Number.NEGATIVE_INFINITY;
+    if (this.#unanswered > 0) [this.#overlappedAt, this.#trustedUntil] = [now, Number.NEGATIVE_INFINITY];
     this.#unanswered += 1;
+    this.#sentAt = now;
     return now < this.#trustedUntil && now - this.#answeredAt < this.holdMs;
   }
 
   /** A client is trusted once it has waited for an answer without sending anything else. */
   onAnswer(now: number): void {
-    if (this.#aloneSince !== undefined && now - this.#aloneSince >= this.holdMs / 2)
-      this.#trustedUntil = now + TRUST_MS;
+    const hasWaited = now - this.#sentAt >= this.holdMs / 2;
+    if (hasWaited && this.#sentAt - this.#overlappedAt > DISTRUST_MS) this.#trustedUntil = now + TRUST_MS;
     this.#unanswered -= 1;
     this.#answeredAt = now;
   }

@@ -260,7 +260,7 @@ export const CELL_MUTANTS: readonly Mutant[] = [
     breaks: 'C10',
     patches: [
       at('test/support/simulation/cell/stores.ts')(
-        "await send('save', () => table.putPart(at.slot, id, place, text));",
+        "await pace.run(() => send('save', () => table.putPart(at.slot, id, place, text)), 1);",
         "void send('save', () => table.putPart(at.slot, id, place, text)).catch(() => {});",
       ),
     ],

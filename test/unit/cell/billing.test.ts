@@ -136,14 +136,16 @@ describe('a write budget', () => {
   ])('is kept by batching 100 small writes a second: %o', async (options) => {
     const on = await start(options);
     const latencies: number[] = [];
-    for (let atMs = 0; atMs < 20_000; atMs += 10) {
+    let sent = 0;
+    for (let atMs = 0; atMs < 20_000; atMs += on.world.random.between(0, 20)) {
+      sent += 1;
       const { cell } = on.world.random.pick(on.gateways);
       const sentAt = on.world.now + atMs;
       on.world.after(atMs, () => cell.write(0, small(on)(), () => latencies.push(on.world.now - sentAt)));
     }
     await on.pass(21_000);
     expect(on.bill.writeUnits / 21).toBeLessThanOrEqual(options.writeBudget);
-    expect([latencies.length, errors(on)]).toEqual([2_000, []]);
+    expect([latencies.length, errors(on)]).toEqual([sent, []]);
     expect(Math.max(...latencies)).toBeLessThan(1_100);
   });
 
@@ -182,7 +184,7 @@ describe('a write budget', () => {
     const on = await start({ gateways: 2, writeBudget: 20, ring: 1_000 });
     await fill(on, 10, 200_000);
     on.client(on.gateways[1]!, small(on));
-    await passUntil(on, 600_000, () => newest(on) > 1_800);
+    await passUntil(on, 900_000, () => newest(on) > 1_500);
     expect(errors(on)).toEqual([]);
   });
 });

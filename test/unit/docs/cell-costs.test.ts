@@ -22,12 +22,15 @@ import {
   sum,
 } from '../../support/costs.js';
 import { read } from '../../support/markdown.js';
+import { type CountedSnapshot, countSnapshot, snapshotUnits } from '../../support/snapshot-costs.js';
 import { setRoot, VirtualCell } from '../../support/virtual-cell.js';
 
 const SEED = Number(process.env.SIMULATION_SEED ?? 1);
 /** Rates depend a little on when the writes arrive. */
 const TOLERANCE = 0.1;
 const WRITES_PER_SECOND = [0, 1, 10, 100];
+/** The state of all totals. */
+const SNAPSHOT = await countSnapshot(3_000_000);
 
 beforeEach(({ onTestFailed }) => onTestFailed(() => console.error(`Seed of the failed test: SIMULATION_SEED=${SEED}`)));
 
@@ -49,6 +52,15 @@ function fixedCosts(gateways: number, isStandalone: boolean, isRegistry = false)
   });
 }
 
+/** The units per second of the log so far, and those of the snapshots that such a log causes in the long run. */
+function unitsOf({ bill }: VirtualCell, seconds: number) {
+  const log = { writes: (bill.writeUnits - bill.snapshotUnits) / seconds, reads: bill.readUnits / seconds };
+  const rate = { slots: bill.slots / seconds, bytes: bill.bytes / seconds, storedBytes: bill.storedBytes / seconds };
+  const snapshots = (of: CountedSnapshot) => snapshotUnits(of, rate);
+  const { writes, reads } = snapshots(SNAPSHOT);
+  return { writes: log.writes + writes, reads: log.reads + reads, log, snapshots };
+}
+
 /** The units per second while writes of 100 random bytes arrive at random times and gateways. */
 async function count(gateways: number, isConnected: boolean, writesPerSecond: number) {
   const on = await VirtualCell.start({ gateways, isConnected, seed: SEED });
@@ -61,7 +73,7 @@ async function count(gateways: number, isConnected: boolean, writesPerSecond: nu
     on.world.after(random.between(0, seconds * 1_000), () => cell.write(0, setRoot(data), () => (unanswered -= 1)));
   }
   await on.pass(seconds * 1_000);
-  const units = { writes: on.bill.writeUnits / seconds, reads: on.bill.readUnits / seconds };
+  const units = unitsOf(on, seconds);
   await on.pass(2_000);
   expect(unanswered).toBe(0);
   return units;
@@ -84,6 +96,42 @@ test.each([
     cells.push(`${dollars(fixed + monthly(units))} (${units.writes.toFixed(1)})`);
   }
   expectRow(label, cells, TOLERANCE);
+});
+
+test.each([
+  ['100 KB', 100_000],
+  ['3 MB', 3_000_000],
+  ['12 MB', 12_000_000],
+  ['48 MB', 48_000_000],
+])('snapshots of %s', async (label, bytes) => {
+  const { log, snapshots } = await count(2, true, 100);
+  // Larger states are scaled up, to keep the test short.
+  const scale = Math.max(1, bytes / 3_000_000);
+  const { pointer, units } = scale > 1 ? SNAPSHOT : await countSnapshot(bytes);
+  const added = snapshots({
+    pointer: { ...pointer, bytes: scale * pointer.bytes, storedBytes: scale * pointer.storedBytes! },
+    units: { writes: scale * units.writes, reads: scale * units.reads },
+  });
+  const share = (100 * added.writes) / (added.writes + log.writes);
+  expectRow(label, [`${share.toFixed(0)}%`, dollars(monthly(added))], TOLERANCE);
+});
+
+test.each([25, 50])('a budget of %i units', async (writeBudget) => {
+  const on = await VirtualCell.start({ gateways: 2, writeBudget, seed: SEED });
+  const { random } = on.world;
+  const latencies: number[] = [];
+  for (let n = 0; n < 1_000; n += 1) {
+    const [{ cell }, afterMs] = [random.pick(on.gateways), random.between(0, 10_000)];
+    const sentAt = on.world.now + afterMs;
+    on.world.after(afterMs, () =>
+      cell.write(0, setRoot(on.randomBytes(100)), () => latencies.push(on.world.now - sentAt)),
+    );
+  }
+  await on.pass(11_000);
+  expect(latencies).toHaveLength(1_000);
+  const most = sum(fixedCosts(2, true)) + monthly({ writes: writeBudget, reads: unitsOf(on, 11).reads });
+  const meanMs = latencies.reduce((total, ms) => total + ms) / latencies.length;
+  expectRow(`${writeBudget} units a second`, [`${meanMs.toFixed(0)} ms`, dollars(most)], 2 * TOLERANCE);
 });
 
 test('the rate from which three small servers are cheaper', async () => {
@@ -131,7 +179,7 @@ test.each([
   for (let n = reads * seconds; n > 0; n -= 1)
     send(random.between(0, seconds * 1_000), (answered) => cells[n % 2]!.sync(answered));
   await on.pass(seconds * 1_000);
-  const units = { writes: on.bill.writeUnits / seconds, reads: on.bill.readUnits / seconds };
+  const units = unitsOf(on, seconds);
   await on.pass(2_000);
   expect([unanswered, cells[0]!.state.leases.size]).toEqual([0, leases]);
   const total = dollars(sum(fixedCosts(2, true)) + monthly(units));
@@ -185,7 +233,7 @@ test.each([
     sessions,
     instances + sessions,
   ]);
-  const units = { writes: on.bill.writeUnits / seconds, reads: on.bill.readUnits / seconds };
+  const units = unitsOf(on, seconds);
   const total = dollars(sum(fixedCosts(2, true, true)) + monthly(units));
   expectRow(label, [units.writes.toFixed(1), units.reads.toFixed(1), total], TOLERANCE);
 });
