@@ -30,6 +30,7 @@ export function selected(tally, files) {
 
 export async function ci(tally) {
   await quick(tally);
+  if (process.platform !== 'linux') tally.skipped += 1; // the rehearsal
   // Checks on real leases mostly wait, and need a core promptly when they do not. CPU-bound checks use what is left.
   await Promise.all([
     run(
@@ -40,6 +41,7 @@ export async function ci(tally) {
       vitest('contract tests on Node 24', ['contract'], { node: '24' }),
       endToEnd('cdk deploy, the printed template and failovers on the emulator', '--only', '3,13'),
       client('kazoo'),
+      ...(process.platform === 'linux' ? [rehearsal('each image starts and takes a snapshot', '--short')] : []),
     ),
     inBackground(
       tally,

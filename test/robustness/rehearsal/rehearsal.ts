@@ -21,7 +21,7 @@ import { startTable } from './table.js';
 const FULL = { ring: 4_096, ttlS: 10 };
 const SHORT = { ring: 32, ttlS: 60 };
 /** The time that a phase may take, on a table that is as fast as a partition. */
-const PHASE_MS = 180_000;
+const PHASE_MS = 240_000;
 /** After a problem, the logs that explain it may still be to come. */
 const AFTERMATH_MS = 4_000;
 

@@ -43,6 +43,8 @@ export interface ProtocolClients {
   readonly readers: number;
   /** How many small keys the state has, besides the large ones that fill it. */
   readonly smallKeys: number;
+  /** The size of those. */
+  readonly documentBytes: number;
   /** Adds what the state has besides keys. */
   populate?(connection: Connection): Promise<void>;
   /** Heavy clients that only this protocol has, by the names of their phases. */

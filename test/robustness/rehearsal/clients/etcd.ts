@@ -48,4 +48,5 @@ export const clients: ProtocolClients = {
   isBusy: (error) => /too many requests/.test(`${error}`),
   readers: 8,
   smallKeys: 10_000,
+  documentBytes: 6_000,
 };

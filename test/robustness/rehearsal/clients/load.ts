@@ -7,13 +7,13 @@ import { inParallel } from './in-parallel.js';
 
 const [SMALL_BYTES, POD_BYTES, BLOB_BYTES] = [100, 6_000, 500_000];
 const BLOBS = 4;
-/** So many pods, 1 to 3 % of the quota, are deleted from the full cell, to make room for the later phases. */
-const HEADROOM = 100;
+/** This much is deleted from the full cell, to make room for the later phases. */
+const HEADROOM_BYTES = 600_000;
 const WATCHES = 500;
 
 export class Load {
   /** The keys that fill the cell. */
-  readonly #pods: Key[] = [];
+  readonly #documents: Key[] = [];
   readonly #watched = new Map<Key, string>();
   #turns = 0;
 
@@ -25,7 +25,7 @@ export class Load {
 
   /** Writes until the cell refuses, so the quota is whatever the gateways say. */
   async fill(): Promise<void> {
-    const { smallKeys, isFull } = this.protocol;
+    const { smallKeys, documentBytes, isFull } = this.protocol;
     await this.protocol.populate?.(this.connection);
     await this.#with(2, async (clients) => {
       const create = (key: Key, n: number, bytes: number) => clients[n % 2]!.create(key, this.#value(bytes));
@@ -34,23 +34,23 @@ export class Load {
       let [next, hasRoom] = [0, true];
       await inParallel(32, 32, async (n) => {
         while (hasRoom) {
-          const key = `data/pod-${next++}` as const;
+          const key = `data/document-${next++}` as const;
           try {
-            await create(key, n, POD_BYTES);
-            this.#pods.push(key);
+            await create(key, n, documentBytes);
+            this.#documents.push(key);
           } catch (error) {
             if (!isFull(error)) throw error;
             hasRoom = false;
           }
         }
       });
-      await Promise.all(this.#pods.splice(-HEADROOM).map((key) => clients[0]!.remove(key)));
+      await Promise.all(this.#documents.splice(-HEADROOM_BYTES / documentBytes).map((key) => clients[0]!.remove(key)));
     });
   }
 
   /** One client reads everything without paging, and then several at once. */
   async lists(): Promise<void> {
-    const expected = this.protocol.smallKeys + this.#pods.length;
+    const expected = this.protocol.smallKeys + this.#documents.length;
     const read = async (client: Client) => {
       const count = await client.readAll();
       if (count !== expected) throw new Error(`a list has ${count} keys instead of ${expected}`);
@@ -70,7 +70,7 @@ export class Load {
     });
   }
 
-  /** One client loads 40 large values, 24 at a time. At each gateway, another writes one pod at a time. */
+  /** One client loads 40 large values, 24 at a time. At each gateway, another writes one value of a Kubernetes pod's size at a time. */
   bulk(): Promise<void> {
     return this.#with(3, async ([loader, ...others]) => {
       let isLoading = true;
@@ -84,33 +84,36 @@ export class Load {
         isLoading = false;
       });
       const write = async (client: Client, n: number) => {
-        for (; isLoading; await sleep(100)) await client.put(this.#pods[n]!, this.#value(POD_BYTES));
+        for (; isLoading; await sleep(100)) await client.put(this.#documents[n]!, this.#value(POD_BYTES));
       };
       await Promise.all([loaded, ...others.map(write)]);
     });
   }
 
-  /** Replaces every pod, which leaves as much garbage as there is state. */
+  /** Replaces every document, which leaves as much garbage as there is state. */
   overwrite(): Promise<void> {
     return this.#with(2, (clients) =>
-      inParallel(this.#pods.length, 32, (n) => clients[n % 2]!.put(this.#pods[n]!, this.#value(POD_BYTES))),
+      inParallel(this.#documents.length, 32, (n) =>
+        clients[n % 2]!.put(this.#documents[n]!, this.#value(this.protocol.documentBytes)),
+      ),
     );
   }
 
   /** Starts watches on one client, which stay for the rest of the rehearsal. */
   async watch(): Promise<void> {
     const client = await this.protocol.connect(this.connection);
-    await inParallel(WATCHES, 50, (n) => {
-      const key = this.#pods[n]!;
+    await inParallel(WATCHES, 50, async (n) => {
+      const key = `own/watched-${n}` as const;
       this.#watched.set(key, '');
-      return client.watch(key, (value) => this.#watched.set(key, value));
+      await client.create(key, 'new');
+      await client.watch(key, (value) => this.#watched.set(key, value));
     });
   }
 
   /** Changes every watched key, and waits until each watch has seen that. */
   async notify(): Promise<void> {
     const keys = [...this.#watched.keys()];
-    const values = keys.map(() => this.#value(POD_BYTES));
+    const values = keys.map(() => this.#value(SMALL_BYTES));
     await this.#with(1, ([client]) => inParallel(keys.length, 32, (n) => client!.put(keys[n]!, values[n]!)));
     const hasAll = () => keys.every((key, n) => this.#watched.get(key) === values[n]);
     await until('every watch to see its change', hasAll, { limitMs: 30_000 });

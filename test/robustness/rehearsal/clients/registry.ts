@@ -115,6 +115,7 @@ export const clients: ProtocolClients = {
   isBusy: (error) => statusOf(error) === 429,
   readers: 8,
   smallKeys: 0,
+  documentBytes: 30_000,
   populate: (connection) => inParallel(INSTANCES, 64, (n) => register(connection, n)),
   phases: { 'Eureka starts': starts, 'Consul notes': notes },
 };

@@ -49,4 +49,5 @@ export const clients: ProtocolClients = {
   isBusy: (error) => codeOf(error) === Exception.OPERATION_TIMEOUT,
   readers: 2,
   smallKeys: 10_000,
+  documentBytes: 6_000,
 };
