@@ -149,10 +149,11 @@ export class Rehearsal {
     if (sk === 'snapshot') this.#snapshot.isDone ||= this.#snapshot.isInThread;
   }
 
-  #onPeriod({ title }: Task, { cpuMs, memoryMiB, lateMs }: Period): void {
+  #onPeriod({ title }: Task, { cpuMs, memoryMiB, queuedMs, lateMs }: Period): void {
     const { memoryMiB: taskMiB, containerMiB: limitMiB = taskMiB } = this.plan.deployment;
     const report = this.#report;
     report.add('cpuMs', cpuMs);
+    report.add('queuedMs', queuedMs);
     report.add('periodsMs', 100);
     report.peak('memoryMiB', memoryMiB);
     report.peak('stallMs', lateMs);

@@ -2,11 +2,11 @@
 import { monitorEventLoopDelay } from 'node:perf_hooks';
 import { Latch } from '../../../lib/base/latch.js';
 
-/** A stall of the rehearsal's own threads from which the machine counts as overloaded. */
-const OVERLOAD_MS = 100;
+/** The machine counts as overloaded if the rehearsal's own threads stall, or the gateways wait for a CPU, for longer than this. */
+const OVERLOAD = { stallMs: 100, queuedPercent: 20 };
 
 const noPeaks = () => ({ latencyMs: 0, memoryMiB: 0, stallMs: 0 });
-const noSums = () => ({ log: 0, snapshots: 0, reads: 0, throttled: 0, slots: 0, cpuMs: 0, periodsMs: 0 });
+const noSums = () => ({ log: 0, snapshots: 0, reads: 0, throttled: 0, slots: 0, cpuMs: 0, queuedMs: 0, periodsMs: 0 });
 type Peaks = ReturnType<typeof noPeaks>;
 type Sums = ReturnType<typeof noSums>;
 
@@ -83,7 +83,9 @@ export class Report {
       `${whole((100 * sums.cpuMs) / Math.max(1, sums.periodsMs * this.task.cpus))} %`,
       ...[sums.slots, sums.log, sums.snapshots, sums.reads, sums.throttled].map(whole),
     ];
-    const overload = peaks.stallMs > OVERLOAD_MS ? `  machine overloaded: stalls of ${whole(peaks.stallMs)} ms` : '';
-    console.log(row(title, cells) + overload);
+    const queuedPercent = (100 * sums.queuedMs) / Math.max(1, sums.periodsMs);
+    const isOverloaded = peaks.stallMs > OVERLOAD.stallMs || queuedPercent > OVERLOAD.queuedPercent;
+    const overload = `  machine overloaded: stalls of ${whole(peaks.stallMs)} ms, no free CPU for ${whole(queuedPercent)} % of the time`;
+    console.log(row(title, cells) + (isOverloaded ? overload : ''));
   }
 }

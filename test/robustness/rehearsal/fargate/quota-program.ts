@@ -4,7 +4,7 @@
  */
 import { parentPort, workerData } from 'node:worker_threads';
 import { sleep } from '../../../support/until.js';
-import { cpuMsOf, membersOf, mibOf, threadsOf } from './usage.js';
+import { cpuMsOf, membersOf, mibOf, queuedMsOf, threadsOf } from './usage.js';
 
 const PERIOD_MS = 100;
 
@@ -22,6 +22,8 @@ export interface Groups {
 export interface Period {
   readonly cpuMs: number;
   readonly memoryMiB: number;
+  /** How long the serving thread waited for one of the machine's CPUs. */
+  readonly queuedMs: number;
   /** How late this thread woke up. The task was paused, or unchecked, for that much too long. */
   readonly lateMs: number;
 }
@@ -58,7 +60,7 @@ function signal(targets: readonly number[], name: NodeJS.Signals): void {
 }
 
 const paused = new Set<number>();
-let leftMs = 0;
+let [leftMs, everQueuedMs] = [0, 0];
 parentPort!.postMessage('ready');
 for (;;) {
   const endMs = performance.now() + PERIOD_MS;
@@ -81,5 +83,7 @@ for (;;) {
     cpuMs += ms;
     leftMs -= ms;
   }
-  parentPort!.postMessage({ cpuMs, memoryMiB: memoryMiB(), lateMs } satisfies Period);
+  const queuedMs = Math.max(0, queuedMsOf(groups.gateway ?? 0) - everQueuedMs);
+  everQueuedMs += queuedMs;
+  parentPort!.postMessage({ cpuMs, memoryMiB: memoryMiB(), queuedMs, lateMs } satisfies Period);
 }

@@ -18,6 +18,9 @@ export const threadsOf = (pid: number): string[] =>
 /** Unlike the times in `stat`, which count in steps of 10 ms, this is exact enough for a quota of 25 ms. */
 export const cpuMsOf = (thread: string): number => Number(textOf(`${thread}/schedstat`).split(' ')[0]) / 1e6;
 
+/** How long the main thread has been ready to run while the machine's CPUs were busy. */
+export const queuedMsOf = (pid: number): number => Number(textOf(`${pid}/schedstat`).split(' ')[1] ?? 0) / 1e6;
+
 export const nameOf = (thread: string): string => textOf(`${thread}/comm`).trim();
 
 export const mibOf = (pid: number, field: 'VmRSS' | 'RssAnon'): number =>
