@@ -16,6 +16,7 @@ import type { Task } from './fargate/task.js';
 import type { Plan } from './plan.js';
 import { Report } from './report.js';
 import { startTable } from './table.js';
+import { addObserver, ThreadProof } from './thread-proof.js';
 
 /** The full form's ring leaves time for snapshots of a full cell. The short form's needs a snapshot within seconds. */
 const FULL = { ring: 4_096, ttlS: 10 };
@@ -32,9 +33,7 @@ export class Rehearsal {
   readonly #report: Report;
   readonly #form: typeof FULL;
   readonly #taskFailed = new Latch();
-  #service: Service | undefined;
-  /** Whether a gateway had a worker thread at the moment at which it wrote a chunk, and whether a snapshot was then completed. */
-  readonly #snapshot = { isInThread: false, isDone: false };
+  readonly #proof = new ThreadProof();
 
   constructor(private readonly plan: Plan) {
     this.#report = new Report(plan.deployment);
@@ -67,7 +66,7 @@ export class Rehearsal {
       await bystander.start(clients, through(own));
     });
     if (isShort)
-      return this.#phase('snapshot', () => until('a snapshot from the worker thread', () => this.#snapshot.isDone));
+      return this.#phase('snapshot', () => until('a snapshot from the worker thread', () => this.#proof.holds));
 
     const load = this.#startLoad({ protocol, connection: through(shared), seed });
     await this.#phase('fill', () => load('fill'));
@@ -86,23 +85,29 @@ export class Rehearsal {
     await this.#phase('lap', async () => {
       do await load('trickle');
       while (this.#report.totals.slots <= ring + filled);
-      if (!this.#snapshot.isDone) throw new Error("no snapshot came from a gateway's worker thread");
+      if (!this.#proof.holds) throw new Error("no snapshot came from a gateway's worker thread");
     });
   }
 
   async #deploy(): Promise<Service> {
     const { image, node, deployment } = this.plan;
+    const own = deployment.env.NODE_OPTIONS ?? image.env.NODE_OPTIONS ?? '';
+    const NODE_OPTIONS = `${own} ${addObserver(image.root)}`;
     await Promise.all([openNetwork(), mountRoot(image, node, deployment)]);
-    const endpoint = await startTable(this.plan, this.#form.ring, (request) => this.#onRequest(request));
+    const endpoint = await startTable(this.plan, this.#form.ring, (request) => {
+      this.#onRequest(request);
+      this.#proof.onRequest(request);
+    });
     const credentials = {
       AWS_ACCESS_KEY_ID: 'local',
       AWS_SECRET_ACCESS_KEY: 'local',
       AWS_EC2_METADATA_DISABLED: 'true',
     };
-    this.#service = new Service({
+    return new Service({
       image,
-      deployment,
+      deployment: { ...deployment, env: { ...deployment.env, NODE_OPTIONS } },
       env: { AWS_REGION: ACCOUNT.region, AWS_ENDPOINT_URL_DYNAMODB: endpoint, ...credentials },
+      onOutput: (line) => this.#proof.onOutput(line),
       onLog: ({ title }, message) => WARNINGS.test(message) || this.#report.problem(`${title} logged: ${message}`),
       onFailure: ({ title }, why) => {
         this.#report.problem(`${title} ${why}`);
@@ -110,7 +115,6 @@ export class Rehearsal {
       },
       onPeriod: (task, period) => this.#onPeriod(task, period),
     });
-    return this.#service;
   }
 
   /** Returns a function that runs a step of the heavy clients. A step that fails is a problem, but the next can still run. */
@@ -133,7 +137,7 @@ export class Rehearsal {
     if (!isDone) throw new Error(`the phase did not end within ${Math.round(limitMs / 1_000)} s`);
   }
 
-  #onRequest({ op, accesses, from, outcome, writes, reads }: RuledRequest): void {
+  #onRequest({ op, accesses, outcome, writes, reads }: RuledRequest): void {
     const report = this.#report;
     const [pk = '', sk] = ['pk', 'sk'].map((name) => accesses[0]?.item[name]?.S);
     const isLog = pk.startsWith('log#');
@@ -141,12 +145,7 @@ export class Rehearsal {
     report.add('reads', reads);
     if (outcome === 'throttled') report.add('throttled', 1);
     if (outcome === 'denied') report.problem(`the task's role does not allow ${op} of ${pk}`);
-    if (outcome !== 'done' || writes === 0 || op === 'DeleteItem') return;
-    if (isLog) report.add('slots', 1);
-    // The gateway has no answer yet, so the thread that waits for it is still there. A failed one ends before the serving thread takes over.
-    const writer = () => this.#service?.tasks.find(({ address }) => address === from);
-    if (pk.startsWith('snap#')) this.#snapshot.isInThread = writer()?.hasWorkerThread === true;
-    if (sk === 'snapshot') this.#snapshot.isDone ||= this.#snapshot.isInThread;
+    if (isLog && outcome === 'done' && writes > 0) report.add('slots', 1);
   }
 
   #onPeriod({ title }: Task, { cpuMs, memoryMiB, queuedMs, lateMs }: Period): void {

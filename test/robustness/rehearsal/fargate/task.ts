@@ -1,5 +1,6 @@
 /** One Fargate task: the gateway's container with its health checks, its share of a CPU and its memory. */
 import { once } from 'node:events';
+import { createInterface } from 'node:readline';
 import type { Worker } from 'node:worker_threads';
 import { programBeside, startThread } from '../../../../lib/base/thread.js';
 import { describeExit, type Subprocess } from '../../../../lib/local/process/subprocess.js';
@@ -9,13 +10,13 @@ import { monitor, probeTarget } from './health.js';
 import { addTaskNetwork, startInTask } from './namespaces.js';
 import type { Groups, Period, QuotaSettings } from './quota-program.js';
 import type { Deployment } from './template.js';
-import { nameOf, threadsOf } from './usage.js';
 
 export interface TaskSettings {
   readonly image: Image;
   readonly deployment: Deployment;
   /** The variables that the platform adds. */
   readonly env: Record<string, string>;
+  onOutput(line: string): void;
   onLog(task: Task, message: string): void;
   onPeriod(task: Task, period: Period): void;
   /** Called when ECS would replace the task, or would have to kill it. */
@@ -44,13 +45,14 @@ export class Task {
     private readonly quota: Worker,
     private readonly settings: TaskSettings,
   ) {
-    const { image, deployment, onLog, onPeriod, onFailure } = settings;
+    const { image, deployment, onOutput, onLog, onPeriod, onFailure } = settings;
     const { entrypoint = image.entrypoint, command = image.cmd, check, targetGroups } = deployment;
     this.title = `gateway ${number}`;
     this.#gateway = this.#run('gateway', [...entrypoint, ...command]);
     this.#gateway.child.stderr!.on('data', (text: string) => {
       for (const message of text.split(/^(?=tenure: )/m)) onLog(this, message.trim());
     });
+    createInterface(this.#gateway.child.stdout!).on('line', onOutput);
     quota.on('message', (period: Period) => onPeriod(this, period));
     void this.#gateway.closed.then((exit) => {
       if (!this.#isStopping || exit.code !== 0) onFailure(this, `exited (${describeExit(exit)})`);
@@ -66,11 +68,6 @@ export class Task {
     const checked =
       check && monitor(check, (timeout) => this.#probe(check.command, timeout), isOver, failed('its own'));
     this.healthy = Promise.all([this.inService, checked]);
-  }
-
-  /** Whether the gateway runs a worker thread at this moment. Node gives each this name, unless the program names it. */
-  get hasWorkerThread(): boolean {
-    return threadsOf(this.#gateway.pid).some((thread) => nameOf(thread) === 'WorkerThread');
   }
 
   /** Sends SIGTERM, and SIGKILL after the stop timeout. */

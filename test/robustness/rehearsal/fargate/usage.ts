@@ -21,8 +21,6 @@ export const cpuMsOf = (thread: string): number => Number(textOf(`${thread}/sche
 /** How long the main thread has been ready to run while the machine's CPUs were busy. */
 export const queuedMsOf = (pid: number): number => Number(textOf(`${pid}/schedstat`).split(' ')[1] ?? 0) / 1e6;
 
-export const nameOf = (thread: string): string => textOf(`${thread}/comm`).trim();
-
 export const mibOf = (pid: number, field: 'VmRSS' | 'RssAnon'): number =>
   Number(new RegExp(`${field}:\\s+(\\d+)`).exec(textOf(`${pid}/status`))?.[1] ?? 0) / 1024;
 
