@@ -155,26 +155,22 @@ export class Appender<State, Command, Result, Event> {
         continue;
       }
       if (this.#forward()) continue;
+      let maxDelayMs = timings.leaseMs / 3;
       try {
-        await this.#write(stop);
-        failures = 0;
+        const throttled = await this.#write(stop);
+        failures = throttled === undefined ? 0 : failures + 1;
+        if (throttled === undefined) continue;
+        // Followers keep forwarding, because the table would throttle them too.
+        if (failures === 1) this.pacer.onThrottled(throttled);
+        if (!this.hasLease) this.context.report(throttled);
+        maxDelayMs = THROTTLED_RETRY * timings.leaseMs;
       } catch (error) {
+        reportRecoverable(this.context, error);
+        this.peers.followers?.onFailure();
         failures += 1;
-        if (isThrottled(error)) this.#onThrottled(error, failures);
-        else {
-          reportRecoverable(this.context, error);
-          this.peers.followers?.onFailure();
-        }
-        const maxDelayMs = timings.leaseMs * (isThrottled(error) ? THROTTLED_RETRY : 1 / 3);
-        await sleep(clock, backoffMs(failures, maxDelayMs, chance.unit()), stop);
       }
+      await sleep(clock, backoffMs(failures, maxDelayMs, chance.unit()), stop);
     }
-  }
-
-  /** Followers keep forwarding, because the table would throttle them too. */
-  #onThrottled(error: TenureError, failures: number): void {
-    if (failures === 1) this.pacer.onThrottled(error);
-    if (!this.hasLease) this.context.report(error);
   }
 
   /** The time until the next write is due. An idle gateway writes a heartbeat three times per lease. */
@@ -232,7 +228,8 @@ export class Appender<State, Command, Result, Event> {
     return true;
   }
 
-  async #write(stop: ReadonlyLatch): Promise<void> {
+  /** Resolves with the error if the table has throttled the put. A throttled read is a failure like any other. */
+  async #write(stop: ReadonlyLatch): Promise<TenureError | undefined> {
     const { clock, timings } = this.context;
     const { replicated } = this.replica;
     const isAfterPause = clock.now().mono - this.#answeredAt > 2 * this.#writeMs + 1;
@@ -243,13 +240,17 @@ export class Appender<State, Command, Result, Event> {
     if (isLikelyBehind || this.#lostWrites > this.#turns.rivals + 1) await this.replica.catchUp();
     const slot = replicated.slot + 1;
     // Checked just before the write, because the log may advance while a snapshot is taken.
-    if (!this.snapshotter.hasRoom(slot)) return this.snapshotter.makeRoom(slot, stop);
+    if (!this.snapshotter.hasRoom(slot)) return void (await this.snapshotter.makeRoom(slot, stop));
     if (stop.isSet) return;
-    const hasWon = await this.#put(slot);
+    const hasWon = await this.#put(slot).catch((error: unknown) =>
+      isThrottled(error) ? error : Promise.reject(error),
+    );
+    if (typeof hasWon !== 'boolean') return hasWon;
     if (!isAfterPause || (hasWon && slot === before + 1)) return;
     if (this.peers.forwarder?.writer === undefined) this.#behindAt = clock.now().mono;
     // The rejection has returned one slot, and any number may follow it.
     if (!hasWon) await this.replica.catchUp();
+    return undefined;
   }
 
   /** This gateway's batch in flight, or else its next one. */
