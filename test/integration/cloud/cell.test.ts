@@ -302,7 +302,20 @@ test('the image, with or without the CDK, is a self-contained gateway that runs 
   await serveRegistry(unpack(context, root));
   // `run` also starts a program by its path.
   const tenure = (...args: string[]) => promisify(execFile)(process.execPath, [...unpack(context, root), ...args]);
-  const run = ['run', 'job', '--once', '--endpoint', endpoint, '--table', tableName, '--lease', '60s', '--', 'echo', 'led'];
+  const run = [
+    'run',
+    'job',
+    '--once',
+    '--endpoint',
+    endpoint,
+    '--table',
+    tableName,
+    '--lease',
+    '60s',
+    '--',
+    'echo',
+    'led',
+  ];
   expect(await tenure(...run)).toMatchObject({ stdout: 'led\n', stderr: expect.not.stringContaining('Error') });
 });
 

@@ -151,6 +151,10 @@ test('only the tasks of a connected service may wake each other', () => {
   expect(rule).toMatchObject({ IpProtocol: 'udp', FromPort: 7655, ToPort: 7655 });
   expect(template.text(GroupId)).toContain('Service/SecurityGroup');
   expect(SourceSecurityGroupId).toEqual(GroupId);
+  // `cdk synth --strict` fails on a warning.
+  expect(service.connections.securityGroups[0]!.node.metadata).not.toContainEqual(
+    expect.objectContaining({ type: 'aws:cdk:warning' }),
+  );
   expect(template.permissions()['Task/TaskRole']?.toSorted()).toEqual([CANDIDATE, ROSTER, SEND_TIMERS].toSorted());
   expect(() => election.connect(taskDefinition, { wakePort: 7655 })).toThrow('connect the service itself');
   expect(() => election.connect(service, { wakePort: 0 })).toThrow('must be a port');
