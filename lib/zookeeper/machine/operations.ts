@@ -138,12 +138,11 @@ function remove({ tree, meta, as, events }: OperationContext, { path, version }:
 /** Removes a childless node, and returns the watch events. */
 export function drop(tree: Tree, path: string, index: number): TreeEvent[] {
   const node = tree.at(path)!;
-  const parentPath = parentOf(path)!;
-  const parent = tree.at(parentPath)!;
+  const parent = node.parent!;
   tree.remove(path, node);
   tree.change(parent, { pzxid: index });
   charge(tree, path, -byteLength(node.data), -1);
-  return [event('deleted', path, node), event('children', parentPath || '/', parent)];
+  return [event('deleted', path, node), event('children', parentOf(path) || '/', parent)];
 }
 
 function setData(
