@@ -22,7 +22,7 @@ export interface ReadClient extends WatchingClient {
 }
 
 /** The rest of a response. The read has taken what it needs from the tree, so this may run later. */
-export interface Rest {
+interface Rest {
   /** About how many bytes it has to encode. */
   readonly size: number;
   write(reply: JuteWriter): Sliced<void> | undefined;
