@@ -56,12 +56,21 @@ interface Facts {
   readonly weight: number;
 }
 
+/** The instances of one fragment. */
+interface Group {
+  readonly instances: readonly Instance[];
+  /** Their serials. */
+  readonly key: string;
+}
+
 const pieceOf = (text: string, { isGzip }: Encoding): Piece =>
   isGzip ? deflate(Buffer.from(text)) : Buffer.from(text);
 
 export class Encoder {
   readonly #fragments: ReadCache<Piece>;
   readonly #facts = new WeakMap<Instance, Facts>();
+  /** The last complete group that began with each instance. Comparing with it is faster than forming it again. */
+  readonly #groupFrom = new WeakMap<Instance, Group>();
   #serial = 0;
 
   /** @param recordOf returns an instance in the shape of Eureka's JSON */
@@ -101,26 +110,41 @@ export class Encoder {
     let lastApp: string | undefined;
     for (const group of this.#groups(instances)) {
       yield group && bytesOf(this.#fragment(group, lastApp, encoding));
-      lastApp = group?.at(-1)?.app ?? lastApp;
+      lastApp = group?.instances.at(-1)?.app ?? lastApp;
     }
     yield textOf((lastApp === undefined ? '' : SYNTAX[encoding.format].closeApp) + close);
     if (encoding.isGzip) yield trailer.bytes();
   }
 
-  *#groups(instances: Instances): Generator<Instance[] | undefined> {
-    let group: Instance[] = [];
+  *#groups(instances: Instances): Generator<Group | undefined> {
+    let members: Instance[] = [];
+    let known: Group | undefined;
     let weight = 0;
     for (const instance of instances) {
-      if (instance === undefined) yield;
-      else {
-        group.push(instance);
-        weight += this.#factsOf(instance).weight;
-        if (weight < MAX_FRAGMENT_WEIGHT) continue;
-        yield group;
-        [group, weight] = [[], 0];
+      if (instance === undefined) {
+        yield;
+        continue;
       }
+      if (members.length === 0) known = this.#groupFrom.get(instance);
+      if (known !== undefined && known.instances[members.length] !== instance) {
+        known = undefined;
+        for (const member of members) weight += this.#factsOf(member).weight;
+      }
+      members.push(instance);
+      if (known === undefined) weight += this.#factsOf(instance).weight;
+      if (known ? members.length < known.instances.length : weight < MAX_FRAGMENT_WEIGHT) continue;
+      if (known === undefined) {
+        known = this.#groupOf(members);
+        this.#groupFrom.set(members[0]!, known);
+      }
+      yield known;
+      [members, weight] = [[], 0];
     }
-    if (group.length > 0) yield group;
+    if (members.length > 0) yield this.#groupOf(members);
+  }
+
+  #groupOf(instances: readonly Instance[]): Group {
+    return { instances, key: instances.map((one) => this.#factsOf(one).serial).join() };
   }
 
   #factsOf(instance: Instance): Facts {
@@ -133,9 +157,8 @@ export class Encoder {
   }
 
   /** @param lastApp the application of the instance before these */
-  #fragment(instances: readonly Instance[], lastApp: string | undefined, encoding: Encoding): Piece {
-    const serials = instances.map((one) => this.#factsOf(one).serial);
-    const key = JSON.stringify([encoding.format, encoding.isGzip, lastApp, serials]);
+  #fragment({ instances, key: serials }: Group, lastApp: string | undefined, encoding: Encoding): Piece {
+    const key = `${encoding.format} ${encoding.isGzip} ${serials} ${lastApp ?? ''}`;
     const known = this.#fragments.get(key);
     if (known !== undefined) return known;
     const { record, comma, openApp, closeApp } = SYNTAX[encoding.format];

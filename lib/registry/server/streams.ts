@@ -90,7 +90,10 @@ export class Streams {
       this.#planCheck();
       opening ??= source.open();
       await opening;
-      const chunk = await source?.next();
+      const chunk = await source?.next().catch((error) => {
+        close();
+        throw error;
+      });
       await this.#turnstile.pass();
       if (source === undefined || chunk === undefined) return;
       stream.pausedAt = this.host.clock.now().mono;
