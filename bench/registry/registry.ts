@@ -9,7 +9,7 @@ import { bundle, describeSetting, FASTEST_ENGINE, load, type Setting } from '../
 import { spread } from '../statistics.js';
 import { eurekaPath, forAll, instancesOf, registerInConsul, registerInEureka } from './instances.js';
 import { atRest, deaths } from './lifetimes.js';
-import { healthPath, lookups, untilListed, wakeUps } from './reads.js';
+import { healthPath, lookups, starts, untilAllListed, untilListed, wakeUps } from './reads.js';
 import type { Lookups, Pair, RegistryLifetimes, RegistryReads } from './report.js';
 
 type Log = (line: string) => void;
@@ -17,6 +17,7 @@ type Log = (line: string) => void;
 const FULL = { services: 100, warmUps: 3, rounds: 3, roundMs: 3_000, queries: 5_000, changes: 100 };
 const QUICK: typeof FULL = { services: 10, warmUps: 1, rounds: 1, roundMs: 1_000, queries: 500, changes: 10 };
 const PER_SERVICE = 10;
+const STARTS = { count: 20, among: 3_000, services: 100, rounds: 5 };
 
 /** With the optimising compiler, which the tests switch off. */
 const FAST_JAVA = ['-Xmx1g'];
@@ -56,6 +57,23 @@ async function withCells<T>(
     setting.load.after = load();
     await engine.stop();
   }
+}
+
+/** The median of several rounds, in which the servers take turns. */
+async function compareStarts(sides: Pair<Server>): Promise<NonNullable<RegistryReads['starts']>> {
+  const { count, among, services, rounds } = STARTS;
+  const all = instancesOf(services, (among + rounds * count) / services);
+  const running = all.slice(0, among);
+  for (const { urls } of [sides.real, sides.tenure])
+    await forAll(running, (one) => registerInEureka(urls[0]!, one, 3_600));
+  for (const side of [sides.real, sides.tenure]) await untilAllListed(side, running);
+  const found: Pair<number>[] = [];
+  for (let from = among; from < all.length; from += count) {
+    const starting = all.slice(from, from + count);
+    found.push({ tenure: await starts(sides.tenure, starting), real: await starts(sides.real, starting) });
+  }
+  const median = (side: keyof Pair<number>) => spread(found.map((pair) => pair[side]))!.p50;
+  return { count, among, cpuMs: { real: median('real'), tenure: median('tenure') } };
 }
 
 export function registryReads(options: Options, args: readonly string[], log: Log): Promise<RegistryReads | undefined> {
@@ -121,7 +139,11 @@ export function registryReads(options: Options, args: readonly string[], log: Lo
     const eureka = await onReal(startEureka(KEEP_ALIVE, FAST_JAVA), (real) =>
       cells.direct(2, (cell) => besideEureka(real, eurekaOf(cell))),
     );
-    return { lookups: { consul, stale, eureka }, wakeUps: waits };
+    log('Eureka: starts ...');
+    const starting = await onReal(startEureka(KEEP_ALIVE, FAST_JAVA), (real) =>
+      cells.direct(2, (cell) => compareStarts({ real, tenure: eurekaOf(cell) })),
+    );
+    return { lookups: { consul, stale, eureka }, starts: starting, wakeUps: waits };
   });
 }
 

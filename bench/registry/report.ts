@@ -17,6 +17,8 @@ export interface Lookups {
 export interface RegistryReads {
   readonly setting: Setting;
   readonly lookups: Readonly<Record<'consul' | 'stale' | 'eureka', Pair<Lookups>>>;
+  /** The server's CPU time while applications start: each registers, and then fetches the whole registry. */
+  readonly starts?: { readonly count: number; readonly among: number; readonly cpuMs: Pair<number> };
   /** From a change until its blocking queries are answered. */
   readonly wakeUps: readonly { readonly queries: number; readonly woken: number; readonly ms: Pair<Spread> }[];
 }
@@ -42,7 +44,7 @@ export interface RegistryLifetimes {
   readonly atRest: AtRest;
 }
 
-export function readsTable({ lookups, wakeUps }: RegistryReads): string[] {
+export function readsTable({ lookups, starts, wakeUps }: RegistryReads): string[] {
   const row = <T>(what: string, pair: Pair<T>, of: (one: T) => number, target = '') => {
     const [real, tenure] = [of(pair.real), of(pair.tenure)];
     return [what, ms(real), ms(tenure), (tenure / real).toFixed(2), target];
@@ -55,6 +57,16 @@ export function readsTable({ lookups, wakeUps }: RegistryReads): string[] {
     ...lookupRows('Consul: service lookups/s', lookups.consul),
     ...lookupRows('Consul: the same with `stale`', lookups.stale),
     ...lookupRows('Eureka: application lookups/s', lookups.eureka),
+    ...(starts
+      ? [
+          row(
+            `Eureka: CPU for ${starts.count} starts among ${whole(starts.among)} instances, ms`,
+            starts.cpuMs,
+            (one) => one,
+            'ratio at most 1',
+          ),
+        ]
+      : []),
     ...wakeUps.flatMap(({ queries, woken, ms: times }) => [
       row(
         `Consul: a change answers ${whole(woken)} of ${whole(queries)} waiting queries, ms, p50`,
