@@ -32,6 +32,11 @@ export class PacketSplitter {
     return this.#part.length;
   }
 
+  /** The memory that it will take when it is complete. */
+  get announced(): number {
+    return this.#wanted;
+  }
+
   /**
    * Yields the packets that this chunk completes.
    * @throws BadLength

@@ -134,17 +134,22 @@ class Inbound {
     if (this.#unproven.size <= MAX_UNPROVEN) return;
     const counts = new Map<string | undefined, number>();
     for (const { host } of this.#unproven.values()) counts.set(host, (counts.get(host) ?? 0) + 1);
-    this.#dropHighest(({ host }) => counts.get(host)!);
+    this.#dropHighest([...this.#unproven.values()], ({ host }) => counts.get(host)!);
   }
 
-  /** The largest buffer makes room, so that a small first frame always gets through. */
+  /**
+   * The largest frame makes room, so that a small one always gets through. Frames count by their announced length, and the
+   * newest of equal ones goes, so that little is read only to be dropped.
+   */
   #limitBytes(): void {
-    const bytes = () => [...this.#unproven.values()].reduce((sum, { splitter }) => sum + splitter.buffered, 0);
-    while (bytes() > MAX_UNPROVEN_BYTES) this.#dropHighest(({ splitter }) => splitter.buffered);
+    const bytes = () => [...this.#unproven.values()].reduce((sum, { splitter }) => sum + splitter.announced, 0);
+    while (bytes() > MAX_UNPROVEN_BYTES)
+      this.#dropHighest([...this.#unproven.values()].reverse(), ({ splitter }) => splitter.announced);
   }
 
-  #dropHighest(rank: (connection: Unproven) => number): void {
-    this.#drop([...this.#unproven.values()].reduce((worst, one) => (rank(one) > rank(worst) ? one : worst)).socket);
+  /** Of equal ones, the first. */
+  #dropHighest(connections: readonly Unproven[], rank: (connection: Unproven) => number): void {
+    this.#drop(connections.reduce((worst, one) => (rank(one) > rank(worst) ? one : worst)).socket);
   }
 
   #drop(socket: Socket): void {
