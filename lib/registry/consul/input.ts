@@ -39,7 +39,7 @@ export function isEmpty(value: unknown, depth = 4): boolean {
 }
 
 /** Compares without regard to case first, as Consul orders names. */
-export function sortedBy<T>(items: Iterable<T>, nameOf: (item: T) => string): T[] {
+function sortedBy<T>(items: Iterable<T>, nameOf: (item: T) => string): T[] {
   const named = Array.from(items, (item) => [`${nameOf(item).toLowerCase()}\0${nameOf(item)}`, item] as const);
   return named.sort(([a], [b]) => (a < b ? -1 : 1)).map(([, item]) => item);
 }

@@ -10,7 +10,7 @@ import type { Call } from './call.js';
 import { nextChunk, type Parts } from './chunks.js';
 import type { Streams } from './streams.js';
 
-export type Body = Buffer | ReadableStream<Uint8Array>;
+type Body = Buffer | ReadableStream<Uint8Array>;
 
 /** For the shared bodies that are being made or sent. One may take a third of what is free, so small ones always fit. */
 const [SHARED_BYTES, SHARE] = [32 << 20, 1 / 3];

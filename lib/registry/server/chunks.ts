@@ -7,7 +7,7 @@ import type { Sliced } from '../../gateway/slices.js';
  */
 export type Parts = Generator<string | Buffer | undefined, void>;
 
-export const CHUNK_BYTES = 64 << 10;
+const CHUNK_BYTES = 64 << 10;
 const PARTS_PER_SLICE = 16;
 
 export interface Chunk {
