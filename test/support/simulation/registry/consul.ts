@@ -274,9 +274,12 @@ export const deregisterService = (from: string, id: string): CheckedRequest =>
 const STATUSES = { pass: 'passing', warn: 'warning', fail: 'critical' };
 
 export const updateCheck = (from: string, id: string, verb: keyof typeof STATUSES = 'pass'): CheckedRequest => ({
-  ...agent(from, id, `check/${verb}/service:${id}`, (model, { index }) => {
-    const service = model.services[`${from}/${id}`];
-    if (service) setService(model, `${from}/${id}`, { ...service, status: STATUSES[verb], output: '' }, index);
+  ...agent(from, id, `check/${verb}/service:${id}`, (model, { index, next }) => {
+    const key = `${from}/${id}`;
+    const service = model.services[key];
+    // A new output without a new status may be deferred.
+    const isWritten = service?.status !== STATUSES[verb] || next?.services[key]?.output === '';
+    if (service && isWritten) setService(model, key, { ...service, status: STATUSES[verb], output: '' }, index);
     return service !== undefined;
   }),
   guarantee: 'D3',
