@@ -105,7 +105,7 @@ async function updateCheck(
   const stored = () => context.state.nodes.get(node)?.checks.get(id);
   const isRenewal = () => stored()?.ttlMs !== undefined && context.outputs.absorbs(stored(), { status, output });
   // The state may have lagged, so it is read again after the renewal.
-  if (isRenewal() && (await context.renew('ttl', node, id)) && isRenewal()) return plain();
+  if (isRenewal() && (await context.renew(request.call, 'ttl', node, id)) && isRenewal()) return plain();
   if (stored()?.ttlMs === undefined) await context.sync();
   const isMissing =
     stored()?.ttlMs === undefined || (await request.write({ do: 'updateCheck', node, id, status, output })).error;

@@ -29,7 +29,7 @@ export const sessionRoutes: Routes = {
   'PUT session/create': create,
   async 'PUT session/renew/'(request) {
     const id = request.name('session');
-    const isRenewed = await request.context.renew('session', id);
+    const isRenewed = await request.context.renew(request.call, 'session', id);
     const session = request.context.state.sessions.get(id);
     if (session === undefined || (session.ttlMs > 0 && !isRenewed)) refuse(404, `Session id '${id}' not found`);
     return request.json([sessionView(session)]);

@@ -102,7 +102,8 @@ export function eurekaApp(context: RegistryContext): Hono<Env> {
   api.put(INSTANCE, async (c) => {
     const { app, id } = subjectOf(c);
     const { lastDirtyTimestamp } = parseQuery(heartbeatQuery, c.env.url);
-    const instance = (await context.renew('instance', app, id)) && context.state.instances.get(instanceKey(app, id));
+    const instance =
+      (await context.renew(c.env, 'instance', app, id)) && context.state.instances.get(instanceKey(app, id));
     const isCurrent = instance && instance.status !== 'UNKNOWN' && lastDirtyTimestamp <= instance.dirtyAt;
     return c.body(null, isCurrent ? 200 : 404);
   });

@@ -123,11 +123,11 @@ export class RegistryContext {
   }
 
   /** Restarts a timer through the log. Resolves with false if it is not running. Afterwards the state is as after {@link sync}. */
-  async renew(...timer: Timer): Promise<boolean> {
+  async renew({ flow }: Pick<Call, 'flow'>, ...timer: Timer): Promise<boolean> {
     // This gateway may lag behind the one that started it. A timer that is really missing costs no write.
     if (!this.state.isRunning(...timer)) await this.sync();
     if (!this.state.isRunning(...timer)) return false;
-    return new Promise((resolve) => this.#keeper.renew(timerId(...timer), (ms) => resolve(ms !== undefined)));
+    return new Promise((resolve) => this.#keeper.renew(timerId(...timer), (ms) => resolve(ms !== undefined), flow));
   }
 
   /** This gateway's estimate of the time that a timer has left. */
