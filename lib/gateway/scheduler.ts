@@ -4,8 +4,8 @@
  */
 import type { Clock } from '../base/clock.js';
 
-/** How long connections are served before the event loop gets a turn. */
-const BUDGET_MS = 10;
+/** How long connections are served before the event loop gets a turn. A write takes several turns, on as little as a quarter of a CPU. */
+const BUDGET_MS = 4;
 /** How long one connection is served before the next. */
 const QUANTUM_MS = 1;
 const MAX_DEBT_MS = 100;

@@ -3,7 +3,7 @@ import { onTestFinished } from 'vitest';
 import { type Clock, realClock } from '../../lib/base/clock.js';
 
 /**
- * @param unitsPerMs the work that {@link clock} takes for a millisecond. A scheduler on that clock does about ten times
+ * @param unitsPerMs the work that {@link clock} takes for a millisecond. A scheduler on that clock does about four times
  *   as much in a turn.
  */
 export function workPerTurn(unitsPerMs = 1_000) {

@@ -31,7 +31,7 @@ export async function loadSnapshot<S, C, R, E>(
 }
 
 /**
- * Applies the log up to its end, or until slot `end` is included. Resolves with false if the log no longer reaches back
+ * Applies the log up to its end, or up to slot `end`. Resolves with false if the log no longer reaches back
  * to the state.
  */
 export async function replay<S, C, R, E>(
@@ -42,7 +42,8 @@ export async function replay<S, C, R, E>(
 ): Promise<boolean> {
   for (let page = LEAST_PAGE; replicated.slot < end; ) {
     const [startedAt, bytesBefore] = [clock.now().mono, replicated.bytes];
-    const { slots, lapped, isEnd } = await pace.run(() => log.readOn(replicated.slot + 1, page));
+    const max = Math.min(page, end - replicated.slot);
+    const { slots, lapped, isEnd } = await pace.run(() => log.readOn(replicated.slot + 1, max));
     if (lapped) return false;
     let turn = { slot: replicated.slot, bytes: replicated.bytes };
     for (const slot of slots) {

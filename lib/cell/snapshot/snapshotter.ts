@@ -69,10 +69,10 @@ export class Snapshotter<State, Command, Result, Event> {
       try {
         this.#learn(await snapshots.pointer());
         if (!this.#isDue(isFirst())) continue;
-        // The others step in only if the same snapshot is still due at their next check, and nobody is taking it.
+        // The others step in only if the same snapshot is due at two checks in a row, and nobody is taking it.
         const isMine = isFirst() || dueAfter === this.covered;
-        dueAfter = this.covered;
-        if (isMine && !this.#isAnotherSaving()) await this.#take(pace, stop);
+        dueAfter = this.#isAnotherSaving() ? undefined : this.covered;
+        if (isMine && dueAfter !== undefined) await this.#take(pace, stop);
       } catch (error) {
         reportRecoverable(this.context, error);
       }
@@ -126,7 +126,7 @@ export class Snapshotter<State, Command, Result, Event> {
 }
 
 /**
- * Saves the state as of slot `end` or a little later, unless a newer snapshot has let the ring wrap.
+ * Saves the state as of slot `end`, unless a newer snapshot has let the ring wrap.
  * @param end a written slot. It is fixed, because the end of a busy log would never be reached
  */
 export async function makeSnapshot<S, C, R, E>(context: Stored<S, C, R, E>, end: number, pace: Pace): Promise<void> {

@@ -12,7 +12,7 @@ import type { ILogGroup } from 'aws-cdk-lib/aws-logs';
 import { Aspects, Token, Validations } from 'aws-cdk-lib/core';
 import type { ProtocolDescription } from '../../names/protocols.js';
 import { acknowledgeOwnSettings } from '../shared/connect.js';
-import { memoryEnvironment } from './gateway-memory.js';
+import { nodeEnvironment } from './gateway-memory.js';
 import { containerHealthCheck } from './health-check.js';
 
 /** The settings that a protocol's properties add to each gateway. */
@@ -93,7 +93,7 @@ export function addGatewayContainer(
       TENURE_PEER_HOST: '0.0.0.0',
       TENURE_PEER_PORT: `${peerPort}`,
       ...(writeBudget !== undefined && { TENURE_WRITE_BUDGET: `${writeBudget}` }),
-      ...(memoryMiB !== undefined && !Token.isUnresolved(memoryMiB) && memoryEnvironment(memoryMiB)),
+      ...(memoryMiB !== undefined && !Token.isUnresolved(memoryMiB) && nodeEnvironment(memoryMiB)),
     },
     secrets,
     memoryLimitMiB,

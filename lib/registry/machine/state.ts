@@ -124,6 +124,8 @@ export class State {
   /** Returns the record for a definition, or undefined if `before` already is that record. */
   stamp<T extends object>(definition: T, before: Indexed | undefined): (T & Indexed) | undefined {
     const record = { ...definition, createIndex: before?.createIndex ?? this.nextIndex, modifyIndex: this.nextIndex };
+    // A key's value may be large, and is not encoded only to find that it differs.
+    if (before && 'value' in definition && 'value' in before && definition.value !== before.value) return record;
     return before && isSame({ ...record, modifyIndex: before.modifyIndex }, before) ? undefined : record;
   }
 

@@ -6,6 +6,7 @@ import { sleep } from '../../base/clock.js';
 import { Backlog, type Holder } from '../../gateway/backlog.js';
 import { listenPlain, listenTls, type PortListener, type TlsOptions } from '../../gateway/listeners.js';
 import type { Host, ServerLoad } from '../../gateway/protocol.js';
+import { type Job, Scheduler } from '../../gateway/scheduler.js';
 import { type Call, MAX_BODY_BYTES } from './call.js';
 
 export type Handler = (request: Request, call: Call) => Response | Promise<Response>;
@@ -19,12 +20,32 @@ const MAX_PIPELINED = 16;
 /** At shutdown, requests in flight have this long. */
 const DRAIN_MS = 2_000;
 const DRAIN_CHECK_MS = 50;
+/** A request with no more than this, such as a heartbeat or a lookup, overtakes those that register or load data. */
+const LIGHT_BYTES = 256;
 const NO_BODY = Buffer.alloc(0);
 
 interface Connection extends Holder {
   readonly caller: string;
   readonly cancelTimeout: () => void;
+  readonly received: Received;
   requests: number;
+}
+
+/** The complete requests of a connection that wait for the scheduler, so that a burst of them cannot hold up a heartbeat. */
+class Received implements Job {
+  readonly queue: { readonly bytes: number; handle(): void }[] = [];
+
+  get isReady(): boolean {
+    return this.queue.length > 0;
+  }
+
+  get isLight(): boolean {
+    return this.isReady && this.queue[0]!.bytes <= LIGHT_BYTES;
+  }
+
+  step(): void {
+    this.queue.shift()!.handle();
+  }
 }
 
 export class Listener {
@@ -32,12 +53,14 @@ export class Listener {
   readonly #connections = new Map<Socket, Connection>();
   readonly #traffic = { outstanding: 0, responses: 0, totalMs: 0 };
   readonly #backlog: Backlog;
+  readonly #scheduler: Scheduler;
   #isClosing = false;
 
   constructor(
     private readonly host: Host,
     private readonly maxConnections: number,
   ) {
+    this.#scheduler = new Scheduler(host.clock, host.report);
     // Large responses are normal here, so only a client that makes no progress is closed.
     this.#backlog = new Backlog(host.clock, host.warn, { freeBytes: 64 << 10, ownBytes: Number.POSITIVE_INFINITY });
   }
@@ -93,7 +116,15 @@ export class Listener {
     }
     if (isFull || caller === undefined || this.#isClosing) return !destroy();
     const cancelTimeout = this.host.clock.after(REQUEST_MS, destroy);
-    const connection = { caller, address: caller, cancelTimeout, requests: 0, destroy, wake() {} };
+    const connection = {
+      caller,
+      address: caller,
+      cancelTimeout,
+      received: new Received(),
+      requests: 0,
+      destroy,
+      wake() {},
+    };
     this.#connections.set(socket, connection);
     socket.setKeepAlive(true, TCP_KEEP_ALIVE_MS).on('close', () => {
       cancelTimeout();
@@ -145,7 +176,10 @@ export class Listener {
           if (isOver) listener();
         },
       };
-      respond(call).then(() => isOver || this.#backlog.update(connection, response.writableLength), report);
+      const handle = () =>
+        void respond(call).then(() => isOver || this.#backlog.update(connection, response.writableLength), report);
+      connection.received.queue.push({ bytes: body?.length ?? 0, handle });
+      this.#scheduler.wake(connection.received);
     });
   }
 

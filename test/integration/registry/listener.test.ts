@@ -5,6 +5,7 @@ import { type Call, MAX_BODY_BYTES } from '../../../lib/registry/server/call.js'
 import { Listener } from '../../../lib/registry/server/listener.js';
 import { manualClock } from '../../support/manual-clock.js';
 import { until } from '../../support/until.js';
+import { workPerTurn } from '../../support/work-per-turn.js';
 
 async function start(maxConnections = 100) {
   const { clock, pass } = manualClock();
@@ -105,4 +106,27 @@ test('at shutdown it finishes the requests in flight, and tells their clients to
   await until('no request is left', () => listener.load().outstanding === 0);
   await pass(50);
   await drained;
+});
+
+test('a burst of requests is handled over many turns of the event loop, and a small one overtakes it', async () => {
+  const work = workPerTurn(1);
+  const host = { address: '127.0.0.1', leaseMs: 3_000, clock: work.clock, warn: expect.fail, report: expect.fail };
+  const listener = new Listener(host as never, 100);
+  onTestFinished(() => void listener.drain());
+  const handled: string[] = [];
+  const address = await listener.listen((_, { url }) => {
+    work.count();
+    if (handled.push(url) === 1) small!.write(request('GET /small'));
+    return new Response();
+  }, 0);
+  const [small, ...others] = Array.from({ length: 81 }, () =>
+    connect(Number(address.split(':')[1]), '127.0.0.1').on('error', () => {}),
+  );
+  await until('all connections', () => listener.load().clients === 81);
+  const { most } = await work.measure(() => {
+    for (const socket of others) socket.write(request('PUT /large', 'Content-Length: 1000') + 'x'.repeat(1_000));
+    return until('all requests', () => handled.length === 81);
+  });
+  expect(most).toBeLessThanOrEqual(10);
+  expect(handled.indexOf('/small')).toBeLessThan(40);
 });

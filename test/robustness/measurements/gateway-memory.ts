@@ -15,7 +15,7 @@ import zookeeper from 'node-zookeeper-client';
 import { packageRoot } from '../../../lib/base/package-root.js';
 import { DynamoSnapshots, headOf } from '../../../lib/cell/dynamodb.js';
 import { PROTOCOL_CLIS } from '../../../lib/cli/commands/cell/protocols.js';
-import { DEFAULT_MEMORY_MIB, memoryEnvironment } from '../../../lib/cloud/cell/gateway-memory.js';
+import { DEFAULT_MEMORY_MIB, nodeEnvironment } from '../../../lib/cloud/cell/gateway-memory.js';
 import { createTable } from '../../../lib/dynamo/table.js';
 import { engineClient, engineEnv, startEngine } from '../../../lib/local/engine/engine.js';
 import { Subprocess } from '../../../lib/local/process/subprocess.js';
@@ -75,7 +75,7 @@ async function measure(protocol: ProtocolName, bytes: number) {
   await headOf(place, { machine: machine.name, incarnation: 'first', ring: RING });
   const { flag } = PROTOCOLS[protocol].ports[0];
   const args = ['serve', '--json', '--table', 'cells', '--cell', place.name, '--lease', '30s', `--${flag}`, '0'];
-  const env = { ...engineEnv(engine.endpoint), ...memoryEnvironment(Number(flags.memory)) };
+  const env = { ...engineEnv(engine.endpoint), ...nodeEnvironment(Number(flags.memory)) };
   const gateway = new Subprocess(flags.node, [join(image, 'tenure.mjs'), ...args], { env, output: 'show errors' });
   const write = CLIENTS[protocol](JSON.parse((await gateway.waitFor(/.*\n/))[0])[flag]);
   const peakMiB = () =>

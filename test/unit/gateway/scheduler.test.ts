@@ -37,14 +37,14 @@ function setUp() {
 }
 
 test('a job runs at once while there is time', () => {
-  expect(setUp().start(5, 1).left).toBe(0);
+  expect(setUp().start(4, 1).left).toBe(0);
 });
 
 test('all jobs share one budget per turn of the event loop', async () => {
   const { time, start, finish } = setUp();
-  const herd = Array.from({ length: 200 }, () => start(2, 5));
-  expect(time.mono).toBe(10);
-  expect(await finish(...herd)).toBe(10);
+  const herd = Array.from({ length: 200 }, () => start(2, 2));
+  expect(time.mono).toBe(4);
+  expect(await finish(...herd)).toBe(4);
 });
 
 test('a light step overtakes the waiting jobs', async () => {
