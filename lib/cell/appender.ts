@@ -12,6 +12,7 @@ import { isThrottled } from '../dynamo/failure.js';
 import { remainingLeaseMs } from '../lease/timing.js';
 import { type Slot, writeUnitsOf } from '../log/store.js';
 import { type Batch, type Entry, isHeartbeat, type SlotBody, storedBytesOf } from './batch.js';
+import { BatchSize } from './batch-size.js';
 import type { CellContext } from './context.js';
 import type { Pacer } from './pacing.js';
 import { HEARTBEAT_WAIT } from './peers/followers.js';
@@ -60,6 +61,7 @@ export class Appender<State, Command, Result, Event> {
   /** The number of entries that the last write acknowledged, and until when the next one waits for as many. */
   #expected = { entries: 0, until: 0 };
   readonly #turns: Turns;
+  readonly #batchSize: BatchSize;
 
   constructor(
     private readonly context: CellContext<State, Command, Result, Event>,
@@ -71,6 +73,7 @@ export class Appender<State, Command, Result, Event> {
     this.#nonce = context.chance.attempt();
     this.#queue = new WriteQueue(this.context.log.slotBytes);
     this.#turns = new Turns(context.timings.leaseMs);
+    this.#batchSize = new BatchSize(context.timings.leaseMs);
   }
 
   /**
@@ -266,7 +269,7 @@ export class Appender<State, Command, Result, Event> {
       return { gateway: 0, seq: 0, bytes: 0, entries };
     }
     if (this.#sealed !== undefined) return this.#sealed;
-    const { callbacks, ...content } = this.pacer.fill(replicated.gateways.size, (room) =>
+    const { callbacks, ...content } = this.pacer.fill(replicated.gateways.size, this.#batchSize.scale, (room) =>
       this.#queue.take({ ...room, mayInterleave: replicated.sharesSlots }),
     );
     const usage = this.pacer.takeUsage();
@@ -337,6 +340,7 @@ export class Appender<State, Command, Result, Event> {
     this.#expect(this.#sealed.entries.length, Math.min(this.#writeMs, 8) / 8);
     // The table works again, so this gateway can take over from its writer.
     if (this.#forwarded !== undefined && this.peers.followers !== undefined) this.peers.followers.isWriting = true;
+    if (this.#sentAt !== undefined) this.#batchSize.onAccepted(this.context.clock.now().mono - this.#sentAt.mono);
     this.#sealed = undefined;
     this.#forwarded = undefined;
     this.#renewLease();

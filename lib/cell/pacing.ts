@@ -28,7 +28,7 @@ const HEAVY_TURN_MS = 400;
 const STARVED_MS = 3_000;
 /** With more gateways than this, batches get no smaller. */
 const MOST_SHARES = 32;
-/** A low limit makes batches no smaller than this, because every slot is rounded up to whole units. */
+/** Batches are made no smaller than this, because every slot is rounded up to whole units. */
 const LEAST_BATCH_BYTES = 8_192;
 
 /** When the table throttles, the limit falls to this share of the recent rate, at most once in this time. */
@@ -136,11 +136,16 @@ export class Pacer {
 
   /**
    * Fills a batch that is sent now.
+   * @param scale the share of its full size that the batch may have
    * @param take removes what the room allows from the queue
    */
-  fill<T extends { readonly bytes: number }>(gateways: number, take: (room: Omit<Room, 'mayInterleave'>) => T): T {
+  fill<T extends { readonly bytes: number }>(
+    gateways: number,
+    scale: number,
+    take: (room: Omit<Room, 'mayInterleave'>) => T,
+  ): T {
     const now = this.#now();
-    const fullBytes = this.#batchBytes(gateways);
+    const fullBytes = this.#batchBytes(gateways, scale);
     // A heartbeat takes along what waits, but if the bucket is full, only about the unit that it costs anyway.
     const isFull = this.drainMs(PRIORITY.urgent) > 0;
     const isHeavy = now - this.#heavyTurnAt >= (isFull ? STARVED_MS : 0) || this.drainMs(PRIORITY.heavy) === 0;
@@ -154,9 +159,10 @@ export class Pacer {
    * The size of one gateway's batch. All gateways may start one at the same moment, so together they fill one slot, or
    * as much of it as the limit is of a partition's.
    */
-  #batchBytes(gateways: number): number {
+  #batchBytes(gateways: number, scale: number): number {
     const share = this.context.log.slotBytes / Math.min(gateways, MOST_SHARES);
-    return Math.floor(Math.min(share, Math.max(LEAST_BATCH_BYTES, (share * this.limit) / PARTITION_WRITE_UNITS)));
+    const bytes = share * Math.min(scale, this.limit / PARTITION_WRITE_UNITS);
+    return Math.floor(Math.min(share, Math.max(LEAST_BATCH_BYTES, bytes)));
   }
 
   /** The table has no units to spare at this moment, so the bucket starts half full. */

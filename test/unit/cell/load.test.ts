@@ -146,3 +146,30 @@ test('a result that exceeds the longest string does not stop the replay', () => 
   apply(2, 1, { do: 'run', session: 0, command: {} });
   expect([replicated.slot, replicated.index]).toEqual([2, 2]);
 });
+
+test('batches get smaller while a gateway is short of CPU, but not because its table is far away', async () => {
+  const slotBytes = async (on: VirtualCell, run: () => Promise<unknown>) => {
+    await run();
+    on.resetBill();
+    await run();
+    return on.bill.bytes / on.bill.slots;
+  };
+  const busy = async (tableMs: number) => {
+    const on = await VirtualCell.start({ gateways: 1, tableMs });
+    for (let n = 0; n < 30; n += 1) on.client(on.gateways[0]!, () => setRoot(Buffer.alloc(15_000)));
+    return on;
+  };
+  const [near, far] = [await busy(50), await busy(400)];
+  const { host } = near.gateways[0]!;
+  const starved = async () => {
+    for (let n = 0; n < 4; n += 1) {
+      host.freeze(false);
+      await near.pass(500);
+      host.thaw();
+      await near.pass(10);
+    }
+  };
+  expect(await slotBytes(near, starved)).toBeLessThan(40_000);
+  expect(await slotBytes(near, () => near.pass(1_000))).toBeGreaterThan(200_000);
+  expect(await slotBytes(far, () => far.pass(2_000))).toBeGreaterThan(200_000);
+});
