@@ -197,7 +197,9 @@ export class Appender<State, Command, Result, Event> {
   /** The time until something in the queue may be sent. */
   #queueMs(): number {
     const priority = this.#queue.priority(this.replica.replicated.sharesSlots);
-    return priority === undefined ? Number.POSITIVE_INFINITY : this.pacer.waitMs(priority);
+    if (priority === undefined) return Number.POSITIVE_INFINITY;
+    const gapMs = this.#renewedAt!.mono + this.snapshotter.gapMs - this.context.clock.now().mono;
+    return Math.max(gapMs, this.pacer.waitMs(priority));
   }
 
   /** Clients that were answered together send their next requests at almost the same time, so a write waits for them. */

@@ -108,6 +108,7 @@ const RULES: Readonly<Record<string, readonly Rule[]>> = {
     CANDIDATE_SETTINGS,
   ],
   serve: [
+    needs('--cell', '--write-budget'),
     {
       ignored: ['--tls-key', '--tls-cert', '--tls-ca', 'TENURE_TLS_KEY', 'TENURE_TLS_CERT', 'TENURE_TLS_CA'],
       when: ({ has }) => !has('--tls') && !has('--config'), // the file may have the port

@@ -4,6 +4,7 @@
  */
 import { sleep } from '../../base/clock.js';
 import { Latch, type ReadonlyLatch } from '../../base/latch.js';
+import { PARTITION_WRITE_UNITS } from '../../log/store.js';
 import { Background, reportingFailure } from '../background.js';
 import type { CellContext } from '../context.js';
 import type { Pace } from '../pace.js';
@@ -15,6 +16,11 @@ import type { SnapshotPointer } from './store.js';
 
 /** When the log since the last snapshot fills this share of the ring, the next one goes before the clients' large writes. */
 const OVERDUE = 7 / 8;
+/**
+ * A gateway's batches are then this far apart, so that it takes 20 minutes to fill the ring. The gap grows as the room
+ * shrinks, and under a low limit, which slows the snapshot down.
+ */
+const OVERDUE_GAP_MS = 40;
 
 export class Snapshotter<State, Command, Result, Event> {
   /** The latest snapshot known to this gateway. */
@@ -42,6 +48,14 @@ export class Snapshotter<State, Command, Result, Event> {
    */
   hasRoom(slot: number): boolean {
     return slot - this.context.log.ring <= this.covered;
+  }
+
+  /** The least time between two batches, so that the ring does not fill up before a late snapshot is done. */
+  get gapMs(): number {
+    const { ring } = this.context.log;
+    const room = this.covered + ring - this.replica.replicated.slot;
+    if (!this.#isOverdue() || room <= 0) return 0;
+    return OVERDUE_GAP_MS * (((1 - OVERDUE) * ring) / room) * (PARTITION_WRITE_UNITS / this.pacer.limit);
   }
 
   /** Waits until the slot can be written, by this gateway's snapshot or by another's. */

@@ -28,6 +28,8 @@ const AFTERMATH_MS = 4_000;
 
 /** The warnings that filling the cell, and loading it faster than the log can take, must cause. Any other message is an error. */
 const WARNINGS = /The cell uses \d+% of its quota|Refused a (write|request).*(wait for the (log|table)|quota)/;
+/** Only a provisioned table may cause this one too. */
+const SLOWS_DOWN = /DynamoDB throttles the writes of .* which slows down/;
 
 export class Rehearsal {
   readonly #report: Report;
@@ -103,12 +105,14 @@ export class Rehearsal {
       AWS_SECRET_ACCESS_KEY: 'local',
       AWS_EC2_METADATA_DISABLED: 'true',
     };
+    const isExpected = (message: string) =>
+      WARNINGS.test(message) || (this.plan.writeUnits !== undefined && SLOWS_DOWN.test(message));
     return new Service({
       image,
       deployment: { ...deployment, env: { ...deployment.env, NODE_OPTIONS } },
       env: { AWS_REGION: ACCOUNT.region, AWS_ENDPOINT_URL_DYNAMODB: endpoint, ...credentials },
       onOutput: (line) => this.#proof.onOutput(line),
-      onLog: ({ title }, message) => WARNINGS.test(message) || this.#report.problem(`${title} logged: ${message}`),
+      onLog: ({ title }, message) => isExpected(message) || this.#report.problem(`${title} logged: ${message}`),
       onFailure: ({ title }, why) => {
         this.#report.problem(`${title} ${why}`);
         this.#taskFailed.set();

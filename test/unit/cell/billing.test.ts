@@ -239,3 +239,14 @@ describe('snapshots', () => {
     ]);
   });
 });
+
+test('writes slow down as the ring fills up, so that a late snapshot costs no gateway its lease', async () => {
+  const on = await start({ gateways: 1, ring: 1_000 });
+  on.table.throttles = (of) => of === 'snapshot';
+  const client = on.client(on.gateways[0]!, small(on));
+  await on.pass(20_000);
+  expect([newest(on) > 900, hangUps(on), client.longestMs < 1_100]).toEqual([true, 0, true]);
+  on.table.throttles = () => false;
+  await passUntil(on, 15_000, () => newest(on) > 1_100);
+  expect(hangUps(on)).toBe(0);
+});
