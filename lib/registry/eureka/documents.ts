@@ -1,5 +1,5 @@
 /** The responses to Eureka's reads, each from the view of one moment. Each is undefined if its subject is unknown. */
-import type { StatusCounts } from '../machine/listings.js';
+import { instancesOf, type StatusCounts } from '../machine/listings.js';
 import { timerId, type View } from '../machine/state.js';
 import type { Instance } from '../machine/types.js';
 import type { Parts } from '../server/chunks.js';
@@ -17,8 +17,8 @@ export class Documents {
   }
 
   /** @param version rises with each change. Python's client skips a delta whose version and hash it has seen. */
-  all({ instances, statuses }: View, version: number): Document {
-    return (encoding) => this.#encoder.applications(headOf(version, statuses), instances.list(), encoding);
+  all(view: View, version: number): Document {
+    return (encoding) => this.#encoder.applications(headOf(version, view.statuses), instancesOf(view), encoding);
   }
 
   /** The last state of each instance that has changed recently, and the hash that a client has after applying them. */
@@ -26,10 +26,10 @@ export class Documents {
     return (encoding) => this.#encoder.applications(headOf(version, statuses), delta.list(), encoding);
   }
 
-  vip({ instances }: View, field: 'vipAddress' | 'secureVipAddress', vip: string): Document {
+  vip(view: View, field: 'vipAddress' | 'secureVipAddress', vip: string): Document {
     const encoder = this.#encoder;
     function* matches() {
-      for (const one of instances.list())
+      for (const one of instancesOf(view))
         yield (one.fields[field] as string | undefined)?.split(',').includes(vip) ? one : undefined;
     }
     return function* (encoding) {
@@ -42,13 +42,15 @@ export class Documents {
     };
   }
 
-  application({ instances }: View, app: string): Document | undefined {
-    return instances.first({ app }) && ((encoding) => this.#encoder.application(instances.list({ app }), encoding));
+  application(view: View, app: string): Document | undefined {
+    return (
+      view.registrations.first({ app }) && ((encoding) => this.#encoder.application(instancesOf(view, app), encoding))
+    );
   }
 
   /** @param app undefined for any application */
-  instance({ instances, instancesById }: View, app: string | undefined, id: string): Document | undefined {
-    const found = app === undefined ? instancesById.first({ id }) : instances.get({ app, id });
+  instance({ instancesById }: View, app: string | undefined, id: string): Document | undefined {
+    const found = app === undefined ? instancesById.first({ id }) : instancesById.get({ id, app });
     return found && ((encoding) => this.#encoder.instance(found, encoding));
   }
 

@@ -46,7 +46,7 @@ const SYNTAX = {
 } as const;
 
 type Piece = Buffer | Deflated;
-/** Sorted by application. Undefined stands for an instance that was skipped. */
+/** Grouped by application. Undefined stands for an instance that was skipped. */
 type Instances = Iterable<Instance | undefined>;
 
 interface Facts {

@@ -62,6 +62,13 @@ class Listing<T extends Names<Field>, Field extends string> {
   }
 }
 
+/** An instance of Eureka. Its rank is its place in the order of registration, as a text that sorts like that number. */
+interface Registration {
+  readonly app: string;
+  readonly rank: string;
+  readonly instance: Instance;
+}
+
 const emptyListings = () => ({
   nodes: new Listing<NodeRecord, 'name'>(['name']),
   services: new Listing<Service, 'node' | 'id'>(['node', 'id']),
@@ -70,7 +77,9 @@ const emptyListings = () => ({
   checksByService: new Listing<Check, 'node' | 'service' | 'id'>(['node', 'service', 'id']),
   sessions: new Listing<Session, 'id'>(['id']),
   sessionsByNode: new Listing<Session, 'node' | 'id'>(['node', 'id']),
-  instances: new Listing<Instance, 'app' | 'id'>(['app', 'id']),
+  registrations: new Listing<Registration, 'app' | 'rank'>(['app', 'rank']),
+  /** The oldest registration of each application. */
+  applications: new Listing<Registration, 'rank'>(['rank']),
   instancesById: new Listing<Instance, 'id' | 'app'>(['id', 'app']),
   /** The last state of Eureka's instances that have changed or were deleted recently. */
   delta: new Listing<Instance, 'app' | 'id'>(['app', 'id']),
@@ -83,10 +92,21 @@ export type ListingsView = { readonly [name in keyof All]: Omit<All[name], 'repl
   readonly statuses: Readonly<StatusCounts>;
 };
 
+/**
+ * Eureka's instances in the order of registration, each application where its oldest instance is.
+ * @param app only this application's
+ */
+export function* instancesOf(view: ListingsView, app?: string): Generator<Instance, void> {
+  for (const one of app === undefined ? view.applications.list() : [{ app }])
+    for (const { instance } of view.registrations.list({ app: one.app })) yield instance;
+}
+
 /** Each method replaces a record. One of the two may be undefined. */
 export class Listings {
   readonly #all = emptyListings();
   readonly #statuses: StatusCounts = {};
+  readonly #registrations = new WeakMap<Instance, Registration>();
+  #ranks = 0;
   #view: ListingsView | undefined;
 
   view(): ListingsView {
@@ -118,7 +138,15 @@ export class Listings {
   }
 
   instance(before: Instance | undefined, after: Instance | undefined): void {
-    this.#replace([this.#all.instances, this.#all.instancesById], before, after);
+    const { registrations, applications, instancesById } = this.#all;
+    const app = (before ?? after)?.app;
+    if (app === undefined) return;
+    const [known, oldest] = [before && this.#registrations.get(before), registrations.first({ app })];
+    const next = after && { app, rank: known?.rank ?? `${++this.#ranks}`.padStart(16, '0'), instance: after };
+    if (next) this.#registrations.set(next.instance, next);
+    this.#replace([registrations], known, next);
+    this.#replace([applications], oldest, registrations.first({ app }));
+    this.#replace([instancesById], before, after);
     if (before) this.#statuses[before.status]! -= 1;
     if (after) this.#statuses[after.status] = (this.#statuses[after.status] ?? 0) + 1;
   }

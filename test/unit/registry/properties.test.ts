@@ -16,8 +16,12 @@ const seeds = (count: number): number[] =>
 
 const saved = (state: State): string => JSON.stringify([...registry.save(state)]);
 
+/** Ranks count registrations since the state was loaded, so only the order that they give is compared. */
 const listed = (state: State): string =>
-  JSON.stringify(Object.values(state.listings.view()).map((listing) => ('list' in listing ? [...listing.list()] : 0)));
+  JSON.stringify(
+    Object.values(state.listings.view()).map((listing) => ('list' in listing ? [...listing.list()] : 0)),
+    (key, value) => (key === 'rank' ? undefined : value),
+  );
 
 function reloaded(state: State): State {
   const copy = registry.create();

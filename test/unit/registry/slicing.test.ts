@@ -1,6 +1,8 @@
 /** No request and no background job does work in one turn of the event loop that grows with the state. */
+
 import { expect, onTestFinished, test } from 'vitest';
 import { Prober } from '../../../lib/registry/checks/prober.js';
+import { instancesOf } from '../../../lib/registry/machine/listings.js';
 import { registry } from '../../../lib/registry/machine/machine.js';
 import { timerId } from '../../../lib/registry/machine/state.js';
 import { figuresOf } from '../../../lib/registry/server/metrics.js';
@@ -47,8 +49,8 @@ function largeState() {
   metered(view.checks.list(), 'probe');
   metered(view.sessions.list(), 'checks');
   metered(view.sessions.list(), 'name');
-  metered(view.instances.list(), 'leaseMs');
-  metered(view.instances.list(), 'fields');
+  metered(instancesOf(view), 'leaseMs');
+  metered(instancesOf(view), 'fields');
   return state;
 }
 const state = largeState();

@@ -41,8 +41,11 @@ test.each(ENCODINGS)('in %s with %s, each fetch shows every change (seed 1)', as
       instance.map(({ instanceId, status }: Document) => `${name} ${instanceId} ${status}`),
     );
     const stored = [...state.instances.values()];
-    expect(listed.sort()).toEqual(stored.map(({ app, id, status }) => `${app} ${id} ${status}`).sort());
-    expect(applications.application).toHaveLength(new Set(stored.map(({ app }) => app)).size);
+    // In the order of registration, each application where its oldest instance is.
+    const apps = [...new Set(stored.map(({ app }) => app))];
+    const inOrder = apps.flatMap((name) => stored.filter(({ app }) => app === name));
+    expect(listed).toEqual(inOrder.map(({ app, id, status }) => `${app} ${id} ${status}`));
+    expect(applications.application).toHaveLength(apps.length);
     for (let n = 0; n < (round === 0 ? 200 : 5); n += 1) {
       const [app, id] = [`É-${Math.floor(random.between(0, 30))}`, `${Math.floor(random.between(0, 8))}`];
       const status = random.pick(['UP', 'DOWN']);
