@@ -136,7 +136,7 @@ export const SESSION_MUTANTS: readonly Mutant[] = [
         if (session.hash !== entry.hash) return refused(EXPIRED);`,
       ),
     ],
-    by: CHAOS,
+    by: { scenario: 'a session that has ended cannot be resumed' },
   },
   {
     number: 325,

@@ -57,7 +57,7 @@ export async function startVirtualRegistry(options: RegistryOptions = {}, cellOp
       caller,
       url,
       body: bytes.length > MAX_BODY_BYTES ? undefined : bytes,
-      flow: gateway,
+      flow: gateways[gateway]!,
       hangUp() {},
       onAbort() {},
     };

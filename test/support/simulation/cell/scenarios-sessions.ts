@@ -78,6 +78,17 @@ export const SESSION_SCENARIOS = [
     must('nor does it write here', !late.ok && late.why === 'moved');
   }),
 
+  scenario('a session that has ended cannot be resumed', async () => {
+    const on = new CellSimulation(1);
+    const gateway = await served(on);
+    const id = await session(on, gateway);
+    await answer(on, (callback) => gateway.cell!.endSession(id, callback));
+    const resumed = await answer(on, (callback) => gateway.cell!.attachSession(id, TTL_MS, SECRET, callback));
+    if (resumed.ok) on.checker.checkRead(id, resumed.index);
+    await on.pass(LEASE_MS);
+    must('it is told that the session has expired', !resumed.ok && resumed.why === 'expired');
+  }),
+
   scenario('a client whose gateway crashed has its full timeout to reconnect', async () => {
     const on = new CellSimulation(1);
     const [dies] = [await served(on), await served(on)];

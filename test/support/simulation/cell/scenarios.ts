@@ -6,6 +6,7 @@ import { must, runFirstSeeds, scenario } from '../cluster/scenarios.js';
 import type { Scenario } from '../election/directed.js';
 import { chaos, chaosWithNotifications } from './chaos.js';
 import { answer, SECRET, served, session, TTL_MS, write, writeOn } from './directed.js';
+import type { Gateway } from './gateway.js';
 import { FORWARDING_SCENARIOS } from './scenarios-forwarding.js';
 import { MAINTENANCE_SCENARIOS } from './scenarios-maintenance.js';
 import { SESSION_SCENARIOS } from './scenarios-sessions.js';
@@ -27,6 +28,8 @@ const SCENARIOS = [
       on,
       (what) => {
         if (way === 'cut') return 'hangs';
+        // A poll that is still in flight could show it the other gateway's first write.
+        if (what === 'follow') return { landsAfterMs: 1, answers: true };
         if (way === 'open' || what !== 'put') return undefined;
         way = 'cut';
         // The write lands at once and its response is slow, while the other gateway keeps writing.
@@ -137,20 +140,24 @@ const SCENARIOS = [
   }),
 
   scenario('a gateway that is closed while loading its state exits', async () => {
-    const on = new CellSimulation(1, {}, 16);
-    let isSlow = false;
-    const late = await served(on, (what) =>
-      isSlow && what === 'pointer' ? { landsAfterMs: 500, answers: true } : undefined,
-    );
-    const other = await served(on);
-    late.link.sends = false;
-    const writer = writeOn(on, other, 'other');
-    await on.until('the ring has wrapped', () => writer.lines > 50);
-    isSlow = true;
-    late.link.sends = true;
-    await on.pass(700);
-    late.close();
-    await on.until('it has ended', () => !late.machine.alive, 2 * LEASE_MS);
+    // It is closed during each of the first requests of the load, which include the last.
+    for (let closesAt = 1; closesAt <= 12; closesAt += 1) {
+      const on = new CellSimulation(1, {}, 16);
+      let requests = Number.NEGATIVE_INFINITY;
+      const late: Gateway = await served(on, (what) => {
+        if (what === 'load' && requests < 0) requests = 0;
+        requests += 1;
+        if (requests === closesAt) late.close();
+        return undefined;
+      });
+      const other = await served(on);
+      late.link.sends = false;
+      const writer = writeOn(on, other, 'other');
+      await on.until('the ring has wrapped', () => writer.lines > 50);
+      late.link.sends = true;
+      await on.until('it is closed', () => requests >= closesAt);
+      await on.until('it has ended', () => !late.machine.alive, 2 * LEASE_MS);
+    }
   }),
 
   scenario('no entry of a gateway is applied after it leaves', async () => {
@@ -189,7 +196,7 @@ const SCENARIOS = [
   }),
 
   scenario('two saturated gateways both win slots', async () => {
-    const on = new CellSimulation(1);
+    const on = new CellSimulation(1, {}, 65_536); // a ring that is nearly full would slow both down
     // One gateway has such low latency that it could win every slot.
     const near = await served(on, () => ({ landsAfterMs: 1, answers: true }));
     const far = await served(on, () => ({ landsAfterMs: 8, answers: true, answersAfterMs: 8 }));

@@ -90,7 +90,8 @@ test('the two gateways together expire at most a fifth in 30 s', async () => {
 test('instances that were cut off for longer than their leases stay if the brake still holds them', async () => {
   const { cell, all, silent, refused, ids } = await startFleet(20);
   for (const id of all) silent.add(id);
-  await cell.pass(95_000);
+  // The first is overdue after 60.9 s at the earliest, and is held for 60 s. The last comes back 30 s after the fault.
+  await cell.pass(90_500);
   silent.clear();
   await cell.pass(120_000);
   expect(await ids()).toEqual(all);
