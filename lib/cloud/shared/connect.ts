@@ -67,6 +67,6 @@ export function acknowledgeOwnSettings(task: TaskDefinition): void {
   if (areOwn.every(Boolean)) Validations.of(task).acknowledge(OWN_SETTINGS);
 }
 
-/** A gateway also has heap sizes. */
+/** A gateway also has numeric flags for V8. */
 const isOwnSetting = ({ name = '', value = '' }: { name?: string; value?: string }): boolean =>
-  name.startsWith('TENURE_') || (name === 'NODE_OPTIONS' && /^(--max-\w+-space-size=\d+ ?)+$/.test(value));
+  name.startsWith('TENURE_') || (name === 'NODE_OPTIONS' && /^(--[\w-]+-size=\d+ ?)+$/.test(value));
