@@ -17,7 +17,7 @@ const SCENARIOS = [
     let [checked, expiries, probes] = [0, 0, 0];
     const summaryOf = ({ world, checker }: RegistrySimulation) => `${world.events} ${checker.replicated.digest}`;
     let first: string | undefined;
-    await runFirstSeeds('registry', 4, async (seed) => {
+    await runFirstSeeds('registry', 6, async (seed) => {
       const on = await chaos(seed);
       checked += on.checker.checked;
       expiries += on.checker.expiries;
