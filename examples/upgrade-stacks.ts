@@ -1,4 +1,4 @@
-/** Upgrades a CDK app of several stacks that was deployed with release 8c5b21f. See docs/reference/compatibility.md. */
+/** Upgrades a CDK app of several stacks that was deployed with release 0.1. See docs/reference/compatibility.md. */
 // #region keep-old-exports
 import { Duration, Stack } from 'aws-cdk-lib';
 import { EventBus } from 'aws-cdk-lib/aws-events';

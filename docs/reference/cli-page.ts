@@ -17,7 +17,7 @@ export function cliPage(): string {
   for (const command of subcommands(program)) {
     if (command.helpGroup() !== heading) {
       heading = command.helpGroup();
-      blocks.push(`## ${heading.replace('Commands:', 'commands')}`);
+      blocks.push(`## ${heading.replace(/ .*/, (rest) => rest.slice(0, -1).toLowerCase())}`);
     }
     blocks.push(...section(command));
   }

@@ -50,9 +50,10 @@ const COMMANDS: Readonly<Record<string, readonly RegisterCommand[]>> = {
     registerRevoke,
   ],
   'Cluster Commands:': [registerMembers, registerMember, registerBrake],
-  'Task Commands:': [registerSubmit, registerWork, registerPools, registerTasks],
+  'Worker Pool Commands:': [registerSubmit, registerWork, registerPools, registerTasks],
   'Cell Commands:': [registerServe, registerCell],
-  'Local Commands:': [registerDev, registerTable, registerAgent, registerConsole, registerSimulate, registerCompletion],
+  'Operations Commands:': [registerTable, registerAgent, registerConsole],
+  'Local Commands:': [registerDev, registerSimulate, registerCompletion],
 };
 
 /** The connection and exit code of one invocation. */
@@ -64,7 +65,10 @@ export interface Invocation {
 /** @param invocation receives the exit code of the command that runs */
 export function makeProgram(invocation: Invocation): Command {
   const program = new Command('tenure')
-    .description('Coordination on DynamoDB: leader election, cluster membership, task queues and a ZooKeeper gateway.')
+    .description(
+      'Coordination on DynamoDB: leader election, cluster membership, worker pools and cells. A cell is a replicated store ' +
+        'in a table. Gateways are the processes that serve it to ZooKeeper, etcd, Consul or Eureka clients.',
+    )
     .version(version(), '-V, --version', 'print the version')
     .configureOutput({ writeOut, writeErr })
     .option('--table <name>', 'the table (default: TENURE_TABLE or tenure, with the suffix -cells for cells)')
@@ -89,7 +93,7 @@ Examples:
   $ tenure run billing -- node worker.js   # run a command on the leader only
   $ tenure status billing                  # show the leader
   $ tenure work shop/sums -- jq add        # run a command for each task
-  $ tenure serve                           # serve ZooKeeper clients
+  $ tenure serve --etcd 2379               # serve etcd clients
 
 Credentials and Region come from the standard AWS configuration. Exit codes: docs/reference/cli.md.`,
     );

@@ -89,7 +89,7 @@ const VALUE: Attributes = { value: required(DETAILS) };
 /** The value of a member's lease. Every release ignores `v` when it reads the details. */
 export const leaseValueOf = (details: MemberDetails): MemberDetails & { v: number } => ({ ...details, v: 2 });
 
-/** Whether release eca13c7 wrote the member, which stores no `v`. */
+/** Whether release 0.2 wrote the member, which stores no `v`. */
 export const isLegacyMember = ({ record }: MemberEntry): boolean => !Object.hasOwn(record.value ?? {}, 'v');
 
 /** The attributes that the registrar adds to a member's lease item. */

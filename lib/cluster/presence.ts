@@ -80,7 +80,7 @@ export class Presence {
     const listing = await this.context.store.list();
     const now = this.context.clock.now();
     this.#members.observe(listing.entries, now);
-    // The data of eca13c7 must read as it did in that release, which never judged a member by its timestamp.
+    // The data of release 0.2 must read as it did in that release, which never judged a member by its timestamp.
     const isOverdue = (one: MemberEntry) =>
       isLegacyMember(one) ? this.#members.isUnchangedForLease(one, now) : this.#members.isOverdue(one, now);
     const overdue: MemberEntry[] = listing.entries.filter((one) => isLive(one) && isOverdue(one));

@@ -39,7 +39,7 @@ export interface Effects {
 /** A subset of {@link Effects}. Missing and undefined members get their defaults. */
 export type GivenEffects = { readonly [E in keyof Effects]?: Effects[E] | undefined };
 
-/** A store written for release 8c5b21f lacks two writes. Without `withdraw`, a challenge stays in the record. */
+/** A store written for release 0.1 lacks two writes. Without `withdraw`, a challenge stays in the record. */
 type AcceptedStore = Omit<LeaseStore, 'bury' | 'withdraw'> & Partial<Pick<LeaseStore, 'bury' | 'withdraw'>>;
 
 /** {@link GivenEffects}, with a store written for any release. */

@@ -29,6 +29,7 @@ export const taskTracing = (tracer: Tracer): TaskInstrumentation => ({
   around(pool, task, run) {
     const attributes = {
       'messaging.system': 'tenure',
+      'messaging.operation.name': 'process',
       'messaging.operation.type': 'process',
       'messaging.destination.name': pool,
       'messaging.message.id': task.key,

@@ -21,7 +21,7 @@ const RETENTION_MS = 30 * 86_400_000;
 export const expiresAt = (usedAt: number): number => Math.ceil((usedAt + RETENTION_MS) / 1000);
 
 /**
- * Whether the items of the lock with this token expire. A lock that counts from 1 was created by release eca13c7, which
+ * Whether the items of the lock with this token expire. A lock that counts from 1 was created by release 0.2, which
  * may still use it: that release would leave the TTL on a lock that it holds, and start again at 1.
  */
 export const canExpire = (token: number): boolean => token >= 1e12;

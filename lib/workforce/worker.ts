@@ -14,7 +14,7 @@ import type { LaneHolder } from './lanes/holder.js';
 /** The upper bound of the assigner's lease. No lane moves while there is no assigner. */
 const ASSIGNER_LEASE_MS = 10_000;
 
-/** Tells this release's assigners from those of eca13c7, which have priority 0. */
+/** Tells this release's assigners from those of release 0.2, which have priority 0. */
 const PRIORITY = 1;
 
 /** The name of the election whose leader assigns a pool's lanes. Every worker is a candidate. */
@@ -95,7 +95,7 @@ function campaignForAssigner(context: PoolContext, { id }: Membership): Election
   return election;
 }
 
-/** Asks an assigner of release eca13c7 to hand over, because it does not list the workers that may claim tasks. */
+/** Asks an assigner of release 0.2 to hand over, because it does not list the workers that may claim tasks. */
 async function replaceOlderAssigners({ cluster }: PoolContext, election: Election, stop: ReadonlyLatch): Promise<void> {
   const { clock, pollMs } = cluster;
   let changed = new Latch();

@@ -49,7 +49,7 @@ import { type RunTasks, Worker } from './worker.js';
 
 /** Options of a {@link Workforce}. Only `cluster`, `name` and `tableName` are required. */
 export interface WorkforceOptions {
-  /** The cluster whose members do the work. It stays open when the workforce is closed. */
+  /** The cluster whose members do the work. It stays open when the pool is closed. */
   readonly cluster: Cluster;
   /** The name of the pool: letters, digits, `_` and `-`. At most 58 characters together with the cluster's name. */
   readonly name: string;
@@ -64,7 +64,7 @@ export interface WorkforceOptions {
   readonly lanes?: number | undefined;
   /**
    * For how long the work of {@link Workforce.own} may continue after its lane is revoked for rebalancing, in ms: from
-   * half the cluster's `leaseMs` to 900,000. It applies to tasks only while the pool has workers of release eca13c7.
+   * half the cluster's `leaseMs` to 900,000. It applies to tasks only while the pool has workers of release 0.2.
    * Fixed on first use, like `lanes`. Default: the cluster's `leaseMs` (30,000).
    */
   readonly drainMs?: number | undefined;
@@ -515,7 +515,7 @@ export class Workforce<Payload = unknown, Result = unknown> implements AsyncDisp
   #closedError(): TenureError {
     return new TenureError(
       'Closed',
-      `The workforce of pool ${show(this.#context.pool)} is closed. Create a new Workforce.`,
+      `The Workforce of pool ${show(this.#context.pool)} is closed. Create a new Workforce.`,
     );
   }
 }

@@ -46,7 +46,7 @@ export interface LeaseTableProps {
   readonly pointInTimeRecovery?: boolean;
   /**
    * Enables the TTL that deletes unused locks and barriers. Elections never expire. Not available with `multiRegion`.
-   * The policy of a table that release eca13c7 deployed denies this change, so deploy once without it first. Default
+   * The policy of a table that release 0.2 deployed denies this change, so deploy once without it first. Default
    * `false`.
    */
   readonly expireLocks?: boolean;

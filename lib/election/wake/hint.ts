@@ -23,7 +23,7 @@ export interface Hint extends Announcement {
   readonly turn: number;
 }
 
-/** Release eca13c7 ignores a datagram with a proof, and acts on the one that follows the write. */
+/** Release 0.2 ignores a datagram with a proof, and acts on the one that follows the write. */
 const FORM = /^tenure-wake ([A-Za-z0-9._-]{1,64}) (\d{1,15}) (\d{1,15}) (\d{1,4})(?: ([\w-]{1,64}) (\d{1,15}))?$/;
 
 export const hintText = ({ election, term, beat, turn, proof }: Hint): string =>

@@ -17,7 +17,7 @@ import { agentToken } from './token.js';
 
 /** Options of {@link startAgent}. Only `tableName` is required. */
 export interface AgentOptions extends LeaseApiOptions {
-  /** The clusters to serve, with their task pools. Default: all, or none if `elections` is set. */
+  /** The clusters to serve, with their worker pools. Default: all, or none if `elections` is set. */
   readonly clusters?: readonly string[] | undefined;
   /** The port to listen on; 0 for a free port. Default 7654. */
   readonly port?: number | undefined;

@@ -1,4 +1,4 @@
-/** The agent's handlers for clusters and task pools. */
+/** The agent's handlers for clusters and worker pools. */
 import type { Context } from 'hono';
 import { streamSSE } from 'hono/streaming';
 import { show, TenureError } from '../../base/errors.js';

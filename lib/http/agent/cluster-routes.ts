@@ -1,4 +1,4 @@
-/** The routes for clusters and task pools. They need a long-lived process, so only the agent serves them. */
+/** The routes for clusters and worker pools. They need a long-lived process, so only the agent serves them. */
 
 import type { Route } from '../api/routes.js';
 import * as schemas from './cluster-schemas.js';

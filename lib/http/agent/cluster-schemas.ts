@@ -1,4 +1,4 @@
-/** Request and response schemas for clusters and task pools. Those for elections are in `api/schemas.ts`. */
+/** Request and response schemas for clusters and worker pools. Those for elections are in `api/schemas.ts`. */
 import * as z from 'zod';
 import { isPlain, PLAIN_TEXT_RULE } from '../../base/plain-text.js';
 import { YEAR_MS } from '../../workforce/tasks/policy.js';
@@ -65,9 +65,7 @@ export const Join = z.strictObject({
   ...Details,
   leaseMs: leaseMs
     .optional()
-    .describe(
-      'The member expires after this long without a heartbeat. Must be the same for all members. Default 30000',
-    ),
+    .describe('The member expires after this long without a heartbeat. Each member has its own. Default 30000'),
   renewMs: renewMs.optional(),
   registrar: z.boolean().optional().describe('Whether it may write the membership log. Default true'),
   contactMs: contactMs.optional(),
@@ -126,7 +124,7 @@ export const Retry = z.strictObject({
   retries: whole(0)
     .optional()
     .describe('Retry only if the task has been retried exactly this often, which makes the request idempotent'),
-  orderedGroup: textOf(256, 'The ordered group of a task from release eca13c7, which did not record it').optional(),
+  orderedGroup: textOf(256, 'The ordered group of a task from release 0.2, which did not record it').optional(),
 });
 const retryableState = z.enum(['failed', 'dead'], { error: 'failed or dead' });
 export const RetryAll = z.strictObject({ state: retryableState });

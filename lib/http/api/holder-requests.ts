@@ -63,7 +63,7 @@ function tenancyOf({ id, term, attempt }: { id: string; term: number; attempt: s
 /**
  * Sends a holder's write. An HTTP client has no write nonces, so the `mark` of its term is always its owner token.
  *
- * Release 8c5b21f neither writes nor removes `mark`, so a term that it began can carry the nonce of an earlier term. If
+ * Release 0.1 neither writes nor removes `mark`, so a term that it began can carry the nonce of an earlier term. If
  * only that nonce failed the condition, the write is sent once more, accepting and replacing it. This is safe: the
  * second write still compares term, owner token, holder and heartbeat counter, which fully identify an HTTP holder's
  * request.

@@ -45,7 +45,7 @@ export function documentOf({ routes: all, named, agent }: DocumentParts): Json {
     info: {
       title: 'Tenure lease API',
       version: API_VERSION,
-      description: 'Leader election, cluster membership and task queues on DynamoDB, for programs in any language.',
+      description: 'Leader election, cluster membership and worker pools on DynamoDB, for programs in any language.',
       license: { name: 'Apache-2.0', identifier: 'Apache-2.0' },
     },
     paths,

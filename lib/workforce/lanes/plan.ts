@@ -37,11 +37,11 @@ export interface LanePlan {
 
 /** The workers whose claims on tasks are valid. A claim of any other worker may be taken over. */
 export interface Claimants {
-  /** The revision that wrote this list. The assigner of release eca13c7 changes the plan without it. */
+  /** The revision that wrote this list. The assigner of release 0.2 changes the plan without it. */
   readonly rev: number;
   /** The fencing token of claims: the last revision that removed a worker which may still be running. */
   readonly token: number;
-  /** Whether the pool also has workers of release eca13c7, whose claims last only as long as their lanes. */
+  /** Whether the pool also has workers of release 0.2, whose claims last only as long as their lanes. */
   readonly isMixed: boolean;
   /** By worker name. */
   readonly workers: ReadonlyMap<string, Claimant>;
@@ -60,7 +60,7 @@ export interface WorkerAck {
   readonly ackedRevision: number;
   /** The revoked lanes on which it is still working. */
   readonly busyLanes: readonly number[];
-  /** Whether it takes or still runs tasks. Undefined for an owner of shards, and for a worker of release eca13c7. */
+  /** Whether it takes or still runs tasks. Undefined for an owner of shards, and for a worker of release 0.2. */
   readonly hasTasks?: boolean | undefined;
   /** See {@link Claimant.wakeAt}. */
   readonly wakeAt?: string | undefined;

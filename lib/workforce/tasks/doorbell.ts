@@ -25,7 +25,7 @@ const ALL_MARKS = Array.from({ length: MARKS }, (_, lane) => markOf(lane));
 export interface DoorbellState {
   /** A value that changes whenever tasks are added to the lane. */
   mark(lane: number): string | undefined;
-  /** Whether tasks may arrive unannounced, from submitters of release eca13c7. */
+  /** Whether tasks may arrive unannounced, from submitters of release 0.2. */
   readonly hasSilentSubmitters: boolean;
 }
 

@@ -90,7 +90,7 @@ export function errorLines(task: Pick<TaskRecord, 'error'> & { readonly failure?
   return lines.length > 0 || message === undefined ? lines : [message];
 }
 
-/** Includes the number of the try, because a worker of release eca13c7 replaces `error` and leaves this attribute. */
+/** Includes the number of the try, because a worker of release 0.2 replaces `error` and leaves this attribute. */
 export const encodeFailure = (tries: number, failure: TaskFailure): string => JSON.stringify({ tries, ...failure });
 
 /** The failure that a task's `error` summarizes, if it is known. */

@@ -14,7 +14,7 @@ export interface BackoffOptions {
   readonly maxMs?: number | undefined;
 }
 
-/** The stored form. An absent attribute has the default, as in release eca13c7. */
+/** The stored form. An absent attribute has the default, as in release 0.2. */
 export interface Policy {
   readonly backoffMs?: number | undefined;
   /** The factor, in percent, because stored numbers are whole. */

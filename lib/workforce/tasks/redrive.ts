@@ -18,7 +18,7 @@ export interface EarlierOutcome {
   readonly failure?: TaskFailure | undefined;
   /** How often its handler had thrown. */
   readonly tries: number;
-  /** In epoch ms. Unknown if a worker of release eca13c7 failed the task. */
+  /** In epoch ms. Unknown if a worker of release 0.2 failed the task. */
   readonly endedAt?: number | undefined;
   /** In epoch ms. */
   readonly retriedAt: number;
@@ -32,7 +32,7 @@ export interface RetryOptions {
    */
   readonly retries?: number | undefined;
   /**
-   * The ordered group of a task that release eca13c7 both submitted and ended, since that release does not record it.
+   * The ordered group of a task that release 0.2 both submitted and ended, since that release does not record it.
    * Ignored for other tasks. Default: such a task is retried as an unordered one.
    */
   readonly orderedGroup?: string | undefined;
@@ -114,7 +114,7 @@ async function homeOf(context: PoolContext, task: TaskRecord): Promise<number> {
   if (task.home !== undefined) return task.home;
   const lane = laneOf(task.group ?? task.key, await context.lanes());
   if (task.rings || task.ordered) return lane;
-  // It may have had a group. Workers of release eca13c7 claim it only in a lane whose token is at least the task's.
+  // It may have had a group. Workers of release 0.2 claim it only in a lane whose token is at least the task's.
   const tokens = (await context.plans.read())?.lanes.map(({ token }) => token) ?? [];
   return tokens[lane]! >= task.token ? lane : Math.max(0, tokens.indexOf(Math.max(...tokens)));
 }

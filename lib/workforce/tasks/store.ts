@@ -48,13 +48,13 @@ export interface TaskRecord extends Placement, Policy, TraceContext {
   readonly earlier?: string | undefined;
   readonly maxTries: number;
   readonly maxDeaths: number;
-  /** Whether its submitter rings the doorbell. Release eca13c7 does not. */
+  /** Whether its submitter rings the doorbell. Release 0.2 does not. */
   readonly rings?: boolean | undefined;
   /** Its sort key in the index; see {@link dueOf}. Undefined once it has ended, unless it is failed or dead. */
   readonly due?: string | undefined;
 }
 
-/** Where an explicit retry puts a task. Release eca13c7 stores none of it. */
+/** Where an explicit retry puts a task. Release 0.2 stores none of it. */
 export interface Placement {
   /** Default 2. */
   readonly priority?: Priority | undefined;
@@ -203,7 +203,7 @@ export interface TaskStore {
  */
 type DelayKind = '#' | '!' | number;
 
-/** The upper bound of a retry's delay. Release eca13c7 reads the digit in the same way. */
+/** The upper bound of a retry's delay. Release 0.2 reads the digit in the same way. */
 const maxBackoffMs = (digit: number): number => 1.25 * Math.min(300_000, 1000 * 2 ** digit);
 
 /** A worker whose clock is this far behind still waits for a retry. */

@@ -43,7 +43,7 @@ export interface SubmitOptions extends TraceContext {
    * doubling up to five minutes.
    */
   readonly backoff?: BackoffOptions | undefined;
-  /** For how long the ended task and its key are kept, in ms, from a minute to a year. Default: the workforce's. */
+  /** For how long the ended task and its key are kept, in ms, from a minute to a year. Default: the pool's. */
   readonly retentionMs?: number | undefined;
   /**
    * The task is `dead` once this many workers have crashed or lost it: 2 to 100. On its last try, it shares its

@@ -15,6 +15,7 @@ import { explainError } from '../../output/explain-error.js';
 import { repeatFilter } from '../../output/terminal.js';
 import { untilTerminated } from '../../process/termination.js';
 import { checkCellTable } from './misplaced-cell.js';
+import { advertiseOption } from './protocol-cli.js';
 import { PROTOCOL_CLIS, type ProtocolFlags, protocolOption, protocolOrDefault } from './protocols.js';
 
 const METER_MS = 60_000;
@@ -43,12 +44,10 @@ export function registerServe(program: Command, toAction: ToAction): void {
     )
     .addOption(protocolOption())
     .option('--host <address>', 'the address to bind to; 0.0.0.0 for all interfaces', '127.0.0.1')
+    .addOption(advertiseOption())
+    .optionsGroup('Storage Options:')
     .option('--cell <name>', 'store the data in the table, in the cell with this name')
     .option('--file <path>', 'store the data in this local file')
-    .option(
-      '--lease <duration>',
-      'evict a gateway that is unresponsive for this long; the same for all gateways of a cell (default: 3s)',
-    )
     .addOption(
       new Option(
         '--write-budget <units>',
@@ -56,6 +55,11 @@ export function registerServe(program: Command, toAction: ToAction): void {
       )
         .argParser(parseCount(...WRITE_BUDGET_RANGE))
         .env('TENURE_WRITE_BUDGET'),
+    )
+    .optionsGroup('Peer Options:')
+    .option(
+      '--lease <duration>',
+      'evict a gateway that is unresponsive for this long; the same for all gateways of a cell (default: 3s)',
     )
     .addOption(
       new Option('--peer-host <address>', 'the address to bind to for other gateways (default: --host)').env(
@@ -75,12 +79,14 @@ export function registerServe(program: Command, toAction: ToAction): void {
         .argParser(parsePeerAddress)
         .env('TENURE_PEER_ADDRESS'),
     )
+    .optionsGroup('Monitoring Options:')
     .option(
       '--admin <port>',
       "serve /started, /live, /health, /metrics and ZooKeeper's /commands over HTTP on this port",
       parsePort,
     )
     .option('--emf', 'print metrics each minute in CloudWatch Embedded Metric Format')
+    .optionsGroup('TLS Options:')
     .option('--tls <port>', 'the port for TLS clients; without another port flag, the only client port', parsePort)
     .option('--tls-key <file>', "the server's private key, in PEM format (default: the text in TENURE_TLS_KEY)")
     .option('--tls-cert <file>', "the server's certificate chain, in PEM format (default: the text in TENURE_TLS_CERT)")
@@ -89,8 +95,11 @@ export function registerServe(program: Command, toAction: ToAction): void {
       'after',
       '\nExamples:\n  $ tenure serve\n  $ tenure serve --etcd 2379\n  $ tenure serve --consul 8500 --eureka 8761\n  $ tenure serve --cell shop --host 0.0.0.0',
     );
-  for (const flag of Object.values(PROTOCOL_CLIS).flatMap((protocol) => protocol.serveFlags()))
-    if (!command.options.some(({ long }) => long === flag.long)) command.addOption(flag);
+  for (const [protocol, { title }] of Object.entries(PROTOCOLS)) {
+    command.optionsGroup(`${title} Options:`);
+    for (const flag of PROTOCOL_CLIS[protocol as ProtocolName].serveFlags())
+      if (!command.options.some(({ long }) => long === flag.long)) command.addOption(flag);
+  }
   command.action(toAction(serve));
 }
 

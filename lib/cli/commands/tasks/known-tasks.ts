@@ -30,7 +30,7 @@ async function compare(context: PoolContext, tasks: readonly InputTask[]): Promi
 }
 
 /**
- * Release eca13c7 counted blank lines when it numbered keys. A file that it submitted keeps those keys, or its tasks would be
+ * Release 0.2 counted blank lines when it numbered keys. A file that it submitted keeps those keys, or its tasks would be
  * doubled. Such a file left a gap at its first blank line.
  */
 export async function withEarlierNumbering(

@@ -11,7 +11,7 @@ import { POOL_HELP, withPool } from './pool.js';
 export function registerPools(program: Command, toAction: ToAction): void {
   program
     .command('pools')
-    .summary('list the task pools of a cluster')
+    .summary('list the worker pools of a cluster')
     .description(
       'Lists each pool with its workers and its open, failed and dead tasks. It counts about 100 open tasks per ' +
         'lane, and 1000 failed or dead ones; a count such as `600+` is a lower bound.',

@@ -53,7 +53,11 @@ export function registerWork(program: Command, toAction: ToAction): void {
     .argument('<command...>', 'the command and its arguments, after --')
     .option('--concurrency <number>', 'the number of tasks to run at once', parseCount(1, 1000), 1)
     .option('--timeout <duration>', 'stop the command and fail the try after this long')
-    .option('--lease <duration>', 'the membership lease; must be the same for all members', '30s')
+    .option(
+      '--lease <duration>',
+      'expire this worker after this long without a heartbeat; each member has its own',
+      '30s',
+    )
     .option('--id <text>', 'the member id (default: host name, pid and a random suffix)')
     .option('--zone <text>', "this member's zone")
     .option('--wake', 'start tasks at once, on a UDP datagram from submitters on this machine')
