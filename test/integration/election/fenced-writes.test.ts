@@ -68,7 +68,7 @@ describe('stamp()', () => {
     expect(await item()).toBeUndefined();
   });
 
-  test('compares terms as numbers: 10 is later than 9 (pitfall 21)', async () => {
+  test('compares terms as numbers: 10 is later than 9', async () => {
     await put(fenceOf(9), 9);
     await put(fenceOf(10), 10);
     await expect(put(fenceOf(9), 9)).rejects.toThrow(refused);

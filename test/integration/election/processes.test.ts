@@ -175,9 +175,7 @@ describe.concurrent('processes', () => {
   });
 
   // The id must not identify the holder, terms must not restart, and a takeover must wait for the lease.
-  test('pitfall 24, two processes under one id: they never lead together, across kill and restart', async ({
-    scene,
-  }) => {
+  test('two processes under one id: they never lead together, across kill and restart', async ({ scene }) => {
     const cluster = new Cluster(scene);
     cluster.start('twin');
     cluster.start('twin');

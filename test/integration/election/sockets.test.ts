@@ -13,7 +13,7 @@ async function heartbeats(candidate: Candidate, more: number): Promise<void> {
   await until(`${more} more heartbeats`, () => candidate.seen('heartbeat').length >= from + more);
 }
 
-describe.concurrent('pitfall 2, no request timeout', () => {
+describe.concurrent('no request timeout', () => {
   // This client has no timeout, so without our own a heartbeat would hang forever.
   test('a hung heartbeat is aborted in time for the next one, and the term continues', async ({ scene }) => {
     const proxy = await scene.proxy();

@@ -1,4 +1,4 @@
-/** Pitfall 5: stepping down only by timer. These tests have their own file because they block the event loop. */
+/** Stepping down only by timer. These tests have their own file because they block the event loop. */
 import { describe, expect } from 'vitest';
 import { type Clock, realClock } from '../../../../lib/base/clock.js';
 import type { Leadership } from '../../../../lib/index.js';
@@ -20,7 +20,7 @@ const isOver = (leadership: Leadership): boolean => {
 
 // No timer can fire while the loop is blocked. A late timer must still report the loss, and no heartbeat may revive the
 // lease.
-test('pitfall 5: after a block past the lease, assertHeld throws at once, and `lost` precedes any heartbeat', async ({
+test('after a block past the lease, assertHeld throws at once, and `lost` precedes any heartbeat', async ({
   scene,
 }) => {
   const asked = scene.candidate();
@@ -52,7 +52,7 @@ test('pitfall 5: after a block past the lease, assertHeld throws at once, and `l
 });
 
 // `signal` must check the clock itself, as `assertHeld` does.
-test('pitfall 5: the signal is aborted on first use after a block, before the lease ends', async ({ scene }) => {
+test('the signal is aborted on first use after a block, before the lease ends', async ({ scene }) => {
   const a = scene.candidate({ leaseMs: 6_000, stepDownMs: 2_500 });
   const leadership = await a.lead();
   const between = leadership.remainingMs() - 2_400; // after the step-down time, before the end of the lease
@@ -64,7 +64,7 @@ test('pitfall 5: the signal is aborted on first use after a block, before the le
 });
 
 describe.concurrent('a frozen process', () => {
-  test('pitfall 5: a heartbeat reply that arrives after the deadline does not restore the lease', async ({ scene }) => {
+  test('a heartbeat reply that arrives after the deadline does not restore the lease', async ({ scene }) => {
     const proxy = await scene.proxy();
     let frozenMs = 0;
     const clock: Clock = {
@@ -86,7 +86,7 @@ describe.concurrent('a frozen process', () => {
   });
 
   // The monotonic clock is not enough, because it stops while a virtual machine is suspended.
-  test('pitfall 5: a process that resumes after its lease stops leading, although its monotonic clock did not advance', async ({
+  test('a process that resumes after its lease stops leading, although its monotonic clock did not advance', async ({
     scene,
   }) => {
     let frozenMs = 0;
@@ -103,7 +103,7 @@ describe.concurrent('a frozen process', () => {
   });
 });
 
-test('pitfall 5: run() stops the work of the blocked term, and leads another', async ({ scene }) => {
+test('run() stops the work of the blocked term, and leads another', async ({ scene }) => {
   const a = scene.candidate();
   const { terms, stop } = a.run((begun) => {
     if (begun.length === 1) block(HOLD_MS + 50);

@@ -1,5 +1,5 @@
 /**
- * Pitfalls 14 and 21: a lease cannot stop a leader that pauses between its check and its write. A fencing token can.
+ * A lease cannot stop a leader that pauses between its check and its write. A fencing token can.
  */
 import { GetCommand, PutCommand, TransactWriteCommand, UpdateCommand } from '@aws-sdk/lib-dynamodb';
 import { describe, expect } from 'vitest';
@@ -10,7 +10,7 @@ import { until } from '../../../support/until.js';
 
 ignoreStalls();
 
-describe.concurrent('pitfall 14, check, pause, write', () => {
+describe.concurrent('check, pause, write', () => {
   // With `if (isLeader()) write()`, the old leader's check passes, and its write is in flight when the next one leads.
   test("an old leader's stamped or checked writes are rejected once the next leader has started", async ({ scene }) => {
     const { tableName } = scene.table;
@@ -94,7 +94,7 @@ describe.concurrent('pitfall 14, check, pause, write', () => {
   });
 });
 
-describe.concurrent('pitfall 21, tokens compared as strings', () => {
+describe.concurrent('tokens compared as strings', () => {
   // As strings, "10" < "9".
   test('term 10 comes after term 9 in the record, the fence and the stamps', async ({ scene }) => {
     const { tableName } = scene.table;

@@ -1,11 +1,11 @@
-/** Pitfalls 4, 28 and 29: a leader stops itself, its candidate continues, and the reason is visible. */
+/** A leader stops itself, its candidate continues, and the reason is visible. */
 import { describe, expect } from 'vitest';
 import type { Leadership, LostReason } from '../../../../lib/index.js';
 import { gate, HOLD_MS, LONG_TIMINGS, WAIT_MS } from '../../../support/scene.js';
 import { until } from '../../../support/until.js';
 import { test } from '../../../support/virtual-scene.js';
 
-describe('pitfall 4, the holder never stops itself', () => {
+describe('the holder never stops itself', () => {
   // A leader that stepped down only on a refused renewal would lead forever while it is partitioned.
   test('a leader that cannot reach the table steps down by its own clock', async ({ scene }) => {
     const proxy = await scene.proxy();
@@ -29,7 +29,7 @@ describe('pitfall 4, the holder never stops itself', () => {
   });
 });
 
-describe('pitfall 28, losing one term ends the campaign', () => {
+describe('losing one term ends the campaign', () => {
   test('run() survives three lost terms and leads a fourth', async ({ scene }) => {
     const a = scene.candidate();
     const operator = scene.candidate(LONG_TIMINGS);
@@ -46,7 +46,7 @@ describe('pitfall 28, losing one term ends the campaign', () => {
   });
 });
 
-describe('pitfall 29, no reason for a lost term', () => {
+describe('no reason for a lost term', () => {
   const reasonOf = (leadership: Leadership): unknown => {
     try {
       leadership.assertHeld();

@@ -6,7 +6,7 @@ import { gate, LONG_TIMINGS, TIMINGS, untilAborted } from '../../../support/scen
 import { until } from '../../../support/until.js';
 import { test } from '../../../support/virtual-scene.js';
 
-describe('pitfall 31, a claim dropped on exit', () => {
+describe('a claim dropped on exit', () => {
   // Regression: the lease was handed to a candidate that had left, and nobody led for a whole lease.
   test('a standby that closes withdraws its challenge', async ({ scene }) => {
     const a = scene.candidate({ yieldTo: 'priority', renewMs: 1_200 });
@@ -22,7 +22,7 @@ describe('pitfall 31, a claim dropped on exit', () => {
   });
 });
 
-describe('pitfall 32, one slot for several claims', () => {
+describe('one slot for several claims', () => {
   // Regression: a refused second challenge hid the hand-over for the first, and nobody led for a lease.
   test('a candidate that challenges twice accepts a hand-over for either challenge', async ({ scene }) => {
     const proxy = await scene.proxy();
@@ -42,7 +42,7 @@ describe('pitfall 32, one slot for several claims', () => {
   });
 });
 
-describe('pitfall 34, concurrent retries of two values', () => {
+describe('concurrent retries of two values', () => {
   // Regression: the older value was retried after the newer one had landed, and overwrote it.
   test('the second of two values wins, even if the reply for the first is lost', async ({ scene }) => {
     const proxy = await scene.proxy();
@@ -58,7 +58,7 @@ describe('pitfall 34, concurrent retries of two values', () => {
   });
 });
 
-describe('pitfall 36, user code awaited in the loop', () => {
+describe('user code awaited in the loop', () => {
   // Regression: a hung health check blocked polling and closing, and let a closed standby challenge.
   test('a hung health check delays neither a takeover nor a close, and sends no challenge', async ({ scene }) => {
     const a = scene.candidate({ yieldTo: 'priority' });
@@ -79,7 +79,7 @@ describe('pitfall 36, user code awaited in the loop', () => {
   });
 });
 
-describe('pitfall 40, the cause is dropped when a wait ends', () => {
+describe('the cause is dropped when a wait ends', () => {
   // Regression: the error said "try again later" and did not mention the missing table.
   test('a wait that ends reports the cause, and a permanent failure ends it at once', async ({ scene }) => {
     const make = () =>
@@ -118,7 +118,7 @@ describe('pitfall 40, the cause is dropped when a wait ends', () => {
   });
 });
 
-describe('pitfall 43, values kept by reference', () => {
+describe('values kept by reference', () => {
   // Regression: an object that was modified after validation was written by the next heartbeat.
   test('a value is copied when it is passed in', async ({ scene }) => {
     const proxy = await scene.proxy();

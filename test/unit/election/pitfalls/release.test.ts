@@ -1,11 +1,11 @@
-/** Pitfalls 8, 10, 11, 12 and 13: releasing one's own lease, and never another's. */
+/** Releasing one's own lease, and never another's. */
 import { describe, expect } from 'vitest';
 import { isHeartbeat, isResign, isWrite } from '../../../support/requests.js';
 import { gate, longer, untilAborted } from '../../../support/scene.js';
 import { until } from '../../../support/until.js';
 import { test } from '../../../support/virtual-scene.js';
 
-describe('pitfall 8, release deletes the record', () => {
+describe('release deletes the record', () => {
   // If the record were deleted or had a TTL, fencing tokens would start again.
   test('terms increase across resignation, close, crash and restart with the same id', async ({ scene }) => {
     const terms: number[] = [];
@@ -32,7 +32,7 @@ describe('pitfall 8, release deletes the record', () => {
   });
 });
 
-describe('pitfall 10, unconditional release', () => {
+describe('unconditional release', () => {
   // A late release that compared only the holder's id would free the next leader's lease.
   test('a resignation that lands after the next acquisition changes nothing, even with the same id', async ({
     scene,
@@ -58,7 +58,7 @@ describe('pitfall 10, unconditional release', () => {
   });
 });
 
-describe('pitfall 11, release races a heartbeat', () => {
+describe('release races a heartbeat', () => {
   // A heartbeat that landed after the release could revive the lease, and one just before it could make the release
   // fail.
   test('the release waits for a heartbeat in flight, which revives nothing if it lands late', async ({ scene }) => {
@@ -101,7 +101,7 @@ describe('pitfall 11, release races a heartbeat', () => {
   });
 });
 
-describe('pitfall 12, release before the work has ended', () => {
+describe('release before the work has ended', () => {
   // Releasing at the abort would let the next leader's work overlap with this one's.
   test('the lease is released only after the work has ended, whatever the reason for stopping', async ({ scene }) => {
     const end = gate();
@@ -158,11 +158,9 @@ describe('pitfall 12, release before the work has ended', () => {
   });
 });
 
-describe('pitfall 13, releasing many', () => {
+describe('releasing many', () => {
   // A shutdown must neither stop at the first error nor wait for the unreachable election first.
-  test('pitfall 13, releasing many: one unreachable election does not block the release of the others', async ({
-    scene,
-  }) => {
+  test('one unreachable election does not block the release of the others', async ({ scene }) => {
     const proxy = await scene.proxy();
     const names = ['one', 'two', 'three', 'four', 'five'].map((name) => `${scene.name}-${name}`);
     const candidates = names.map((name) => scene.candidate({ name, via: proxy }));

@@ -1,4 +1,4 @@
-/** Pitfalls 1, 3 and 27: lost, late, slow or duplicated replies must not affect a leader. */
+/** Lost, late, slow or duplicated replies must not affect a leader. */
 import { describe, expect } from 'vitest';
 import type { LeaderStatus } from '../../../../lib/index.js';
 import type { FaultProxy, SeenRequest } from '../../../support/fault-proxy.js';
@@ -25,7 +25,7 @@ async function heartbeats(candidate: Candidate, more: number): Promise<void> {
 const statusesOf = async (proxy: FaultProxy, matches: (request: SeenRequest) => boolean) =>
   (await Promise.all(proxy.log.filter(matches).map(({ landed }) => landed))).flat();
 
-describe('pitfall 1, lost acknowledgement', () => {
+describe('lost acknowledgement', () => {
   // Regression: retries drew on the client's retry quota, and the 37th lost reply ended the term.
   test('the leader keeps its term when the reply to every second heartbeat is lost, sixty times', async ({ scene }) => {
     const proxy = await scene.proxy();
@@ -172,7 +172,7 @@ describe('pitfall 1, lost acknowledgement', () => {
   });
 });
 
-describe('pitfall 3, counting the lease from the reply', () => {
+describe('counting the lease from the reply', () => {
   // If the lease counted from the reply, all of HOLD_MS would be left at the `heartbeat` event.
   test('the lease counts from before the request was sent, however slow the reply', async ({ scene }) => {
     const proxy = await scene.proxy();
@@ -202,7 +202,7 @@ describe('pitfall 3, counting the lease from the reply', () => {
   });
 });
 
-describe('pitfall 27, duplicate deliveries', () => {
+describe('duplicate deliveries', () => {
   // Writes must be idempotent. Otherwise a duplicate would take a second term, restore an old version, or release the
   // next leader's lease.
   test('delivering every write twice, the second time late, changes nothing', async ({ scene }) => {

@@ -1,11 +1,11 @@
-/** Pitfall 38: a permit of the shared request limiter is held during a backoff. */
+/** A permit of the shared request limiter is held during a backoff. */
 import { describe, expect } from 'vitest';
 import { createTable, Election } from '../../../../lib/index.js';
 import { isResign } from '../../../support/requests.js';
 import { until } from '../../../support/until.js';
 import { test } from '../../../support/virtual-scene.js';
 
-describe('pitfall 38, a shared permit held while sleeping', () => {
+describe('a shared permit held while sleeping', () => {
   // Regression: leaders that could not release on one table held all permits, and a leader on another table lost its
   // term.
   test('130 leaders that close on an unresponsive table do not affect a leader on another table', async ({ scene }) => {

@@ -1,4 +1,4 @@
-/** Pitfalls 15, 17, 18, 19, 20, 22 and 24: standbys, and what they may assume. */
+/** Standbys, and what they may assume. */
 
 import { describe, expect } from 'vitest';
 import { Election, type ElectionOptions } from '../../../../lib/index.js';
@@ -16,7 +16,7 @@ const ALLOWANCE_MS = 2.5 * TIMINGS.leaseMs;
 
 const storeOf = (scene: Scene) => new DynamoLeaseStore(scene.client(), scene.table.tableName, electionKeys(scene.name));
 
-describe('pitfall 15, a background error', () => {
+describe('a background error', () => {
   // An exception in the background must end neither the process nor the loop.
   test('a store that throws anything at all only delays the election', async ({ scene }) => {
     const real = storeOf(scene);
@@ -58,7 +58,7 @@ describe('pitfall 15, a background error', () => {
   });
 });
 
-describe('pitfall 17, a waiter that forgets', () => {
+describe('a waiter that forgets', () => {
   // If each call restarted the wait, calls shorter than a lease would never win.
   test('repeated campaigns shorter than the lease win after one lease', async ({ scene }) => {
     await scene.dead();
@@ -77,7 +77,7 @@ describe('pitfall 17, a waiter that forgets', () => {
   });
 });
 
-describe('pitfall 18, an abandoned lock that nobody takes', () => {
+describe('an abandoned lock that nobody takes', () => {
   test("a new candidate takes over from a dead leader after the dead leader's lease", async ({ scene }) => {
     await scene.dead({ leaseMs: { N: '1000' }, renewMs: { N: '300' } });
     const a = scene.candidate({ leaseMs: 20_000, renewMs: 5_000 });
@@ -135,7 +135,7 @@ describe('pitfall 18, an abandoned lock that nobody takes', () => {
   });
 });
 
-describe('pitfall 19, winning without holding the record', () => {
+describe('winning without holding the record', () => {
   // Neither the end of a wait, nor a release, nor a sent request is a win.
   test('an elected candidate is in the record, with its own owner token', async ({ scene }) => {
     const proxy = await scene.proxy();
@@ -177,7 +177,7 @@ describe('pitfall 19, winning without holding the record', () => {
   });
 });
 
-describe('pitfall 20, a stale view', () => {
+describe('a stale view', () => {
   // Monotonic observers: neither an eventually consistent read nor a reordered reply may be trusted.
   test('stale reads and late replies never bring back an older status', async ({ scene }) => {
     const real = storeOf(scene);
@@ -268,7 +268,7 @@ describe('pitfall 20, a stale view', () => {
   });
 });
 
-describe('pitfall 22, timings that overlap', () => {
+describe('timings that overlap', () => {
   const make = (timings: Partial<ElectionOptions>) => () =>
     new Election({ name: 'x', tableName: 't', client: { send: () => {} } as never, ...timings });
 
@@ -304,7 +304,7 @@ describe('pitfall 22, timings that overlap', () => {
   });
 });
 
-describe('pitfall 24, two processes under one id', () => {
+describe('two processes under one id', () => {
   // If candidates recognised themselves by id, the second would lead without waiting.
   test('they never lead together, and the second waits like any standby', async ({ scene }) => {
     const first = scene.candidate({ id: 'twin' });
