@@ -1,5 +1,6 @@
 /**
  * Runs a tier of checks from a fresh clone, installing what it needs, and ends with the line `N passed, N failed`.
+ * Only the plain `npm test` may pass although a check lacked a program.
  *
  *   npm test                          the quick tier
  *   npm test -- FILE_OR_FOLDER ...    only these test files, of any tier
@@ -27,7 +28,7 @@ if (unknown !== undefined) {
   process.exit(2);
 }
 
-const tally = new Tally();
+const tally = new Tally({ allowsSkips: !isCi && !isLong && names.length === 0 });
 const systemPackages = (isCi || isLong) && installSystemPackages(tally);
 try {
   await ensureInstalled(fileURLToPath(new URL('..', import.meta.url)));

@@ -28,7 +28,5 @@ jobs:
         with:
           distribution: temurin
           java-version: 21
-      - run: sudo apt-get update && sudo apt-get install --yes zsh fish spin faketime
-      - run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0 # the rehearsal's containers
-        if: matrix.part == 'rehearsal'
+      - run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0 # for the rehearsal and the guardian's test
       - run: npm run test:long -- ${{ matrix.part }}

@@ -35,8 +35,6 @@ jobs:
         with:
           distribution: temurin
           java-version: 21
-      - run: sudo apt-get update && sudo apt-get install --yes zsh fish
-        if: matrix.command == '.ci/run'
-      - run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0 # the rehearsal's containers
+      - run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0 # for the rehearsal and the guardian's test
         if: matrix.command == '.ci/run'
       - run: ${{ matrix.command }}

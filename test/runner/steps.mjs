@@ -7,6 +7,8 @@ import { join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
+/** The line by which a program reports a suite that it could not run. */
+const LEFT_OUT = /^[\w -]+: left out \(.*/gm;
 
 /**
  * @typedef {import('./tally.mjs').Tally} Tally
@@ -48,10 +50,11 @@ function countTests(tally, title, file) {
   rmSync(file);
   if (report.numPassedTests + report.numFailedTests === 0) tally.fail(`${title}: no test ran`);
   tally.passed += report.numPassedTests;
-  tally.skipped += report.numPendingTests + report.numTodoTests;
   for (const { name, status, message, assertionResults } of report.testResults) {
     const failed = assertionResults.filter((one) => one.status === 'failed');
     for (const one of failed) tally.fail(`${relative(ROOT, name)}: ${one.fullName}`, one.failureMessages.join('\n'));
+    const skipped = assertionResults.filter((one) => one.status !== 'passed' && one.status !== 'failed');
+    for (const one of skipped) tally.skip(`${relative(ROOT, name)}: ${one.fullName}`, one.meta?.excuse);
     // A file that cannot be loaded has no tests that could fail.
     if (status === 'failed' && failed.length === 0) tally.fail(relative(ROOT, name), message);
   }
@@ -61,7 +64,6 @@ function countTests(tally, title, file) {
 export function endToEnd(title, ...args) {
   const count = (tally, output) => {
     tally.passed += Number(/^(\d+) passed, \d+ failed$/m.exec(output)?.[1] ?? 0);
-    if (/^e2e: left out/m.test(output)) tally.skipped += 1;
     const failures = (output.split(/^failed:$/m)[1] ?? '').matchAll(/^- (.*)\n((?: {4}.*\n)*)/gm);
     for (const [, what, why] of failures) tally.fail(`${title}: ${what}`, why);
   };
@@ -97,8 +99,9 @@ async function runStep(tally, { title, command: [file, ...args], count }, isLive
 
   const failedBefore = tally.failed;
   count?.(tally, output);
+  for (const [line] of output.matchAll(LEFT_OUT)) tally.skip(`${title}: ${line}`);
   // This includes a failure outside any single check, such as an unhandled error or coverage below its gate.
   if (code !== 0 && tally.failed === failedBefore)
     tally.fail(title, output.trimEnd().split('\n').slice(-30).join('\n'));
-  else if (count === undefined) tally.passed += 1;
+  else if (count === undefined && tally.failed === failedBefore) tally.passed += 1;
 }

@@ -1,28 +1,37 @@
-/**
- * System packages that CI needs besides Node, Java and Python. Without them, the browser, shell, etcdctl and
- * clock-skew tests are skipped, and the rehearsal fails.
- */
+/** The system packages that CI and the long tier need besides Node, Java, Go and Python. */
 import { spawnSync } from 'node:child_process';
 import { run } from './steps.mjs';
 
-const PROGRAMS = ['chromium-headless-shell', 'zsh', 'fish', 'spin', 'gcc', 'faketime', 'etcdctl', 'ip'];
-/** The Debian packages that are not named after their program. */
-const PACKAGES = { etcdctl: 'etcd-client', ip: 'iproute2' };
+const onPath = (...programs) => programs.map((program) => `command -v ${program}`).join(' || ');
+
+/** Each Debian package, and a shell command that succeeds if it, or a substitute, is installed. */
+const PACKAGES = {
+  'chromium-headless-shell': onPath('chromium-headless-shell', 'chromium', 'google-chrome'),
+  zsh: onPath('zsh'),
+  fish: onPath('fish'),
+  spin: onPath('spin'),
+  gcc: onPath('gcc'),
+  faketime: onPath('faketime'),
+  'etcd-client': onPath('etcdctl'),
+  iproute2: onPath('ip'),
+  postgresql: 'ls /usr/lib/postgresql/*/bin/initdb',
+  'python3-botocore': 'python3 -c "import botocore"',
+};
 /** Recommended dependencies of those packages that the tests require. */
 const BESIDES = ['libc6-dev', 'fonts-dejavu-core'];
 
-const isInstalled = (program) => spawnSync('sh', ['-c', `command -v ${program}`]).status === 0;
+const succeeds = (command) => spawnSync('sh', ['-c', command]).status === 0;
 
-/** Installs the missing packages when running as root; otherwise prints the command. */
+/** Installs the missing packages as root, or with sudo on GitHub's runners; otherwise prints the command. */
 export async function installSystemPackages(tally) {
-  const missing = PROGRAMS.filter((program) => !isInstalled(program));
+  const missing = Object.keys(PACKAGES).filter((name) => !succeeds(PACKAGES[name]));
   if (missing.length === 0) return;
-  const packages = missing.map((program) => PACKAGES[program] ?? program);
-  const install = `apt-get install -qq --no-install-recommends ${[...packages, ...BESIDES].join(' ')}`;
-  if (process.getuid?.() !== 0 || !isInstalled('apt-get')) {
+  const install = `apt-get install -qq --no-install-recommends ${[...missing, ...BESIDES].join(' ')}`;
+  const sudo = process.env.GITHUB_ACTIONS === 'true' ? ['sudo'] : [];
+  if ((process.getuid?.() !== 0 && sudo.length === 0) || !succeeds(onPath('apt-get'))) {
     console.log(`Some checks need ${missing.join(', ')}. On Debian: sudo ${install}`);
     return;
   }
   const command = `apt-get update -qq && DEBIAN_FRONTEND=noninteractive ${install} >/dev/null`;
-  await run(tally, { title: `installing ${missing.join(', ')}`, command: ['sh', '-c', command] });
+  await run(tally, { title: `installing ${missing.join(', ')}`, command: [...sudo, 'sh', '-c', command] });
 }

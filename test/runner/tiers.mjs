@@ -30,7 +30,7 @@ export function selected(tally, files) {
 
 export async function ci(tally) {
   await quick(tally);
-  if (process.platform !== 'linux') tally.skipped += 1; // the rehearsal
+  if (process.platform !== 'linux') tally.skip('the rehearsal', 'it needs Linux');
   // Checks on real leases mostly wait, and need a core promptly when they do not. CPU-bound checks use what is left.
   await Promise.all([
     run(
@@ -77,7 +77,7 @@ export const LONG_PARTS = {
     rehearsal('a blocked Put must fail it', '--plant', 'blocked-put', '--expect', 'its event loop was blocked'),
   ],
   e2e: [endToEnd('all scenarios on the emulator')],
-  clients: ['kazoo', 'go', 'curator', 'kafka'].map(client),
+  clients: ['kazoo', 'go', 'curator', 'kafka', 'sasl'].map(client),
   robustness: [vitest('mixed builds, and comparisons with the real servers', ['robustness'])],
   etcd: ['etcdctl', 'python', 'patroni', 'jetcd', 'locks', 'concurrency', 'robustness', 'kubernetes'].map(client),
   registry: ['consul', 'eureka', 'rolling'].map(client),

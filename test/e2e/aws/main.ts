@@ -47,7 +47,7 @@ export async function main(args: readonly string[]): Promise<number> {
     if (error instanceof UnavailableError) {
       rmSync(folder, { recursive: true, force: true });
       console.log(`e2e: left out (${error.message})`);
-      return 0;
+      return 1;
     }
     report.check('the run gets as far as its scenarios', false, error instanceof Error ? error.stack : error);
   } finally {

@@ -1,4 +1,5 @@
 /** `tenure dev`, run as the built program. */
+
 import { execFile, execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import {
@@ -22,6 +23,7 @@ import { packageRoot } from '../../../lib/base/package-root.js';
 import { engineClient } from '../../../lib/local/engine/client.js';
 import { findDynamoDbLocal } from '../../../lib/local/engine/dynamodb-local.js';
 import { lockPath } from '../../../lib/local/engine/path-lock.js';
+import { onlyIf } from '../../support/skips.js';
 import { until } from '../../support/until.js';
 import { type Cli, isAlive, PROGRAM, Tenure, test } from './cli.js';
 
@@ -153,7 +155,7 @@ describe('tenure dev', () => {
   });
 
   // File permissions do not apply to root.
-  test.skipIf(process.getuid?.() === 0)('refuses a read-only file', async ({ cli }) => {
+  test('refuses a read-only file', onlyIf(process.getuid?.() !== 0, 'a user other than root'), async ({ cli }) => {
     writeFileSync(cli.file('dev.db'), '');
     chmodSync(cli.file('dev.db'), 0o444);
     const refused = await cli.run([...ARGS, '--file', cli.file('dev.db')]);

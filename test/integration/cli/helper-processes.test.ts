@@ -1,10 +1,12 @@
 /** The guardian and the deadline enforcer inherit no secrets, and cope with a container that has no init process. */
+
 import { readFileSync, writeFileSync } from 'node:fs';
 import { describe, expect } from 'vitest';
 import { Subprocess } from '../../../lib/local/process/subprocess.js';
 import { built } from '../../support/built.js';
 import { argumentsOf, childrenOf, guardiansOf } from '../../support/guardians.js';
 import type { Scene } from '../../support/scene.js';
+import { ON_LINUX } from '../../support/skips.js';
 import { until } from '../../support/until.js';
 import { type Cli, linesOf, PROGRAM, Tenure, test } from './cli.js';
 
@@ -28,7 +30,7 @@ function withoutInit(cli: Cli, scene: Scene, args: readonly string[]): Subproces
   return supervisor;
 }
 
-describe.skipIf(process.platform !== 'linux').concurrent('helper processes (these tests read /proc)', () => {
+describe.concurrent('helper processes (these tests read /proc)', ON_LINUX, () => {
   test("get neither the application's variables nor its preloads", async ({ cli, scene }) => {
     const [preload, loaded] = [cli.file('preload.cjs'), cli.file('loaded')];
     writeFileSync(preload, `require('node:fs').appendFileSync(${JSON.stringify(loaded)}, process.pid + '\\n');`);

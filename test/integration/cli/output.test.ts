@@ -1,7 +1,9 @@
 /** With a closed pipe or a full disk, every command exits quietly or with a message, never with a stack trace. */
+
 import { execFile } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { describe, expect } from 'vitest';
+import { onlyIf } from '../../support/skips.js';
 import { type Cli, type Ended, PROGRAM, test } from './cli.js';
 
 /** Runs a line of bash in which `tenure` is the program. */
@@ -17,9 +19,9 @@ function bash(cli: Cli, line: string): Promise<Ended> {
 const COMMANDS = ['ls', 'status "$NAME"', 'history "$NAME" --json', '--help', 'completion zsh', 'simulate --seed 3'];
 
 describe.concurrent('output that cannot be written', () => {
-  // Not every system has /dev/full.
-  test.runIf(existsSync('/dev/full')).for(COMMANDS)(
+  test.for(COMMANDS)(
     '%s > /dev/full fails with a message',
+    onlyIf(existsSync('/dev/full'), '/dev/full'),
     async (command, { cli, scene }) => {
       await scene.dead();
       const { code, err } = await bash(cli, `NAME=${scene.name}; tenure ${command} > /dev/full`);

@@ -2,12 +2,14 @@
  * Tab completion in real shells on a real terminal: untrusted text from the table is inserted as one argument, and
  * never executed.
  */
+
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { describe, expect } from 'vitest';
+import { describe, expect, type TestOptions } from 'vitest';
 import { DynamoRosterStore } from '../../../lib/election/roster/roster-store.js';
 import { endWithParent } from '../../../lib/local/process/end-with-parent.js';
+import { onlyIf } from '../../support/skips.js';
 import { until } from '../../support/until.js';
 import { type Cli, PROGRAM, test } from './cli.js';
 import { tenure } from './in-process.js';
@@ -31,12 +33,11 @@ const isHere = (program: string): boolean => {
     return false;
   }
 };
-/** `script` gives each shell a terminal of its own. */
-const tested = Object.keys(SHELLS).filter((shell) => isHere('script') && isHere(SHELLS[shell]!.start.split(' ')[0]!));
-for (const shell of Object.keys(SHELLS)) {
-  const install = shell === 'powershell' ? 'put pwsh on the PATH' : `apt-get install ${shell} bsdutils`;
-  if (!tested.includes(shell)) console.log(`[completion] ${shell} is not tested: ${install}`);
-}
+/** `script` gives each shell a terminal of its own. PowerShell is optional, because Debian has no package of it. */
+const optionsFor = (shell: string): TestOptions =>
+  shell === 'powershell' && !isHere('pwsh')
+    ? onlyIf(false, 'pwsh on the PATH')
+    : { skip: !isHere('script') || !isHere(SHELLS[shell]!.start.split(' ')[0]!) };
 
 /** Every shell metacharacter, with commands that would leave a trace. */
 const HOSTILE = 'a$(touch x)`touch x` \'b\' "c" \\d;touch x&|<>(e){f,g}*?[h]~#!i\u2019\u201c=%: $HOME {y} ^j end';
@@ -95,30 +96,27 @@ printf '%s\\0' "$@" >> '${calls}'; printf '\\1' >> '${calls}'\n`,
   };
 }
 
-describe.concurrent('Tab, then Enter', () => {
-  test.for(tested)(
-    '%s inserts a candidate id as one argument, and executes none of it',
-    async (shell, { cli, scene }) => {
-      const roster = new DynamoRosterStore(scene.table.client, scene.table.tableName, scene.name);
-      const alive = {
-        beat: 1,
-        priority: 0,
-        order: 'seniority',
-        everyMs: 600_000,
-        joinedAt: Date.now(),
-        aliveAt: Date.now(),
-      } as const;
-      for (const [seq, id] of [HOSTILE, ...UNSEEN].entries()) await roster.keep({ id, seq, ...alive });
-      const terminal = await open(cli, shell);
-      scene.afterwards(terminal.end);
-      terminal.type(`tenure transfer ${scene.name} --to \t`);
-      await until('the id is inserted', () => /end['"]? ?/.test(terminal.said().split('--to').at(-1)!), {
-        limitMs: 60_000,
-      });
-      terminal.type('\r');
-      const call = await until('the call', () => terminal.calls()[0], { limitMs: 60_000 });
-      expect(call).toEqual(['transfer', scene.name, '--to', HOSTILE]);
-      expect(existsSync(join(cli.file(shell), 'x'))).toBe(false);
-    },
-  );
+describe.concurrent.for(Object.keys(SHELLS))('Tab, then Enter, in %s', (shell) => {
+  test('inserts a candidate id as one argument, and executes none of it', optionsFor(shell), async ({ cli, scene }) => {
+    const roster = new DynamoRosterStore(scene.table.client, scene.table.tableName, scene.name);
+    const alive = {
+      beat: 1,
+      priority: 0,
+      order: 'seniority',
+      everyMs: 600_000,
+      joinedAt: Date.now(),
+      aliveAt: Date.now(),
+    } as const;
+    for (const [seq, id] of [HOSTILE, ...UNSEEN].entries()) await roster.keep({ id, seq, ...alive });
+    const terminal = await open(cli, shell);
+    scene.afterwards(terminal.end);
+    terminal.type(`tenure transfer ${scene.name} --to \t`);
+    await until('the id is inserted', () => /end['"]? ?/.test(terminal.said().split('--to').at(-1)!), {
+      limitMs: 60_000,
+    });
+    terminal.type('\r');
+    const call = await until('the call', () => terminal.calls()[0], { limitMs: 60_000 });
+    expect(call).toEqual(['transfer', scene.name, '--to', HOSTILE]);
+    expect(existsSync(join(cli.file(shell), 'x'))).toBe(false);
+  });
 });

@@ -1,9 +1,11 @@
 /** The guarded process: its guardian runs when needed, and it reports why if none can. */
+
 import type { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { afterEach, describe, expect, test as plain, vi } from 'vitest';
 import { guardiansOf } from '../../support/guardians.js';
 import { ignoreStalls } from '../../support/ignore-stalls.js';
 import { type Scene, test } from '../../support/scene.js';
+import { ON_LINUX } from '../../support/skips.js';
 import { until } from '../../support/until.js';
 
 ignoreStalls();
@@ -12,7 +14,7 @@ const mine = () => guardiansOf(new Set([process.pid]));
 const guarded = (scene: Scene, client?: DynamoDBClient) =>
   scene.candidate({ guardian: true, ...(client && { client }) });
 
-describe.skipIf(process.platform !== 'linux').concurrent('guarded elections (these tests read /proc)', () => {
+describe.concurrent('guarded elections (these tests read /proc)', ON_LINUX, () => {
   test('share one process, which is replaced if it is killed, and ends with the last of them', async ({ scene }) => {
     const [a, b] = [guarded(scene), guarded(scene)];
     await a.lead();

@@ -2,7 +2,8 @@
  * A guardian releases the lease of a dead process, and of no other. The processes are real and have one-minute leases,
  * so no lease here ends by expiring.
  */
-import { type ChildProcess, spawn } from 'node:child_process';
+
+import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
 import { readFileSync, readlinkSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
@@ -15,6 +16,7 @@ import { bundled } from '../../support/bundled.js';
 import type { GuardedReport, GuardedTask, ProcessFault } from '../../support/guarded-program.js';
 import { ignoreStalls } from '../../support/ignore-stalls.js';
 import { type Scene, test } from '../../support/scene.js';
+import { ON_LINUX } from '../../support/skips.js';
 import { until } from '../../support/until.js';
 
 ignoreStalls();
@@ -80,7 +82,10 @@ async function checkedParent({ guardian }: Guarded): Promise<void> {
   await until('its guardian has checked', () => waits(guardian) >= before + 6);
 }
 
-describe.skipIf(process.platform !== 'linux').concurrent('with a guardian (these tests read /proc)', () => {
+const NO_USER_NAMESPACES =
+  'it needs user namespaces; on Ubuntu: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0';
+
+describe.concurrent('with a guardian (these tests read /proc)', ON_LINUX, () => {
   test.for(['abort', 'throw', 'exit'] as const)('a process that dies loses its lease: %s', async (how, { scene }) => {
     const one = await leader(scene);
     one.suffer(how);
@@ -202,8 +207,10 @@ describe.skipIf(process.platform !== 'linux').concurrent('with a guardian (these
     expect(await reasonOf(scene)).toBe('resigned');
   });
 
-  test('PID 1 of a container reports that it has no guardian', async ({ scene }) => {
-    const one = await leader(scene, { before: ['unshare', '--user', '--pid', '--fork', '--kill-child'] });
+  test('PID 1 of a container reports that it has no guardian', async ({ scene, skip }) => {
+    const container = ['--user', '--pid', '--fork', '--kill-child'];
+    skip(spawnSync('unshare', [...container, 'true']).status !== 0, NO_USER_NAMESPACES);
+    const one = await leader(scene, { before: ['unshare', ...container] });
     const said = one.reports.flatMap((reports) =>
       typeof reports === 'object' && 'error' in reports ? [reports.error] : [],
     );

@@ -1,10 +1,12 @@
 /** The limits on connections to the peer port. Here a frame is authentic if its last byte is 1. */
+
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
 import { expect, onTestFinished, test } from 'vitest';
 import { parseAddress } from '../../../lib/base/udp.js';
 import { openPeerNetwork } from '../../../lib/gateway/peer-network.js';
 import { manualClock } from '../../support/manual-clock.js';
+import { ON_LINUX } from '../../support/skips.js';
 import { until } from '../../support/until.js';
 
 function packetOf(member: number, bytes = 64): Buffer {
@@ -61,7 +63,7 @@ test('strangers share one buffer, and make room for the first frame of a member'
 });
 
 // Only Linux has a second loopback address by default.
-test.runIf(process.platform === 'linux')('a host that floods the port displaces only itself', async () => {
+test('a host that floods the port displaces only itself', ON_LINUX, async () => {
   const { open, openMany, deliver, timers } = await start();
   const member = await open('127.0.0.2');
   const strangers = await openMany(100);

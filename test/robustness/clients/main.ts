@@ -4,39 +4,7 @@
  */
 import '../../support/no-aws.js';
 import { UnavailableError } from '../../support/python.js';
-import { concurrency } from '../etcd/concurrency.js';
-import { etcdctl } from '../etcd/etcdctl.js';
-import { jetcd } from '../etcd/jetcd/suite.js';
-import { kubernetes } from '../etcd/kubernetes/suite.js';
-import { robustness } from '../etcd/model/suite.js';
-import { etcdPatroni } from '../etcd/python/patroni.js';
-import { pythonSuites } from '../etcd/python/suites.js';
-import { sharedLock } from '../etcd/shared-lock.js';
-import { consulClients } from '../registry/consul-clients/suite.js';
-import { eurekaClients } from '../registry/eureka/clients/suite.js';
-import { rolling } from '../registry/rolling.js';
-import { goClient } from '../zookeeper/clients/go/suite.js';
-import { curator, kafka, sasl } from '../zookeeper/clients/java/programs.js';
-import { kazoo } from '../zookeeper/clients/kazoo/suite.js';
-
-const CLIENTS: Readonly<Record<string, (given: readonly string[]) => Promise<boolean>>> = {
-  kazoo,
-  go: goClient,
-  curator,
-  kafka,
-  sasl,
-  concurrency,
-  robustness,
-  kubernetes,
-  etcdctl,
-  python: pythonSuites,
-  patroni: etcdPatroni,
-  jetcd,
-  locks: sharedLock,
-  consul: consulClients,
-  eureka: eurekaClients,
-  rolling,
-};
+import { CLIENTS } from './clients.js';
 
 const [chosen, ...given] = process.argv.slice(2);
 if (chosen !== undefined && !Object.hasOwn(CLIENTS, chosen)) {
@@ -49,5 +17,6 @@ for (const name of chosen === undefined ? Object.keys(CLIENTS) : [chosen]) {
   } catch (error) {
     if (!(error instanceof UnavailableError)) throw error;
     console.log(`${name}: left out (${error.message})`);
+    process.exitCode = 1;
   }
 }

@@ -118,9 +118,9 @@ export class Clocks {
 /** A warning if libfaketime is not installed. */
 export function missingFaketime(): string | undefined {
   if (find() !== undefined) return undefined;
-  const without = 'clocks: libfaketime is not there, so clocks neither drift nor step';
-  if (process.platform !== 'linux') return `${without} (it is for Linux).`;
-  return `${without} (Debian: apt-get install faketime; elsewhere name its library in LIBFAKETIME).`;
+  const without = 'clock faults: left out (libfaketime is not installed';
+  if (process.platform !== 'linux') return `${without}; it is for Linux)`;
+  return `${without}. Debian: apt-get install faketime; elsewhere name its library in LIBFAKETIME)`;
 }
 
 /** Removes the shared memory that libfaketime leaves behind when a process is killed. */

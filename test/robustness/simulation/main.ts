@@ -24,20 +24,12 @@ import { bundle, joinPackages, type Packages } from '../../support/simulation/bu
 import { isCaughtBy } from '../mutants/mutant.js';
 import { MUTANTS, type Mutant } from '../mutants/mutants.js';
 import { BIASED_RUN_MUTANTS } from '../mutants/simulator.js';
-import type { KillTask, SimulationKind } from './worker.js';
+import { KINDS, type SimulationKind } from './kinds.js';
+import type { KillTask } from './worker.js';
 
 const WORKER = 'test/robustness/simulation/worker.ts';
 /** The worker's imports that are bundled in advance. Any other loads from `node_modules`. */
 const PACKAGES = ['@aws-sdk/client-dynamodb', '@aws-sdk/lib-dynamodb', '@aws-sdk/util-dynamodb', 'zod/mini'];
-const KINDS: readonly SimulationKind[] = [
-  'cell',
-  'cell-with-pokes',
-  'cell-forwarding',
-  'cluster',
-  'etcd',
-  'registry',
-  'workforce',
-];
 const HELP = `npm run simulate -- [options]     simulates the election, and checks its guarantees after every event
   --seeds N       the number of seeds (default 2000)
   --from S        the first seed (default 1)

@@ -1,4 +1,5 @@
 /** A worker thread that runs seeds, a directed scenario, or the comparison with a real engine. */
+
 import { parentPort, workerData } from 'node:worker_threads';
 import {
   describeException,
@@ -22,6 +23,7 @@ import { chaos as registries } from '../../support/simulation/registry/chaos.js'
 import { REGISTRY_SCENARIOS } from '../../support/simulation/registry/scenarios.js';
 import { chaos as workforces } from '../../support/simulation/workforce/chaos.js';
 import { WORKFORCE_SCENARIOS } from '../../support/simulation/workforce/scenarios.js';
+import type { SimulationKind } from './kinds.js';
 
 export interface KillTask extends SeedRange {
   /** Runs this directed scenario instead of seeds. */
@@ -32,8 +34,6 @@ export interface KillTask extends SeedRange {
   readonly worlds?: SimulationKind;
 }
 
-export type SimulationKind = keyof typeof CHAOS;
-
 const CHAOS = {
   cell: cells,
   'cell-with-pokes': chaosWithNotifications,
@@ -42,7 +42,7 @@ const CHAOS = {
   etcd: etcds,
   registry: registries,
   workforce: workforces,
-};
+} satisfies Record<SimulationKind, unknown>;
 
 const ALL_SCENARIOS = {
   ...SCENARIOS,

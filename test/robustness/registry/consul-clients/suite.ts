@@ -41,6 +41,7 @@ export async function consulClients([chosen, ...given]: readonly string[]): Prom
     } catch (error) {
       if (!(error instanceof UnavailableError)) throw error;
       console.log(`${name}: left out (${error.message})`);
+      hasPassed = false;
     }
   }
   return hasPassed;

@@ -5,7 +5,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { TenureError } from '../../../../lib/base/errors.js';
 import type { MemberChange } from '../../../../lib/cluster/index.js';
-import type { SimulationKind } from '../../../robustness/simulation/worker.js';
+import type { SimulationKind } from '../../../robustness/simulation/kinds.js';
 import type { Scenario } from '../election/directed.js';
 import { chaos } from './chaos.js';
 import { agreed, cluster, historyOf, must, scenario } from './directed.js';
