@@ -5,6 +5,7 @@
  */
 
 export { isTenureError, TenureError, type TenureErrorCode } from './base/errors.js';
+export { type Wait, wait } from './base/wait.js';
 export { type AnyDynamoDBClient, leaseClientConfig } from './dynamo/client.js';
 export { createTable } from './dynamo/table.js';
 export type { TryOptions, TryResult } from './election/campaign/try-run.js';
@@ -16,6 +17,8 @@ export type { Fence, FenceCheck, StampableInput, Stamped, StampOptions } from '.
 export type { Challenger, LeaderStatus, Office } from './election/leader-status.js';
 export type { ChallengeOptions, Revocation } from './election/operator.js';
 export type { ElectionOptions, HealthCheck, WakeOptions, YieldTo } from './election/options.js';
+export type { PeriodicJob, RunOnceOptions, RunOnceResult } from './election/periodic/period.js';
+export type { RunRecord, RunStore } from './election/periodic/run-store.js';
 export type { Member, RosterStore } from './election/roster/roster-store.js';
 export type { RosterMember } from './election/roster/succession.js';
 export type { Leadership } from './election/term/leadership.js';

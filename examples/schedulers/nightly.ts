@@ -1,21 +1,9 @@
-/** Start it on any number of hosts: each night one of them sends the invoices. */
-// #region node-cron
+/** Start it on any number of hosts: each night, or as SCHEDULE says, one of them sends the invoices. */
 import cron from 'node-cron';
-import { TenureCoordinator } from './node-cron.js';
+import { onOneHost } from './on-one-host.js';
 
-const runCoordinator = new TenureCoordinator();
-
-cron.schedule(
-  '0 3 * * *',
-  async () => {
-    const { fence, signal } = runCoordinator.leadership('invoices')!;
-    await sendInvoices(fence, signal);
-  },
-  { name: 'invoices', distributed: true, runCoordinator },
+cron.schedule(process.env.SCHEDULE ?? '0 3 * * *', ({ date }) =>
+  onOneHost('invoices', date, ({ term }, { period }) => {
+    console.log(JSON.stringify({ sent: period, term })); // your job
+  }),
 );
-// #endregion
-
-/** The work of the example. */
-async function sendInvoices(...[fence, signal]: [object, AbortSignal]): Promise<void> {
-  console.log('sending invoices', typeof fence, signal.aborted);
-}

@@ -1,49 +1,18 @@
-/**
- * A lock for schedulers that run on every host, such as node-schedule, croner or cron. All hosts try at the same time,
- * and one runs the job.
- */
-import { DynamoDBClient } from '@aws-sdk/client-dynamodb';
-import { DynamoDBDocumentClient, UpdateCommand } from '@aws-sdk/lib-dynamodb';
-import { Election, type Leadership } from 'tenure';
+/** For schedulers that fire on every host, such as node-cron, node-schedule or croner: one host runs the job. */
+import { Election, type PeriodicJob } from 'tenure';
 
 const tableName = process.env.TENURE_TABLE ?? 'tenure';
-const documents = DynamoDBDocumentClient.from(new DynamoDBClient({}));
 
 /**
- * Runs `work` once for each time `at`, on the first host that tries. It never overlaps the previous run, even if that
- * is late or its host has died.
+ * Runs `job` at most once for each time `at`, and never while its previous run is in progress.
  *
- * @param name the job's name: 1 to 64 letters, digits, `.`, `_` or `-`
+ * @param name the job's election, in which this host is a candidate
  * @param at the scheduled time, which is the same on all hosts
- * @param work must stop when `leadership.signal` aborts; `leadership.fence` protects its writes
  * @returns whether it ran on this host
  */
-export async function onOneHost(
-  name: string,
-  at: Date,
-  work: (leadership: Leadership) => Promise<unknown>,
-): Promise<boolean> {
-  if (!(await isFirst(name, at))) return false;
+export async function onOneHost(name: string, at: Date, job: PeriodicJob): Promise<boolean> {
   await using election = new Election({ name, tableName });
-  await using leadership = await election.campaign();
-  await work(leadership);
-  return true;
-}
-
-/** One conditional write decides. The recorded time only increases, so a late host is rejected. */
-async function isFirst(name: string, at: Date): Promise<boolean> {
-  const mark = new UpdateCommand({
-    TableName: tableName,
-    Key: { pk: `schedule#${name}`, sk: 'last' },
-    UpdateExpression: 'SET lastRun = :at',
-    ConditionExpression: 'attribute_not_exists(lastRun) OR lastRun < :at',
-    ExpressionAttributeValues: { ':at': at.toISOString() },
-  });
-  try {
-    await documents.send(mark);
-    return true;
-  } catch (error) {
-    if (error instanceof Error && error.name === 'ConditionalCheckFailedException') return false;
-    throw error;
-  }
+  election.on('error', (error) => console.error(error.message));
+  const { ran } = await election.runOnce(job, { at, periodMs: 1_000 }); // no cron schedule fires twice in a second
+  return ran;
 }

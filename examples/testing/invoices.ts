@@ -1,16 +1,12 @@
 /** A leader's code, made testable by passing in the election and the wait function. */
 // #region invoices
-import type { Election } from 'tenure';
+import { type Election, type Wait, wait } from 'tenure';
 
-export async function sendInvoices(
-  election: Election,
-  send: (term: number) => void,
-  wait: (ms: number) => Promise<unknown>,
-) {
-  await election.run(async (leadership) => {
-    while (!leadership.signal.aborted) {
-      send(leadership.term);
-      await wait(1_000);
+export async function sendInvoices(election: Election, send: (term: number) => void, sleep: Wait = wait) {
+  await election.run(async ({ term, signal }) => {
+    while (!signal.aborted) {
+      send(term);
+      await sleep(60_000, undefined, { signal }); // rejects on abort, which run() takes for a clean stop
     }
   });
 }

@@ -62,6 +62,8 @@ export type TenureErrorCode =
   | 'WorkFailed'
   /** The leader's work is still running after its lease has ended. */
   | 'WorkOverran'
+  /** A periodic job has run for a period in the future, so the current ones are skipped. */
+  | 'PeriodAhead'
   /** An expiry timer could not be sent. The lease is unaffected. */
   | 'NoticeFailed'
   /** The guardian is unavailable. The lease is unaffected. */

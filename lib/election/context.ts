@@ -12,6 +12,7 @@ import { Emitter } from './events.js';
 import { type Guardian, ProcessGuardian } from './guardian/guardian.js';
 import type { ElectionOptions } from './options.js';
 import { type ResolvedOptions, resolveOptions } from './options.js';
+import { DynamoRunStore, type RunStore } from './periodic/run-store.js';
 import { DynamoRosterStore, type RosterStore } from './roster/roster-store.js';
 import { type ExpiryTimerSender, ExpiryTimers } from './timers/expiry-timer.js';
 import { sqsTimerSender } from './timers/sqs-queue.js';
@@ -34,6 +35,8 @@ export interface Effects {
   readonly datagrams: Datagrams;
   /** Stores the list of candidates. Default: the same table. */
   readonly roster: RosterStore;
+  /** Stores the latest run of `runOnce`. Default: the same table. */
+  readonly runs?: RunStore;
 }
 
 /** A subset of {@link Effects}. Missing and undefined members get their defaults. */
@@ -57,6 +60,7 @@ export interface Context
   readonly termFloor?: () => number;
   readonly store: AcceptedStore;
   readonly rosterStore: RosterStore | undefined;
+  readonly runStore?: RunStore | undefined;
   readonly limiter: Limiter;
   readonly clock: Clock;
   readonly chance: Random;
@@ -98,6 +102,7 @@ export function contextOf(options: ElectionOptions, effects: AcceptedEffects): C
     place,
     store: effects.store ?? new DynamoLeaseStore(clientHandle!.client, tableName, place),
     rosterStore,
+    runStore: effects.runs ?? (clientHandle && new DynamoRunStore(clientHandle.client, tableName, name)),
     limiter: clientHandle?.gate ?? new Limiter(),
     clock,
     chance,

@@ -15,6 +15,9 @@ import { type LeaderStatus, leaderStatusOf } from './leader-status.js';
 import { Observer } from './observer.js';
 import { type ChallengeOptions, challenge, type Revocation, resolveChallenge, revoke } from './operator.js';
 import type { ElectionOptions } from './options.js';
+import { type PeriodicJob, type RunOnceOptions, type RunOnceResult, resolvePeriod } from './periodic/period.js';
+import { PeriodicRun } from './periodic/periodic-run.js';
+import { RunQueue } from './periodic/run-queue.js';
 import { readNow } from './request.js';
 import { listRoster, Roster } from './roster/roster.js';
 import type { RosterMember } from './roster/succession.js';
@@ -25,7 +28,7 @@ import { Waker } from './wake/waker.js';
 
 /**
  * One candidate in one election. The constructor sends no requests. Campaign with {@link run}, {@link tryRun} or
- * {@link campaign}, or only watch with {@link leader} and {@link observe}.
+ * {@link campaign}, run a periodic job with {@link runOnce}, or only watch with {@link leader} and {@link observe}.
  *
  * @example
  * await using election = new Election({ name: 'billing', tableName: 'tenure' });
@@ -41,7 +44,8 @@ export class Election implements AsyncDisposable {
   readonly #candidate: Candidate;
   readonly #observer: Observer;
   readonly #closed = new Latch();
-  /** Set when the current call of `run`, `tryRun` or `campaign` ends; undefined if there is none. */
+  readonly #runQueue = new RunQueue();
+  /** Set when the current call of `run`, `tryRun`, `runOnce` or `campaign` ends; undefined if there is none. */
   #campaignEnded: ReadonlyLatch | undefined;
   #closing: Promise<void> | undefined;
 
@@ -129,8 +133,8 @@ export class Election implements AsyncDisposable {
   }
 
   /**
-   * Leads for one term unless another candidate is leading. Use it in functions and scheduled jobs that should exit
-   * rather than wait.
+   * Leads for one term unless another candidate is leading. Use it in functions that should exit rather than wait.
+   * A caller that comes after the release leads again, so use {@link runOnce} for a job that must run once per period.
    *
    * It reads the record once, and returns if the lease looks fresh. If there is no leader, it acquires the lease. If
    * the leader looks unresponsive, it watches until a full lease has elapsed or a heartbeat appears. The campaign lasts
@@ -162,6 +166,45 @@ export class Election implements AsyncDisposable {
       return { led: false, ...explanation, office: this.#status(this.#context.view.latest), ...(cause && { cause }) };
     }
     return { led: true, term: tried.term.term, reason: tried.term.over ?? 'expired' };
+  }
+
+  /**
+   * Runs `job` once per period across all hosts. Call it on every host whenever your scheduler fires. Use one election
+   * per job: it has a leader only while the job runs.
+   *
+   * The job runs under the lease, so a period waits for the run before it. Its start is recorded first, and a period
+   * never starts after a later one. Periods in which no host calls are not made up for.
+   *
+   * A try fails if its process crashes, if the job throws, or if `leadership.signal` aborts before it returns. By default
+   * the period is then not run again. With `maxTries`, the other callers wait as standbys and try again. A failure that
+   * is not thrown is emitted as `error` with the code `WorkFailed`; a crash is reported by the host that runs next.
+   *
+   * Transient failures of requests are retried until `signal` aborts or the election is closed.
+   *
+   * @param job see {@link PeriodicJob}
+   * @param options see {@link RunOnceOptions}
+   * @returns see {@link RunOnceResult}
+   * @throws the job's error, or TenureError `LeadershipLost`, if the last try fails in this call; TenureError `Busy`
+   * during {@link run}, {@link tryRun} or {@link campaign}; `Closed`, `BadOption` or `MalformedRecord`; a permanent
+   * failure such as `TableMissing` or `AccessDenied`
+   * @example
+   * const { ran } = await election.runOnce((leadership) => sendInvoices(leadership), { periodMs: 86_400_000 });
+   */
+  async runOnce(job: PeriodicJob, options: RunOnceOptions): Promise<RunOnceResult> {
+    if (typeof job !== 'function')
+      throw badOption('The job of runOnce()', 'a function that is given the leadership', job);
+    const { clock, runStore, expiryTimers } = this.#context;
+    const due = resolvePeriod(options, clock.now().wall);
+    const signal = checkSignal('runOnce()', options);
+    if (runStore === undefined)
+      throw badOption('`effects.runs`', 'given together with `effects.store` for runOnce()', undefined);
+    const outcome = await this.#runQueue.inTurn(due.periodAt, [signal, this.#closed], () => {
+      const { stop, finish } = this.#startCampaign(signal);
+      return new PeriodicRun(this.#context, runStore, this.#candidate, due, job, stop).run().finally(finish);
+    });
+    await expiryTimers.settled(); // Lambda freezes the process once the handler returns
+    const period = new Date(due.periodAt);
+    return typeof outcome === 'number' ? { ran: true, period, term: outcome } : { ran: false, period, why: outcome };
   }
 
   /**

@@ -34,7 +34,9 @@ export type Operation =
   | 'withdraw'
   | 'raise'
   | 'roster'
-  | 'readRoster';
+  | 'readRoster'
+  | 'readRun'
+  | 'recordRun';
 
 /** The payload of each event. Durations end in `Ms`. Wall-clock times end in `At` and are in epoch ms. */
 export interface ElectionEvents {

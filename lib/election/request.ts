@@ -34,6 +34,8 @@ const OPERATIONS: Readonly<
   revoke: { kind: 'write', priority: 'other', retries: false },
   roster: { kind: 'write', priority: 'other', retries: true },
   readRoster: { kind: 'read', priority: 'other', retries: true },
+  readRun: { kind: 'read', priority: 'other', retries: false },
+  recordRun: { kind: 'write', priority: 'leader', retries: false },
 };
 
 /** How long a request is worth waiting for. */

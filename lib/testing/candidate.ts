@@ -1,40 +1,42 @@
-import { sleep } from '../base/clock.js';
+import { type Wait, waitOn } from '../base/wait.js';
 import { Election } from '../election/election.js';
 import type { ElectionOptions } from '../election/options.js';
 import { SimulatedStore } from '../simulation/election/store.js';
 import { SimulatedHost } from '../simulation/kernel/machine.js';
-import type { Link, Networked } from '../simulation/kernel/network.js';
+import { type Link, type Networked, SimulatedConnection } from '../simulation/kernel/network.js';
+import type { MemoryRuns } from './run-store.js';
 
 /** A simulated candidate process, and the faults that a test can inject into it. Create it with `world.candidate()`. */
 export class TestCandidate {
   /** The election to pass to your code. It is the real `Election`, on a simulated table and clock. */
   readonly election: Election;
+  /**
+   * Sleeps on the virtual clock. Pass it to code that gets `wait` from `tenure` in production.
+   * @example await wait(1_000, undefined, { signal: leadership.signal });
+   */
+  readonly wait: Wait;
   readonly #machine: SimulatedHost;
   readonly #link: Link = { sends: true, hears: true };
   readonly #store: SimulatedStore;
 
   /** @internal */
-  constructor(network: Networked, options: ElectionOptions) {
+  constructor(network: Networked, memoryRuns: MemoryRuns, options: ElectionOptions) {
     this.#machine = new SimulatedHost(network.world, 1, 0);
     this.#store = new SimulatedStore(network, this.#machine, this.#link);
     const { clock, chance } = this.#machine;
-    this.election = new Election(options, { store: this.#store, roster: this.#store.roster, clock, chance });
+    const reads = new SimulatedConnection(network, this.#machine, this.#link); // which `loseReply()` does not affect
+    const runs = memoryRuns.storeOver(
+      (serve) => reads.request('read', undefined, serve),
+      (serve) => this.#store.send(serve),
+    );
+    this.election = new Election(options, { store: this.#store, roster: this.#store.roster, runs, clock, chance });
+    this.wait = waitOn(clock);
   }
 
   /** The candidate's id. */
   get id(): string {
     return this.election.id;
   }
-
-  /**
-   * Waits on the virtual clock. Pass it to your code instead of `setTimeout` from `node:timers/promises`, which uses
-   * real time.
-   *
-   * @param ms how long to wait, in milliseconds
-   * @param signal resolves the promise early
-   */
-  readonly wait = async (ms: number, signal?: AbortSignal): Promise<void> =>
-    sleep(this.#machine.clock, ms, ...(signal ? [signal] : []));
 
   /** Kills the process, as SIGKILL does. It sends nothing more, and its promises never settle. */
   kill(): void {
@@ -61,7 +63,7 @@ export class TestCandidate {
     Object.assign(this.#link, { sends: true, hears: true });
   }
 
-  /** Applies the next write, an acquisition or a heartbeat, but drops its reply. */
+  /** Applies the next write, such as an acquisition or a heartbeat, but drops its reply. */
   loseReply(): void {
     this.#store.script = (kind) => {
       if (kind === 'read') return undefined;

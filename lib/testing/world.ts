@@ -6,6 +6,7 @@ import { Table } from '../simulation/election/table.js';
 import type { Networked } from '../simulation/kernel/network.js';
 import { Scheduler } from '../simulation/kernel/scheduler.js';
 import { TestCandidate } from './candidate.js';
+import { MemoryRuns } from './run-store.js';
 
 /** The interval at which `until()` checks its condition, in virtual ms. */
 const STEP_MS = 10;
@@ -34,6 +35,7 @@ export type TestOptions = Omit<Partial<ElectionOptions>, 'id' | 'tableName' | 'c
 export class TestWorld {
   readonly #world: Scheduler;
   readonly #network: Networked & { readonly table: Table };
+  readonly #runs = new MemoryRuns();
   #term = 0;
   #newest: { readonly term: number; readonly leader: TestCandidate } | undefined;
 
@@ -60,14 +62,19 @@ export class TestWorld {
   }
 
   /**
-   * Adds a candidate. It campaigns once your code calls `run()`, `tryRun()` or `campaign()` on its `election`.
+   * Adds a candidate. It campaigns once your code calls `run()`, `tryRun()`, `runOnce()` or `campaign()` on its `election`.
    *
    * @param id a unique id
    * @param options the options of its `Election`. The default name is `test`
    * @throws TenureError `BadOption`
    */
   candidate(id: string, options: TestOptions = {}): TestCandidate {
-    const candidate = new TestCandidate(this.#network, { name: 'test', ...options, id, tableName: 'in-memory' });
+    const candidate = new TestCandidate(this.#network, this.#runs, {
+      name: 'test',
+      ...options,
+      id,
+      tableName: 'in-memory',
+    });
     candidate.election.on('elected', ({ term }) => {
       if (term > (this.#newest?.term ?? 0)) this.#newest = { term, leader: candidate };
     });

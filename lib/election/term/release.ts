@@ -27,6 +27,8 @@ export interface ReleaseRequest {
   readonly drainMs?: number | undefined;
   /** No heartbeat succeeded in time, so record the reason `expired`. */
   readonly expired?: boolean;
+  /** The work is complete, so this candidate may acquire again at once. */
+  readonly skipsHoldOff?: boolean;
 }
 
 /** The result of resigning. */
@@ -100,6 +102,6 @@ export async function releaseLease(
  * hold-off in `planTakeover`.
  */
 export function startsHoldOff(quit: ReleaseRequest | undefined): boolean {
-  if (quit === undefined || quit.reason === 'closed') return false;
+  if (quit === undefined || quit.reason === 'closed' || quit.skipsHoldOff) return false;
   return quit.reason === 'resigned' || !quit.challenger?.stands;
 }

@@ -46,6 +46,7 @@ const TENURE_STATUS: Record<TenureErrorCode, number> = {
   TableMissing: 500,
   WorkFailed: 500,
   WorkOverran: 500,
+  PeriodAhead: 500,
   NoticeFailed: 500,
   GuardianFailed: 500,
   MembershipLost: 409,

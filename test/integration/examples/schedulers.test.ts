@@ -1,50 +1,56 @@
-/** node-cron on several hosts: each scheduled run happens on exactly one of them. */
-import cron from 'node-cron';
-import { beforeAll, expect, test, vi } from 'vitest';
-import type { TenureCoordinator } from '../../../examples/schedulers/node-cron.js';
-import type { onOneHost } from '../../../examples/schedulers/on-one-host.js';
+/** The scheduler examples on several hosts, with only the permissions of a candidate. */
+import { afterEach, expect, onTestFinished, test, vi } from 'vitest';
 import { engineEnv } from '../../../lib/local/engine/engine.js';
 import { ignoreStalls } from '../../support/ignore-stalls.js';
+import { withGrants } from '../../support/printed-policy.js';
 import { freshTable } from '../../support/table.js';
 import { until } from '../../support/until.js';
+import { endPrograms, Program } from './program.js';
 
 ignoreStalls();
 
-let Coordinator: typeof TenureCoordinator;
-let once: typeof onOneHost;
-
-beforeAll(async () => {
-  const { endpoint, tableName } = await freshTable();
-  for (const [name, value] of Object.entries({ ...engineEnv(endpoint), TENURE_TABLE: tableName })) {
-    vi.stubEnv(name, value);
-  }
-  ({ TenureCoordinator: Coordinator } = await import('../../../examples/schedulers/node-cron.js'));
-  ({ onOneHost: once } = await import('../../../examples/schedulers/on-one-host.js'));
+afterEach(async () => {
+  vi.unstubAllEnvs();
+  await endPrograms();
 });
 
-test('node-cron: each scheduled run happens on one host, with a fence', async () => {
-  const runs: { at: string; term: number }[] = [];
-  const tasks = [1, 2, 3].map(() => {
-    const runCoordinator = new Coordinator();
-    const work = ({ date }: { date: Date }) => {
-      runs.push({ at: date.toISOString(), term: runCoordinator.leadership('every second')!.term });
-    };
-    const options = { name: 'every second', distributed: true, runCoordinator, suppressMissedWarning: true };
-    return cron.schedule('* * * * * *', work, options);
-  });
-  await until('three runs', () => runs.length >= 3).finally(() => Promise.all(tasks.map((task) => task.destroy())));
-  expect(new Set(runs.map(({ at }) => at)).size).toBe(runs.length);
-  expect(new Set(runs.map(({ term }) => term)).size).toBe(runs.length);
+async function candidateRole() {
+  const table = await freshTable();
+  const role = await withGrants(table, 'candidate=invoices');
+  onTestFinished(() => role.stop());
+  return { role, env: { TENURE_TABLE: table.tableName } };
+}
+
+test('nightly.ts: each scheduled run happens on one of three hosts', async () => {
+  const { role, env } = await candidateRole();
+  const start = () => new Program('schedulers/nightly.ts', role.endpoint, { ...env, SCHEDULE: '* * * * * *' });
+  const hosts = [start(), start(), start()];
+  const runs = () => hosts.flatMap((host) => host.lines<{ sent: string; term: number }>());
+  await until('five runs', () => runs().length >= 5);
+  const periods = runs()
+    .sort((a, b) => a.term - b.term)
+    .map(({ sent }) => sent);
+  expect(periods).toEqual([...new Set(periods)].sort());
+  expect(role.denied).toEqual([]);
 });
 
-test('a late host skips a run that is done, and can take the next one', async () => {
-  const [first, second] = [new Date('2026-11-21T03:00:00Z'), new Date('2026-11-22T03:00:00Z')];
-  expect(await once('nightly', first, async () => {})).toBe(true);
-  expect(await once('nightly', first, async () => {})).toBe(false);
-  expect(await once('nightly', second, async () => {})).toBe(true);
-});
+test('on-one-host.ts: a late host skips a run, a failure reaches the caller, and another job is denied', async () => {
+  const { role, env } = await candidateRole();
+  for (const [name, value] of Object.entries({ ...engineEnv(role.endpoint), ...env })) vi.stubEnv(name, value);
+  const { onOneHost } = await import('../../../examples/schedulers/on-one-host.js');
+  const night = (day: number) => new Date(Date.UTC(2024, 10, day, 3));
+  const job = vi.fn();
 
-test('a failure of the work reaches the caller', async () => {
-  const work = () => Promise.reject(new Error('no paper'));
-  await expect(once('printing', new Date(), work)).rejects.toThrow('no paper');
+  const racing = await Promise.all([1, 2, 3].map(() => onOneHost('invoices', night(21), job)));
+  expect(racing.sort()).toEqual([false, false, true]);
+  expect(await onOneHost('invoices', night(21), job)).toBe(false);
+  expect(await onOneHost('invoices', night(23), job)).toBe(true);
+  expect(await onOneHost('invoices', night(22), job)).toBe(false);
+  expect(job.mock.calls.map(([, { period }]) => period)).toEqual([night(21), night(23)]);
+  await expect(onOneHost('invoices', night(24), () => Promise.reject(new Error('no paper')))).rejects.toThrow(
+    'no paper',
+  );
+  expect(role.denied).toEqual([]);
+
+  await expect(onOneHost('reports', night(24), job)).rejects.toMatchObject({ code: 'AccessDenied' });
 });

@@ -4,6 +4,7 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { TestWorld } from 'tenure/testing';
 import { describe, expect, test } from 'vitest';
+import { sendInvoices } from '../../../examples/testing/invoices.js';
 import '../../../examples/testing/vitest.js';
 
 test('with node:test', async () => {
@@ -11,6 +12,20 @@ test('with node:test', async () => {
   const env = Object.fromEntries(Object.entries(process.env).filter(([name]) => name !== 'NODE_TEST_CONTEXT'));
   const { stdout } = await promisify(execFile)(process.execPath, ['--import', 'tsx', '--test', file], { env });
   expect(stdout).toMatch(/^# pass 1$|^ℹ pass 1$/m);
+});
+
+test("the guide's job hands over within a heartbeat, although it sleeps for a minute", async () => {
+  const world = new TestWorld();
+  const errors: unknown[] = [];
+  for (const { election, wait } of [world.candidate('ada'), world.candidate('ben')]) {
+    election.on('error', (error) => errors.push(error));
+    void sendInvoices(election, () => {}, wait);
+  }
+  void (await world.nextLeader()).election.close();
+  const closedAt = world.nowMs;
+  await world.nextLeader();
+  expect(world.nowMs - closedAt).toBeLessThan(4_000);
+  expect(errors).toEqual([]);
 });
 
 /** Two candidates that lead until they are deposed, and the first leader. */

@@ -1,0 +1,22 @@
+/** The run record of a periodic job, in memory. */
+import type { RunRecord, RunStore } from '../election/periodic/run-store.js';
+
+/** Carries one request over a candidate's simulated network. */
+type Send = <T>(serve: () => T) => Promise<T>;
+
+export class MemoryRuns {
+  #record: RunRecord | undefined;
+
+  /** One candidate's view of the record. */
+  storeOver(sendRead: Send, sendWrite: Send): RunStore {
+    return {
+      read: () => sendRead(() => this.#record),
+      replace: (seen, next) =>
+        sendWrite(() => {
+          const applied = this.#record?.mark === seen?.mark;
+          if (applied) this.#record = next;
+          return { applied, record: this.#record };
+        }),
+    };
+  }
+}

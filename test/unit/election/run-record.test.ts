@@ -1,0 +1,100 @@
+/** The item in which `runOnce()` records its runs, under lost, late and refused requests. */
+import { expect, vi } from 'vitest';
+import { Election } from '../../../lib/index.js';
+import type { SeenRequest } from '../../support/fault-proxy.js';
+import { TIMINGS } from '../../support/scene.js';
+import { until } from '../../support/until.js';
+import { test } from '../../support/virtual-scene.js';
+
+const HOUR = { periodMs: 3_600_000, at: new Date('2024-05-01T10:20:00Z') };
+const PERIOD = new Date('2024-05-01T10:00:00Z');
+
+const records =
+  (state: string) =>
+  ({ op, body }: SeenRequest) =>
+    op === 'UpdateItem' && JSON.stringify(body).includes(`":state":{"S":"${state}"}`);
+
+test('a run is stored beside the lease, which is released', async ({ scene }) => {
+  const { election } = scene.candidate();
+  expect(await election.runOnce(() => {}, HOUR)).toEqual({ ran: true, period: PERIOD, term: 1 });
+  expect(await scene.table.item(scene.name, 'run')).toEqual({
+    pk: { S: `election#${scene.name}` },
+    sk: { S: 'run' },
+    format: { N: '1' },
+    periodAt: { N: `${PERIOD.getTime()}` },
+    tries: { N: '1' },
+    state: { S: 'done' },
+    term: { N: '1' },
+    mark: { S: expect.any(String) },
+  });
+  expect(await election.leader()).toMatchObject({ holder: undefined, reason: 'resigned' });
+});
+
+test.for(['started', 'done'])('a lost reply to `%s` neither drops nor repeats the run', async (state, { scene }) => {
+  const via = await scene.proxy();
+  const lost = via.next(records(state), { kind: 'lose-reply', by: 'reset' });
+  const job = vi.fn();
+  expect(await scene.candidate({ via }).election.runOnce(job, HOUR)).toMatchObject({ ran: true, term: 1 });
+  await lost.happened;
+  expect(await scene.candidate().election.runOnce(job, { ...HOUR, maxTries: 2 })).toMatchObject({ why: 'done' });
+  expect(job).toHaveBeenCalledOnce();
+});
+
+test('a start that was recorded but not confirmed before the lease ended uses no try', async ({ scene }) => {
+  const via = await scene.proxy();
+  const lost = via.next(records('started'), { kind: 'lose-reply', by: 'hang' });
+  const host = scene.candidate({ via });
+  const job = vi.fn();
+  const result = host.election.runOnce(job, HOUR);
+  await lost.happened;
+  via.partition(true);
+  await until('the term to end', () => host.seen('lost').length > 0);
+  via.partition(false);
+  expect(await result).toMatchObject({ ran: true, term: 2 });
+  expect(job).toHaveBeenCalledExactlyOnceWith(expect.anything(), { period: PERIOD, tries: 0 });
+});
+
+test('a shutdown while the start is being recorded leaves the try to another host', async ({ scene }) => {
+  const via = await scene.proxy();
+  const slow = via.next(records('started'), { kind: 'delay', afterMs: 100 });
+  const { election } = scene.candidate({ via });
+  const job = vi.fn();
+  const result = election.runOnce(job, HOUR);
+  await slow.happened;
+  await election.close();
+  expect(await result).toMatchObject({ why: 'stopped' });
+  expect(job).not.toHaveBeenCalled();
+  expect(await scene.candidate().election.runOnce(job, HOUR)).toMatchObject({ ran: true });
+});
+
+test('a job whose end cannot be recorded has run, and looks like a crash to the others', async ({ scene }) => {
+  const via = await scene.proxy();
+  const host = scene.candidate({ via });
+  expect(await host.election.runOnce(() => via.partition(true), HOUR)).toMatchObject({ ran: true });
+  expect(host.seen('error')).toContainEqual(expect.objectContaining({ message: expect.stringContaining('last run') }));
+  expect(await scene.candidate().election.runOnce(() => {}, HOUR)).toMatchObject({ why: 'started' });
+});
+
+test('the repair that `PeriodAhead` names lets the job run again', async ({ scene }) => {
+  const host = scene.candidate();
+  await host.election.runOnce(() => {}, { ...HOUR, at: new Date('2999-01-01') });
+  expect(await host.election.runOnce(() => {}, HOUR)).toMatchObject({ why: 'superseded' });
+  expect(host.errorCodes()).toEqual(['PeriodAhead']);
+  await scene.table.set(scene.name, 'periodAt', { N: '0' }, 'run');
+  expect(await host.election.runOnce(() => {}, HOUR)).toMatchObject({ ran: true });
+});
+
+test.for([
+  ['tries', { S: 'one' }, 'MalformedRecord'],
+  ['format', { N: '2' }, 'NewerFormat'],
+] as const)('an item with an unreadable `%s` stops the call', async ([attribute, value, code], { scene }) => {
+  const { election } = scene.candidate();
+  await election.runOnce(() => {}, HOUR);
+  await scene.table.set(scene.name, attribute, value, 'run');
+  await expect(election.runOnce(() => {}, { periodMs: 1 })).rejects.toMatchObject({ code });
+});
+
+test('an injected lease store needs a store for the runs too', async () => {
+  await using election = new Election({ name: 'job', tableName: 'tenure', ...TIMINGS }, { store: {} as never });
+  await expect(election.runOnce(() => {}, HOUR)).rejects.toThrow('`effects.runs` must be given');
+});
