@@ -1,7 +1,7 @@
 /** A handler's requests and reports, and the events of its task. */
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { type Context, context, ROOT_CONTEXT, trace } from '@opentelemetry/api';
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { sleep } from '../../../lib/base/clock.js';
 import type { TenureError } from '../../../lib/base/errors.js';
 import { instrumentTasks } from '../../../lib/opentelemetry/index.js';
@@ -157,6 +157,16 @@ test("the submitter's trace context reaches the handler, explicitly or through O
     [TRACEPARENT, undefined, traceId],
     [undefined, undefined, '0'.repeat(32)],
   ]);
+});
+
+test("a try's span has the attributes that the messaging conventions require", async () => {
+  const tracer = trace.getTracer('test');
+  const startActiveSpan = vi.spyOn(tracer, 'startActiveSpan');
+  onTestFinished(instrumentTasks({ tracerProvider: { getTracer: () => tracer } }));
+  await (await scene(() => {})).run();
+  expect(startActiveSpan.mock.calls[0]![1]).toMatchObject({
+    attributes: { 'messaging.system': 'tenure', 'messaging.operation.name': 'process', 'messaging.message.id': 'x' },
+  });
 });
 
 test('the metrics count ended and stored tasks', async () => {
