@@ -72,8 +72,7 @@ export function readConfig(context: Record<string, unknown>, warn: (message: str
   if (typeof file !== 'object' || file === null || Array.isArray(file)) {
     throw new Error(`The settings \`tenure\` in cdk.json must be an object, but are ${JSON.stringify(file)}.`);
   }
-  // CDK's own context keys contain a colon or a slash, so an unknown plain name is a typo.
-  const given = Object.entries(context).filter(([name]) => name !== 'tenure' && /^[A-Za-z]+$/.test(name));
+  const given = Object.entries(context).filter(([name]) => isMeantAsSetting(name));
   const overrides = Object.fromEntries(given.map(([name, value]) => [name, fromCommandLine(name, value)]));
   const result = Settings.safeParse({ ...withCurrentNames(file), ...withCurrentNames(overrides) });
   if (result.success) {
@@ -82,12 +81,35 @@ export function readConfig(context: Record<string, unknown>, warn: (message: str
   }
   const problems = result.error.issues.map((issue) =>
     issue.code === 'unrecognized_keys'
-      ? `unknown: ${issue.keys.join(', ')}. Valid settings: ${KNOWN.join(', ')}`
+      ? `unknown: ${issue.keys.map((key) => withSuggestion([...issue.path, key].join('.'))).join(', ')}. Valid settings: ${KNOWN.join(', ')}`
       : `${issue.path.join('.')}: ${issue.message}`,
   );
   throw new Error(
     `Invalid settings (\`tenure\` in cdk.json, or -c name=value):\n${problems.map((line) => `- ${line}`).join('\n')}`,
   );
+}
+
+/** The only keys of CDK's own context without a colon or a slash. */
+const CDK_CONTEXT = new Set(['acknowledged-issue-numbers', 'cli-telemetry']);
+
+/** Whether a context key is a setting, or a misspelling that must be refused. All others are CDK's or a library's. */
+function isMeantAsSetting(name: string): boolean {
+  if (name === 'tenure' || CDK_CONTEXT.has(name)) return false;
+  return !/[:/]/.test(name) || /^\W*tenure/i.test(name) || settingLike(name) !== undefined;
+}
+
+/** The setting from which a name differs only in case, in punctuation, or by the prefix `tenure`. */
+function settingLike(name: string): string | undefined {
+  const letters = name
+    .toLowerCase()
+    .replace(/[^a-z]/g, '')
+    .replace(/^tenure/, '');
+  return KNOWN.find((known) => known.toLowerCase() === letters);
+}
+
+function withSuggestion(name: string): string {
+  const setting = settingLike(name);
+  return setting === undefined ? name : `${name} (did you mean ${setting}?)`;
 }
 
 /** Translates `proofOfDeath`, the deprecated name of `crashRelease`. */
@@ -128,9 +150,6 @@ function hasNoCandidates({ candidates }: Config): boolean {
 /** Defaults that cdk.json spells out. They cause no warning. */
 const DEFAULTS: Partial<Config> = { ...Shape.parse({}), leaseMs: 10_000 };
 
-/** The only keys of CDK's own context without a colon or a slash. */
-const CDK_CONTEXT = new Set(['acknowledged-issue-numbers', 'cli-telemetry']);
-
 function ignoredSettings(context: Record<string, unknown>, config: Config): string[] {
   const isSet = (name: keyof Config) => name in context || config[name] !== DEFAULTS[name];
   const messages = IGNORED.filter(({ when }) => when(config)).flatMap(({ names, reason }) =>
@@ -140,11 +159,6 @@ function ignoredSettings(context: Record<string, unknown>, config: Config): stri
     messages.push(
       'multiRegion.allowOtherRegions has no effect: CDK decides which sets of Regions are allowed. Remove it.',
     );
-  }
-  for (const name of Object.keys(context)) {
-    const isMeantForUs = /^tenure\W/i.test(name) || !(/[:/]/.test(name) || CDK_CONTEXT.has(name));
-    if (!isMeantForUs || name === 'tenure' || name === 'proofOfDeath' || KNOWN.includes(name)) continue;
-    messages.push(`${name} has no effect: it is not a setting. Use -c name=value with one of: ${KNOWN.join(', ')}.`);
   }
   return messages;
 }

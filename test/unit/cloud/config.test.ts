@@ -63,7 +63,7 @@ test('every invalid setting is reported, and unknown ones with the list of valid
     '- removal: Invalid option: expected one of "retain"|"destroy"',
     '- multiRegion.replicas.0: must be a Region, e.g. "us-east-1"',
     '- alarmEmail: Invalid email address',
-    '- unknown: leaseMS. Valid settings: stackName, election,',
+    '- unknown: leaseMS (did you mean leaseMs?). Valid settings: stackName, election,',
   ]) {
     expect(message).toContain(line);
   }
@@ -79,8 +79,21 @@ test('the deprecated names `proofOfDeath` and `duty` work, in the file and on th
   expect(() => readConfig({ crashRelease: 'true', proofOfDeath: 'false' })).toThrow('they have different values');
 });
 
-test('a typo on the command line is not ignored', () => {
-  expect(() => readConfig({ tenure: {}, leaseMS: '5000' })).toThrow('unknown: leaseMS. Valid settings');
+test.each([
+  ['leaseMS', 'leaseMs'],
+  ['alarm-email', 'alarmEmail'],
+  ['ALARM_EMAIL', 'alarmEmail'],
+  ['alarm:email', 'alarmEmail'],
+  ['tenure:removal', 'removal'],
+  ['tenure.leaseMs', 'leaseMs'],
+  ['@tenure/lease-ms', 'leaseMs'],
+  ['tenure:alarm', undefined],
+  ['alarm-mail', undefined],
+  ['multiRegion.witness', undefined],
+])('the misspelled setting %s is refused, on the command line and in the file', (name, meant) => {
+  const message = `unknown: ${name}${meant ? ` (did you mean ${meant}?)` : ''}. Valid settings`;
+  expect(() => readConfig({ ...cdkJson.context, [name]: '1' })).toThrow(message);
+  expect(() => readConfig({ tenure: { [name]: 1 } })).toThrow(message);
 });
 
 test('an alarm address is refused when monitoring is disabled', () => {
@@ -104,9 +117,6 @@ test.each<[Record<string, unknown>, string[]]>([
   [{ candidates: '0', monitoring: 'false', mode: 'scheduled', renewMs: '2000', drift: '0.02' }, ['mode', 'renewMs']],
   [{ ...NO_FUNCTIONS, drift: '0.02' }, ['drift']],
   [{ multiRegion: '{"replicas":["eu-west-2"],"allowOtherRegions":true}' }, ['multiRegion.allowOtherRegions']],
-  [{ 'lease-ms': '8000', alarm_email: 'a@example.com' }, ['lease-ms', 'alarm_email']],
-  [{ 'tenure.leaseMs': '8000', 'tenure:removal': 'destroy' }, ['tenure.leaseMs', 'tenure:removal']],
-  [{ 'multiRegion.witness': 'eu-west-3' }, ['multiRegion.witness']],
 ])('with cdk.json and %j, these settings are reported to have no effect: %j', (given, names) => {
   const warnings: string[] = [];
   readConfig({ ...cdkJson.context, ...given }, (message) => warnings.push(message));
