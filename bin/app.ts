@@ -7,6 +7,8 @@ import { TenureStack } from './stack.js';
 
 const app = new App();
 const config = readConfig(app.node.getAllContext(), (message) => console.warn(`Warning: ${message}`));
+if (config.monitoring && config.alarmEmail === undefined)
+  console.warn('Note: the alarms will notify nobody. To receive them, add -c alarmEmail=ADDRESS.');
 new TenureStack(app, config.stackName, config, {
   description: `Tenure: leader election "${config.election}" without servers`,
   env: {

@@ -3,13 +3,14 @@
 import {
   type Alarm,
   AlarmStatusWidget,
+  type CfnAlarm,
   Dashboard,
   type IAlarmAction,
   PeriodOverride,
   type Row,
 } from 'aws-cdk-lib/aws-cloudwatch';
 import type { ITopic } from 'aws-cdk-lib/aws-sns';
-import { Duration, Token } from 'aws-cdk-lib/core';
+import { Annotations, Duration, Stack, Token } from 'aws-cdk-lib/core';
 import { Construct } from 'constructs';
 import { show, synthesisError } from '../shared/errors.js';
 import { type AlarmSettings, type AlarmSpec, type AlarmsSettings, checkAlarms, makeAlarm } from './alarms.js';
@@ -26,7 +27,8 @@ export interface DashboardSettings {
 /** The settings that the monitoring of elections, clusters and cells has in common. */
 export interface MonitorOptions {
   /**
-   * SNS topics that are notified when an alarm fires or clears. Default: none; alarms appear only on the dashboard. Topics of
+   * SNS topics that are notified when an alarm fires or clears. Default: none; alarms then notify nobody, which
+   * synthesis and the dashboard point out. Topics of
    * this app are opened to CloudWatch. For an imported topic, a warning shows the statement that its owner must add.
    */
   readonly topic?: ITopic | readonly ITopic[];
@@ -64,6 +66,13 @@ export abstract class Monitor<Name extends string> extends Construct {
     this.#props = props;
     if (props.alarms) checkAlarms(this, props.alarms, Object.keys(alarmTable));
     if (props.dashboard !== false) this.dashboard = this.#makeDashboard(props.dashboard ?? {});
+    // At synthesis, because alarms and their actions can be added later.
+    this.node.addValidation({
+      validate: () => {
+        this.#reportSilentAlarms();
+        return [];
+      },
+    });
   }
 
   /** Called at synthesis, so that the dashboard includes parts that were added after construction. */
@@ -101,6 +110,24 @@ export abstract class Monitor<Name extends string> extends Construct {
     };
   }
 
+  /** How many alarms have no action, as a clause. Undefined if all have one. */
+  #silentAlarms(): string | undefined {
+    const isSilent = ({ node }: Alarm) => !Stack.of(this).resolve((node.defaultChild as CfnAlarm).alarmActions)?.length;
+    const count = this.#alarms.filter(isSilent).length;
+    return count === 0 ? undefined : `${count} of ${this.#alarms.length} alarms will notify nobody`;
+  }
+
+  /** Not a warning, which would fail `cdk synth --strict`. */
+  #reportSilentAlarms(): void {
+    const silent = this.#silentAlarms();
+    if (silent === undefined) return;
+    Annotations.of(this).addInfoV2(
+      'tenure:alarms-notify-nobody',
+      `${silent}. Set \`monitoring: { topic }\` to an SNS topic that has a subscriber. If something else watches ` +
+        'these alarms, call `Annotations.of(construct).acknowledgeInfo()` with the id of this message.',
+    );
+  }
+
   #makeDashboard({ name, interval = Duration.days(1) }: DashboardSettings): Dashboard {
     if (name !== undefined && !Token.isUnresolved(name) && !/^[A-Za-z0-9_-]{1,255}$/.test(name)) {
       throw synthesisError(this, `\`dashboard.name\` must be letters, digits, \`-\` and \`_\`, but is ${show(name)}.`);
@@ -118,9 +145,11 @@ export abstract class Monitor<Name extends string> extends Construct {
   #rows(): Row[] {
     const { header, rows, metrics } = this.dashboardContent();
     const alarms = this.#alarms;
+    const silent = this.#silentAlarms();
+    const title = silent === undefined ? 'Alarms' : `Alarms (${silent}: set monitoring.topic)`;
     return [
       row(2, [text(header)]),
-      ...(alarms.length > 0 ? [row(3, [(size) => new AlarmStatusWidget({ title: 'Alarms', alarms, ...size })])] : []),
+      ...(alarms.length > 0 ? [row(3, [(size) => new AlarmStatusWidget({ title, alarms, ...size })])] : []),
       ...rows,
       legendRow(metrics),
     ];

@@ -3,8 +3,10 @@
  * steps; the dashboard has a readable layout; and everything can be tuned.
  */
 import { readdirSync, readFileSync } from 'node:fs';
-import { Aws, Duration, type Stack } from 'aws-cdk-lib';
+import { Aws, Annotations as CoreAnnotations, Duration, type Stack } from 'aws-cdk-lib';
+import { Annotations, Match } from 'aws-cdk-lib/assertions';
 import { Stats, TextWidget, TreatMissingData } from 'aws-cdk-lib/aws-cloudwatch';
+import { SnsAction } from 'aws-cdk-lib/aws-cloudwatch-actions';
 import { Function as LambdaFunction } from 'aws-cdk-lib/aws-lambda';
 import { LogGroup } from 'aws-cdk-lib/aws-logs';
 import { Topic } from 'aws-cdk-lib/aws-sns';
@@ -575,4 +577,39 @@ test.each<[Record<string, unknown>, string]>([
 ])('%j is refused, with what was expected', (props, message) => {
   expect(() => monitor(props as Partial<MonitoringProps>)).toThrow(message);
   expect(() => monitor(props as Partial<MonitoringProps>)).toThrow('Tenure, at Stack/Monitoring');
+});
+
+describe('alarms that notify nobody', () => {
+  const reports = (stack: Stack) => {
+    const annotations = Annotations.fromStack(stack);
+    annotations.hasNoWarning('*', Match.stringLikeRegexp('notify nobody')); // `cdk synth --strict` would fail
+    return annotations
+      .findInfo('*', Match.stringLikeRegexp('notify nobody'))
+      .map(({ id, entry }) => `${id}: ${String(entry.data).split('.')[0]}`);
+  };
+
+  test('are reported at synthesis and on the dashboard, for an election, a cluster and a cell', () => {
+    const { stack } = monitor({ topic: undefined });
+    new TenureCluster(stack, 'Shop', { cluster: 'shop' }).addPool('sums');
+    new Cell(stack, 'Cell', { cell: 'shop' });
+    expect(reports(stack).sort()).toEqual([
+      '/Stack/Cell/Monitoring: 3 of 3 alarms will notify nobody',
+      '/Stack/Monitoring: 7 of 7 alarms will notify nobody',
+      '/Stack/Shop/Monitoring: 6 of 6 alarms will notify nobody',
+    ]);
+    expect(JSON.stringify(new Synthesised(stack).json)).toContain('7 of 7 alarms will notify nobody: set monitoring');
+  });
+
+  test('do not include those with a topic, or with an action that was added later', () => {
+    expect(reports(monitor().stack)).toEqual([]);
+    const { stack, topic, monitoring } = monitor({ topic: undefined });
+    monitoring.alarms.noLeader!.addAlarmAction(new SnsAction(topic));
+    expect(reports(stack)).toEqual(['/Stack/Monitoring: 6 of 7 alarms will notify nobody']);
+  });
+
+  test('are not reported once that is acknowledged', () => {
+    const { stack } = monitor({ topic: undefined });
+    CoreAnnotations.of(stack).acknowledgeInfo('tenure:alarms-notify-nobody');
+    expect(reports(stack)).toEqual([]);
+  });
 });

@@ -1,15 +1,33 @@
 /** The docs match the CDK app's outputs, settings and permissions. */
 import { expect, test } from 'vitest';
 import { readConfig } from '../../../bin/config.js';
+import { ServerlessElection } from '../../../lib/cloud/index.js';
 import { firstColumn, read, sectionOf } from '../../support/markdown.js';
-import { makeDemo, Synthesised } from '../cloud/template.js';
+import { makeDemo, makeStack, Synthesised } from '../cloud/template.js';
 
 test('the stack outputs that commands use exist', () => {
   const outputs = Object.keys(new Synthesised(makeDemo()).json.Outputs ?? {});
-  for (const page of ['docs/operating/runbook.md', 'docs/operating/deploy.md']) {
-    for (const name of read(page).match(/(?<=<)[A-Z]\w+(?=>)/g)!) expect(outputs, page).toContain(name);
-  }
+  for (const name of read('docs/operating/deploy.md').match(/(?<=<)[A-Z]\w+(?=>)/g)!) expect(outputs).toContain(name);
 }, 600_000); // the first synthesis can take minutes on a busy machine
+
+test("every name in the runbook's commands can be found in a stack of the user's own", () => {
+  const stack = makeStack();
+  const work = { entry: 'examples/heartbeater-work.ts' };
+  new ServerlessElection(stack, 'Job', { election: 'job', candidates: 1, crashRelease: true, work });
+  const resources = Object.entries(new Synthesised(stack).json.Resources);
+  const runbook = read('docs/operating/runbook.md');
+  const listed = new RegExp(/grep -E '(.*)'/.exec(runbook)![1]!);
+  const rows = [...runbook.matchAll(/^\| `([A-Z_]+)` \| `(AWS::.*)` \| `(\w+)` \|$/gm)];
+  for (const [, variable, type, part] of rows) {
+    expect(`${type}\t`).toMatch(listed);
+    expect(
+      resources.filter(([id, { Type }]) => Type === type && id.includes(part!)),
+      variable,
+    ).toHaveLength(1);
+  }
+  expect(new Set(runbook.match(/(?<=\$)[A-Z_]+/g))).toEqual(new Set(rows.map(([, variable]) => variable)));
+  expect(runbook, 'an output, which only the demo has').not.toMatch(/<[A-Z]\w+>/);
+});
 
 test('the table of settings lists exactly the settings of the app', () => {
   const documented = firstColumn(sectionOf('docs/operating/deploy.md', 'The demo app'));

@@ -16,7 +16,7 @@ function command(heading: string, tableName: string, election: string): UpdateIt
   const section = text.slice(text.indexOf(heading));
   const block = /aws dynamodb update-item [\s\S]*?```/.exec(section)?.[0] ?? '';
   const option = (name: string) => new RegExp(`--${name} '([^']*)'`).exec(block)?.[1];
-  const key = option('key')?.replace('election#demo', `election#${election}`);
+  const key = option('key')?.replace('election#billing', `election#${election}`);
   return new UpdateItemCommand({
     TableName: tableName,
     Key: JSON.parse(key ?? 'null'),
