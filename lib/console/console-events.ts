@@ -38,7 +38,7 @@ export type ConsoleEvent = EventHead &
         previous?: string;
         reason?: string;
         leaseMs: number;
-        /** The time without a leader, from the expiry or release of the previous lease. */
+        /** The time without a leader, from the release, or from the last heartbeat of an expired or revoked leader. */
         passed?: { how: LeaderChangeKind; leaderlessMs: number };
       }
     | { is: 'heartbeat'; term: number; holder: string; beat: number; leaseMs: number }

@@ -7,7 +7,7 @@
 import { show } from '../base/errors.js';
 import { plainText } from '../base/plain-text.js';
 import type { LeaderStatus } from '../election/leader-status.js';
-import { endingOf } from '../names/reasons.js';
+import { endingOf, isUnobservedEnd } from '../names/reasons.js';
 import type { EmitEvent, LeaderChangeKind } from './console-events.js';
 import { whyLeaderless, whyTermStarted } from './event-text.js';
 
@@ -127,6 +127,7 @@ export class ElectionTracker {
     const proved = term === this.#term && this.#holder === undefined && dead && !this.#dead;
     const isNew = term > this.#term || (term === this.#term && this.#holder !== undefined);
     if (!isNew && !proved) return;
+    if (term > this.#term) this.#aliveAt = undefined; // it belongs to an earlier term
     this.#term = term;
     this.#holder = undefined;
     this.#dead = dead;
@@ -169,8 +170,7 @@ export class ElectionTracker {
 
   /** Measures the time without a leader. Undefined if the end of the previous term was not observed. */
   #measureGap(reason: string | undefined, at: number): { how: LeaderChangeKind; leaderlessMs: number } | undefined {
-    const ranOut = reason === 'expired';
-    const since = ranOut ? this.leaseEndsAt : this.#vacatedAt;
+    const since = isUnobservedEnd(reason) ? this.#aliveAt : this.#vacatedAt;
     if (this.#term === 0 || since === undefined) return undefined;
     const how = endingOf({ reason }).isLoss ? 'failover' : 'hand-over';
     return { how, leaderlessMs: Math.max(0, Math.round(at - since)) };

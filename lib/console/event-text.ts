@@ -12,9 +12,10 @@ const formatGap = (ms: number): string => (ms < 60_000 ? formatExactMs(ms) : for
 export function whyTermStarted({ previous, reason, leaderlessMs }: TermStart): string {
   if (previous === undefined) return 'the first leader of this election';
   const later = leaderlessMs === undefined ? '' : `, ${formatGap(leaderlessMs)} earlier`;
+  const outage = leaderlessMs === undefined ? '' : `; up to ${formatGap(leaderlessMs)} without a leader`;
   switch (reason) {
     case 'expired':
-      return `the lease of ${previous} expired${later}`;
+      return `the lease of ${previous} expired${outage}`;
     case 'resigned':
       return `${previous} released the lease${later}`;
     case 'yielded':
@@ -22,7 +23,7 @@ export function whyTermStarted({ previous, reason, leaderlessMs }: TermStart): s
     case 'crashed':
       return `${previous} crashed${later}`;
     case 'revoked':
-      return `${previous} was revoked${later}`;
+      return `${previous} was revoked${outage}`;
     default:
       return `it succeeded ${previous}`;
   }

@@ -115,7 +115,7 @@ export const METRICS = {
   TimeWithoutLeader: {
     unit: 'Milliseconds',
     statistic: 'Maximum',
-    description: 'Time from the release or expiry of the lease to the next leader',
+    description: 'Time from a release, or from the last heartbeat of an expired or revoked leader, to the next leader',
     label: 'How long nobody led, from the vacancy to the next leader',
     emitter: 'publisher',
   },

@@ -56,3 +56,9 @@ export function endingOf({ reason, dead }: { readonly reason?: string; readonly 
     reason !== undefined && Object.hasOwn(ENDINGS, reason) ? ENDINGS[reason]! : { isFree: false, isLoss: false };
   return reason === 'revoked' && dead === true ? { ...known, isFree: true } : known;
 }
+
+/**
+ * Whether nobody saw the leader stop. Its outage then counts from its last heartbeat, which is at most one heartbeat
+ * period too early. The release would be up to a whole lease too late.
+ */
+export const isUnobservedEnd = (reason: string | undefined): boolean => reason === 'expired' || reason === 'revoked';

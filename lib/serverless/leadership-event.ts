@@ -11,10 +11,9 @@ import type { Item } from '../dynamo/item.js';
 import { parseRecord } from '../lease/attributes.js';
 import { electionKeys } from '../lease/key.js';
 import { compareVersions, type LeaseRecord } from '../lease/record.js';
-import { MAX_LEASE_MS } from '../lease/timing.js';
 import { LEADERSHIP_EVENTS, type LeadershipEventType, type Transition } from '../names/leadership-events.js';
 import type { MetricName } from '../names/metrics.js';
-import { endingOf } from '../names/reasons.js';
+import { endingOf, isUnobservedEnd } from '../names/reasons.js';
 import { described } from './described.js';
 
 const ELECTION = z.string().check(z.regex(/^[A-Za-z0-9._-]{1,64}$/));
@@ -49,7 +48,7 @@ export const LEADERSHIP_EVENT_SCHEMAS = {
     ),
     withoutLeaderMs: described(
       z.optional(z.number().check(z.minimum(0))),
-      'The preceding time without a leader, in ms. Approximate, because it compares two wall clocks. Absent in the first term.',
+      'The preceding time without a leader, in ms: since the release, or since the last heartbeat of an expired or revoked leader. Approximate, because it compares two wall clocks. Absent in the first term.',
     ),
     failoverMs: described(
       z.optional(z.number().check(z.minimum(0))),
@@ -215,8 +214,6 @@ const LATEST_AT = Date.UTC(9999, 11, 31);
 
 const dateOf = (at: number): number => Math.min(at, LATEST_AT);
 
-/** The time at which the previous leadership ended. An expired lease ended before the expiry was recorded. */
-function ledUntil(was: LeaseRecord, reason: string | undefined): number | undefined {
-  const endAt = was.renewedAt + Math.min(was.leaseMs, MAX_LEASE_MS);
-  return reason === 'expired' ? Math.min(endAt, was.vacatedAt ?? endAt) : was.vacatedAt;
-}
+/** The last time at which the previous leader is known to have led. */
+const ledUntil = (was: LeaseRecord, reason: string | undefined): number | undefined =>
+  isUnobservedEnd(reason) ? was.renewedAt : was.vacatedAt;

@@ -1,4 +1,4 @@
-/** The histogram and statistics of the time without a leader, from an expiry or a release to the next acquisition. */
+/** The histogram and statistics of the time without a leader, from a release or a lost leader's last heartbeat to the next term. */
 import { element, ms, span } from './format.js';
 import { hatch, plot, svg, widthOf } from './plot.js';
 

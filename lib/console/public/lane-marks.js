@@ -1,5 +1,5 @@
 /** Computes the marks of the timeline, with times in ms relative to now. It does not use the DOM. */
-import { leadershipOf, runsOutAt } from './state.js';
+import { leadershipOf, ledUntil, runsOutAt } from './state.js';
 
 const MAX_LANES = 14;
 /** Keeps even the shortest gap or term visible. */
@@ -75,14 +75,15 @@ function beatsOf({ id, beats }, now, from, msPerPixel) {
   return beats.filter((at) => at - now >= from).map((at) => ({ id, at: at - now }));
 }
 
-/** The intervals without a leader, from the end of a lease to the next term. */
+/** The intervals without a leader, from the end of a leader's work to the next term. */
 function gapsOf({ terms }, now, msPerPixel) {
   return terms.flatMap((term, n) => {
     const next = terms[n + 1];
     // Terms in between were not observed.
     if (next !== undefined && next.term !== term.term + 1) return [];
     const to = next?.from ?? now;
-    const from = Math.min(term.endedAt ?? runsOutAt(term), to);
+    if (next === undefined && term.endedAt === undefined && runsOutAt(term) > now) return [];
+    const from = Math.min(ledUntil(term), to);
     if (to - from < 1) return [];
     return [{ from: Math.min(from, to - MIN_PX * msPerPixel) - now, to: to - now }];
   });

@@ -75,6 +75,7 @@ const REDUCERS = {
   term(known, { term, holder, at, leaseMs, previous, reason, passed, why }) {
     const last = known.terms.at(-1);
     if (last !== undefined && last.endedAt === undefined) last.endedAt = Math.min(at, runsOutAt(last));
+    if (last?.term === term - 1) last.endReason = reason;
     appendBounded(
       known.terms,
       { term, holder, from: at, beatAt: at, beats: [], leaseMs, value: '', endedAt: undefined, expired: false, why },
@@ -112,6 +113,7 @@ const REDUCERS = {
       // The lease was released or revoked.
       last.released = true;
     }
+    if (last?.term === fact.term) last.endReason = fact.reason;
     known.vacancy = fact;
   },
   challenge(known, { term, by, at }) {
@@ -154,6 +156,10 @@ function lane(known, id) {
 
 /** The expiry time of a term's lease, unless it is renewed. */
 export const runsOutAt = ({ beatAt, leaseMs }) => beatAt + leaseMs;
+
+/** The start of the outage after a term that is over: its last heartbeat, unless somebody saw the leader stop. */
+export const ledUntil = ({ beatAt, endedAt, endReason }) =>
+  endedAt === undefined || endReason === 'expired' || endReason === 'revoked' ? beatAt : endedAt;
 
 /**
  * Returns the leader, or why there is none. A lease counts as expired only if the console has read the record after its

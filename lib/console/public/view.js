@@ -1,6 +1,6 @@
 /** The text of the election page: the headline, the log and the election selector. */
 import { byId, clock, element, moment, setText, span } from './format.js';
-import { exitStatusOf, knowsStandbys, leadershipOf, nextInLine, runsOutAt } from './state.js';
+import { exitStatusOf, knowsStandbys, leadershipOf, ledUntil, nextInLine } from './state.js';
 
 const REASONS = {
   expired: 'its lease expired',
@@ -140,7 +140,8 @@ export function showTime(known, now, outage) {
   const { state, last, leftMs, vacancy } = leadership;
   const isLed = state === 'led';
   const ago = (at) => `${moment(at)}, ${span(now - at)} ${outage === undefined ? 'ago' : 'before'}`;
-  const since = state === 'vacant' ? vacancy.at : state === 'expired' ? runsOutAt(last) : last?.from;
+  const isEndUnknown = state === 'vacant' && last?.term !== vacancy.term;
+  const since = isEndUnknown ? vacancy.at : last && (isLed ? last.from : ledUntil(last));
   setText(byId('since'), since === undefined ? '–' : ago(since));
   setText(byId('beat'), last === undefined ? '–' : ago(last.beatAt));
   setText(byId('left'), outage !== undefined ? 'unknown' : isLed ? span(leftMs) : 'none');

@@ -9,6 +9,7 @@ import {
 import { describe, expect } from 'vitest';
 import { engineClient } from '../../../lib/local/engine/engine.js';
 import { ignoreStalls } from '../../support/ignore-stalls.js';
+import { LeaseFixture, ownershipOf } from '../../support/lease.js';
 import { LONG_TIMINGS, type Scene, untilAborted } from '../../support/scene.js';
 import { freshTable } from '../../support/table.js';
 import { until } from '../../support/until.js';
@@ -267,6 +268,24 @@ describe.concurrent('commands', () => {
     expect(text).toMatch(/term 2 +ben was elected \(after ada: resigned, .* without a leader\)/);
     expect(text).toMatch(/term 2 +ben was revoked, confirmed dead/);
     await two.leadership.resign();
+  });
+
+  test('history, status and ls: the outage after a lost leader counts from its last heartbeat', async ({
+    cli,
+    scene,
+  }) => {
+    const table = await freshTable(scene.table.endpoint, { stream: true });
+    const { store } = new LeaseFixture(table, table.client, 'billing');
+    const declare = { leaseMs: 3_600_000, renewMs: 60_000, priority: 0 };
+    const print = async (...args: string[]) => (await cli.runInProcess(args, table.tableName)).out;
+    const lastHeartbeatAt = Date.now() - 3 * 86_400_000 - 60_000;
+    await store.create({ office: ownershipOf('ada'), declare, at: lastHeartbeatAt });
+    expect(await print('ls')).toMatch(/billing +expired +1 +ada +3 d +none/);
+    await store.expire({ seen: (await store.read())!, at: Date.now() });
+    expect(await print('ls')).toMatch(/billing +no leader +1 +- +3 d +-/);
+    expect(await print('status', 'billing')).toContain('no leader after term 1, 3 d ago');
+    await store.acquire({ seen: (await store.read())!, office: ownershipOf('ben', 2), declare, at: Date.now() });
+    expect(await print('history', 'billing')).toContain('(after ada: expired, up to 3 d without a leader)');
   });
 
   // Regression: the stream reader followed a leader's heartbeats forever.

@@ -133,8 +133,8 @@ describe('the events of each write', () => {
     const seen = await s.record();
     const next = await s.written(s.store.acquire({ seen, office: ownershipOf('b', 2), declare, at: AT + 10_500 }));
     expect(types(next)).toEqual(['Leader Elected 2.0']);
-    // The leaderless time starts when the lease expires, not when the expiry is recorded.
-    expect(next.events[0]!.detail).toMatchObject({ reason: 'expired', withoutLeaderMs: 500, failoverMs: 10_500 });
+    // The leaderless time starts at the last heartbeat, not when the lease expires.
+    expect(next.events[0]!.detail).toMatchObject({ reason: 'expired', withoutLeaderMs: 10_500, failoverMs: 10_500 });
     expect(metric(next, 'FailoverTime')).toEqual([10_500]);
   });
 
@@ -148,7 +148,7 @@ describe('the events of each write', () => {
     expect(crashed.events[0]!.detail).toMatchObject({ previous: 'a', dead: true });
     const seen = await s.record();
     const next = await s.written(s.store.acquire({ seen, office: ownershipOf('b', 2), declare, at: AT + 300 }));
-    expect(next.events[0]!.detail).toMatchObject({ reason: 'crashed', failoverMs: 300 });
+    expect(next.events[0]!.detail).toMatchObject({ reason: 'crashed', withoutLeaderMs: 200, failoverMs: 300 });
     expect(metric(next, 'FailoverTime')).toEqual([300]);
   });
 
@@ -161,7 +161,7 @@ describe('the events of each write', () => {
     expect(types(change)).toEqual(['Leader Expired 1.1', 'Leader Elected 2.0']);
     expect(change.events[0]!.detail).toMatchObject({ previous: 'a', at: AT + 10_200 });
     expect(metric(change, 'Expirations')).toEqual([1]);
-    expect(metric(change, 'TimeWithoutLeader')).toEqual([200]);
+    expect(metric(change, 'TimeWithoutLeader')).toEqual([10_200]);
   });
 
   test('a hand-over publishes only the election, with no leaderless time', async () => {

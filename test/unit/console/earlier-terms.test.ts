@@ -6,7 +6,7 @@ import { EventHistory } from '../../../lib/console/event-history.js';
 // @ts-expect-error It is the page's own module, which has no types.
 import { lanesOf } from '../../../lib/console/public/lane-marks.js';
 // @ts-expect-error It is the page's own module, which has no types.
-import { State } from '../../../lib/console/public/state.js';
+import { ledUntil, State } from '../../../lib/console/public/state.js';
 import { type LeaderStatus, leaderStatusOf } from '../../../lib/election/leader-status.js';
 
 const NOW = 100_000_000;
@@ -46,10 +46,11 @@ test('each term appears once and in order, even if the history overlaps the live
       { term: 3 },
       { term: 4 },
     ]);
+    expect(ledUntil(page.terms[0]), 'the outage on the timeline').toBe(105_000);
     expect(page.log).toMatchObject([{ term: 4 }, { term: 3 }, { term: 2 }, { term: 1 }]);
     expect(page.transitions).toMatchObject([
-      { term: 2, how: 'failover', leaderlessMs: 5_000 },
-      { term: 3, how: 'failover', leaderlessMs: 5_000 },
+      { term: 2, how: 'failover', leaderlessMs: 15_000 },
+      { term: 3, how: 'failover', leaderlessMs: 15_000 },
     ]);
   }
 });

@@ -32,7 +32,7 @@ describe('the tracker of an election', () => {
     expect(events.map(({ is }) => is)).toEqual(['term', 'heartbeat', 'vacancy']);
   });
 
-  test('measures the time without a leader from the expiry or the release', () => {
+  test('measures the time without a leader from the last heartbeat of an expired leader, or from the release', () => {
     const { events, tracker } = tracked();
     tracker.termStarted(begun(1, 'ada', 1_000));
     tracker.heartbeat({ term: 1, beat: 1, at: 1_900 });
@@ -42,13 +42,24 @@ describe('the tracker of an election', () => {
     const passings = events.flatMap((event) => (event.is === 'term' ? [event.passed] : []));
     expect(passings).toEqual([
       undefined,
-      { how: 'failover', leaderlessMs: 100 },
+      { how: 'failover', leaderlessMs: 3_100 },
       { how: 'hand-over', leaderlessMs: 40 },
     ]);
     expect(events[2]).toMatchObject({
       text: 'ben leads term 2',
-      why: 'the lease of ada expired, 100 ms earlier',
+      why: 'the lease of ada expired; up to 3,100 ms without a leader',
     });
+  });
+
+  test.each([
+    ['from its last heartbeat', 1, { how: 'failover', leaderlessMs: 8_000 }],
+    ['not at all if its term went unobserved', 2, undefined],
+  ])('measures the outage after a revoked leader %s', (_, term, passed) => {
+    const { events, tracker } = tracked();
+    tracker.termStarted(begun(1, 'ada', 1_000));
+    tracker.vacated({ term, previous: 'ada', reason: 'revoked', dead: true, at: 8_900 });
+    tracker.termStarted(begun(term + 1, 'ben', 9_000, { previous: 'ada', reason: 'revoked' }));
+    expect(events[2]).toMatchObject({ is: 'term', passed });
   });
 
   test('counts a crash that a guardian reported as a failover, with the lease free immediately', () => {

@@ -3,7 +3,7 @@
 import { show } from '../../../base/errors.js';
 import type { LeaderStatus } from '../../../election/leader-status.js';
 import { MAX_LEASE_MS } from '../../../lease/timing.js';
-import { endingOf } from '../../../names/reasons.js';
+import { endingOf, isUnobservedEnd } from '../../../names/reasons.js';
 
 /**
  * - `led`: there is a leader.
@@ -53,3 +53,7 @@ export function changeLine(status: LeaderStatus): string {
   const proclaims = value === undefined ? '' : `, proclaims ${show(value)}`;
   return `${holder} leads term ${term} (${before})${proclaims}`;
 }
+
+/** The start of the outage of an election that has no leader, in epoch ms. */
+export const leaderlessSince = ({ holder, reason, renewedAt, vacatedAt }: LeaderStatus): number | undefined =>
+  holder !== undefined || isUnobservedEnd(reason) ? renewedAt : vacatedAt;

@@ -8,7 +8,7 @@ import { isInternalElection } from '../../../names/elections.js';
 import type { CommandCall, ToAction } from '../../command.js';
 import { EXIT } from '../../failure.js';
 import { inColumns, MAX_COLUMN_CHARS, type Style, shortened } from '../../output/style.js';
-import { type LeadershipState, leaseLeftMs, stateOf, statusJson } from './leader-state.js';
+import { type LeadershipState, leaderlessSince, leaseLeftMs, stateOf, statusJson } from './leader-state.js';
 import { allElections } from './table-scan.js';
 
 export function registerList(program: Command, toAction: ToAction): void {
@@ -59,17 +59,15 @@ function tables(statuses: readonly LeaderStatus[], { dim }: Style): string[] {
 }
 
 function row(status: LeaderStatus): string[] {
-  const { election, term, holder, acquiredAt, vacatedAt, previous, reason } = status;
-  const from = holder === undefined ? vacatedAt : acquiredAt;
+  const { election, term, holder, acquiredAt, previous, reason } = status;
+  const from = stateOf(status) === 'led' ? acquiredAt : leaderlessSince(status);
   const left = leaseLeftMs(status);
-  // There has been no leader since the lease expired.
-  const forMs = left !== undefined && left <= 0 ? -left : from === undefined ? undefined : Date.now() - from;
   return [
     election,
     STATE_TEXT[stateOf(status)],
     String(term),
     plainText(holder ?? '-', MAX_COLUMN_CHARS),
-    forMs === undefined ? '-' : formatDuration(Math.max(0, forMs)),
+    from === undefined ? '-' : formatDuration(Math.max(0, Date.now() - from)),
     left === undefined ? '-' : left > 0 ? `about ${formatDuration(left)}` : 'none',
     previous === undefined ? '-' : plainText(`${previous}: ${reason ?? '?'}`, MAX_COLUMN_CHARS),
   ];

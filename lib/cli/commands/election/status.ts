@@ -13,7 +13,7 @@ import { EXIT } from '../../failure.js';
 import type { Style } from '../../output/style.js';
 import { inColumns, shortened } from '../../output/style.js';
 import { changeJson, changeRow, lastChanges } from './leader-changes.js';
-import { availabilityOf, leaseLeftMs, stateOf, statusJson } from './leader-state.js';
+import { availabilityOf, leaderlessSince, leaseLeftMs, stateOf, statusJson } from './leader-state.js';
 import { allElections } from './table-scan.js';
 
 const CHANGES_SHOWN = 4;
@@ -91,7 +91,7 @@ function describe(leader: LeaderStatus, style: Style): string[] {
   return [
     title,
     ...(held === undefined
-      ? fact('leader', `${style.yellow('no leader')} after term ${term}${ago(leader.vacatedAt)}`)
+      ? fact('leader', `${style.yellow('no leader')} after term ${term}${ago(leaderlessSince(leader))}`)
       : fact('leader', state === 'led' ? `${style.green(held)}, term ${term}` : expiredLine(held, leader, style))),
     ...(held === undefined ? fact('lease', availabilityOf(leader)) : fact('since', since(leader.acquiredAt))),
     ...fact('lease', leaseLine(leader, style)),

@@ -92,7 +92,10 @@ export abstract class ElectionMetrics extends Monitor<AlarmName> implements Metr
     return this.metric('Expirations', options);
   }
 
-  /** The longest time without a leader before an election, in ms. Use `Stats.SUM` for the total. */
+  /**
+   * The longest time without a leader before an election, in ms. After an expiry or a revocation, it counts from the
+   * last heartbeat. Use `Stats.SUM` for the total.
+   */
   metricTimeWithoutLeader(options?: MetricOptions): Metric {
     return this.metric('TimeWithoutLeader', options);
   }
