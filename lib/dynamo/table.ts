@@ -1,10 +1,8 @@
-/**
- * Creates the lease table for development and tests. In production the CDK constructs create it, with backups and
- * protection.
- */
+/** Creates and checks tables, for development and tests. In production the CDK constructs add backups and protection. */
 import {
   CreateTableCommand,
   DescribeTableCommand,
+  DescribeTimeToLiveCommand,
   type DynamoDBClient,
   type TableDescription,
   UpdateTimeToLiveCommand,
@@ -12,7 +10,7 @@ import {
 } from '@aws-sdk/client-dynamodb';
 import { show, TenureError } from '../base/errors.js';
 import { warnOnce } from '../base/warnings.js';
-import { TABLES, tableSchema } from '../names/tables.js';
+import { TABLES, type TableDefinition, tableSchema } from '../names/tables.js';
 import type { AnyDynamoDBClient } from './client.js';
 import { type Command, type Sender, sendCommand } from './send.js';
 import { isTableName } from './table-name.js';
@@ -21,15 +19,16 @@ const KEY = 'pk HASH S, sk RANGE S';
 
 /**
  * Creates an on-demand lease table with the string keys `pk` and `sk`, and resolves when it is active. Its TTL
- * deletes unused locks and barriers. If the table exists, only its key and stream are checked. For development and tests.
+ * deletes unused locks and barriers. An existing table is only checked, and a process warning says if it lacks that
+ * TTL. For development and tests.
  *
  * @param options.client determines the endpoint and Region
  * @param options.tableName the table's name
  * @param options.stream whether to enable the change stream, which `tenure watch`, `status`, `history` and the console
  * read. Default: true. Large test suites on DynamoDB Local run faster without it: writes slow down as streams grow, to
  * a third of their speed after 7,000 changes
- * @throws TenureError `BadOption` for an invalid option, or an existing table with a different key or stream type. SDK
- * errors pass through
+ * @throws TenureError `BadOption` for an invalid option, an existing table with a different key or stream type, or an
+ * eventually consistent global table. SDK errors pass through
  * @example
  * await createTable({ client: new DynamoDBClient({ endpoint: 'http://127.0.0.1:8000' }), tableName: 'tenure' });
  */
@@ -39,48 +38,109 @@ export async function createTable(options: {
   stream?: boolean | undefined;
 }): Promise<void> {
   const { client, tableName, stream } = checkOptions(options);
+  const warning = await ensureLeaseTable(client, tableName, stream);
+  if (warning !== undefined) warnOnce(warning, 'NoEffect');
+}
+
+/** Does the work of {@link createTable}. @returns what is wrong with the table's TTL, without which it still works */
+export async function ensureLeaseTable(
+  client: DynamoDBClient,
+  tableName: string,
+  stream: boolean,
+): Promise<string | undefined> {
+  const { ttlAttribute } = TABLES.elections;
+  const { table, isNew } = await ensureTable(client, tableName, stream ? TABLES.elections : {});
+  if (table.MultiRegionConsistency === 'STRONG') return undefined; // it cannot have a TTL
+  const title = `The TTL of table ${show(tableName)}`;
+  const remedy = `so unused locks and barriers will stay. Enable it on \`${ttlAttribute}\`.`;
+  if (isNew) {
+    const explain = ({ message }: Error) => `${title} could not be enabled (${message}), ${remedy}`;
+    return enableTtl(client, tableName, ttlAttribute).then(() => undefined, explain);
+  }
+  // It is not enabled here, because the table may hold the application's own items with that attribute.
+  return ttlAttributeOf(client, tableName).then(
+    (found) => {
+      if (found === undefined) return `${title} is off, ${remedy}`;
+      return found === ttlAttribute ? undefined : otherTtl(tableName, found, ttlAttribute);
+    },
+    ({ message }: Error) => `${title} could not be checked (${message}). It should be on \`${ttlAttribute}\`.`,
+  );
+}
+
+export const otherTtl = (tableName: string, found: string, expected: string): string =>
+  `The TTL of table ${show(tableName)} is on ${show(found)}, and could delete Tenure's items. Move it to \`${expected}\`.`;
+
+/**
+ * Creates a table unless it exists, and waits until it is active. The caller sees to its TTL.
+ * @throws TenureError `BadOption` if an existing table does not fit the definition, or is unsafe
+ */
+export async function ensureTable(
+  client: DynamoDBClient,
+  tableName: string,
+  definition: TableDefinition,
+): Promise<{ table: TableDescription; isNew: boolean }> {
+  const command = new CreateTableCommand({
+    TableName: tableName,
+    ...tableSchema(definition),
+    ...(definition.stream && { StreamSpecification: { StreamEnabled: true, StreamViewType: definition.stream } }),
+  });
   let isNew = true;
   try {
-    await sendTableCommand(
-      client,
-      new CreateTableCommand({
-        TableName: tableName,
-        ...tableSchema(TABLES.elections),
-        ...(stream && { StreamSpecification: { StreamEnabled: true, StreamViewType: 'NEW_AND_OLD_IMAGES' } }),
-      }),
-    );
+    await sendTableCommand(client, command);
   } catch (error) {
     if (!(error instanceof Error) || error.name !== 'ResourceInUseException') throw error;
     isNew = false;
   }
-  const Table = await activeTable(client, tableName);
-  if (isNew) await enableTtl(client, tableName, TABLES.elections.ttlAttribute);
-  const key = describeKey(Table);
-  if (key !== KEY) {
-    throw new TenureError(
-      'BadOption',
-      `Table ${show(tableName)} exists with a different key: expected pk (HASH, S) and sk (RANGE, S), found ${key}. ` +
-        'Choose another `tableName`; this one was left untouched.',
-    );
-  }
-  const { StreamEnabled, StreamViewType } = Table?.StreamSpecification ?? {};
-  if (stream && StreamEnabled && StreamViewType !== 'NEW_AND_OLD_IMAGES') {
-    throw new TenureError(
-      'BadOption',
-      `Table ${show(tableName)} exists with a stream of ${StreamViewType}, but leadership changes require ` +
-        'NEW_AND_OLD_IMAGES. If nothing reads that stream, re-enable it with new and old images; or pass ' +
-        '`stream: false` to do without change events. The table was left untouched.',
-    );
-  }
+  const table = (await activeTable(client, tableName)) ?? {};
+  const mismatch = mismatchOf(table, definition);
+  if (mismatch !== undefined) throw new TenureError('BadOption', `Table ${show(tableName)} ${mismatch}`);
+  return { table, isNew };
 }
 
-/** The table works without a TTL, so a role that may only create tables gets a warning. */
-async function enableTtl(client: Sender, TableName: string, AttributeName: string): Promise<void> {
+function mismatchOf(table: TableDescription, { index, stream }: TableDefinition): string | undefined {
+  const another = 'Choose another `tableName`; this one was left untouched.';
+  const { StreamEnabled, StreamViewType } = table.StreamSpecification ?? {};
+  if (index !== undefined && !table.GlobalSecondaryIndexes?.some(({ IndexName }) => IndexName === index.name))
+    return `exists without an index ${show(index.name)}, so it is not a table of tasks. ${another}`;
+  const key = wrongKeyOf(table);
+  if (key !== undefined)
+    return `exists with a different key: expected pk (HASH, S) and sk (RANGE, S), found ${key}. ${another}`;
+  if (isEventuallyConsistent(table)) {
+    return (
+      'is an eventually consistent global table. Each Region evaluates conditions on its own replica, which allows two ' +
+      `leaders. Use a table in one Region, or one with multi-Region strong consistency. ${another}`
+    );
+  }
+  if (stream === undefined || !StreamEnabled || StreamViewType === stream) return undefined;
+  return (
+    `exists with a stream of ${StreamViewType}, but leadership changes require ${stream}. If nothing reads that ` +
+    'stream, re-enable it with new and old images; or pass `stream: false` to do without change events. The table ' +
+    'was left untouched.'
+  );
+}
+
+/** The Regions of the table's other replicas. A global table may also list its own Region. */
+export function replicaRegionsOf({ Replicas = [], TableArn = '' }: TableDescription): string[] {
+  return Replicas.flatMap(({ RegionName = 'unknown' }) => (RegionName === TableArn.split(':')[3] ? [] : [RegionName]));
+}
+
+/** Whether it is an ordinary global table. One of the first version does not list its replicas. */
+export const isEventuallyConsistent = (table: TableDescription): boolean =>
+  table.MultiRegionConsistency !== 'STRONG' &&
+  (replicaRegionsOf(table).length > 0 || table.GlobalTableVersion === '2017.11.29');
+
+export async function enableTtl(client: Sender, TableName: string, AttributeName: string): Promise<void> {
   const command = new UpdateTimeToLiveCommand({ TableName, TimeToLiveSpecification: { Enabled: true, AttributeName } });
   await sendTableCommand(client, command).catch((error: Error) => {
-    const failure = `The TTL of table ${show(TableName)} could not be enabled (${error.message})`;
-    warnOnce(`${failure}, so unused locks and barriers will stay. Enable it on \`${AttributeName}\`.`, 'NoEffect');
+    if (!/TimeToLive is already enabled/.test(error.message)) throw error;
   });
+}
+
+/** The attribute of the table's TTL, or undefined if that is off. */
+export async function ttlAttributeOf(client: Sender, TableName: string): Promise<string | undefined> {
+  const { TimeToLiveDescription } = await sendTableCommand(client, new DescribeTimeToLiveCommand({ TableName }));
+  const { TimeToLiveStatus, AttributeName } = TimeToLiveDescription ?? {};
+  return TimeToLiveStatus === 'ENABLED' || TimeToLiveStatus === 'ENABLING' ? AttributeName : undefined;
 }
 
 /** Sends a command that creates, changes or describes a table. These are slower than requests for items. */
@@ -93,7 +153,7 @@ export async function describeTable(client: Sender, tableName: string): Promise<
 }
 
 /** Waits until the table is active, and describes it. */
-export async function activeTable(client: DynamoDBClient, tableName: string): Promise<TableDescription | undefined> {
+async function activeTable(client: DynamoDBClient, tableName: string): Promise<TableDescription | undefined> {
   const send = (command: DescribeTableCommand) => sendTableCommand(client, command);
   const waiter = {
     client: { config: client.config, send } as DynamoDBClient,
@@ -107,15 +167,14 @@ export async function activeTable(client: DynamoDBClient, tableName: string): Pr
 
 /** Describes the table's key if it is not that of a lease table; otherwise returns undefined. */
 export async function unexpectedKey(client: DynamoDBClient, tableName: string): Promise<string | undefined> {
-  const key = describeKey(await describeTable(client, tableName));
-  return key === KEY ? undefined : key;
+  return wrongKeyOf((await describeTable(client, tableName)) ?? {});
 }
 
-function describeKey(table: TableDescription | undefined): string {
-  const types = new Map(table?.AttributeDefinitions?.map((a) => [a.AttributeName, a.AttributeType]));
-  return (table?.KeySchema ?? [])
-    .map((k) => `${k.AttributeName} ${k.KeyType} ${types.get(k.AttributeName)}`)
-    .join(', ');
+/** The table's key in words, if it is not Tenure's. */
+export function wrongKeyOf({ AttributeDefinitions = [], KeySchema = [] }: TableDescription): string | undefined {
+  const types = new Map(AttributeDefinitions.map((a) => [a.AttributeName, a.AttributeType]));
+  const key = KeySchema.map((k) => `${k.AttributeName} ${k.KeyType} ${types.get(k.AttributeName)}`).join(', ');
+  return key === KEY ? undefined : key;
 }
 
 function checkOptions(options: { client: AnyDynamoDBClient; tableName: string; stream?: boolean | undefined }) {

@@ -1,20 +1,21 @@
 /** Creates the work table. It is separate from the lease table, so that a flood of tasks cannot delay heartbeats. */
-import { CreateTableCommand, type DynamoDBClient, UpdateTimeToLiveCommand } from '@aws-sdk/client-dynamodb';
-import { show, TenureError } from '../../base/errors.js';
+import type { DynamoDBClient } from '@aws-sdk/client-dynamodb';
+import { show } from '../../base/errors.js';
 import { badOption, checkKeys } from '../../base/option-checks.js';
+import { warnOnce } from '../../base/warnings.js';
 import type { AnyDynamoDBClient } from '../../dynamo/client.js';
-import { activeTable, sendTableCommand } from '../../dynamo/table.js';
+import { enableTtl, ensureTable, otherTtl, ttlAttributeOf } from '../../dynamo/table.js';
 import { isTableName } from '../../dynamo/table-name.js';
-import { TABLES, tableSchema } from '../../names/tables.js';
-import { OPEN_INDEX } from './dynamodb.js';
+import { TABLES } from '../../names/tables.js';
 
 /**
  * Creates a work table and its index for development and tests, and resolves when it is ready. An existing table is
- * left unchanged. docs/guides/tasks.md has the schema for production.
+ * checked, and its TTL is enabled if it is off. docs/guides/tasks.md has the schema for production.
  *
  * @param options.client determines the endpoint and Region
  * @param options.tableName the table's name, which must differ from the lease table's
- * @throws TenureError `BadOption` for an invalid option or an existing table without the index; errors from the SDK
+ * @throws TenureError `BadOption` for an invalid option, an existing table without the index, or an eventually
+ * consistent global table; errors from the SDK
  * @example
  * await createWorkTable({ client: new DynamoDBClient({ endpoint: 'http://127.0.0.1:8000' }), tableName: 'tenure-work' });
  */
@@ -25,31 +26,29 @@ export async function createWorkTable(options: { client: AnyDynamoDBClient; tabl
   if (typeof client?.send !== 'function') throw badOption('`client`', 'a DynamoDBClient', client);
   if (typeof tableName !== 'string' || !isTableName(tableName))
     throw badOption('`tableName`', 'the name of a table', tableName);
-  const isNew = await create(client, tableName);
-  const Table = await activeTable(client, tableName);
-  if (!Table?.GlobalSecondaryIndexes?.some(({ IndexName }) => IndexName === OPEN_INDEX)) {
-    throw new TenureError(
-      'BadOption',
-      `Table ${show(tableName)} exists without an index ${show(OPEN_INDEX)}, so it is not a table of tasks. ` +
-        'Choose another `tableName`; this one was left untouched.',
-    );
-  }
-  if (!isNew) return;
-  const TimeToLiveSpecification = { Enabled: true, AttributeName: TABLES.tasks.ttlAttribute };
-  await sendTableCommand(client, new UpdateTimeToLiveCommand({ TableName: tableName, TimeToLiveSpecification }));
+  const warning = await ensureWorkTable(client, tableName);
+  if (warning !== undefined) warnOnce(warning, 'NoEffect');
 }
 
-/** Returns false if the table already exists. */
-async function create(client: DynamoDBClient, tableName: string): Promise<boolean> {
-  const command = new CreateTableCommand({
-    TableName: tableName,
-    ...tableSchema(TABLES.tasks),
-  });
+/**
+ * Does the work of {@link createWorkTable}, and completes that of an earlier call that failed.
+ * @returns what may be wrong with the TTL of an existing table
+ */
+export async function ensureWorkTable(client: DynamoDBClient, tableName: string): Promise<string | undefined> {
+  const { ttlAttribute } = TABLES.tasks;
+  const { table, isNew } = await ensureTable(client, tableName, TABLES.tasks);
+  if (table.MultiRegionConsistency === 'STRONG') return undefined; // it cannot have a TTL
+  const found = isNew ? undefined : await ttlAttributeOf(client, tableName).catch((error: Error) => error);
+  if (typeof found === 'string') return found === ttlAttribute ? undefined : otherTtl(tableName, found, ttlAttribute);
   try {
-    await sendTableCommand(client, command);
-    return true;
+    await enableTtl(client, tableName, ttlAttribute);
+    return undefined;
   } catch (error) {
-    if (error instanceof Error && error.name === 'ResourceInUseException') return false;
-    throw error;
+    if (found === undefined) throw error;
+    // The table may be complete, and the role may only lack these two actions.
+    return (
+      `The TTL of table ${show(tableName)} could neither be checked nor enabled (${found.message}). Unless it is on ` +
+      `\`${ttlAttribute}\`, finished tasks will stay.`
+    );
   }
 }

@@ -1,7 +1,8 @@
 /** `tenure table create`: creates a table for development or a manual deployment. */
 import { UpdateTableCommand } from '@aws-sdk/client-dynamodb';
 import type { Command } from 'commander';
-import { createTable, describeTable, sendTableCommand } from '../../../dynamo/table.js';
+import { describeTable, ensureLeaseTable, ensureTable, sendTableCommand } from '../../../dynamo/table.js';
+import { TABLES } from '../../../names/tables.js';
 import type { CommandCall, ToAction } from '../../command.js';
 import type { Connection } from '../../connection.js';
 import { EXIT, usage } from '../../failure.js';
@@ -23,7 +24,7 @@ export function registerTable(program: Command, toAction: ToAction): void {
     .summary('create a table unless it exists')
     .description(
       'Creates the elections table (keys pk and sk, on-demand billing, with a stream) and waits until it is ' +
-        'active. An existing table is only checked. For production, use `tenure table print` or the CDK ' +
+        'active. An existing table is checked, and an eventually consistent global table is refused. For production, use `tenure table print` or the CDK ' +
         'constructs, which add backups and deletion protection (see docs/operating/deploy.md).',
     )
     .option('--stream', 'enable the stream of an existing table, for `tenure history`')
@@ -45,39 +46,38 @@ export function registerTable(program: Command, toAction: ToAction): void {
 }
 
 /** Tasks and elections never share a table. */
-async function createForTasks({ options, connection, print, json }: CommandCall<CreateOptions>): Promise<number> {
-  const { client, tableName, place } = connection;
-  const { createWorkTable } = await import('../../../workforce/tasks/work-table.js'); // loaded lazily
-  await createWorkTable({ client, tableName });
-  if (options.json) json({ tableName, stream: null });
-  else print(`Table ${tableName} ${place} is ready for tasks.`);
-  return EXIT.done;
+async function createForTasks(call: CommandCall<CreateOptions>): Promise<number> {
+  const { ensureWorkTable } = await import('../../../workforce/tasks/work-table.js'); // loaded lazily
+  return report(call, ' for tasks', await ensureWorkTable(call.connection.client, call.connection.tableName));
 }
 
 /** No stream: nothing reads it, and on a local engine every retained change slows later writes. */
-async function createForCells({ options, connection, print, json }: CommandCall<CreateOptions>): Promise<number> {
-  const { tableName } = connection;
-  await createTable({ client: connection.client, tableName, stream: false });
-  if (options.json) json({ tableName, stream: null });
-  else print(`Table ${tableName} ${connection.place} is ready for cells.`);
-  return EXIT.done;
+async function createForCells(call: CommandCall<CreateOptions>): Promise<number> {
+  await ensureTable(call.connection.client, call.connection.tableName, TABLES.cells);
+  return report(call, ' for cells');
 }
 
-async function create({ options, connection, print, json }: CommandCall<CreateOptions>): Promise<number> {
-  const { client, tableName, place } = connection;
-  await createTable({ client, tableName });
+async function create(call: CommandCall<CreateOptions>): Promise<number> {
+  const { options, connection } = call;
+  const { client, tableName } = connection;
+  const warning = await ensureLeaseTable(client, tableName, true);
   let stream = await streamOf(connection);
   if (stream === undefined && options.stream) {
     const StreamSpecification = { StreamEnabled: true, StreamViewType: 'NEW_AND_OLD_IMAGES' } as const;
     await sendTableCommand(client, new UpdateTableCommand({ TableName: tableName, StreamSpecification }));
-    await createTable({ client, tableName }); // waits until the table is active again
+    await ensureTable(client, tableName, TABLES.elections); // waits until the table is active again
     stream = await streamOf(connection);
   }
-  if (options.json) json({ tableName, stream: stream ?? null });
-  else
-    print(
-      `Table ${tableName} ${place} is ready; ${stream === undefined ? 'it has no stream' : `its stream: ${stream}`}.`,
-    );
+  return report(call, stream === undefined ? '; it has no stream' : `; its stream: ${stream}`, warning, stream);
+}
+
+/** A table with a warning works, but is not called ready. */
+function report(call: CommandCall<CreateOptions>, details: string, warning?: string, stream?: string): number {
+  const { tableName, place } = call.connection;
+  if (warning !== undefined) call.warn(warning);
+  if (call.options.json) call.json({ tableName, stream: stream ?? null, ...(warning !== undefined && { warning }) });
+  else if (warning === undefined) call.print(`Table ${tableName} ${place} is ready${details}.`);
+  else call.print(`Table ${tableName} ${place} exists, but its TTL needs attention${details.replace(/^ .*/, '')}.`);
   return EXIT.done;
 }
 
