@@ -14,6 +14,7 @@ export const ENTRIES = Object.values(exports).flatMap((entry) => entry.default?.
 /** Programs that are started by their path, so no import leads to them. */
 const PROGRAMS = [
   'bin/tenure.js',
+  'lib/cli/commands/doctor/failover-program.js',
   'lib/cli/process/deadline-enforcer.js',
   'lib/zookeeper/snapshot-program.js',
   'lib/etcd/etcd-snapshot-program.js',

@@ -88,7 +88,7 @@ function headIn(name: string, item: Item): Head {
  * @throws TenureError `BadOption` if the cell runs a different state machine
  */
 export function effectsOf(place: CellPlace, head: Head, machine: { readonly name: string }): CellEffects {
-  const { client, tableName, name } = place;
+  const { tableName, name } = place;
   if (head.machine !== machine.name) {
     throw new TenureError(
       'BadOption',
@@ -96,14 +96,16 @@ export function effectsOf(place: CellPlace, head: Head, machine: { readonly name
         'A cell keeps the protocol that it was created with: use that one, or another cell or file.',
     );
   }
-  const log = { title: titleOf(name), pk: `log#${name}#${head.incarnation}` };
   return {
-    log: new DynamoLogStore(client, tableName, log, head.ring),
+    log: logOf(place, head),
     snapshots: new DynamoSnapshots(place, head.ring, () => systemRandom.attempt()),
     clock: realClock,
     chance: systemRandom,
   };
 }
+
+export const logOf = ({ client, tableName, name }: CellPlace, { incarnation, ring }: Head): DynamoLogStore =>
+  new DynamoLogStore(client, tableName, { title: titleOf(name), pk: `log#${name}#${incarnation}` }, ring);
 
 /** A snapshot as it is stored: its parts as lines of JSON, compressed. */
 export interface Packed {

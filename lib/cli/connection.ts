@@ -27,8 +27,9 @@ export const COMMAND_POLICY: SendPolicy = { timeoutMs: 12_000, hedgeAfterMs: 4_0
 export class Connection implements TableLocation {
   readonly tableName: string;
   readonly tableKind: TableKind;
+  /** From the flag or the environment. Undefined for the Region's own. */
+  readonly endpoint: string | undefined;
   readonly #config: DynamoDBClientConfig;
-  readonly #endpoint: string | undefined;
   readonly #opened: { destroy(): void }[] = [];
   #client: DynamoDBClient | undefined;
 
@@ -39,16 +40,16 @@ export class Connection implements TableLocation {
     }
     this.tableName = tableNameOf(options, env);
     this.tableKind = tableKindOf(options);
-    this.#endpoint = endpoint ?? (env.AWS_ENDPOINT_URL_DYNAMODB || env.AWS_ENDPOINT_URL || undefined);
+    this.endpoint = endpoint ?? (env.AWS_ENDPOINT_URL_DYNAMODB || env.AWS_ENDPOINT_URL || undefined);
     this.#config = {
       ...(endpoint !== undefined && { endpoint }),
       ...(region !== undefined && { region }),
-      ...(this.#endpoint !== undefined && isLocal(this.#endpoint) && localDefaults(env, region)),
+      ...(this.endpoint !== undefined && isLocal(this.endpoint) && localDefaults(env, region)),
     };
   }
 
   get place(): string {
-    if (this.#endpoint !== undefined) return `at ${this.#endpoint}`;
+    if (this.endpoint !== undefined) return `at ${this.endpoint}`;
     const region = this.#config.region ?? process.env.AWS_REGION;
     return typeof region === 'string' && region !== '' ? `in ${region}` : 'in the Region of your AWS configuration';
   }
@@ -60,8 +61,8 @@ export class Connection implements TableLocation {
 
   /** Configuration for the Streams client. A local engine serves streams on the same endpoint. */
   get streamsConfig(): Pick<DynamoDBClientConfig, 'region' | 'endpoint' | 'credentials'> {
-    const local = this.#endpoint !== undefined && isLocal(this.#endpoint);
-    return local ? { ...this.#config, endpoint: this.#endpoint } : this.#config;
+    const local = this.endpoint !== undefined && isLocal(this.endpoint);
+    return local ? { ...this.#config, endpoint: this.endpoint } : this.#config;
   }
 
   /** A client for one-shot requests; closed with the connection. */

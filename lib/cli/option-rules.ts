@@ -133,6 +133,7 @@ const RULES: Readonly<Record<string, readonly Rule[]>> = {
     { ignored: ['--endpoint'], reason: 'on this command, which starts its own DynamoDB: use --port', refuse: true },
     { ignored: ['--profile'], reason: 'on this command, which never contacts AWS' },
   ],
+  doctor: [needs('--pool', '--tasks-table')],
   'table create': [
     {
       ignored: ['--stream'],

@@ -12,6 +12,7 @@ import { registerServe } from './commands/cell/serve.js';
 import { registerBrake } from './commands/cluster/brake.js';
 import { registerMember } from './commands/cluster/member.js';
 import { registerMembers } from './commands/cluster/members.js';
+import { registerDoctor } from './commands/doctor/doctor.js';
 import { registerChallenge, registerResign } from './commands/election/challenge.js';
 import { registerHistory } from './commands/election/history.js';
 import { registerList } from './commands/election/list.js';
@@ -52,7 +53,7 @@ const COMMANDS: Readonly<Record<string, readonly RegisterCommand[]>> = {
   'Cluster Commands:': [registerMembers, registerMember, registerBrake],
   'Worker Pool Commands:': [registerSubmit, registerWork, registerPools, registerTasks],
   'Cell Commands:': [registerServe, registerCell],
-  'Operations Commands:': [registerTable, registerAgent, registerConsole],
+  'Operations Commands:': [registerDoctor, registerTable, registerAgent, registerConsole],
   'Local Commands:': [registerDev, registerSimulate, registerCompletion],
 };
 

@@ -137,6 +137,20 @@ export class DynamoLogStore implements LogStore {
     return { slots, lapped: false, isEnd: LastEvaluatedKey === undefined && !isRingsEnd };
   }
 
+  /**
+   * The first slot above `slot`, also beyond a gap, which other reads take for the end of the log. It searches a
+   * megabyte, and as much again if the ring wraps.
+   */
+  async firstAfter(slot: number): Promise<number | undefined> {
+    for (const from of [slot + 1, 1]) {
+      const command = new QueryCommand({ ...this.#query(from, this.ring), ConsistentRead: true });
+      const { Items = [], LastEvaluatedKey } = await this.#send(() => sendCommand(this.client, command));
+      const later = Items.map((item) => Number(item.slot?.N)).find((found) => found > slot);
+      if (later !== undefined || LastEvaluatedKey !== undefined) return later;
+    }
+    return undefined;
+  }
+
   async #findLarge(from: number, to: number, bytes: number): Promise<LargeSlots> {
     const last = Math.min(to, from + this.ring - 1 - positionOf(this.ring, from));
     const query = this.#query(from, last);

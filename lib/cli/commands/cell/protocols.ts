@@ -1,9 +1,9 @@
 /** The protocols that the CLI offers. A new protocol adds its line here and in `lib/names/protocols.ts`. */
 import { Option } from 'commander';
 import { isTenureError, show, TenureError } from '../../../base/errors.js';
+import type { Sender } from '../../../dynamo/send.js';
 import { DEFAULT_PROTOCOL, type ProtocolName } from '../../../names/protocols.js';
 import type { CommandCall } from '../../command.js';
-import type { Connection } from '../../connection.js';
 import { etcdCli } from './etcd.js';
 import type { ProtocolCli } from './protocol-cli.js';
 import { registryCli } from './registry.js';
@@ -29,7 +29,7 @@ export const protocolOption = (): Option =>
  * @throws TenureError `NewerFormat` for a protocol that this release lacks
  */
 export async function storedProtocol(
-  { client, tableName }: Connection,
+  { client, tableName }: { readonly client: Sender; readonly tableName: string },
   name: string,
 ): Promise<ProtocolName | undefined> {
   const { findHead } = await import('../../../cell/dynamodb.js');

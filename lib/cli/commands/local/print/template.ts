@@ -41,7 +41,7 @@ interface RoleGroup {
 
 const NAME = '1 to 64 letters, digits, ".", "_" or "-"';
 
-const ROLE_GROUPS: readonly RoleGroup[] = [
+export const ROLE_GROUPS: readonly RoleGroup[] = [
   { subject: 'election', table: 'elections', roles: ELECTION_ROLES, expected: NAME, isValid: isElectionName },
   {
     ...{ subject: 'cluster', table: 'elections', roles: CLUSTER_ROLES },

@@ -1,0 +1,146 @@
+/**
+ * The caller's permissions. IAM decides by the partition key, so each request names a real partition, but an item that
+ * does not exist. Writes also have a condition that cannot hold: DynamoDB evaluates it only for an allowed request.
+ */
+import {
+  BatchGetItemCommand,
+  DeleteItemCommand,
+  ExecuteStatementCommand,
+  GetItemCommand,
+  PutItemCommand,
+  QueryCommand,
+  TransactWriteItemsCommand,
+  UpdateItemCommand,
+} from '@aws-sdk/client-dynamodb';
+import { isConditionFailure } from '../../../dynamo/failure.js';
+import { type Item, toItem } from '../../../dynamo/item.js';
+import { type Command, sendCommand } from '../../../dynamo/send.js';
+import { plainTableName } from '../../../dynamo/table-name.js';
+import { TABLES, type TableKind } from '../../../names/tables.js';
+import {
+  type Check,
+  countOf,
+  failed,
+  isDenied,
+  lacksTransactions,
+  passed,
+  type Result,
+  unchecked,
+  warning,
+} from './findings.js';
+import type { Scratch } from './scratch.js';
+import type { Subject } from './subject.js';
+
+const ConditionExpression = 'attribute_exists(pk) AND attribute_not_exists(sk)';
+
+interface Target {
+  readonly TableName: string;
+  readonly IndexName: string | undefined;
+  readonly Key: Item;
+  readonly expiry: Item;
+}
+
+const expiryUpdate = ({ expiry }: Target) => ({
+  UpdateExpression: `SET ${Object.keys(expiry)[0]} = :expiry`,
+  ExpressionAttributeValues: { ':expiry': Object.values(expiry)[0]! },
+});
+
+/** A request for each action of `lib/names/access.ts`. */
+const REQUESTS: Readonly<Record<string, (target: Target) => Command<unknown>>> = {
+  GetItem: ({ TableName, Key }) => new GetItemCommand({ TableName, Key }),
+  BatchGetItem: ({ TableName, Key }) => new BatchGetItemCommand({ RequestItems: { [TableName]: { Keys: [Key] } } }),
+  Query: ({ TableName, IndexName, Key }) =>
+    new QueryCommand({
+      TableName,
+      IndexName,
+      KeyConditionExpression: '#pk = :pk AND #sk = :sk',
+      ExpressionAttributeNames:
+        IndexName === undefined
+          ? { '#pk': 'pk', '#sk': 'sk' }
+          : { '#pk': TABLES.tasks.index.partitionKey, '#sk': TABLES.tasks.index.sortKey },
+      ExpressionAttributeValues: { ':pk': Key.pk!, ':sk': Key.sk! },
+    }),
+  UpdateItem: (target) =>
+    new UpdateItemCommand({
+      TableName: target.TableName,
+      Key: target.Key,
+      ConditionExpression,
+      ...expiryUpdate(target),
+    }),
+  PutItem: ({ TableName, Key, expiry }) =>
+    new PutItemCommand({ TableName, Item: { ...Key, ...expiry }, ConditionExpression }),
+  DeleteItem: ({ TableName, Key }) => new DeleteItemCommand({ TableName, Key, ConditionExpression }),
+  ConditionCheckItem: ({ TableName, Key }) =>
+    new TransactWriteItemsCommand({ TransactItems: [{ ConditionCheck: { TableName, Key, ConditionExpression } }] }),
+  // An insert takes no condition, so this one writes an item.
+  PartiQLInsert: ({ TableName, Key, expiry }) => {
+    const item = { ...Key, ...expiry };
+    const attributes = Object.keys(item).map((name) => `'${name}': ?`);
+    const Statement = `INSERT INTO "${plainTableName(TableName)}" VALUE {${attributes.join(', ')}}`;
+    return new ExecuteStatementCommand({ Statement, Parameters: Object.values(item) });
+  },
+};
+const CREATING = ['UpdateItem', 'PutItem', 'PartiQLInsert'];
+
+export function roleChecks(scratch: Scratch, kind: TableKind, subject: Subject): Check[] {
+  const checks: Record<string, Check['run']> = {
+    allowed: () => allowed(scratch, subject),
+    ...(kind === 'elections' && { 'record-protected': () => recordProtected(scratch) }),
+  };
+  return Object.entries(checks).map(([id, run]) => ({ id: `role.${id}`, table: scratch.tableName, run }));
+}
+
+async function allowed(scratch: Scratch, subject: Subject): Promise<Result | undefined> {
+  const { roles, name, tables } = subject;
+  if (name === undefined)
+    return unchecked('no role was named', 'Pass --election, --cluster, --pool or --cell with your own name.');
+  const denied: string[] = [];
+  const tried = new Set<string>();
+  for (const { index, actions, keys } of scratch.access) {
+    for (const action of actions.map((one) => one.replace('dynamodb:', ''))) {
+      for (const pattern of keys) {
+        const request = `${action} on ${pattern}${index === undefined ? '' : ` in the index ${index}`}`;
+        if (!tried.has(request) && !(await isAllowed(scratch, action, pattern, index))) denied.push(request);
+        tried.add(request);
+      }
+    }
+  }
+  if (tried.size === 0) return undefined;
+  const role = `the role ${roles.join(' and ')}`;
+  if (denied.length === 0) return passed(`${role} needs ${countOf(tried.size, 'kind')} of request, and none is denied`);
+  const { kind } = tables.at(-1)!;
+  const flags = [...(kind === 'elections' ? [] : [`--${kind}`]), ...roles.map((one) => `--grant ${one}=${name}`)];
+  return failed(
+    `${role} needs, but is denied: ${denied.join(', ')}`,
+    `Attach the policy of \`tenure table print ${flags.join(' ')}\`. If it is attached, look for a deny in ` +
+      "the table's, the VPC endpoint's or the organization's policies.",
+  );
+}
+
+/** A deleted or replaced record would restart at term 1. */
+async function recordProtected(scratch: Scratch): Promise<Result> {
+  const own = scratch.access.flatMap(({ keys }) => keys).filter((key) => key.startsWith('election#'));
+  const open = new Set<string>();
+  for (const pattern of new Set(own.length > 0 ? own : ['election#*']))
+    for (const action of ['DeleteItem', 'PutItem']) if (await isAllowed(scratch, action, pattern)) open.add(action);
+  if (open.size === 0) return passed("the role can neither delete nor replace an election's record");
+  return warning(
+    `the role may use ${[...open].join(' and ')} on an election's record`,
+    'A deleted record restarts at term 1, which defeats fencing. Give the table the resource policy of `tenure table print`.',
+  );
+}
+
+async function isAllowed(scratch: Scratch, action: string, pattern: string, IndexName?: string): Promise<boolean> {
+  const Key = scratch.keyIn(scratch.partitionLike(pattern), action);
+  const command = REQUESTS[action]!({ TableName: scratch.tableName, IndexName, Key, expiry: toItem(scratch.expiry) });
+  try {
+    await sendCommand(scratch.client, command);
+  } catch (error) {
+    if (isDenied(error)) return false;
+    if (isConditionFailure(error) || (error as Error).name === 'TransactionCanceledException') return true;
+    if (action === 'ConditionCheckItem' && lacksTransactions(error as Error)) return true; // so it is not needed
+    if ((error as Error).name !== 'DuplicateItemException') throw error; // of an insert that was repeated
+  }
+  if (CREATING.includes(action)) scratch.track(Key);
+  return true;
+}
