@@ -121,16 +121,13 @@ export function tables(results: Results): string {
   if (results.registryReads !== undefined) parts.push(readsTable(results.registryReads));
   if (results.registryLifetimes !== undefined) parts.push(lifetimesTable(results.registryLifetimes));
   const sections = parts.map(([title, ...lines]) => [`### ${title}`, ...lines].join('\n\n'));
-  return [describeRun(results), ...sections].join('\n\n');
+  return [describeMachines(results), ...sections].join('\n\n');
 }
 
-/** Names each run that the results come from, oldest first. */
-function describeRun(results: Results): string {
+/** Each table comes from one run. This names their machines. */
+function describeMachines(results: Results): string {
   const settings: Setting[] = Object.values(results).flatMap((part) => part.setting ?? []);
-  const runs = settings
-    .sort((a, b) => a.date.localeCompare(b.date))
-    .map(({ command, date, machine, node }) => `\`${command}\` on ${date.slice(0, 10)}: ${machine}, Node ${node}.`);
-  return [...new Set(runs)].map((run, n) => `${n === 0 ? 'One run of' : 'Some tables are from'} ${run}`).join('\n');
+  return `Measured on ${[...new Set(settings.map(({ machine, node }) => `${machine}, Node ${node}`))].join('; and on ')}.`;
 }
 
 function plannedTable({ rows, missing }: NonNullable<Results['planned']>): string[] {

@@ -211,10 +211,9 @@ async function apiServer({ cells, amounts: { windowMs } }: Bench, bin: string): 
     await onEtcd(readyMs); // the first start reads the program from disk
     const ready = { etcd: await onEtcd(readyMs), tenure: await cells.direct(3, readyMs) };
     return await cells.counted(3, async ({ urls }, proxy) => {
-      const without = await requestsPerSecond(proxy, windowMs / 3);
       return withApiServer(bin, folder, urls, async () => {
         await sleep(windowMs / 3);
-        const idleRequests = { without, with: await requestsPerSecond(proxy, windowMs) };
+        const idleRequests = await requestsPerSecond(proxy, windowMs);
         return { readyMs: ready, idleRequests };
       });
     });

@@ -22,70 +22,55 @@ export interface BesideEtcd {
   readonly idle: { readonly leases: number; readonly watches: number; readonly corePercent: Pair<number> };
   readonly beyondTtlMs: Pair<readonly number[]>;
   readonly outlivesLargePuts: Pair<boolean>;
-  readonly kubernetes:
-    | { readonly readyMs: Pair<number>; readonly idleRequests: { readonly without: number; readonly with: number } }
-    | undefined;
+  readonly kubernetes: { readonly readyMs: Pair<number>; readonly idleRequests: number } | undefined;
 }
 
 export function etcdTable(found: BesideEtcd): string[] {
   const { waitingReads, leases, idle, beyondTtlMs, kubernetes } = found;
   const tenths = (value: number) => value.toFixed(1);
-  const ratio = (what: string, { etcd, tenure }: Pair<number>, target: string) => [
+  const ratio = (what: string, { etcd, tenure }: Pair<number>) => [
     what,
     ms(etcd),
     ms(tenure),
     (tenure / etcd).toFixed(2),
-    target,
   ];
-  const both = <T>(what: string, { etcd, tenure }: Pair<T>, show: (value: T) => string, target: string) => [
+  const both = <T>(what: string, { etcd, tenure }: Pair<T>, show: (value: T) => string) => [
     what,
     show(etcd),
     show(tenure),
     '',
-    target,
   ];
-  const ours = (what: string, value: string, target: string) => [what, '', value, '', target];
+  const ours = (what: string, value: string) => [what, '', value, ''];
   const rows = [
-    ratio('Puts/s, 100 outstanding', found.putsPerSecond, 'ratio at least 1'),
-    ratio('the same, each with a new random value', found.distinctPutsPerSecond, ''),
-    ratio('CPU per Put, 50 outstanding, µs', found.putUs, 'ratio at most 3'),
-    ratio('CPU per Range, 50 outstanding, µs', found.rangeUs, 'ratio at most 2'),
-    ratio('CPU per Range of 500 keys, µs', found.listUs, ''),
-    ours(`table queries for ${whole(waitingReads.reads)} waiting linearizable reads`, `${waitingReads.queries}`, '2'),
-    both(`leases lost, of ${whole(leases.count)} with a TTL of 10 s`, leases.lost, whole, '0'),
-    ours('write units/s for those leases', tenths(leases.unitsPerSecond), 'at most 40'),
+    ratio('Puts/s, 100 outstanding', found.putsPerSecond),
+    ratio('the same, each with a new random value', found.distinctPutsPerSecond),
+    ratio('CPU per Put, 50 outstanding, µs', found.putUs),
+    ratio('CPU per Range, 50 outstanding, µs', found.rangeUs),
+    ratio('CPU per Range of 500 keys, µs', found.listUs),
+    ours(`table queries for ${whole(waitingReads.reads)} waiting linearizable reads`, `${waitingReads.queries}`),
+    both(`leases lost, of ${whole(leases.count)} with a TTL of 10 s`, leases.lost, whole),
+    ours('write units/s for those leases', tenths(leases.unitsPerSecond)),
     both(
       `% of a core for ${whole(idle.leases)} idle leases and ${whole(idle.watches)} idle watches`,
       idle.corePercent,
       tenths,
-      'under 2',
     ),
-    ratio(
-      'a crashed leader is replaced, ms beyond its TTL, p50',
-      { etcd: spread(beyondTtlMs.etcd)!.p50, tenure: spread(beyondTtlMs.tenure)!.p50 },
-      'ratio under 1',
-    ),
-    both(`the same, max of ${beyondTtlMs.tenure.length}`, beyondTtlMs, (times) => ms(Math.max(...times)), ''),
-    both(
-      'a 2 s lease outlives ten Puts of 1.4 MiB',
-      found.outlivesLargePuts,
-      (isAlive) => (isAlive ? 'yes' : 'no'),
-      'yes',
-    ),
+    ratio('a crashed leader is replaced, ms beyond its TTL, p50', {
+      etcd: spread(beyondTtlMs.etcd)!.p50,
+      tenure: spread(beyondTtlMs.tenure)!.p50,
+    }),
+    both(`the same, max of ${beyondTtlMs.tenure.length}`, beyondTtlMs, (times) => ms(Math.max(...times))),
+    both('a 2 s lease outlives ten Puts of 1.4 MiB', found.outlivesLargePuts, (isAlive) => (isAlive ? 'yes' : 'no')),
   ];
   if (kubernetes !== undefined) {
     const { readyMs, idleRequests } = kubernetes;
     rows.push(
-      ratio('kube-apiserver is ready, ms', readyMs, 'ratio at most 2'),
-      ours(
-        'table requests/s that it adds when idle',
-        `${tenths(idleRequests.with - idleRequests.without)}, to ${tenths(idleRequests.without)}`,
-        'at most 3',
-      ),
+      ratio('kube-apiserver is ready, ms', readyMs),
+      ours('table requests/s while it is idle, those of the gateways included', tenths(idleRequests)),
     );
   }
   return [
     'Gateways and etcd, with etcd’s Go client',
-    table(['', 'etcd 3.7.4, one member', 'Tenure on a table', 'ratio', 'target'], rows),
+    table(['', 'etcd 3.7.4, one member', 'Tenure on a table', 'ratio'], rows),
   ];
 }

@@ -45,12 +45,12 @@ export interface RegistryLifetimes {
 }
 
 export function readsTable({ lookups, starts, wakeUps }: RegistryReads): string[] {
-  const row = <T>(what: string, pair: Pair<T>, of: (one: T) => number, target = '') => {
+  const row = <T>(what: string, pair: Pair<T>, of: (one: T) => number) => {
     const [real, tenure] = [of(pair.real), of(pair.tenure)];
-    return [what, ms(real), ms(tenure), (tenure / real).toFixed(2), target];
+    return [what, ms(real), ms(tenure), (tenure / real).toFixed(2)];
   };
   const lookupRows = (what: string, pair: Pair<Lookups>) => [
-    row(what, pair, (one) => one.perSecond, 'ratio at least 1'),
+    row(what, pair, (one) => one.perSecond),
     row('CPU for each, µs', pair, (one) => one.cpuUs),
   ];
   const rows = [
@@ -63,7 +63,6 @@ export function readsTable({ lookups, starts, wakeUps }: RegistryReads): string[
             `Eureka: CPU for ${starts.count} starts among ${whole(starts.among)} instances, ms`,
             starts.cpuMs,
             (one) => one,
-            'ratio at most 1',
           ),
         ]
       : []),
@@ -73,12 +72,12 @@ export function readsTable({ lookups, starts, wakeUps }: RegistryReads): string[
         times,
         (one) => one.p50,
       ),
-      row('the same, p99', times, (one) => one.p99, 'at most 300'),
+      row('the same, p99', times, (one) => one.p99),
     ]),
   ];
   return [
     'Gateways, Consul and Eureka: reads',
-    table(['', 'Consul 1.7.3 or Eureka 2.0.6', 'Tenure on a table', 'ratio', 'target'], rows),
+    table(['', 'Consul 1.7.3 or Eureka 2.0.6', 'Tenure on a table', 'ratio'], rows),
   ];
 }
 
@@ -86,13 +85,10 @@ export function lifetimesTable({ limitMs, few, many, atRest }: RegistryLifetimes
   const longest = ({ listedMs, stillListed }: Deaths) =>
     stillListed > 0 ? `${stillListed} still listed after ${limitMs / 1_000}` : ms(Math.max(...listedMs) / 1_000);
   const rows = [
-    ['a dead instance stays listed, s', longest(few.real), longest(few.tenure), 'at most 93'],
-    ['20 of 39 instances die, and stay listed, s', longest(many.real), longest(many.tenure), 'at most 250'],
-    [`table puts/s for ${whole(atRest.count)} instances at rest`, '', atRest.putsPerSecond.toFixed(1), 'at most 10'],
-    ['write units/s for those instances', '', atRest.unitsPerSecond.toFixed(1), ''],
+    ['a dead instance stays listed, s', longest(few.real), longest(few.tenure)],
+    ['20 of 39 instances die, and stay listed, s', longest(many.real), longest(many.tenure)],
+    [`table puts/s for ${whole(atRest.count)} instances at rest`, '', atRest.putsPerSecond.toFixed(1)],
+    ['write units/s for those instances', '', atRest.unitsPerSecond.toFixed(1)],
   ];
-  return [
-    'Gateways and Eureka: dead and idle instances',
-    table(['', 'Eureka 2.0.6', 'Tenure on a table', 'target'], rows),
-  ];
+  return ['Gateways and Eureka: dead and idle instances', table(['', 'Eureka 2.0.6', 'Tenure on a table'], rows)];
 }
