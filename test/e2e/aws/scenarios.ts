@@ -9,6 +9,7 @@ import { saveLogs } from './logs.js';
 import { cell, deployCell } from './scenarios/cell.js';
 import { chain } from './scenarios/chain.js';
 import { cluster, deployCluster } from './scenarios/cluster.js';
+import { contract } from './scenarios/contract.js';
 import { crash, tickRecovers } from './scenarios/crash.js';
 import { crashRelease } from './scenarios/crash-release.js';
 import { firstByCall, firstByTick, strangersAreRefused } from './scenarios/first-leader.js';
@@ -36,6 +37,7 @@ export const SCENARIOS = [
   'a cluster',
   'a cell',
   'printed tables, without the CDK',
+  'the contract tests on an account',
 ] as const;
 
 type Run = (title: string, number: number, run: () => Promise<void>) => Promise<void>;
@@ -68,6 +70,7 @@ export async function runScenarios(world: Environment, only: ReadonlySet<number>
     if (members) await run('a cluster: members, events, tasks', 11, () => cluster(world, members));
     if (zookeeper) await run('a cell: a stock ZooKeeper client', 12, () => cell(world, zookeeper));
     await run('printed tables, without the CDK', 13, () => printed(world));
+    await run('the contract tests on an account', 14, () => contract(world));
   };
   await Promise.all([
     steady && watchSteady(world, steady, run),

@@ -9,8 +9,10 @@ import {
 } from '@aws-sdk/client-cloudformation';
 import { DeleteTableCommand, ListTablesCommand, UpdateTableCommand } from '@aws-sdk/client-dynamodb';
 import { packageRoot } from '../../../../lib/base/package-root.js';
+import type { Report } from '../../../../lib/cli/commands/doctor/report.js';
 import { Cluster } from '../../../../lib/cluster/index.js';
 import { Election } from '../../../../lib/index.js';
+import { Subprocess } from '../../../../lib/local/process/subprocess.js';
 import { Workforce } from '../../../../lib/workforce/index.js';
 import { withoutAws } from '../../../support/python.js';
 import type { Cloud } from '../cloud.js';
@@ -60,6 +62,21 @@ export async function printed(world: Environment): Promise<void> {
     const { value } = await submitting.result(key, { signal: AbortSignal.timeout(120_000) });
     report.equal("a worker runs a submitter's task", value, 42);
   }
+
+  const doctor = async (user: Cloud, ...flags: string[]) => {
+    const args = ['--import', 'tsx', PROGRAM, 'doctor', '--json', '--table', ELECTIONS, '--lease', '15m', ...flags];
+    const child = new Subprocess(process.execPath, args, { cwd: packageRoot(), env: user.env() });
+    await child.closed;
+    const { checks } = JSON.parse(child.out) as Report;
+    return checks.filter(({ status }) => status === 'failed').map(({ id }) => id);
+  };
+  const userWith = (policy: string) => cloud.userWith(`doctor-${policy}`, outputs[`${policy}Arn`]!);
+  const failures = [
+    await doctor(cloud, '--pool', 'shop/sums'),
+    await doctor(await userWith('CandidatePolicyForBilling'), '--election', 'billing'),
+    await doctor(await userWith('ObserverPolicyForBilling'), '--election', 'billing'),
+  ];
+  report.equal('`tenure doctor` fails only for the role that is no candidate', failures, [[], [], ['role.allowed']]);
 
   for (const name of [TASKS, ELECTIONS]) await remove(world, name);
 }
