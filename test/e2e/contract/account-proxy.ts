@@ -17,7 +17,7 @@ import { sleep } from '../../support/until.js';
 
 /** Operations that name tables only where {@link withPrefix} looks. */
 const OPERATIONS =
-  /^((Get|Put|Update|Delete|BatchGet|BatchWrite)Item|Query|Scan|TransactWriteItems|(Batch)?ExecuteStatement|(Create|Describe|Update|Delete)Table|(Describe|Update)TimeToLive)$/;
+  /^((Get|Put|Update|Delete|BatchGet|BatchWrite)Item|Query|Scan|Transact(Get|Write)Items|(Batch)?ExecuteStatement|(Create|Describe|Update|Delete)Table|(Describe|Update)TimeToLive)$/;
 const POLL_MS = 1_000;
 const MAX_TABLE_WAIT_MS = 300_000;
 /** Local engines update an index at once, and the tests rely on that. DynamoDB usually takes a fraction of this. */
@@ -91,7 +91,7 @@ function withPrefix(request: object, prefix: string): { TableName?: string; Inde
       return [name, Object.fromEntries(Object.entries(value).map(([table, batch]) => [prefix + table, batch]))];
     if (name === 'TransactItems' || name === 'Statements')
       return [name, value.map((part: object) => withPrefix(part, prefix))];
-    if (['ConditionCheck', 'Put', 'Update', 'Delete'].includes(name)) return [name, withPrefix(value, prefix)];
+    if (['ConditionCheck', 'Get', 'Put', 'Update', 'Delete'].includes(name)) return [name, withPrefix(value, prefix)];
     if (name !== 'Statement') return [name, value];
     if (!value.startsWith('INSERT INTO "')) throw new Error(`Expected an INSERT, but got: ${value}`);
     return [name, value.replace('"', `"${prefix}`)];

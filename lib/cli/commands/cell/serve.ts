@@ -7,6 +7,7 @@ import type { Gateway, GatewayOptions } from '../../../gateway/gateway.js';
 import { ALL_CELL_METRICS } from '../../../names/cell-metrics.js';
 import { WRITE_BUDGET_RANGE } from '../../../names/limits.js';
 import { PROTOCOLS, type ProtocolName } from '../../../names/protocols.js';
+import { TABLES } from '../../../names/tables.js';
 import { metricLine } from '../../../serverless/metric-line.js';
 import type { CommandCall, ToAction } from '../../command.js';
 import { EXIT, Failure, usage } from '../../failure.js';
@@ -218,10 +219,10 @@ async function storeOf({ options: { cell, file }, connection, note }: CommandCal
   }
   if (file === undefined) return { options: {}, words: 'the data is in memory', close };
   const { startDatabase } = await import('../../../local/engine/database.js');
-  const { createTable } = await import('../../../dynamo/table.js');
+  const { ensureTable } = await import('../../../dynamo/table.js');
   const { client, stop } = await startDatabase({ file, note }).catch((error: Error) => {
     throw new Failure(error.message.replace(/\s+/g, ' '));
   });
-  await createTable({ client, tableName: 'cells', stream: false });
+  await ensureTable(client, 'cells', TABLES.cells);
   return { options: { table: { tableName: 'cells', client } }, words: `the data is in ${file}`, close: stop };
 }

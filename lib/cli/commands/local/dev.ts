@@ -2,11 +2,12 @@
 import { type Command, Option } from 'commander';
 import { show } from '../../../base/errors.js';
 import { anySet } from '../../../base/latch.js';
-import { createTable } from '../../../dynamo/table.js';
+import { createTable, ensureTable } from '../../../dynamo/table.js';
 import type { StartableName } from '../../../local/engine/engine.js';
 import { watchNpmParent } from '../../../local/process/npm-parent.js';
 import { ENVIRONMENT } from '../../../names/environment.js';
 import type { TableKind } from '../../../names/tables.js';
+import { TABLES } from '../../../names/tables.js';
 import type { CommandCall, ToAction } from '../../command.js';
 import { EXIT, Failure, usage } from '../../failure.js';
 import { parsePort } from '../../option-values.js';
@@ -81,7 +82,7 @@ async function dev(call: CommandCall<DevFlags>): Promise<number> {
     const { client, endpoint, title, pid } = database;
     await createTable({ client, tableName: tables.elections });
     await createWorkTable({ client, tableName: tables.tasks });
-    await createTable({ client, tableName: tables.cells, stream: false });
+    await ensureTable(client, tables.cells, TABLES.cells);
 
     const env = environment(endpoint, region, tables);
     if (options.json) json({ endpoint, engine: database.engine, pid, file: file ?? null, tables, env, unset: UNSET });
