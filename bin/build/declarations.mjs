@@ -15,10 +15,7 @@ export function writeDeclarations(compiled, dist) {
     const text = readFileSync(join(compiled, declarationOf(path)), 'utf8');
     const file = join(dist, 'cjs', declarationOf(path));
     mkdirSync(dirname(file), { recursive: true });
-    writeFileSync(
-      file,
-      text.replace(/^(?: {4})+/gm, (indent) => '\t'.repeat(indent.length / 4)),
-    );
+    writeFileSync(file, text);
     const code = text.replace(/^\s*\/?\*.*$/gm, ''); // examples in comments have imports too
     for (const [, next] of code.matchAll(/\b(?:from|import)\s*\(?["'](\.[^"']+\.js)["']/g)) {
       reached.add(posix.join(posix.dirname(path), next));

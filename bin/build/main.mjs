@@ -1,27 +1,26 @@
 /** `npm run build`: writes the package's `dist`. Prints nothing on standard output, which belongs to `npm pack`. */
 import { execFileSync } from 'node:child_process';
-import { chmodSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { chmodSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { writeCharts } from './charts.mjs';
 import { writeDeclarations } from './declarations.mjs';
-import { writeCommonJs, writeEsModules } from './modules.mjs';
+import { completeEsModules, writeCommonJs } from './modules.mjs';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 const dist = join(ROOT, 'dist');
-const compiled = mkdtempSync(join(tmpdir(), 'tenure-build-'));
+const declarations = mkdtempSync(join(tmpdir(), 'tenure-build-'));
 try {
-  const tsc = join(ROOT, 'node_modules/typescript/bin/tsc');
-  const stdio = ['ignore', process.stderr, process.stderr];
-  execFileSync(process.execPath, [tsc, '-p', 'tsconfig.build.json', '--outDir', compiled], { cwd: ROOT, stdio });
   rmSync(dist, { recursive: true, force: true });
-  await writeEsModules(compiled, dist);
+  const tsc = join(ROOT, 'node_modules/typescript/bin/tsc');
+  const args = [tsc, '-p', 'tsconfig.build.json', '--outDir', dist, '--declarationDir', declarations];
+  execFileSync(process.execPath, args, { cwd: ROOT, stdio: ['ignore', process.stderr, process.stderr] });
   chmodSync(join(dist, 'bin/tenure.js'), 0o755);
-  await writeCommonJs(compiled, dist);
-  writeFileSync(join(dist, 'cjs/package.json'), '{ "type": "commonjs" }\n');
-  writeDeclarations(compiled, dist);
+  await completeEsModules(dist);
+  await writeCommonJs(dist);
+  writeDeclarations(declarations, dist);
   await writeCharts(dist);
 } finally {
-  rmSync(compiled, { recursive: true, force: true });
+  rmSync(declarations, { recursive: true, force: true });
 }

@@ -21,14 +21,13 @@ export const readJson = (...path: string[]) => JSON.parse(readFileSync(join(...p
 
 /** The sources: the entries of package.json, resolved by the `paths` of tsconfig.json. */
 export function workingTree(): Build {
-  const { exports, bin } = readJson(ROOT, 'package.json');
+  const { exports } = readJson(ROOT, 'package.json');
   const { paths } = readJson(ROOT, 'tsconfig.json').compilerOptions;
   const entries = entryNames(exports).map(([name]) => {
     const file = join(ROOT, paths[name][0]);
     return [name, { code: file, types: file }];
   });
-  const cli = join(ROOT, bin.tenure.replace(/^(\.\/)?dist\//, '').replace(/\.js$/, '.ts'));
-  return { root: ROOT, entries: Object.fromEntries(entries), cli };
+  return { root: ROOT, entries: Object.fromEntries(entries), cli: join(ROOT, 'bin/tenure.ts') };
 }
 
 /** A checkout in which `npm ci` and `npm run build` have run. */
@@ -36,7 +35,8 @@ export function builtIn(folder: string): Build {
   const root = resolve(folder);
   const { exports, bin } = readJson(root, 'package.json');
   const cli = join(root, bin.tenure);
-  if (!existsSync(cli)) throw new Error(`${cli} is missing. Run \`npm ci\` and \`npm run build\` in ${root}.`);
+  if (!existsSync(join(root, 'dist')))
+    throw new Error(`There is no build. Run \`npm ci\` and \`npm run build\` in ${root}.`);
   const entries = entryNames(exports).map(([name, key]) => {
     const { types = exports[key].types, default: code = exports[key].default } = exports[key].import ?? {};
     return [name, { code: join(root, code), types: join(root, types) }];

@@ -2,13 +2,13 @@
  * The package as it ships, built once for all tests together with the test programs and the examples. Node starts built
  * code in a third of the time that tsx takes.
  */
-import { cpSync, existsSync, mkdirSync, mkdtempSync, renameSync, rmSync, symlinkSync } from 'node:fs';
+import { cpSync, existsSync, mkdirSync, mkdtempSync, renameSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { build } from 'esbuild';
 import { inject } from 'vitest';
 import { writeCharts } from '../../bin/build/charts.mjs';
-import { writeEsModules } from '../../bin/build/modules.mjs';
+import { completeEsModules } from '../../bin/build/modules.mjs';
 import { until } from './until.js';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
@@ -32,23 +32,21 @@ export function stallFreeEnv(engine: string): { NODE_OPTIONS: string } {
 
 async function buildInto(folder: string): Promise<void> {
   cpSync(join(ROOT, 'package.json'), join(folder, 'package.json'));
-  for (const path of ['lib/console/public', 'lib/local/engine/assets'])
+  for (const path of ['entries', 'lib/console/public', 'lib/local/engine/assets'])
     cpSync(join(ROOT, path), join(folder, path), { recursive: true });
   for (const path of ['node_modules', '.engines'])
     if (existsSync(join(ROOT, path))) symlinkSync(join(ROOT, path), join(folder, path));
-  const [dist, plain] = [join(folder, 'dist'), join(folder, 'plain')];
+  const dist = join(folder, 'dist');
   await build({
     entryPoints: ['bin', 'examples', 'lambda', 'lib', 'test'].map((topLevel) => join(ROOT, topLevel, '**/*.ts')),
     outbase: ROOT,
-    outdir: plain,
+    outdir: dist,
     format: 'esm',
     platform: 'node',
     target: 'node20',
     logLevel: 'error',
   });
-  await Promise.all([writeEsModules(plain, dist), writeCharts(dist)]);
-  cpSync(plain, dist, { recursive: true, force: false }); // files that the package omits
-  rmSync(plain, { recursive: true });
+  await Promise.all([completeEsModules(dist), writeCharts(dist)]);
 }
 
 // The first test file that needs it builds it, and the others wait for that.

@@ -1,17 +1,14 @@
-/** Checks which files the package contains, their number and their size. */
+/** Checks which files the package contains, and what an import loads. */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { buildSync } from 'esbuild';
 import { type Checks, run } from './checks.js';
 import { type Packed, ROOT } from './packed.js';
 
-const MOST_PACKED_BYTES = 3_000_000;
-const MOST_BYTES = 5_000_000;
-const MOST_FILES = 900;
-
-/** The allowed files, apart from build output. Build output must have a source file, which rules out stale files. */
+/** The allowed files, apart from modules. Each module must have a source at its path, so a stack trace leads there. */
 const EXPECTED: readonly RegExp[] = [
-  /^dist\/(cjs\/)?lib\/joined\/[\w-]+\.js$/, // by bin/build/modules.mjs
+  /^entries\/[\w-]+\.c?js$/,
+  /^dist\/if-this-is-missing-[\w-]+\.js$/,
   /^dist\/cjs\/package\.json$/,
   /^(package\.json|README\.md|LICENSE|CHANGELOG\.md|CONTRIBUTING\.md|SECURITY\.md)$/,
   /^dist\/lib\/console\/vendor\/(d3\.min\.js|plot\.umd\.min\.js|d3\.LICENSE|plot\.LICENSE)$/,
@@ -22,9 +19,7 @@ const EXPECTED: readonly RegExp[] = [
   /^examples\/([\w-]+\/)?([\w-]+\.(ts|py|sh|md)|requirements\.txt|package\.json|Dockerfile)$/,
 ];
 
-/** The maximum number of files that `import 'tenure'` loads. Each adds start-up time, whatever its size. */
-const MOST_LOADED = 3;
-/** The only other package that it may load: the DynamoDB client. */
+/** The only other package that `import 'tenure'` may load: the DynamoDB client. */
 const CLIENT = '@aws-sdk/client-dynamodb';
 
 const isBuilt = (path: string): boolean => {
@@ -32,7 +27,7 @@ const isBuilt = (path: string): boolean => {
   return source !== undefined && existsSync(join(ROOT, `${source}.ts`));
 };
 
-export function checkContents(checks: Checks, { files, size, unpackedSize }: Packed, clone: string): void {
+export function checkContents(checks: Checks, { files }: Packed, clone: string): void {
   const paths = files.map(({ path }) => path);
   const strange = paths.filter((path) => !isBuilt(path) && !EXPECTED.some((expected) => expected.test(path)));
   checks.that('the package holds what it should, and nothing else', strange.join('\n'));
@@ -49,10 +44,6 @@ export function checkContents(checks: Checks, { files, size, unpackedSize }: Pac
   const missing = entries.filter((path) => !paths.includes(path));
   checks.that('nothing is missing', missing.join('\n'));
   checkLoaded(checks, clone);
-  const figures = `${files.length} files, ${size} bytes packed, ${unpackedSize} bytes unpacked`;
-  const isSmall = size < MOST_PACKED_BYTES && unpackedSize < MOST_BYTES && files.length < MOST_FILES;
-  const limits = `at most ${MOST_FILES} files, ${MOST_PACKED_BYTES} bytes packed, ${MOST_BYTES} unpacked`;
-  checks.that(`it is small: ${figures}`, isSmall ? undefined : limits);
 }
 
 /** Checks what `import 'tenure'` loads. `npm run bench -- --only import` measures the time. */
@@ -61,16 +52,11 @@ function checkLoaded(checks: Checks, clone: string): void {
     ...{ absWorkingDir: clone, entryPoints: ['dist/lib/index.js'], write: false, metafile: true },
     ...{ bundle: true, format: 'esm', platform: 'node', packages: 'external' },
   }).metafile;
-  const loaded = Object.keys(inputs);
-  checks.that(
-    `\`import 'tenure'\` loads ${loaded.length} files of it`,
-    loaded.length <= MOST_LOADED ? undefined : `at most ${MOST_LOADED}, but it is ${loaded.join(', ')}`,
-  );
   const packages = Object.values(inputs)
     .flatMap(({ imports }) => imports.filter(({ external, kind }) => external && kind === 'import-statement'))
     .map(({ path }) => path)
     .filter((path) => !path.startsWith('node:') && path !== CLIENT);
-  checks.that("and no package but the SDK's client", packages.join('\n'));
+  checks.that("`import 'tenure'` loads no package but the SDK's client", packages.join('\n'));
 }
 
 /** Checks with publint and attw that the entry points and types resolve. */

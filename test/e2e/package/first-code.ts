@@ -10,12 +10,12 @@ import { startsAndEnds } from './background.js';
 import { type Checks, must, ownEnvironment, run } from './checks.js';
 import { engineOfAUser } from './elections.js';
 import type { NodeRelease } from './nodes.js';
-import { ROOT } from './packed.js';
+import { MANIFEST, ROOT } from './packed.js';
 
 const PAGES = ['README.md', 'docs/start/election.md'];
 const JEST = '30.5.2';
-/** The pages' placeholder for the reader's clone. */
-const CLONE = 'git+file:///path/to/tenure';
+/** The pages' placeholder for the package: the tarball in the reader's clone, or the clone itself. */
+const PACKAGE = new RegExp(`/path/to/tenure/tenure-${MANIFEST.version}\\.tgz|git\\+file:///path/to/tenure`);
 /** Programs of the examples that need nothing but a table. */
 const EXAMPLES: readonly [string, RegExp, NodeJS.ProcessEnv?][] = [
   ['worker.ts', /leading term/],
@@ -38,7 +38,7 @@ export function pasted(page: string): Pasted {
   if (install === undefined || file === undefined || code === undefined) {
     throw new Error(`${page} has no commands that begin with \`npm init -y\`, or no program with a file name.`);
   }
-  if (!install.includes(CLONE)) throw new Error(`${page} does not install from ${CLONE}.`);
+  if (!PACKAGE.test(install)) throw new Error(`${page} does not install from ${PACKAGE}.`);
   return { install, file, code };
 }
 
@@ -53,10 +53,10 @@ const environmentWith = ({ file }: NodeRelease, engine: Engine): NodeJS.ProcessE
 const typescript = (version: string, file: string): string =>
   version.startsWith('20.') ? `npx --yes tsx ${file}` : `node ${file}`;
 
-/** Runs the README's install commands in an empty folder. @param spec replaces the address of the reader's clone */
+/** Runs the README's install commands in an empty folder. @param spec replaces the placeholder for the package */
 export async function installAsPrinted(project: string, spec: string): Promise<string> {
   mkdirSync(project);
-  const commands = pasted('README.md').install.replace(CLONE, spec);
+  const commands = pasted('README.md').install.replace(PACKAGE, spec);
   await must(`the README's commands, with ${spec},`, run('sh', ['-ec', commands], project));
   return project;
 }

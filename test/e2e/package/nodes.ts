@@ -1,4 +1,4 @@
-/** The versions of Node and Bun on which the package is tested. Each binary is fetched once, as an npm package, and cached. */
+/** The versions of Node, Bun and pnpm on which the package is tested. Each binary is fetched once, as an npm package, and cached. */
 import { execFile } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { mkdir, mkdtemp, rename, rm, writeFile } from 'node:fs/promises';
@@ -13,6 +13,7 @@ export const OLDEST = '20.12.0';
 /** One version of each maintained major release, oldest first. */
 const VERSIONS = ['20.20.2', '22.23.3', '24.21.0'];
 const BUN_VERSION = '1.5.0';
+const PNPM_VERSION = '10.34.10';
 
 export interface NodeRelease {
   readonly version: string;
@@ -36,11 +37,15 @@ export function bunRelease(say: (line: string) => void): Promise<string> {
   return binary(name, BUN_VERSION, 'bun', say);
 }
 
+/** The path of pnpm's program, which Node runs. */
+export const pnpmRelease = (say: (line: string) => void): Promise<string> =>
+  binary('pnpm', PNPM_VERSION, 'pnpm.cjs', say);
+
 async function binary(name: string, version: string, program: string, say: (line: string) => void): Promise<string> {
   const folder = join(packageRoot(), 'node_modules', '.cache', 'tenure-nodes', `${basename(name)}-${version}`);
   const file = join(folder, 'node_modules', name, 'bin', program);
   if (!existsSync(file)) {
-    say(`fetching ${program} ${version} from npm's registry (once; about 45 MB) ...`);
+    say(`fetching ${program} ${version} from npm's registry (once; up to 45 MB) ...`);
     await fetchInto(folder, `${name}@${version}`);
   }
   return file;

@@ -12,10 +12,7 @@ export const QUIETLY = ['--prefer-offline', '--no-audit', '--no-fund', '--loglev
 export interface Packed {
   /** The tarball. */
   readonly file: string;
-  /** Its size, and that of its content, in bytes. */
-  readonly size: number;
-  readonly unpackedSize: number;
-  readonly files: readonly { readonly path: string; readonly size: number }[];
+  readonly files: readonly { readonly path: string }[];
 }
 
 /** A new repository with the working tree's files, uncommitted changes included. Nothing is installed or built in it. */

@@ -26,6 +26,7 @@ import {
   checkSilentPack,
 } from './installs.js';
 import { type NodeRelease, nodeRelease, nodeReleases, OLDEST } from './nodes.js';
+import { checkTarball, checkUnbuilt, NPM, otherManagers } from './package-managers.js';
 import { add, emptyProject, freshClone, MANIFEST, pack } from './packed.js';
 
 const { long } = parseArgs({ options: { long: { type: 'boolean' } } }).values;
@@ -90,6 +91,7 @@ async function fromGit(folder: string, clone: string, releases: NodeRelease[], e
   const project = await installAsPrinted(join(folder, 'from-git'), `git+${pathToFileURL(clone)}`);
   await checkFailover(checks, 'git', project);
   if (!long) return;
+  await checkUnbuilt(checks, NPM, folder, clone); // slow, because npm installs the development dependencies first
   const maintained = releases.filter(({ version }) => version !== OLDEST);
   await checkFirstCode(checks, maintained, project, engine);
   await checkExamples(checks, maintained, project, engine);
@@ -103,6 +105,10 @@ async function fromTarball(folder: string, clone: string, releases: NodeRelease[
     inPlainProject(folder, packed.file, releases, engine).then(async () => {
       await checkEntries(checks, packed);
       await checkGlobalInstall(checks, folder, packed.file);
+      for (const manager of await otherManagers()) {
+        await checkTarball(checks, manager, folder, packed.file);
+        await checkUnbuilt(checks, manager, folder, clone);
+      }
       await checkNoBuildOnInstall(checks, clone);
       if (!long) return;
       await checkSilentPack(checks, clone);
