@@ -8,9 +8,13 @@ const CORES = availableParallelism();
 /** Each of these must have 95 % branch coverage. */
 const COVERED = ['lib/{base,dynamo,lease}/**', 'lib/election/**', 'lib/serverless/**'];
 
+/** The `node_modules` with another release of the AWS SDK, from test/compat/sdk.ts. */
+const SDK = process.env.SDK_UNDER_TEST;
+
 /** The examples import the package by its name, as users do. */
 const resolve = {
   alias: [
+    ...(SDK ? [{ find: /^(@aws-sdk\/(?:client|lib)-dynamodb)$/, replacement: `${SDK}/$1/dist-cjs/index.js` }] : []),
     { find: /^tenure$/, replacement: at('lib/index.ts') },
     { find: /^tenure\/lambda$/, replacement: at('lib/serverless/index.ts') },
     {

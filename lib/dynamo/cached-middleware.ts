@@ -3,6 +3,7 @@
  * request's CPU time. The SDK skips its cache for a request with options, so these travel with the command instead.
  */
 import { DynamoDBClient } from '@aws-sdk/client-dynamodb';
+import { canView, viewOf } from './client-view.js';
 import type { Sender } from './send.js';
 
 const OPTIONS = Symbol('options');
@@ -13,16 +14,16 @@ let stockMiddleware: string | undefined;
 function hasOnlyStockMiddleware(client: DynamoDBClient): boolean {
   const namesOf = ({ middlewareStack }: DynamoDBClient) => middlewareStack.identify?.().sort().join();
   stockMiddleware ??= namesOf(new DynamoDBClient({ region: 'us-east-1', defaultsMode: 'legacy' }));
-  return namesOf(client) === stockMiddleware;
+  return stockMiddleware !== undefined && namesOf(client) === stockMiddleware;
 }
 
 /** A sender for one table: the shared context holds the endpoint, which can depend on the table's ARN. */
 export function withCachedMiddleware(client: DynamoDBClient): Sender {
-  if (!hasOnlyStockMiddleware(client)) return client;
+  if (!canView(client) || !hasOnlyStockMiddleware(client)) return client;
   const optionsOf = new WeakMap<object, never>();
   const middlewareStack = client.middlewareStack.clone();
   // It copies every request and response, even for the default logger, which discards them.
-  if (client.config.logger.constructor?.name === 'NoOpLogger') middlewareStack.remove('loggerMiddleware');
+  if (client.config.logger?.constructor?.name === 'NoOpLogger') middlewareStack.remove('loggerMiddleware');
   middlewareStack.add(
     (next) => (args) => {
       optionsOf.set(args.request as object, Reflect.get(args, OPTIONS) as never);
@@ -31,17 +32,23 @@ export function withCachedMiddleware(client: DynamoDBClient): Sender {
     { step: 'deserialize', priority: 'low' },
   );
   const handler = client.config.requestHandler;
-  const requestHandler = {
-    metadata: handler.metadata,
-    handle: (request: never) => handler.handle(request, optionsOf.get(request)),
+  let haveOptionsArrived = false;
+  const handle = (request: never) => {
+    const options = optionsOf.get(request);
+    haveOptionsArrived ||= options !== undefined;
+    return handler.handle(request, options);
   };
-  const caching: DynamoDBClient = Object.create(client, {
-    config: { value: { ...client.config, requestHandler, cacheMiddleware: true } },
-    middlewareStack: { value: middlewareStack },
-    handlers: { value: undefined, writable: true, configurable: true },
-  });
-  // A copy, because one command may be in flight twice.
-  const send = (command: object, options: object) =>
-    caching.send(Object.assign(Object.create(Object.getPrototypeOf(command)), command, { [OPTIONS]: options }));
+  const requestHandler = { metadata: handler.metadata, handle };
+  const caching = viewOf(client, { requestHandler, cacheMiddleware: true }, middlewareStack);
+  let losesOptions = false;
+  const send = async (command: never, options: object = {}) => {
+    if (losesOptions) return client.send(command, options);
+    // A copy, because one command may be in flight twice.
+    const copy = Object.assign(Object.create(Object.getPrototypeOf(command)), command, { [OPTIONS]: options });
+    const output = await caching.send(copy);
+    // An SDK that answers without passing on the options could not abort a request, so it gets public calls from now on.
+    losesOptions = !haveOptionsArrived;
+    return output;
+  };
   return { send } as Sender;
 }

@@ -13,6 +13,7 @@ import { TenureError } from '../base/errors.js';
 import { Limiter } from '../base/limiter.js';
 import { checkMs } from '../base/option-checks.js';
 import { withCachedMiddleware } from './cached-middleware.js';
+import { canView, viewOf } from './client-view.js';
 import { Connections } from './connections.js';
 import { credentialRefresher } from './credentials.js';
 import { DEFAULT_TIMEOUT_MS, type Sender, withPolicy } from './send.js';
@@ -126,9 +127,9 @@ export function acquireClient({ tableName, requestTimeoutMs, client, asGiven = f
 }
 
 function createShared(client: AnyDynamoDBClient | undefined, requestTimeoutMs: number, asGiven: boolean): SharedClient {
-  if (client !== undefined && (asGiven || !canDerive(client))) {
+  if (client !== undefined && (asGiven || !isSdkClient(client) || !canView(client as DynamoDBClient))) {
     const given = client as DynamoDBClient;
-    const sdk = canDerive(client) ? given : undefined;
+    const sdk = isSdkClient(client) ? given : undefined;
     return { newSender: () => given, sdk, connections: undefined, tables: new Map(), close: () => {}, users: 0 };
   }
   const connections = new Connections();
@@ -147,10 +148,10 @@ function createShared(client: AnyDynamoDBClient | undefined, requestTimeoutMs: n
  * Whether this is the SDK's client over HTTP/1.1. Anything else, such as a test double or another runtime's, is used
  * unchanged.
  */
-function canDerive(client: AnyDynamoDBClient): boolean {
+function isSdkClient(client: AnyDynamoDBClient): boolean {
   const { config, middlewareStack } = client as Partial<DynamoDBClient>;
   const handler = config?.requestHandler as { metadata?: { handlerProtocol?: string } } | undefined;
-  return typeof middlewareStack?.clone === 'function' && handler?.metadata?.handlerProtocol === 'http/1.1';
+  return middlewareStack !== undefined && handler?.metadata?.handlerProtocol === 'http/1.1';
 }
 
 /**
@@ -158,10 +159,30 @@ function canDerive(client: AnyDynamoDBClient): boolean {
  * credentials, TLS options and middleware.
  */
 function deriveClient(client: DynamoDBClient, connections: Connections): DynamoDBClient {
-  const { requestHandler: appHandler } = client.config;
-  const handlerOptions = async () => {
-    // Adopt the application's TLS options and proxy, but not its timeouts or its pool.
-    const { httpAgent, httpsAgent } = await agentsOf(appHandler);
+  const middlewareStack = client.middlewareStack.clone();
+  // Replace the retry middleware with a pass-through. Removing it would break middleware that is positioned relative to
+  // it.
+  try {
+    middlewareStack.add((next) => (args) => next(args), {
+      name: 'retryMiddleware',
+      step: 'finalizeRequest',
+      priority: 'high',
+      override: true,
+    });
+  } catch {} // it is in another step, so the SDK's retries stay, as for a client that is used unchanged
+  const requestHandler = deriveHandler(client.config.requestHandler, connections);
+  return viewOf(client, { requestHandler, cacheMiddleware: false }, middlewareStack);
+}
+
+type RequestHandler = DynamoDBClient['config']['requestHandler'];
+
+/** A handler with the application's TLS options and proxy, but not its timeouts or its pool. */
+function deriveHandler(appHandler: RequestHandler, connections: Connections): RequestHandler {
+  if (!isSdkHandler(appHandler)) return appHandler;
+  const appAgents = agentsOf(appHandler).catch(() => undefined);
+  const Handler = appHandler.constructor as new (options: () => Promise<object>) => RequestHandler;
+  const handler = new Handler(async () => {
+    const { httpAgent, httpsAgent } = (await appAgents) ?? {};
     connections.adopt(httpAgent, httpsAgent);
     return {
       ...connections.agents,
@@ -169,23 +190,12 @@ function deriveClient(client: DynamoDBClient, connections: Connections): DynamoD
       ...(isCustomAgent(httpAgent, HttpAgent) && { httpAgent }),
       ...(isCustomAgent(httpsAgent, HttpsAgent) && { httpsAgent }),
     };
-  };
-  const Handler = appHandler.constructor as new (options: () => Promise<object>) => typeof appHandler;
-  const requestHandler = isSdkHandler(appHandler) ? new Handler(handlerOptions) : appHandler;
-  const middlewareStack = client.middlewareStack.clone();
-  // Replace the retry middleware with a pass-through. Removing it would break middleware that is positioned relative to
-  // it.
-  middlewareStack.add((next) => (args) => next(args), {
-    name: 'retryMiddleware',
-    step: 'finalizeRequest',
-    priority: 'high',
-    override: true,
   });
-  return Object.create(client, {
-    config: { value: { ...client.config, requestHandler, cacheMiddleware: false } },
-    middlewareStack: { value: middlewareStack },
-    handlers: { value: undefined, writable: true, configurable: true },
-  }) as DynamoDBClient;
+  // A handler that does not show its agents may have TLS options or a proxy that a copy would lack.
+  const handle = handler.handle.bind(handler);
+  handler.handle = async (...args) =>
+    (await appAgents)?.httpsAgent === undefined ? appHandler.handle(...args) : handle(...args);
+  return handler;
 }
 
 /**

@@ -361,6 +361,64 @@ describe('the hidden state of the SDK', () => {
     expect(counts).toEqual([1, 3]);
   });
 
+  /** Clients as another release of the SDK might make them. */
+  const UNEXPECTED: Readonly<Record<string, () => DynamoDBClient>> = {
+    'accessors in place of its fields': () => {
+      const client = theirs();
+      return new (class {
+        readonly #client = client;
+        get config() {
+          return this.#client.config;
+        }
+        get middlewareStack() {
+          return this.#client.middlewareStack;
+        }
+        send(command: never, options: never) {
+          return this.#client.send(command, options);
+        }
+      })() as unknown as DynamoDBClient;
+    },
+    'a private field that `send` reads': () =>
+      new (class extends DynamoDBClient {
+        readonly #send = super.send;
+        override send(command: never, options?: never) {
+          return this.#send(command, options) as never;
+        }
+      })({ endpoint, region: 'eu-west-1', credentials }),
+    'a `send` that is bound to it': () => {
+      const client = theirs();
+      return Object.assign(client, { send: client.send.bind(client) });
+    },
+    'its retries in another step': () => {
+      const client = theirs();
+      client.middlewareStack.remove('retryMiddleware');
+      client.middlewareStack.add((next) => next, { name: 'retryMiddleware', step: 'finalizeRequest', priority: 'low' });
+      return client;
+    },
+  };
+
+  test.each(Object.keys(UNEXPECTED))('a client with %s sends each request once, and can abort it', async (kind) => {
+    const lent = borrowed(UNEXPECTED[kind]!());
+    expect(await sent(lent)).toBe('answered');
+    answer = () => {};
+    const stop = new AbortController();
+    const unanswered = sent(lent, stop.signal);
+    await until('the second request', () => requests.length === 2);
+    stop.abort();
+    expect(await unanswered).toBe('AbortError');
+    await until('its connection is closed', () => requests[1]!.socket.destroyed, { limitMs: 20_000 });
+    expect(requests).toHaveLength(2);
+  });
+
+  test('a handler that does not show its agents is used itself, with its proxy and TLS options', async () => {
+    const client = theirs();
+    await client.send(get());
+    const handler = Object.assign(client.config.requestHandler, { configProvider: Promise.resolve({}) });
+    const handled = vi.spyOn(handler, 'handle');
+    expect(await sent(borrowed(client))).toBe('answered');
+    expect(handled).toHaveBeenCalledOnce();
+  });
+
   test("the application's middleware applies: a header for its proxy is also sent with the lease's requests", async () => {
     const client = theirs();
     client.middlewareStack.add(
