@@ -1,9 +1,8 @@
 /** `npm run simulate` runs seeds on all cores. `npm run mutants` checks that every mutant is caught. */
-import { SeededRandom } from '../../../lib/base/seeded-random.js';
 import '../../support/no-aws.js';
-import { randomInt } from 'node:crypto';
 import { parseArgs } from 'node:util';
 import { formatDuration } from '../../../lib/base/durations.js';
+import { packageRoot } from '../../../lib/base/package-root.js';
 import {
   failoverLines,
   grouped,
@@ -21,6 +20,7 @@ import type { Totals } from '../../../lib/simulation/election/totals.js';
 import { lineOf } from '../../../lib/simulation/kernel/event-log.js';
 import { sideBySide } from '../../../spec/programs.js';
 import { bundle, joinPackages, type Packages } from '../../support/simulation/build.js';
+import { changedFiles, mutantsForCi } from '../mutants/for-ci.js';
 import { isCaughtBy } from '../mutants/mutant.js';
 import { MUTANTS, type Mutant } from '../mutants/mutants.js';
 import { BIASED_RUN_MUTANTS } from '../mutants/simulator.js';
@@ -40,7 +40,7 @@ npm run simulate -- KIND [--seeds N] [--from S]     simulates another part: ${KI
 
 npm run mutants -- [options]      checks that each mutant is caught, and prints how
   --only N        only this mutant; repeatable
-  --sample N      N mutants chosen at random; --seed S repeats the choice`;
+  --ci            a fixed set, and those whose files were changed recently`;
 
 async function simulateMany(seeds: number, from: number, only: readonly Fault[] | undefined): Promise<boolean> {
   const built = await bundle(WORKER);
@@ -119,7 +119,7 @@ async function kill(mutant: Mutant, endpoint: string, packages: Packages): Promi
   return { killed: true, how: `${where}: ${violation}`.slice(0, 160) };
 }
 
-/** The mutants that `--only`, `--sample` and `--seed` select. */
+/** The mutants that `--only` and `--ci` select. */
 function chosenMutants(): Mutant[] {
   const all = [...MUTANTS, ...BIASED_RUN_MUTANTS];
   const chosen = values.only.map((number) => {
@@ -127,12 +127,11 @@ function chosenMutants(): Mutant[] {
     if (mutant === undefined) throw new Error(`There is no mutant ${number}.`);
     return mutant;
   });
-  if (values.sample === undefined) return chosen.length > 0 ? chosen : all;
-  const [size, seed] = [whole('sample', values.sample), whole('seed', values.seed)];
-  console.log(`To repeat this sample: npm run mutants -- --sample ${size} --seed ${seed}`);
-  const random = new SeededRandom(seed);
-  const shuffled = all.map((mutant) => ({ mutant, order: random.between(0, 1) })).sort((a, b) => a.order - b.order);
-  return [...chosen, ...shuffled.slice(0, size).map(({ mutant }) => mutant)];
+  if (!values.ci) return chosen.length > 0 ? chosen : all;
+  const forCi = mutantsForCi(all, changedFiles(packageRoot()), packageRoot());
+  const beyond = forCi.beyondLimit.map(({ number }) => number);
+  if (beyond.length > 0) console.log(`Touched too, but only in the nightly run: ${beyond.join(' ')}`);
+  return [...new Set([...chosen, ...forCi.chosen])];
 }
 
 async function killAll(chosen: readonly Mutant[]): Promise<boolean> {
@@ -166,8 +165,7 @@ const { values, positionals } = parseArgs({
     from: { type: 'string', default: '1' },
     fault: { type: 'string', multiple: true },
     only: { type: 'string', multiple: true, default: [] },
-    sample: { type: 'string' },
-    seed: { type: 'string', default: `${randomInt(1e9)}` },
+    ci: { type: 'boolean', default: false },
     timeline: { type: 'boolean', default: false },
     help: { type: 'boolean', default: false },
   },
