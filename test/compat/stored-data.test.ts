@@ -76,19 +76,6 @@ describe.each(releases())('opening the data of release %s', (release) => {
       expect(after['cell quota --cell shop']).toMatchObject(before['cell quota --cell shop']!);
   });
 
-  test('an item stamped in term 2 refuses term 1', async () => {
-    const current = deployments.get(release)!;
-    // The same election starts again from term 1 in another table.
-    const election = current.election('handed-over', { tableName: current.tables.own });
-    try {
-      const { fence } = await election.campaign(limited());
-      const written = current.documents.send(new PutCommand(fence.stamp(stampedItem(current, 'handed-over'))));
-      await expect(written).rejects.toSatisfy((error) => fence.refused(error));
-    } finally {
-      await election.close();
-    }
-  });
-
   if (data.configuration) {
     test('a barrier, an agreement and a configuration continue from their stored state', async () => {
       const { recipes, place } = deployments.get(release)!;
@@ -101,6 +88,22 @@ describe.each(releases())('opening the data of release %s', (release) => {
       expect(await limits.set(0, { term: 5, ifVersion: 2 })).toMatchObject({ applied: true, current: { version: 3 } });
     });
   }
+});
+
+// Each waits before its first term, so they run at once, and before the tests that write to the same items.
+describe('stamps', () => {
+  test.concurrent.each(releases())('an item that release %s stamped in term 2 refuses term 1', async (release) => {
+    const current = deployments.get(release)!;
+    // The same election starts again from term 1 in another table.
+    const election = current.election('handed-over', { tableName: current.tables.own });
+    try {
+      const { fence } = await election.campaign(limited());
+      const written = current.documents.send(new PutCommand(fence.stamp(stampedItem(current, 'handed-over'))));
+      await expect(written).rejects.toSatisfy((error) => fence.refused(error));
+    } finally {
+      await election.close();
+    }
+  });
 });
 
 // These tests wait for stored leases to expire, so all of them run at once.

@@ -24,8 +24,11 @@ export const tool = (title, name, ...args) => ({ title, command: [join(ROOT, 'no
 /** A TypeScript program of this repository. @returns {Step} */
 export const script = (title, file, ...args) => tool(title, 'tsx', file, ...args);
 
-/** The tests of some tiers, counted one by one. `node` is a major version to run them on. @returns {Step} */
-export function vitest(title, tiers, { args = [], node } = {}) {
+/**
+ * The tests of some tiers, counted one by one. `node` is a major version to run them on, and `sdk` is `lowest` or `newest`.
+ * @returns {Step}
+ */
+export function vitest(title, tiers, { args = [], node, sdk } = {}) {
   const report = join(tmpdir(), `tenure-report-${randomUUID()}.json`);
   const all = [
     'run',
@@ -33,10 +36,9 @@ export function vitest(title, tiers, { args = [], node } = {}) {
     ...['--reporter=default', '--reporter=json', `--outputFile.json=${report}`],
     ...args,
   ];
-  const step =
-    node === undefined
-      ? tool(title, 'vitest', ...all)
-      : script(title, 'test/runner/on-node.ts', node, 'node_modules/vitest/vitest.mjs', ...all);
+  let step = tool(title, 'vitest', ...all);
+  if (node) step = script(title, 'test/runner/on-node.ts', node, 'node_modules/vitest/vitest.mjs', ...all);
+  if (sdk) step = script(title, 'test/compat/sdk.ts', sdk, ...all);
   return { ...step, count: (tally) => countTests(tally, title, report) };
 }
 
@@ -75,11 +77,16 @@ export async function run(tally, ...steps) {
   for (const step of steps) await runStep(tally, step, true);
 }
 
-/** Runs steps one after the other at a low priority, and shows the output of each when it has ended. */
-export async function inBackground(tally, ...steps) {
+/** Runs steps one after the other, and shows the output of each when it has ended. @param {Tally} tally @param {Step[]} steps */
+export async function alongside(tally, ...steps) {
+  for (const step of steps) await runStep(tally, step, false);
+}
+
+/** The same at a low priority. @param {Tally} tally @param {Step[]} steps */
+export function inBackground(tally, ...steps) {
   // Through `nice`, because os.setPriority() on Linux changes only one thread of a running process.
   const nice = process.platform === 'win32' ? [] : ['nice', '-n', '15'];
-  for (const step of steps) await runStep(tally, { ...step, command: [...nice, ...step.command] }, false);
+  return alongside(tally, ...steps.map((step) => ({ ...step, command: [...nice, ...step.command] })));
 }
 
 async function runStep(tally, { title, command: [file, ...args], count }, isLive) {

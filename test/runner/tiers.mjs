@@ -1,5 +1,5 @@
 /** The checks of each tier, and their order. CONTRIBUTING.md describes them. */
-import { endToEnd, inBackground, run, script, tool, vitest } from './steps.mjs';
+import { alongside, endToEnd, inBackground, run, script, tool, vitest } from './steps.mjs';
 
 const SIMULATE = 'test/robustness/simulation/main.ts';
 const NEMESIS = 'test/robustness/nemesis/main.ts';
@@ -11,17 +11,35 @@ const rehearsal = (title, ...args) => script(`rehearsal: ${title}`, 'test/robust
 const client = (name) => script(`${name} on gateways`, 'test/robustness/clients/main.ts', name);
 /** Concurrent test runs would each download DynamoDB Local. */
 const fetchEngine = script('DynamoDB Local', 'test/support/prepare.ts');
+const unitTests = vitest('unit tests', ['unit']);
+const quickTestsOnEngines = vitest('contract, compatibility and smoke tests', ['contract', 'compat', 'smoke']);
+const requestLayer = (sdk) =>
+  vitest(`the request layer on the ${sdk} AWS SDK`, ['integration'], { sdk, args: ['test/integration/dynamo'] });
 
-export async function quick(tally) {
-  await Promise.all([
+/**
+ * Simulations and property tests, which are deterministic and take most of the CPU time. CI runs them on one Node only;
+ * the GitHub workflow runs all of `npm test` on each.
+ */
+const WITHOUT_SIMULATIONS = [
+  'test/unit/{cluster,docs,election,recipes,simulation,workforce}/**',
+  'test/unit/**/{simulation,load,billing}.test.ts',
+  'test/unit/etcd/machine.test.ts',
+  'test/contract/simulation/**',
+  'test/contract/lease/properties.test.ts',
+].map((files) => `--exclude=${files}`);
+const onNode24 = (tier) => vitest(`${tier} tests on Node 24`, [tier], { node: '24', args: WITHOUT_SIMULATIONS });
+
+function prepare(tally) {
+  return Promise.all([
     run(tally, tool('types', 'tsc', '-p', 'tsconfig.json')),
     run(tally, tool('lint and format', 'biome', 'check', '--error-on-warnings', '.')),
     run(tally, fetchEngine),
   ]);
-  await Promise.all([
-    inBackground(tally, vitest('unit tests', ['unit'])),
-    run(tally, vitest('contract, compatibility and smoke tests', ['contract', 'compat', 'smoke'])),
-  ]);
+}
+
+export async function quick(tally) {
+  await prepare(tally);
+  await Promise.all([inBackground(tally, unitTests), run(tally, quickTestsOnEngines)]);
 }
 
 export function selected(tally, files) {
@@ -29,29 +47,45 @@ export function selected(tally, files) {
 }
 
 export async function ci(tally) {
-  await quick(tally);
-  if (process.platform !== 'linux') tally.skip('the rehearsal', 'it needs Linux');
-  // Checks on real leases mostly wait, and need a core promptly when they do not. CPU-bound checks use what is left.
+  await prepare(tally);
+  // Checks on real leases need a core promptly whenever they are not waiting. CPU-bound checks use what is left.
   await Promise.all([
-    run(
-      tally,
-      script('Consul, from conda-forge', 'test/robustness/registry/prepare.ts'),
-      vitest('integration tests', ['integration']),
-      script('the package, installed outside the checkout', PACKAGE),
-      vitest('contract tests on Node 24', ['contract'], { node: '24' }),
-      endToEnd('cdk deploy, the printed template and failovers on the emulator', '--only', '3,13'),
-      client('kazoo'),
-      ...(process.platform === 'linux' ? [rehearsal('each image starts and takes a snapshot', '--short')] : []),
-    ),
+    onRealLeases(tally),
     inBackground(
       tally,
-      vitest('unit tests on Node 24', ['unit'], { node: '24' }),
+      unitTests,
+      onNode24('unit'),
       tool('unused files, exports and dependencies', 'knip'),
       script('the docs site', 'test/e2e/site/main.ts'),
       seeds('election', 3_000, 100_001),
-      script('a sample of the mutants', SIMULATE, 'mutants', '--sample', '30'),
+      script('the fixed and the touched mutants', SIMULATE, 'mutants', '--ci'),
     ),
   ]);
+}
+
+/** Steps that mostly wait run in pairs. The integration tests keep two cores busy, so they run alone. */
+async function onRealLeases(tally) {
+  await Promise.all([
+    run(tally, quickTestsOnEngines, onNode24('contract')),
+    alongside(
+      tally,
+      script('Consul, from conda-forge', 'test/robustness/registry/prepare.ts'),
+      script('the package, installed outside the checkout', PACKAGE),
+    ),
+  ]);
+  await run(tally, vitest('integration tests', ['integration']));
+  const isLinux = process.platform === 'linux';
+  if (!isLinux) tally.skip('the rehearsal', 'it needs Linux');
+  await Promise.all([
+    run(tally, client('kazoo')),
+    alongside(
+      tally,
+      endToEnd('cdk deploy, the printed template and failovers on the emulator', '--only', '3,13'),
+      requestLayer('lowest'),
+      requestLayer('newest'),
+    ),
+  ]);
+  if (isLinux) await run(tally, rehearsal('each image starts and takes a snapshot', '--short'));
 }
 
 export const LONG_PARTS = {
