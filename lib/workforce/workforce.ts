@@ -532,3 +532,10 @@ export async function listPools(cluster: Cluster): Promise<{ name: string; table
   const { lent, tableName, name } = cluster.context;
   return poolsOf(lent!.client, { tableName, cluster: name });
 }
+
+/** The tasks table of a pool, or undefined if it does not exist. Unlike {@link listPools}, a submitter's role allows it. */
+export async function tasksTableOf(cluster: Cluster, pool: string): Promise<string | undefined> {
+  const { lent, tableName, name } = cluster.context;
+  if (!isPoolName(name, pool)) return undefined;
+  return new DynamoPlanStore(lent!.client, { tableName, cluster: name, pool }).tasksTable();
+}

@@ -10,7 +10,7 @@ import type { ClusterContext } from '../../cluster/context.js';
 import { Cluster, type Target } from '../../cluster/index.js';
 import type { Presence } from '../../cluster/presence.js';
 import { snapshotOf, Watcher } from '../../cluster/watch.js';
-import { listPools, Workforce } from '../../workforce/index.js';
+import { tasksTableOf, Workforce } from '../../workforce/workforce.js';
 import { Problem } from '../api/problem.js';
 import type { ApiTable } from '../api/table.js';
 
@@ -73,8 +73,8 @@ export class ServedCluster {
 
 /** @throws Problem `NoTask` if the pool does not exist, so that a typo does not create one */
 export async function openPool(cluster: Cluster, name: string): Promise<Workforce> {
-  const known = (await listPools(cluster)).find((pool) => pool.name === name);
-  if (known !== undefined) return new Workforce({ cluster, ...known });
+  const tableName = await tasksTableOf(cluster, name);
+  if (tableName !== undefined) return new Workforce({ cluster, name, tableName });
   const detail = `Pool ${show(name)} does not exist in cluster ${show(cluster.name)}: start one of its workers first.`;
   throw new Problem(404, 'NoTask', detail);
 }

@@ -85,10 +85,19 @@ export class DynamoPlanStore implements PlanStore {
   }
 
   async read(): Promise<LanePlan | undefined> {
+    const item = await this.#planItem();
+    return item && planOf(this.#title, item);
+  }
+
+  /** The pool's tasks table, also if the rest of its plan is malformed. Undefined if the pool does not exist. */
+  async tasksTable(): Promise<string | undefined> {
+    return (await this.#planItem())?.table?.S;
+  }
+
+  async #planItem(): Promise<Item | undefined> {
     const { tableName } = this.place;
     const command = new GetItemCommand({ TableName: tableName, Key: this.#key('plan'), ConsistentRead: true });
-    const { Item } = await this.#send(() => sendCommand(this.client, command));
-    return Item && planOf(this.#title, Item);
+    return (await this.#send(() => sendCommand(this.client, command))).Item;
   }
 
   async look(): Promise<PlanWithAcks> {

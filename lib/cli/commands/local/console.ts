@@ -1,5 +1,6 @@
 /** `tenure console [election...]`: serves the live web console. */
 import type { Command } from 'commander';
+import { isUnreadable } from '../../../base/errors.js';
 import type { ReadHistory } from '../../../console/earlier-terms.js';
 import type { CommandCall, ToAction } from '../../command.js';
 import { EXIT, Failure, usage } from '../../failure.js';
@@ -35,7 +36,7 @@ async function serve(call: CommandCall<ConsoleFlags>): Promise<number> {
   const { args, connection, options, print, json } = call;
   const { client, tableName } = connection;
   if (options.cell !== undefined) return serveCell(call, options.cell);
-  const found = await electionNames(client, tableName); // fail fast if the table cannot be read
+  const found = await readableNames(call);
   // Loaded lazily, to keep the start-up of other commands short.
   const { startConsole, tableSource } = await import('../../../console/console.js');
   const elections = args.length > 0 ? args : () => electionNames(client, tableName);
@@ -46,7 +47,7 @@ async function serve(call: CommandCall<ConsoleFlags>): Promise<number> {
     });
   const source = tableSource({ tableName, client, elections, history });
   const page = await startConsole({ source, port: options.port });
-  if (options.json) json({ url: page.url, viewUrl: page.viewUrl, elections: args.length > 0 ? args : found });
+  if (options.json) json({ url: page.url, viewUrl: page.viewUrl, elections: found });
   else {
     print(page.url);
     print(`Ctrl-C stops it. Read-only view: ${page.viewUrl}`);
@@ -54,6 +55,16 @@ async function serve(call: CommandCall<ConsoleFlags>): Promise<number> {
   await untilTerminated();
   await page.close();
   return EXIT.done;
+}
+
+/** The elections to show at first. Fails fast if the table cannot be read, and needs no scan if they are named. */
+async function readableNames({ args, connection }: CommandCall<ConsoleFlags>): Promise<readonly string[]> {
+  if (args[0] === undefined) return electionNames(connection.client, connection.tableName);
+  await using election = connection.election(args[0]);
+  await election.leader().catch((error: unknown) => {
+    if (!isUnreadable(error)) throw error; // the page shows a malformed record
+  });
+  return args;
 }
 
 async function serveCell(call: CommandCall<ConsoleFlags>, cell: string): Promise<number> {

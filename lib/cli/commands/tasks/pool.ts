@@ -37,10 +37,9 @@ export async function withPool(
   if (!clusterName || !name || rest.length > 0) {
     throw usage(`The pool must be named with its cluster, as in shop/sums, but is ${show(title)}.`);
   }
-  const { Workforce, listPools } = await import('../../../workforce/index.js'); // loaded lazily
+  const { Workforce, tasksTableOf } = await import('../../../workforce/workforce.js'); // loaded lazily
   await using cluster = await connection.cluster(clusterName, ofCluster);
-  const known = (await listPools(cluster)).find((pool) => pool.name === name);
-  const tableName = known?.tableName ?? tasksTable;
+  const tableName = (await tasksTableOf(cluster, name)) ?? tasksTable;
   if (tableName === undefined) {
     throw usage(
       `Pool ${show(name)} does not exist in cluster ${show(clusterName)}: see \`tenure pools ${clusterName}\`. ` +
