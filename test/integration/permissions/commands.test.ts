@@ -1,0 +1,284 @@
+/** Every command of the CLI works with exactly the permissions that docs/operating/iam.md lists for it. */
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import type { Command } from 'commander';
+import { expect, test } from 'vitest';
+import { makeProgram } from '../../../lib/cli/program.js';
+import { Cluster } from '../../../lib/cluster/index.js';
+import { etcdProtocol } from '../../../lib/etcd/protocol.js';
+import { startGateway } from '../../../lib/gateway/gateway.js';
+import { createTable } from '../../../lib/index.js';
+import { engineClient } from '../../../lib/local/engine/engine.js';
+import type { Subprocess } from '../../../lib/local/process/subprocess.js';
+import { CELL_ROLES, CLUSTER_ROLES, ELECTION_ROLES, POOL_ROLES } from '../../../lib/names/access.js';
+import { NonRetryableError } from '../../../lib/workforce/index.js';
+import { type PolicyStatement, tableArn } from '../../support/dynamo-rules/policy.js';
+import { JsonApi } from '../../support/etcd/json-api.js';
+import { ignoreStalls } from '../../support/ignore-stalls.js';
+import { until } from '../../support/until.js';
+import { tenure } from '../cli/in-process.js';
+import { Account, shutDown } from './account.js';
+import { COMMANDS, policyOfGrant, TABLES } from './page.js';
+
+ignoreStalls();
+
+type Scenario = (account: Account) => Promise<unknown>;
+
+const start = (account: Account, line: string): Subprocess => account.start('bin/tenure.ts', line.split(' '));
+
+/** Runs a command after a preparation. */
+const after =
+  (prepare: Scenario, line: string): Scenario =>
+  (account) =>
+    prepare(account).then(() => account.run(line));
+
+/** Runs a command that keeps running, until it has printed something. */
+const untilPrinted =
+  (prepare: Scenario, line: string, expected: string): Scenario =>
+  async (account) => {
+    await prepare(account);
+    const program = start(account, line);
+    await program.waitFor(expected);
+    await shutDown(program);
+  };
+
+const PROGRAM = 'the-program-of-this-test';
+
+const nothing: Scenario = async () => {};
+
+/** `ada` leads `billing`, and `ben` is on its roster. */
+const election: Scenario = async (account) => {
+  const options = { leaseMs: 4_000, succession: 'seniority' } as const;
+  const ada = account.candidate('ada', options);
+  await until('ada to lead', () => ada.state === 'leading');
+  account.candidate('ben', options);
+  await until('ben to be listed', async () => (await ada.roster()).length === 2);
+};
+
+/** `shop/sums` has a worker `ada`, and the tasks `done`, `failed` and `open`. */
+const pool: Scenario = async (account) => {
+  const { cluster, pool } = account.pool();
+  await pool.submit(1, { key: 'done' });
+  await pool.submit(1, { key: 'failed' });
+  await pool.submit(1, { key: 'open', delayMs: 86_400_000 });
+  pool.work(await cluster.join({ id: 'ada' }), ({ key }) => {
+    if (key === 'failed') throw new NonRetryableError('no');
+  });
+  await Promise.all([pool.result('done'), pool.result('failed')]);
+};
+
+async function etcd(account: Account, isStored: boolean): Promise<JsonApi> {
+  const table = isStored ? { tableName: TABLES.cells, client: account.client } : undefined;
+  const gateway = await startGateway(etcdProtocol, { name: 'shop', ...(table && { table }), etcd: { port: 0 } });
+  const api = new JsonApi(`http://${gateway.address}`);
+  await api.put('key');
+  if (isStored) await gateway.close();
+  else account.afterwards(() => gateway.close());
+  return api;
+}
+
+/** The cell `shop` has a key, and no gateway. */
+const cell: Scenario = (account) => etcd(account, true);
+
+function folderOf(account: Account): string {
+  const folder = mkdtempSync(join(tmpdir(), 'tenure-permissions-'));
+  account.afterwards(() => rmSync(folder, { recursive: true }));
+  return folder;
+}
+
+async function request(
+  url: string,
+  body?: object,
+  headers: Record<string, string> = {},
+): Promise<Record<string, never>> {
+  const post = body && { method: 'POST', body: JSON.stringify(body) };
+  const response = await fetch(url, { ...post, headers: { 'content-type': 'application/json', ...headers } });
+  const text = await response.text();
+  expect(response.ok && !text.includes('"trouble"'), text).toBe(true);
+  return JSON.parse(text || '{}');
+}
+
+/** Starts a command that serves HTTP, and shuts it down after `use`. */
+const serving =
+  (prepare: Scenario, line: string, use: (url: URL, account: Account) => Promise<unknown>): Scenario =>
+  async (account) => {
+    await prepare(account);
+    const program = start(account, `${line} --port 0 --json`);
+    const [, url] = await program.waitFor(/"url": ?"(.*?)"/, 'out');
+    await use(new URL(url!), account);
+    await shutDown(program);
+  };
+
+async function leadThroughAgent({ origin }: URL, account: Account): Promise<void> {
+  await request(`${origin}/elections/reports/campaign`, { program: PROGRAM });
+  await account.sent('UpdateItem', 'fence');
+}
+
+async function challengeInConsole({ origin, searchParams }: URL, account: Account): Promise<void> {
+  await Promise.all([account.sent('GetRecords'), account.sent('Query', 'roster#')]);
+  const authorization = `Bearer ${searchParams.get('token')}`;
+  await request(`${origin}/actions`, { action: 'challenge', election: 'billing' }, { authorization });
+}
+
+const work =
+  (flags: string): Scenario =>
+  async (account) => {
+    const { pool } = account.pool();
+    await pool.submit(1, { key: 'one' });
+    const worker = start(account, `work shop/sums ${flags} -- cat`);
+    expect(await pool.result('one')).toMatchObject({ state: 'done' });
+    await shutDown(worker);
+  };
+
+/** A scenario for each command line of the page. */
+const SCENARIOS: Readonly<Record<string, Scenario>> = {
+  'table create': after(nothing, 'table create --table new'),
+  'table create --tasks': after(nothing, 'table create --tasks --table new'),
+  'table create --cells': after(nothing, 'table create --cells --table new'),
+  'table create --stream': after(
+    ({ client }) => createTable({ client, tableName: 'old', stream: false }),
+    'table create --stream --table old',
+  ),
+  'watch NAME': untilPrinted(election, 'watch billing', 'ada'),
+  watch: untilPrinted(election, 'watch', 'ada'),
+  history: after(election, 'history billing'),
+  'status NAME': after(election, 'status billing'),
+  status: after(election, 'status'),
+  ls: after(election, 'ls'),
+  run: untilPrinted(nothing, 'run billing -- echo working', 'working'),
+  'run --succession': untilPrinted(nothing, 'run billing --succession ring -- echo working', 'working'),
+  challenge: after(election, 'challenge billing'),
+  resign: after(election, 'resign billing --timeout 1m'),
+  revoke: after(election, 'revoke billing --term 1 --dead --yes'),
+  transfer: after(election, 'transfer billing --to ben --timeout 1m'),
+  members: after(pool, 'members shop'),
+  'members --watch': untilPrinted(pool, 'members shop --watch', 'ada'),
+  'member down': after(pool, 'member down shop ada'),
+  'member draining': after(pool, 'member draining shop ada'),
+  'member up': after(pool, 'member up shop ada'),
+  async 'brake release'(account) {
+    let isCutOff = false;
+    const client = engineClient(account.engine);
+    const cutOff = new Error('cut off');
+    client.middlewareStack.add((next) => (args) => (isCutOff ? Promise.reject(cutOff) : next(args)));
+    const cluster = new Cluster({ name: 'shop', tableName: TABLES.elections, client, leaseMs: 2_000 });
+    cluster.on('error', () => {});
+    account.afterwards(() => cluster.close());
+    await cluster.join({ id: 'dead', registrar: false });
+    isCutOff = true;
+    expect((await account.run('brake release shop')).out).toContain('dead');
+  },
+  pools: after(pool, 'pools shop'),
+  lanes: after(pool, 'lanes shop/sums'),
+  tasks: (account) => after(pool, 'tasks shop/sums')(account).then(() => account.run('tasks shop/sums --failed')),
+  'task show': after(pool, 'task show shop/sums failed'),
+  'task wait': after(pool, 'task wait shop/sums done'),
+  'task cancel': after(pool, 'task cancel shop/sums open'),
+  'task retry': after(pool, 'task retry shop/sums --failed'),
+  submit: after(nothing, `submit shop/sums 1 --group g --ordered --tasks-table ${TABLES.tasks}`),
+  'submit --wait': after(pool, 'submit shop/sums 1 --wait'),
+  'submit --file'(account) {
+    const file = join(folderOf(account), 'tasks.jsonl');
+    writeFileSync(file, '1\n2\n3\n');
+    return account.run(`submit shop/sums --file ${file} --key k --tasks-table ${TABLES.tasks}`);
+  },
+  work: work('--quiet'),
+  'work --wake': work('--wake'),
+  async 'serve --cell'(account) {
+    const gateway = start(account, 'serve --cell shop --etcd 0');
+    const [, address] = await gateway.waitFor(/connect to (\S+);/);
+    await new JsonApi(`http://${address}`).put('key');
+    await shutDown(gateway);
+  },
+  async 'cell import'(account) {
+    const { url } = await etcd(account, false);
+    await untilPrinted(nothing, `cell import ${url} --cell shop`, 'in sync')(account);
+  },
+  'cell quota': after(cell, 'cell quota --cell shop --mb 32'),
+  'cell upgrade': after(cell, 'cell upgrade --cell shop'),
+  'cell restore': after(cell, 'cell restore --cell shop'),
+  'cell ls NAME': after(cell, 'cell ls shop'),
+  'cell ls': after(cell, 'cell ls'),
+  'console --cell': serving(cell, 'console --cell shop', ({ origin, search }) => request(`${origin}/cell${search}`)),
+  'agent NAME': serving(nothing, 'agent reports --no-token', leadThroughAgent),
+  agent: serving(
+    (account) => Promise.all([election(account), account.pool().pool.submit(1, { delayMs: 86_400_000 })]),
+    'agent --no-token',
+    async (url, account) => {
+      await leadThroughAgent(url, account);
+      const [shop, program] = [`${url.origin}/clusters/shop`, PROGRAM];
+      await request(`${shop}/pools/sums/tasks`, { payload: 1, key: 'one' });
+      await request(`${shop}/join`, { program });
+      const claim = async () => (await request(`${shop}/pools/sums/claim`, { program, waitMs: 5_000 })).task;
+      const task: { claim: string } = await until('a task', claim);
+      await request(`${shop}/pools/sums/tasks/one/complete`, { program, claim: task.claim });
+    },
+  ),
+  'console NAME': serving(election, 'console billing', challengeInConsole),
+  console: serving(
+    (account) => Promise.all([election(account), pool(account)]),
+    'console',
+    async (url, account) => {
+      await challengeInConsole(url, account);
+      await request(`${url.origin}/cluster${url.search}`);
+      await request(`${url.origin}/tasks${url.search}&cluster=shop&pool=sums&state=failed`);
+    },
+  ),
+  async complete(account) {
+    await election(account);
+    const complete = (...words: string[]) => tenure('complete', '--', '--endpoint', account.endpoint, ...words, '');
+    expect((await complete('status')).out).toContain('billing');
+    expect((await complete('transfer', 'billing', '--to')).out).toContain('ben');
+  },
+  serve: untilPrinted(nothing, 'serve --zookeeper 0', 'the data is in memory'),
+  dev: untilPrinted(nothing, 'dev --port 0 --engine dynoxide', 'TENURE_TABLE'),
+  simulate: after(nothing, 'simulate --candidates 1'),
+  'table print': after(nothing, 'table print'),
+  'cell image': (account) => start(account, `cell image ${folderOf(account)}`).waitFor('Wrote'),
+  completion: after(nothing, 'completion bash'),
+  version: after(nothing, 'version'),
+};
+
+const leavesOf = (command: Command): string[] =>
+  command.commands.flatMap((one) =>
+    one.commands.length === 0 ? one.name() : leavesOf(one).map((leaf) => `${one.name()} ${leaf}`),
+  );
+
+test('the page lists every command, and each of its command lines has a scenario', () => {
+  const listed = [...COMMANDS.keys()].map((line) => line.replace(/ (--|NAME).*/, ''));
+  expect(new Set(listed)).toEqual(new Set(leavesOf(makeProgram({ exitCode: 0 }))));
+  expect(new Set(Object.keys(SCENARIOS))).toEqual(new Set(COMMANDS.keys()));
+});
+
+test.concurrent.each([...COMMANDS])('%s', async (line, policy) => {
+  await using account = await Account.open(policy);
+  await account.expectAllowed(() => SCENARIOS[line]!(account));
+  expect(account.requests.length > 0, 'whether it sent requests').toBe(policy.length > 0);
+});
+
+interface Template {
+  readonly Resources: Record<string, { readonly Properties: { readonly PolicyDocument?: { Statement: object[] } } }>;
+}
+
+/** Replaces the intrinsic functions that name the tables. */
+function withArn({ Resource, ...statement }: { Resource?: unknown }, table: string): object {
+  const text = JSON.stringify(Resource);
+  const name = /table\/([\w-]+)/.exec(text)?.[1] ?? table;
+  return { ...statement, Resource: tableArn(name + (/\/index\/\w+/.exec(text)?.[0] ?? '')) };
+}
+
+test.each([
+  ...Object.keys({ ...ELECTION_ROLES, ...CLUSTER_ROLES }).map((role) => [`${role}=shop`, 'elections'] as const),
+  ...Object.keys(POOL_ROLES).map((role) => [`${role}=shop/sums`, 'tasks'] as const),
+  ...Object.keys(CELL_ROLES).map((role) => [`${role}=shop`, 'cells'] as const),
+])('the page has the policy that `table print --grant %s` prints', async (grant, kind) => {
+  const flags = kind === 'elections' ? [] : [`--${kind}`];
+  const { Resources }: Template = JSON.parse(
+    (await tenure('table', 'print', '--json', ...flags, '--grant', grant)).out,
+  );
+  const printed = Object.values(Resources).flatMap(({ Properties }) => Properties.PolicyDocument?.Statement ?? []);
+  expect(new Set<PolicyStatement>(policyOfGrant(grant))).toEqual(
+    new Set(printed.map((one) => withArn(one, TABLES[kind]))),
+  );
+});

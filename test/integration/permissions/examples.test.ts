@@ -1,0 +1,102 @@
+/** Every example works with exactly the permissions that docs/operating/iam.md lists for it. */
+import { DynamoDBDocumentClient, PutCommand } from '@aws-sdk/lib-dynamodb';
+import { expect, test } from 'vitest';
+import { ignoreStalls } from '../../support/ignore-stalls.js';
+import { filesIn } from '../../support/markdown.js';
+import { until } from '../../support/until.js';
+import { Account, shutDown } from './account.js';
+import { EXAMPLES, TABLES } from './page.js';
+
+ignoreStalls();
+
+type Scenario = (account: Account, file: string) => Promise<unknown>;
+
+const ELECTION = { TENURE_ELECTION: 'billing' };
+
+/** Runs a program until it has printed a text, or has sent a request for an action and a key. */
+const program =
+  (goal: string | readonly [action: string, key: string], env: Record<string, string> = {}): Scenario =>
+  async (account, file) => {
+    const started = account.start(`examples/${file}`, [], { ...ELECTION, PORT: '0', ...env });
+    await (typeof goal === 'string' ? started.waitFor(goal) : account.sent(...goal));
+    await shutDown(started);
+  };
+
+const worker =
+  (cluster: string, name: string, payload: unknown): Scenario =>
+  async (account, file) => {
+    const { pool } = account.pool(cluster, name);
+    await pool.submit(payload, { key: 'ann' });
+    const started = account.start(`examples/${file}`);
+    expect(await pool.result('ann')).toMatchObject({ state: 'done' });
+    await shutDown(started);
+  };
+
+async function catalogue(account: Account): Promise<void> {
+  const ada = account.candidate('ada', { name: 'catalogue', succession: 'seniority' });
+  await until('ada to lead', async () => (await ada.roster())[0]?.leads);
+}
+
+/** Calls the functions of an example that is not a program. */
+const module: Scenario = async (account, file) => {
+  const started = account.start('test/integration/permissions/module-program.ts', [file], ELECTION);
+  expect((await started.closed).code, started.output).toBe(0);
+};
+
+const SCENARIOS: Readonly<Record<string, Scenario>> = {
+  'worker.ts': program('working'),
+  'nestjs/main.ts': program('sending invoices'),
+  'leader.ts': program(['UpdateItem', 'work#billing']),
+  'ecs.ts': program(['UpdateItem', 'invoices']),
+  'ecs-service/server.ts': program(['PutItem', 'order#1']),
+  'schedulers/nightly.ts': program('"sent"', { SCHEDULE: '* * * * * *' }),
+  'billing/charger.ts': program('"charged"', { SUBSCRIBERS: 'ann' }),
+  'billing/worker.ts': worker('2026-11', 'charges', 10),
+  'discovery/server.ts': program(['UpdateItem', 'fence']),
+  async 'discovery/list.ts'(account, file) {
+    await catalogue(account);
+    await account.start(`examples/${file}`).waitFor('leads');
+  },
+  'cluster/member.ts': program('myself'),
+  'workforce/worker.ts': worker('shop', 'sums', [1, 2]),
+  'api.ts': module,
+  'lambda.ts': module,
+  'event-consumer.ts': module,
+  'workforce/submit.ts': module,
+  'recipes/recipes.ts': module,
+  'discovery/client.ts': (account, file) => catalogue(account).then(() => module(account, file)),
+  async 'own-function.ts'(account, file) {
+    account.start('test/integration/permissions/module-program.ts', [file], { ...ELECTION, TENURE_CANDIDATE: 'own' });
+    await account.sent('UpdateItem', 'invoices');
+  },
+  async 'scheduled/handler.ts'(account, file) {
+    const customers = new PutCommand({ TableName: TABLES.own, Item: { id: 'customers', ids: ['ann'] } });
+    await DynamoDBDocumentClient.from(account.client).send(customers);
+    await module(account, file);
+  },
+};
+
+/** The examples that need no permissions of their own, by the reason. */
+const WITHOUT_POLICY: Readonly<Record<string, RegExp>> = {
+  'a CDK app': /(^|\/)stack\.ts$|^(cdk-app|upgrade-stacks)\.ts$|^python-stack\//,
+  'a part of another example':
+    /^(heartbeater-work|metrics|billing\/charge|nestjs\/invoice-job|schedulers\/on-one-host|workforce\/lambda)\.ts$/,
+  'runs on a local engine or in memory': /^billing\/(run|story|thousand)\.ts$|^testing\//,
+  'a client of an agent or a gateway': /^(http|etcd|zookeeper|registry)\//,
+};
+
+test('the page lists every example that sends requests, and each has a scenario', () => {
+  const files = filesIn('examples')
+    .map((file) => file.slice('examples/'.length))
+    .filter(
+      (file) => /\.(m?[jt]s|py|sh)$/.test(file) && !Object.values(WITHOUT_POLICY).some((kind) => kind.test(file)),
+    );
+  expect(new Set(EXAMPLES.keys())).toEqual(new Set(files));
+  expect(new Set(Object.keys(SCENARIOS))).toEqual(new Set(files));
+});
+
+test.concurrent.each(Object.entries(SCENARIOS))('%s', async (file, scenario) => {
+  await using account = await Account.open(EXAMPLES.get(file)!);
+  await account.expectAllowed(() => scenario(account, file));
+  expect(account.requests).not.toEqual([]);
+});
