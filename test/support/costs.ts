@@ -142,11 +142,11 @@ function cluster(members: number) {
   };
 }
 
-/** The functions of `TenureCluster`, for 100 members and one pool of 64 lanes. */
-function clusterFunctions() {
+/** The functions of `TenureCluster`, for one pool of 64 lanes. */
+function clusterFunctions(members = 100) {
   const laneReads = (64 / 2) * PRICES.read;
   const deadTaskReads = PRICES.read / 2;
-  const memberReads = 2 * memberReadUnits(100) * PRICES.read;
+  const memberReads = 2 * memberReadUnits(members) * PRICES.read;
   return {
     registrar: MINUTES * (PRICES.tick + invocation(0.3, 128) + memberReads + laneReads + deadTaskReads),
     idleWorker: MINUTES * (PRICES.tick + invocation(0.2, 256) + laneReads),
@@ -226,6 +226,36 @@ export const TABLES = {
   ),
 };
 
+/** The page's first table. It takes the amounts that tests count: the totals of an idle pool and cell, and the cell's fixed costs. */
+export function defaultsTable(counted: { pool: number; cell: number; cellMonitoring: number }): string {
+  const heartbeats = SECONDS / ELECTION.heartbeatS;
+  const servers = heartbeats * (PRICES.write + PRICES.read);
+  const watchdogLogs = ((heartbeats * 0.4) / 1e6) * PRICES.logGb;
+  const lambda = ({ items, timers }: ReturnType<typeof alwaysMode>) => sum(items) + timers;
+  const rows: (readonly [string, number, number])[] = [
+    ['an election between two servers, with only a table', servers, 0],
+    [
+      'the same with `ServerlessElection`',
+      servers + expiryTimers(heartbeats),
+      4 * PRICES.alarm + PRICES.dashboard + watchdogLogs,
+    ],
+    ['a continuous leader in Lambda', lambda(alwaysMode()), sum(cloudWatch('always'))],
+    ['a job in Lambda, once a minute', lambda(scheduledMode()), sum(cloudWatch('scheduled'))],
+    ['an idle pool of three workers, with only tables', counted.pool, 0],
+    [
+      'the same with `TenureCluster`',
+      counted.pool,
+      clusterFunctions(3).registrar + 8 * (PRICES.metric + PRICES.alarm) + PRICES.dashboard,
+    ],
+    ['an idle cell with two gateways', counted.cell - counted.cellMonitoring, counted.cellMonitoring],
+  ];
+  const cents = (amount: number) => Math.round(amount * 100) / 100;
+  return table(
+    ['deployment', 'requests and compute', 'monitoring', 'total'],
+    rows.map(([label, running, monitoring]) => [label, running, monitoring, cents(running) + cents(monitoring)]),
+  );
+}
+
 /** The amounts in the page's prose, each with enough context to find it. */
 export const quotedAmounts = (metricCount: number): string[] => [
   `the leader's writes cost ${dollars(alwaysMode().items.writes)}`,
@@ -240,7 +270,7 @@ export const quotedAmounts = (metricCount: number): string[] => [
   `all of them would cost ${dollars(metricCount * PRICES.metric)}`,
   `standby counter adds ${dollars(sum(STANDBY_COUNTER))}`,
   `${dollars(clusterFunctions().registrar)} for its function`,
-  `${dollars(8 * PRICES.metric)} for metrics and ${dollars(8 * PRICES.alarm)} for alarms`,
+  `${dollars(8 * PRICES.metric)} for metrics, ${dollars(8 * PRICES.alarm)} for alarms and ${dollars(PRICES.dashboard)} for the dashboard`,
   `registrar, it costs ${dollars(compute(SECONDS, 128))}`,
   `${dollars(clusterFunctions().idleWorker)} while idle, and ${dollars(compute(3600, 256))} per hour`,
   `disks costs ${dollars(ENSEMBLE)}`,

@@ -2,11 +2,21 @@
 import { expect, test } from 'vitest';
 import { METRICS } from '../../../lib/names/metrics.js';
 import { page } from '../../support/cost-page.js';
-import { electionTotals, quotedAmounts, TABLES } from '../../support/costs.js';
+import { defaultsTable, electionTotals, quotedAmounts, TABLES } from '../../support/costs.js';
 import { read } from '../../support/markdown.js';
 
 test.each(Object.entries(TABLES))('the table `%s`', (_, table) => {
   expect(page).toContain(table);
+});
+
+/** The first amount in a row that another test compares with counted requests. */
+const amountOf = (label: string): number =>
+  Number(new RegExp(`^\\| ${label} \\|.*?\\$([\\d.]+)`, 'm').exec(page.slice(page.indexOf('## Tasks')))![1]);
+
+test('the table of costs with the defaults', () => {
+  const cellMonitoring = ['Container Insights', 'metrics', 'alarms', 'logs', 'dashboard'].map(amountOf);
+  const counted = { pool: amountOf('idle'), cell: amountOf('two gateways, load balancer') };
+  expect(page).toContain(defaultsTable({ ...counted, cellMonitoring: cellMonitoring.reduce((a, b) => a + b) }));
 });
 
 test('the amounts in the prose', () => {
