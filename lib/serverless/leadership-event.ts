@@ -48,7 +48,7 @@ export const LEADERSHIP_EVENT_SCHEMAS = {
     ),
     withoutLeaderMs: described(
       z.optional(z.number().check(z.minimum(0))),
-      'The preceding time without a leader, in ms: since the release, or since the last heartbeat of an expired or revoked leader. Approximate, because it compares two wall clocks. Absent in the first term.',
+      'The preceding time without a leader, in ms: since the release, or since the last heartbeat of a leader that expired, crashed or was revoked. Approximate, because it compares two wall clocks. Absent in the first term.',
     ),
     failoverMs: described(
       z.optional(z.number().check(z.minimum(0))),

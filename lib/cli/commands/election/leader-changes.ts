@@ -5,7 +5,6 @@ import type { Item } from '../../../dynamo/item.js';
 import { type LeaderStatus, leaderStatusOf } from '../../../election/leader-status.js';
 import { parseRecord } from '../../../lease/attributes.js';
 import { electionKeys, partitionKey } from '../../../lease/key.js';
-import { isUnobservedEnd } from '../../../names/reasons.js';
 import type { LeadershipEvent } from '../../../serverless/leadership-event.js';
 import type { Connection } from '../../connection.js';
 import { type ReadOptions, recordsOf } from './stream-reader.js';
@@ -107,13 +106,14 @@ function sentence({ type, detail }: LeadershipEvent): string {
   // One type for all events: fields that an event lacks are undefined.
   const d: { holder?: string; previous?: string; reason?: string; relay?: true; successor?: string; dead?: true } & {
     withoutLeaderMs?: number;
+    failoverMs?: number;
   } = detail;
   if (type === 'Leader Resigned') return `${d.previous} resigned${d.successor ? `, in favour of ${d.successor}` : ''}`;
   if (type === 'Leader Expired') return `the lease of ${d.previous} expired`;
   if (type === 'Leader Revoked') return `${d.previous} was revoked${d.dead ? ', confirmed dead' : ''}`;
   if (d.relay) return `${d.holder} continues in its next runner`;
   const before = d.previous === undefined ? 'first leader' : `after ${d.previous}: ${d.reason ?? 'no reason given'}`;
-  const bound = isUnobservedEnd(d.reason) ? 'up to ' : '';
+  const bound = d.failoverMs === undefined ? '' : 'up to '; // a lost leader may have worked after its last heartbeat
   const gap = d.withoutLeaderMs === undefined ? '' : `, ${bound}${formatDuration(d.withoutLeaderMs)} without a leader`;
   return `${d.holder} was elected (${before}${gap})`;
 }
