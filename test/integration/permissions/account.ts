@@ -68,10 +68,13 @@ export class Account implements AsyncDisposable {
     for (const cleanUp of this.#cleanUps) await cleanUp();
   }
 
-  /** Each denied request, as its actions and keys. It omits the optional search for a cell in the elections table. */
+  /**
+   * Each denied request, as its actions and keys. It omits those that may be denied by design: the doctor's probes, and
+   * the search for a cell in the elections table.
+   */
   get denied(): string[] {
     return this.requests
-      .filter(({ outcome }) => outcome === 'denied')
+      .filter(({ outcome, accesses }) => outcome === 'denied' && !accesses[0]!.item.sk?.S?.startsWith('doctor#'))
       .map(({ accesses }) =>
         accesses.map(({ action, tableName, item }) => `${action} ${tableName} ${item.pk?.S}`).join(),
       )

@@ -140,6 +140,11 @@ const SCENARIOS: Readonly<Record<string, Scenario>> = {
     ({ client }) => createTable({ client, tableName: 'old', stream: false }),
     'table create --stream --table old',
   ),
+  async doctor({ endpoint }) {
+    // Its exit code also depends on this machine's latency.
+    const { out } = await tenure('doctor', '--election', 'billing', '--json', '--endpoint', endpoint);
+    expect(JSON.parse(out).checks).toContainEqual(expect.objectContaining({ id: 'role.allowed', status: 'passed' }));
+  },
   'watch NAME': untilPrinted(election, 'watch billing', 'ada'),
   watch: untilPrinted(election, 'watch', 'ada'),
   history: after(election, 'history billing'),

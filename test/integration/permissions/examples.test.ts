@@ -76,13 +76,14 @@ const SCENARIOS: Readonly<Record<string, Scenario>> = {
   },
 };
 
-/** The examples that need no permissions of their own, by the reason. */
+/** The examples that are not run here, by the reason. */
 const WITHOUT_POLICY: Readonly<Record<string, RegExp>> = {
   'a CDK app': /(^|\/)stack\.ts$|^(cdk-app|upgrade-stacks)\.ts$|^python-stack\//,
   'a part of another example':
     /^(heartbeater-work|metrics|billing\/charge|nestjs\/invoice-job|schedulers\/on-one-host|workforce\/lambda)\.ts$/,
   'runs on a local engine or in memory': /^billing\/(run|story|thousand)\.ts$|^testing\//,
-  'a client of an agent or a gateway': /^(http|etcd|zookeeper|registry)\//,
+  'a client of an agent or a gateway': /^(http|sidecar|etcd|zookeeper|registry)\//,
+  'needs PostgreSQL, and runs under its policy in docs/production.test.ts': /^production\//,
 };
 
 test('the page lists every example that sends requests, and each has a scenario', () => {
