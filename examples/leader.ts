@@ -1,6 +1,7 @@
 /**
  * Start any number of this program, and only the leader works: `npx tsx examples/leader.ts`. It needs a table
- * (TENURE_TABLE), and AWS credentials and a Region or AWS_ENDPOINT_URL_DYNAMODB.
+ * (TENURE_TABLE), and AWS credentials and a Region or AWS_ENDPOINT_URL_DYNAMODB. Besides a candidate's permissions, it
+ * needs UpdateItem on its own item, `work#billing`.
  */
 // #region leader
 import { setTimeout as wait } from 'node:timers/promises';

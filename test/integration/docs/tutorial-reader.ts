@@ -155,6 +155,11 @@ export class TutorialReader {
     this.#env = { ...this.#env, PATH: [dirname(path), this.#env.PATH].join(delimiter) };
   }
 
+  /** Sets variables in all later terminals. */
+  addVariables(variables: Readonly<Record<string, string>>): void {
+    this.#env = { ...this.#env, ...variables };
+  }
+
   save(file: string): void {
     writeFileSync(join(this.#folder, file), this.next('js'));
   }

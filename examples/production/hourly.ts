@@ -1,0 +1,21 @@
+/** A job that completes once an hour, on any host of the service. */
+// #region hourly
+import { Election, type PeriodicJob, wait } from 'tenure';
+import { database } from './database.js';
+
+const writeReport: PeriodicJob = (_leadership, { period }) =>
+  database.query(
+    'INSERT INTO reports SELECT $1, coalesce(sum(amount), 0) FROM payments ON CONFLICT (period) DO NOTHING',
+    [period], // the key that makes a second try harmless
+  );
+
+export async function reportHourly(signal: AbortSignal): Promise<void> {
+  const election = Election.fromEnvironment({ name: 'billing-report' }); // a job has its own election
+  election.on('error', (error) => console.error(error.message));
+  while (!signal.aborted) {
+    await election.runOnce(writeReport, { periodMs: 3_600_000, maxTries: 3, signal }).catch(console.error);
+    await wait(60_000, signal); // once the hour is done, each call is one read
+  }
+  await election.close();
+}
+// #endregion
