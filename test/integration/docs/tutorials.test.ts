@@ -126,12 +126,12 @@ test.skipIf(!hasEtcdctl).concurrent('docs/start/etcd.md', () =>
     await inMemory.stop();
 
     await startDynamoDb(reader);
-    const firstGateway = await reader.startNext('--cell shop').prints('127.0.0.1:');
+    const firstGateway = await reader.startNext('--cell config').prints('127.0.0.1:');
     const ada = await reader.startNext('elect scheduler ada').prints('\nada\n');
     const ben = reader.startNext('elect scheduler ben');
     const list = 'etcdctl --endpoints 127.0.0.1:2379 get --prefix scheduler/ --print-value-only';
     await until('ben to campaign', async () => (await reader.start(list).succeeds()).includes('ben'));
-    await reader.startNext('--cell shop').prints('127.0.0.1:');
+    await reader.startNext('--cell config').prints('127.0.0.1:');
     await firstGateway.stop('SIGKILL');
     reader.matchesNext(await reader.runNext('get --prefix'));
     expect(ben.out).toBe('');
