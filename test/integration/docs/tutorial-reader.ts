@@ -192,6 +192,7 @@ export class TutorialReader {
     link(program, '.bin/tenure');
     link(join(program, '../..'), 'tenure/dist');
     link(join(ROOT, 'examples'), 'tenure/examples');
+    link(join(program, '../../../entries'), 'tenure/entries');
     copyFileSync(join(ROOT, 'package.json'), join(this.#folder, 'node_modules/tenure/package.json'));
     await this.start(block.replace(line, '')).succeeds();
   }
