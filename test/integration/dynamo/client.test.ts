@@ -381,8 +381,8 @@ describe('the hidden state of the SDK', () => {
     'a private field that `send` reads': () =>
       new (class extends DynamoDBClient {
         readonly #send = super.send;
-        override send(command: never, options?: never) {
-          return this.#send(command, options) as never;
+        override send(...args: unknown[]): never {
+          return Reflect.apply(this.#send, this, args) as never;
         }
       })({ endpoint, region: 'eu-west-1', credentials }),
     'a `send` that is bound to it': () => {
