@@ -1,5 +1,4 @@
 /** The options and results of `Election.runOnce`, and its decision whether a period's job is due. */
-import { types } from 'node:util';
 import { badOption, checkInteger, checkKeys, checkMs } from '../../base/option-checks.js';
 import type { Leadership } from '../term/leadership.js';
 import type { RunRecord } from './run-store.js';
@@ -63,7 +62,7 @@ export function resolvePeriod(options: RunOnceOptions, wall: number): Period {
   checkKeys('runOnce()', options, ['periodMs', 'at', 'maxTries', 'signal']);
   const { at = new Date(wall), maxTries = 1 } = options;
   const periodMs = checkMs('periodMs', options.periodMs, 1, MAX_PERIOD_MS);
-  if (!types.isDate(at) || !(at.getTime() >= 0)) throw badOption('`at`', 'a valid Date from 1970 on', at);
+  if (!(at instanceof Date) || !(at.getTime() >= 0)) throw badOption('`at`', 'a valid Date from 1970 on', at);
   return {
     periodAt: at.getTime() - (at.getTime() % periodMs),
     maxTries: checkInteger('maxTries', maxTries, 1, MAX_TRIES),
