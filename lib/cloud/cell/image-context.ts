@@ -24,6 +24,7 @@ const REQUIRE = "import { createRequire as requireOf } from 'node:module'; const
 const PROGRAMS = [
   'bin/tenure',
   ...Object.values(PROTOCOLS).map(({ snapshotProgram }) => snapshotProgram),
+  'lib/cli/commands/doctor/failover-program',
   'lib/cli/process/deadline-enforcer',
   'lib/simulation/election/worker',
 ];

@@ -106,7 +106,7 @@ async function allowed(scratch: Scratch, subject: Subject): Promise<Result | und
     }
   }
   if (tried.size === 0) return undefined;
-  const role = `the role ${roles.join(' and ')}`;
+  const role = `the role (${roles.join(', ')})`;
   if (denied.length === 0) return passed(`${role} needs ${countOf(tried.size, 'kind')} of request, and none is denied`);
   const { kind } = tables.at(-1)!;
   const flags = [...(kind === 'elections' ? [] : [`--${kind}`]), ...roles.map((one) => `--grant ${one}=${name}`)];
