@@ -80,7 +80,7 @@ async function onRealLeases(tally) {
     run(tally, client('kazoo')),
     alongside(
       tally,
-      endToEnd('cdk deploy, the printed template and failovers on the emulator', '--only', '3,13'),
+      endToEnd('cdk deploy, the printed template and failovers on the emulator', '--only', '3,13,14'),
       requestLayer('lowest'),
       requestLayer('newest'),
     ),

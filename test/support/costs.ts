@@ -99,10 +99,6 @@ function scheduledMode(): ReturnType<typeof alwaysMode> {
   return { items, timers: expiryTimers(MINUTES) };
 }
 
-/** The cost of an election in Lambda: in each mode, without and with expiry timers. */
-export const electionTotals = (): string[] =>
-  [alwaysMode(), scheduledMode()].flatMap(({ items, timers }) => [sum(items), sum(items) + timers]).map(dollars);
-
 function cloudWatch(mode: 'always' | 'scheduled') {
   const always = mode === 'always';
   const logKb = {

@@ -14,8 +14,8 @@ import { MANIFEST, ROOT } from './packed.js';
 
 const PAGES = ['README.md', 'docs/start/election.md'];
 const JEST = '30.5.2';
-/** The pages' placeholder for the package: the tarball in the reader's clone, or the clone itself. */
-const PACKAGE = new RegExp(`/path/to/tenure/tenure-${MANIFEST.version}\\.tgz|git\\+file:///path/to/tenure`);
+/** The pages' placeholder for the package: the tarball in the reader's clone. */
+const PACKAGE = new RegExp(`/path/to/tenure/tenure-${MANIFEST.version}\\.tgz`);
 /** Programs of the examples that need nothing but a table. */
 const EXAMPLES: readonly [string, RegExp, NodeJS.ProcessEnv?][] = [
   ['worker.ts', /leading term/],

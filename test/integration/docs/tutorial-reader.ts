@@ -20,7 +20,7 @@ import { built } from '../../support/built.js';
 import { PATIENT_ETCDCTL } from '../../support/etcdctl.js';
 
 const ROOT = packageRoot();
-const CLONE = 'git+file:///path/to/tenure';
+const TARBALL = `/path/to/tenure/tenure-${JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8')).version}.tgz`;
 /** A fenced block, and the comment `<!-- not run: REASON -->` if that is on the line before it. */
 const BLOCK = /^(<!-- not run: \S.* -->\n)? *```(\w*).*\n([\s\S]*?)^ *```$/gm;
 
@@ -173,17 +173,17 @@ export class TutorialReader {
 
   /**
    * Runs the next block, but links the packages that its `npm install` names instead of downloading and building them.
-   * test/e2e/package installs from a clone for real.
+   * test/e2e/package installs the tarball for real.
    */
   async install(): Promise<void> {
-    const block = this.next('sh', `npm install ${CLONE}`);
+    const block = this.next('sh', `npm install ${TARBALL}`);
     const [line, packages] = /^npm install (.*)\n/m.exec(block)!;
     const link = (target: string, path: string) => {
       const at = join(this.#folder, 'node_modules', path);
       mkdirSync(dirname(at), { recursive: true });
       symlinkSync(target, at);
     };
-    for (const name of packages!.split(' ').filter((name) => name !== CLONE)) {
+    for (const name of packages!.split(' ').filter((name) => name !== TARBALL)) {
       link(join(ROOT, 'node_modules', name), name);
       if (name === 'tsx') link(join(ROOT, 'node_modules/.bin/tsx'), '.bin/tsx');
     }

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { METRICS } from '../../../lib/names/metrics.js';
 import { page } from '../../support/cost-page.js';
-import { defaultsTable, electionTotals, quotedAmounts, TABLES } from '../../support/costs.js';
+import { defaultsTable, quotedAmounts, TABLES } from '../../support/costs.js';
 import { read } from '../../support/markdown.js';
 
 test.each(Object.entries(TABLES))('the table `%s`', (_, table) => {
@@ -25,5 +25,7 @@ test('the amounts in the prose', () => {
 });
 
 test('the amounts that the README quotes', () => {
-  for (const total of electionTotals()) expect(read('README.md')).toContain(total);
+  const totalsIn = (text: string) => text.match(/\$[\d.]+(?= \|$)/gm)!;
+  const [election, , leader, job, pool, , cell] = totalsIn(page);
+  expect(totalsIn(read('README.md'))).toEqual([election, job, leader, pool, cell]);
 });
