@@ -16,7 +16,7 @@ const EXPECTED: readonly RegExp[] = [
   /^lib\/local\/engine\/assets\/(pom\.xml|dynamodb-local\.(xml|sha256))$/,
   /^docs\/((start|guides|concepts|operating|internals|reference)\/)?[\w-]+\.md$/,
   /^docs\/(openapi\.json|events\/[\w-]+\.schema\.json|img\/[\w-]+\.(svg|webp))$/,
-  /^examples\/([\w-]+\/)?([\w-]+\.(ts|py|sh|md)|requirements\.txt|package\.json|Dockerfile)$/,
+  /^examples\/([\w-]+\/)?([\w-]+\.(ts|py|sh|md|sql|yaml|json)|requirements\.txt|Dockerfile)$/,
 ];
 
 /** The only other package that `import 'tenure'` may load: the DynamoDB client. */
