@@ -130,11 +130,13 @@ function describeMachines(results: Results): string {
   return `Measured on ${[...new Set(settings.map(({ machine, node }) => `${machine}, Node ${node}`))].join('; and on ')}.`;
 }
 
+const HAND_OVERS = { first: 'the first resignation', resign: 'a resignation', challenge: 'a challenge' };
+
 function plannedTable({ rows, missing }: NonNullable<Results['planned']>): string[] {
   const body = rows.map(({ title, how, gapMs, writeMs }) => {
     const [gap, write] = [spread(gapMs)!, spread(writeMs)!];
     const figures = [gap.p50, gap.p90, gap.max, write.p50, gap.p50 / write.p50].map((value) => value.toFixed(1));
-    return [title, how === 'resign' ? 'a resignation' : 'a challenge', `${gap.count}`, ...figures];
+    return [title, HAND_OVERS[how], `${gap.count}`, ...figures];
   });
   return [
     'Planned hand-over with `wake`: ms without a leader',

@@ -87,7 +87,8 @@ export interface Results {
     readonly setting: Setting;
     readonly rows: readonly {
       readonly title: string;
-      readonly how: 'resign' | 'challenge';
+      /** `first` is a resignation among processes that have never handed over. */
+      readonly how: 'first' | 'resign' | 'challenge';
       readonly gapMs: readonly number[];
       readonly writeMs: readonly number[];
     }[];

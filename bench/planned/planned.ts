@@ -33,7 +33,7 @@ interface Server {
   stop(): Promise<unknown>;
 }
 
-/** Hand-overs that are not counted, two for each process. */
+/** The hand-overs between a group's first one and those that count as later ones: two for each process. */
 const WARM_UP = 2 * CANDIDATES;
 const HOST = '127.0.0.1';
 
@@ -63,19 +63,45 @@ export async function planned(
   return { setting, rows, missing };
 }
 
+/** Carries out one hand-over, and times it and the write before it. */
+type Round = (how: Order) => Promise<{ gapMs: number; writeMs: number }>;
+
 async function measure(server: Server, program: string, count: number): Promise<Row[]> {
+  const row = async (how: Row['how'], sample: (n: number) => ReturnType<Round>): Promise<Row> => {
+    const rounds = [];
+    while (rounds.length < count) rounds.push(await sample(rounds.length));
+    const [gapMs, writeMs] = [rounds.map((one) => one.gapMs), rounds.map((one) => one.writeMs)];
+    return { title: server.title, how, gapMs, writeMs };
+  };
+  return withGroup(server, program, 'planned', async (round) => {
+    for (let n = 0; n < WARM_UP; n += 1) await round('resign'); // also warms the server
+    // In a deployment every standby is new, so each of these samples has its own processes.
+    const rows = [await row('first', (n) => withGroup(server, program, `first-${n}`, (first) => first('resign')))];
+    for (const how of server.system === 'tenure' ? (['resign', 'challenge'] as const) : (['resign'] as const))
+      rows.push(await row(how, () => round(how)));
+    return rows;
+  });
+}
+
+/** Starts the candidates of a new election, and calls `use` once one leads and the others are in line. */
+async function withGroup<T>(
+  server: Server,
+  program: string,
+  name: string,
+  use: (round: Round) => Promise<T>,
+): Promise<T> {
   const { system, title, endpoint = `http://${HOST}:1`, port = 0 } = server;
   const reports: Report[] = [];
   const onReport = (report: Report) => reports.push(report);
   const members = Array.from({ length: CANDIDATES }, (_, n) => {
-    const task: Task = { system, id: `c${n}`, name: 'planned', port };
+    const task: Task = { system, id: `c${n}`, name, port };
     const options = { program, task, endpoint, output: 'show errors', onReport } as const;
     return { id: task.id, process: new SupervisedProcess<Report, Order>(options) };
   });
   const next = (is: Report['is'], from: number) =>
     until(`${title} to report "${is}"`, () => reports.slice(from).find((report) => report.is === is));
 
-  const round = async (how: Row['how']) => {
+  const round: Round = async (how) => {
     const { id } = reports.findLast(({ is }) => is === 'elected')!;
     const leader = members.find((member) => member.id === id)!;
     const from = reports.length;
@@ -92,14 +118,7 @@ async function measure(server: Server, program: string, count: number): Promise<
     await until('every candidate', () =>
       members.every(({ id }) => reports.some((r) => r.is === 'ready' && r.id === id)),
     );
-    for (let n = 0; n < WARM_UP; n += 1) await round('resign');
-    const rows: Row[] = [];
-    for (const how of system === 'tenure' ? (['resign', 'challenge'] as const) : (['resign'] as const)) {
-      const rounds = [];
-      while (rounds.length < count) rounds.push(await round(how));
-      rows.push({ title, how, gapMs: rounds.map(({ gapMs }) => gapMs), writeMs: rounds.map(({ writeMs }) => writeMs) });
-    }
-    return rows;
+    return await use(round);
   } finally {
     await Promise.all(members.map(({ process }) => process.end()));
   }
