@@ -75,12 +75,6 @@ export const ACCEPTED: readonly Accepted[] = [
     reason: 'Export names contain the logical ids of the bus and the notice queue.',
     changes: { stacks: [/^Shared\.export \S+Billing(WatchdogNotices|OfficeEventsBus)\w+ was removed$/] },
   },
-  {
-    release: 'ed588e9c',
-    heading: 'Upgrading from 0.3',
-    reason: 'The metric understated an outage by a lease, and its description says what it now measures.',
-    changes: { types: [/^tenure: METRICS\.TimeWithoutLeader\.description no longer has "Time from the release /] },
-  },
 ];
 
 /** The changes that are not accepted, and the accepted ones that no longer occur. */
