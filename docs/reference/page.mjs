@@ -184,7 +184,8 @@ function constantTable(it) {
   const keys = names.filter((name) => name !== 'label' || name === prose);
   const cell = (part, key) => {
     const { type } = part.type.declaration.children.find(({ name }) => name === key);
-    return key === prose ? String(type.value) : `\`${type.value ?? typeText(type)}\``;
+    const correction = part.comment?.summary.map(({ text }) => text).join('');
+    return key === prose ? correction || String(type.value) : `\`${type.value ?? typeText(type)}\``;
   };
   return table(
     ['name', ...keys],

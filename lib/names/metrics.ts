@@ -112,10 +112,12 @@ export const METRICS = {
     label: 'Leaders whose lease ran out, or that were proved dead',
     emitter: 'publisher',
   },
+  // The texts of these entries are part of the released type, so a correction is a doc comment.
+  /** Time from a release, or from the last heartbeat of an expired or revoked leader, to the next leader */
   TimeWithoutLeader: {
     unit: 'Milliseconds',
     statistic: 'Maximum',
-    description: 'Time from a release, or from the last heartbeat of an expired or revoked leader, to the next leader',
+    description: 'Time from the release or expiry of the lease to the next leader',
     label: 'How long nobody led, from the vacancy to the next leader',
     emitter: 'publisher',
   },

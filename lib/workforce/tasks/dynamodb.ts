@@ -66,7 +66,7 @@ export const MAX_JSON_BYTES = 8192;
 export const MAX_PROGRESS_BYTES = 1024;
 export const MAX_KEY_BYTES = 256;
 /** The index of open tasks, by lane and then by `due`. */
-export const OPEN_INDEX = TABLES.tasks.index.name;
+const OPEN_INDEX = TABLES.tasks.index.name;
 const SK = 'task';
 /** The sort key of an ordered group; see `groups.ts`. */
 export const GROUP_SK = 'group';

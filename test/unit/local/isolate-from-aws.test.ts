@@ -42,9 +42,11 @@ test('the tests themselves run isolated', () => {
   expect(process.env).toMatchObject({ AWS_EC2_METADATA_DISABLED: 'true', AWS_SHARED_CREDENTIALS_FILE: devNull });
 });
 
-test('every test and benchmark script of package.json isolates itself', () => {
+test('every test and benchmark script of package.json isolates itself, except the one for a real account', () => {
   const commands: string[] = Object.values(JSON.parse(read('package.json')).scripts);
   const scripts = commands.flatMap((command) => /^tsx (\S+\.ts)/.exec(command)?.[1] ?? []);
   expect(scripts.length).toBeGreaterThan(5);
-  expect(scripts.filter((script) => !/^import '[./\w]+\/no-aws\.js';$/m.test(read(script)))).toEqual([]);
+  expect(scripts.filter((script) => !/^import '[./\w]+\/no-aws\.js';$/m.test(read(script)))).toEqual([
+    'test/e2e/contract/main.ts',
+  ]);
 });
