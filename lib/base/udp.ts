@@ -1,5 +1,5 @@
 /** UDP sockets and `host:port` addresses. Delivery is best effort: sending never throws, and socket errors are ignored. */
-import { createSocket, type Socket, type SocketOptions } from 'node:dgram';
+import { createSocket, type Socket } from 'node:dgram';
 import dns from 'node:dns';
 import { isIP, isIPv6 } from 'node:net';
 import { networkInterfaces } from 'node:os';
@@ -57,28 +57,18 @@ export async function openUdp(
   }
 }
 
-/**
- * Sends one datagram from a temporary socket, which keeps the process alive until the datagram has left. To an IP
- * address, it leaves before this returns.
- */
+/** Sends one datagram from a temporary socket, which keeps the process alive until the datagram has left. */
 export function sendDatagram(text: string, to: string): void {
   const target = parseAddress(to);
   if (target === undefined) return;
-  const socket = socketFor(target.host, alreadyResolved);
+  const socket = socketFor(target.host);
   const done = () => close(socket);
   socket.on('error', done); // if the implicit bind fails, send() never calls back
   send(socket, text, target, isIPv6(target.host), done);
 }
 
 /** An unbound socket of the host's address family. An error on it concerns one datagram, and is ignored. */
-const socketFor = (host: string, lookup?: SocketOptions['lookup']): Socket =>
-  createSocket({ type: isIPv6(host) ? 'udp6' : 'udp4', lookup }).on('error', () => {});
-
-/**
- * The lookup of a socket that only gets IP addresses. Node's own answers on the next tick, which is after all pending
- * promises: a wake-up would wait until the SDK has built and signed the request that it is meant to precede.
- */
-const alreadyResolved: SocketOptions['lookup'] = (address, _, found) => found(null, address, isIP(address));
+const socketFor = (host: string): Socket => createSocket(isIPv6(host) ? 'udp6' : 'udp4').on('error', () => {});
 
 /** Never throws, and calls `done` whether or not the datagram has left. */
 function send(socket: Socket, data: Uint8Array | string, to: Endpoint, overIPv6: boolean, done: () => void): void {

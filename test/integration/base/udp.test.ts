@@ -1,7 +1,6 @@
 /** Each process has its own UDP socket, and no failure of a datagram reaches the process. Vitest fails on an uncaught error. */
 import { Socket } from 'node:dgram';
 import dns from 'node:dns';
-import { pathToFileURL } from 'node:url';
 import { afterEach, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { openUdp, sendDatagram, type UdpOptions } from '../../../lib/base/udp.js';
 import { UdpDatagrams } from '../../../lib/election/wake/datagrams.js';
@@ -46,18 +45,6 @@ describe('the workers of node:cluster', () => {
       endpoints.map(({ port }) => [`127.0.0.1:${port}`, 'EADDRINUSE', 'EADDRINUSE']),
     );
   });
-});
-
-test('a datagram to an IP address leaves at once, also if the process then never yields', async () => {
-  const { address, received } = await receiver();
-  const script = `import { sendDatagram } from ${JSON.stringify(pathToFileURL(built('lib/base/udp.ts')))};
-    sendDatagram('first', '${address}');
-    process.kill(process.pid, 'SIGKILL');`;
-  const sender = new Subprocess(process.execPath, ['--input-type=module', '--eval', script]);
-  expect(await sender.closed, sender.output).toMatchObject({ signal: 'SIGKILL' });
-  sendDatagram('second', address);
-  await until('the second datagram', () => received.includes('second'));
-  expect(received).toEqual(['first', 'second']);
 });
 
 describe.each(['an open socket', 'a temporary socket'] as const)('a datagram from %s', (from) => {
