@@ -7,6 +7,7 @@ import { once } from 'node:events';
 import { PassThrough } from 'node:stream';
 import { MessageChannel, type MessagePort, parentPort, workerData } from 'node:worker_threads';
 import { GetItemCommand, QueryCommand } from '@aws-sdk/client-dynamodb';
+import { type Clock, realClock } from '../../base/clock.js';
 import { isBug, show, TenureError, type TenureErrorCode } from '../../base/errors.js';
 import type { ReadonlyLatch } from '../../base/latch.js';
 import { systemRandom } from '../../base/random.js';
@@ -30,6 +31,8 @@ type Message =
   | { readonly is: 'read'; readonly isQuery: boolean; readonly input: never }
   /** The next compressed bytes of the snapshot, and the size of all parts so far. */
   | { readonly is: 'piece'; readonly at: SnapshotPosition; readonly piece: Uint8Array; readonly bytes: number }
+  /** Asks to go on. */
+  | { readonly is: 'turn' }
   | { readonly is: 'done' }
   /** The table's content is the cause, and not the thread. */
   | { readonly is: 'unreadable'; readonly code: TenureErrorCode; readonly message: string };
@@ -87,6 +90,7 @@ async function supervise(
   try {
     await new Promise<void>((resolve, reject) => {
       const answer = async (message: Message): Promise<unknown> => {
+        if (message.is === 'turn') return undefined;
         if (message.is === 'done') return resolve();
         if (message.is === 'unreadable') throw new TenureError(message.code, message.message);
         if (message.is === 'read') {
@@ -136,13 +140,29 @@ export async function runSnapshotThread<S, C, R, E>(machine: Machine<S, C, R, E>
     },
   };
   try {
-    await makeSnapshot({ ...effects, snapshots, title: titleOf(place.name), machine }, end, UNPACED);
+    await makeSnapshot({ ...effects, snapshots, clock: yieldingClock, title: titleOf(place.name), machine }, end, UNPACED);
   } catch (error) {
     if (!(error instanceof TenureError)) throw error;
     await ask({ is: 'unreadable', code: error.code, message: error.message });
   }
   await ask({ is: 'done' });
 }
+
+/**
+ * Each of the worker's pauses also waits for the serving thread. The two share the task's CPU quota, so a worker that
+ * ran on would double a long pause of that thread, such as a major garbage collection.
+ */
+const yieldingClock: Clock = {
+  now: realClock.now,
+  after(ms, run) {
+    let isCancelled = false;
+    const cancel = realClock.after(ms, () => void ask({ is: 'turn' }).then(() => isCancelled || run()));
+    return () => {
+      isCancelled = true;
+      cancel();
+    };
+  },
+};
 
 async function ask(message: Message): Promise<unknown> {
   const { port1: answers, port2: answerTo } = new MessageChannel();
