@@ -140,7 +140,11 @@ export async function runSnapshotThread<S, C, R, E>(machine: Machine<S, C, R, E>
     },
   };
   try {
-    await makeSnapshot({ ...effects, snapshots, clock: yieldingClock, title: titleOf(place.name), machine }, end, UNPACED);
+    await makeSnapshot(
+      { ...effects, snapshots, clock: yieldingClock, title: titleOf(place.name), machine },
+      end,
+      UNPACED,
+    );
   } catch (error) {
     if (!(error instanceof TenureError)) throw error;
     await ask({ is: 'unreadable', code: error.code, message: error.message });

@@ -1,4 +1,5 @@
 /** Snapshots in a worker thread, with a ring so small that writes wait for them. */
+import { Worker } from 'node:worker_threads';
 import { expect, vi } from 'vitest';
 import type { TenureError } from '../../../lib/base/errors.js';
 import { Latch } from '../../../lib/base/latch.js';
@@ -54,6 +55,14 @@ test('the ring wraps, and the serving thread takes no snapshot', async ({ scene 
   const { keeps, savesHere } = await cellOf(scene, PROGRAM);
   await keeps(3 * HEAD.ring + 4); // the third snapshot sweeps the first
   expect(savesHere).not.toHaveBeenCalled();
+});
+
+test('the worker waits for the serving thread after each part', async ({ scene }) => {
+  const emit = vi.spyOn(Worker.prototype, 'emit');
+  scene.afterwards(() => emit.mockRestore());
+  await (await cellOf(scene, PROGRAM)).keeps(HEAD.ring + 4);
+  const messages = emit.mock.calls.flatMap(([event, message]) => (event === 'message' ? [message.is] : []));
+  expect(messages.join(' ')).toMatch(/turn turn (turn )*piece/);
 });
 
 test('failing snapshot writes are reported as errors of the table, and only they are repeated', async ({ scene }) => {
