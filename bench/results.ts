@@ -136,8 +136,6 @@ export interface Results {
     readonly polledStartMs: Spread;
     /** Task items per second by unconditional `BatchWriteItem`. */
     readonly barePerSecond: number;
-    /** A month of three members: alone, and with an idle pool. */
-    readonly idleDollars: { readonly cluster: number; readonly total: number };
   };
   /** Servers of ZooKeeper's protocol, measured by the same client. Times in ms, memory in MB. */
   zookeeper?: {

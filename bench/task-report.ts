@@ -1,5 +1,3 @@
-/** The tables of pools, clusters and queues. */
-import { dollars } from '../test/support/costs.js';
 import type { QueueName } from './queues/queue.js';
 import type { Results } from './results.js';
 import type { Spread } from './statistics.js';
@@ -73,7 +71,7 @@ export function taskTables({ workforce, membership, queues, taskTargets }: Resul
 }
 
 function besideBullMq(found: NonNullable<Results['taskTargets']>): string[] {
-  const { rows, missing, polledStartMs, barePerSecond, idleDollars } = found;
+  const { rows, missing, polledStartMs, barePerSecond } = found;
   const each = (what: string, cell: (row: TargetRow) => string) => [what, ...rows.map(cell)];
   const ofPool = (what: string, cell: string) => each(what, ({ system }) => (system === 'tenure' ? cell : ''));
   const percentiles = ({ p50, p90 }: Spread) => `${p50.toFixed(1)} (${p90.toFixed(1)})`;
@@ -91,14 +89,11 @@ function besideBullMq(found: NonNullable<Results['taskTargets']>): string[] {
         ofPool('the same with default settings', percentiles(polledStartMs)),
         each('tasks/s, end to end', ({ perSecond }) => rate(perSecond)),
         ofPool("share of the engine's limit", `${Math.round((100 * rows[0]!.perSecond) / limit)} % of ${rate(limit)}`),
-        ofPool('a month of three idle workers', dollars(idleDollars.total)),
-        ofPool('of that, the cluster without the pool', dollars(idleDollars.cluster)),
         byBacklog("worker's CPU ms per task", 'cpuMsPerTask'),
         byBacklog("worker's heap in MB", 'heapMb'),
       ],
     ),
-    "A task takes three writes, so the engine's limit is a third of its rate of bare batched writes. The monthly cost prices the " +
-      'counted requests at [list prices](../operating/costs.md); BullMQ costs what its Redis server does.',
+    "A task takes three writes, so the engine's limit is a third of its rate of bare batched writes.",
     ...missing,
   ];
 }

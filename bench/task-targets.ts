@@ -1,12 +1,9 @@
-/** Measures a pool beside BullMQ: the start of a task in an idle pool, throughput, the cost of idling, and a backlog. */
+/** Measures a pool beside BullMQ: the start of a task in an idle pool, throughput, and a backlog. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Cluster } from '../lib/cluster/index.js';
-import type { Item } from '../lib/dynamo/item.js';
 import { engineClient } from '../lib/local/engine/engine.js';
 import { SupervisedProcess } from '../lib/local/process/supervised-process.js';
 import { Workforce } from '../lib/workforce/index.js';
-import { isRead, readUnits, writeUnits } from '../test/support/capacity-units.js';
-import { monthly } from '../test/support/costs.js';
 import { UnavailableError } from '../test/support/python.js';
 import type { Options } from './options.js';
 import { TABLES } from './queues/tenure.js';
@@ -28,8 +25,8 @@ export interface TargetRow {
   readonly backlogs: readonly (Usage & { readonly tasks: number })[];
 }
 
-const FULL = { starts: 100, polledStarts: 20, tasks: 3_000, runs: 3, backlog: 2_000, settleMs: 15_000, idleMs: 60_000 };
-const QUICK = { starts: 5, polledStarts: 2, tasks: 100, runs: 1, backlog: 200, settleMs: 5_000, idleMs: 5_000 };
+const FULL = { starts: 100, polledStarts: 20, tasks: 3_000, runs: 3, backlog: 2_000, settleMs: 15_000 };
+const QUICK = { starts: 5, polledStarts: 2, tasks: 100, runs: 1, backlog: 200, settleMs: 5_000 };
 type Sizes = typeof FULL;
 
 const WORKERS = 3;
@@ -47,9 +44,9 @@ export async function taskTargets(
     return use(new Bench(system, server, files, sizes, log), server).finally(server.stop);
   };
   const { row, ...ofPool } = await using('tenure', async (bench, { endpoint }) => {
-    const [idleDollars, polledStartMs] = await Promise.all([idleCost(endpoint!, sizes), bench.startMs(false)]);
+    const polledStartMs = await bench.startMs(false);
     const row = await bench.row();
-    return { row, idleDollars, polledStartMs, barePerSecond: await engineLimit(endpoint!, sizes) };
+    return { row, polledStartMs, barePerSecond: await engineLimit(endpoint!, sizes) };
   });
   const rows = [row];
   const missing: string[] = [];
@@ -173,42 +170,4 @@ async function engineLimit(endpoint: string, { tasks, runs }: Sizes): Promise<nu
   }
   client.destroy();
   return spread(rates)!.p50;
-}
-
-/** Dollars a month for the requests of three members with default settings: without a pool, and with an idle one. */
-async function idleCost(endpoint: string, { settleMs, idleMs }: Sizes): Promise<Found['idleDollars']> {
-  const measure = async (name: string, works: boolean) => {
-    const client = engineClient(endpoint);
-    let units = { writes: 0, reads: 0 };
-    client.middlewareStack.add(
-      (next, { commandName = '' }) =>
-        async (args) => {
-          const answer = await next(args).catch((error: { Item?: Item }) => {
-            if (!isRead(commandName)) units.writes += writeUnits(error.Item);
-            throw error;
-          });
-          if (isRead(commandName)) units.reads += readUnits(commandName, args.input as never, answer.output as never);
-          else units.writes += writeUnits((answer.output as { Attributes?: Item }).Attributes);
-          return answer;
-        },
-      { step: 'initialize' },
-    );
-    const opened: { close(): Promise<unknown> }[] = [];
-    for (let n = 0; n < WORKERS; n += 1) {
-      const cluster = new Cluster({ name, tableName: TABLES.leases, client });
-      const member = await cluster.join();
-      const pool = new Workforce({ cluster, name: 'work', tableName: TABLES.tasks });
-      if (works) pool.work(member, () => {});
-      opened.push(pool, cluster);
-    }
-    await sleep(settleMs);
-    units = { writes: 0, reads: 0 };
-    await sleep(idleMs);
-    const dollars = monthly(units) / (idleMs / 1000);
-    for (const one of opened) await one.close();
-    client.destroy();
-    return dollars;
-  };
-  const [cluster, total] = await Promise.all([measure('alone', false), measure('idle', true)]);
-  return { cluster, total };
 }

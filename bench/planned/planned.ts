@@ -68,8 +68,9 @@ type Round = (how: Order) => Promise<{ gapMs: number; writeMs: number }>;
 
 async function measure(server: Server, program: string, count: number): Promise<Row[]> {
   const row = async (how: Row['how'], sample: (n: number) => ReturnType<Round>): Promise<Row> => {
+    const samples = how === 'first' ? Math.ceil(count / 2) : count; // each takes several seconds
     const rounds = [];
-    while (rounds.length < count) rounds.push(await sample(rounds.length));
+    while (rounds.length < samples) rounds.push(await sample(rounds.length));
     const [gapMs, writeMs] = [rounds.map((one) => one.gapMs), rounds.map((one) => one.writeMs)];
     return { title: server.title, how, gapMs, writeMs };
   };
