@@ -13,6 +13,8 @@ from kazoo.testing.common import ManagedZooKeeper, ZookeeperCluster
 WORKER = os.environ.get("PYTEST_XDIST_WORKER")
 MISSES = json.loads(pathlib.Path(__file__).with_name("misses.json").read_text())
 STALL_S = 5
+# Its main thread waits for the timeouts of other threads, with only 100 ms to spare for their requests.
+OUTWAITS_ITS_THREADS = "KazooLockingQueueTests::test_concurrent_execution"
 outcomes = {}
 
 # Clients that a test leaves open keep logging. pytest still shows the log of a test that fails.
@@ -24,10 +26,16 @@ if WORKER is not None:
 
 
 @pytest.fixture(autouse=True)
-def patient_waits(monkeypatch):
+def patient_waits(monkeypatch, request):
     """Some tests wait as little as 100 ms for a response. All timed waits grow by the same amount, which keeps their order."""
     wait = threading.Condition.wait
-    monkeypatch.setattr(threading.Condition, "wait", lambda self, timeout=None: wait(self, timeout and timeout + STALL_S))
+    outwaiting = threading.current_thread() if request.node.nodeid.endswith(OUTWAITS_ITS_THREADS) else None
+
+    def patient_wait(self, timeout=None):
+        stalls = 2 if threading.current_thread() is outwaiting else 1
+        return wait(self, timeout and timeout + stalls * STALL_S)
+
+    monkeypatch.setattr(threading.Condition, "wait", patient_wait)
 
 
 @pytest.fixture(autouse=True)
