@@ -17,7 +17,7 @@ import { grantCell, makeCellTable } from './cell-table.js';
 import { type CellEtcdOptions, etcdSettings } from './etcd.js';
 import { addGatewayContainer, type Placement, type ProtocolSettings } from './gateway-container.js';
 import { type Architecture, gatewayImage } from './gateway-image.js';
-import { DEFAULT_MEMORY_MIB } from './gateway-memory.js';
+import { DEFAULT_MEMORY_MIB, defaultCpu } from './gateway-memory.js';
 import { Gateways } from './gateways.js';
 import { CellMonitoring, type CellMonitoringOptions } from './monitoring.js';
 import { Peers } from './peers.js';
@@ -56,7 +56,10 @@ export interface CellProps {
   readonly gateways?: number;
   /** The ECS cluster for the gateways. Default: a new cluster. */
   readonly cluster?: ICluster;
-  /** The CPU of each gateway, in units of 1/1024 vCPU. Default 256. */
+  /**
+   * The CPU of each gateway, in units of 1/1024 vCPU. Default 512, or 256 with less than 1 024 MiB. With 256, a gateway can lose
+   * its lease while a cell near the default quota is under heavy load.
+   */
   readonly cpu?: number;
   /**
    * The memory of each gateway in MiB, from which its heap is sized. Every gateway holds the entire state, and a second copy
@@ -141,7 +144,8 @@ export class Cell extends Construct implements IConnectable {
     this.#settings = { ...settings, flags: { table: this.table.tableName, cell, lease: `${leaseMs}ms`, ...flags } };
     this.node.addValidation({ validate: () => problemsOfCellTable(this.table) });
     if (vpc) {
-      const { vpcSubnets, assignPublicIp, cluster, cpu = 256, memoryLimitMiB = DEFAULT_MEMORY_MIB } = props;
+      const { vpcSubnets, assignPublicIp, cluster, memoryLimitMiB = DEFAULT_MEMORY_MIB } = props;
+      const { cpu = defaultCpu(memoryLimitMiB) } = props;
       const network = { vpc, vpcSubnets, assignPublicIp, ports };
       const size = { count, cpu, memoryLimitMiB };
       const addGateway = (task: TaskDefinition, placement: Placement) =>

@@ -3,6 +3,12 @@
 export const DEFAULT_MEMORY_MIB = 1_024;
 
 /**
+ * On a quarter of a CPU, the garbage collections and snapshots of a full cell can outlast the default lease. Fargate allows
+ * half a CPU only from 1 024 MiB. A token, which may stand for less, is a negative number.
+ */
+export const defaultCpu = (memoryMiB: number): number => (memoryMiB >= 1_024 ? 512 : 256);
+
+/**
  * A container cannot see the limit of its Fargate task, so V8 would size its heaps for the host and collect too late.
  * The flags apply to each thread: the serving thread and the snapshot thread each hold a copy of the state.
  *

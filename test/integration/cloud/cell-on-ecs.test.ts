@@ -283,3 +283,14 @@ test.each<[string, SubnetConfiguration[], (vpc: Vpc) => Partial<CellProps>, stri
   expect(Scheme).toBe('internal');
   expect(JSON.stringify(template.of('AWS::EC2::SecurityGroupIngress'))).not.toContain('Cidr');
 });
+
+test.each([
+  [{}, '512'],
+  [{ memoryLimitMiB: 2_048 }, '512'],
+  [{ memoryLimitMiB: 512 }, '256'],
+  [{ cpu: 256 }, '256'],
+])('with %j, a gateway has %s CPU units, which Fargate allows for its memory', (size, units) => {
+  const stack = newStack();
+  const { gateways } = new Cell(stack, 'Cell', { cell: 'shop', vpc: vpcOf(stack), image, ...size });
+  expect((gateways!.taskDefinition.node.defaultChild as ecs.CfnTaskDefinition).cpu).toBe(units);
+});

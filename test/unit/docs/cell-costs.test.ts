@@ -134,11 +134,10 @@ test.each([25, 50])('a budget of %i units', async (writeBudget) => {
   expectRow(`${writeBudget} units a second`, [`${meanMs.toFixed(0)} ms`, dollars(most)], 2 * TOLERANCE);
 });
 
-test('the rate from which three small servers are cheaper', async () => {
-  let rate = 1;
-  while (GATEWAY_SERVICE + monthly(await count(2, true, rate)) < ENSEMBLE) rate += 1;
+test('three small servers are cheaper than idle gateways', () => {
+  expect(GATEWAY_SERVICE).toBeGreaterThan(ENSEMBLE);
   for (const text of [page, read('docs/start/zookeeper.md')])
-    expect(text.replace(/\s+/g, ' ')).toMatch(new RegExp(`about ${rate} writes? a second`));
+    expect(text.replace(/\s+/g, ' ')).toContain('even when they are idle');
 });
 
 test.each([
