@@ -61,7 +61,7 @@ export async function subjectOf(flags: SubjectFlags, connection: Connection): Pr
     throw usage(
       `With --${kind}, --role must be one of ${Object.keys(group.roles).join(', ')}, but is ${show(unknown)}.`,
     );
-  if (kind === 'pool') tables.push({ kind: 'tasks', name: await tasksTableOf(name, flags, connection) });
+  if (kind === 'pool') tables.push({ kind: 'tasks', name: await poolTableOf(name, flags, connection) });
   return {
     kind,
     name,
@@ -79,11 +79,10 @@ function leaseOf(text: string): number {
 }
 
 /** An existing pool keeps the table that it was created with. If that cannot be read, the checks will say why. */
-async function tasksTableOf(title: string, flags: SubjectFlags, connection: Connection): Promise<string> {
+async function poolTableOf(title: string, flags: SubjectFlags, connection: Connection): Promise<string> {
   const requested = requestedTasksTable(flags.tasksTable) ?? defaultTable('tasks');
   const [clusterName, name] = title.split('/');
-  const { listPools } = await import('../../../workforce/index.js');
+  const { tasksTableOf } = await import('../../../workforce/workforce.js');
   await using cluster = await connection.cluster(clusterName!);
-  const pools = await listPools(cluster).catch(() => []);
-  return pools.find((pool) => pool.name === name)?.tableName ?? requested;
+  return (await tasksTableOf(cluster, name!).catch(() => undefined)) ?? requested;
 }

@@ -1,7 +1,9 @@
 /** `tenure doctor` under the policies that Tenure prints, beside live data, and what its report gives away. */
 import { describe, expect } from 'vitest';
+import { Cluster } from '../../../../lib/cluster/index.js';
 import { Election } from '../../../../lib/election/election.js';
 import { engineEnv } from '../../../../lib/local/engine/engine.js';
+import { Workforce } from '../../../../lib/workforce/index.js';
 import { losesConditions, refuses } from '../../../support/dynamo-rules/defects.js';
 import { Tenure } from '../cli.js';
 import { tenure } from '../in-process.js';
@@ -34,6 +36,19 @@ describe.concurrent('under exactly the printed policy', () => {
         sk: expect.stringMatching(/^doctor#/),
         expires: true,
       });
+  });
+
+  test("a submitter finds the pool's own tasks table", async ({ account }) => {
+    await account.createTables({ tasks: true });
+    await using cluster = new Cluster({ name: 'shop', tableName: account.table, client: account.client });
+    await using pool = new Workforce({ cluster, name: 'sums', tableName: account.tasksTable });
+    await pool.submit(1);
+    const policy = account.printedPolicy('tasks', 'submitter=shop/sums');
+    const { code, report } = await account.doctor([...POOL, '--role', 'submitter'], { policy });
+    expect([code, [...new Set(report.checks.map(({ table }) => table))]]).toEqual([
+      0,
+      [account.table, account.tasksTable],
+    ]);
   });
 
   test('a role that may only read leaves the behaviour unchecked, and writes nothing', async ({ account }) => {
