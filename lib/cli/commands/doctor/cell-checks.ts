@@ -21,7 +21,7 @@ const NO_STATE = unchecked('the state cannot be loaded', 'Fix the findings above
 
 type State = ReplicatedState<unknown, unknown, unknown, unknown>;
 
-/** What the log shows of a gateway while it is watched. */
+/** A gateway's activity in the log while the doctor watches. */
 interface Activity {
   isAlive: boolean;
   isForwarded: boolean;

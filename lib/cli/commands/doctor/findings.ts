@@ -8,7 +8,7 @@ export type Status = 'passed' | 'warning' | 'failed' | 'unchecked';
 export interface Result {
   readonly status: Status;
   readonly found: string;
-  /** What to do. Absent if the check passed. */
+  /** The next step for the user. Absent if the check passed. */
   readonly remedy?: string;
 }
 

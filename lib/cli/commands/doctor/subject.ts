@@ -1,4 +1,4 @@
-/** What the doctor examines: an election, a cluster, a pool, a cell, or only the elections table. */
+/** The subject of the doctor's checks: an election, a cluster, a pool, a cell, or only the elections table. */
 import { show } from '../../../base/errors.js';
 import { MAX_LEASE_MS } from '../../../lease/timing.js';
 import type { Access } from '../../../names/access.js';
@@ -35,7 +35,7 @@ export interface Subject {
   readonly kind: Kind | undefined;
   readonly name: string | undefined;
   readonly roles: readonly string[];
-  /** What those roles must be allowed. */
+  /** The permissions that those roles need. */
   readonly access: readonly Access[];
   readonly leaseMs: number;
   /** The table of the leases comes first. */

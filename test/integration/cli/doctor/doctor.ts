@@ -16,7 +16,7 @@ import { tenure } from '../in-process.js';
 const seed = randomInt(2 ** 31);
 console.log(`The seed of the latencies is ${seed}.`);
 
-/** What local engines lack. */
+/** The settings that local engines lack. */
 const AS_ON_AWS = [
   describedAs(() => ({ DeletionProtectionEnabled: true })),
   answers('DescribeContinuousBackups', {
