@@ -74,8 +74,8 @@ async function heartbeats(): Promise<() => Promise<unknown>> {
 /** Returns a function that sends a heartbeat's input with a rising counter, so that each write is applied. */
 async function bareCalls(): Promise<() => Promise<unknown>> {
   const place = electionKeys('bare');
-  const office = { term: 1, attempt: systemRandom.attempt(), holder: defaultId() };
-  const [mark, at] = [systemRandom.attempt(), Date.now()];
+  const office = { term: 1, attempt: systemRandom.id(), holder: defaultId() };
+  const [mark, at] = [systemRandom.id(), Date.now()];
   await new DynamoLeaseStore(client, tableName, place).create({
     office,
     mark,

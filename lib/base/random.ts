@@ -6,8 +6,8 @@ import { closeSync, openSync, readSync } from 'node:fs';
 export interface Random {
   /** A number in [0, 1), for jitter. */
   unit(): number;
-  /** A new 96-bit token that identifies an acquisition, a challenge or a write. */
-  attempt(): string;
+  /** A new 96-bit id, such as that of an acquisition, a challenge or a write. */
+  id(): string;
 }
 
 const KERNEL = '/dev/urandom';
@@ -34,5 +34,5 @@ export function kernelBytes(count: number): Buffer {
 /** The system's randomness. */
 export const systemRandom: Random = {
   unit: () => kernelBytes(4).readUInt32BE() / 2 ** 32,
-  attempt: () => kernelBytes(12).toString('base64url'),
+  id: () => kernelBytes(12).toString('base64url'),
 };

@@ -70,7 +70,7 @@ export class Appender<State, Command, Result, Event> {
     private readonly peers: Peers<State, Command, Result, Event>,
     private readonly pacer: Pacer,
   ) {
-    this.#nonce = context.chance.attempt();
+    this.#nonce = context.chance.id();
     this.#queue = new WriteQueue(this.context.log.slotBytes);
     this.#turns = new Turns(context.timings.leaseMs);
     this.#batchSize = new BatchSize(context.timings.leaseMs);
@@ -116,7 +116,7 @@ export class Appender<State, Command, Result, Event> {
     this.dropPending();
     this.#queue = new WriteQueue(this.context.log.slotBytes);
     this.gateway = 0;
-    this.#nonce = this.context.chance.attempt();
+    this.#nonce = this.context.chance.id();
     this.#sealed = undefined;
     this.#forwarded = undefined;
     this.#sentAt = undefined;

@@ -98,7 +98,7 @@ export function effectsOf(place: CellPlace, head: Head, machine: { readonly name
   }
   return {
     log: logOf(place, head),
-    snapshots: new DynamoSnapshots(place, head.ring, () => systemRandom.attempt()),
+    snapshots: new DynamoSnapshots(place, head.ring, () => systemRandom.id()),
     clock: realClock,
     chance: systemRandom,
   };

@@ -83,10 +83,10 @@ export async function openCell<S, C, R, E>(
   bindings: CellBindings<S, C, R, E>,
 ): Promise<OpenCell<S, C, R, E>> {
   const { name, timings } = checked(options);
-  const lent = lentFor(options, timings);
+  const clientHandle = clientHandleFor(options, timings);
   try {
-    const place = { client: lent.client, tableName: options.tableName, name };
-    const first = { machine: bindings.machine.name, incarnation: systemRandom.attempt(), ring: RING };
+    const place = { client: clientHandle.client, tableName: options.tableName, name };
+    const first = { machine: bindings.machine.name, incarnation: systemRandom.id(), ring: RING };
     const head = await retryTransient(() => headOf(place, first), timings.leaseMs, bindings.report);
     const effects = effectsOf(place, head, bindings.machine);
     const { snapshotProgram } = bindings;
@@ -95,11 +95,11 @@ export async function openCell<S, C, R, E>(
     const cell = await Cell.open({ ...contextOf(name, timings, effects, bindings), snapshotThread }, bindings.listener);
     const close = async () => {
       await cell.close();
-      lent.release();
+      clientHandle.release();
     };
     return { cell, close };
   } catch (error) {
-    lent.release();
+    clientHandle.release();
     throw error;
   }
 }
@@ -138,10 +138,10 @@ export async function observeCell<S, C, R, E>(
   onApplied?: (entry: AppliedEntry<C, E>) => void,
 ): Promise<ObservedCell<S, C, R, E> | undefined> {
   const { name, timings } = checked(options);
-  const lent = lentFor(options, timings);
-  const close = () => lent.release();
+  const clientHandle = clientHandleFor(options, timings);
+  const close = () => clientHandle.release();
   try {
-    const place = { client: lent.client, tableName: options.tableName, name };
+    const place = { client: clientHandle.client, tableName: options.tableName, name };
     const head = await findHead(place);
     if (head !== undefined) {
       const context = contextOf(name, timings, effectsOf(place, head, machine), { machine, report: () => {} });
@@ -174,7 +174,7 @@ export async function openCellInMemory<S, C, R, E>(
   return { cell, close: () => cell.close() };
 }
 
-function lentFor({ tableName, client }: CellTable, { leaseMs }: CellTimings) {
+function clientHandleFor({ tableName, client }: CellTable, { leaseMs }: CellTimings) {
   if (typeof tableName !== 'string' || !isTableName(tableName)) {
     throw bad('tableName', 'the name of a DynamoDB table', tableName);
   }

@@ -244,7 +244,7 @@ export class Cluster implements AsyncDisposable {
   close(): Promise<void> {
     this.#closed.set();
     const leaves = [...this.#memberships].map((membership) => membership.leave());
-    this.#closing ??= Promise.allSettled([...leaves, ...this.#joins]).then(() => this.#context.lent?.release());
+    this.#closing ??= Promise.allSettled([...leaves, ...this.#joins]).then(() => this.#context.clientHandle?.release());
     return this.#closing;
   }
 

@@ -78,7 +78,7 @@ export interface ClusterContext extends ClusterEffects {
    */
   readonly doubts: Set<(incarnation: string) => boolean>;
   /** Released when the cluster is closed; undefined in a simulation. */
-  readonly lent: ClientHandle | undefined;
+  readonly clientHandle: ClientHandle | undefined;
   /** The effects of the registrar's election. Empty outside simulations, where it has its own client. */
   readonly ofElection: GivenEffects;
 }
@@ -117,20 +117,20 @@ export function clusterContext(options: ClusterOptions, effects?: ClusterEffects
   if (effects !== undefined) {
     const { clock, chance, leaseAt } = effects;
     const ofElection = { clock, chance, store: leaseAt(electionKeys(registrarOf(name))) };
-    return { ...common, ...effects, lent: undefined, ofElection };
+    return { ...common, ...effects, clientHandle: undefined, ofElection };
   }
   // Heartbeats have their own timeout. Other requests may take longer, because no lease depends on them.
   const requestTimeoutMs = Math.max(MIN_REQUEST_TIMEOUT_MS, timings.requestTimeoutMs);
-  const lent = acquireClient({ tableName, requestTimeoutMs, client });
+  const clientHandle = acquireClient({ tableName, requestTimeoutMs, client });
   const logPlace = { title: `cluster ${show(name)}`, pk: clusterKey(name) };
   return {
     ...common,
     clock: realClock,
     chance: systemRandom,
-    store: new DynamoClusterStore(lent.client, tableName, name),
-    log: new DynamoLogStore(lent.client, tableName, logPlace, LOG_SLOTS),
-    leaseAt: (place) => new DynamoLeaseStore(lent.client, tableName, place),
-    lent,
+    store: new DynamoClusterStore(clientHandle.client, tableName, name),
+    log: new DynamoLogStore(clientHandle.client, tableName, logPlace, LOG_SLOTS),
+    leaseAt: (place) => new DynamoLeaseStore(clientHandle.client, tableName, place),
+    clientHandle,
     ofElection: {},
   };
 }

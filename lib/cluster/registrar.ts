@@ -245,7 +245,7 @@ class Registrar {
     const { log, chance } = this.context;
     const slot = this.#recordedSlot! + 1;
     this.#recordedSlot = undefined; // if the response is lost, search for the end of the log again
-    const { found } = await log.put({ slot, by: chance.attempt(), body: { changes } });
+    const { found } = await log.put({ slot, by: chance.id(), body: { changes } });
     if (found?.slot === slot) await this.#record(found);
   }
 

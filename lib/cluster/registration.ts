@@ -72,14 +72,14 @@ export class Registration {
   }
 
   async #tryOnce(stop: ReadonlyLatch): Promise<Registered | undefined> {
-    const { name, tableName, timings, clock, chance, leaseAt, lent, emitter } = this.context;
+    const { name, tableName, timings, clock, chance, leaseAt, clientHandle, emitter } = this.context;
     const value = leaseValueOf(this.details);
-    const incarnation = chance.attempt();
+    const incarnation = chance.id();
     this.#own.add(incarnation);
     const place = memberKeys(name, this.id, incarnation);
     const options = { name: registrarOf(name), tableName, id: this.id, ...timings, value };
     const base = contextOf(options, { store: leaseAt(place), clock, chance });
-    const candidate = new Candidate({ ...base, place, limiter: lent?.gate ?? base.limiter }, undefined);
+    const candidate = new Candidate({ ...base, place, limiter: clientHandle?.limiter ?? base.limiter }, undefined);
     base.emitter.on('error', (error) => emitter.emit('error', error));
     const giveUp = new Latch();
     const cancel = clock.after(timings.leaseMs, () => giveUp.set());

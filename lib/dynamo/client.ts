@@ -59,9 +59,9 @@ export interface ClientHandle {
   /** The underlying SDK client; undefined if the application passed a substitute. */
   readonly sdk: DynamoDBClient | undefined;
   /** Shared by all elections that use this client and table. */
-  readonly gate: Limiter;
+  readonly limiter: Limiter;
   /** An error if a client that is used unchanged has settings that endanger leases. */
-  readonly unfit: Promise<TenureError | undefined>;
+  readonly configError: Promise<TenureError | undefined>;
   /** Closes idle connections, so that the next request opens a new one. */
   dropIdle(): void;
   release(): void;
@@ -112,8 +112,8 @@ export function acquireClient({ tableName, requestTimeoutMs, client, asGiven = f
       timeoutMs: Math.max(DEFAULT_TIMEOUT_MS, requestTimeoutMs),
     }),
     sdk: entry.sdk,
-    gate: table.limiter,
-    unfit: entry.connections === undefined ? findConfigError(table.sender) : Promise.resolve(undefined),
+    limiter: table.limiter,
+    configError: entry.connections === undefined ? findConfigError(table.sender) : Promise.resolve(undefined),
     dropIdle: () => entry.connections?.dropIdle(),
     release() {
       if (!isHeld) return;

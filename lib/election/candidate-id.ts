@@ -26,7 +26,7 @@ const CLONE_SUFFIX_CHARS = 8;
 
 /** A new id for a clone: the original's id with a random suffix. */
 export function cloneId(id: string, random: Random): string {
-  const suffix = CLONE_SEPARATOR + random.attempt().slice(0, CLONE_SUFFIX_CHARS);
+  const suffix = CLONE_SEPARATOR + random.id().slice(0, CLONE_SUFFIX_CHARS);
   let stem = id.replace(/~[\w-]{1,8}$/, '');
   while (Buffer.byteLength(stem + suffix) > MAX_ID_BYTES || !isPlain(stem)) stem = stem.slice(0, -1);
   return stem + suffix;

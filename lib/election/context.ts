@@ -96,14 +96,14 @@ export function contextOf(options: ElectionOptions, effects: AcceptedEffects): C
   const post = effects.post ?? (noticeQueueUrl === undefined ? undefined : sqsTimerSender(noticeQueueUrl));
   const processGuardian = () =>
     new ProcessGuardian({ election: name, tableName, leaseMs, client: clientHandle?.sdk, emitter });
-  void clientHandle?.unfit.then((error) => error && emitter.emit('error', error));
+  void clientHandle?.configError.then((error) => error && emitter.emit('error', error));
   return {
     election: name,
     place,
     store: effects.store ?? new DynamoLeaseStore(clientHandle!.client, tableName, place),
     rosterStore,
     runStore: effects.runs ?? (clientHandle && new DynamoRunStore(clientHandle.client, tableName, name)),
-    limiter: clientHandle?.gate ?? new Limiter(),
+    limiter: clientHandle?.limiter ?? new Limiter(),
     clock,
     chance,
     emitter,

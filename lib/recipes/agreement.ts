@@ -44,7 +44,7 @@ export class Agreement<T = unknown> {
     if (text === undefined) throw badOption('The proposed value', 'serializable as JSON', value);
     const { clock, chance } = this.#context;
     const at = Math.round(clock.now().wall);
-    const { now } = await this.#item.setValue({ after: 0, text, by: chance.attempt(), at });
+    const { now } = await this.#item.setValue({ after: 0, text, by: chance.id(), at });
     return now!.value as T;
   }
 

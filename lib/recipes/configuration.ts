@@ -88,7 +88,7 @@ export class Configuration<T = unknown> {
     const text = encodeJson('The value', value, MAX_VALUE_BYTES);
     if (text === undefined) throw badOption('The value', 'serializable as JSON', value);
     const { clock, chance } = this.#context;
-    const by = chance.attempt();
+    const by = chance.id();
     for (let after = ifVersion ?? (await this.read())?.version ?? 0; ; ) {
       const at = Math.round(clock.now().wall);
       const { applied, now } = await this.#item.setValue({ after, text, by, term, at });

@@ -56,7 +56,7 @@ export interface LockContext extends RecipeEffects {
   readonly id: string;
   readonly timings: Timings;
   readonly pollMs: number;
-  readonly gate: Limiter;
+  readonly limiter: Limiter;
   /** The application's client, by which the objects of one lock recognize each other. Undefined for the default one. */
   readonly givenClient?: object | undefined;
   readonly onError: (error: TenureError) => void;
@@ -105,16 +105,16 @@ export function recipeContext(
   };
   if (effects !== undefined) {
     const tableTime = () => Math.round(effects.clock.now().wall);
-    return { ...common, ...effects, gate: new Limiter(), givenClient: effects.client, tableTime };
+    return { ...common, ...effects, limiter: new Limiter(), givenClient: effects.client, tableTime };
   }
   const requestTimeoutMs = more.includes('leaseMs') ? timings.requestTimeoutMs : REQUEST_TIMEOUT_MS;
   // Never released, so that recipes need no close(). An idle client does not keep the process alive.
-  const lent = acquireClient({ tableName, requestTimeoutMs, client });
+  const clientHandle = acquireClient({ tableName, requestTimeoutMs, client });
   const tableTime = () => {
     // The SDK takes the offset from the `Date` header of responses, which has only whole seconds, to sign its requests.
-    const offsetMs = (client ?? lent.sdk)?.config?.systemClockOffset ?? 0;
+    const offsetMs = (client ?? clientHandle.sdk)?.config?.systemClockOffset ?? 0;
     return Math.round(realClock.now().wall + (Math.abs(offsetMs) > MAX_SKEW_MS ? offsetMs : 0));
   };
-  const defaults = { client: lent.client, clock: realClock, chance: systemRandom };
-  return { ...common, ...defaults, gate: lent.gate, givenClient: client, tableTime };
+  const defaults = { client: clientHandle.client, clock: realClock, chance: systemRandom };
+  return { ...common, ...defaults, limiter: clientHandle.limiter, givenClient: client, tableTime };
 }

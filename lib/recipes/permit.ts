@@ -23,14 +23,14 @@ export class Permit {
     readonly election: string,
     readonly place: LeaseKeys = electionKeys(election),
   ) {
-    const { tableName, id, timings, clock, chance, gate, onError, tableTime } = context;
+    const { tableName, id, timings, clock, chance, limiter, onError, tableTime } = context;
     const store = new ExpiringLeaseStore(context, place);
     const base = contextOf({ name: election, tableName, id, ...timings }, { store, clock, chance });
     base.emitter.on('error', (error) => {
       const hasExpired = error.code === 'RecordVanished' && canExpire((error.details.was as LeaseRecord).term);
       if (!hasExpired) onError(error);
     });
-    this.#context = { ...base, place, limiter: gate, termFloor: tableTime };
+    this.#context = { ...base, place, limiter, termFloor: tableTime };
   }
 
   /** Reads its lease with strong consistency; undefined if it was never taken. */

@@ -13,7 +13,7 @@ export interface PoolContext {
   readonly cluster: ClusterContext;
   readonly pool: string;
   /** Limits the requests that are sent once per lane. */
-  readonly laneTurns: Limiter;
+  readonly laneLimiter: Limiter;
   readonly plans: PlanStore;
   /** The number of lanes. Creates the plan if the pool is new. */
   readonly lanes: () => Promise<number>;

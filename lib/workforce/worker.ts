@@ -80,7 +80,7 @@ export class Worker implements AsyncDisposable {
 
 function campaignForAssigner(context: PoolContext, { id }: Membership): Election {
   const { cluster, pool } = context;
-  const { tableName, client, timings, emitter, clock, chance, leaseAt, lent } = cluster;
+  const { tableName, client, timings, emitter, clock, chance, leaseAt, clientHandle } = cluster;
   const assigner = new Assigner(context);
   const name = assignerElectionOf(cluster.name, pool);
   const leaseMs = Math.min(ASSIGNER_LEASE_MS, timings.leaseMs);
@@ -88,7 +88,7 @@ function campaignForAssigner(context: PoolContext, { id }: Membership): Election
   // No drain: an assigner that is stuck must be replaced soon, and its writes are conditional.
   const election = new Election(
     { name, tableName, client, id, leaseMs, drift: timings.drift, healthCheck, drainMs: 0, priority: PRIORITY },
-    lent === undefined ? { clock, chance, store: leaseAt(electionKeys(name)) } : {}, // simulated if the cluster is
+    clientHandle === undefined ? { clock, chance, store: leaseAt(electionKeys(name)) } : {}, // simulated if the cluster is
   );
   election.on('error', (error) => emitter.emit('error', error));
   void election.run((leadership) => assigner.run(leadership));

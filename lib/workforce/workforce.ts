@@ -158,7 +158,7 @@ const MAX_IN_FLIGHT = { tasks: 64, lanes: 32 };
  */
 export class Workforce<Payload = unknown, Result = unknown> implements AsyncDisposable {
   readonly #context: PoolContext;
-  readonly #lent: ClientHandle | undefined;
+  readonly #clientHandle: ClientHandle | undefined;
   readonly #closed = new Latch();
   readonly #workers = new Set<Worker>();
   #closing: Promise<void> | undefined;
@@ -189,12 +189,15 @@ export class Workforce<Payload = unknown, Result = unknown> implements AsyncDisp
     if (drainMs !== undefined) checkMs('drainMs', drainMs, Math.ceil(cluster.timings.leaseMs / 2), MAX_LEASE_MS);
     const retentionMs = checkRetention(options.retentionMs);
     const requestTimeoutMs = REQUEST_TIMEOUT_MS;
-    this.#lent = client ? undefined : acquireClient({ tableName, requestTimeoutMs, client: cluster.client });
+    this.#clientHandle = client ? undefined : acquireClient({ tableName, requestTimeoutMs, client: cluster.client });
     const place = { cluster: cluster.name, pool: name };
     const { clock } = cluster;
-    const planSender = withPolicy(client ?? cluster.lent!.client, { clock });
+    const planSender = withPolicy(client ?? cluster.clientHandle!.client, { clock });
     const plans = new DynamoPlanStore(planSender, { tableName: cluster.tableName, ...place });
-    const sender = withPolicy(client ?? this.#lent!.client, { clock, limiter: new Limiter(MAX_IN_FLIGHT.tasks) });
+    const sender = withPolicy(client ?? this.#clientHandle!.client, {
+      clock,
+      limiter: new Limiter(MAX_IN_FLIGHT.tasks),
+    });
     const tasks = new DynamoTaskStore(sender, { tableName, ...place });
     const doorbell = new Doorbell(sender, { tableName, ...place }, cluster);
     this.#context = {
@@ -204,7 +207,7 @@ export class Workforce<Payload = unknown, Result = unknown> implements AsyncDisp
       pool: name,
       tableName,
       plans,
-      laneTurns: new Limiter(MAX_IN_FLIGHT.lanes),
+      laneLimiter: new Limiter(MAX_IN_FLIGHT.lanes),
       lanes: lanesOf(plans, { tableName, lanes, drainMs }, cluster.timings.leaseMs, () => doorbell.install()),
       tasks,
       groups: new Groups(sender, { tableName, ...place }, tasks),
@@ -216,7 +219,7 @@ export class Workforce<Payload = unknown, Result = unknown> implements AsyncDisp
 
   /** @internal Makes the next requests of the pool and its cluster open new connections. */
   dropIdleConnections(): void {
-    for (const handle of [this.#lent, this.#context.cluster.lent]) handle?.dropIdle();
+    for (const handle of [this.#clientHandle, this.#context.cluster.clientHandle]) handle?.dropIdle();
   }
 
   /** @internal For operators' tools. */
@@ -478,7 +481,7 @@ export class Workforce<Payload = unknown, Result = unknown> implements AsyncDisp
     this.#closed.set();
     this.#closing ??= Promise.all([...this.#workers].map((worker) => worker.close())).then(() => {
       this.#ended.set();
-      this.#lent?.release();
+      this.#clientHandle?.release();
     });
     return this.#closing;
   }
@@ -529,13 +532,13 @@ export class Workforce<Payload = unknown, Result = unknown> implements AsyncDisp
  * @example const pools = (await listPools(cluster)).map((pool) => new Workforce({ cluster, ...pool }));
  */
 export async function listPools(cluster: Cluster): Promise<{ name: string; tableName: string }[]> {
-  const { lent, tableName, name } = cluster.context;
-  return poolsOf(lent!.client, { tableName, cluster: name });
+  const { clientHandle, tableName, name } = cluster.context;
+  return poolsOf(clientHandle!.client, { tableName, cluster: name });
 }
 
 /** The tasks table of a pool, or undefined if it does not exist. Unlike {@link listPools}, a submitter's role allows it. */
 export async function tasksTableOf(cluster: Cluster, pool: string): Promise<string | undefined> {
-  const { lent, tableName, name } = cluster.context;
+  const { clientHandle, tableName, name } = cluster.context;
   if (!isPoolName(name, pool)) return undefined;
-  return new DynamoPlanStore(lent!.client, { tableName, cluster: name, pool }).tasksTable();
+  return new DynamoPlanStore(clientHandle!.client, { tableName, cluster: name, pool }).tasksTable();
 }

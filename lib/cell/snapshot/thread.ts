@@ -98,11 +98,7 @@ async function supervise(
           return pace.run(() => sent(place, () => sendCommand(place.client, command as never)));
         }
         packed.bytes = message.bytes;
-        stored ??= new DynamoSnapshots(place, job.head.ring, () => systemRandom.attempt()).store(
-          message.at,
-          packed,
-          pace,
-        );
+        stored ??= new DynamoSnapshots(place, job.head.ring, () => systemRandom.id()).store(message.at, packed, pace);
         stored.catch(reject);
         if (!pieces.write(message.piece)) await once(pieces, 'drain');
         return undefined;

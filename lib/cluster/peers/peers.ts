@@ -159,7 +159,7 @@ export class Peers {
   /** Undefined if closed first. */
   #readSecret(): Promise<string | undefined> {
     const { chance, emitter, store, timings } = this.context;
-    return retry(this.context, () => store.secret(chance.attempt() + chance.attempt()), {
+    return retry(this.context, () => store.secret(chance.id() + chance.id()), {
       maxDelayMs: timings.renewMs,
       stop: this.#stop,
       shouldRetry(cause) {

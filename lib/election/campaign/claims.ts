@@ -177,7 +177,7 @@ export function withBuild(attempt: string, build: string | undefined): string {
 
 /** A new owner token for this candidate. */
 export function newOwnerToken({ chance, build, wake }: Pick<Context, 'chance' | 'build' | 'wake'>): OwnerToken {
-  const random = chance.attempt();
+  const random = chance.id();
   if (wake === undefined) return { attempt: withBuild(random, build) };
   return { attempt: withBuild(tokenOf(random), build), secret: random };
 }

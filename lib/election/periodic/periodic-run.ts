@@ -127,7 +127,7 @@ export class PeriodicRun {
   }
 
   #version(fields: Omit<RunRecord, 'mark'>): RunRecord {
-    return { ...fields, mark: this.context.chance.attempt() };
+    return { ...fields, mark: this.context.chance.id() };
   }
 
   /** Resolves with undefined if `until` is set before a read succeeds. */

@@ -34,7 +34,7 @@ export async function raiseFence(
   const nonces = new Set<string>();
   let failure: TenureError | undefined;
   for (let pause = FIRST_PAUSE_MS; !ended.isSet && !stop.isSet && clock.now().mono < until; ) {
-    const mark = chance.attempt();
+    const mark = chance.id();
     nonces.add(mark);
     try {
       const { applied, record } = await sendRequest(

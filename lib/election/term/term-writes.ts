@@ -115,7 +115,7 @@ export class TermWrites {
       limits,
       mark: () =>
         challenger === undefined
-          ? chance.attempt()
+          ? chance.id()
           : expiryTimers.send({ term: ownership.term + 1, beat: 0, attempt: challenger.attempt }),
       send: (marks, at, options) =>
         challenger === undefined

@@ -71,7 +71,7 @@ export class ExpiryTimers {
    * @returns the nonce for that write: the timer's seal, or a random value if timers are off
    */
   send(version: TimerVersion): string {
-    const key = this.chance.attempt();
+    const key = this.chance.id();
     if (this.sender === undefined || this.#isTooLong()) return key;
     const timer = timerOf(this.election, key, version);
     const { leaseMs, drift } = this.timings;

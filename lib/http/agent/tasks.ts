@@ -30,7 +30,7 @@ export type StopReason = 'left' | 'silent' | 'closing';
 
 /** One task, first offered to the client and then held by it. */
 class TaskClaim {
-  readonly id = systemRandom.attempt();
+  readonly id = systemRandom.id();
   readonly taken = new Latch();
   readonly ended = new Latch();
   outcome: { readonly value: unknown } | { readonly error: Error } | undefined;

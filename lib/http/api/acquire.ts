@@ -60,7 +60,7 @@ class HttpAcquisition {
     const { tableName, client, drift } = table;
     // Every write uses the client's owner token. There is no priority, and so no challenge, which would need its own
     // token.
-    const chance = { unit: systemRandom.unit, attempt: () => attempt };
+    const chance = { unit: systemRandom.unit, id: () => attempt };
     const options = { name: election, tableName, client, drift, id, leaseMs, renewMs, value };
     this.#context = contextOf(options, { chance });
   }

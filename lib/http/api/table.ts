@@ -63,9 +63,9 @@ export class ApiTable {
     this.#elections = elections && new Set(elections.map(checkName));
     this.drift = resolveTimings({ drift }).drift;
     this.requestTimeoutMs = checkMs('requestTimeoutMs', requestTimeoutMs, 5, MAX_LEASE_MS);
-    const lent = acquireClient({ tableName, requestTimeoutMs: this.requestTimeoutMs, client });
-    this.client = lent.client as DynamoDBClient;
-    this.#release = () => lent.release();
+    const clientHandle = acquireClient({ tableName, requestTimeoutMs: this.requestTimeoutMs, client });
+    this.client = clientHandle.client as DynamoDBClient;
+    this.#release = () => clientHandle.release();
   }
 
   /** @throws Problem `NotFound` for an election that is not served */

@@ -123,7 +123,7 @@ export class Lockstep {
       if (!this.#released) this.#draws.push(value);
       return value;
     };
-    return { unit: () => drawn(random.unit()), attempt: () => drawn(random.attempt()) };
+    return { unit: () => drawn(random.unit()), id: () => drawn(random.id()) };
   }
 
   /** Wraps the clone's random source: replays the original's values until the lockstep ends. */
@@ -136,7 +136,7 @@ export class Lockstep {
       this.broken = true;
       return draw();
     };
-    return { unit: () => again('number', () => random.unit()), attempt: () => again('string', () => random.attempt()) };
+    return { unit: () => again('number', () => random.unit()), id: () => again('string', () => random.id()) };
   }
 }
 

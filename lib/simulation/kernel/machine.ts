@@ -36,7 +36,7 @@ export class SimulatedHost {
     this.chance = {
       unit: () => world.random.unit(),
       // Small integers convert to text many times faster than fractions.
-      attempt: () =>
+      id: () =>
         Math.floor(world.random.unit() * 2 ** 30).toString(36) + Math.floor(world.random.unit() * 2 ** 30).toString(36),
     };
   }

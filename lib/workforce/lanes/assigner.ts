@@ -65,7 +65,7 @@ export class Assigner {
   async #round(leadership: Leadership, waits: AgeTracker, heartbeats: HeartbeatTracker): Promise<void> {
     const { plans, cluster } = this.context;
     // Read the members last: any worker that owns or has asked for a lane registered before that.
-    const { plan, acks, malformed } = await plans.look();
+    const { plan, acks, malformed } = await plans.readWithAcks();
     const listedAt = cluster.clock.now();
     const { entries, malformed: unreadable } = await cluster.store.list();
     const now = cluster.clock.now();
@@ -123,7 +123,7 @@ export class Assigner {
       await plans.replace(plan, { ...next, expiring, claimants });
     }
     const gone = [...acks.keys()].filter((worker) => leaseOf(worker) === 'gone');
-    await Promise.all(gone.map((worker) => plans.forget(worker)));
+    await Promise.all(gone.map((worker) => plans.deleteAck(worker)));
   }
 
   #report(error: TenureError): void {

@@ -100,7 +100,7 @@ export class DynamoPlanStore implements PlanStore {
     return (await this.#send(() => sendCommand(this.client, command))).Item;
   }
 
-  async look(): Promise<PlanWithAcks> {
+  async readWithAcks(): Promise<PlanWithAcks> {
     let plan: LanePlan | undefined;
     const acks = new Map<string, WorkerAck>();
     const faults: TenureError[] = [];
@@ -137,12 +137,16 @@ export class DynamoPlanStore implements PlanStore {
     await this.#update('plan', { when, set, remove: [] });
   }
 
-  async say(worker: string, { ackedRevision, busyLanes, hasTasks, wakeAt }: WorkerAck, seq: number): Promise<void> {
+  async acknowledge(
+    worker: string,
+    { ackedRevision, busyLanes, hasTasks, wakeAt }: WorkerAck,
+    seq: number,
+  ): Promise<void> {
     const set = { nth: seq, followed: ackedRevision, atWork: JSON.stringify(busyLanes), hasTasks, wakeAt };
     await this.#update(`worker#${worker}`, { when: [either(absent('pk'), below('nth', seq))], set, remove: [] });
   }
 
-  async forget(worker: string): Promise<void> {
+  async deleteAck(worker: string): Promise<void> {
     const command = new DeleteItemCommand({ TableName: this.place.tableName, Key: this.#key(`worker#${worker}`) });
     await this.#send(() => sendCommand(this.client, command));
   }

@@ -48,7 +48,7 @@ export class Enlistment {
   ) {
     const { chance, timings } = context.cluster;
     this.#incarnation = member.incarnation;
-    this.name = workerName(member.incarnation, chance.attempt());
+    this.name = workerName(member.incarnation, chance.id());
     this.lease = new WorkLease(this.#host(timings.stepDownMs), () => this.#memberMs());
   }
 
@@ -123,7 +123,7 @@ export class Enlistment {
         const ack = this.#ack(plan?.lanes ?? [], lastAck?.ackedRevision ?? 0, isEnding);
         if (!isDeepStrictEqual(ack, lastAck)) {
           seq += 1;
-          await plans.say(this.name, ack, seq);
+          await plans.acknowledge(this.name, ack, seq);
           lastAck = ack;
         }
         if (isEnding && lease.over.isSet) polls = Number.POSITIVE_INFINITY; // only work that hangs is left
@@ -205,7 +205,7 @@ export class Enlistment {
     const until = clock.now().mono + timings.leaseMs;
     while (clock.now().mono < until) {
       try {
-        return await plans.say(this.name, ack, STOPPED); // the highest sequence number
+        return await plans.acknowledge(this.name, ack, STOPPED); // the highest sequence number
       } catch (cause) {
         emitter.emit('error', asTenureError(cause, 'Releasing the lanes'));
         await sleep(clock, timings.renewMs);

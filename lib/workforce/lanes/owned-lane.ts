@@ -39,7 +39,7 @@ export async function workOn(context: PoolContext, lane: HeldLane, worker: strin
   const { signal, release } = anySignal(revoked);
   while (!revoked.isSet) {
     try {
-      await context.laneTurns.run(async () => revoked.isSet || raise(context, election, token, worker));
+      await context.laneLimiter.run(async () => revoked.isSet || raise(context, election, token, worker));
       if (!revoked.isSet) await work({ number, token, signal, fence, remainingMs: () => lane.remainingMs() });
     } catch (cause) {
       if (!revoked.isSet)
@@ -53,7 +53,7 @@ export async function workOn(context: PoolContext, lane: HeldLane, worker: strin
 /** Raises the fence before work starts, so that no earlier owner's write passes `fence.check()`. */
 async function raise({ cluster }: PoolContext, election: string, term: number, attempt: string): Promise<void> {
   const store = cluster.leaseAt(electionKeys(election));
-  const { applied, record } = await store.raise({ term, attempt, mark: cluster.chance.attempt() });
+  const { applied, record } = await store.raise({ term, attempt, mark: cluster.chance.id() });
   if (applied || (record?.term === term && record.attempt === attempt)) return;
   throw new TenureError('FenceBlocked', `The fence is already at token ${record?.term}, which is later than ${term}.`);
 }

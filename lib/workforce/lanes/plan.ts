@@ -83,7 +83,7 @@ export const STOPPED = Number.MAX_SAFE_INTEGER;
  */
 export interface PlanStore {
   read(): Promise<LanePlan | undefined>;
-  look(): Promise<PlanWithAcks>;
+  readWithAcks(): Promise<PlanWithAcks>;
   /** Creates a plan without owners. Returns the stored plan, even if another process created it first. */
   create(plan: Pick<LanePlan, 'leaseMs' | 'table'> & { readonly lanes: number }): Promise<LanePlan>;
   /**
@@ -92,9 +92,9 @@ export interface PlanStore {
    */
   replace(seen: LanePlan, next: Pick<LanePlan, 'term' | 'lanes' | 'expiring' | 'claimants'>): Promise<void>;
   /** @param seq increases with each acknowledgement, so that a delayed one never replaces a newer one */
-  say(worker: string, ack: WorkerAck, seq: number): Promise<void>;
+  acknowledge(worker: string, ack: WorkerAck, seq: number): Promise<void>;
   /** Deletes the acknowledgement of a worker whose registration is gone. */
-  forget(worker: string): Promise<void>;
+  deleteAck(worker: string): Promise<void>;
 }
 
 /** A unique name, which also differs from those of the same process's earlier workers. */

@@ -132,7 +132,7 @@ export const taskKey = ({ cluster, pool }: TaskScope, key: string): { pk: string
   sk: SK,
 });
 
-export const laneOf = ({ cluster, pool }: TaskScope, lane: number | RetryableState): string =>
+export const partitionOf = ({ cluster, pool }: TaskScope, lane: number | RetryableState): string =>
   `lane#${cluster}#${pool}#${lane}`;
 
 /** The condition that a claim is still current: nobody has claimed, ended or rescheduled the task since. */
@@ -149,7 +149,7 @@ export const submit = (scope: TaskScope, { lane, at, ...fields }: Submission): U
     submittedAt: at,
     rings: true,
     ...fields,
-    lane: laneOf(scope, lane),
+    lane: partitionOf(scope, lane),
   },
   remove: [],
 });
@@ -161,7 +161,7 @@ const claim = (scope: TaskScope, { due, token, attempt, worker, maxClaims, repla
     atMost('claims', maxClaims),
     atMost('token', token),
     replaces === undefined ? absent('attempt') : is('attempt', replaces),
-    ...(inLane === undefined ? [] : [is('lane', laneOf(scope, inLane))]),
+    ...(inLane === undefined ? [] : [is('lane', partitionOf(scope, inLane))]),
     ...READABLE,
   ],
   set: { token, attempt, worker, claims: INCREMENT },
@@ -176,7 +176,7 @@ export const end = (attempt: string, { state, ...rest }: Ending): Update => ({
 
 const endRetryable = (scope: TaskScope, attempt: string, ending: Ending): Update => ({
   when: claimed(attempt),
-  set: { ...ending, lane: laneOf(scope, ending.state as RetryableState) },
+  set: { ...ending, lane: partitionOf(scope, ending.state as RetryableState) },
   remove: [],
 });
 
@@ -189,7 +189,7 @@ export const reopen = (scope: TaskScope, seen: TaskRecord, { lane, ...fields }: 
     tries: 0,
     rings: true,
     ...fields,
-    lane: fields.ordered ? undefined : laneOf(scope, lane),
+    lane: fields.ordered ? undefined : partitionOf(scope, lane),
   },
   remove: ['attempt', 'worker', 'error', 'failure', 'progress', 'expiresAt', ...(fields.ordered ? ['lane'] : [])],
 });
@@ -363,7 +363,7 @@ export class DynamoTaskStore implements TaskStore {
       IndexName: OPEN_INDEX,
       KeyConditionExpression: `#lane = :lane AND #due ${isBelow ? '<' : '>='} :due`,
       ExpressionAttributeNames: { '#lane': 'lane', '#due': 'due' },
-      ExpressionAttributeValues: toItem({ ':lane': laneOf(this.scope, lane), ':due': from }),
+      ExpressionAttributeValues: toItem({ ':lane': partitionOf(this.scope, lane), ':due': from }),
       ScanIndexForward: !lastFirst,
       Limit: max,
     });

@@ -17,7 +17,7 @@ import { withClassifiedErrors } from '../../dynamo/failure.js';
 import { keyOf } from '../../dynamo/item.js';
 import { type Attributes, integer, optional, parse, required, text } from '../../dynamo/schema.js';
 import { type Sender, sendCommand } from '../../dynamo/send.js';
-import { GROUP_SK, laneOf, MAX_KEY_BYTES, reopen, submit, type TaskScope, taskKey } from './dynamodb.js';
+import { GROUP_SK, MAX_KEY_BYTES, partitionOf, reopen, submit, type TaskScope, taskKey } from './dynamodb.js';
 import type { Reopening, Submission, TaskRecord, TaskStore } from './store.js';
 
 interface Group {
@@ -167,7 +167,7 @@ export class Groups {
       updateInput(
         tableName,
         this.#key(name, GROUP_SK),
-        extendGroup(seen, last, { lane: laneOf(this.scope, lane), due }),
+        extendGroup(seen, last, { lane: partitionOf(this.scope, lane), due }),
       ),
       updateInput(tableName, this.#key(name, entrySk(last)), putEntry({ key, by })),
       updateInput(tableName, this.#key(key), write),

@@ -129,7 +129,7 @@ export class TaskRunner implements WorkerRole {
   }
 
   async #query(lanes: readonly number[]): Promise<void> {
-    const { tasks, cluster, laneTurns } = this.context;
+    const { tasks, cluster, laneLimiter } = this.context;
     const queue = this.#queue!;
     const query = async (lane: number) => {
       const { me, access } = this.#current!;
@@ -150,7 +150,7 @@ export class TaskRunner implements WorkerRole {
         cluster.emitter.emit('error', asTenureError(cause, 'Polling for tasks'));
       }
     };
-    await Promise.all(lanes.map((lane) => laneTurns.run(() => query(lane))));
+    await Promise.all(lanes.map((lane) => laneLimiter.run(() => query(lane))));
   }
 
   /** Fills the free slots. */

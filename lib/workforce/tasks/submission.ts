@@ -271,7 +271,7 @@ function resolve(
 ): ResolvedTask {
   checkKeys('submit()', options, OPTION_NAMES);
   const { priority = 2, delayMs = 0, maxTries = 5, maxDeaths = 5 } = options;
-  const key = checkTaskKey('key', options.key ?? chance.attempt());
+  const key = checkTaskKey('key', options.key ?? chance.id());
   checkInteger('priority', priority, 1, 3);
   checkInteger('delayMs', delayMs, 0, YEAR_MS, 'milliseconds');
   const ordered = checkFlag('ordered', options.ordered);
@@ -280,7 +280,7 @@ function resolve(
     throw badOption('`delayMs`', '0 for an ordered task (its whole group would wait)', delayMs);
   const now = clock.now().wall;
   const submission = {
-    by: chance.attempt(),
+    by: chance.id(),
     payload: jsonText('The payload', payload) ?? 'null',
     maxTries: checkInteger('maxTries', maxTries, 1, 100),
     maxDeaths: checkInteger('maxDeaths', maxDeaths, 2, 100),

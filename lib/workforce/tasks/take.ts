@@ -35,7 +35,7 @@ export async function take(context: PoolContext, me: Enlistment, request: TakeRe
   const { key } = readDue(due);
   const send = <T>(request: () => Promise<T>) => retryWhileOwned(context, me.lease, request);
   const inLane = request.group === undefined ? lane : undefined;
-  const attempt = cluster.chance.attempt();
+  const attempt = cluster.chance.id();
   let isKnown = request.readsFirst;
   let task = isKnown ? await send(() => tasks.read(key)) : undefined;
   for (;;) {

@@ -349,7 +349,7 @@ function contract(given: () => { client: Sender; tableName: string }): void {
   test('the pools of a cluster are found, with their tables', async () => {
     const { client, tableName } = given();
     await plansOf().create({ leaseMs: 10_000, lanes: 1, table: 'tasks' });
-    await plansOf().say('w.1', { ackedRevision: 0, busyLanes: [] }, 1);
+    await plansOf().acknowledge('w.1', { ackedRevision: 0, busyLanes: [] }, 1);
     expect(await poolsOf(client, { tableName, cluster: scope().cluster })).toContainEqual({
       name: pool,
       tableName: 'tasks',
@@ -363,11 +363,11 @@ function contract(given: () => { client: Sender; tableName: string }): void {
       { ackedRevision: 0, busyLanes: [] },
       { ackedRevision: 7, busyLanes: [0, 12] },
     ];
-    await plans.say('w.1', ready, 1);
-    await plans.say('w.2', stopped, 2);
-    await plans.say('w.2', ready, 1); // late
+    await plans.acknowledge('w.1', ready, 1);
+    await plans.acknowledge('w.2', stopped, 2);
+    await plans.acknowledge('w.2', ready, 1); // late
     const seen = async () => {
-      const looked = await plans.look();
+      const looked = await plans.readWithAcks();
       return { ...looked, acks: Object.fromEntries(looked.acks) };
     };
     expect(await seen()).toEqual({ plan, acks: { 'w.1': ready, 'w.2': stopped }, malformed: [] });
@@ -381,10 +381,10 @@ function contract(given: () => { client: Sender; tableName: string }): void {
     const itemOf = (what: string) => ({ pk: 'cluster#shop', sk: `pool#${pool}#${what}` });
     const plan = await plans.create({ leaseMs: 10_000, lanes: 1, table: 'tasks' });
     const word = { ackedRevision: 1, busyLanes: [] };
-    for (const worker of ['w.1', 'w.2', 'w.3']) await plans.say(worker, word, 1);
+    for (const worker of ['w.1', 'w.2', 'w.3']) await plans.acknowledge(worker, word, 1);
     await corrupt(itemOf('worker#w.1'), 'followed', 'far');
     await corrupt(itemOf('worker#w.3'), 'atWork', 'here');
-    const { acks, malformed } = await plans.look();
+    const { acks, malformed } = await plans.readWithAcks();
     expect([...acks]).toEqual([['w.2', word]]);
     const fault = expect.objectContaining({ code: 'MalformedRecord' });
     expect(malformed).toEqual([fault, fault]);

@@ -74,9 +74,9 @@ describe('is shared', () => {
 
   test('but each table has its own limiter', () => {
     const [one, again, other] = [lend(), lend(), lend(undefined, { tableName: 'other' })];
-    expect(again.gate).toBe(one.gate);
-    expect(other.gate).not.toBe(one.gate);
-    for (const lent of [one, again, other]) lent.release();
+    expect(again.limiter).toBe(one.gate);
+    expect(other.limiter).not.toBe(one.gate);
+    for (const handle of [one, again, other]) handle.release();
   });
 
   test('unchanged, if it is not an SDK client or the application asks for that', () => {
@@ -128,7 +128,7 @@ describe('the hidden state of the SDK', () => {
     endpoint = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
   });
   afterEach(async () => {
-    for (const lent of lents.splice(0)) lent.release();
+    for (const handle of lents.splice(0)) handle.release();
     server.closeAllConnections();
     await new Promise((resolve) => server.close(resolve));
   });
@@ -137,13 +137,13 @@ describe('the hidden state of the SDK', () => {
   const theirs = (config: DynamoDBClientConfig = {}) =>
     new DynamoDBClient({ endpoint, region: 'eu-west-1', credentials, ...config });
   const borrowed = (client: AnyDynamoDBClient, limitMs = 1_500) => {
-    const lent = lend(client, {}, limitMs);
-    lents.push(lent);
-    return lent;
+    const handle = lend(client, {}, limitMs);
+    lents.push(handle);
+    return handle;
   };
   const get = () => new GetItemCommand({ TableName: 't', Key: { pk: { S: 'a' }, sk: { S: 'b' } } });
-  const sent = (lent: ClientHandle, signal?: AbortSignal) =>
-    sendCommand(lent.client, get(), { signal, timeoutMs: 60_000 }).then(
+  const sent = (handle: ClientHandle, signal?: AbortSignal) =>
+    sendCommand(handle.client, get(), { signal, timeoutMs: 60_000 }).then(
       () => 'answered',
       (error: Error) => error.name,
     );
@@ -153,36 +153,39 @@ describe('the hidden state of the SDK', () => {
   };
 
   test("retry quota: each attempt is one request, whatever the client's configuration", async () => {
-    const lent = borrowed(theirs({ maxAttempts: 10 }));
+    const handle = borrowed(theirs({ maxAttempts: 10 }));
     answer = (request) => request.socket.destroy();
-    for (let n = 0; n < 60; n += 1) expect(await sent(lent)).not.toBe('answered');
+    for (let n = 0; n < 60; n += 1) expect(await sent(handle)).not.toBe('answered');
     expect(requests).toHaveLength(60);
     answer = (_, response) => response.end('{}');
-    expect(await sent(lent)).toBe('answered');
+    expect(await sent(handle)).toBe('answered');
   });
 
   test.each(['the environment', 'the client'])('rate limiter: mode `adaptive` set by %s delays nothing', async (of) => {
     if (of === 'the environment') vi.stubEnv('AWS_RETRY_MODE', 'adaptive');
-    const lent = borrowed(theirs(of === 'the client' ? { retryMode: 'adaptive' } : {}));
+    const handle = borrowed(theirs(of === 'the client' ? { retryMode: 'adaptive' } : {}));
     answer = throttled;
-    for (let n = 0; n < 40; n += 1) expect(await sent(lent)).toBe('ThrottlingException');
+    for (let n = 0; n < 40; n += 1) expect(await sent(handle)).toBe('ThrottlingException');
     answer = (_, response) => response.end('{}');
-    expect(await sent(lent)).toBe('answered');
+    expect(await sent(handle)).toBe('answered');
     expect(requests).toHaveLength(41);
   });
 
   test('mode `adaptive` is reported for a client that is used unchanged', async () => {
-    const lent = lend(theirs({ retryMode: 'adaptive' }), { asGiven: true });
-    expect(await lent.unfit).toMatchObject({ code: 'BadOption', message: expect.stringContaining("'standard'") });
-    expect(await lend(theirs(), { asGiven: true }).unfit).toBeUndefined();
-    expect(await borrowed(theirs({ retryMode: 'adaptive' })).unfit).toBeUndefined(); // its retries are not used
+    const handle = lend(theirs({ retryMode: 'adaptive' }), { asGiven: true });
+    expect(await handle.configError).toMatchObject({
+      code: 'BadOption',
+      message: expect.stringContaining("'standard'"),
+    });
+    expect(await lend(theirs(), { asGiven: true }).configError).toBeUndefined();
+    expect(await borrowed(theirs({ retryMode: 'adaptive' })).configError).toBeUndefined(); // its retries are not used
     const unreadable = {
       send: () => Promise.resolve({}),
       config: { retryMode: () => Promise.reject(new Error('no')) },
     };
-    expect(await lend(unreadable as unknown as DynamoDBClient).unfit).toBeUndefined();
+    expect(await lend(unreadable as unknown as DynamoDBClient).configError).toBeUndefined();
     const plain = { send: () => Promise.resolve({}), config: { retryMode: 'adaptive' } };
-    expect(await lend(plain as unknown as DynamoDBClient).unfit).toMatchObject({ code: 'BadOption' });
+    expect(await lend(plain as unknown as DynamoDBClient).configError).toMatchObject({ code: 'BadOption' });
   });
 
   test('connection pool: an application that exhausts its sockets does not delay the lease', async () => {
@@ -199,10 +202,10 @@ describe('the hidden state of the SDK', () => {
   });
 
   test('dead connections: once a request is slow, the next attempt opens a new connection', async () => {
-    const lent = borrowed(theirs());
+    const handle = borrowed(theirs());
     const held: ServerResponse[] = [];
     answer = (_, response) => void held.push(response);
-    const many = Array.from({ length: 5 }, () => sent(lent));
+    const many = Array.from({ length: 5 }, () => sent(handle));
     await until('five connections are open', () => held.length === 5);
     for (const response of held) response.end('{}');
     await Promise.all(many);
@@ -210,26 +213,26 @@ describe('the hidden state of the SDK', () => {
     const dead = new Set(sockets);
     answer = (request, response) => (dead.has(request.socket) ? undefined : response.end('{}'));
     const controller = new AbortController();
-    const first = sent(lent, controller.signal);
+    const first = sent(handle, controller.signal);
     await until('it was sent', () => requests.length === 6);
     await until('the idle connections are closed', () => sockets.size === 1);
-    expect([await sent(lent), opened]).toEqual(['answered', 6]);
+    expect([await sent(handle), opened]).toEqual(['answered', 6]);
     controller.abort();
     expect(await first).toBe('AbortError');
   });
 
   test('healthy connections: aborting a request closes only its own', async () => {
-    const lent = borrowed(theirs());
+    const handle = borrowed(theirs());
     answer = () => {};
     const controller = new AbortController();
-    const loser = sent(lent, controller.signal);
+    const loser = sent(handle, controller.signal);
     await until('it was sent', () => requests.length === 1);
     answer = (_, response) => response.end('{}');
-    expect(await sent(lent)).toBe('answered');
+    expect(await sent(handle)).toBe('answered');
     controller.abort();
     expect(await loser).toBe('AbortError');
     await until('its connection is closed', () => sockets.size === 1);
-    expect([await sent(lent), opened]).toEqual(['answered', 2]);
+    expect([await sent(handle), opened]).toEqual(['answered', 2]);
   });
 
   describe.each([false, true])('deadline, with `asGiven` %s', (asGiven) => {
@@ -263,7 +266,7 @@ describe('the hidden state of the SDK', () => {
 
   test('clock offset: a clock skew error corrects the next attempt, without an SDK retry', async () => {
     const ahead = 3_600_000;
-    const lent = borrowed(theirs());
+    const handle = borrowed(theirs());
     const timesOf = () =>
       requests.map(({ headers }) =>
         String(headers['x-amz-date']).replace(/^(....)(..)(..)T(..)(..)(..)Z$/, '$1-$2-$3T$4:$5:$6Z'),
@@ -272,9 +275,9 @@ describe('the hidden state of the SDK', () => {
       response.writeHead(400, { date: new Date(Date.now() + ahead).toUTCString() });
       response.end(JSON.stringify({ __type: 'com.amazon.coral.service#RequestTimeTooSkewed', message: 'skewed' }));
     };
-    expect(await sent(lent)).toBe('RequestTimeTooSkewed');
+    expect(await sent(handle)).toBe('RequestTimeTooSkewed');
     answer = (_, response) => response.end('{}');
-    expect(await sent(lent)).toBe('answered');
+    expect(await sent(handle)).toBe('answered');
     const [first, second] = timesOf().map((time) => Date.parse(time));
     expect(Math.abs(second! - first! - ahead)).toBeLessThan(120_000);
   });
@@ -287,8 +290,8 @@ describe('the hidden state of the SDK', () => {
         throw Object.assign(new Error('the metadata service is busy'), { name: 'CredentialsProviderError' });
       return { ...credentials, expiration: new Date(Date.now() + 3_600_000) };
     };
-    const lent = borrowed(theirs({ credentials: provider }));
-    expect([await sent(lent), await sent(lent), await sent(lent), asked]).toEqual([
+    const handle = borrowed(theirs({ credentials: provider }));
+    expect([await sent(handle), await sent(handle), await sent(handle), asked]).toEqual([
       'CredentialsProviderError',
       'answered',
       'answered',
@@ -300,11 +303,11 @@ describe('the hidden state of the SDK', () => {
     vi.stubEnv('AWS_ENDPOINT_URL', endpoint);
     vi.stubEnv('AWS_ACCESS_KEY_ID', 'x');
     vi.stubEnv('AWS_SECRET_ACCESS_KEY', 'y');
-    const lent = lend(undefined, {}, 1_499);
-    lents.push(lent);
-    expect(await sent(lent)).toBe('answered');
+    const handle = lend(undefined, {}, 1_499);
+    lents.push(handle);
+    expect(await sent(handle)).toBe('answered');
     vi.stubEnv('AWS_ENDPOINT_URL', 'http://127.0.0.1:1');
-    expect(await sent(lent)).toBe('answered');
+    expect(await sent(handle)).toBe('answered');
   });
 
   test('DNS: a failed lookup fails the attempt, and the next one resolves the name again', async () => {
@@ -318,9 +321,9 @@ describe('the hidden state of the SDK', () => {
       }) as never,
     });
     const { port } = server.address() as AddressInfo;
-    const lent = borrowed(theirs({ endpoint: `http://table.test:${port}`, requestHandler: { httpAgent } }));
-    expect(await sent(lent)).not.toBe('answered');
-    expect([await sent(lent), asked]).toEqual(['answered', 2]);
+    const handle = borrowed(theirs({ endpoint: `http://table.test:${port}`, requestHandler: { httpAgent } }));
+    expect(await sent(handle)).not.toBe('answered');
+    expect([await sent(handle), asked]).toEqual(['answered', 2]);
   });
 
   test('DNS: a reconnect does not wait for a lookup that hangs', async () => {
@@ -330,9 +333,9 @@ describe('the hidden state of the SDK', () => {
     };
     const { port } = server.address() as AddressInfo;
     const requestHandler = { httpAgent: { lookup: lookup as never } };
-    const lent = borrowed(theirs({ endpoint: `http://table.test:${port}`, requestHandler }));
+    const handle = borrowed(theirs({ endpoint: `http://table.test:${port}`, requestHandler }));
     answer = (_, response) => response.writeHead(200, { connection: 'close' }).end('{}');
-    expect([await sent(lent), await sent(lent), opened]).toEqual(['answered', 'answered', 2]);
+    expect([await sent(handle), await sent(handle), opened]).toEqual(['answered', 'answered', 2]);
   });
 
   test('credentials: they are refreshed before the SDK would wait for them, and a slow refresh delays nothing', async () => {
@@ -342,10 +345,10 @@ describe('the hidden state of the SDK', () => {
       if (asked > 1) await new Promise(() => {});
       return { ...credentials, expiration: new Date(Date.now() + 9 * 60_000) };
     };
-    const lent = borrowed(theirs({ credentials: provider }));
-    expect(await sent(lent)).toBe('answered');
+    const handle = borrowed(theirs({ credentials: provider }));
+    expect(await sent(handle)).toBe('answered');
     await until('the refresh has begun', () => asked === 2);
-    expect(await sent(lent)).toBe('answered');
+    expect(await sent(handle)).toBe('answered');
   });
 
   test('middleware: it is resolved once, unless the application has added its own', async () => {
@@ -353,8 +356,12 @@ describe('the hidden state of the SDK', () => {
     const custom = theirs();
     custom.middlewareStack.add((next) => next, { step: 'build' });
     const counts: number[] = [];
-    for (const lent of [borrowed(theirs()), borrowed(custom)]) {
-      expect([await sent(lent), await sent(lent), await sent(lent)]).toEqual(['answered', 'answered', 'answered']);
+    for (const handle of [borrowed(theirs()), borrowed(custom)]) {
+      expect([await sent(handle), await sent(handle), await sent(handle)]).toEqual([
+        'answered',
+        'answered',
+        'answered',
+      ]);
       counts.push(resolved.mock.calls.length);
       resolved.mockClear();
     }
@@ -398,11 +405,11 @@ describe('the hidden state of the SDK', () => {
   };
 
   test.each(Object.keys(UNEXPECTED))('a client with %s sends each request once, and can abort it', async (kind) => {
-    const lent = borrowed(UNEXPECTED[kind]!());
-    expect(await sent(lent)).toBe('answered');
+    const handle = borrowed(UNEXPECTED[kind]!());
+    expect(await sent(handle)).toBe('answered');
     answer = () => {};
     const stop = new AbortController();
-    const unanswered = sent(lent, stop.signal);
+    const unanswered = sent(handle, stop.signal);
     await until('the second request', () => requests.length === 2);
     stop.abort();
     expect(await unanswered).toBe('AbortError');

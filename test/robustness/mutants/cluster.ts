@@ -73,7 +73,7 @@ export const CLUSTER_MUTANTS: readonly Mutant[] = [
     number: 144,
     name: 'a process rejoins under the same incarnation',
     breaks: 'S19',
-    patches: [registration('const incarnation = chance.attempt();', 'const incarnation = this.id;')],
+    patches: [registration('const incarnation = chance.id();', 'const incarnation = this.id;')],
     by: CHAOS,
   },
   {

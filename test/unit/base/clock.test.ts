@@ -118,7 +118,7 @@ test('random numbers are in range, and tokens are unique', () => {
   expect(Math.min(...units)).toBeGreaterThanOrEqual(0);
   expect(Math.max(...units)).toBeLessThan(1);
   expect(new Set(units).size).toBeGreaterThan(990);
-  const attempts = new Set(Array.from({ length: 1_000 }, () => systemRandom.attempt()));
+  const attempts = new Set(Array.from({ length: 1_000 }, () => systemRandom.id()));
   expect(attempts.size).toBe(1_000);
   expect([...attempts].every((attempt) => /^[\w-]{16}$/.test(attempt))).toBe(true);
 });

@@ -15,8 +15,8 @@ test('ids and tokens are read from the kernel when they are used', ON_UNIX, () =
   const read = vi.spyOn(fs, 'readSync').mockImplementation((_, bytes) => (bytes as Buffer).fill(++reads).length);
   syncBuiltinESMExports();
   try {
-    expect(systemRandom.attempt()).toBe(Buffer.alloc(12, 1).toString('base64url'));
-    expect(systemRandom.attempt()).toBe(Buffer.alloc(12, 2).toString('base64url'));
+    expect(systemRandom.id()).toBe(Buffer.alloc(12, 1).toString('base64url'));
+    expect(systemRandom.id()).toBe(Buffer.alloc(12, 2).toString('base64url'));
     expect(defaultId()).toMatch(/-03030303$/);
   } finally {
     read.mockRestore();

@@ -115,8 +115,8 @@ test('every write of a holder has a new nonce', async ({ scene }) => {
   const drawn: string[] = [];
   const chance = {
     unit: systemRandom.unit,
-    attempt: () => {
-      drawn.push(systemRandom.attempt());
+    id: () => {
+      drawn.push(systemRandom.id());
       return drawn.at(-1)!;
     },
   };
