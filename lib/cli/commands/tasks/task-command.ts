@@ -20,6 +20,7 @@ import {
   leftUntil,
 } from '../../process/deadline-enforcer-client.js';
 import { describeExit, ProcessGroup } from '../../process/process-group.js';
+import { ErrorSummary } from './error-summary.js';
 
 export interface TaskCommandOptions {
   readonly command: readonly string[];
@@ -54,7 +55,7 @@ export class TaskCommands {
   /**
    * Runs the command for a task.
    * @returns its standard output, as JSON if it is valid
-   * @throws GiveBack if the task was lost or the command was killed; Error with the tail of standard error if it failed
+   * @throws ReleaseTask if the task was lost or the command was killed; Error with a summary of standard error if it failed
    */
   async run(task: Task): Promise<unknown> {
     const { command, timeoutMs, note } = this.options;
@@ -125,8 +126,6 @@ export class TaskCommands {
 
 /** Leaves room for the largest result with indentation. */
 const MAX_OUTPUT_BYTES = 65_536;
-/** The length of the tail of standard error that becomes the task's error. */
-const TAIL_CHARS = 320;
 /** Longer lines are forwarded in parts. */
 const LINE_CHARS = 4_096;
 
@@ -168,29 +167,38 @@ class Output {
   }
 }
 
-/** Forwards standard error line by line, and keeps its tail. */
+/** Forwards standard error line by line, and summarizes it. */
 class ErrorOutput {
   readonly closed: Promise<void>;
-  #tail = '';
+  readonly #summary = new ErrorSummary();
   #line = '';
 
-  constructor(stream: Readable, note: (line: string) => void) {
+  constructor(
+    stream: Readable,
+    private readonly note: (line: string) => void,
+  ) {
     this.closed = closing(stream);
     stream.setEncoding('utf8').on('data', (part: string) => {
-      this.#tail = (this.#tail + part).slice(-TAIL_CHARS);
       const lines = (this.#line + part).split('\n');
       this.#line = lines.pop()!;
-      if (this.#line.length > LINE_CHARS) {
-        lines.push(this.#line);
-        this.#line = '';
-      }
-      for (const line of lines) note(line);
+      for (const line of lines) this.#forward(line);
+      if (this.#line.length > LINE_CHARS) this.#flush();
     });
-    stream.once('close', () => this.#line !== '' && note(this.#line));
+    stream.once('close', () => this.#flush());
   }
 
-  /** The tail. */
   text(): string {
-    return this.#tail.replace(/^[\udc00-\udfff]/, '').trim(); // the cut may have split a surrogate pair
+    this.#flush(); // the pipe may still be open
+    return this.#summary.text();
+  }
+
+  #flush(): void {
+    if (this.#line !== '') this.#forward(this.#line);
+    this.#line = '';
+  }
+
+  #forward(line: string): void {
+    this.#summary.add(line);
+    this.note(line);
   }
 }

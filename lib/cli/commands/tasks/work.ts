@@ -40,8 +40,8 @@ export function registerWork(program: Command, toAction: ToAction): void {
     .description(
       'Joins the cluster and runs the command for each task, with the JSON payload as one line on standard input. Standard ' +
         'output is the result: JSON or text, at most 8 KB of UTF-8; otherwise the task is done without a value. ' +
-        'A non-zero exit code fails the try, with the tail of ' +
-        'standard error as the reason, and the task is retried later.\n\n' +
+        'A non-zero exit code fails the try, and the task is retried later. The stored error is the end of ' +
+        'standard error, with a stack trace reduced to its message.\n\n' +
         "If this worker loses a task, the command's process group is killed before another worker starts it. " +
         'SIGTERM, SIGINT, SIGHUP and SIGQUIT let running tasks finish. A second signal kills the commands and ' +
         'gives their tasks back.\n\n' +
