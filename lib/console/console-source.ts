@@ -13,7 +13,7 @@ const state = z.enum(['failed', 'dead']);
 /** The query of `GET /tasks`. */
 export const tasksQuerySchema = z.object({
   ...ofPool,
-  state: state.default('failed'),
+  state: z.enum(['open', 'failed', 'dead']).default('failed'),
   cursor: z.string().optional(),
   key: z.string().optional(),
 });

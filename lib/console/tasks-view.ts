@@ -1,22 +1,26 @@
 /** The JSON that the tasks page receives. Users' text arrives as strings, with invisible characters escaped. */
 import type { JsonText } from '../base/json-text.js';
 import { escapeInvisible, plainText } from '../base/plain-text.js';
-import type { RetryableState, TaskCounts, TaskView } from '../workforce/index.js';
+import type { ListedState, TaskCounts, TaskView } from '../workforce/index.js';
 import { errorLines } from '../workforce/tasks/failure.js';
 
 /** The page's query: one page of a list, and optionally one task. */
 export interface TasksQuery {
   readonly cluster: string;
   readonly pool: string;
-  readonly state: RetryableState;
+  readonly state: ListedState;
   readonly cursor?: string | undefined;
   readonly key?: string | undefined;
-  /** Whether the reader has the token. Others see errors, but no payloads or results. */
+  /** Whether the reader has the token. Others see errors, but no payloads, progress or results. */
   readonly withData: boolean;
 }
 
 type RawTask = TaskView<JsonText, JsonText>;
-type TaskRow = Pick<TaskView, 'key' | 'endedAt' | 'error' | 'retries'>;
+
+interface TaskRow extends Pick<TaskView, 'key' | 'endedAt' | 'error' | 'retries'> {
+  /** Only for an open task, which is running if it has a worker. */
+  readonly open?: Pick<TaskView, 'dueAt' | 'worker' | 'tries'> & { readonly progress: string | undefined };
+}
 
 interface TaskDetails
   extends Pick<TaskView, 'state' | 'dueAt' | 'endedAt' | 'worker' | 'tries' | 'deaths' | 'retries'> {
@@ -37,14 +41,22 @@ export interface TasksView extends Pick<TasksQuery, 'state' | 'key'> {
   readonly task: TaskDetails | { readonly problem: string } | undefined;
 }
 
-const MAX_ROW_ERROR_CHARS = 160;
+const MAX_CELL_CHARS = 160;
 
-export const rowOf = ({ key, endedAt, error, retries }: RawTask): TaskRow => ({
-  key,
-  ...(endedAt !== undefined && { endedAt }),
-  ...(retries !== undefined && { retries }),
-  error: error && plainText(error.trim().replace(/\s+/g, ' '), MAX_ROW_ERROR_CHARS),
-});
+const oneLine = (text: string | undefined) => text && plainText(text.trim().replace(/\s+/g, ' '), MAX_CELL_CHARS);
+
+export function rowOf(task: RawTask, withData: boolean): TaskRow {
+  const { key, state, dueAt, endedAt, worker, tries, error, retries } = task;
+  const reported = (task.progress as JsonText | undefined)?.text;
+  const progress = reported && (withData ? oneLine(reported) : 'Hidden');
+  return {
+    key,
+    ...(endedAt !== undefined && { endedAt }),
+    ...(retries !== undefined && { retries }),
+    ...(state === 'open' && { open: { dueAt, worker: worker && plainText(worker), tries, progress } }),
+    error: oneLine(error),
+  };
+}
 
 export function detailsOf(task: RawTask, withData: boolean): TaskDetails {
   const { state, endedAt, worker, tries, deaths, retries, payload, value, progress, earlier = [] } = task;

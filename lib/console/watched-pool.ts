@@ -1,4 +1,4 @@
-/** Reads and retries the failed and dead tasks of a pool. It reads only when a page asks. */
+/** Reads the tasks of a pool, and retries failed and dead ones. It reads only when a page asks. */
 import type { Workforce } from '../workforce/index.js';
 import { ImpossibleAction, type TaskAction } from './console-source.js';
 import { detailsOf, rowOf, type TasksQuery, type TasksView } from './tasks-view.js';
@@ -25,7 +25,7 @@ export class WatchedPool {
       this.workforce.list({ state, cursor, max: ROWS_PER_PAGE, raw: true }),
       key === undefined ? undefined : this.#task(key, withData),
     ]);
-    const rows = list.tasks.map(rowOf);
+    const rows = list.tasks.map((listed) => rowOf(listed, withData));
     return { state, key, readAt: wall, counts, rows, next: list.cursor, unreadable: list.malformed.length, task };
   }
 

@@ -46,7 +46,7 @@ function newCard(name) {
 /** The link to the tasks page, which names the failures if there are any. */
 function showFailures(link, cluster, { name, counts }) {
   const failures = describeFailures(counts);
-  const state = counts?.failed === 0 && counts.dead > 0 ? 'dead' : 'failed';
+  const state = ['failed', 'dead'].find((one) => counts?.[one] > 0) ?? 'open';
   link.href = tasksUrl({ cluster, pool: name, state });
   link.toggleAttribute('data-bad', failures !== '');
   setText(link, failures || 'Tasks');

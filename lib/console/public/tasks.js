@@ -1,4 +1,4 @@
-/** The tasks page: a pool's failed and dead tasks, and the buttons that retry them. */
+/** The tasks page: a pool's open, failed and dead tasks, and the buttons that retry them. */
 
 import { confirm, sendAction, showResult, takeToken } from './actions.js';
 import { byId, clock, element, enable, moment, setText, span } from './format.js';
@@ -6,6 +6,17 @@ import { startPolling } from './poll.js';
 import { countOf, describeFailures, tasksUrl } from './task-counts.js';
 import { showTask } from './task-details.js';
 import { initTheme } from './theme.js';
+
+const OPEN_LIST = {
+  label: 'Tasks, by priority and due time',
+  columns: ['Task', 'State', 'Worker', 'Due', 'Failed tries', 'Progress'],
+  paging: ['First page', 'Next page'],
+};
+const ENDED_LIST = {
+  label: 'Tasks, newest first',
+  columns: ['Task', 'Ended', 'Error', 'Action'],
+  paging: ['Newest', 'Older'],
+};
 
 const token = takeToken();
 const params = new URLSearchParams(location.search);
@@ -35,7 +46,7 @@ const refresh = startPolling({
     showTask(query.key, task);
     const canAct = last?.mayAct === true && why === undefined && !isActing;
     byId('readonly').hidden = last?.mayAct !== false;
-    enable(byId('retry-all'), canAct && view.counts[query.state] > 0);
+    enable(byId('retry-all'), canAct && query.state !== 'open' && view.counts[query.state] > 0);
     enable(byId('retry'), canAct && ['failed', 'dead'].includes(task?.state));
     for (const button of byId('list').querySelectorAll('button')) enable(button, canAct);
   },
@@ -70,9 +81,9 @@ function showSummary(view, now, trouble) {
 /** Keeps the rows that have not changed, to preserve the user's focus and selection. */
 function showList(view) {
   const { state, cursor } = query;
-  for (const button of byId('states').children) button.setAttribute('aria-pressed', `${button.value === state}`);
-  setText(byId('retry-all'), `Retry all ${state}`);
-  const { rows = [], next, unreadable = 0 } = view ?? {};
+  if (byId('list').dataset.state !== state) showListHead(state);
+  const { next, unreadable = 0, readAt } = view ?? {};
+  const rows = (view?.rows ?? []).map((row) => ({ ...row, isDelayed: row.open?.dueAt > readAt }));
   const notes = [
     view !== undefined && rows.length === 0 && `No ${cursor || next ? 'more ' : ''}${state} tasks.`,
     unreadable > 0 && `Malformed tasks that are not listed: ${unreadable}.`,
@@ -92,20 +103,42 @@ function showList(view) {
   while (body.children.length > ids.length) body.lastChild.remove();
 }
 
-function rowOf({ key, endedAt, error = '–', retries = 0 }, id) {
+function showListHead(state) {
+  const { label, columns, paging } = state === 'open' ? OPEN_LIST : ENDED_LIST;
+  const list = byId('list');
+  list.dataset.state = state;
+  list.ariaLabel = label;
+  list.tHead.rows[0].replaceChildren(...columns.map((name) => element('th', { scope: 'col' }, name)));
+  for (const button of byId('states').children) button.setAttribute('aria-pressed', `${button.value === state}`);
+  Object.assign(byId('retry-all'), { hidden: state === 'open', textContent: `Retry all ${state}` });
+  setText(byId('newest'), paging[0]);
+  setText(byId('older'), paging[1]);
+}
+
+function rowOf(row, id) {
+  const { key } = row;
   const link = element('a', { href: tasksUrl({ cluster, pool, state: query.state, key }) }, key);
   link.addEventListener('click', (event) => {
     if (event.ctrlKey || event.metaKey || event.shiftKey) return;
     event.preventDefault();
     go({ key });
   });
-  const retry = element('button', { type: 'button', className: 'quiet', ariaLabel: `Retry ${key}` }, 'Retry');
-  // The second click of a double click would hit the next task, whose row has moved up.
-  onPress(retry, ({ detail }) => detail > 1 || act({ action: 'retry', key, retries }));
-  const cells = [endedAt === undefined ? '–' : moment(endedAt), error, retry].map((one) => element('td', {}, one));
+  const cells = (row.open ? openCells(row) : endedCells(row)).map((one) => element('td', {}, one ?? '–'));
   const line = element('tr', {}, element('th', { scope: 'row' }, link), ...cells);
   line.dataset.id = id;
   return line;
+}
+
+function openCells({ open: { worker, dueAt, tries, progress }, isDelayed }) {
+  const state = worker !== undefined ? 'running' : isDelayed ? 'delayed' : 'waiting';
+  return [state, worker, dueAt && moment(dueAt), `${tries}`, progress];
+}
+
+function endedCells({ key, endedAt, error, retries = 0 }) {
+  const retry = element('button', { type: 'button', className: 'quiet', ariaLabel: `Retry ${key}` }, 'Retry');
+  // The second click of a double click would hit the next task, whose row has moved up.
+  onPress(retry, ({ detail }) => detail > 1 || act({ action: 'retry', key, retries }));
+  return [endedAt && moment(endedAt), error, retry];
 }
 
 /** A button that has the focus is only marked as disabled, and still receives clicks. */

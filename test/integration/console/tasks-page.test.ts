@@ -1,11 +1,12 @@
-/** The tasks page in a real browser, on a real table: an operator finds failed tasks, reads them and retries them. */
+/** The tasks page in a real browser, on a real table: an operator finds tasks, reads them and retries the failed ones. */
 import { randomBytes } from 'node:crypto';
 import type { Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
+import { anySet, Latch } from '../../../lib/base/latch.js';
 import { Cluster } from '../../../lib/cluster/index.js';
 import { type Console, startConsole, tableSource } from '../../../lib/console/console.js';
 import { TenureError } from '../../../lib/index.js';
-import { createWorkTable, JsonText, Workforce } from '../../../lib/workforce/index.js';
+import { createWorkTable, type Handler, JsonText, RetryAfterError, Workforce } from '../../../lib/workforce/index.js';
 import { freshTable } from '../../support/table.js';
 import { until } from '../../support/until.js';
 import { axeViolations } from './axe.js';
@@ -23,6 +24,9 @@ const PAYLOAD = `{"order":1234567890123456789,"note":${JSON.stringify(HOSTILE)}}
 
 let cluster: Cluster;
 let pool: Workforce;
+/** A pool without failures, which has a running, a waiting and a delayed task. */
+let busy: Workforce;
+const finished = new Latch();
 let shown: Console;
 let pages: Pages;
 let isDown = false;
@@ -53,6 +57,19 @@ describe.skipIf(chromium === undefined)('the page of tasks', () => {
     await until('the last failure', async () => (await pool.counts()).failed === FAILED);
     await worker.close();
 
+    busy = new Workforce({ cluster, name: 'print', tableName: workTable, lanes: 2 });
+    await busy.submit(0, { key: KEY, priority: 1 });
+    const printer = await cluster.join({ id: HOSTILE });
+    const print: Handler = ({ tries, progress }) => {
+      if (tries === 0) throw new RetryAfterError(0);
+      progress(`${HOSTILE}\u202e page 7`);
+      return anySet(finished);
+    };
+    busy.work(printer, print, { concurrency: 1 });
+    await until('the progress', async () => (await busy.get(KEY))?.progress !== undefined);
+    await busy.submit(0, { key: 'next' });
+    await busy.submit(0, { key: 'tomorrow', delayMs: 86_400_000, priority: 3 });
+
     const source = tableSource({ tableName, client, elections: ['cluster.shop'] });
     const { read } = source.tasks;
     source.tasks.read = (query) => (isDown ? Promise.reject(new TenureError('RequestFailed', 'down')) : read(query));
@@ -68,13 +85,15 @@ describe.skipIf(chromium === undefined)('the page of tasks', () => {
   afterAll(async () => {
     await pages?.close();
     await shown?.close();
+    finished.set();
+    await busy?.close();
     await pool?.close();
     await cluster?.close();
   });
 
   test("the cluster's page names the failures and leads to them, and users' text stays text", async () => {
     const page = await pages.open(`${shown.viewUrl}cluster.html?token=${TOKEN}`);
-    await waitForText(page, '#why', '1 up. Pool mail has 27 failed tasks.');
+    await waitForText(page, '#why', '2 up. Pool mail has 27 failed tasks.');
     await page.getByRole('link', { name: '27 failed tasks' }).click();
     await waitForText(page, '#headline', '27 failed tasks');
     expect(await page.locator('#list tbody tr').count()).toBe(25);
@@ -95,6 +114,34 @@ describe.skipIf(chromium === undefined)('the page of tasks', () => {
     await page.fill('#key', 'mail-99');
     await page.keyboard.press('Enter');
     await waitForText(page, '#details', 'There is no such task.');
+  });
+
+  test('lists running, waiting and delayed tasks, with their worker, due time, tries and progress', async () => {
+    const page = await pages.open(`${shown.viewUrl}cluster.html?token=${TOKEN}`);
+    await page.click('[data-pool="print"] a');
+    await until('three rows', async () => (await page.locator('#list tbody tr').count()) === 3);
+    const rows = await Promise.all(
+      (await page.locator('#list tr').all()).map((row) => row.locator('th, td').allTextContents()),
+    );
+    const time = expect.stringMatching(/\d\d:\d\d/);
+    expect(rows).toEqual([
+      ['Task', 'State', 'Worker', 'Due', 'Failed tries', 'Progress'],
+      [KEY, 'running', HOSTILE, time, '1', `${JSON.stringify(HOSTILE).slice(0, -1)}\\u202e page 7"`],
+      ['next', 'waiting', '–', time, '0', '–'],
+      ['tomorrow', 'delayed', '–', expect.stringMatching(/^\d{4}-\d\d-\d\d /), '0', '–'],
+    ]);
+    expect(await page.locator('main img').count()).toBe(0);
+    expect(await page.isVisible('#retry-all')).toBe(false);
+    expect(await axeViolations(page)).toEqual([]);
+    await page.setViewportSize({ width: 390, height: 844 });
+    expect(await page.evaluate('document.documentElement.scrollWidth')).toBeLessThanOrEqual(390);
+
+    await page.click('#states [value="failed"]');
+    await waitForText(page, '#note', 'No failed tasks.');
+    expect(await page.locator('#list thead th').allTextContents()).toEqual(['Task', 'Ended', 'Error', 'Action']);
+    const readOnly = await (await fetch(`${shown.viewUrl}tasks?cluster=shop&pool=print&state=open`)).text();
+    expect(readOnly).toContain('"progress":"Hidden"');
+    expect(readOnly).not.toContain('page 7');
   });
 
   test.each(['light', 'dark'] as const)(
@@ -125,6 +172,7 @@ describe.skipIf(chromium === undefined)('the page of tasks', () => {
     expect(await statusOf('cluster=bank&pool=mail')).toBe(404);
     expect(await statusOf('cluster=shop&pool=mail&state=done')).toBe(400);
     expect((await post({ action: 'retry', key: KEY, retries: 1 })).status).toBe(409);
+    expect((await post({ action: 'retryAll', state: 'open' })).status).toBe(400);
     expect((await post({ action: 'retryAll', pool: 'none', state: 'failed' })).status).toBe(409);
   });
 
