@@ -18,6 +18,7 @@ import { tables } from './report.js';
 import { type Results, saveResults } from './results.js';
 import { scale } from './scale.js';
 import { ROOT } from './setup.js';
+import { taskScaling } from './task-scaling.js';
 import { taskTargets } from './task-targets.js';
 import { HEARTBEAT_MS, LEASE_MS } from './team.js';
 import { workforce } from './workforce.js';
@@ -40,6 +41,7 @@ async function main(args: readonly string[]): Promise<void> {
   if (options.only.includes('membership')) found.membership = await membership(options, args, log);
   if (options.only.includes('queues')) found.queues = await queues(options, args, log);
   if (options.only.includes('tasks')) found.taskTargets = await taskTargets(options, args, log);
+  if (options.only.includes('task-scaling')) found.taskScaling = await taskScaling(options, args, log);
   if (options.only.includes('zookeeper')) found.zookeeper = await zookeeper(options, args, log);
   if (options.only.includes('gateways')) found.manyGateways = await manyGateways(options, args, log);
   const besideEtcd = options.only.includes('etcd') ? await etcd(options, args, log) : undefined;

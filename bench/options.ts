@@ -16,6 +16,7 @@ export const PARTS = [
   'membership',
   'queues',
   'tasks',
+  'task-scaling',
   'zookeeper',
   'gateways',
   'etcd',

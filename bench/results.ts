@@ -9,6 +9,7 @@ import type { RegistryLifetimes, RegistryReads } from './registry/report.js';
 import type { Setting } from './setup.js';
 import type { Spread } from './statistics.js';
 import type { SystemName } from './systems/system.js';
+import type { TaskScaling } from './task-scaling.js';
 import type { TargetRow } from './task-targets.js';
 
 /** One value for each measured system. All times are in milliseconds. */
@@ -137,6 +138,7 @@ export interface Results {
     /** Task items per second by unconditional `BatchWriteItem`. */
     readonly barePerSecond: number;
   };
+  taskScaling?: TaskScaling;
   /** Servers of ZooKeeper's protocol, measured by the same client. Times in ms, memory in MB. */
   zookeeper?: {
     readonly setting: Setting;

@@ -2,12 +2,13 @@ import type { QueueName } from './queues/queue.js';
 import type { Results } from './results.js';
 import type { Spread } from './statistics.js';
 import { quantiles, table, whole } from './table.js';
+import { taskScalingTable } from './task-scaling.js';
 import type { TargetRow } from './task-targets.js';
 
 const QUEUE_TITLES: Record<QueueName, string> = { tenure: 'Tenure', bullmq: 'BullMQ 6.7.12', sqs: 'SQS' };
 const rate = (perSecond: number): string => whole(Math.round(perSecond));
 
-export function taskTables({ workforce, membership, queues, taskTargets }: Results): string[][] {
+export function taskTables({ workforce, membership, queues, taskTargets, taskScaling }: Results): string[][] {
   const parts: string[][] = [];
   if (workforce !== undefined) {
     const { submitted, enginePerSecond, done, begunMs, claimedMs, diedMs, leaseMs } = workforce;
@@ -67,6 +68,7 @@ export function taskTables({ workforce, membership, queues, taskTargets }: Resul
     ]);
   }
   if (taskTargets !== undefined) parts.push(besideBullMq(taskTargets));
+  if (taskScaling !== undefined) parts.push(taskScalingTable(taskScaling));
   return parts;
 }
 

@@ -57,6 +57,8 @@ export class MemoryTable {
   readonly uncommitted = new Map<string, Item | undefined>();
   /** Items that other transactions are writing. */
   readonly contended = new Set<string>();
+  /** Called before an update whose condition holds. It can throw to prevent the update. */
+  changing: (was: Item | undefined, is: Item) => void = () => {};
   /** Called after each change. */
   changed: (was: Item | undefined, is: Item) => void = () => {};
 
@@ -154,6 +156,7 @@ export class MemoryTable {
     const was = this.items.get(key);
     const scope = this.#checked(was, input);
     const is = updated(UpdateExpression, { ...(was ?? Key) }, scope);
+    this.changing(was, is);
     this.#put(key, is);
     this.later(() => this.#replicate(key));
     this.changed(was, is);
