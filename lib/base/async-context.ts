@@ -15,3 +15,8 @@ export function bindContext<Args extends unknown[], Result>(
   return (...args) =>
     origin.runInAsyncScope(() => new AsyncResource('tenure').runInAsyncScope(() => callback(...args)));
 }
+
+/** A controller whose signal's listeners run in the context that created it, whoever aborts it. */
+export class ContextAbortController extends AbortController {
+  override readonly abort = bindContext((reason?: unknown) => super.abort(reason));
+}

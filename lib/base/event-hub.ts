@@ -1,17 +1,19 @@
-/** Typed events. An exception in a listener is reported, and stops nothing. */
+/** Typed events. A listener runs in the async context of its `on()`. An exception in a listener is reported, and stops nothing. */
+import { bindContext } from './async-context.js';
 import { show, TenureError } from './errors.js';
 
 type Listener<Event> = (event: Event) => unknown;
 
 export class EventHub<Events> {
-  readonly #listeners: ReadonlyMap<keyof Events, Set<Listener<never>>>;
+  /** Maps each listener to its bound form. */
+  readonly #listeners: ReadonlyMap<keyof Events, Map<Listener<never>, Listener<never>>>;
 
   /** @param report receives a `ListenerFailed` error, and the name of the event */
   constructor(
     names: readonly (keyof Events & string)[],
     private readonly report: (error: TenureError, name: keyof Events) => void,
   ) {
-    this.#listeners = new Map(names.map((name) => [name, new Set()]));
+    this.#listeners = new Map(names.map((name) => [name, new Map()]));
   }
 
   /** Returns a function that removes the listener. */
@@ -22,13 +24,13 @@ export class EventHub<Events> {
       const expected = `The event must be ${names.slice(0, -1).join(', ')} or ${names.at(-1)}, and its listener a function`;
       throw new TenureError('BadOption', `${expected}, but they are ${show(name)} and ${show(listener)}.`);
     }
-    listeners.add(listener);
+    if (!listeners.has(listener)) listeners.set(listener, bindContext(listener));
     return () => listeners.delete(listener);
   }
 
   /** Returns whether the event has a listener. */
   emit<N extends keyof Events>(name: N, event: Events[N]): boolean {
-    const listeners = [...this.#listeners.get(name)!] as Listener<Events[N]>[];
+    const listeners = [...this.#listeners.get(name)!.values()] as Listener<Events[N]>[];
     for (const listener of listeners) {
       void (async () => listener(event))().catch((cause) => {
         const message = `A listener of \`${String(name)}\` failed and was ignored: ${show(cause?.message ?? cause)}`;

@@ -2,6 +2,7 @@
  * Hedged requests. A try that is slow is not abandoned: another is sent beside it, and the first reply counts. So a lost
  * packet costs little time, and a server that is merely slow can still be used.
  */
+import { bindContext } from './async-context.js';
 import type { CallOptions } from './call-options.js';
 import type { Clock, Instant } from './clock.js';
 import { isTenureError, TenureError } from './errors.js';
@@ -90,7 +91,7 @@ export function hedge<T>(call: HedgedCall<T>): Promise<T> {
       returnPermit();
       isQueued = true;
       if (limiter === undefined || limiter.tryEnter(priority)) start();
-      else limiter.enter(priority, start);
+      else limiter.enter(priority, bindContext(start)); // another caller's request frees the permit
     };
     const onOverdue = () => {
       failAtDeadline();

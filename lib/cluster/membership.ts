@@ -1,5 +1,6 @@
 /** This process's membership from `join` to `leave`. It spans one or more registrations, each of which is a lease. */
 
+import { ContextAbortController } from '../base/async-context.js';
 import { sleep } from '../base/clock.js';
 import { isTenureError, show, TenureError } from '../base/errors.js';
 import { anySet, Latch } from '../base/latch.js';
@@ -102,7 +103,7 @@ export class Membership implements AsyncDisposable {
    * `IdTaken`).
    */
   readonly signal: AbortSignal;
-  readonly #over = new AbortController();
+  readonly #over = new ContextAbortController();
   readonly #stop = new Latch();
   readonly #updates = new Limiter(1);
   #isTaken = false;

@@ -2,6 +2,7 @@
  * The election's typed events. Logs, metrics and the console subscribe here. A listener that throws or rejects causes
  * an `error` event and does not affect the election.
  */
+import { bindContext } from '../base/async-context.js';
 import { show, TenureError } from '../base/errors.js';
 import { warnOnce } from '../base/warnings.js';
 import type { LostReason } from '../lease/outcome.js';
@@ -96,17 +97,19 @@ const KNOWN: Readonly<Record<EventName, true>> = {
   error: true,
 };
 
-/** Calls listeners in the order in which they were added. */
+/** Calls listeners in the order in which they were added, each in the async context that added it. */
 export class Emitter {
   #warned = false;
-  readonly #listeners = new Map<EventName, Set<Listener<never>>>();
+  /** Maps each listener to its bound form. */
+  readonly #listeners = new Map<EventName, Map<Listener<never>, Listener<never>>>();
   readonly #passive = new WeakSet<Listener<never>>();
 
   /** Returns a function that removes the listener. */
   on<N extends EventName>(name: N, listener: Listener<N>): () => void {
     warnIfUnknown(name);
-    const set = this.#listeners.get(name) ?? new Set();
-    this.#listeners.set(name, set.add(listener as Listener<never>));
+    const listeners = this.#listeners.get(name) ?? new Map();
+    if (!listeners.has(listener)) listeners.set(listener, bindContext(listener));
+    this.#listeners.set(name, listeners);
     return () => this.off(name, listener);
   }
 
@@ -124,7 +127,7 @@ export class Emitter {
   emit<N extends EventName>(name: N, event: ElectionEvents[N]): void {
     const listeners = this.#listeners.get(name);
     if (listeners === undefined || listeners.size === 0) return;
-    for (const listener of [...listeners] as Listener<N>[]) {
+    for (const listener of [...listeners.values()] as Listener<N>[]) {
       try {
         const result = listener(event);
         if (result instanceof Promise) result.catch((cause) => this.#failed(name, cause));
@@ -136,7 +139,7 @@ export class Emitter {
 
   /** Emits one process warning for a permanent failure, if `error` has no listener. */
   warnIfNoListener(error: TenureError): void {
-    const listeners = [...(this.#listeners.get('error') ?? [])];
+    const listeners = [...(this.#listeners.get('error')?.keys() ?? [])];
     if (this.#warned || listeners.some((listener) => !this.#passive.has(listener))) return;
     this.#warned = true;
     process.emitWarning(error.message, { type: 'TenureWarning', code: error.code });

@@ -3,6 +3,7 @@
  * requests keep the view current. Otherwise the observer polls once per heartbeat with eventually consistent reads,
  * which cost half as much.
  */
+import { bindContext } from '../base/async-context.js';
 import { sleep } from '../base/clock.js';
 import { anySet, firstOf, Latch, type ReadonlyLatch } from '../base/latch.js';
 import type { Context } from './context.js';
@@ -14,6 +15,8 @@ export class Observer {
   #iterators = 0;
   #polling: Promise<void> | undefined;
   #wake = new Latch();
+  /** The loop serves all iterators, so it must not keep the async context of the first. */
+  readonly #startPolling = bindContext(() => this.#pollLoop());
 
   /** @param covered whether this process's candidate currently keeps the view up to date */
   constructor(
@@ -54,7 +57,7 @@ export class Observer {
         if (!fresh) await sleep(clock, this.#watcher.nextAt - clock.now().mono, stop);
       }
       if (stop.isSet) return;
-      this.#polling ??= this.#pollLoop();
+      this.#polling ??= this.#startPolling();
       for (let seen = 0; !stop.isSet; ) {
         if (view.changes > seen) {
           seen = view.changes;

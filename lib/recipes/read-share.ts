@@ -1,6 +1,7 @@
 /** The readers of one lock in one process share one lease, which is released when the last of them has finished. */
 
 import { AsyncLocalStorage } from 'node:async_hooks';
+import { ContextAbortController } from '../base/async-context.js';
 import { TenureError } from '../base/errors.js';
 import { onceSet } from '../base/latch.js';
 import { processWide } from '../base/process-wide.js';
@@ -8,7 +9,7 @@ import type { Grant } from './lease.js';
 
 /** One reader's part in a shared lease. */
 export class ReadShare implements Grant {
-  readonly #stop = new AbortController();
+  readonly #stop = new ContextAbortController();
   #released: Promise<unknown> | undefined;
 
   /** @param hasOvertaken whether it was granted without regard to a waiting writer */

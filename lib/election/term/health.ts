@@ -2,6 +2,7 @@
  * Runs the user's health check: periodically while leading, and before challenging a leader. User code may hang, so the
  * check runs in the background and the candidate's loop only reads its latest result.
  */
+import { bindContext, ContextAbortController } from '../../base/async-context.js';
 import { sleep } from '../../base/clock.js';
 import { show, TenureError } from '../../base/errors.js';
 import type { ReadonlyLatch } from '../../base/latch.js';
@@ -10,6 +11,8 @@ import type { Context } from '../context.js';
 export class Health {
   #latest: { readonly healthy: boolean; readonly at: number } | undefined;
   #running = false;
+  /** The check is an option of the constructor, so it runs in that async context. */
+  readonly #check = bindContext(() => this.#checkOnce());
 
   constructor(private readonly context: Context) {}
 
@@ -52,10 +55,10 @@ export class Health {
   }
 
   /** Runs the check once. Resolves with the failure, or with undefined if it passed. */
-  async #check(): Promise<TenureError | undefined> {
+  async #checkOnce(): Promise<TenureError | undefined> {
     const { clock, election } = this.context;
     const { check, timeoutMs } = this.context.healthCheck!;
-    const timeout = new AbortController();
+    const timeout = new ContextAbortController();
     const failed = (what: string, cause?: unknown) =>
       new TenureError('HealthCheckFailed', `The health check of election "${election}" ${what}.`, { cause });
     let cancel = () => {};

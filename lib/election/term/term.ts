@@ -4,6 +4,7 @@
  */
 
 import { setMaxListeners } from 'node:events';
+import { bindContext } from '../../base/async-context.js';
 import { type Instant, sleep } from '../../base/clock.js';
 import { TenureError } from '../../base/errors.js';
 import { anySet, Latch, type ReadonlyLatch } from '../../base/latch.js';
@@ -43,6 +44,8 @@ export class Term implements RenewalTarget {
   readonly #evaluated = new Set<string>();
   /** Created on first use: many work functions never read the signal. */
   #abort: AbortController | undefined;
+  /** Runs the signal's listeners in the async context of the campaign, whoever ends the term. */
+  readonly #abortWork = bindContext((abort: AbortController) => abort.abort(this.lostError('The work must stop')));
   #renewedAt: Instant | undefined;
   #latest: LeaseRecord;
   #started = false;
@@ -100,7 +103,7 @@ export class Term implements RenewalTarget {
       const abort = new AbortController();
       setMaxListeners(0, abort.signal); // the work may pass it to any number of requests
       this.#abort = abort;
-      this.stopped.onceSet(() => abort.abort(this.lostError('The work must stop')));
+      this.stopped.onceSet(() => this.#abortWork(abort));
     }
     return this.#abort.signal;
   }
