@@ -10,6 +10,7 @@ import { atMost, type Update } from '../dynamo/expression.js';
 import { keyOf } from '../dynamo/item.js';
 import { DynamoLeaseStore } from '../lease/dynamodb.js';
 import type { LeaseKeys } from '../lease/key.js';
+import type { LeaseRecord } from '../lease/record.js';
 import type { ExpireWrite, Reply, ResignWrite } from '../lease/store.js';
 import * as writes from '../lease/writes.js';
 import type { RecipeContext } from './context.js';
@@ -25,6 +26,13 @@ export const expiresAt = (usedAt: number): number => Math.ceil((usedAt + RETENTI
  * may still use it: that release would leave the TTL on a lock that it holds, and start again at 1.
  */
 export const canExpire = (token: number): boolean => token >= 1e12;
+
+/**
+ * Whether the TTL can explain that a lease is gone which was last seen like this. One that was held must first have been
+ * released and kept. Half of that time leaves a margin for the holder's clock.
+ */
+export const mayHaveExpired = (seen: LeaseRecord, now: number): boolean =>
+  canExpire(seen.term) && (seen.holder === undefined || now - seen.renewedAt > RETENTION_MS / 2);
 
 /** Sets the TTL when a lease ends. Acquiring the lease and raising the fence remove it, so a held lock has none. */
 export class ExpiringLeaseStore extends DynamoLeaseStore {

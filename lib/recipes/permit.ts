@@ -1,5 +1,6 @@
 /** Permits are exclusive leases. A mutex has one, and a semaphore several. */
 
+import { TenureError } from '../base/errors.js';
 import { Latch } from '../base/latch.js';
 import { Candidate } from '../election/campaign/candidate.js';
 import { tryTimeoutMs } from '../election/campaign/try-run.js';
@@ -10,7 +11,7 @@ import type { Leadership } from '../election/term/leadership.js';
 import { electionKeys, type LeaseKeys } from '../lease/key.js';
 import { type LeaseRecord, versionKey } from '../lease/record.js';
 import type { RecipeContext } from './context.js';
-import { canExpire, ExpiringLeaseStore } from './expiry.js';
+import { canExpire, ExpiringLeaseStore, mayHaveExpired } from './expiry.js';
 import { pollUntil, type Waiter } from './waiting.js';
 
 /** One permit. Taking it is winning an election, with the same candidate, writes and clocks. */
@@ -26,9 +27,14 @@ export class Permit {
     const { tableName, id, timings, clock, chance, limiter, onError, tableTime } = context;
     const store = new ExpiringLeaseStore(context, place);
     const base = contextOf({ name: election, tableName, id, ...timings }, { store, clock, chance });
+    // Both the holder's write and the next read find a deleted item.
+    let reportedTerm: number | undefined;
     base.emitter.on('error', (error) => {
-      const hasExpired = error.code === 'RecordVanished' && canExpire((error.details.was as LeaseRecord).term);
-      if (!hasExpired) onError(error);
+      if (error.code !== 'RecordVanished') return onError(error);
+      const { was, term = was?.term } = error.details as { was?: LeaseRecord; term?: number };
+      if (term === reportedTerm || (was !== undefined && mayHaveExpired(was, tableTime()))) return;
+      reportedTerm = term;
+      onError(canExpire(term!) ? deletedError(place, term!) : error);
     });
     this.#context = { ...base, place, limiter, termFloor: tableTime };
   }
@@ -69,6 +75,15 @@ export class Permit {
     return won?.leadership;
   }
 }
+
+/** Unlike an election's, the tokens of a lock that can expire keep increasing after a deletion. */
+const deletedError = ({ title }: LeaseKeys, term: number): TenureError =>
+  new TenureError(
+    'RecordVanished',
+    `The lock item of ${title} was deleted while token ${term} held it. That holder stops at its next heartbeat, and ` +
+      'another may start before then. To free a lock safely, use `tenure revoke`.',
+    { details: { term } },
+  );
 
 /** A permit and its lease, as just read. */
 export interface SeenPermit {

@@ -351,6 +351,9 @@ export class Term implements RenewalTarget {
     const until = this.#now().mono + (this.#started ? this.leftMs() : this.context.timings.leaseMs);
     const quit = () => ({ ...this.#quit!, expired: reason === 'expired' });
     const outcome = await releaseLease(this.context, this.#writes, quit, until, this.ended);
+    // A release reports `superseded` only if there is no record.
+    if (outcome.is === 'over' && outcome.reason === 'superseded')
+      this.context.emitter.emit('error', vanishedError(this.context.election, this.term));
     this.end(outcome.is === 'over' ? outcome.reason : reason, outcome.is !== 'unclear');
   }
 }

@@ -78,3 +78,14 @@ test('a lock that counts from 1, as those of release eca13c7 do, never expires',
   expect(await new Mutex(options).run(({ token }) => token)).toBe(8);
   expect(await ttls()).toEqual([undefined, undefined]);
 });
+
+test('a mutex that was last seen held, and has expired since, causes no error', async ({ scene }) => {
+  const { options, deleteAll } = tableOf(scene);
+  const onError = vi.fn();
+  const mutex = new Mutex({ ...options, client: scene.client(), onError });
+  expect(await new Mutex(options).run(() => mutex.tryAcquire())).toBeUndefined();
+  vi.setSystemTime(Date.now() + 31 * DAY_MS);
+  await deleteAll();
+  await mutex.run(() => {});
+  expect(onError).not.toHaveBeenCalled();
+});
