@@ -220,9 +220,9 @@ export const isCustomAgent = (agent: unknown, standard: unknown): boolean =>
   typeof agent === 'object' && agent !== null && agent.constructor !== standard && agent.constructor !== Object;
 
 /**
- * Keeps a dedicated client ready for its next request. It refreshes credentials early. When a request is slow, it closes
- * the connections that have been idle since before that was sent: they may be dead too, and the next attempt should not
- * pick one. Aborting a request closes only its own connection.
+ * Keeps a dedicated client ready for its next request. It refreshes credentials early. When a request is slow or its
+ * connection breaks, it closes the connections that have been idle since before that was sent: they may be dead too, and
+ * the next attempt should not pick one. Aborting a request closes only its own connection.
  */
 function keepReady(client: DynamoDBClient, connections: Connections, slowMs: number): Sender {
   const sender = withCachedMiddleware(client);
@@ -230,12 +230,21 @@ function keepReady(client: DynamoDBClient, connections: Connections, slowMs: num
   const send = async (command: never, options: never) => {
     const sentAt = performance.now();
     const timer = setTimeout(() => connections.dropIdle(sentAt), slowMs).unref();
-    const output = await Promise.resolve(sender.send(command, options)).finally(() => clearTimeout(timer));
-    refreshCredentials();
-    return output;
+    try {
+      const output = await sender.send(command, options);
+      refreshCredentials();
+      return output;
+    } catch (error) {
+      if (BROKEN_CONNECTION.has((error as { code?: unknown } | undefined)?.code)) connections.dropIdle(sentAt);
+      throw error;
+    } finally {
+      clearTimeout(timer);
+    }
   };
   return { send } as Sender;
 }
+
+const BROKEN_CONNECTION = new Set<unknown>(['ECONNRESET', 'EPIPE', 'ETIMEDOUT']);
 
 /** Detects settings of an unchanged client that could lose a lease. */
 async function findConfigError(client: Sender): Promise<TenureError | undefined> {

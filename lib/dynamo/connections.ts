@@ -3,8 +3,11 @@ import { Agent as HttpAgent } from 'node:http';
 import { type AgentOptions, Agent as HttpsAgent } from 'node:https';
 import { Lookups } from './lookup.js';
 
-/** Agent options that override the application's. */
-const POOL_OPTIONS = { keepAlive: true, maxFreeSockets: 16 };
+/**
+ * Agent options that override the application's. Every idle connection is kept for the next burst. Requests take the
+ * newest, so the surplus stays idle until the server closes it.
+ */
+const POOL_OPTIONS = { keepAlive: true, maxFreeSockets: Number.POSITIVE_INFINITY, scheduling: 'lifo' } as const;
 
 /** An agent's options, without its pool limits and timeout. */
 function connectOptionsOf(agent: HttpAgent): AgentOptions {

@@ -28,7 +28,7 @@ afterEach(() => {
   vi.unstubAllEnvs();
 });
 
-const lend = (client?: AnyDynamoDBClient, wanted: { tableName?: string; asGiven?: boolean } = {}, limitMs = 1_500) =>
+const acquire = (client?: AnyDynamoDBClient, wanted: { tableName?: string; asGiven?: boolean } = {}, limitMs = 1_500) =>
   acquireClient({ tableName: 't', requestTimeoutMs: limitMs, client, ...wanted });
 
 describe('is shared', () => {
@@ -41,7 +41,7 @@ describe('is shared', () => {
   });
 
   test('by elections with the same timeout, and closed with the last of them', () => {
-    const [first, second, other] = [lend(), lend(), lend(undefined, {}, 900)];
+    const [first, second, other] = [acquire(), acquire(), acquire(undefined, {}, 900)];
     expect(second.sdk).toBe(first.sdk);
     expect(other.sdk).not.toBe(first.sdk);
     other.release();
@@ -54,9 +54,9 @@ describe('is shared', () => {
   });
 
   test('only while in use: after the last release, a new client is created', () => {
-    const first = lend();
+    const first = acquire();
     first.release();
-    const second = lend();
+    const second = acquire();
     expect(second.sdk).not.toBe(first.sdk);
     first.release();
     expect(destroyed).toBe(1);
@@ -66,25 +66,25 @@ describe('is shared', () => {
   test("and the application's own is never closed", () => {
     const theirs = new DynamoDBClient({ region: 'eu-west-1' });
     for (const client of [theirs, DynamoDBDocumentClient.from(theirs)]) {
-      lend(client).release();
-      lend(client, { asGiven: true }).release();
+      acquire(client).release();
+      acquire(client, { asGiven: true }).release();
     }
     expect(destroyed).toBe(0);
   });
 
   test('but each table has its own limiter', () => {
-    const [one, again, other] = [lend(), lend(), lend(undefined, { tableName: 'other' })];
-    expect(again.limiter).toBe(one.gate);
-    expect(other.limiter).not.toBe(one.gate);
+    const [one, again, other] = [acquire(), acquire(), acquire(undefined, { tableName: 'other' })];
+    expect(again.limiter).toBe(one.limiter);
+    expect(other.limiter).not.toBe(one.limiter);
     for (const handle of [one, again, other]) handle.release();
   });
 
   test('unchanged, if it is not an SDK client or the application asks for that', () => {
     const standIn = { send: () => Promise.resolve({}) } as unknown as DynamoDBClient;
-    expect(lend(standIn).sdk).toBeUndefined();
+    expect(acquire(standIn).sdk).toBeUndefined();
     const theirs = new DynamoDBClient({ region: 'eu-west-1' });
-    expect(lend(theirs, { asGiven: true }).sdk).toBe(theirs);
-    expect(lend(theirs).sdk).not.toBe(theirs);
+    expect(acquire(theirs, { asGiven: true }).sdk).toBe(theirs);
+    expect(acquire(theirs).sdk).not.toBe(theirs);
   });
 });
 
@@ -108,7 +108,7 @@ describe('the hidden state of the SDK', () => {
   let requests: IncomingMessage[];
   let sockets: Set<Socket>;
   let opened: number;
-  const lents: ClientHandle[] = [];
+  const handles: ClientHandle[] = [];
 
   beforeEach(async () => {
     requests = [];
@@ -128,7 +128,7 @@ describe('the hidden state of the SDK', () => {
     endpoint = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
   });
   afterEach(async () => {
-    for (const handle of lents.splice(0)) handle.release();
+    for (const handle of handles.splice(0)) handle.release();
     server.closeAllConnections();
     await new Promise((resolve) => server.close(resolve));
   });
@@ -136,9 +136,9 @@ describe('the hidden state of the SDK', () => {
   const credentials = { accessKeyId: 'x', secretAccessKey: 'y' };
   const theirs = (config: DynamoDBClientConfig = {}) =>
     new DynamoDBClient({ endpoint, region: 'eu-west-1', credentials, ...config });
-  const borrowed = (client: AnyDynamoDBClient, limitMs = 1_500) => {
-    const handle = lend(client, {}, limitMs);
-    lents.push(handle);
+  const handleOf = (client: AnyDynamoDBClient, limitMs = 1_500) => {
+    const handle = acquire(client, {}, limitMs);
+    handles.push(handle);
     return handle;
   };
   const get = () => new GetItemCommand({ TableName: 't', Key: { pk: { S: 'a' }, sk: { S: 'b' } } });
@@ -153,7 +153,7 @@ describe('the hidden state of the SDK', () => {
   };
 
   test("retry quota: each attempt is one request, whatever the client's configuration", async () => {
-    const handle = borrowed(theirs({ maxAttempts: 10 }));
+    const handle = handleOf(theirs({ maxAttempts: 10 }));
     answer = (request) => request.socket.destroy();
     for (let n = 0; n < 60; n += 1) expect(await sent(handle)).not.toBe('answered');
     expect(requests).toHaveLength(60);
@@ -163,7 +163,7 @@ describe('the hidden state of the SDK', () => {
 
   test.each(['the environment', 'the client'])('rate limiter: mode `adaptive` set by %s delays nothing', async (of) => {
     if (of === 'the environment') vi.stubEnv('AWS_RETRY_MODE', 'adaptive');
-    const handle = borrowed(theirs(of === 'the client' ? { retryMode: 'adaptive' } : {}));
+    const handle = handleOf(theirs(of === 'the client' ? { retryMode: 'adaptive' } : {}));
     answer = throttled;
     for (let n = 0; n < 40; n += 1) expect(await sent(handle)).toBe('ThrottlingException');
     answer = (_, response) => response.end('{}');
@@ -172,20 +172,20 @@ describe('the hidden state of the SDK', () => {
   });
 
   test('mode `adaptive` is reported for a client that is used unchanged', async () => {
-    const handle = lend(theirs({ retryMode: 'adaptive' }), { asGiven: true });
+    const handle = acquire(theirs({ retryMode: 'adaptive' }), { asGiven: true });
     expect(await handle.configError).toMatchObject({
       code: 'BadOption',
       message: expect.stringContaining("'standard'"),
     });
-    expect(await lend(theirs(), { asGiven: true }).configError).toBeUndefined();
-    expect(await borrowed(theirs({ retryMode: 'adaptive' })).configError).toBeUndefined(); // its retries are not used
+    expect(await acquire(theirs(), { asGiven: true }).configError).toBeUndefined();
+    expect(await handleOf(theirs({ retryMode: 'adaptive' })).configError).toBeUndefined(); // its retries are not used
     const unreadable = {
       send: () => Promise.resolve({}),
       config: { retryMode: () => Promise.reject(new Error('no')) },
     };
-    expect(await lend(unreadable as unknown as DynamoDBClient).configError).toBeUndefined();
+    expect(await acquire(unreadable as unknown as DynamoDBClient).configError).toBeUndefined();
     const plain = { send: () => Promise.resolve({}), config: { retryMode: 'adaptive' } };
-    expect(await lend(plain as unknown as DynamoDBClient).configError).toMatchObject({ code: 'BadOption' });
+    expect(await acquire(plain as unknown as DynamoDBClient).configError).toMatchObject({ code: 'BadOption' });
   });
 
   test('connection pool: an application that exhausts its sockets does not delay the lease', async () => {
@@ -195,20 +195,15 @@ describe('the hidden state of the SDK', () => {
     const busy = [1, 2, 3].map(() => client.send(get()));
     await until('two requests in flight', () => held.length === 2);
     answer = (_, response) => response.end('{}');
-    expect(await sent(borrowed(client))).toBe('answered');
+    expect(await sent(handleOf(client))).toBe('answered');
     for (const response of held) response.end('{}');
     await Promise.all(busy);
     client.destroy();
   });
 
   test('dead connections: once a request is slow, the next attempt opens a new connection', async () => {
-    const handle = borrowed(theirs());
-    const held: ServerResponse[] = [];
-    answer = (_, response) => void held.push(response);
-    const many = Array.from({ length: 5 }, () => sent(handle));
-    await until('five connections are open', () => held.length === 5);
-    for (const response of held) response.end('{}');
-    await Promise.all(many);
+    const handle = handleOf(theirs());
+    await burst(handle, 5);
     // A middlebox has silently dropped them all: their requests get no response.
     const dead = new Set(sockets);
     answer = (request, response) => (dead.has(request.socket) ? undefined : response.end('{}'));
@@ -221,8 +216,34 @@ describe('the hidden state of the SDK', () => {
     expect(await first).toBe('AbortError');
   });
 
+  /** Sends this many requests at once, so that each needs a connection. */
+  async function burst(handle: ClientHandle, count: number): Promise<void> {
+    const held: ServerResponse[] = [];
+    answer = (_, response) => void held.push(response);
+    const many = Array.from({ length: count }, () => sent(handle));
+    await until('all are in flight', () => held.length === count);
+    for (const response of held) response.end('{}');
+    await Promise.all(many);
+  }
+
+  test('bursts: each reuses the connections of the one before', async () => {
+    const handle = handleOf(theirs(), 600_000);
+    for (let n = 0; n < 3; n += 1) await burst(handle, 300);
+    expect(opened).toBe(300);
+  });
+
+  test('dead connections: once one is reset, the next attempt opens a new connection', async () => {
+    const handle = handleOf(theirs(), 600_000);
+    await burst(handle, 5);
+    // A NAT gateway has forgotten them all, and resets each when it is next used.
+    const dead = new Set(sockets);
+    answer = (request, response) => (dead.has(request.socket) ? request.socket.destroy() : response.end('{}'));
+    expect(await sent(handle)).not.toBe('answered');
+    expect([await sent(handle), opened]).toEqual(['answered', 6]);
+  });
+
   test('healthy connections: aborting a request closes only its own', async () => {
-    const handle = borrowed(theirs());
+    const handle = handleOf(theirs());
     answer = () => {};
     const controller = new AbortController();
     const loser = sent(handle, controller.signal);
@@ -237,8 +258,8 @@ describe('the hidden state of the SDK', () => {
 
   describe.each([false, true])('deadline, with `asGiven` %s', (asGiven) => {
     const senderOf = (config: DynamoDBClientConfig) => {
-      lents.push(lend(theirs(config), { asGiven }, 20));
-      return lents.at(-1)!.client;
+      handles.push(acquire(theirs(config), { asGiven }, 20));
+      return handles.at(-1)!.client;
     };
 
     test("a request's own deadline outlasts the client's timeouts", async () => {
@@ -266,7 +287,7 @@ describe('the hidden state of the SDK', () => {
 
   test('clock offset: a clock skew error corrects the next attempt, without an SDK retry', async () => {
     const ahead = 3_600_000;
-    const handle = borrowed(theirs());
+    const handle = handleOf(theirs());
     const timesOf = () =>
       requests.map(({ headers }) =>
         String(headers['x-amz-date']).replace(/^(....)(..)(..)T(..)(..)(..)Z$/, '$1-$2-$3T$4:$5:$6Z'),
@@ -290,7 +311,7 @@ describe('the hidden state of the SDK', () => {
         throw Object.assign(new Error('the metadata service is busy'), { name: 'CredentialsProviderError' });
       return { ...credentials, expiration: new Date(Date.now() + 3_600_000) };
     };
-    const handle = borrowed(theirs({ credentials: provider }));
+    const handle = handleOf(theirs({ credentials: provider }));
     expect([await sent(handle), await sent(handle), await sent(handle), asked]).toEqual([
       'CredentialsProviderError',
       'answered',
@@ -303,8 +324,8 @@ describe('the hidden state of the SDK', () => {
     vi.stubEnv('AWS_ENDPOINT_URL', endpoint);
     vi.stubEnv('AWS_ACCESS_KEY_ID', 'x');
     vi.stubEnv('AWS_SECRET_ACCESS_KEY', 'y');
-    const handle = lend(undefined, {}, 1_499);
-    lents.push(handle);
+    const handle = acquire(undefined, {}, 1_499);
+    handles.push(handle);
     expect(await sent(handle)).toBe('answered');
     vi.stubEnv('AWS_ENDPOINT_URL', 'http://127.0.0.1:1');
     expect(await sent(handle)).toBe('answered');
@@ -321,7 +342,7 @@ describe('the hidden state of the SDK', () => {
       }) as never,
     });
     const { port } = server.address() as AddressInfo;
-    const handle = borrowed(theirs({ endpoint: `http://table.test:${port}`, requestHandler: { httpAgent } }));
+    const handle = handleOf(theirs({ endpoint: `http://table.test:${port}`, requestHandler: { httpAgent } }));
     expect(await sent(handle)).not.toBe('answered');
     expect([await sent(handle), asked]).toEqual(['answered', 2]);
   });
@@ -333,7 +354,7 @@ describe('the hidden state of the SDK', () => {
     };
     const { port } = server.address() as AddressInfo;
     const requestHandler = { httpAgent: { lookup: lookup as never } };
-    const handle = borrowed(theirs({ endpoint: `http://table.test:${port}`, requestHandler }));
+    const handle = handleOf(theirs({ endpoint: `http://table.test:${port}`, requestHandler }));
     answer = (_, response) => response.writeHead(200, { connection: 'close' }).end('{}');
     expect([await sent(handle), await sent(handle), opened]).toEqual(['answered', 'answered', 2]);
   });
@@ -345,7 +366,7 @@ describe('the hidden state of the SDK', () => {
       if (asked > 1) await new Promise(() => {});
       return { ...credentials, expiration: new Date(Date.now() + 9 * 60_000) };
     };
-    const handle = borrowed(theirs({ credentials: provider }));
+    const handle = handleOf(theirs({ credentials: provider }));
     expect(await sent(handle)).toBe('answered');
     await until('the refresh has begun', () => asked === 2);
     expect(await sent(handle)).toBe('answered');
@@ -356,7 +377,7 @@ describe('the hidden state of the SDK', () => {
     const custom = theirs();
     custom.middlewareStack.add((next) => next, { step: 'build' });
     const counts: number[] = [];
-    for (const handle of [borrowed(theirs()), borrowed(custom)]) {
+    for (const handle of [handleOf(theirs()), handleOf(custom)]) {
       expect([await sent(handle), await sent(handle), await sent(handle)]).toEqual([
         'answered',
         'answered',
@@ -405,7 +426,7 @@ describe('the hidden state of the SDK', () => {
   };
 
   test.each(Object.keys(UNEXPECTED))('a client with %s sends each request once, and can abort it', async (kind) => {
-    const handle = borrowed(UNEXPECTED[kind]!());
+    const handle = handleOf(UNEXPECTED[kind]!());
     expect(await sent(handle)).toBe('answered');
     answer = () => {};
     const stop = new AbortController();
@@ -422,7 +443,7 @@ describe('the hidden state of the SDK', () => {
     await client.send(get());
     const handler = Object.assign(client.config.requestHandler, { configProvider: Promise.resolve({}) });
     const handled = vi.spyOn(handler, 'handle');
-    expect(await sent(borrowed(client))).toBe('answered');
+    expect(await sent(handleOf(client))).toBe('answered');
     expect(handled).toHaveBeenCalledOnce();
   });
 
@@ -435,7 +456,7 @@ describe('the hidden state of the SDK', () => {
       },
       { step: 'build' },
     );
-    expect(await sent(borrowed(DynamoDBDocumentClient.from(client)))).toBe('answered');
+    expect(await sent(handleOf(DynamoDBDocumentClient.from(client)))).toBe('answered');
     expect(requests[0]?.headers['x-team']).toBe('billing');
   });
 });
