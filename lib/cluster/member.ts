@@ -86,11 +86,8 @@ const DETAILS = {
 
 const VALUE: Attributes = { value: required(DETAILS) };
 
-/** The value of a member's lease. Every release ignores `v` when it reads the details. */
+/** The value of a member's lease. Only release 0.3 reads `v`: without it, that release is slower to omit a dead member. */
 export const leaseValueOf = (details: MemberDetails): MemberDetails & { v: number } => ({ ...details, v: 2 });
-
-/** Whether release 0.2 wrote the member, which stores no `v`. */
-export const isLegacyMember = ({ record }: MemberEntry): boolean => !Object.hasOwn(record.value ?? {}, 'v');
 
 /** The attributes that the registrar adds to a member's lease item. */
 export const LOGGED_ATTRIBUTES: Attributes = {

@@ -9,7 +9,7 @@ import { electionKeys } from '../lease/key.js';
 import { unloggedChanges } from './changes.js';
 import { type ClusterContext, registrarOf } from './context.js';
 import { HeartbeatTracker } from './heartbeat-tracker.js';
-import { isLegacyMember, isLive, type MemberEntry } from './member.js';
+import { isLive, type MemberEntry } from './member.js';
 import type { ClusterListing } from './store.js';
 
 /** For how many heartbeat periods an overdue member is observed, because its clock may merely be behind. */
@@ -80,10 +80,7 @@ export class Presence {
     const listing = await this.context.store.list();
     const now = this.context.clock.now();
     this.#members.observe(listing.entries, now);
-    // The data of release 0.2 must read as it did in that release, which never judged a member by its timestamp.
-    const isOverdue = (one: MemberEntry) =>
-      isLegacyMember(one) ? this.#members.isUnchangedForLease(one, now) : this.#members.isOverdue(one, now);
-    const overdue: MemberEntry[] = listing.entries.filter((one) => isLive(one) && isOverdue(one));
+    const overdue: MemberEntry[] = listing.entries.filter((one) => isLive(one) && this.#members.isOverdue(one, now));
     const isConfirmed = overdue.every(
       (entry) =>
         this.#members.unchangedMs(entry, now) >= Math.min(CONFIRM_PERIODS * entry.record.renewMs, MAX_CONFIRM_MS),

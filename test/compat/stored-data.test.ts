@@ -45,12 +45,22 @@ function storedToken(release: string, lock: string): number {
   return Number(dumps.flatMap(({ items }) => items as Item[]).find(isFence)!.term!.N);
 }
 
+/** Members that died long ago are not listed. This dates their heartbeats so that they stay recent during the tests. */
+function withRecentHeartbeats({ definition, items }: TableDump): TableDump {
+  const renewedAt = { N: `${Date.now() + 3_600_000}` };
+  const stored = items as { sk: { S: string }; holder?: unknown }[];
+  const isMember = ({ sk, holder }: (typeof stored)[number]) => sk.S.startsWith('member#') && holder !== undefined;
+  return { definition, items: stored.map((item) => (isMember(item) ? { ...item, renewedAt } : item)) };
+}
+
 const deployments = new Map<string, Deployment>();
 beforeAll(async () => {
   for (const [name, value] of Object.entries(engineEnv(inject('engines').main.endpoint))) vi.stubEnv(name, value);
   for (const release of releases()) {
     const deployment = await deploymentOf(workingTree(), release);
-    for (const dump of readSnapshot(release, 'tables')) await loadTable(deployment.client, dump);
+    const hasListedMembers = readSnapshot(release, 'data').members?.length > 0;
+    for (const dump of readSnapshot(release, 'tables'))
+      await loadTable(deployment.client, hasListedMembers ? withRecentHeartbeats(dump) : dump);
     deployments.set(release, deployment);
   }
 });
