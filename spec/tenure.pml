@@ -58,17 +58,17 @@
 #define WAIT(n) (LEASE(n) + 1)
 #endif
 #if LEASE_A == LEASE_B
-#define LENDER(n) 0         /* all declare the same */
+#define DECLARER(n) 0         /* all declare the same */
 #define HANDED 0
 #else
-#define LENDER(n) (n)
+#define DECLARER(n) (n)
 #define HANDED 1
 #endif
 /* Ages stop where nothing depends on them any more: a lease's at its end, a watch's at its expiry. */
 #define NEVER(n) HOLD(n)
 
 /* ---- The record and the fence. Holder 0 is none, otherwise the candidate + 1 ---- */
-byte term, beat, holder, attempt, lender;      /* lender: the candidate whose lease time was declared last */
+byte term, beat, holder, attempt, declarer;      /* declarer: the candidate whose lease time was declared last */
 byte challenger;                               /* the challenge's owner token; its sender is not the holder */
 bit revoked, dead;                             /* how the lease was released: by an operator, or with proof of death */
 byte fence;
@@ -85,7 +85,7 @@ typedef Candidate {
   bit begun, releasing, handed;
   byte heir;                                   /* the challenge that the last answer showed */
   bit watching, watchFree;
-  byte watchTerm, watchBeat, watchHolder, watchLender, watchAge;
+  byte watchTerm, watchBeat, watchHolder, watchDeclarer, watchAge;
   /*
    * Its claims: the attempt that it sent for the version it watches, and since when; and all its challenges, a bit each.
    * A bid for another version can win no more, and need not be kept here.
@@ -248,7 +248,7 @@ inline land(aKind, sender, ofTerm, ofBeat, ofAttempt, ofHeir, aMark) {
 #else
     term = ofTerm + 1;
 #endif
-    beat = 0; holder = NAME(sender); attempt = ofAttempt; lender = LENDER(sender); challenger = 0; revoked = 0; dead = 0; mark = 0
+    beat = 0; holder = NAME(sender); attempt = ofAttempt; declarer = DECLARER(sender); challenger = 0; revoked = 0; dead = 0; mark = 0
 #ifdef VARIANT_1
   :: aKind == RENEW ->
 #else
@@ -263,7 +263,7 @@ inline land(aKind, sender, ofTerm, ofBeat, ofAttempt, ofHeir, aMark) {
 #endif
 #endif
     applied = 1; beat = ofBeat; mark = aMark;
-    if :: ofHeir == 1 -> lender = LENDER(sender) :: else fi  /* the first renewal after a hand-over declares its own lease */
+    if :: ofHeir == 1 -> declarer = DECLARER(sender) :: else fi  /* the first renewal after a hand-over declares its own lease */
 #ifdef VARIANT_12
   :: aKind == RESIGN && holder == NAME(sender) ->
 #else
@@ -394,7 +394,7 @@ inline abandon(i, n) {
 inline quiet(n) { me[n].request = NONE; me[n].requestAge = NEVER(n); me[n].fate = FLYING; me[n].shown = 0; me[n].old = 0 }
 inline unwatch(n) {
   me[n].watching = 0; me[n].watchFree = 0; me[n].watchTerm = 0; me[n].watchBeat = 0; me[n].watchHolder = 0;
-  me[n].watchLender = 0; me[n].watchAge = 0
+  me[n].watchDeclarer = 0; me[n].watchAge = 0
 }
 inline noBid(n) { me[n].bid = 0; me[n].bidAge = NEVER(n); me[n].proof = 0 }
 inline confirm(n) { me[n].confirmed = (PROOFS > 0 -> me[n].beat : 0) }
@@ -463,7 +463,7 @@ inline look(n) {
       if :: me[n].watching && term > me[n].watchTerm -> me[n].asked = 0 :: else fi;      /* they can win no more */
       noBid(n);
       me[n].watching = 1; me[n].watchTerm = term; me[n].watchBeat = beat; me[n].watchHolder = holder;
-      me[n].watchLender = lender;
+      me[n].watchDeclarer = declarer;
 #ifdef VARIANT_11
       me[n].watchAge = 2;
 #else
@@ -481,7 +481,7 @@ inline look(n) {
 #ifdef VARIANT_19
 #define WATCH_FOR(n) WAIT(n)
 #else
-#define WATCH_FOR(n) WAIT(me[n].watchLender)
+#define WATCH_FOR(n) WAIT(me[n].watchDeclarer)
 #endif
 #define WATCHED_OUT(n) (me[n].watchAge >= WATCH_FOR(n))
 #if LEASE_A > LEASE_B
@@ -703,7 +703,7 @@ inline copyOffice() {
 }
 inline copyWatch() {
   me[1].watching = me[0].watching; me[1].watchFree = me[0].watchFree; me[1].watchTerm = me[0].watchTerm;
-  me[1].watchBeat = me[0].watchBeat; me[1].watchHolder = me[0].watchHolder; me[1].watchLender = me[0].watchLender;
+  me[1].watchBeat = me[0].watchBeat; me[1].watchHolder = me[0].watchHolder; me[1].watchDeclarer = me[0].watchDeclarer;
   me[1].watchAge = me[0].watchAge; me[1].bid = me[0].bid; me[1].bidAge = me[0].bidAge; me[1].asked = me[0].asked;
   me[1].proof = me[0].proof
 }
@@ -793,9 +793,9 @@ end:
   :: atomic { revokes < REVOKES && holder > 0 && attempt <= buried[holder - 1] ->
        d_step { revokes++; beat++; vacate(1); dead = 1; check() } }
   /* The watchdog handles a due timer, and expires a version that it read now or earlier. */
-  :: atomic { noticeTerm > 0 && noticeAge >= WAIT(lender) && holder > 0 && NOTICE_FITS ->
+  :: atomic { noticeTerm > 0 && noticeAge >= WAIT(declarer) && holder > 0 && NOTICE_FITS ->
        d_step { land(EXPIRE, 0, term, beat, 0, 0, 0); check() } }
-  :: atomic { noticeTerm > 0 && noticeAge >= WAIT(lender) && holder > 0 && NOTICE_FITS && late[0].kind == NONE && faults < FAULTS ->
+  :: atomic { noticeTerm > 0 && noticeAge >= WAIT(declarer) && holder > 0 && NOTICE_FITS && late[0].kind == NONE && faults < FAULTS ->
        d_step { faults++; keepLate(0, EXPIRE, 0, term, beat, 0, 0, 0); check() } }
   :: atomic { noticeTerm > 0 -> d_step { noNotice() } }
   FORGING

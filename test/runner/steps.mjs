@@ -107,7 +107,7 @@ async function runStep(tally, { title, command: [file, ...args], count }, isLive
   const failedBefore = tally.failed;
   count?.(tally, output);
   for (const [line] of output.matchAll(LEFT_OUT)) tally.skip(`${title}: ${line}`);
-  // This includes a failure outside any single check, such as an unhandled error or coverage below its gate.
+  // This includes a failure outside any single check, such as an unhandled error or coverage below its threshold.
   if (code !== 0 && tally.failed === failedBefore)
     tally.fail(title, output.trimEnd().split('\n').slice(-30).join('\n'));
   else if (count === undefined && tally.failed === failedBefore) tally.passed += 1;

@@ -37,7 +37,7 @@ const FAULTS = {
   /** The guardian's input ends while this process is alive. */
   'close the pipe': () => guardian?.stdin?.destroy(),
   /** Another process inherits the pipe, so it stays open after this one exits. */
-  'lend the pipe': () =>
+  'share the pipe': () =>
     void spawn('sleep', ['30'], { stdio: ['ignore', 'ignore', 'ignore', guardian!.stdin!] }).unref(),
   hang: () => {
     report('done');

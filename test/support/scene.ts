@@ -236,7 +236,7 @@ function runOf(election: Election, began: (terms: readonly number[]) => void = (
 }
 
 /** A promise that stays pending until `open` is called. */
-export function gate(): { readonly release: Promise<void>; open(): void } {
+export function latch(): { readonly release: Promise<void>; open(): void } {
   let open = () => {};
   const release = new Promise<void>((resolve) => {
     open = resolve;

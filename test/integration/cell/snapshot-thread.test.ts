@@ -11,7 +11,7 @@ import { inThread } from '../../../lib/cell/snapshot/thread.js';
 import { explainError } from '../../../lib/cli/output/explain-error.js';
 import { runnable } from '../../../lib/local/process/runnable.js';
 import { ignoreStalls } from '../../support/ignore-stalls.js';
-import { gate, type Scene, test } from '../../support/scene.js';
+import { latch, type Scene, test } from '../../support/scene.js';
 import { ledger } from '../../support/simulation/cell/ledger.js';
 
 ignoreStalls();
@@ -101,7 +101,7 @@ test('a closing gateway does not wait for its snapshot', async ({ scene }) => {
   const stop = new Latch();
   const { make, reported, snapshots } = await cellOf(scene, PROGRAM, () => {
     stop.set();
-    return gate().release;
+    return latch().release;
   });
   await expect(make(stop)).rejects.toThrow(Stopped);
   expect(await snapshots.pointer()).toBeUndefined();

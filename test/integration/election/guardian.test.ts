@@ -136,8 +136,8 @@ describe.concurrent('with a guardian (these tests read /proc)', ON_LINUX, () => 
 
   test('a death is detected even if other processes hold the pipe open', async ({ scene }) => {
     const one = await leader(scene);
-    one.suffer('lend the pipe');
-    await until('it is lent', () => one.reports.includes('done'));
+    one.suffer('share the pipe');
+    await until('it is shared', () => one.reports.includes('done'));
     one.child.kill('SIGKILL');
     await releasedByGuardian(scene);
     await gone(one.guardian);

@@ -8,7 +8,7 @@ import { engineEnv } from '../../../lib/local/engine/engine.js';
 import { Subprocess } from '../../../lib/local/process/subprocess.js';
 import { built } from '../../support/built.js';
 import { type SeenRequest, startProxy } from '../../support/fault-proxy.js';
-import { gate } from '../../support/scene.js';
+import { latch } from '../../support/scene.js';
 import { freshTable, type TestTable, workTableOf } from '../../support/table.js';
 import { until } from '../../support/until.js';
 import { checkedTemplate } from '../cloud/template.js';
@@ -116,7 +116,7 @@ test.concurrent.for(['SIGKILL', 'SIGSTOP'] as const)(
     const proxy = await startProxy({ target: stage.table.endpoint });
     context.onTestFinished(() => proxy.stop());
     // Holds the first invocation in the middle of its work.
-    const late = gate();
+    const late = latch();
     const isSeventh = ({ body }: SeenRequest) => JSON.stringify(body).includes(`customer#${ids[6]}`);
     const held = proxy.next(isSeventh, { kind: 'hold', release: late.release });
     const [first, second] = [stage.start(LEASE_MS, proxy.endpoint), stage.start(LEASE_MS)];

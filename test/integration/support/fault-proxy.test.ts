@@ -84,7 +84,7 @@ const count = async () => {
 
 const anyUpdate = ({ op }: SeenRequest) => op === 'UpdateItem';
 
-const gate = () => {
+const latch = () => {
   let open = () => {};
   const release = new Promise<void>((resolve) => {
     open = resolve;
@@ -228,7 +228,7 @@ describe('requests out of time', () => {
   });
 
   test('hold: the write lands after its client gave up', async () => {
-    const { release, open } = gate();
+    const { release, open } = latch();
     const { happened, landed } = proxy.next(anyUpdate, { kind: 'hold', release });
     const giveUp = new AbortController();
     const sent = through().send(countUp(0), { abortSignal: giveUp.signal });
@@ -242,7 +242,7 @@ describe('requests out of time', () => {
   });
 
   test('hold: a client that waits gets its answer', async () => {
-    const { release, open } = gate();
+    const { release, open } = latch();
     const { happened } = proxy.next(anyUpdate, { kind: 'hold', release });
     const sent = through().send(countUp(0));
     await happened;
@@ -252,7 +252,7 @@ describe('requests out of time', () => {
   });
 
   test('duplicate: the same write lands twice, the second time when it is released', async () => {
-    const { release, open } = gate();
+    const { release, open } = latch();
     const { landed } = proxy.next(anyUpdate, { kind: 'duplicate', delayMs: 10, release });
     await through().send(add());
     expect(await count()).toBe(1);
@@ -290,7 +290,7 @@ describe('partition', () => {
   });
 
   test('what is held lands all the same', async () => {
-    const { release, open } = gate();
+    const { release, open } = latch();
     const { happened, landed } = proxy.next(anyUpdate, { kind: 'hold', release });
     const sent = through(ONE_ATTEMPT).send(add());
     sent.catch(() => {});
@@ -344,7 +344,7 @@ describe('rules', () => {
 });
 
 test('stop ends what hangs; what is held never lands', async () => {
-  const { release, open } = gate();
+  const { release, open } = latch();
   const { happened } = proxy.next(anyUpdate, { kind: 'hold', release });
   const sent = through(ONE_ATTEMPT).send(add());
   sent.catch(() => {});

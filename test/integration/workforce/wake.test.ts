@@ -4,7 +4,7 @@ import { sendDatagram } from '../../../lib/base/udp.js';
 import { Cluster } from '../../../lib/cluster/index.js';
 import { createWorkTable, Workforce } from '../../../lib/workforce/index.js';
 import { ignoreStalls } from '../../support/ignore-stalls.js';
-import { gate, type Scene, test } from '../../support/scene.js';
+import { latch, type Scene, test } from '../../support/scene.js';
 import { until } from '../../support/until.js';
 
 ignoreStalls();
@@ -21,7 +21,7 @@ async function poolOf(scene: Scene, workers: number) {
     return { cluster, pool };
   };
   const started: string[] = [];
-  const end = gate();
+  const end = latch();
   for (let n = 0; n < workers; n += 1) {
     const { cluster, pool } = open();
     pool.context.tasks.peek = async () => ({ due: [], nextAt: Number.POSITIVE_INFINITY });

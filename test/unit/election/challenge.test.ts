@@ -4,7 +4,7 @@
 import { describe, expect } from 'vitest';
 import { OPERATOR_RANK, RELAY_RANK, shouldYield } from '../../../lib/election/campaign/challenge-rules.js';
 import { isChallenge } from '../../support/requests.js';
-import { gate, untilAborted } from '../../support/scene.js';
+import { latch, untilAborted } from '../../support/scene.js';
 import { until } from '../../support/until.js';
 import { test } from '../../support/virtual-scene.js';
 
@@ -99,7 +99,7 @@ describe('a candidate that leaves', () => {
     const proxy = await scene.proxy();
     const a = scene.candidate({ ...RARE_HEARTBEATS, yieldTo: 'priority' });
     const leadership = await a.lead();
-    const first = gate();
+    const first = latch();
     const late = proxy.next(isChallenge, { kind: 'hold', release: first.release });
     const b = scene.candidate({ via: proxy, priority: 1, ...RARE_HEARTBEATS });
     const campaigning = b.election.run(untilAborted);

@@ -5,7 +5,7 @@
 import { describe, expect } from 'vitest';
 import { systemRandom } from '../../../lib/base/random.js';
 import { isCreate, isHeartbeat, isRaise, isResign } from '../../support/requests.js';
-import { gate, type Scene, untilAborted } from '../../support/scene.js';
+import { latch, type Scene, untilAborted } from '../../support/scene.js';
 import { until } from '../../support/until.js';
 import { test } from '../../support/virtual-scene.js';
 
@@ -62,7 +62,7 @@ describe('of two clones of a standby', () => {
   }) => {
     const proxy = await scene.proxy();
     const a = scene.candidate({ id: 'a', via: proxy });
-    const late = gate();
+    const late = latch();
     const held = proxy.next(isRaise, { kind: 'hold', release: late.release });
     const stop = new AbortController();
     const running = a.election.run(untilAborted, { signal: stop.signal });
@@ -136,7 +136,7 @@ describe('resumed() during another operation', () => {
   test('during an acquisition: the reply wins nothing', async ({ scene }) => {
     const proxy = await scene.proxy();
     const a = scene.candidate({ via: proxy });
-    const late = gate();
+    const late = latch();
     // The reply arrives after the hook was called.
     const held = proxy.next(isCreate, { kind: 'hold', release: late.release });
     const leading = a.lead();

@@ -3,7 +3,7 @@ import { describe, expect, vi } from 'vitest';
 import type { Work } from '../../../lib/election/term/work.js';
 import { manualClock } from '../../support/manual-clock.js';
 import { isHeartbeat } from '../../support/requests.js';
-import { gate, LONG_TIMINGS, longer, type Scene, untilAborted } from '../../support/scene.js';
+import { LONG_TIMINGS, latch, longer, type Scene, untilAborted } from '../../support/scene.js';
 import { until } from '../../support/until.js';
 import { test } from '../../support/virtual-scene.js';
 
@@ -90,7 +90,7 @@ describe('a timed close', () => {
   });
 
   test('work that ends early does not move the release forward', async ({ scene }) => {
-    const end = gate();
+    const end = latch();
     const { a, pass, vacatedAfterMs: releasedAfterMs } = await leaderOf(scene, () => end.release);
     void a.election.close();
     end.open();

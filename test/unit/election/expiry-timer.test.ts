@@ -3,7 +3,7 @@ import { describe, expect } from 'vitest';
 import { sealOf, timerDelayS } from '../../../lib/election/timers/expiry-timer.js';
 import type { ExpiryTimer, ExpiryTimerSender } from '../../../lib/index.js';
 import { isCreate, isHeartbeat } from '../../support/requests.js';
-import { gate, type Scene, untilAborted } from '../../support/scene.js';
+import { latch, type Scene, untilAborted } from '../../support/scene.js';
 import { until } from '../../support/until.js';
 import { test } from '../../support/virtual-scene.js';
 
@@ -41,7 +41,7 @@ describe('notices', () => {
     const proxy = await scene.proxy();
     const { mailed, post } = fakeQueue();
     const a = scene.candidate({ via: proxy, effects: { post } });
-    const held = gate();
+    const held = latch();
     const first = proxy.next(isHeartbeat, { kind: 'hold', release: held.release });
     const leading = a.lead();
     await first.happened;
@@ -86,7 +86,7 @@ describe('notices', () => {
     const { mailed, post } = fakeQueue();
     const a = scene.candidate({ effects: { post } });
     const newcomer = await scene.proxy();
-    const held = gate();
+    const held = latch();
     const first = newcomer.next(isHeartbeat, { kind: 'hold', release: held.release });
     const b = scene.candidate({ via: newcomer });
     const running = a.election.run(untilAborted);
@@ -104,7 +104,7 @@ describe('notices', () => {
   });
 
   test('tryRun() waits for timers in flight, because Lambda freezes a handler that has returned', async ({ scene }) => {
-    const held = gate();
+    const held = latch();
     const { mailed, post } = fakeQueue(() => held.release);
     const a = scene.candidate({ effects: { post } });
     let done = false;

@@ -3,13 +3,13 @@ import { describe, expect } from 'vitest';
 import { type Clock, realClock } from '../../../lib/base/clock.js';
 import type { FaultProxy, SeenRequest } from '../../support/fault-proxy.js';
 import { isAcquire, isCreate, isHeartbeat, isRaise, isResign, isWrite } from '../../support/requests.js';
-import { gate, HOLD_MS, type Scene, TIMINGS, untilAborted, WAIT_MS } from '../../support/scene.js';
+import { HOLD_MS, latch, type Scene, TIMINGS, untilAborted, WAIT_MS } from '../../support/scene.js';
 import { until } from '../../support/until.js';
 import { test } from '../../support/virtual-scene.js';
 
-/** Holds matching requests until the gate is opened, then waits until all have landed. */
+/** Holds matching requests until the latch is opened, then waits until all have landed. */
 function holdAll(proxy: FaultProxy, matches: (request: SeenRequest) => boolean) {
-  const { release, open } = gate();
+  const { release, open } = latch();
   const off = proxy.on((request) => (matches(request) ? { kind: 'hold', release } : undefined));
   const held = () => proxy.log.filter(({ fault }) => fault?.kind === 'hold');
   return {
@@ -38,7 +38,7 @@ describe('delayed writes', () => {
     const proxy = await scene.proxy();
     const a = scene.candidate({ via: proxy, leaseMs: 20_000 });
     const leadership = await a.lead();
-    const late = gate();
+    const late = latch();
     const held = proxy.next(isHeartbeat, { kind: 'hold', release: late.release }, { times: 2 });
     await held.happened;
     const from = a.seen('heartbeat').length;
@@ -140,7 +140,7 @@ describe('delayed writes', () => {
     const first = scene.candidate();
     await (await first.lead()).resign();
     const a = scene.candidate({ via: proxy });
-    const late = gate();
+    const late = latch();
     const held = proxy.next(isAcquire, { kind: 'hold', release: late.release }, { times: 2 });
     const leading = a.lead();
     await held.happened;
@@ -204,7 +204,7 @@ describe('delayed writes', () => {
   test('a duplicated acquisition takes one term', async ({ scene }) => {
     const proxy = await scene.proxy();
     const a = scene.candidate({ via: proxy });
-    const again = gate();
+    const again = latch();
     const doubled = proxy.next(isCreate, { kind: 'duplicate', release: again.release });
     const leadership = await a.lead();
     await until('a heartbeat', () => a.seen('heartbeat').length > 0);

@@ -5,7 +5,7 @@ import { DeleteItemCommand } from '@aws-sdk/client-dynamodb';
 import { describe, expect } from 'vitest';
 import { partitionKey } from '../../../lib/lease/key.js';
 import { isRaise, isRead } from '../../support/requests.js';
-import { gate, type Scene } from '../../support/scene.js';
+import { latch, type Scene } from '../../support/scene.js';
 import { until } from '../../support/until.js';
 import { test } from '../../support/virtual-scene.js';
 
@@ -151,7 +151,7 @@ describe('a fence that is ahead', () => {
   test('is not reported as TermFell if the record could not be read', async ({ scene }) => {
     const proxy = await scene.proxy();
     const a = scene.candidate({ via: proxy });
-    const late = gate();
+    const late = latch();
     const raise = proxy.next(isRaise, { kind: 'hold', release: late.release });
     const stop = new AbortController();
     const campaigning = a.election.campaign({ signal: stop.signal }).catch((error: unknown) => error);

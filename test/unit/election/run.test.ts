@@ -2,7 +2,7 @@
 import { describe, expect } from 'vitest';
 import type { Leadership, TenureError } from '../../../lib/index.js';
 import { isResign } from '../../support/requests.js';
-import { gate, LONG_TIMINGS, longer, TIMINGS, untilAborted } from '../../support/scene.js';
+import { LONG_TIMINGS, latch, longer, TIMINGS, untilAborted } from '../../support/scene.js';
 import { until } from '../../support/until.js';
 import { test } from '../../support/virtual-scene.js';
 
@@ -108,7 +108,7 @@ describe('run', () => {
     const proxy = await scene.proxy();
     const a = scene.candidate({ via: proxy });
     const b = scene.candidate();
-    const end = gate();
+    const end = latch();
     let working = 0;
     let max = 0;
     const terms: number[] = [];

@@ -5,7 +5,7 @@ import { Election } from '../../../lib/index.js';
 import { partitionKey } from '../../../lib/lease/key.js';
 import { manualClock } from '../../support/manual-clock.js';
 import { isHeartbeat, isRead, isWrite } from '../../support/requests.js';
-import { gate, untilAborted } from '../../support/scene.js';
+import { latch, untilAborted } from '../../support/scene.js';
 import { MemoryTable } from '../../support/simulation/workforce/memory-table.js';
 import { until } from '../../support/until.js';
 import { test } from '../../support/virtual-scene.js';
@@ -46,7 +46,7 @@ test('a thousand elections in one process are all elected, renewed and closed', 
   const timings = { leaseMs: 900_000, renewMs: 200_000, stepDownMs: 1_000, requestTimeoutMs: 200_000 };
   const untilInTime = (what: string, probe: () => boolean) => until(what, () => pass(50).then(probe), { everyMs: 0 });
   const table = new MemoryTable();
-  const slow = gate();
+  const slow = latch();
   const holds: Promise<void>[] = [];
   const send = async (command: Parameters<MemoryTable['serve']>[0]) => {
     await holds.pop();

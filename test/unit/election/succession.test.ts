@@ -1,7 +1,7 @@
 /** Which candidate leads next: successors, hold-off, priority, challenges and revokes. */
 import { describe, expect } from 'vitest';
 import { isChallenge, isHandOver, isRevoke } from '../../support/requests.js';
-import { type Candidate, gate, LONG_TIMINGS, longer, TIMINGS, untilAborted, WAIT_MS } from '../../support/scene.js';
+import { type Candidate, LONG_TIMINGS, latch, longer, TIMINGS, untilAborted, WAIT_MS } from '../../support/scene.js';
 import { until } from '../../support/until.js';
 import { test } from '../../support/virtual-scene.js';
 
@@ -235,7 +235,7 @@ describe('priority', () => {
     const a = scene.candidate({ via: proxy, yieldTo: 'priority', stepDownMs: 100 });
     const b = scene.candidate({ priority: 2 });
     const c = scene.candidate({ priority: 8 });
-    const end = gate();
+    const end = latch();
     const stop = new AbortController();
     const running = a.election.run(() => end.release, { signal: stop.signal });
     await until('a leads', () => a.seen('elected').length === 1);

@@ -3,7 +3,7 @@ import { describe, expect } from 'vitest';
 import type { Leadership } from '../../../lib/index.js';
 import { leaderOnly } from '../../../lib/serverless/index.js';
 import { isCreate, isRaise, isRead, isWrite } from '../../support/requests.js';
-import { gate, LONG_TIMINGS, longer, TIMINGS, untilAborted, WAIT_MS } from '../../support/scene.js';
+import { LONG_TIMINGS, latch, longer, TIMINGS, untilAborted, WAIT_MS } from '../../support/scene.js';
 import { until } from '../../support/until.js';
 import { test } from '../../support/virtual-scene.js';
 
@@ -103,7 +103,7 @@ describe('tryRun()', () => {
   test('its signal stops the work at once, and the lease is released when the work has ended', async ({ scene }) => {
     const a = scene.candidate(LONG_TIMINGS);
     const stop = new AbortController();
-    const { release, open } = gate();
+    const { release, open } = latch();
     let given: Leadership | undefined;
     const trying = a.election.tryRun(
       async (leadership) => {
@@ -311,7 +311,7 @@ describe('leaderOnly()', () => {
   // Regression: an overlapping invocation threw `Busy`.
   test('in an invocation that overlaps with another calls `otherwise`', async ({ scene }) => {
     const a = scene.candidate();
-    const { release, open } = gate();
+    const { release, open } = latch();
     const handler = leaderOnly(a.election, () => release.then(() => 'worked'), {
       otherwise: (o) => `${o.holder} does`,
     });

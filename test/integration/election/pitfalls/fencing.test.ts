@@ -5,7 +5,7 @@ import { GetCommand, PutCommand, TransactWriteCommand, UpdateCommand } from '@aw
 import { describe, expect } from 'vitest';
 import { ignoreStalls } from '../../../support/ignore-stalls.js';
 import { isRaise } from '../../../support/requests.js';
-import { gate, test } from '../../../support/scene.js';
+import { latch, test } from '../../../support/scene.js';
 import { until } from '../../../support/until.js';
 
 ignoreStalls();
@@ -23,7 +23,7 @@ describe.concurrent('check, pause, write', () => {
     const old = await a.lead();
     await quick.send(new PutCommand(old.fence.stamp({ TableName: tableName, Item: { ...key('stamped'), by: 'a' } })));
 
-    const late = gate();
+    const late = latch();
     const hold = { kind: 'hold', release: late.release } as const;
     toEngine.next(({ op }) => op === 'UpdateItem', hold);
     toEngine.next(({ op }) => op === 'TransactWriteItems', hold);
@@ -73,7 +73,7 @@ describe.concurrent('check, pause, write', () => {
     await scene.dead();
     await scene.table.put(scene.name, { term: { N: '1' }, attempt: { S: 'ghost-attempt' } }, 'fence');
     const proxy = await scene.proxy();
-    const raising = gate();
+    const raising = latch();
     const a = scene.candidate({ via: proxy });
     proxy.on((request) => (isRaise(request) ? { kind: 'hold', release: raising.release } : undefined));
     const terms: number[] = [];

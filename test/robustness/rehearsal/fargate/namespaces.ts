@@ -18,7 +18,7 @@ const addressOf = (host: number) => `192.0.2.${host}`;
 /** The address of the load balancer and of the table. */
 export const HUB = addressOf(1);
 
-/** The host lends its libraries, and these of the base image's programs. That has no `curl`, `wget` or `nc`. */
+/** The host provides its libraries, and these of the base image's programs. That has no `curl`, `wget` or `nc`. */
 const PROGRAMS = ['sh', 'bash', 'cat', 'env', 'grep', 'head', 'perl', 'sed', 'sleep', 'timeout'];
 /** By user id. The container runtime sets `HOME`. */
 const HOMES: Readonly<Record<number, string>> = { 0: '/root', 1000: '/home/node' };
@@ -58,12 +58,12 @@ export async function mountRoot(
     mkdirSync(dirname(join(root, path)), { recursive: true });
     writeFileSync(join(root, path), text);
   };
-  const lent = [
+  const mounts = [
     [node, '/usr/local/bin/node'],
     ...PROGRAMS.flatMap((name) => ['/bin', '/usr/bin'].map((folder) => [onHost(name), `${folder}/${name}`])),
     ...[...SHARED, ...DEVICES].map((path) => [path, path]),
   ].filter(([from]) => existsSync(from!)) as [string, string][];
-  for (const [from, to] of lent) {
+  for (const [from, to] of mounts) {
     if (statSync(from).isDirectory()) mkdirSync(join(root, to), { recursive: true });
     else create(to);
   }
@@ -80,7 +80,7 @@ export async function mountRoot(
   }
   mkdirSync(join(root, 'proc'));
   await run('mount', '--bind', '-o', isReadOnly ? 'ro' : 'rw', root, root);
-  for (const [from, to] of lent) await run('mount', '--rbind', '-o', 'ro', from, join(root, to));
+  for (const [from, to] of mounts) await run('mount', '--rbind', '-o', 'ro', from, join(root, to));
   await run('mount', '--rbind', '/proc', join(root, 'proc'));
 }
 

@@ -1,7 +1,7 @@
 /** A leader stops itself, its candidate continues, and the reason is visible. */
 import { describe, expect } from 'vitest';
 import type { Leadership, LostReason } from '../../../../lib/index.js';
-import { gate, HOLD_MS, LONG_TIMINGS, WAIT_MS } from '../../../support/scene.js';
+import { HOLD_MS, LONG_TIMINGS, latch, WAIT_MS } from '../../../support/scene.js';
 import { until } from '../../../support/until.js';
 import { test } from '../../../support/virtual-scene.js';
 
@@ -113,7 +113,7 @@ describe('no reason for a lost term', () => {
   });
 
   test('an outside observer sees how the last term ended', async ({ scene }) => {
-    const done = gate();
+    const done = latch();
     const a = scene.candidate();
     const b = scene.candidate();
     void a.election.run(() => done.release); // returns: resigns

@@ -2,7 +2,7 @@
 import { describe, expect } from 'vitest';
 import { Election, type TenureError } from '../../../../lib/index.js';
 import { isHeartbeat } from '../../../support/requests.js';
-import { gate, LONG_TIMINGS, TIMINGS, untilAborted } from '../../../support/scene.js';
+import { LONG_TIMINGS, latch, TIMINGS, untilAborted } from '../../../support/scene.js';
 import { until } from '../../../support/until.js';
 import { test } from '../../../support/virtual-scene.js';
 
@@ -122,7 +122,7 @@ describe('values kept by reference', () => {
   // Regression: an object that was modified after validation was written by the next heartbeat.
   test('a value is copied when it is passed in', async ({ scene }) => {
     const proxy = await scene.proxy();
-    const late = gate();
+    const late = latch();
     const value = { address: '10.0.0.1', ports: [1] };
     const a = scene.candidate({ via: proxy, value, leaseMs: 20_000, renewMs: 6_000, requestTimeoutMs: 2_000 });
     value.ports.push(2);

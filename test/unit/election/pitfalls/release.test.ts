@@ -1,7 +1,7 @@
 /** Releasing one's own lease, and never another's. */
 import { describe, expect } from 'vitest';
 import { isHeartbeat, isResign, isWrite } from '../../../support/requests.js';
-import { gate, longer, untilAborted } from '../../../support/scene.js';
+import { latch, longer, untilAborted } from '../../../support/scene.js';
 import { until } from '../../../support/until.js';
 import { test } from '../../../support/virtual-scene.js';
 
@@ -38,7 +38,7 @@ describe('unconditional release', () => {
     scene,
   }) => {
     const proxy = await scene.proxy();
-    const late = gate();
+    const late = latch();
     const a = scene.candidate({ via: proxy, id: 'same' });
     const leadership = await a.lead();
     proxy.on((request) => (isResign(request) ? { kind: 'hold', release: late.release } : undefined));
@@ -63,7 +63,7 @@ describe('release races a heartbeat', () => {
   // fail.
   test('the release waits for a heartbeat in flight, which revives nothing if it lands late', async ({ scene }) => {
     const proxy = await scene.proxy();
-    const late = gate();
+    const late = latch();
     const a = scene.candidate({ via: proxy });
     const leadership = await a.lead();
     const held = proxy.next(isHeartbeat, { kind: 'hold', release: late.release });
@@ -104,7 +104,7 @@ describe('release races a heartbeat', () => {
 describe('release before the work has ended', () => {
   // Releasing at the abort would let the next leader's work overlap with this one's.
   test('the lease is released only after the work has ended, whatever the reason for stopping', async ({ scene }) => {
-    const end = gate();
+    const end = latch();
     const a = scene.candidate({ stepDownMs: 400 });
     const b = scene.candidate();
     let working = 0;
@@ -134,7 +134,7 @@ describe('release before the work has ended', () => {
   });
 
   test('a hand-over happens only after the work has ended', async ({ scene }) => {
-    const end = gate();
+    const end = latch();
     const a = scene.candidate({ yieldTo: 'priority' });
     const b = scene.candidate({ priority: 7 });
     let working = false;

@@ -12,7 +12,7 @@ import {
   isRevoke,
   isWrite,
 } from '../../../support/requests.js';
-import { type Candidate, gate, HOLD_MS, LONG_TIMINGS, longer, untilAborted } from '../../../support/scene.js';
+import { type Candidate, HOLD_MS, LONG_TIMINGS, latch, longer, untilAborted } from '../../../support/scene.js';
 import { until } from '../../../support/until.js';
 import { test } from '../../../support/virtual-scene.js';
 
@@ -207,7 +207,7 @@ describe('duplicate deliveries', () => {
   // next leader's lease.
   test('delivering every write twice, the second time late, changes nothing', async ({ scene }) => {
     const proxy = await scene.proxy();
-    const late = gate();
+    const late = latch();
     const take = proxy.on((request) => (isWrite(request) ? { kind: 'duplicate', release: late.release } : undefined));
     const a = scene.candidate({ via: proxy, ...longer(2) });
     const leadership = await a.lead();

@@ -7,7 +7,7 @@ import { electionKeys } from '../../../../lib/lease/key.js';
 import type { LeaseRecord } from '../../../../lib/lease/record.js';
 import { takeInternalErrors } from '../../../support/internal-errors.js';
 import { isAcquire, isCreate, isHeartbeat } from '../../../support/requests.js';
-import { gate, LONG_TIMINGS, longer, type Scene, TIMINGS, WAIT_MS } from '../../../support/scene.js';
+import { LONG_TIMINGS, latch, longer, type Scene, TIMINGS, WAIT_MS } from '../../../support/scene.js';
 import { until } from '../../../support/until.js';
 import { test } from '../../../support/virtual-scene.js';
 
@@ -215,7 +215,7 @@ describe('a stale view', () => {
 
   test('a reply from before a change of leader is dropped if it arrives after the change', async ({ scene }) => {
     const proxy = await scene.proxy();
-    const late = gate();
+    const late = latch();
     const a = scene.candidate();
     const first = await a.lead();
     const patient = scene.table.clientAt(proxy.endpoint, { maxAttempts: 1 });
