@@ -84,8 +84,8 @@ async function countPools(cluster: Cluster): Promise<PoolCounts[]> {
       const { tasks } = pool.context;
       const [lanes, failed, dead] = await Promise.all([
         pool.lanes(),
-        tasks.failed(since, MAX_COUNTED),
-        tasks.dead(since, MAX_COUNTED),
+        tasks.endedSince('failed', since, MAX_COUNTED),
+        tasks.endedSince('dead', since, MAX_COUNTED),
       ]);
       counted.push({
         name,

@@ -5,16 +5,17 @@
 
 export { JsonText } from '../base/json-text.js';
 export type { LaneWork, OwnedLane } from './lanes/owned-lane.js';
-export type { LaneView, ListedState, TaskCounts, TaskList, TaskView } from './overview.js';
+export type { LaneView, ListedState, Paused, TaskCounts, TaskList, TaskView } from './overview.js';
 export type { Handler, Task } from './tasks/claim.js';
+export type { Priority } from './tasks/due.js';
 export type { TaskErrorEvent, TaskEvent, TaskEvents } from './tasks/events.js';
 export type { TaskFailure } from './tasks/failure.js';
-export { NonRetryableError, RetryAfterError } from './tasks/handler-errors.js';
+export { NonRetryableError, PostponeError, RetryAfterError } from './tasks/handler-errors.js';
 export type { BackoffOptions } from './tasks/policy.js';
 export type { EarlierOutcome, Retried, RetryOptions } from './tasks/redrive.js';
 export type { TaskResult } from './tasks/results.js';
-export type { Priority, RetryableState, TaskState } from './tasks/store.js';
-export type { SubmitOptions, Submitted } from './tasks/submission.js';
+export type { RetryableState, TaskState } from './tasks/store.js';
+export type { RescheduleOptions, SubmitOptions, Submitted } from './tasks/submission.js';
 export type { TaskFence } from './tasks/task-fence.js';
 export type { TraceContext } from './tasks/trace-context.js';
 export { createWorkTable } from './tasks/work-table.js';

@@ -7,13 +7,14 @@ import type { ReadonlyLatch } from '../base/latch.js';
 import { badOption } from '../base/option-checks.js';
 import { isLive } from '../cluster/member.js';
 import type { PoolContext } from './context.js';
-import { incarnationOf } from './lanes/plan.js';
+import { incarnationOf, isInPlan, STOPPED } from './lanes/plan.js';
 import { batchesOf } from './tasks/batches.js';
+import { Due, type Priority } from './tasks/due.js';
 import { failureOf, type TaskFailure } from './tasks/failure.js';
 import { instrumentations } from './tasks/instrumentation.js';
 import { type EarlierOutcome, earlierOutcomes } from './tasks/redrive.js';
 import { readEach, withRetries } from './tasks/requests.js';
-import { type Priority, type RetryableState, readDue, type TaskRecord, type TaskState } from './tasks/store.js';
+import type { RetryableState, TaskRecord, TaskState } from './tasks/store.js';
 
 /** The current state of a lane. */
 export interface LaneView {
@@ -115,7 +116,7 @@ export async function listTasks(
     state === 'open'
       ? (await mapInBatches(await laneNumbers(context), pageOf)).flat().sort(byUtf8)
       : await pageOf(state);
-  const keys = [...new Set(found.slice(0, max).map((due) => readDue(due).key))];
+  const keys = [...new Set(found.slice(0, max).map(({ key }) => key))];
   const read = await readEach(context, keys);
   const all = keys.map((key) => read.get(key));
   // The index lags, so drop tasks whose state has changed since.
@@ -124,18 +125,18 @@ export async function listTasks(
   return {
     tasks: await viewsOf(context, records, raw),
     isMore,
-    cursor: isMore ? Buffer.from(`${state} ${found[max - 1]}`).toString('base64url') : undefined,
+    cursor: isMore ? Buffer.from(`${state} ${found[max - 1]!.sortKey}`).toString('base64url') : undefined,
     malformed: all.filter((task) => task instanceof TenureError),
   };
 }
 
 /** The order of DynamoDB's sort keys. */
-const byUtf8 = (a: string, b: string): number => Buffer.compare(Buffer.from(a), Buffer.from(b));
+const byUtf8 = (a: Due, b: Due): number => Buffer.compare(Buffer.from(a.sortKey), Buffer.from(b.sortKey));
 
-function positionOf(cursor: unknown, state: ListedState): string {
+function positionOf(cursor: unknown, state: ListedState): Due {
   const text = typeof cursor === 'string' ? Buffer.from(cursor, 'base64url').toString() : '';
   const [, ofState, due] = /^(\w+) ([123]#\d{14}.{2,257})$/su.exec(text) ?? [];
-  if (ofState === state && Buffer.byteLength(due!) < 1000) return due!;
+  if (ofState === state && Buffer.byteLength(due!) < 1000) return new Due(due!);
   throw badOption('`cursor`', `the cursor of a list of ${state} tasks`, cursor);
 }
 
@@ -179,6 +180,27 @@ export async function countFailures(context: PoolContext, max = 1000): Promise<F
   };
 }
 
+/** The state of a paused pool. */
+export interface Paused {
+  /** In epoch ms. */
+  readonly pausedAt: number;
+  /** The number of workers of releases 0.2 and 0.3, which ignore the pause. Undefined if the role may not list workers. */
+  readonly olderWorkers: number | undefined;
+}
+
+export async function describePause(context: PoolContext, pausedAt: number): Promise<Paused> {
+  const found = await withRetries(context, () => context.plans.readWithAcks()).catch(unlessDenied);
+  const older = [...(found?.acks ?? [])].filter(
+    ([name, ack]) => !ack.canPause && ack.ackedRevision !== STOPPED && isInPlan(found?.plan, name),
+  );
+  return { pausedAt, olderWorkers: found && older.length };
+}
+
+/** A submitter may not list the members or the workers. */
+function unlessDenied(error: unknown): undefined {
+  if (!isTenureError(error, 'AccessDenied')) throw error;
+}
+
 /** Counts the tasks for the metrics, as long as any are recorded. */
 export async function reportCounts(context: PoolContext, stop: ReadonlyLatch): Promise<void> {
   while (!stop.isSet && instrumentations().some(({ counted }) => counted !== undefined)) {
@@ -194,13 +216,9 @@ async function laneNumbers(context: PoolContext): Promise<number[]> {
 }
 
 async function viewsOf(context: PoolContext, tasks: readonly TaskRecord[], raw: boolean): Promise<TaskView[]> {
-  const noIds = () => undefined;
-  const idOf = tasks.some(({ worker }) => worker !== undefined)
-    ? await withRetries(context, () => memberIds(context)).catch((error) => {
-        if (isTenureError(error, 'AccessDenied')) return noIds; // a submitter may not list the members
-        throw error;
-      })
-    : noIds;
+  const hasWorkers = tasks.some(({ worker }) => worker !== undefined);
+  const idOf =
+    (hasWorkers && (await withRetries(context, () => memberIds(context)).catch(unlessDenied))) || (() => undefined);
   return tasks.map((task) => viewOf(task, idOf, raw ? unparsed : parsed));
 }
 
@@ -208,14 +226,14 @@ function viewOf(task: TaskRecord, idOf: (worker: string) => string | undefined, 
   const { key, state, worker, tries, claims, payload, result, error, due, group, retries, progress, traceparent } =
     task;
   const failure = failureOf(task);
-  const { priority, at: dueAt } = due === undefined || state !== 'open' ? {} : readDue(due);
+  const { priority, at: dueAt } = due === undefined || state !== 'open' ? {} : due;
   const view = { key, state, priority, dueAt, tries, error, payload: decode(payload) };
   return {
     ...view,
     worker: worker && (idOf(worker) ?? incarnationOf(worker)),
     deaths: Math.max(0, claims - (worker === undefined ? 0 : 1)),
     ...(result !== undefined && { value: decode(result) }),
-    ...(due !== undefined && state !== 'open' && { endedAt: readDue(due).at }),
+    ...(due !== undefined && state !== 'open' && { endedAt: due.at }),
     ...(failure !== undefined && { failure }),
     ...(progress !== undefined && state !== 'done' && { progress: decode(progress) }),
     ...(traceparent !== undefined && { traceparent }),

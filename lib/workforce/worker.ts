@@ -10,9 +10,13 @@ import { MAX_LEASE_MS } from '../lease/timing.js';
 import type { PoolContext } from './context.js';
 import { Assigner } from './lanes/assigner.js';
 import type { LaneHolder } from './lanes/holder.js';
+import type { TaskRunner } from './tasks/runner.js';
 
 /** The upper bound of the assigner's lease. No lane moves while there is no assigner. */
 const ASSIGNER_LEASE_MS = 10_000;
+
+/** After the grace period, for how long aborted handlers may take to return, and then the last requests. */
+const LAST_STEP_MS = 1_000;
 
 /** Tells this release's assigners from those of release 0.2, which have priority 0. */
 const PRIORITY = 1;
@@ -20,32 +24,30 @@ const PRIORITY = 1;
 /** The name of the election whose leader assigns a pool's lanes. Every worker is a candidate. */
 export const assignerElectionOf = (cluster: string, pool: string): string => `work.${cluster}.${pool}`;
 
-/** Runs tasks alongside the lane holder, until `stop` is set. */
-export type RunTasks = (stop: ReadonlyLatch) => Promise<void>;
-
 /** This process's worker in a pool, returned by `Workforce.work` and `Workforce.own`. */
 export class Worker implements AsyncDisposable {
   readonly #stop = new Latch();
-  readonly #election: Election;
-  readonly #working: Promise<unknown>;
-  #closing: Promise<void> | undefined;
+  readonly #closed = new Latch();
+  readonly #closing = anySet(this.#closed);
 
   /**
    * @internal Created by `Workforce`.
-   * @param runTasks undefined for an owner of shards
+   * @param runner undefined for an owner of shards
    */
   constructor(
     private readonly context: PoolContext,
     member: Membership,
     private readonly holder: LaneHolder,
-    runTasks: RunTasks | undefined,
+    private readonly runner: TaskRunner | undefined,
     ended: () => void,
   ) {
-    this.#election = campaignForAssigner(context, member);
-    const holding = holder.run(this.#stop);
-    void holding.then(() => this.close()).then(ended); // also when the membership ends
-    this.#working = Promise.all([holding, runTasks?.(this.#stop)]);
-    if (runTasks !== undefined) void replaceOlderAssigners(context, this.#election, this.#stop);
+    const election = campaignForAssigner(context, member);
+    const holding = holder.run(this.#stop).then(() => this.#stop.set()); // also when the membership ends
+    const resigned = anySet(this.#stop).then(() => election.close());
+    void Promise.all([holding, runner?.run(this.#stop), resigned])
+      .then(ended)
+      .then(() => this.#closed.set());
+    if (runner !== undefined) void replaceOlderAssigners(context, election, this.#stop);
   }
 
   /** The lanes that this worker currently owns, judged by its own clock. */
@@ -56,8 +58,9 @@ export class Worker implements AsyncDisposable {
   /**
    * Stops taking work, and resolves when running work has ended and the lanes are released. Idempotent; never rejects.
    *
-   * @param options.graceMs the time after which running work is aborted through its `signal`. A task whose handler then
-   * throws is handed back without counting as a failure. Default: wait indefinitely
+   * @param options.graceMs the time after which running work is aborted through its `signal`, and its tasks are handed back
+   * without counting as a failure. The call resolves at most 2 s later, also in an outage and if a handler ignores its
+   * signal; what is left then continues in the background until the member leaves. Default: wait for running work
    * @throws TenureError `BadOption` unless `graceMs` is 0 to 900,000
    * @example process.once('SIGTERM', () => worker.close({ graceMs: 20_000 }));
    */
@@ -65,10 +68,12 @@ export class Worker implements AsyncDisposable {
     if (graceMs !== undefined) checkMs('graceMs', graceMs, 0, MAX_LEASE_MS);
     this.#stop.set();
     if (graceMs !== undefined) {
-      const cancel = this.context.cluster.clock.after(graceMs, () => this.holder.abandon());
-      void this.#working.then(cancel);
+      const { runner, holder } = this;
+      const abort = () => (runner === undefined ? holder.endLanes() : runner.abortAll());
+      const steps = [abort, () => runner?.abandoned.set(), () => this.#closed.set()];
+      for (const [n, step] of steps.entries())
+        this.#closed.onceSet(this.context.cluster.clock.after(graceMs + n * LAST_STEP_MS, step));
     }
-    this.#closing ??= Promise.all([this.#working, this.#election.close()]).then(() => {});
     return this.#closing;
   }
 

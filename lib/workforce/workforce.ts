@@ -1,5 +1,6 @@
 /** The public `Workforce` class, which validates input and wires the components together. */
 
+import { bindContext } from '../base/async-context.js';
 import { show, TenureError } from '../base/errors.js';
 import { EventHub } from '../base/event-hub.js';
 import type { JsonText } from '../base/json-text.js';
@@ -15,37 +16,46 @@ import { checkSignal } from '../election/election-calls.js';
 import { resolveWake, type WakeOptions } from '../election/options.js';
 import { MAX_LEASE_MS } from '../lease/timing.js';
 import type { PoolContext } from './context.js';
-import { DynamoPlanStore, poolsOf } from './lanes/dynamodb.js';
+import { PlanStore, poolsOf } from './lanes/dynamodb.js';
 import { LaneHolder } from './lanes/holder.js';
 import { type LaneWork, workOn } from './lanes/owned-lane.js';
 import { lanesOf } from './lanes/plan.js';
 import {
   countTasks,
   describeLanes,
+  describePause,
   describeTask,
   type LaneView,
   type ListedState,
   listTasks,
-  reportCounts,
+  type Paused,
   type TaskCounts,
   type TaskList,
   type TaskView,
 } from './overview.js';
-import { type Handler, withTimeLimit } from './tasks/claim.js';
+import type { Handler } from './tasks/claim.js';
 import { Doorbell } from './tasks/doorbell.js';
-import { DynamoTaskStore } from './tasks/dynamodb.js';
+import { TaskStore } from './tasks/dynamodb.js';
 import { TASK_EVENTS, type TaskEvents } from './tasks/events.js';
 import { Groups } from './tasks/groups.js';
-import { instrumentations } from './tasks/instrumentation.js';
 import { ParentWait } from './tasks/parent-wait.js';
-import { checkRetention, expiresAt } from './tasks/policy.js';
+import { checkRetention, DAY_MS, expiresAt } from './tasks/policy.js';
 import { type Retried, type RetryOptions, retryAll, retryTask } from './tasks/redrive.js';
+import { withRetries } from './tasks/requests.js';
 import { resultsOf, type TaskResult } from './tasks/results.js';
 import { TaskRunner } from './tasks/runner.js';
 import type { RetryableState } from './tasks/store.js';
-import { checkTaskKey, type SubmitOptions, type Submitted, scatter, submit, submitAll } from './tasks/submission.js';
+import {
+  checkTaskKey,
+  type RescheduleOptions,
+  reschedule,
+  type SubmitOptions,
+  type Submitted,
+  submit,
+  submitAll,
+} from './tasks/submission.js';
 import { TaskWaker } from './tasks/wake.js';
-import { type RunTasks, Worker } from './worker.js';
+import { Worker } from './worker.js';
 
 /** Options of a {@link Workforce}. Only `cluster`, `name` and `tableName` are required. */
 export interface WorkforceOptions {
@@ -81,7 +91,7 @@ export interface WorkOptions {
   readonly concurrency?: number | undefined;
   /**
    * The time limit of one attempt, in ms, up to a day. The attempt then fails and its `signal` aborts, without waiting
-   * for the handler. Default: no limit.
+   * for the handler. The retry has a higher fencing token. Default: no limit.
    */
   readonly timeoutMs?: number | undefined;
   /**
@@ -193,12 +203,12 @@ export class Workforce<Payload = unknown, Result = unknown> implements AsyncDisp
     const place = { cluster: cluster.name, pool: name };
     const { clock } = cluster;
     const planSender = withPolicy(client ?? cluster.clientHandle!.client, { clock });
-    const plans = new DynamoPlanStore(planSender, { tableName: cluster.tableName, ...place });
+    const plans = new PlanStore(planSender, { tableName: cluster.tableName, ...place });
     const sender = withPolicy(client ?? this.#clientHandle!.client, {
       clock,
       limiter: new Limiter(MAX_IN_FLIGHT.tasks),
     });
-    const tasks = new DynamoTaskStore(sender, { tableName, ...place });
+    const tasks = new TaskStore(sender, { tableName, ...place });
     const doorbell = new Doorbell(sender, { tableName, ...place }, cluster);
     this.#context = {
       doorbell,
@@ -212,6 +222,7 @@ export class Workforce<Payload = unknown, Result = unknown> implements AsyncDisp
       tasks,
       groups: new Groups(sender, { tableName, ...place }, tasks),
       appending: new Map(),
+      failing: new Set(),
       events: new EventHub(TASK_EVENTS, (error) => cluster.emitter.emit('error', error)),
       retentionMs,
     };
@@ -249,17 +260,17 @@ export class Workforce<Payload = unknown, Result = unknown> implements AsyncDisp
    * @example const keys = await pool.scatter(pages.map((page) => ({ payload: page })));
    */
   async scatter(tasks: Iterable<{ payload: Payload | JsonText } & SubmitOptions>): Promise<string[]> {
-    return scatter(this.#open(), tasks);
+    return (await submitAll(this.#open(), tasks, false)).map(({ key }) => key);
   }
 
   /**
    * Like {@link scatter}, but reports for each task whether it is new, was there already, or conflicts with a task that
-   * has its key. That costs one read for each task that was there already.
+   * has its key.
    *
    * @example const conflicts = (await pool.submitAll(tasks)).filter(({ conflict }) => conflict);
    */
   async submitAll(tasks: Iterable<{ payload: Payload | JsonText } & SubmitOptions>): Promise<Submitted[]> {
-    return submitAll(this.#open(), tasks);
+    return submitAll(this.#open(), tasks, true);
   }
 
   /**
@@ -393,6 +404,41 @@ export class Workforce<Payload = unknown, Result = unknown> implements AsyncDisp
   }
 
   /**
+   * Changes the due time or the priority of a waiting task. It keeps its payload and its count of tries.
+   *
+   * @returns false if the task is running, has ended or does not exist
+   * @throws TenureError `BadOption`, also for an ordered task; `RequestFailed` if the outcome is unknown
+   * @example await pool.reschedule('invoice-17', { delayMs: 0, priority: 1 });
+   */
+  async reschedule(key: string, options: RescheduleOptions): Promise<boolean> {
+    return reschedule(this.#open(), checkTaskKey('key', key), options);
+  }
+
+  /**
+   * Pauses the pool in every process. From two polls later no task starts, until {@link resume}. Running tries finish, and
+   * tasks can still be submitted. Idempotent.
+   *
+   * @throws TenureError `RequestFailed`, or a permanent failure
+   * @example const { olderWorkers } = await pool.pause();
+   */
+  async pause(): Promise<Paused> {
+    const context = this.#open();
+    return describePause(context, await withRetries(context, () => context.doorbell.pause()));
+  }
+
+  /** Ends a {@link pause}. Idempotent. @throws TenureError `RequestFailed`, or a permanent failure */
+  async resume(): Promise<void> {
+    await withRetries(this.#open(), () => this.#context.doorbell.resume());
+  }
+
+  /** Returns undefined unless the pool is paused. @throws TenureError `RequestFailed`, or a permanent failure */
+  async paused(): Promise<Paused | undefined> {
+    const context = this.#open();
+    const { pausedAt } = await withRetries(context, () => context.doorbell.read({ consistent: true }));
+    return pausedAt === undefined ? undefined : describePause(context, pausedAt);
+  }
+
+  /**
    * Runs tasks in this process until the worker is closed or the membership ends. A task may start more than once, if a
    * worker crashes or loses its membership, but has exactly one result. Use `task.fence` to protect your own writes.
    *
@@ -406,23 +452,10 @@ export class Workforce<Payload = unknown, Result = unknown> implements AsyncDisp
     checkKeys('work()', options, ['concurrency', 'timeoutMs', 'wake']);
     const concurrency = checkInteger('concurrency', options.concurrency ?? 10, 1, 1000);
     this.#checkWork(member, handler);
-    const limited = withTimeLimit(handler as Handler, this.#context.cluster.clock, options.timeoutMs);
-    const runner = new TaskRunner(this.#context, member, limited, {
-      concurrency,
-      wake: resolveWake('wake', options.wake),
-    });
-    const { local } = this.#context.waker;
-    local.add(runner);
-    for (const hooks of instrumentations()) hooks.working?.(this.#context.waker.pool);
-    return this.#startWorker(
-      member,
-      runner.holder,
-      (stop) => {
-        void reportCounts(this.#context, stop);
-        return runner.run(stop);
-      },
-      () => local.delete(runner),
-    );
+    const timeoutMs = options.timeoutMs === undefined ? undefined : checkMs('timeoutMs', options.timeoutMs, 1, DAY_MS);
+    const wake = resolveWake('wake', options.wake);
+    const runner = new TaskRunner(this.#context, member, { handler: handler as Handler, concurrency, timeoutMs, wake });
+    return this.#startWorker(member, runner.holder, runner);
   }
 
   /**
@@ -439,9 +472,9 @@ export class Workforce<Payload = unknown, Result = unknown> implements AsyncDisp
    */
   own(member: Membership, work: LaneWork): Worker {
     this.#checkWork(member, work);
-    const context = this.#context;
+    const [context, bound] = [this.#context, bindContext(work)];
     const holder = new LaneHolder(context, member, {
-      onAssigned: (lane, worker) => void lane.work(() => workOn(context, lane, worker, work)),
+      onAssigned: (lane, worker) => void lane.work(() => workOn(context, lane, worker, bound)),
     });
     return this.#startWorker(member, holder, undefined);
   }
@@ -475,13 +508,16 @@ export class Workforce<Payload = unknown, Result = unknown> implements AsyncDisp
   /**
    * Closes all workers, lets running handlers finish, and closes the connections. Waits for results end at once, except
    * those of handlers; one that awaits a task which no worker starts is handed back without counting as a failure. Once
-   * it resolves, calls fail with `Closed`. Idempotent; never throws.
+   * it resolves, calls fail with `Closed`. Idempotent; never rejects.
+   *
+   * @param options as for {@link Worker.close}
    */
-  close(): Promise<void> {
+  close(options: { graceMs?: number | undefined } = {}): Promise<void> {
+    const closing = [...this.#workers].map((worker) => worker.close(options));
     this.#closed.set();
-    this.#closing ??= Promise.all([...this.#workers].map((worker) => worker.close())).then(() => {
+    this.#closing ??= Promise.all(closing).then(() => {
       this.#ended.set();
-      this.#clientHandle?.release();
+      this.#releaseIfUnused();
     });
     return this.#closing;
   }
@@ -497,10 +533,16 @@ export class Workforce<Payload = unknown, Result = unknown> implements AsyncDisp
     return this.#context;
   }
 
-  #startWorker(member: Membership, holder: LaneHolder, runTasks: RunTasks | undefined, onEnd = () => {}): Worker {
-    const worker: Worker = new Worker(this.#context, member, holder, runTasks, () => {
+  /** A worker may outlast its `close()`. */
+  #releaseIfUnused(): void {
+    if (this.#ended.isSet && this.#workers.size === 0) this.#clientHandle?.release();
+  }
+
+  #startWorker(member: Membership, holder: LaneHolder, runner: TaskRunner | undefined): Worker {
+    const worker: Worker = new Worker(this.#context, member, holder, runner, () => {
       this.#workers.delete(worker);
-      onEnd();
+      if (runner !== undefined) this.#context.waker.local.delete(runner);
+      this.#releaseIfUnused();
     });
     this.#workers.add(worker);
     return worker;
@@ -540,5 +582,5 @@ export async function listPools(cluster: Cluster): Promise<{ name: string; table
 export async function tasksTableOf(cluster: Cluster, pool: string): Promise<string | undefined> {
   const { clientHandle, tableName, name } = cluster.context;
   if (!isPoolName(name, pool)) return undefined;
-  return new DynamoPlanStore(clientHandle!.client, { tableName, cluster: name, pool }).tasksTable();
+  return new PlanStore(clientHandle!.client, { tableName, cluster: name, pool }).tasksTable();
 }

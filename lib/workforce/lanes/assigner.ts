@@ -1,6 +1,6 @@
 /**
- * The assigner is a pool's elected leader, and the only writer of its plan, with its lanes and its claimants. Its only local state is how long it has
- * observed revocations and heartbeats. Without an assigner, workers continue and no lane moves.
+ * The assigner is a pool's elected leader, which decides the plan's lanes and claimants. Its only local state is how long it
+ * has observed revocations and heartbeats. Without an assigner, workers continue and no lane moves.
  */
 
 import { sleep } from '../../base/clock.js';
@@ -16,12 +16,15 @@ import { AgeTracker } from '../../lease/observed-age.js';
 import type { PoolContext } from '../context.js';
 import { hasMembershipEnded, isFree, rebalance } from './assign.js';
 import { isUnchanged, nextClaimants } from './claimants.js';
-import { incarnationOf, type Lane, STOPPED } from './plan.js';
+import { incarnationOf, isInPlan, type Lane, STOPPED, type WorkerAck } from './plan.js';
 
 /**
  * All workers read the same plan item. More than this many, polling five times as fast, would saturate its partition.
  */
 const MAX_FAST_POLLERS = 50;
+
+/** AWS refuses a request this long after it was signed, so none arrives later. */
+const MAX_REQUEST_DELAY_MS = 900_000;
 
 /** Whether a member's heartbeats span less than one lease, by its own clock. */
 const isNew = (entry: MemberEntry | undefined): boolean =>
@@ -122,8 +125,15 @@ export class Assigner {
     if (lanes !== undefined || expiring !== plan.expiring || !isUnchanged(plan, claimants)) {
       await plans.replace(plan, { ...next, expiring, claimants });
     }
-    const gone = [...acks.keys()].filter((worker) => leaseOf(worker) === 'gone');
-    await Promise.all(gone.map((worker) => plans.deleteAck(worker)));
+    // Once a closed worker's item is deleted, a delayed acknowledgement would bring the worker back.
+    const isClosed = (worker: string, { hasTasks, busyLanes, isLast }: WorkerAck) =>
+      isLeaving(worker) &&
+      !hasTasks &&
+      busyLanes.length === 0 &&
+      !isInPlan(plan, worker) &&
+      (isLast || waited(`${worker} has closed`, MAX_REQUEST_DELAY_MS));
+    const gone = [...acks].filter(([worker, ack]) => leaseOf(worker) === 'gone' || isClosed(worker, ack));
+    await Promise.all(gone.map(([worker]) => plans.deleteAck(worker)));
   }
 
   #report(error: TenureError): void {

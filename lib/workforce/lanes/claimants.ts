@@ -3,6 +3,7 @@
  * longer be running a task. So a claim lasts as long as its worker, wherever the lanes move.
  */
 import { isDeepStrictEqual } from 'node:util';
+import type { Assignment } from '../tasks/task-queue.js';
 import type { Claimant, Claimants, Lane, LanePlan, WorkerAck } from './plan.js';
 
 /** The assigner's knowledge of the workers. */
@@ -67,4 +68,19 @@ export function mayClaim(plan: LanePlan | undefined, me: string, lane: number): 
   if (!claimants?.workers.get(me)?.isReady) return false;
   const { owner, drain } = plan!.lanes[lane]!;
   return claimants.isMixed ? owner === me && drain === undefined : claimants.workers.has(owner!);
+}
+
+/** A worker's place in the plan. Ready workers without a lane are dealt out to share one with its owner. */
+export function assignmentOf(plan: LanePlan, me: string): Assignment {
+  const owners = new Set(plan.lanes.map(({ owner }) => owner));
+  const { workers = new Map<string, Claimant>(), isMixed } = plan.claimants ?? {};
+  const spare = isMixed
+    ? []
+    : [...workers].flatMap(([name, { isReady }]) => (isReady && !owners.has(name) ? name : []));
+  const shares = plan.lanes.map(({ owner }, lane) => {
+    const sharing = [owner, ...spare.filter((_, n) => n % plan.lanes.length === lane)];
+    return sharing.includes(me) ? { index: sharing.indexOf(me), count: sharing.length } : undefined;
+  });
+  const lanes = [...plan.lanes.keys()].filter((lane) => mayClaim(plan, me, lane));
+  return { shares, lanes, workers: Math.max(1, workers.size) };
 }

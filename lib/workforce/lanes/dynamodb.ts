@@ -1,5 +1,5 @@
 /**
- * The `PlanStore` on DynamoDB: one item for the plan, replaced as a whole, and one for each worker's acknowledgement.
+ * A pool's plan on DynamoDB: one item for the plan, replaced as a whole, and one for each worker's acknowledgement.
  * They share a key prefix, so the assigner reads them with one query.
  */
 
@@ -14,7 +14,7 @@ import { itemsWithPrefix } from '../../dynamo/paging.js';
 import { type Attributes, flag, integer, malformed, optional, parse, required, text } from '../../dynamo/schema.js';
 import { type Sender, sendCommand } from '../../dynamo/send.js';
 import { clusterKey } from '../../lease/key.js';
-import type { Claimants, Lane, LanePlan, PlanStore, PlanWithAcks, WorkerAck } from './plan.js';
+import type { Claimants, Lane, LanePlan, PlanWithAcks, WorkerAck } from './plan.js';
 
 /** The plan format that this version reads and writes. */
 const FORMAT = 1;
@@ -37,6 +37,8 @@ const WORKER: Attributes = {
   followed: required(integer(0)),
   atWork: required(text(2, 10_000)),
   hasTasks: optional(flag),
+  canPause: optional(flag),
+  isLast: optional(flag),
   wakeAt: optional(text(1, 300)),
 };
 
@@ -74,7 +76,8 @@ export interface PoolPlace {
   readonly pool: string;
 }
 
-export class DynamoPlanStore implements PlanStore {
+/** Reads are strongly consistent. Failed requests and malformed items reject with a `TenureError`. */
+export class PlanStore {
   readonly #title: string;
 
   constructor(
@@ -122,14 +125,19 @@ export class DynamoPlanStore implements PlanStore {
     return { plan, acks, malformed: faults };
   }
 
-  async create({ leaseMs, table, lanes }: Parameters<PlanStore['create']>[0]): Promise<LanePlan> {
+  /** Creates a plan without owners. Returns the stored plan, even if another process created it first. */
+  async create({ leaseMs, table, lanes }: Pick<LanePlan, 'leaseMs' | 'table'> & { lanes: number }): Promise<LanePlan> {
     const unowned = Array.from({ length: lanes }, () => ({ token: 0 }));
     const set = { format: FORMAT, rev: 1, term: 0, leaseMs, table, lanes: textOf(unowned) };
     const { item } = await this.#update('plan', { when: [absent('pk')], set, remove: [] });
     return planOf(this.#title, item!);
   }
 
-  async replace(seen: LanePlan, next: Parameters<PlanStore['replace']>[1]): Promise<void> {
+  /**
+   * Replaces the plan if it is unchanged and not from a later term. The next read shows whether it did; the facts that
+   * the new plan was derived from stay true until then.
+   */
+  async replace(seen: LanePlan, next: Pick<LanePlan, 'term' | 'lanes' | 'expiring' | 'claimants'>): Promise<void> {
     const { term, expiring } = next;
     const when = [is('rev', seen.rev), atMost('term', term), ...shapeOf(PLAN)];
     const claimants = next.claimants && claimantsText(next.claimants);
@@ -137,13 +145,11 @@ export class DynamoPlanStore implements PlanStore {
     await this.#update('plan', { when, set, remove: [] });
   }
 
-  async acknowledge(
-    worker: string,
-    { ackedRevision, busyLanes, hasTasks, wakeAt }: WorkerAck,
-    seq: number,
-  ): Promise<void> {
-    const set = { nth: seq, followed: ackedRevision, atWork: JSON.stringify(busyLanes), hasTasks, wakeAt };
-    await this.#update(`worker#${worker}`, { when: [either(absent('pk'), below('nth', seq))], set, remove: [] });
+  /** @param seq increases with each acknowledgement, so that a delayed one never replaces a newer one */
+  async acknowledge(worker: string, { ackedRevision, busyLanes, ...rest }: WorkerAck, seq: number): Promise<void> {
+    const set = { nth: seq, followed: ackedRevision, atWork: JSON.stringify(busyLanes), ...rest };
+    const update = { when: [either(absent('pk'), below('nth', seq))], set, remove: [] };
+    await this.#update(`worker#${worker}`, update, false); // a hedged copy could arrive after the item's deletion
   }
 
   async deleteAck(worker: string): Promise<void> {
@@ -160,10 +166,8 @@ export class DynamoPlanStore implements PlanStore {
   }
 
   /** Each update's condition fails once it has been applied. */
-  #update(what: string, update: Update) {
-    return this.#send(() =>
-      sendUpdate(this.client, this.place.tableName, this.#key(what), update, { isIdempotent: true }),
-    );
+  #update(what: string, update: Update, isIdempotent = true) {
+    return this.#send(() => sendUpdate(this.client, this.place.tableName, this.#key(what), update, { isIdempotent }));
   }
 
   #send<T>(send: () => Promise<T>): Promise<T> {
@@ -217,15 +221,8 @@ type StoredPlan = Pick<LanePlan, 'rev' | 'term' | 'leaseMs' | 'table'> & {
 };
 
 function planOf(title: string, item: Item): LanePlan {
-  const {
-    rev,
-    term,
-    leaseMs,
-    table,
-    lanes: text,
-    expiring = false,
-    claimants,
-  } = parse(title, PLAN, item) as StoredPlan;
+  const { lanes: text, expiring = false, claimants, ...stored } = parse(title, PLAN, item) as StoredPlan;
+  const { rev, term, leaseMs, table } = stored;
   const data = tryParseJson(text);
   if (!isLanes(data)) {
     throw malformed(title, PLAN, item, 'lanes', 'JSON: { owners, lanes: [[owner, token, drain]] }');
@@ -239,12 +236,8 @@ function planOf(title: string, item: Item): LanePlan {
 }
 
 function ackOf(title: string, item: Item): WorkerAck {
-  const {
-    nth: _,
-    followed,
-    atWork,
-    ...ofTasks
-  } = parse(title, WORKER, item) as { nth: number; followed: number; atWork: string };
+  type StoredAck = { nth: number; followed: number; atWork: string };
+  const { nth: _, followed, atWork, ...ofTasks } = parse(title, WORKER, item) as StoredAck;
   const data = tryParseJson(atWork);
   if (!isNumbers(data)) throw malformed(title, WORKER, item, 'atWork', 'a JSON array of lane numbers');
   return { ackedRevision: followed, busyLanes: data, ...ofTasks };

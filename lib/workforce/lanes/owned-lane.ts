@@ -2,11 +2,11 @@
 
 import { sleep } from '../../base/clock.js';
 import { show, TenureError } from '../../base/errors.js';
-import { anySignal } from '../../base/latch.js';
 import { Fence } from '../../election/fence.js';
 import { asTenureError } from '../../election/request.js';
 import { electionKeys } from '../../lease/key.js';
 import type { PoolContext } from '../context.js';
+import { workSignal } from '../work-signal.js';
 import type { HeldLane } from './held-lane.js';
 
 /** A lane, as passed to its owner. */
@@ -18,7 +18,7 @@ export interface OwnedLane {
    * they have seen.
    */
   readonly token: number;
-  /** Aborts when the lane is revoked or lost. Stop then: the lane moves once the work has ended. */
+  /** Aborts when the lane is revoked or lost. Stop then: the lane moves once the work has ended. Reading it checks the clock. */
   readonly signal: AbortSignal;
   /** Protects your DynamoDB writes, like `leadership.fence`. Its term is the token. */
   readonly fence: Fence;
@@ -36,18 +36,26 @@ export async function workOn(context: PoolContext, lane: HeldLane, worker: strin
   const { number, token, revoked } = lane;
   const election = `lane.${cluster.name}.${pool}.${number}`;
   const fence = new Fence({ tableName, election, term: token, attempt: worker, multiRegion: false });
-  const { signal, release } = anySignal(revoked);
+  const signal = workSignal(revoked, () => lane.hasLapsed());
   while (!revoked.isSet) {
     try {
       await context.laneLimiter.run(async () => revoked.isSet || raise(context, election, token, worker));
-      if (!revoked.isSet) await work({ number, token, signal, fence, remainingMs: () => lane.remainingMs() });
+      if (!revoked.isSet)
+        await work({
+          number,
+          token,
+          get signal() {
+            return signal();
+          },
+          fence,
+          remainingMs: () => lane.remainingMs(),
+        });
     } catch (cause) {
       if (!revoked.isSet)
         emitter.emit('error', asTenureError(cause, `The work on lane ${number} of pool ${show(pool)}`));
     }
     await sleep(clock, pollMs, revoked);
   }
-  release();
 }
 
 /** Raises the fence before work starts, so that no earlier owner's write passes `fence.check()`. */

@@ -1,7 +1,8 @@
-/** A pool's plan, which assigns lanes to workers. Only the assigner changes it; workers read and acknowledge it. */
+/** A pool's plan, which assigns lanes to workers. The assigner writes it; workers acknowledge it, and may raise its token. */
 import type { TenureError } from '../../base/errors.js';
 import { badOption } from '../../base/option-checks.js';
 import { plainTableName } from '../../dynamo/table-name.js';
+import type { PlanStore } from './dynamodb.js';
 
 const DEFAULT_LANES = 64;
 
@@ -39,7 +40,7 @@ export interface LanePlan {
 export interface Claimants {
   /** The revision that wrote this list. The assigner of release 0.2 changes the plan without it. */
   readonly rev: number;
-  /** The fencing token of claims: the last revision that removed a worker which may still be running. */
+  /** The fencing token of claims: the last revision that gave up on a worker or a handler which may still be running. */
   readonly token: number;
   /** Whether the pool also has workers of release 0.2, whose claims last only as long as their lanes. */
   readonly isMixed: boolean;
@@ -62,6 +63,10 @@ export interface WorkerAck {
   readonly busyLanes: readonly number[];
   /** Whether it takes or still runs tasks. Undefined for an owner of shards, and for a worker of release 0.2. */
   readonly hasTasks?: boolean | undefined;
+  /** Whether it obeys a pause of the pool. Releases 0.2 and 0.3 do not. */
+  readonly canPause?: boolean | undefined;
+  /** Whether this is its last, and all earlier ones were answered, so that none of them can arrive after it. */
+  readonly isLast?: boolean | undefined;
   /** See {@link Claimant.wakeAt}. */
   readonly wakeAt?: string | undefined;
 }
@@ -77,25 +82,9 @@ export interface PlanWithAcks {
 /** The acknowledged revision of a worker that releases all its lanes and wants no more. */
 export const STOPPED = Number.MAX_SAFE_INTEGER;
 
-/**
- * Stores one pool's plan. Reads are strongly consistent. Failed requests and malformed items reject with a
- * `TenureError`.
- */
-export interface PlanStore {
-  read(): Promise<LanePlan | undefined>;
-  readWithAcks(): Promise<PlanWithAcks>;
-  /** Creates a plan without owners. Returns the stored plan, even if another process created it first. */
-  create(plan: Pick<LanePlan, 'leaseMs' | 'table'> & { readonly lanes: number }): Promise<LanePlan>;
-  /**
-   * Replaces the plan if it is unchanged and not from a later term. The next read shows whether it did; the facts that
-   * the new plan was derived from stay true until then.
-   */
-  replace(seen: LanePlan, next: Pick<LanePlan, 'term' | 'lanes' | 'expiring' | 'claimants'>): Promise<void>;
-  /** @param seq increases with each acknowledgement, so that a delayed one never replaces a newer one */
-  acknowledge(worker: string, ack: WorkerAck, seq: number): Promise<void>;
-  /** Deletes the acknowledgement of a worker whose registration is gone. */
-  deleteAck(worker: string): Promise<void>;
-}
+/** Whether the plan gives a worker a lane, or lists it as a claimant. */
+export const isInPlan = (plan: LanePlan | undefined, worker: string): boolean =>
+  plan?.claimants?.workers.has(worker) === true || plan?.lanes.some(({ owner }) => owner === worker) === true;
 
 /** A unique name, which also differs from those of the same process's earlier workers. */
 export const workerName = (incarnation: string, suffix: string): string => `${incarnation}.${suffix}`;

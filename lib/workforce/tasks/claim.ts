@@ -3,30 +3,22 @@
  * so it is retried until it gets a response, and may land twice or late without harm.
  */
 
-import type { Clock } from '../../base/clock.js';
 import { isTenureError, show, TenureError } from '../../base/errors.js';
-import { anySignal, Latch, type ReadonlyLatch } from '../../base/latch.js';
-import { checkMs } from '../../base/option-checks.js';
+import { firstOf, Latch, type ReadonlyLatch } from '../../base/latch.js';
 import { plainText } from '../../base/plain-text.js';
-import { retry } from '../../base/retry.js';
 import type { PoolContext } from '../context.js';
+import { workSignal } from '../work-signal.js';
+import { Due, delayKindOf } from './due.js';
 import { jsonText } from './dynamodb.js';
 import { describeFailure, encodeFailure, summaryOf, type TaskFailure } from './failure.js';
-import { nextTryOf, ReleaseTask } from './handler-errors.js';
+import { nextTryOf, postponedMs, ReleaseTask } from './handler-errors.js';
 import { instrumentations } from './instrumentation.js';
 import { type Parent, parents } from './parent-wait.js';
-import { DAY_MS, expiresAt, retryDelayMs } from './policy.js';
+import { expiresAt, retryDelayMs } from './policy.js';
 import { progressReporter } from './progress.js';
-import {
-  delayKindOf,
-  dueOf,
-  type Ending,
-  nudged,
-  type Placement,
-  readDue,
-  type TaskRecord,
-  type TaskReply,
-} from './store.js';
+import { untilAnswered } from './requests.js';
+import type { RunningClaim } from './running-claim.js';
+import type { Ending, Placement, Release, TaskRecord, TaskReply } from './store.js';
 import { TaskFence } from './task-fence.js';
 import type { TraceContext } from './trace-context.js';
 
@@ -38,7 +30,11 @@ export interface Task<Payload = unknown> extends TraceContext {
   readonly payloadJson: string;
   /** The number of earlier failed attempts. */
   readonly tries: number;
-  /** Aborts when the task is cancelled, or this worker has lost it or is about to. Stop then. */
+  /**
+   * Aborts when the task is cancelled or times out, when a closing worker's grace period ends, or when this worker has lost
+   * the task or is about to. Stop then, by returning or throwing: neither completes the task. Reading it checks the clock,
+   * so it is accurate even right after the event loop was blocked.
+   */
   readonly signal: AbortSignal;
   /** Protects your writes against a paused worker that does not know that it has lost the task. */
   readonly fence: TaskFence;
@@ -54,25 +50,17 @@ export interface Task<Payload = unknown> extends TraceContext {
 
 /**
  * Runs a task. The return value is the result; unless it is at most 8 KB of JSON, the task is `done` without one. If the
- * handler throws, the task is retried later; see also {@link NonRetryableError} and {@link RetryAfterError}.
+ * handler throws, the task is retried later; see also {@link NonRetryableError}, {@link RetryAfterError} and
+ * {@link PostponeError}. Once `task.signal` has aborted, the return value is ignored.
  */
 export type Handler<Payload = unknown, Result = unknown> = (task: Task<Payload>) => Result | PromiseLike<Result>;
 
-/** How long one claim lasts. */
-export interface ClaimLease {
-  /** The lane that the task is in. */
-  readonly lane: number;
-  /** Its ordered group. */
-  readonly group?: string | undefined;
-  /** The fencing token, which can rise while the claim lasts. */
-  readonly token: number;
-  /** Set when the worker starts no more tasks. */
-  readonly revoked: ReadonlyLatch;
-  /** Set when the claim is lost or is about to be, or the task is cancelled. */
-  readonly over: ReadonlyLatch;
-  /** The worker's own lease. No other worker takes the task over before that is `over`. */
-  readonly worker: { readonly over: ReadonlyLatch };
-  remainingMs(): number;
+/** How a worker calls its handler. */
+export interface HandlerOptions {
+  readonly handler: Handler;
+  readonly timeoutMs: number | undefined;
+  /** Set when a closing worker waits no longer for its handlers. */
+  readonly abandoned: ReadonlyLatch;
 }
 
 /** A thrown value, and its description. */
@@ -82,82 +70,124 @@ interface Thrown {
 }
 
 export class TaskClaim {
+  readonly #task: TaskRecord;
   #durationMs = 0;
+  /** Set when the handler is no longer awaited, although it may still be running. */
+  readonly #abandoned = new Latch();
+  /** The lowest token of the next try, if it must be higher than this one's. */
+  #token: number | undefined;
+  #isReleased = false;
 
   constructor(
     private readonly context: PoolContext,
-    private readonly lease: ClaimLease,
-    private readonly task: TaskRecord,
-  ) {}
+    private readonly lease: RunningClaim,
+    private readonly options: HandlerOptions,
+  ) {
+    this.#task = lease.task;
+  }
+
+  /** Whether it has left the task open for a later try. */
+  get isReleased(): boolean {
+    return this.#isReleased;
+  }
 
   /** Runs the handler, then ends, retries or releases the task. */
-  async run(handler: Handler): Promise<void> {
-    const { task, lease } = this;
+  async run(): Promise<void> {
+    const [task, lease] = [this.#task, this.lease];
     if (task.claims > task.maxDeaths) {
       const error = new Error(`${task.claims - 1} workers crashed or lost the task before it ended.`);
       const reply = await this.#end({ state: 'dead', error: error.message, ...this.#listing() });
       return this.#reportEnd(reply?.task, { error, failure: describeFailure(error) });
     }
-    if (lease.revoked.isSet || lease.over.isSet) return this.#release();
+    lease.checkClock();
+    if (lease.session.lease.revoked.isSet || lease.over.isSet) return this.#handBack();
     const fence = this.#fence();
-    let value: unknown;
-    try {
-      value = await this.#callHandler(handler, fence);
-    } catch (error) {
-      return lease.over.isSet || nextTryOf(error) === 'release' ? this.#release() : this.#recordFailure(error);
+    const outcome = await this.#callHandler(fence).then(
+      (value) => ({ value }),
+      (error: unknown) => ({ error }),
+    );
+    if (this.#abandoned.isSet) {
+      this.#token = await lease.fenceOff();
+      if (this.#token === undefined) return; // it is taken over like the task of a crashed worker
     }
-    if (!fence.completes) return this.#recordResult(value);
-    const { key, attempt } = task;
-    const found = await retryWhileOwned(this.context, lease.worker, () => this.context.tasks.read(key));
-    if (found?.state !== 'open' || found.attempt !== attempt) return this.#reportEnd(found);
+    if ('error' in outcome) {
+      const { error } = outcome;
+      return nextTryOf(error) === 'release' ? this.#handBack(postponedMs(error)) : this.#recordFailure(error);
+    }
+    if (!fence.completes) return this.#recordResult(outcome.value);
+    const found = await this.#send(() => this.context.tasks.read(task.key));
+    if (found?.state !== 'open' || found.attempt !== task.attempt) return this.#reportEnd(found);
+    if (lease.over.isSet) return this.#handBack();
     return this.#recordFailure(new Error('The transaction with `task.fence.complete()` has not committed.'));
   }
 
   /** Releases the task as if it had never been claimed. */
-  async #release(): Promise<void> {
-    const { key, attempt, claims, due } = this.task;
-    const next = { claims: claims - 1, due: nudged(due!) };
-    this.#reportEnd((await this.#write(() => this.context.tasks.release(key, attempt!, next)))?.task);
+  async #handBack(delayMs?: number): Promise<void> {
+    const { key, due } = this.#task;
+    const at = this.context.cluster.clock.now().wall + (delayMs ?? 0);
+    this.#reportEnd(
+      await this.#release({ due: delayMs === undefined ? due! : Due.of(due!.priority, at, key, delayKindOf(delayMs)) }),
+    );
   }
 
-  async #callHandler(handler: Handler, fence: TaskFence): Promise<unknown> {
+  /** The new position differs from the old one, so that a duplicate of the claim cannot land. */
+  async #release(next: Omit<Release, 'claims'>): Promise<TaskRecord | undefined> {
+    const { key, attempt, claims, due } = this.#task;
+    const write = { ...next, due: next.due.distinctFrom(due), claims: claims - 1, token: this.#token };
+    this.#isReleased = true;
+    return (await this.#send(() => this.context.tasks.release(key, attempt!, write)))?.task;
+  }
+
+  async #callHandler(fence: TaskFence): Promise<unknown> {
     const { context, lease } = this;
+    const { handler, timeoutMs = Number.POSITIVE_INFINITY, abandoned } = this.options;
     const { clock } = context.cluster;
-    const { key, payload, tries, traceparent, tracestate, worker } = this.task;
-    const { signal, release } = anySignal(lease.over);
+    const { key, payload, tries, traceparent, tracestate, worker } = this.#task;
+    const { over, session } = lease;
     const returned = new Latch();
-    const parent: Parent = { worker, revoked: lease.revoked, over: lease.over, returned, isInterrupted: false };
+    const parent: Parent = { worker, revoked: session.lease.revoked, over, returned, isInterrupted: false };
+    const startedAt = clock.now().mono;
+    let timeout: Error | undefined;
+    const timeOut = () => {
+      if (!over.isSet) timeout = new Error(`The handler took longer than ${timeoutMs} ms.`);
+      this.#abandoned.set();
+    };
+    this.#abandoned.onceSet(() => over.set());
+    returned.onceSet(abandoned.onceSet(() => this.#abandoned.set()));
+    if (Number.isFinite(timeoutMs)) returned.onceSet(clock.after(timeoutMs, timeOut));
+    const checkClock = () => {
+      lease.checkClock();
+      if (!returned.isSet && clock.now().mono - startedAt >= timeoutMs) timeOut();
+    };
+    const signal = workSignal(over, checkClock, () => timeout);
     const task: Task = {
-      key,
-      payload: JSON.parse(payload),
-      payloadJson: payload,
-      tries,
-      traceparent,
-      tracestate,
-      signal,
-      fence,
+      ...{ key, payload: JSON.parse(payload), payloadJson: payload, tries, traceparent, tracestate, fence },
+      get signal() {
+        return signal();
+      },
       remainingMs: () => lease.remainingMs(),
-      progress: progressReporter(context, this.task, fence, returned, lease.over),
+      progress: progressReporter(context, this.#task, fence, firstOf(returned, over)),
     };
     let call = async () => {
-      try {
-        return await parents.run(parent, handler, task);
-      } catch (error) {
-        throw parent.isInterrupted || lease.over.isSet ? new ReleaseTask() : error;
-      }
+      const value = await new Promise((resolve, reject) => {
+        this.#abandoned.onceSet(() => resolve(undefined));
+        Promise.resolve(parents.run(parent, handler, task)).then(resolve, reject);
+      }).catch((error) => Promise.reject(parent.isInterrupted || over.isSet ? new ReleaseTask() : error));
+      if (timeout !== undefined) throw timeout;
+      // It may have returned only because it was told to stop.
+      if (over.isSet && !fence.completes) throw new ReleaseTask();
+      return value;
     };
     for (const hooks of instrumentations()) {
       const inner = call;
       call = () => hooks.around?.(context.waker.pool, task, inner) ?? inner();
     }
-    context.events.emit('started', this.#event(this.task));
-    const startedAt = clock.now().mono;
+    context.events.emit('started', this.#event(this.#task));
     try {
       return await call();
     } finally {
       this.#durationMs = clock.now().mono - startedAt;
       returned.set();
-      release();
     }
   }
 
@@ -183,7 +213,7 @@ export class TaskClaim {
 
   async #recordFailure(thrown: unknown): Promise<void> {
     const { clock, chance } = this.context.cluster;
-    const { key, attempt, claims, tries: before, maxTries, due } = this.task;
+    const { key, tries: before, maxTries, due } = this.#task;
     const failure = describeFailure(thrown);
     const tries = before + 1;
     const stored = { tries, error: summaryOf(failure), failure: encodeFailure(tries, failure) };
@@ -192,19 +222,17 @@ export class TaskClaim {
       const reply = await this.#end({ state: 'failed', ...stored, ...this.#listing() });
       return this.#reportEnd(reply?.task, { error: thrown, failure });
     }
-    const delayMs = typeof asked === 'number' ? asked : retryDelayMs(this.task, before, chance.unit());
+    const delayMs = typeof asked === 'number' ? asked : retryDelayMs(this.#task, before, chance.unit());
     const retryAt = Math.round(clock.now().wall + delayMs);
-    const wanted = dueOf(readDue(due!).priority, retryAt, key, delayKindOf(delayMs));
-    const next = { ...stored, claims: claims - 1, due: wanted === due ? nudged(wanted) : wanted };
-    const found = (await this.#write(() => this.context.tasks.retry(key, attempt!, next)))?.task;
-    if (found?.due !== next.due) return this.#reportEnd(found);
+    const found = await this.#release({ ...stored, due: Due.of(due!.priority, retryAt, key, delayKindOf(delayMs)) });
+    if (found?.state !== 'open' || found.tries !== tries) return this.#reportEnd(found);
     const event = { ...this.#event(found), error: thrown, failure, durationMs: this.#durationMs, retryAt };
     this.context.events.emit('retrying', event);
   }
 
   /** Whether this claim has ended the task, also by a write whose response was lost, or by the handler's transaction. */
   #isEndedHere(found: TaskRecord | undefined): found is TaskRecord & { state: Ending['state'] } {
-    return found?.attempt === this.task.attempt && found?.state !== 'open' && found?.state !== 'cancelled';
+    return found?.attempt === this.#task.attempt && found?.state !== 'open' && found?.state !== 'cancelled';
   }
 
   #reportEnd(found: TaskRecord | undefined, thrown?: Thrown): void {
@@ -228,43 +256,51 @@ export class TaskClaim {
   }
 
   #event({ tries }: TaskRecord) {
-    const { key, payload, traceparent } = this.task;
+    const { key, payload, traceparent } = this.#task;
     return { key, payload: JSON.parse(payload) as unknown, tries, traceparent };
   }
 
   #title(): string {
-    return `Task ${show(this.task.key)} of pool ${show(this.context.pool)}`;
+    return `Task ${show(this.#task.key)} of pool ${show(this.context.pool)}`;
   }
 
   #details(): object {
-    return { pool: this.context.pool, key: this.task.key };
+    return { pool: this.context.pool, key: this.#task.key };
   }
 
   /** Lists a failed or dead task by the time of its end, and records its place for an explicit retry. */
-  #listing(): Placement & { readonly due: string } {
-    const { key, due } = this.task;
-    const { lane, group } = this.lease;
+  #listing(): Placement & { readonly due: Due } {
+    const { key, due } = this.#task;
+    const { lane, group } = this.lease.place;
     return {
-      due: dueOf(1, this.context.cluster.clock.now().wall, key),
-      priority: readDue(due!).priority,
+      due: Due.of(1, this.context.cluster.clock.now().wall, key),
+      priority: due!.priority,
       home: lane,
       ...(group !== undefined && { group, ordered: true }),
     };
   }
 
   #end(ending: Omit<Ending, 'expiresAt'>): Promise<TaskReply | undefined> {
-    const { key, attempt } = this.task;
-    const whole = { ...ending, expiresAt: this.#expiresAt() };
-    return this.#write(() => this.context.tasks.end(key, attempt!, whole));
+    const { key, attempt } = this.#task;
+    const whole = { ...ending, token: this.#token, expiresAt: this.#expiresAt() };
+    return this.#send(() => this.context.tasks.end(key, attempt!, whole));
   }
 
-  /** A refusal needs no handling: either an earlier delivery landed, or another worker has the task. */
-  #write(send: () => Promise<TaskReply>): Promise<TaskReply | undefined> {
-    return retryWhileOwned(this.context, this.lease.worker, send);
+  /**
+   * Retries until the claim is lost, or for a lease if the worker is closing; another worker then runs the task again. A
+   * refusal needs no handling: either an earlier delivery landed, or another worker has the task.
+   */
+  #send<T>(send: () => Promise<T>): Promise<T | undefined> {
+    const { clock, timings } = this.context.cluster;
+    const { over, revoked } = this.lease.session.lease;
+    const giveUp = new Latch();
+    giveUp.onceSet(over.onceSet(() => giveUp.set()));
+    giveUp.onceSet(revoked.onceSet(() => giveUp.onceSet(clock.after(timings.leaseMs, () => giveUp.set()))));
+    return untilAnswered(this.context, giveUp, send).finally(() => giveUp.set());
   }
 
   #fence(): TaskFence {
-    const { context, lease, task } = this;
+    const [{ context, lease }, task] = [this, this.#task];
     const { tableName, pool, cluster } = context;
     const scope = { tableName, pool, cluster: cluster.name };
     const of = { key: task.key, attempt: task.attempt!, lease };
@@ -273,48 +309,6 @@ export class TaskClaim {
 
   #expiresAt(): number {
     const { cluster, retentionMs } = this.context;
-    return expiresAt(cluster.clock.now().wall, this.task.retentionMs ?? retentionMs);
+    return expiresAt(cluster.clock.now().wall, this.#task.retentionMs ?? retentionMs);
   }
-}
-
-/**
- * Retries until there is a response. Returns undefined if the lease is lost first, which leaves the task to another
- * worker.
- */
-export function retryWhileOwned<T>(
-  { cluster }: PoolContext,
-  { over }: Pick<ClaimLease, 'over'>,
-  send: () => Promise<T>,
-): Promise<T | undefined> {
-  return retry(cluster, send, {
-    maxDelayMs: cluster.timings.renewMs,
-    wake: over,
-    shouldRetry(error) {
-      if (!isTenureError(error, 'RequestFailed')) throw error;
-      return !over.isSet;
-    },
-  });
-}
-
-/**
- * Wraps a handler so that after `timeoutMs` its signal aborts and the attempt fails, without waiting for the handler.
- */
-export function withTimeLimit(handler: Handler, clock: Clock, timeoutMs: number | undefined): Handler {
-  if (timeoutMs === undefined) return handler;
-  checkMs('timeoutMs', timeoutMs, 1, DAY_MS);
-  return async (task) => {
-    const late = new AbortController();
-    const cancel = clock.after(timeoutMs, () => late.abort(new Error(`The handler took longer than ${timeoutMs} ms.`)));
-    const timedOut = new Promise((_, reject) =>
-      late.signal.addEventListener('abort', () => reject(late.signal.reason)),
-    );
-    // Subscribe after `timedOut`, so that a value returned in response to the abort does not become the result.
-    const { signal, release } = anySignal(task.signal, late.signal);
-    try {
-      return await Promise.race([timedOut, handler({ ...task, signal })]);
-    } finally {
-      cancel();
-      release();
-    }
-  };
 }

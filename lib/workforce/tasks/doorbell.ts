@@ -1,16 +1,16 @@
 /**
- * The doorbell is one item per pool, on which submitters mark the lanes that they add tasks to. Idle workers read it
- * instead of querying every lane. It is only a hint: workers also query quiet lanes now and then.
+ * The doorbell is one item per pool, which workers read at each poll. Whoever makes a task runnable marks its lane there,
+ * so that workers need not query every lane. A mark is only a hint: workers also query quiet lanes now and then. The item
+ * also says whether the pool is paused.
  */
 import { GetItemCommand } from '@aws-sdk/client-dynamodb';
 import type { Clock } from '../../base/clock.js';
-import { show } from '../../base/errors.js';
 import type { Random } from '../../base/random.js';
 import { sendUpdate } from '../../dynamo/conditional-update.js';
-import { withClassifiedErrors } from '../../dynamo/failure.js';
+import { absent, type Update } from '../../dynamo/expression.js';
 import { type Item, keyOf } from '../../dynamo/item.js';
 import { type Sender, sendCommand } from '../../dynamo/send.js';
-import { type TaskScope, taskKey } from './dynamodb.js';
+import { inPool, type TaskScope, taskKey } from './dynamodb.js';
 
 /** Lanes share this many marks, which keeps the item below one write unit. */
 const MARKS = 64;
@@ -27,11 +27,13 @@ export interface DoorbellState {
   mark(lane: number): string | undefined;
   /** Whether tasks may arrive unannounced, from submitters of release 0.2. */
   readonly hasSilentSubmitters: boolean;
+  /** In epoch ms; undefined unless the pool is paused. */
+  readonly pausedAt: number | undefined;
 }
 
 export class Doorbell {
   /** When each mark was last changed by this process, in monotonic ms, and that write. */
-  readonly #rung = new Map<string, { readonly at: number; readonly done: Promise<void> }>();
+  readonly #rung = new Map<string, { readonly at: number; readonly done: Promise<unknown> }>();
   #recent = { since: Number.NEGATIVE_INFINITY, count: 0 };
   #reportedAt = Number.NEGATIVE_INFINITY;
 
@@ -53,7 +55,7 @@ export class Doorbell {
       this.#recent.count += 1;
       const changed = this.#recent.count > MAX_RINGS_PER_POLL ? ALL_MARKS : missing;
       const value = Math.floor(chance.unit() * 1e9);
-      const done = this.#write(Object.fromEntries(changed.map((mark) => [mark, value]))).catch(() => {
+      const done = this.#write({ set: Object.fromEntries(changed.map((mark) => [mark, value])) }).catch(() => {
         for (const mark of changed) this.#rung.delete(mark);
       });
       for (const mark of changed) this.#rung.set(mark, { at: now, done });
@@ -62,8 +64,8 @@ export class Doorbell {
   }
 
   /** Marks a new pool as one whose submitters ring. Never rejects. */
-  install(): Promise<void> {
-    return this.#write({ silentAt: 0 }).catch(() => {});
+  async install(): Promise<void> {
+    await this.#write({ set: { silentAt: 0 } }).catch(() => {});
   }
 
   /** Makes all workers query their lanes at every poll for a day. Never rejects. */
@@ -71,26 +73,35 @@ export class Doorbell {
     const { mono, wall } = this.effects.clock.now();
     if (mono - this.#reportedAt < DAY_MS / 24) return;
     this.#reportedAt = mono;
-    await this.#write({ silentAt: Math.round(wall) }).catch(() => {});
+    await this.#write({ set: { silentAt: Math.round(wall) } }).catch(() => {});
   }
 
-  async read(): Promise<DoorbellState> {
-    const { tableName, pool } = this.scope;
-    const command = new GetItemCommand({ TableName: tableName, Key: this.#key() });
-    const what = () => `The request to table ${show(tableName)} for pool ${show(pool)}`;
-    const { Item } = await withClassifiedErrors(what, () => sendCommand(this.client, command));
+  /** Returns since when the pool has been paused. */
+  async pause(): Promise<number> {
+    const pausedAt = Math.round(this.effects.clock.now().wall);
+    const { item } = await this.#write({ when: [absent('pausedAt')], set: { pausedAt } });
+    return Number(item?.pausedAt?.N ?? pausedAt);
+  }
+
+  async resume(): Promise<void> {
+    await this.#write({ remove: ['pausedAt'] });
+  }
+
+  async read({ consistent = false } = {}): Promise<DoorbellState> {
+    const input = { TableName: this.scope.tableName, Key: this.#key(), ConsistentRead: consistent };
+    const { Item } = await inPool(this.scope, () => sendCommand(this.client, new GetItemCommand(input)));
     const silentMs = this.effects.clock.now().wall - Number(Item?.silentAt?.N ?? 0);
-    return { mark: (lane) => Item?.[markOf(lane)]?.N, hasSilentSubmitters: Item === undefined || silentMs < DAY_MS };
+    return {
+      mark: (lane) => Item?.[markOf(lane)]?.N,
+      hasSilentSubmitters: Item === undefined || silentMs < DAY_MS,
+      pausedAt: Item?.pausedAt && Number(Item.pausedAt.N ?? 0),
+    };
   }
 
-  async #write(set: Record<string, number>): Promise<void> {
-    await sendUpdate(
-      this.client,
-      this.scope.tableName,
-      this.#key(),
-      { when: [], set, remove: [] },
-      { returns: 'NONE' },
-    );
+  #write(update: Partial<Update>) {
+    const { client, scope } = this;
+    const whole = { when: [], set: {}, remove: [], ...update };
+    return inPool(scope, () => sendUpdate(client, scope.tableName, this.#key(), whole, { returns: 'NONE' }));
   }
 
   /** No task has an empty key, and the permissions for tasks cover it. */

@@ -1,11 +1,12 @@
 /**
- * The `TaskStore` on DynamoDB. All conditions on a task are defined here:
+ * Tasks on DynamoDB. All conditions on a task are defined here:
  *
  *     write                 condition
- *     submit                no such item
+ *     submit                no such item, or the one that it replaces is unchanged
  *     claim                 open, same `due`, no higher token, and no claim but the one that it takes over
- *     retry, release, end   open, and still this claim
+ *     release, end          open, and still this claim
  *     progress              open, and still this claim
+ *     reschedule            open, unclaimed, and same `due`
  *     cancel                open
  *     reopen                failed or dead, and not retried since it was read
  *
@@ -40,23 +41,22 @@ import {
 import { type Sender, sendCommand } from '../../dynamo/send.js';
 import { TABLES } from '../../names/tables.js';
 import { settleAll } from './batches.js';
+import { Due } from './due.js';
 import { MAX_ERROR_CHARS } from './failure.js';
 import { YEAR_MS } from './policy.js';
 import {
   type Backlog,
   type ClaimWrite,
-  dueOf,
   type Ending,
-  flawOf,
   type IndexEntry,
-  isDue,
+  invalidAttribute,
+  type Release,
   type Reopening,
   type RetryableState,
-  readDue,
   type Submission,
+  type TaskReads,
   type TaskRecord,
   type TaskReply,
-  type TaskStore,
 } from './store.js';
 
 /** The task format that this version reads and writes. */
@@ -110,6 +110,7 @@ const DETAILS: Attributes = {
   retentionMs: optional(integer(0, YEAR_MS)),
   traceparent: optional(text(55, 256)),
   tracestate: optional(text(1, 512)),
+  expiresAt: optional(integer(0)),
 };
 
 /** Conditions that keep a malformed task from being overwritten. */
@@ -135,32 +136,39 @@ export const taskKey = ({ cluster, pool }: TaskScope, key: string): { pk: string
 export const partitionOf = ({ cluster, pool }: TaskScope, lane: number | RetryableState): string =>
   `lane#${cluster}#${pool}#${lane}`;
 
+/** Sends a request, and names the pool in its error. */
+export const inPool = <T>({ tableName, pool }: TaskScope, send: () => Promise<T>): Promise<T> =>
+  withClassifiedErrors(() => `The request to table ${show(tableName)} for pool ${show(pool)}`, send);
+
 /** The condition that a claim is still current: nobody has claimed, ended or rescheduled the task since. */
 export const claimed = (attempt: string) => [isOpen, is('attempt', attempt), ...READABLE];
 
-export const submit = (scope: TaskScope, { lane, at, ...fields }: Submission): Update => ({
-  when: [absent('pk')],
-  set: {
-    format: FORMAT,
-    state: 'open',
-    token: 0,
-    claims: 0,
-    tries: 0,
-    submittedAt: at,
-    rings: true,
-    ...fields,
-    lane: partitionOf(scope, lane),
-  },
-  remove: [],
-});
+const hasAttempt = (attempt: string | undefined) =>
+  attempt === undefined ? absent('attempt') : is('attempt', attempt);
+
+/** An ordered task is in the index only through its group. */
+export function submit(scope: TaskScope, { lane, due, at, ...fields }: Submission, replaced?: TaskRecord): Update {
+  const set: Update['set'] = {
+    ...{ format: FORMAT, state: 'open', token: 0, claims: 0, tries: 0, submittedAt: at, rings: true, ...fields },
+    due: due.sortKey,
+    lane: fields.ordered ? undefined : partitionOf(scope, lane),
+  };
+  if (replaced === undefined) return { when: [absent('pk')], set, remove: [] };
+  const when = [is('by', replaced.by), is('state', replaced.state), hasAttempt(replaced.attempt), ...READABLE];
+  return {
+    when,
+    set,
+    remove: ['lane', ...Object.keys({ ...TASK, ...DETAILS })].filter((name) => set[name] === undefined),
+  };
+}
 
 const claim = (scope: TaskScope, { due, token, attempt, worker, maxClaims, replaces, inLane }: ClaimWrite): Update => ({
   when: [
     isOpen,
-    is('due', due),
+    is('due', due.sortKey),
     atMost('claims', maxClaims),
     atMost('token', token),
-    replaces === undefined ? absent('attempt') : is('attempt', replaces),
+    hasAttempt(replaces),
     ...(inLane === undefined ? [] : [is('lane', partitionOf(scope, inLane))]),
     ...READABLE,
   ],
@@ -168,7 +176,7 @@ const claim = (scope: TaskScope, { due, token, attempt, worker, maxClaims, repla
   remove: ['progress'],
 });
 
-export const end = (attempt: string, { state, ...rest }: Ending): Update => ({
+export const end = (attempt: string, { state, ...rest }: Omit<Ending, 'due'>): Update => ({
   when: claimed(attempt),
   set: { state, ...rest },
   remove: [...ended, 'failure', 'progress', ...(rest.error === undefined ? ['error'] : [])],
@@ -176,12 +184,12 @@ export const end = (attempt: string, { state, ...rest }: Ending): Update => ({
 
 const endRetryable = (scope: TaskScope, attempt: string, ending: Ending): Update => ({
   when: claimed(attempt),
-  set: { ...ending, lane: partitionOf(scope, ending.state as RetryableState) },
+  set: { ...ending, due: ending.due?.sortKey, lane: partitionOf(scope, ending.state as RetryableState) },
   remove: [],
 });
 
-/** The token stays, so that it never decreases. An ordered task is in the index only through its group. */
-export const reopen = (scope: TaskScope, seen: TaskRecord, { lane, ...fields }: Reopening): Update => ({
+/** The token stays, so that it never decreases. */
+export const reopen = (scope: TaskScope, seen: TaskRecord, { lane, due, ...fields }: Reopening): Update => ({
   when: [is('by', seen.by), is('state', seen.state), ...READABLE],
   set: {
     state: 'open',
@@ -189,15 +197,22 @@ export const reopen = (scope: TaskScope, seen: TaskRecord, { lane, ...fields }: 
     tries: 0,
     rings: true,
     ...fields,
+    due: due.sortKey,
     lane: fields.ordered ? undefined : partitionOf(scope, lane),
   },
   remove: ['attempt', 'worker', 'error', 'failure', 'progress', 'expiresAt', ...(fields.ordered ? ['lane'] : [])],
 });
 
-const unclaim = (attempt: string, set: Update['set']): Update => ({
+const release = (attempt: string, { due, ...fields }: Release): Update => ({
   when: claimed(attempt),
-  set,
+  set: { ...fields, due: due.sortKey },
   remove: ['attempt', 'worker', 'progress'],
+});
+
+const reschedule = (from: Due, { priority, sortKey }: Due): Update => ({
+  when: [isOpen, is('due', from.sortKey), absent('attempt'), ...READABLE],
+  set: { due: sortKey, priority },
+  remove: [],
 });
 
 const cancel = (set: Pick<Ending, 'expiresAt'>): Update => ({
@@ -206,28 +221,37 @@ const cancel = (set: Pick<Ending, 'expiresAt'>): Update => ({
   remove: ended,
 });
 
-export class DynamoTaskStore implements TaskStore {
+/**
+ * Stores the tasks of one pool. Each write is one conditional request, without retries. Failed requests and malformed
+ * items reject with a `TenureError`; after `RequestFailed`, the outcome of a write is unknown. Queries of the index are
+ * eventually consistent.
+ */
+export class TaskStore {
   constructor(
     private readonly client: Sender,
     private readonly scope: TaskScope,
   ) {}
 
-  async read(key: string) {
+  async read(key: string, { eventual = false } = {}): Promise<TaskRecord | undefined> {
     const { tableName } = this.scope;
-    const command = new GetItemCommand({ TableName: tableName, Key: this.#key(key), ConsistentRead: true });
-    const { Item } = await this.#send(() => sendCommand(this.client, command));
+    const command = new GetItemCommand({ TableName: tableName, Key: this.#key(key), ConsistentRead: !eventual });
+    const { Item } = await inPool(this.scope, () => sendCommand(this.client, command));
     return Item && this.#parse(key, Item);
   }
 
-  async readAll(keys: readonly string[], { eventual = false } = {}) {
+  /**
+   * Reads a batch of tasks in one request.
+   * @returns for each key the task, a parse error, or undefined if it does not exist. Omitted keys were throttled
+   */
+  async readAll(keys: readonly string[], { eventual = false } = {}): Promise<TaskReads> {
     const byPk = new Map(keys.map((key) => [taskKey(this.scope, key).pk, key]));
     const Keys = [...byPk.values()].map((key) => this.#key(key));
     const RequestItems = { [this.scope.tableName]: { Keys, ConsistentRead: !eventual } };
     const command = new BatchGetItemCommand({ RequestItems });
-    const { Responses = {}, UnprocessedKeys = {} } = await this.#send(() =>
+    const { Responses = {}, UnprocessedKeys = {} } = await inPool(this.scope, () =>
       sendCommand(this.client, command, BATCH_OPTIONS),
     );
-    const found = new Map<string, TaskRecord | TenureError | undefined>(keys.map((key) => [key, undefined]));
+    const found: TaskReads = new Map(keys.map((key) => [key, undefined]));
     for (const { pk } of Object.values(UnprocessedKeys).flatMap(({ Keys = [] }) => Keys))
       found.delete(byPk.get(pk!.S!)!);
     for (const item of Object.values(Responses).flat()) {
@@ -237,11 +261,15 @@ export class DynamoTaskStore implements TaskStore {
     return found;
   }
 
-  submit(key: string, submission: Submission) {
-    return this.#update(key, submit(this.scope, submission));
+  submit(key: string, submission: Submission, replaced?: TaskRecord): Promise<TaskReply> {
+    return this.#update(key, submit(this.scope, submission, replaced));
   }
 
-  async submitAll(all: Map<string, Submission>, existing?: Set<string>) {
+  /**
+   * Submits a batch of tasks in one request. Removes those now stored from `all`, even if it rejects.
+   * @param existing receives the keys that existed already
+   */
+  async submitAll(all: Map<string, Submission>, existing?: Set<string>): Promise<void> {
     const { tableName } = this.scope;
     if (tableName.startsWith('arn:')) {
       // PartiQL statements cannot address a table in another account.
@@ -255,7 +283,7 @@ export class DynamoTaskStore implements TaskStore {
     // INSERT has the same condition as `submit`: the item must not exist.
     const items = [...all].map(([key, one]) => ({ ...this.#key(key), ...toItem(submit(this.scope, one).set) }));
     const Statements = items.map((item) => insertion(tableName, item));
-    await this.#send(async () => {
+    await inPool(this.scope, async () => {
       const { Responses = [] } = await sendCommand(
         this.client,
         new BatchExecuteStatementCommand({ Statements }),
@@ -272,89 +300,82 @@ export class DynamoTaskStore implements TaskStore {
     });
   }
 
-  claim(key: string, write: ClaimWrite) {
+  claim(key: string, write: ClaimWrite): Promise<TaskReply> {
     return this.#update(key, claim(this.scope, write));
   }
 
-  end(key: string, attempt: string, ending: Ending) {
-    return this.#update(
-      key,
-      ending.state === 'done' ? end(attempt, ending) : endRetryable(this.scope, attempt, ending),
-    );
+  end(key: string, attempt: string, ending: Ending): Promise<TaskReply> {
+    const update = ending.state === 'done' ? end(attempt, ending) : endRetryable(this.scope, attempt, ending);
+    return this.#update(key, update);
   }
 
-  reopen(seen: TaskRecord, reopening: Reopening) {
+  reopen(seen: TaskRecord, reopening: Reopening): Promise<TaskReply> {
     return this.#update(seen.key, reopen(this.scope, seen, reopening));
   }
 
-  retry(key: string, attempt: string, next: Parameters<TaskStore['retry']>[2]) {
-    return this.#update(key, unclaim(attempt, next));
-  }
-
-  progress(key: string, attempt: string, progress: string) {
+  progress(key: string, attempt: string, progress: string): Promise<TaskReply> {
     return this.#update(key, { when: claimed(attempt), set: { progress }, remove: [] });
   }
 
-  release(key: string, attempt: string, next: Pick<TaskRecord, 'claims' | 'due'>) {
-    return this.#update(key, unclaim(attempt, next));
+  release(key: string, attempt: string, next: Release): Promise<TaskReply> {
+    return this.#update(key, release(attempt, next));
   }
 
-  cancel(key: string, ending: Pick<Ending, 'expiresAt'>) {
+  reschedule(from: Due, to: Due): Promise<TaskReply> {
+    return this.#update(from.key, reschedule(from, to));
+  }
+
+  cancel(key: string, ending: Pick<Ending, 'expiresAt'>): Promise<TaskReply> {
     return this.#update(key, cancel(ending));
   }
 
-  async due(lane: number, now: number, min: number) {
-    return (await this.peek(lane, now, min)).due;
-  }
-
-  async peek(lane: number, now: number, min: number) {
+  /** The due tasks of a lane in order, at least `min` if it has that many, and when the next of the others is due. */
+  async peek(lane: number, now: number, min: number): Promise<{ due: readonly IndexEntry[]; nextAt: number }> {
     const found: IndexEntry[] = [];
     let nextAt = Number.POSITIVE_INFINITY;
     for (let priority = 1; priority <= 3; ) {
       const { page, isCut } = await this.#page(lane, `${priority}#`, min);
       for (const entry of page) {
-        if (isDue(entry.due, now)) found.push(entry);
-        else nextAt = Math.min(nextAt, readDue(entry.due).at);
+        if (entry.due.isReached(now)) found.push(entry);
+        else nextAt = Math.min(nextAt, entry.due.at);
       }
       if (!isCut || found.length >= min) break;
       // The page is full of tasks that are not due yet, but the next priority may have some that are.
-      priority = readDue(page.at(-1)!.due).priority + 1;
+      priority = page.at(-1)!.due.priority + 1;
     }
     return { due: found, nextAt };
   }
 
+  /** Counts a lane's open tasks, up to about `max`. */
   async backlog(lane: number, max: number): Promise<Backlog> {
     const at: number[] = [];
     let [isMore, hasGroups] = [false, false];
     for (let priority = 1; priority <= 3; ) {
       const { page, isCut } = await this.#page(lane, `${priority}#`, isMore ? 1 : max);
-      at.push(...page.map(({ due }) => readDue(due).at));
+      at.push(...page.map(({ due }) => due.at));
       hasGroups ||= page.some(({ group }) => group !== undefined); // only a group's first task is counted
       if (!isCut) break;
       isMore = true;
-      priority = readDue(page.at(-1)!.due).priority + 1; // its first task may be older
+      priority = page.at(-1)!.due.priority + 1; // its first task may be older
     }
     return { open: at.length, isMore: isMore || hasGroups, oldestAt: at.length > 0 ? Math.min(...at) : undefined };
   }
 
-  dead(since: number, max: number) {
-    return this.#endedSince('dead', since, max);
+  /** Up to `max` failed or dead tasks that ended since this time, newest first. */
+  async endedSince(state: RetryableState, since: number, max: number): Promise<Due[]> {
+    const { page } = await this.#page(state, Due.of(1, since, '').sortKey, max, { lastFirst: true });
+    return page.map(({ due }) => due);
   }
 
-  failed(since: number, max: number) {
-    return this.#endedSince('failed', since, max);
-  }
-
-  async page(partition: number | RetryableState, { after, max, lastFirst = false }: Parameters<TaskStore['page']>[1]) {
+  /** Up to `max` tasks of one partition of the index, starting past `after`. */
+  async page(
+    partition: number | RetryableState,
+    { after, max, lastFirst = false }: { after?: Due | undefined; max: number; lastFirst?: boolean },
+  ): Promise<Due[]> {
     const isBelow = lastFirst && after !== undefined;
     // No character of a key sorts before the space.
-    const { page } = await this.#page(partition, isBelow ? after : `${after ?? ''} `, max, { lastFirst, isBelow });
-    return page.map(({ due }) => due);
-  }
-
-  async #endedSince(state: RetryableState, since: number, max: number) {
-    const { page } = await this.#page(state, dueOf(1, since, ''), max, { lastFirst: true });
-    return page.map(({ due }) => due);
+    const from = isBelow ? after.sortKey : `${after?.sortKey ?? ''} `;
+    return (await this.#page(partition, from, max, { lastFirst, isBelow })).page.map(({ due }) => due);
   }
 
   async #page(lane: number | RetryableState, from: string, max: number, { lastFirst = false, isBelow = false } = {}) {
@@ -367,15 +388,15 @@ export class DynamoTaskStore implements TaskStore {
       ScanIndexForward: !lastFirst,
       Limit: max,
     });
-    const { Items = [], LastEvaluatedKey } = await this.#send(() => sendCommand(this.client, command));
+    const { Items = [], LastEvaluatedKey } = await inPool(this.scope, () => sendCommand(this.client, command));
     const groupOf = ({ pk, sk }: Item) =>
       sk!.S === GROUP_SK ? pk!.S!.slice(taskKey(this.scope, '').pk.length) : undefined;
-    const page = Items.map((item): IndexEntry => ({ due: item.due!.S!, group: groupOf(item) }));
+    const page = Items.map((item): IndexEntry => ({ due: new Due(item.due!.S!), group: groupOf(item) }));
     return { page, isCut: LastEvaluatedKey !== undefined };
   }
 
   async #update(key: string, update: Update): Promise<TaskReply> {
-    const { applied, item } = await this.#send(() =>
+    const { applied, item } = await inPool(this.scope, () =>
       sendUpdate(this.client, this.scope.tableName, this.#key(key), update),
     );
     return { applied, task: item && this.#parse(key, item) };
@@ -387,10 +408,11 @@ export class DynamoTaskStore implements TaskStore {
 
   #parse(key: string, item: Item): TaskRecord {
     const title = `task ${show(key)} of pool ${show(this.scope.pool)}`;
-    const task = { key, ...parse(title, TASK, item), ...detailsOf(item) } as TaskRecord;
-    const flaw = flawOf(task);
-    if (flaw === undefined) return task;
-    throw malformed(title, TASK, item, ...flaw);
+    const due = item.due?.S !== undefined && { due: new Due(item.due.S) };
+    const task = { key, ...parse(title, TASK, item), ...detailsOf(item), ...due } as TaskRecord;
+    const invalid = invalidAttribute(task);
+    if (invalid === undefined) return task;
+    throw malformed(title, TASK, item, ...invalid);
   }
 
   #parseOrError(key: string, item: Item): TaskRecord | TenureError {
@@ -400,11 +422,6 @@ export class DynamoTaskStore implements TaskStore {
       if (isTenureError(error)) return error;
       throw error;
     }
-  }
-
-  #send<T>(send: () => Promise<T>): Promise<T> {
-    const { tableName, pool } = this.scope;
-    return withClassifiedErrors(() => `The request to table ${show(tableName)} for pool ${show(pool)}`, send);
   }
 }
 

@@ -61,11 +61,17 @@ function describe(value: unknown, chars: number, budget: { left: number; seen: S
   };
 }
 
-/** The task's `error`: the message, or what else there is if that is empty, as it is in Node's `AggregateError`s. */
-export function summaryOf({ name, message, code, cause, errors }: TaskFailure): string {
-  if (message.trim() !== '') return storable(message, MAX_ERROR_CHARS);
-  const reasons = (errors ?? (cause === undefined ? [] : [cause])).map(summaryOf).join('; ') || code;
-  return storable(reasons ? `${name}: ${reasons}` : name || 'Error', MAX_ERROR_CHARS);
+/** The task's `error`: the message, followed by those of its causes and parts that it does not repeat already. */
+export function summaryOf({ name, message, code, cause, errors = [] }: TaskFailure): string {
+  const inner = [...(cause === undefined ? [] : [cause]), ...errors].map(summaryOf);
+  const reasons = [...new Set(inner)].filter((reason) => !message.includes(reason)).join('; ');
+  const isEmpty = message.trim() === '';
+  const head = isEmpty ? name || 'Error' : message;
+  const tail = reasons || (isEmpty && code);
+  if (!tail) return storable(head, MAX_ERROR_CHARS);
+  // A long message leaves the reasons half of the room.
+  const shortened = storable(head, Math.max(MAX_ERROR_CHARS / 2, MAX_ERROR_CHARS - tail.length - 2));
+  return storable(`${shortened.replace(/[.:]$/, '')}: ${tail}`, MAX_ERROR_CHARS);
 }
 
 /** The details of a failure for people, one error per line. Empty if its message says it all. */

@@ -5,8 +5,8 @@
  *     entry#<n>   the key of the nth task
  *
  * The group is in the index instead of its tasks, with the `due` of its first open task. So even a stale index shows
- * only tasks whose predecessors have ended. Ending a task does not touch its group: the lane's owner advances the group
- * afterwards, or its successor does after a crash.
+ * only tasks whose predecessors have ended. Ending a task does not touch its group: its worker advances the group
+ * afterwards, or another does after a crash.
  */
 
 import { GetItemCommand, TransactGetItemsCommand, TransactWriteItemsCommand } from '@aws-sdk/client-dynamodb';
@@ -17,13 +17,23 @@ import { withClassifiedErrors } from '../../dynamo/failure.js';
 import { keyOf } from '../../dynamo/item.js';
 import { type Attributes, integer, optional, parse, required, text } from '../../dynamo/schema.js';
 import { type Sender, sendCommand } from '../../dynamo/send.js';
-import { GROUP_SK, MAX_KEY_BYTES, partitionOf, reopen, submit, type TaskScope, taskKey } from './dynamodb.js';
-import type { Reopening, Submission, TaskRecord, TaskStore } from './store.js';
+import type { Due } from './due.js';
+import {
+  GROUP_SK,
+  MAX_KEY_BYTES,
+  partitionOf,
+  reopen,
+  submit,
+  type TaskScope,
+  type TaskStore,
+  taskKey,
+} from './dynamodb.js';
+import type { Reopening, Submission, TaskRecord } from './store.js';
 
 interface Group {
   readonly first: number;
   readonly last: number;
-  /** Undefined while the group is empty. */
+  /** The sort key of its first open task. Undefined while the group is empty. */
   readonly due?: string | undefined;
 }
 
@@ -35,9 +45,12 @@ interface Entrant extends Pick<Submission, 'by' | 'lane' | 'due'> {
   readonly key: string;
   /** Creates or reopens the task. */
   readonly write: Update;
-  /** The task's `by` before that write; undefined for a new task. */
-  readonly replaces: string | undefined;
+  /** The task before that write; undefined for a new key. */
+  readonly replaced: TaskRecord | undefined;
 }
+
+/** Waits after this many lost races, each of which costs as much as a submission. */
+type BackOff = (races: number) => unknown;
 
 const FORMAT = 1;
 const format = required(integer(1, FORMAT));
@@ -54,7 +67,7 @@ const ENTRY: Attributes = {
   expiresAt: optional(integer(0)),
 };
 
-const dueIfOpen = (task: TaskRecord | undefined): string | undefined => (task?.state === 'open' ? task.due : undefined);
+const dueIfOpen = (task: TaskRecord | undefined): Due | undefined => (task?.state === 'open' ? task.due : undefined);
 
 const entrySk = (number: number) => `entry#${number}`;
 
@@ -89,31 +102,24 @@ export class Groups {
 
   /**
    * Creates a task at the end of a group, in one transaction.
-   * @param backOff waits after this many lost races, each of which costs as much as a submission
-   * @returns false if another submission created a task with this key
+   * @returns false if the key has another task than `replaced`
    */
-  append(name: string, key: string, submission: Submission, backOff: (races: number) => unknown): Promise<boolean> {
-    const task = submit(this.scope, submission);
-    const write = { ...task, set: { ...task.set, lane: undefined } };
-    return this.#enqueue(name, { ...submission, key, write, replaces: undefined }, backOff);
+  append(name: string, key: string, submission: Submission, backOff: BackOff, replaced?: TaskRecord): Promise<boolean> {
+    const write = submit(this.scope, { ...submission, ordered: true }, replaced);
+    return this.#enqueue(name, { ...submission, key, write, replaced }, backOff);
   }
 
   /**
    * Opens a failed or dead task again at the end of a group, in one transaction. Its earlier entry no longer refers to it.
    * @returns false if it has been retried or has expired since it was read
    */
-  appendAgain(
-    name: string,
-    seen: TaskRecord,
-    reopening: Reopening,
-    backOff: (races: number) => unknown,
-  ): Promise<boolean> {
+  appendAgain(name: string, seen: TaskRecord, reopening: Reopening, backOff: BackOff): Promise<boolean> {
     const write = reopen(this.scope, seen, reopening);
-    return this.#enqueue(name, { ...reopening, key: seen.key, write, replaces: seen.by }, backOff);
+    return this.#enqueue(name, { ...reopening, key: seen.key, write, replaced: seen }, backOff);
   }
 
-  #enqueue(name: string, entrant: Entrant, backOff: (races: number) => unknown): Promise<boolean> {
-    const { key, by, replaces } = entrant;
+  #enqueue(name: string, entrant: Entrant, backOff: BackOff): Promise<boolean> {
+    const { key, by, replaced } = entrant;
     return this.#explained(name, async () => {
       for (let races = 1; ; races += 1) {
         const seen = await this.#group(name);
@@ -123,7 +129,8 @@ export class Groups {
         } catch (error) {
           if ((error as Error).name !== 'TransactionCanceledException') throw error;
           const [task, now] = await Promise.all([this.tasks.read(key), this.#group(name)]);
-          if (task?.by !== replaces) return task?.by === by;
+          if ((['by', 'state', 'attempt'] as const).some((name) => task?.[name] !== replaced?.[name]))
+            return task?.by === by;
           if (now?.last === seen?.last && now?.first === seen?.first) throw error; // not a lost race
           await backOff(races);
         }
@@ -141,7 +148,7 @@ export class Groups {
     name: string,
     expiresAt: number,
     mayBeRunning: (task: TaskRecord) => Promise<boolean> = async () => false,
-  ): Promise<{ due: string } | 'again' | undefined> {
+  ): Promise<Due | 'again' | undefined> {
     return this.#explained(name, async () => {
       const seen = await this.#group(name);
       if (seen?.due === undefined) return undefined;
@@ -154,9 +161,9 @@ export class Groups {
         first += 1;
         if (first <= seen.last) due = dueIfOpen(await this.#taskAt(name, first));
       }
-      const isChanged = first !== seen.first || due !== seen.due;
-      if (isChanged) await this.#update(name, GROUP_SK, move(seen, first, due, expiresAt));
-      return due === undefined ? 'again' : { due };
+      const isChanged = first !== seen.first || due?.sortKey !== seen.due;
+      if (isChanged) await this.#update(name, GROUP_SK, move(seen, first, due?.sortKey, expiresAt));
+      return due ?? 'again';
     });
   }
 
@@ -167,7 +174,7 @@ export class Groups {
       updateInput(
         tableName,
         this.#key(name, GROUP_SK),
-        extendGroup(seen, last, { lane: partitionOf(this.scope, lane), due }),
+        extendGroup(seen, last, { lane: partitionOf(this.scope, lane), due: due.sortKey }),
       ),
       updateInput(tableName, this.#key(name, entrySk(last)), putEntry({ key, by })),
       updateInput(tableName, this.#key(key), write),

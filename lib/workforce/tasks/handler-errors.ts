@@ -4,6 +4,7 @@ import { YEAR_MS } from './policy.js';
 
 /** A process may load this module twice, by `import` and by `require`, so `instanceof` is not enough. */
 const NEXT_TRY = Symbol.for('tenure.nextTry');
+const POSTPONED = Symbol.for('tenure.postponed');
 
 /**
  * Thrown by a handler to fail its task at once, however many tries are left.
@@ -37,10 +38,30 @@ export class RetryAfterError extends Error {
     options?: { readonly cause?: unknown },
   ) {
     super(message, options);
-    const whole = typeof delayMs === 'number' ? Math.ceil(delayMs) : delayMs;
-    Object.defineProperty(this, NEXT_TRY, { value: checkMs('delayMs', whole, 0, YEAR_MS) });
+    Object.defineProperty(this, NEXT_TRY, { value: checkDelay(delayMs) });
   }
 }
+
+/**
+ * Thrown by a handler to run its task again after a delay, without spending a try.
+ * @example if (!(await isExportReady(payload))) throw new PostponeError(60_000);
+ */
+export class PostponeError extends Error {
+  /** Always `PostponeError`, unless a subclass changes it. */
+  override name = 'PostponeError';
+
+  /**
+   * @param delayMs 0 to a year
+   * @throws TenureError `BadOption`
+   */
+  constructor(readonly delayMs: number) {
+    super(`The handler postponed its task by ${delayMs} ms.`);
+    Object.defineProperties(this, { [NEXT_TRY]: { value: 'release' }, [POSTPONED]: { value: checkDelay(delayMs) } });
+  }
+}
+
+const checkDelay = (delayMs: number): number =>
+  checkMs('delayMs', typeof delayMs === 'number' ? Math.ceil(delayMs) : delayMs, 0, YEAR_MS);
 
 /** Thrown by a handler to release the task without counting a claim or a failure. */
 export class ReleaseTask extends Error {
@@ -49,6 +70,9 @@ export class ReleaseTask extends Error {
     Object.defineProperty(this, NEXT_TRY, { value: 'release' });
   }
 }
+
+/** For a thrown value that asks for a release, the delay in ms if it has one. */
+export const postponedMs = (thrown: unknown): number | undefined => (thrown as { [POSTPONED]?: number })[POSTPONED];
 
 /** The request in a thrown value: no retry, a release, a delay in ms, or nothing. */
 export function nextTryOf(thrown: unknown): 'never' | 'release' | number | undefined {

@@ -4,32 +4,35 @@ import { encodeJson } from '../../base/json-text.js';
 import type { ReadonlyLatch } from '../../base/latch.js';
 import type { PoolContext } from '../context.js';
 import { MAX_PROGRESS_BYTES } from './dynamodb.js';
+import { untilAnswered } from './requests.js';
 import type { TaskRecord } from './store.js';
 import type { TaskFence } from './task-fence.js';
 
-/** Returns a handler's `progress` function, which stores nothing once one of `until` is set. */
+/** Returns a handler's `progress` function, which stores nothing once `until` is set. */
 export function progressReporter(
-  { tasks, cluster }: PoolContext,
+  context: PoolContext,
   { key, attempt }: TaskRecord,
   fence: TaskFence,
-  ...until: readonly ReadonlyLatch[]
+  until: ReadonlyLatch,
 ): (value: unknown) => void {
   let latest: string | undefined;
   let stored: string | undefined;
   let isStoring = false;
+  const { clock, pollMs } = context.cluster;
+  const write = async () => {
+    const progress = latest!;
+    if (fence.completes || until.isSet || !(await context.tasks.progress(key, attempt!, progress)).applied)
+      return false;
+    stored = progress;
+    return true;
+  };
   const store = async () => {
     isStoring = true;
     while (stored !== latest) {
       // Waiting first spares short tasks the write, which could also conflict with the handler's transaction.
-      await sleep(cluster.clock, cluster.pollMs, ...until);
-      if (fence.completes || until.some(({ isSet }) => isSet)) return;
-      const progress = latest!;
-      try {
-        if (!(await tasks.progress(key, attempt!, progress)).applied) return;
-        stored = progress;
-      } catch {
-        // It is sent again, and the write of the outcome reports a persistent failure.
-      }
+      await sleep(clock, pollMs, until);
+      // The write of the outcome reports a permanent failure.
+      if (!(await untilAnswered(context, until, write, pollMs).catch(() => false))) return;
     }
     isStoring = false;
   };

@@ -6,10 +6,10 @@ import { TenureError } from '../../base/errors.js';
 import { tryParseJson } from '../../base/json-text.js';
 import type { PoolContext } from '../context.js';
 import { settleAll } from './batches.js';
+import { Due } from './due.js';
 import { failureOf, type TaskFailure } from './failure.js';
-import { readEach, ringing, waitAfterRace, withRetries } from './requests.js';
-import { dueOf, MAX_READ_BATCH, type RetryableState, readDue, type TaskRecord } from './store.js';
-import { laneOf } from './submission.js';
+import { readEach, ringing, waitAfterRace, waitForHint, withRetries } from './requests.js';
+import { laneOf, MAX_READ_BATCH, type RetryableState, type TaskRecord } from './store.js';
 
 /** How a task had ended before it was retried. */
 export interface EarlierOutcome {
@@ -63,10 +63,10 @@ export async function retryAll(context: PoolContext, state: RetryableState, sign
   const [newest] = await withRetries(context, () => tasks.page(state, { max: 1, lastFirst: true }));
   const result = { retried: 0, malformed: [] as TenureError[] };
   const seen = new Set<string>(); // a task may fail again on a worker whose clock is behind
-  for (let after: string | undefined; newest !== undefined; ) {
+  for (let after: Due | undefined; newest !== undefined; ) {
     signal?.throwIfAborted();
     const page = await withRetries(context, () => tasks.page(state, { after, max: MAX_READ_BATCH }));
-    const entries = page.map(readDue).filter(({ at }) => at <= readDue(newest).at);
+    const entries = page.filter(({ at }) => at <= newest.at);
     const keys = [...new Set(entries.map(({ key }) => key))].filter((key) => !seen.has(key));
     const found = await readEach(context, keys);
     const turns = new Map<unknown, Promise<void>>();
@@ -94,14 +94,14 @@ async function reopen(context: PoolContext, task: TaskRecord): Promise<boolean> 
   const { key, group, ordered, priority = 2, retries = 0 } = task;
   const lane = await withRetries(context, () => homeOf(context, task));
   const now = Math.round(clock.now().wall);
-  const [by, due] = [chance.id(), dueOf(priority, now, key)];
+  const [by, due] = [chance.id(), Due.of(priority, now, key)];
   const reopening = { by, due, lane, home: lane, group, ordered, retries: retries + 1, earlier: historyOf(task, now) };
   const send = async () => {
     if (ordered && group !== undefined)
       return context.groups.appendAgain(group, task, reopening, waitAfterRace(context));
     context.waker.prepare();
     const isReopened = (await context.tasks.reopen(task, reopening)).task?.by === by;
-    if (isReopened) await context.waker.announce({ lane, due });
+    if (isReopened) await waitForHint(context, context.waker.announce({ lane, due }));
     return isReopened;
   };
   return withRetries(context, () => ringing(context, [lane], send));
@@ -112,9 +112,9 @@ const isPlaced = ({ rings, home }: TaskRecord): boolean => rings === true || hom
 
 async function homeOf(context: PoolContext, task: TaskRecord): Promise<number> {
   if (task.home !== undefined) return task.home;
-  const lane = laneOf(task.group ?? task.key, await context.lanes());
-  if (task.rings || task.ordered) return lane;
-  // It may have had a group. Workers of release 0.2 claim it only in a lane whose token is at least the task's.
+  const lane = laneOf(task.ordered ? task.group! : task.key, await context.lanes());
+  if (task.ordered) return lane;
+  // It may have been in another lane. Workers of release 0.2 claim it only in a lane whose token is at least the task's.
   const tokens = (await context.plans.read())?.lanes.map(({ token }) => token) ?? [];
   return tokens[lane]! >= task.token ? lane : Math.max(0, tokens.indexOf(Math.max(...tokens)));
 }
@@ -127,7 +127,7 @@ export function earlierOutcomes({ earlier = '[]' }: TaskRecord): EarlierOutcome[
 
 function historyOf(task: TaskRecord, retriedAt: number): string {
   const { state, error, tries, due } = task;
-  const latest = { state, error, failure: failureOf(task), tries, endedAt: due && readDue(due).at, retriedAt };
+  const latest = { state, error, failure: failureOf(task), tries, endedAt: due?.at, retriedAt };
   const outcomes = [...earlierOutcomes(task), latest].slice(-MAX_EARLIER.outcomes);
   while (outcomes.length > 1 && Buffer.byteLength(JSON.stringify(outcomes)) > MAX_EARLIER.bytes) outcomes.shift();
   return JSON.stringify(outcomes);

@@ -1,12 +1,17 @@
-/** How the calls of submitters and operators send their requests: with a bounded number of retries. */
+/** How a pool retries its requests: a bounded number of times for a caller, and for as long as it takes in the background. */
 import { sleep } from '../../base/clock.js';
 import { isTenureError, show, TenureError } from '../../base/errors.js';
-import { backoffMs } from '../../base/retry.js';
+import { Latch, type ReadonlyLatch } from '../../base/latch.js';
+import { backoffMs, retry } from '../../base/retry.js';
 import type { PoolContext } from '../context.js';
 import { batchesOf } from './batches.js';
-import { MAX_READ_BATCH, type TaskRecord } from './store.js';
+import { MAX_READ_BATCH, type TaskReads } from './store.js';
 
 const TRIES = 5;
+/** A request that has failed for this long is reported. */
+const REPORT_AFTER_MS = 5_000;
+/** For how long a call whose task is stored waits for a hint to be sent. */
+const HINT_WAIT_MS = 250;
 /**
  * Submitters to one ordered group conflict with each other. That is not an outage, so it gets more and faster retries.
  */
@@ -34,6 +39,31 @@ export async function withRetries<T>(
   }
 }
 
+/**
+ * Retries until there is a response. A request that keeps failing is reported once, unless another of the pool is in that
+ * state already.
+ * @param giveUp allows one more try
+ * @returns undefined if it gave up
+ */
+export async function untilAnswered<T>(
+  { cluster, failing }: PoolContext,
+  giveUp: ReadonlyLatch,
+  send: () => Promise<T>,
+  maxDelayMs = cluster.timings.renewMs,
+): Promise<T | undefined> {
+  const { clock, emitter } = cluster;
+  const reportAt = clock.now().mono + REPORT_AFTER_MS;
+  const shouldRetry = (error: unknown) => {
+    if (!isTenureError(error, 'RequestFailed')) throw error;
+    if (clock.now().mono >= reportAt) {
+      if (failing.size === 0) emitter.emit('error', error);
+      failing.add(send);
+    }
+    return !giveUp.isSet;
+  };
+  return retry(cluster, send, { maxDelayMs, wake: giveUp, shouldRetry }).finally(() => failing.delete(send));
+}
+
 function isConflict(cause: unknown): boolean {
   const { CancellationReasons = [] } = (cause ?? {}) as { CancellationReasons?: { Code?: string }[] };
   return CancellationReasons.some(({ Code }) => Code === 'TransactionConflict');
@@ -45,26 +75,22 @@ export const waitAfterRace =
   (races: number): Promise<unknown> =>
     sleep(clock, backoffMs(races, CONFLICTS.longestPauseMs, chance.unit()));
 
-/** Rings the doorbell beside a write, and waits for both, because Lambda freezes a process once its handler returns. */
-export async function ringing<T>(
-  { doorbell }: PoolContext,
-  lanes: readonly number[],
-  write: () => Promise<T>,
-): Promise<T> {
-  const rung = doorbell.ring(lanes);
-  try {
-    return await write();
-  } finally {
-    await rung;
-  }
+/** Waits for a hint to be sent, because Lambda freezes a process once its handler returns; but not for a slow one. */
+export async function waitForHint({ cluster }: PoolContext, sending: Promise<void>): Promise<void> {
+  const sent = new Latch();
+  void sending.then(() => sent.set());
+  await sleep(cluster.clock, HINT_WAIT_MS, sent);
 }
 
-/** Reads every task, also those that a throttled batch omits. A value is a parse error, or undefined for no task. */
-export async function readEach(
-  context: PoolContext,
-  keys: readonly string[],
-): Promise<Map<string, TaskRecord | TenureError | undefined>> {
-  const found = new Map<string, TaskRecord | TenureError | undefined>();
+/** Rings the doorbell beside a write. */
+export function ringing<T>(context: PoolContext, lanes: readonly number[], write: () => Promise<T>): Promise<T> {
+  const rung = context.doorbell.ring(lanes);
+  return write().finally(() => waitForHint(context, rung));
+}
+
+/** Reads every task, also those that a throttled batch omits. */
+export async function readEach(context: PoolContext, keys: readonly string[]): Promise<TaskReads> {
+  const found: TaskReads = new Map();
   const progress = { taken: 0 };
   for (const batch of batchesOf(keys, MAX_READ_BATCH)) {
     const read = async () => {

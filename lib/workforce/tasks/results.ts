@@ -1,13 +1,13 @@
 /** Polls for the results of tasks. */
 
 import { sleep } from '../../base/clock.js';
-import { isTenureError, show, TenureError } from '../../base/errors.js';
+import { show, TenureError } from '../../base/errors.js';
 import { JsonText } from '../../base/json-text.js';
 import { anySet, firstOf, type ReadonlyLatch } from '../../base/latch.js';
-import { backoffMs } from '../../base/retry.js';
 import type { PoolContext } from '../context.js';
 import { batchesOf, checkList } from './batches.js';
-import { MAX_READ_BATCH, type TaskRecord, type TaskState } from './store.js';
+import { untilAnswered } from './requests.js';
+import { MAX_READ_BATCH, type TaskReads, type TaskRecord, type TaskState } from './store.js';
 import { checkTaskKey } from './submission.js';
 
 /** The outcome of a task. */
@@ -21,9 +21,6 @@ export interface TaskResult<Result = unknown> {
   /** How often its handler has thrown. */
   readonly tries: number;
 }
-
-/** The last read of each key: the task, a parse error, or undefined if it does not exist. */
-type TaskReads = Map<string, TaskRecord | TenureError | undefined>;
 
 type OnOpen = (task: TaskRecord) => Promise<void> | undefined;
 
@@ -61,30 +58,23 @@ const isOpen = (found: TaskReads, key: string): boolean => {
 
 /** Reads all keys once, then polls only the first until it has ended, since its result is yielded next. */
 async function untilEnded(
-  { cluster, tasks }: PoolContext,
+  context: PoolContext,
   found: TaskReads,
   keys: readonly string[],
   stop: ReadonlyLatch,
   onOpen: OnOpen,
 ): Promise<void> {
-  const { clock, chance, pollMs } = cluster;
+  const { clock, pollMs } = context.cluster;
   const first = keys[0]!;
-  let wanted = keys.filter((key) => isOpen(found, key));
-  for (let failures = 0; !stop.isSet; ) {
-    try {
-      const eventual = wanted.every((key) => found.has(key));
-      for (const [key, task] of await tasks.readAll(wanted, { eventual })) {
-        if (task !== undefined || !eventual) found.set(key, task); // a replica may not have it yet
-      }
-      failures = 0;
-    } catch (error) {
-      if (!isTenureError(error, 'RequestFailed')) throw error;
-      failures += 1;
+  for (let wanted = keys.filter((key) => isOpen(found, key)); !stop.isSet; wanted = [first]) {
+    const eventual = wanted.every((key) => found.has(key));
+    const read = async () => (stop.isSet ? [] : context.tasks.readAll(wanted, { eventual }));
+    for (const [key, task] of (await untilAnswered(context, stop, read, 10 * pollMs)) ?? []) {
+      if (task !== undefined || !eventual) found.set(key, task); // a replica may not have it yet
     }
     if (!isOpen(found, first)) return;
-    if (failures === 0 && found.has(first)) await onOpen(found.get(first) as TaskRecord);
-    wanted = [first];
-    await sleep(clock, failures === 0 ? pollMs : backoffMs(failures, 10 * pollMs, chance.unit()), stop);
+    if (found.has(first)) await onOpen(found.get(first) as TaskRecord);
+    await sleep(clock, pollMs, stop);
   }
 }
 

@@ -1,34 +1,37 @@
 /** Polls a pool's lanes for due tasks and runs them, up to a worker's concurrency. */
 
+import { isDeepStrictEqual } from 'node:util';
+import { bindContext } from '../../base/async-context.js';
 import { sleep } from '../../base/clock.js';
 import { show, TenureError } from '../../base/errors.js';
-import { Latch, type ReadonlyLatch } from '../../base/latch.js';
+import { anySet, Latch, type ReadonlyLatch } from '../../base/latch.js';
 import { bindAdvice, openUdp, type UdpOptions, type UdpSocket } from '../../base/udp.js';
 import type { Membership } from '../../cluster/membership.js';
 import { asTenureError } from '../../election/request.js';
 import type { PoolContext } from '../context.js';
-import { currentClaimants, mayClaim } from '../lanes/claimants.js';
-import type { Enlistment, WorkerRole } from '../lanes/enlistment.js';
+import { assignmentOf, currentClaimants, mayClaim } from '../lanes/claimants.js';
 import { LaneHolder } from '../lanes/holder.js';
-import { type Handler, retryWhileOwned, TaskClaim } from './claim.js';
+import type { WorkerRole, WorkerSession } from '../lanes/session.js';
+import { reportCounts } from '../overview.js';
+import { type HandlerOptions, TaskClaim } from './claim.js';
+import type { Due } from './due.js';
+import { instrumentations } from './instrumentation.js';
 import { expiresAt } from './policy.js';
+import { untilAnswered } from './requests.js';
 import { RunningClaim } from './running-claim.js';
-import { isDue, readDue } from './store.js';
 import { Suspects } from './suspects.js';
 import { isRunningElsewhere, type Taken, take } from './take.js';
-import { type LaneAccess, TaskQueue, titleOf, type WaitingTask } from './task-queue.js';
+import { type QueuedTask, TaskQueue, titleOf, type WaitingTask } from './task-queue.js';
 import { parseHint } from './wake.js';
 
-/** For how many polls a task is skipped after an unexpected error, which usually needs an operator. */
-const POLLS_AFTER_FAULT = 60;
-/** For how many polls a suspect is skipped that cannot start yet, and a worker pauses after a permanent failure. */
-const POLLS_WHEN_BLOCKED = 10;
-/** A query returns at least this many tasks, so that a worker of low concurrency needs few. */
-const MIN_PAGE = 10;
+/** For how many polls a task is skipped that is running elsewhere, is a blocked suspect, or has caused an unexpected error. */
+const LONG_SKIP_POLLS = 60;
+/** For how many polls a slot stays empty after a permanent failure, which every other task would meet too. */
+const POLLS_AFTER_FAILURE = 10;
 /** Anyone can send datagrams, so a worker acts on at most this many in one poll. */
 const MAX_HINTS_PER_POLL = 200;
 
-export interface RunnerOptions {
+export interface RunnerOptions extends Omit<HandlerOptions, 'abandoned'> {
   readonly concurrency: number;
   readonly wake?: UdpOptions | undefined;
 }
@@ -36,28 +39,31 @@ export interface RunnerOptions {
 export class TaskRunner implements WorkerRole {
   readonly holder: LaneHolder;
   readonly tasks: { wakeAt: string | undefined } = { wakeAt: undefined };
+  /** See {@link HandlerOptions.abandoned}. */
+  readonly abandoned = new Latch();
   readonly #claims = new Set<RunningClaim>();
   /** The tasks that are being claimed or run. */
   readonly #keys = new Set<string>();
   readonly #suspects = new Suspects();
   #freeSlots: number;
-  /** The current enlistment, with its view of the lanes. Undefined until the plan has been read. */
-  #current: { readonly me: Enlistment; readonly access: LaneAccess; readonly rev: number } | undefined;
+  /** The current session, and the parts of the plan that the queue follows. Undefined until the plan has been read. */
+  #current: { readonly me: WorkerSession; readonly layout: unknown } | undefined;
   #queue: TaskQueue | undefined;
-  /** Whether polling has paused because all slots stayed busy. The queue is then too old to choose from. */
+  /** When the next poll is due, in monotonic ms. A worker whose slots stay busy lets it pass. */
+  #pollAt = Number.NEGATIVE_INFINITY;
+  /** Whether the pool is paused, or may be. */
   #isPaused = true;
-  /** Whether a task has ended since the last poll. */
-  #hasEndedTask = false;
   #hints = 0;
   /** Since when the plan has not allowed this worker to start tasks, in monotonic ms. */
   #blockedSince: number | undefined;
-  /** Set to query lanes before the next poll is due. */
+  /** Set when lanes may need a query before the next poll. */
   #wake = new Latch();
+  /** Each task starts in the context of `work()`, whoever has submitted it or freed its slot. */
+  readonly #start = bindContext((me: WorkerSession, task: QueuedTask) => void this.#process(me, task));
 
   constructor(
     private readonly context: PoolContext,
     member: Membership,
-    private readonly handler: Handler,
     private readonly options: RunnerOptions,
   ) {
     this.#freeSlots = options.concurrency;
@@ -66,20 +72,20 @@ export class TaskRunner implements WorkerRole {
 
   /** A worker that cannot read tasks must not get lanes. */
   prepare(): Promise<unknown> {
-    return this.context.tasks.due(0, 0, 1);
+    return this.context.tasks.peek(0, 0, 1);
   }
 
-  onPlan(me: Enlistment): boolean {
+  onPlan(me: WorkerSession): boolean {
     const { plan, name } = me;
     if (plan === undefined) return false;
-    for (const claim of this.#claims) if (claim.enlistment === me) claim.followPlan();
+    for (const claim of this.#claims) if (claim.session === me) claim.followPlan();
     if (me.lease.revoked.isSet) return false;
-    const { clock, pollMs, chance } = this.context.cluster;
-    this.#queue ??= new TaskQueue(plan.lanes.length, pollMs, chance);
-    if (this.#current?.me !== me || this.#current.rev !== plan.rev) {
-      this.#current = { me, access: accessOf(me), rev: plan.rev };
-      this.#queue.planChanged(this.#current.access, clock.now().mono);
-      this.#isPaused = true;
+    this.#queue ??= new TaskQueue(plan.lanes.length, this.options.concurrency, this.context.cluster);
+    const layout = [name, plan.lanes, currentClaimants(plan)?.workers, plan.claimants?.isMixed];
+    if (!isDeepStrictEqual(layout, this.#current?.layout)) {
+      this.#current = { me, layout };
+      this.#queue.assign(assignmentOf(plan, name));
+      this.#pollAt = Number.NEGATIVE_INFINITY;
       this.#wake.set();
     }
     const isReady = currentClaimants(plan)?.workers.get(name)?.isReady === true;
@@ -92,171 +98,160 @@ export class TaskRunner implements WorkerRole {
     for (const claim of this.#claims) if (claim.task.key === key) claim.over.set();
   }
 
+  abortAll(): void {
+    for (const claim of this.#claims) claim.over.set();
+  }
+
   /** Runs tasks until `stop` is set. */
   async run(stop: ReadonlyLatch): Promise<void> {
-    const { clock, pollMs } = this.context.cluster;
+    const { context } = this;
+    const { clock } = context.cluster;
+    context.waker.local.add(this);
+    for (const hooks of instrumentations()) hooks.working?.(context.waker.pool);
+    void reportCounts(context, stop);
     const listening = this.#listen();
-    for (let pollAt = 0; !stop.isSet; await sleep(clock, pollAt - clock.now().mono, stop, this.#wake)) {
-      const isPollDue = !this.#wake.isSet || clock.now().mono >= pollAt;
+    while (!stop.isSet) {
       this.#wake = new Latch();
-      if (isPollDue || this.#isPaused) {
-        await this.#poll();
-        pollAt = clock.now().mono + pollMs;
-      } else if (this.#current !== undefined) {
-        await this.#query(this.#queue!.lanesToRefill(this.#current.access));
+      const current = this.#current;
+      if (current !== undefined) {
+        await (clock.now().mono >= this.#pollAt ? this.#poll() : this.#query(this.#queue!.lanesToRefill()));
+        this.#fillSlots();
       }
-      this.#startTasks();
+      if (current === undefined || this.#freeSlots === 0) await anySet(stop, this.#wake);
+      else await sleep(clock, Math.max(1, this.#pollAt - clock.now().mono), stop, this.#wake);
     }
     (await listening)?.close();
   }
 
   async #poll(): Promise<void> {
     const { doorbell, cluster } = this.context;
-    const isFull = this.#freeSlots === 0 && !this.#hasEndedTask;
-    this.#hasEndedTask = false;
+    const [current, queue] = [this.#current, this.#queue!];
     this.#hints = 0;
-    this.#isPaused ||= isFull;
-    if (isFull || this.#current === undefined) return;
-    const queue = this.#queue!;
     try {
-      queue.heard(await doorbell.read(), cluster.clock.now().mono);
+      const state = await doorbell.read();
+      queue.applyDoorbell(state);
+      this.#isPaused = state.pausedAt !== undefined;
     } catch (cause) {
       cluster.emitter.emit('error', asTenureError(cause, 'Polling for tasks'));
     }
-    const current = this.#current;
-    await this.#query(queue.lanesToPoll(current.access, cluster.clock.now().mono));
-    this.#isPaused = current !== this.#current;
+    await this.#query(this.#isPaused ? [] : queue.lanesToPoll());
+    if (current === this.#current) this.#pollAt = cluster.clock.now().mono + cluster.pollMs;
   }
 
   async #query(lanes: readonly number[]): Promise<void> {
     const { tasks, cluster, laneLimiter } = this.context;
     const queue = this.#queue!;
     const query = async (lane: number) => {
-      const { me, access } = this.#current!;
-      if (me.lease.revoked.isSet) return queue.failed(lane);
-      const { wall, mono } = cluster.clock.now();
-      const wanted = access.isOwn(lane) ? this.options.concurrency : this.#freeSlots;
-      const size = queue.pageSize(lane, Math.max(MIN_PAGE, wanted));
+      if (this.#current!.me.lease.revoked.isSet) return queue.queryFailed(lane);
+      const size = queue.pageSize(lane);
       try {
-        const { due, nextAt } = await tasks.peek(lane, wall, size);
-        queue.see(
-          lane,
-          { due, isCut: due.length >= size, nextDueAt: mono + nextAt - wall },
-          access,
-          cluster.clock.now().mono,
-        );
+        const { due, nextAt } = await tasks.peek(lane, cluster.clock.now().wall, size);
+        queue.applyQuery(lane, due, due.length >= size, nextAt);
       } catch (cause) {
-        queue.failed(lane);
+        queue.queryFailed(lane);
         cluster.emitter.emit('error', asTenureError(cause, 'Polling for tasks'));
       }
     };
     await Promise.all(lanes.map((lane) => laneLimiter.run(() => query(lane))));
   }
 
-  /** Fills the free slots. */
-  #startTasks(): void {
-    if (this.#isPaused || this.#current === undefined || this.#current.me.lease.revoked.isSet) return;
-    const { me, access } = this.#current;
-    const queue = this.#queue!;
-    while (this.#freeSlots > 0) {
-      const task = queue.next(access);
-      if (task === undefined) break;
-      this.#freeSlots -= 1;
-      void this.#process(me, task).finally(() => {
-        this.#freeSlots += 1;
-        this.#hasEndedTask = true;
-        if (this.#isPaused) this.#wake.set();
-        else this.#startTasks();
-      });
-    }
-    if (queue.lanesToRefill(access).length > 0) this.#wake.set();
+  /** Whether tasks may start: the pool is not paused, and the last poll is recent enough to choose by. */
+  get #mayStart(): boolean {
+    const { clock, pollMs } = this.context.cluster;
+    return !this.#isPaused && clock.now().mono < this.#pollAt + pollMs && !this.#current!.me.lease.revoked.isSet;
   }
 
-  /** Runs a task, or the successive tasks of a group. */
-  async #process(me: Enlistment, first: WaitingTask): Promise<void> {
-    const { clock, emitter, pollMs } = this.context.cluster;
+  #fillSlots(): void {
+    if (!this.#mayStart) return;
     const queue = this.#queue!;
-    let task = first;
-    let skip: Parameters<TaskQueue['finished']>[2] = { polls: 1 };
-    const steps = async () => {
-      for (let readsFirst = !first.isLikelyFree; ; readsFirst = false) {
-        const taken = await this.#run(me, task, readsFirst);
-        if (taken.is === 'elsewhere') skip = taken;
-        if (taken.is === 'suspect') skip = { polls: POLLS_WHEN_BLOCKED };
-        if ((taken.is !== 'claimed' && taken.is !== 'gone') || task.group === undefined) return;
-        const next = await this.#advance(me, task.group);
-        if (next === undefined || next === task.due || !isDue(next, clock.now().wall)) return;
-        // A group continues without the lagging index, but yields to waiting work after each task.
-        this.#hasEndedTask = true;
-        const isWanted = this.#freeSlots === 0 && (queue.hasWaiting || this.#isPaused);
-        if (taken.is === 'claimed' && isWanted) return queue.offer({ ...task, due: next }, true);
-        task = { ...task, due: next };
-      }
-    };
+    while (this.#freeSlots > 0) {
+      const task = this.#suspects.next((blocked) => !queue.isRunning(blocked)) ?? queue.next();
+      if (task === undefined) break;
+      this.#freeSlots -= 1;
+      queue.start(task);
+      this.#start(this.#current!.me, task);
+    }
+    if (queue.lanesToRefill().length > 0) this.#wake.set();
+  }
+
+  /** Takes and runs a task in one slot, and then queues the next task of its group. */
+  async #process(me: WorkerSession, task: QueuedTask): Promise<void> {
+    const { doorbell, cluster } = this.context;
+    const { clock, emitter, pollMs } = cluster;
+    const queue = this.#queue!;
+    let taken: Taken | undefined;
+    let next: Due | undefined;
+    let skipPolls = 1;
     try {
-      if (!me.lease.revoked.isSet) await me.lease.work(steps);
+      await me.lease.work(async () => {
+        taken = await this.#run(me, task);
+        if (taken.is === 'elsewhere' || taken.is === 'suspect') skipPolls = LONG_SKIP_POLLS;
+        else if (taken.is !== 'later' && task.group !== undefined) next = await this.#advance(me, task.group);
+      });
     } catch (cause) {
       const error = asTenureError(cause, titleOf(task));
       emitter.emit('error', error);
-      skip = { polls: error.permanent ? 1 : POLLS_AFTER_FAULT };
-      // Every other task would fail too, so keep the slot instead of trying them all.
-      if (error.permanent) await sleep(clock, POLLS_WHEN_BLOCKED * pollMs, me.lease.revoked);
+      if (error.permanent) await sleep(clock, POLLS_AFTER_FAILURE * pollMs, me.lease.revoked);
+      else skipPolls = LONG_SKIP_POLLS;
     }
-    queue.finished(task, clock.now().mono, skip);
+    const until = clock.now().mono + skipPolls * pollMs;
+    const holder = taken?.is === 'elsewhere' ? taken.worker : undefined;
+    const isHolderGone = () => holder !== undefined && !this.#current!.me.plan?.claimants?.workers.has(holder);
+    this.#suspects.leave(task);
+    queue.finish(task, () => clock.now().mono >= until || isHolderGone());
+    // A group continues without the lagging index, but behind the tasks that are waiting.
+    if (next?.isReached(clock.now().wall)) queue.offer({ lane: task.lane, group: task.group, due: next });
+    this.#freeSlots += 1;
+    this.#fillSlots();
+    this.#wake.set();
+    const isLeftOpen = next !== undefined || taken?.is === 'released';
+    if (isLeftOpen && !queue.isRunning(task)) void doorbell.ring([task.lane]); // any worker may take it
   }
 
-  /** Advances a group past its ended tasks. Returns the `due` of its next task, if it has one. */
-  async #advance(me: Enlistment, group: string): Promise<string | undefined> {
-    const { groups, cluster } = this.context;
+  /** Advances a group past its ended tasks. Returns the position of its next task, if it has one. */
+  async #advance(me: WorkerSession, group: string): Promise<Due | undefined> {
+    const { context } = this;
     const step = () =>
-      groups.advance(group, expiresAt(cluster.clock.now().wall), (task) => isRunningElsewhere(this.context, me, task));
-    while (!me.lease.over.isSet) {
-      const next = await retryWhileOwned(this.context, me.lease, step);
-      if (next !== 'again') return next?.due;
-    }
-    return undefined;
+      context.groups.advance(group, expiresAt(context.cluster.clock.now().wall), (task) =>
+        isRunningElsewhere(context, me, task),
+      );
+    let next: Due | 'again' | undefined = 'again';
+    while (next === 'again' && !me.lease.over.isSet) next = await untilAnswered(context, me.lease.revoked, step);
+    return next === 'again' ? undefined : next;
   }
 
   /** Claims and runs one task. */
-  async #run(me: Enlistment, waiting: WaitingTask, readsFirst: boolean): Promise<Taken> {
-    const { context } = this;
-    const { lane, due, group } = waiting;
-    const title = titleOf(waiting);
-    const { key } = readDue(due);
+  async #run(me: WorkerSession, waiting: QueuedTask): Promise<Taken> {
+    const { context, abandoned } = this;
+    const { key, isImmediate } = waiting.due;
     if (this.#keys.has(key)) return { is: 'later' }; // a false hint has named it in another lane
     this.#keys.add(key);
     try {
-      const taken = await take(context, me, {
-        lane,
-        due,
-        group,
-        readsFirst,
-        admits: (task) => this.#suspects.enter(title, task),
-      });
+      const taken = await take(context, me, waiting, (task) => this.#suspects.enter(waiting, task));
       if (taken.is !== 'claimed') return taken;
-      if (!taken.task.rings && readDue(due).waits === '#') void context.doorbell.reportSilentSubmitter();
-      const claim = new RunningClaim(context, me, lane, taken.task, group);
-      this.#claims.add(claim);
-      await new TaskClaim(context, claim, taken.task).run(this.handler).finally(() => {
-        claim.end();
-        this.#claims.delete(claim);
+      if (!taken.task.rings && isImmediate) void context.doorbell.reportSilentSubmitter();
+      const running = new RunningClaim(context, me, waiting, taken.task);
+      const claim = new TaskClaim(context, running, { ...this.options, abandoned });
+      this.#claims.add(running);
+      await claim.run().finally(() => {
+        running.end();
+        this.#claims.delete(running);
       });
-      return taken;
+      return claim.isReleased ? { is: 'released' } : taken;
     } finally {
       this.#keys.delete(key);
-      this.#suspects.leave(title);
     }
   }
 
   /** Starts a task that was just submitted, if a slot is free. */
   offer(task: WaitingTask): boolean {
-    const current = this.#current;
-    if (current === undefined || current.me.lease.revoked.isSet || !current.access.mayClaim(task.lane)) return false;
-    const hasSlot = this.#freeSlots > 0 && !this.#isPaused;
-    if (hasSlot) this.#queue!.offer(task);
-    this.#queue!.touch(task.lane, this.context.cluster.clock.now().mono);
-    this.#startTasks();
-    return hasSlot;
+    const me = this.#current?.me;
+    if (me === undefined || !mayClaim(me.plan, me.name, task.lane)) return false;
+    this.#queue!.touch(task.lane);
+    if (this.#freeSlots === 0 || !this.#mayStart) return false;
+    this.#queue!.offer(task);
+    this.#fillSlots();
+    return true;
   }
 
   async #listen(): Promise<UdpSocket | undefined> {
@@ -283,7 +278,7 @@ export class TaskRunner implements WorkerRole {
   }
 
   /** Reports once if the plan has kept this worker from starting tasks for two leases. */
-  #reportIfBlocked(isReady: boolean, { plan, name }: Enlistment): void {
+  #reportIfBlocked(isReady: boolean, { plan, name }: WorkerSession): void {
     const { cluster, pool } = this.context;
     const now = cluster.clock.now().mono;
     this.#blockedSince = isReady ? undefined : (this.#blockedSince ?? now);
@@ -298,14 +293,3 @@ export class TaskRunner implements WorkerRole {
     );
   }
 }
-
-/** Always answers from the newest plan. */
-const accessOf = (me: Enlistment): LaneAccess => ({
-  isOwn(lane) {
-    const { owner } = me.plan!.lanes[lane]!;
-    return owner === me.name || me.plan!.claimants?.workers.get(owner!)?.isReady === false;
-  },
-  mayClaim: (lane) => mayClaim(me.plan, me.name, lane),
-  isListed: (worker) => me.plan!.claimants?.workers.has(worker) === true,
-  workers: Math.max(1, me.plan!.claimants?.workers.size ?? 1),
-});

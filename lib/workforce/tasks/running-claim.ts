@@ -3,16 +3,19 @@ import { sleep } from '../../base/clock.js';
 import { anySet, Latch } from '../../base/latch.js';
 import type { PoolContext } from '../context.js';
 import { currentClaimants, hasOlderOwner } from '../lanes/claimants.js';
-import type { Enlistment } from '../lanes/enlistment.js';
-import type { ClaimLease } from './claim.js';
-import type { TaskRecord } from './store.js';
+import type { WorkerSession } from '../lanes/session.js';
+import { untilAnswered } from './requests.js';
+import { laneOf, type TaskRecord } from './store.js';
+import type { WaitingTask } from './task-queue.js';
 
 /** How often a running task is read, in polls. */
 const CHECK_POLLS = 2;
 
-export class RunningClaim implements ClaimLease {
+export class RunningClaim {
+  /** Set when the handler must stop: the claim is lost or is about to be, or the task is cancelled. */
   readonly over = new Latch();
-  token: number;
+  #token: number;
+  #isTokenRead = false;
   readonly #ended = new Latch();
   #checkNow = new Latch();
   /** Ends the hold on the task's lane, which a mixed pool needs. */
@@ -20,41 +23,61 @@ export class RunningClaim implements ClaimLease {
 
   constructor(
     private readonly context: PoolContext,
-    readonly enlistment: Enlistment,
-    readonly lane: number,
+    readonly session: WorkerSession,
+    readonly place: WaitingTask,
     readonly task: TaskRecord,
-    readonly group: string | undefined,
   ) {
-    this.token = task.token;
-    this.#ended.onceSet(enlistment.lease.over.onceSet(() => this.over.set()));
+    this.#token = task.token;
+    this.#ended.onceSet(session.lease.over.onceSet(() => this.over.set()));
     this.followPlan();
     void this.#watch();
   }
 
-  get revoked(): Latch {
-    return this.enlistment.lease.revoked;
+  /** The fencing token, which can rise while the claim lasts. */
+  get token(): number {
+    this.#isTokenRead = true;
+    return this.#token;
   }
 
-  get worker(): ClaimLease['worker'] {
-    return this.enlistment.lease;
+  /** The lanes under which releases 0.2 and 0.3 stamp this task's writes. They put a whole group in one lane. */
+  get stampLanes(): number[] {
+    const { place, task, session } = this;
+    return [...new Set([place.lane, laneOf(task.group ?? place.group ?? task.key, session.plan!.lanes.length)])];
+  }
+
+  /**
+   * Leaves a handler that may still be running with a lower token than any later try.
+   * @returns the lowest token of those tries; undefined if the registration has ended first
+   */
+  async fenceOff(): Promise<number | undefined> {
+    if (!this.#isTokenRead) this.#token = this.task.token - 1;
+    else if (!(await this.session.raiseTokenAbove(this.#token))) return undefined;
+    return this.#token + 1;
+  }
+
+  /** Sets {@link over} if the time is up, although no timer has run. */
+  checkClock(): void {
+    this.session.lease.hasLapsed();
+    if (this.#unpin !== undefined) this.session.lane(this.place.lane)?.hasLapsed();
   }
 
   remainingMs(): number {
     if (this.over.isSet) return 0;
-    const laneMs = this.#unpin === undefined ? undefined : this.enlistment.lane(this.lane)?.remainingMs();
-    return Math.min(this.enlistment.lease.remainingMs(), laneMs ?? Number.POSITIVE_INFINITY);
+    const laneMs = this.#unpin === undefined ? undefined : this.session.lane(this.place.lane)?.remainingMs();
+    return Math.min(this.session.lease.remainingMs(), laneMs ?? Number.POSITIVE_INFINITY);
   }
 
   /** Called when the worker has read the plan. */
   followPlan(): void {
-    const plan = this.enlistment.plan!;
-    if (hasOlderOwner(plan, this.lane)) this.over.set();
+    const plan = this.session.plan!;
+    if (hasOlderOwner(plan, this.place.lane)) this.over.set();
     const claimants = currentClaimants(plan);
     if (claimants === undefined || claimants.isMixed) this.#pin();
     else this.#unpin?.set();
     // Its lane is about to move, perhaps to an older worker, and nothing holds it back.
-    if (claimants?.isMixed && this.#unpin === undefined && plan.lanes[this.lane]!.drain !== undefined) this.over.set();
-    if (this.#poolToken() > this.token) this.#checkNow.set();
+    if (claimants?.isMixed && this.#unpin === undefined && plan.lanes[this.place.lane]!.drain !== undefined)
+      this.over.set();
+    if (this.#poolToken() > this.#token) this.#checkNow.set();
   }
 
   /** Called when the outcome has been recorded. */
@@ -65,7 +88,7 @@ export class RunningClaim implements ClaimLease {
 
   /** In a mixed pool, the task keeps its lane from moving, and ends with the lease on it. */
   #pin(): void {
-    const lane = this.enlistment.lane(this.lane);
+    const lane = this.session.lane(this.place.lane);
     if (lane === undefined || lane.revoked.isSet || this.#unpin !== undefined) return;
     const unpin = new Latch();
     this.#unpin = unpin;
@@ -77,26 +100,28 @@ export class RunningClaim implements ClaimLease {
   }
 
   #poolToken(): number {
-    const claimants = currentClaimants(this.enlistment.plan);
-    return claimants?.workers.has(this.enlistment.name) ? claimants.token : 0;
+    const claimants = currentClaimants(this.session.plan);
+    return claimants?.workers.has(this.session.name) ? claimants.token : 0;
   }
 
   async #watch(): Promise<void> {
-    const { tasks, cluster } = this.context;
+    const { context, task } = this;
+    const { clock, pollMs } = context.cluster;
+    const isLost = (found: TaskRecord | undefined) => found?.attempt !== task.attempt || found?.state === 'cancelled';
     for (;;) {
-      await sleep(cluster.clock, CHECK_POLLS * cluster.pollMs, this.#ended, this.over, this.#checkNow);
+      await sleep(clock, CHECK_POLLS * pollMs, this.#ended, this.over, this.#checkNow);
       if (this.#ended.isSet || this.over.isSet) return;
       this.#checkNow = new Latch();
-      // Whoever takes the task over after this read has a higher token than any that was known before it.
+      // Whoever takes the task over after a consistent read has a higher token than any that was known before it.
       const token = this.#poolToken();
-      try {
-        const found = await tasks.read(this.task.key);
-        if (this.#ended.isSet) return;
-        if (found?.attempt !== this.task.attempt || found?.state === 'cancelled') this.over.set();
-        else this.token = Math.max(this.token, token);
-      } catch {
-        // The claim lasts as long as the membership, and the write of the outcome reports a persistent failure.
-      }
+      const check = async () =>
+        (token > this.#token || isLost(await context.tasks.read(task.key, { eventual: true }))) &&
+        isLost(await context.tasks.read(task.key));
+      // The claim lasts as long as the membership, and the write of the outcome reports a permanent failure.
+      const hasLost = await untilAnswered(context, this.#ended, check, CHECK_POLLS * pollMs).catch(() => undefined);
+      if (this.#ended.isSet || this.over.isSet) return;
+      if (hasLost) this.over.set();
+      else if (hasLost === false) this.#token = Math.max(this.#token, token);
     }
   }
 }

@@ -1,6 +1,5 @@
 /** Validates and submits tasks, retrying after transient failures. */
 
-import { hash } from 'node:crypto';
 import { sleep } from '../../base/clock.js';
 import { isTenureError, TenureError } from '../../base/errors.js';
 import { isSameJson } from '../../base/json-text.js';
@@ -8,11 +7,12 @@ import { badOption, checkFlag, checkInteger, checkKeys } from '../../base/option
 import { isPlain, PLAIN_TEXT_RULE } from '../../base/plain-text.js';
 import type { PoolContext } from '../context.js';
 import { batchesOf, checkList, settleAll } from './batches.js';
+import { Due, type Priority } from './due.js';
 import { jsonText, MAX_KEY_BYTES } from './dynamodb.js';
 import { instrumentations } from './instrumentation.js';
 import { type BackoffOptions, checkBackoff, checkRetention, YEAR_MS } from './policy.js';
-import { readEach, ringing, waitAfterRace, withRetries } from './requests.js';
-import { dueOf, MAX_SUBMIT_BATCH, type Priority, readDue, type Submission, type TaskRecord } from './store.js';
+import { readEach, ringing, waitAfterRace, waitForHint, withRetries } from './requests.js';
+import { laneOf, MAX_SUBMIT_BATCH, type Submission, type TaskReads, type TaskRecord } from './store.js';
 import { checkTraceContext, type TraceContext } from './trace-context.js';
 
 /** Options of `Workforce.submit`. All are optional. */
@@ -23,9 +23,10 @@ export interface SubmitOptions extends TraceContext {
    */
   readonly key?: string | undefined;
   /**
-   * Tasks of one group share a lane. They run concurrently, on any worker with a free slot, unless they are `ordered`.
-   * Default: no group.
+   * Replaces the task that has this key, if it has ended or is waiting. A running task is never replaced. Default `false`.
    */
+  readonly replace?: boolean | undefined;
+  /** Tasks of one group run concurrently, on any worker with a free slot, unless they are `ordered`. Default: no group. */
   readonly group?: string | undefined;
   /**
    * Starts the task only after all earlier ordered tasks of its group have ended. Requires `group`, and cannot be
@@ -52,10 +53,18 @@ export interface SubmitOptions extends TraceContext {
   readonly maxDeaths?: number | undefined;
 }
 
+/** Options of `Workforce.reschedule`. */
+export interface RescheduleOptions {
+  /** The new delay from now, in ms, up to a year. Default: the due time stays. */
+  readonly delayMs?: number | undefined;
+  /** Default: the priority stays. */
+  readonly priority?: Priority | undefined;
+}
+
 /** The result of `Workforce.submit`. */
 export interface Submitted {
   readonly key: string;
-  /** False if a task with this key already existed, in which case it is unchanged. */
+  /** False if the key has another task, which is unchanged. */
   readonly created: boolean;
   /** Present if the existing task has a different payload. Spacing and the order of keys make no difference. */
   readonly conflict?: true;
@@ -78,6 +87,7 @@ const CONCURRENT_BATCHES = 4;
 const CHECKED_AT_ONCE = 1_000;
 const OPTION_NAMES = [
   'key',
+  'replace',
   'group',
   'ordered',
   'priority',
@@ -89,6 +99,8 @@ const OPTION_NAMES = [
   'traceparent',
   'tracestate',
 ];
+/** The handler of a cancelled task is aborted within this many polls. */
+const ABORT_POLLS = 3;
 /** Five tries that double would all fall within one short outage. */
 const DEFAULT_BACKOFF = { factor: 3 };
 
@@ -98,64 +110,91 @@ export function checkTaskKey(option: string, key: unknown): string {
   throw badOption(`\`${option}\``, `a string of 1 to ${MAX_KEY_BYTES} bytes ${PLAIN_TEXT_RULE}`, key);
 }
 
-/** Hashes a group or key to its lane. */
-export const laneOf = (group: string, lanes: number): number => hash('sha256', group, 'buffer').readUInt32BE() % lanes;
+export function submit(context: PoolContext, payload: unknown, options: SubmitOptions): Promise<Submitted> {
+  const task = resolve(context, payload, options);
+  const { appending } = context;
+  const progress = { appending, taken: 0 };
+  if (!task.submission.ordered) return store(context, progress, task);
+  const appended = append(context, progress, task);
+  return appended.finally(() => appending.get(task.group) === appended && appending.delete(task.group));
+}
 
-export async function submit(context: PoolContext, payload: unknown, options: SubmitOptions): Promise<Submitted> {
-  const resolved = resolve(context, payload, options);
-  const { key, group } = resolved;
-  if (resolved.ordered) {
-    const { appending } = context;
-    const appended = append(context, { appending, taken: 0 }, resolved);
-    const created = await appended.finally(() => appending.get(group) === appended && appending.delete(group));
-    return created ? { key, created } : verdictOn(resolved, await withRetries(context, () => context.tasks.read(key)));
+/** Stores one task, unless its key has another that must stay. @param found the key's task, if it is known to have one */
+async function store(
+  context: PoolContext,
+  progress: SubmitProgress,
+  task: ResolvedTask,
+  found?: TaskRecord,
+): Promise<Submitted> {
+  const { tasks, groups, waker, cluster } = context;
+  const { key, group, replace, submission: wanted } = task;
+  const placed = await inLane(context, task);
+  const { lane, ordered } = placed;
+  for (;;) {
+    if (found?.by === wanted.by) return { key, created: true };
+    const now = cluster.clock.now().wall;
+    if (found !== undefined && !isReplaceable(found, replace, now))
+      return { key, created: false, ...(!isSameJson(found.payload, wanted.payload) && { conflict: true }) };
+    // The handler of a cancelled task may not know it yet.
+    const notBefore = found?.state === 'cancelled' && found.attempt ? now + ABORT_POLLS * cluster.pollMs : 0;
+    const due = notBefore > placed.due.at ? Due.of(placed.due.priority, notBefore, key, '!') : placed.due;
+    const submission = { ...placed, due: due.distinctFrom(found?.due) };
+    const write = async (): Promise<TaskRecord | 'created' | undefined> => {
+      if (ordered)
+        return (await groups.append(group, key, submission, waitAfterRace(context), found))
+          ? 'created'
+          : tasks.read(key);
+      if (due.isImmediate) waker.prepare();
+      const { task } = await tasks.submit(key, submission, found);
+      if (task?.by === wanted.by && due.isImmediate)
+        await waitForHint(context, waker.announce({ lane, due: submission.due }));
+      return task;
+    };
+    const reply = await withRetries(context, () => ringing(context, [lane], write), progress);
+    progress.taken += 1;
+    if (reply === 'created') return { key, created: true };
+    found = reply;
   }
-  const submission = await inLane(context, resolved);
-  const { lane, due } = submission;
-  const isImmediate = readDue(due).waits === '#';
-  if (isImmediate) context.waker.prepare();
-  const send = async () => {
-    const { applied, task } = await context.tasks.submit(key, submission);
-    const verdict = applied ? { key, created: true } : verdictOn(resolved, task);
-    if (verdict.created && isImmediate) await context.waker.announce({ lane, due });
-    return verdict;
-  };
-  return withRetries(context, () => ringing(context, [lane], send));
 }
 
-/** Compares a submission with the task that has its key. */
-function verdictOn({ key, submission }: ResolvedTask, task: TaskRecord | undefined): Submitted {
-  const isConflict = task !== undefined && !isSameJson(task.payload, submission.payload);
-  return { key, created: task?.by === submission.by, ...(isConflict && { conflict: true }) };
+function isReplaceable({ state, attempt, expiresAt }: TaskRecord, replace: boolean, now: number): boolean {
+  if (state === 'open') return replace && attempt === undefined;
+  return replace || (expiresAt !== undefined && 1000 * (expiresAt + 1) <= now);
 }
 
-/** Submits tasks and returns their keys. */
-export function scatter(context: PoolContext, tasks: Iterable<ListedTask>): Promise<string[]> {
-  return submitInBatches(context, tasks, async (batch) => batch.map(({ key }) => key));
-}
-
-/** Submits tasks, and reads those that existed already to compare their payloads. */
-export function submitAll(context: PoolContext, tasks: Iterable<ListedTask>): Promise<Submitted[]> {
-  return submitInBatches(context, tasks, async (batch, existing) => {
-    const found = await readEach(context, [...existing]);
-    return batch.map((one) => {
-      const task = found.get(one.key);
-      if (task instanceof TenureError) throw task;
-      return existing.has(one.key) ? verdictOn(one, task) : { key: one.key, created: true };
-    });
-  });
+/** Moves a waiting task in the index. */
+export async function reschedule(context: PoolContext, key: string, options: RescheduleOptions): Promise<boolean> {
+  checkKeys('reschedule()', options, ['delayMs', 'priority']);
+  const { tasks, cluster } = context;
+  const { delayMs, priority } = options;
+  if (delayMs === undefined && priority === undefined)
+    throw badOption('The options of reschedule()', 'an object with `delayMs` or `priority`', options);
+  const wanted = dueAfter(cluster.clock.now().wall, key, options);
+  let task = await withRetries(context, () => tasks.read(key));
+  while (task?.state === 'open' && task.attempt === undefined) {
+    if (task.ordered) throw badOption('`key`', 'that of an unordered task (an ordered one keeps its turn)', key);
+    const from = task.due!;
+    const { at, delay } = delayMs === undefined ? from : wanted;
+    const to = Due.of(priority ?? from.priority, at, key, delay);
+    if (to.equals(from)) return true;
+    // The item does not say which lane an older release put it in.
+    const lanes = [...Array(await withRetries(context, context.lanes)).keys()];
+    task = (await withRetries(context, () => ringing(context, lanes, () => tasks.reschedule(from, to)))).task;
+    if (to.equals(task?.due)) return true;
+  }
+  return false;
 }
 
 /**
  * Submits in concurrent batches. On failure, it rejects only after all requests have settled.
- * @param report describes a stored batch, given the keys for which some task of it may not have been created
+ * @param isStrict whether to reject if a key has a task that cannot be read. Otherwise that task stays
  */
-async function submitInBatches<R>(
+export async function submitAll(
   context: PoolContext,
   tasks: Iterable<ListedTask>,
-  report: (batch: readonly ResolvedTask[], existing: ReadonlySet<string>) => Promise<R[]>,
-): Promise<R[]> {
-  const reports: R[][] = [];
+  isStrict: boolean,
+): Promise<Submitted[]> {
+  const reports: Submitted[][] = [];
   const progress = { appending: new Map(context.appending), taken: 0, isFirstBatch: true };
   const resolved = resolveEach(context, tasks);
   // An array is already in memory. Another iterable may be too large for that, so it is validated as it is sent.
@@ -164,12 +203,18 @@ async function submitInBatches<R>(
     // The senders share one iterator. A failure closes it, so the others start no further batch.
     for (const batch of batches) {
       const position = reports.push([]) - 1;
-      const existing = new Set<string>();
-      const appended = batch
-        .filter(({ ordered }) => ordered)
-        .map(async (one) => (await append(context, progress, one)) || existing.add(one.key));
-      await settleAll([...appended, submitUnordered(context, progress, batch, existing)]);
-      reports[position] = await report(batch, existing);
+      const existing = submitUnordered(context, progress, batch);
+      const outcomes = batch.map(async (task): Promise<Submitted> => {
+        if (task.submission.ordered) return append(context, progress, task);
+        const [found, { key, replace }] = [await existing, task];
+        const other = found.get(key);
+        if (!(other instanceof TenureError))
+          return found.has(key) ? store(context, progress, task, other) : { key, created: true };
+        if (isStrict || replace) throw other;
+        return { key, created: false };
+      });
+      await settleAll([existing, ...outcomes]);
+      reports[position] = await Promise.all(outcomes);
     }
   };
   await settleAll(Array.from({ length: CONCURRENT_BATCHES }, sendBatches));
@@ -199,16 +244,18 @@ async function collect({ cluster }: PoolContext, tasks: Iterable<ResolvedTask>):
   return all;
 }
 
+/** Returns the tasks of the keys that were taken. */
 async function submitUnordered(
   context: PoolContext,
   progress: SubmitProgress,
   batch: readonly ResolvedTask[],
-  existing: Set<string>,
-): Promise<void> {
+): Promise<TaskReads> {
+  const existing = new Set<string>();
   const left = new Map<string, Submission>();
   for (const one of batch) {
+    if (one.submission.ordered) continue;
     if (left.has(one.key)) existing.add(one.key);
-    else if (!one.ordered) left.set(one.key, await inLane(context, one));
+    else left.set(one.key, await inLane(context, one));
   }
   const send = () => {
     const before = left.size;
@@ -218,31 +265,28 @@ async function submitUnordered(
     });
   };
   // A long list would flood the workers with datagrams, and keeps them polling anyway.
-  const announced = progress.isFirstBatch ? [...left].filter(([, { due }]) => readDue(due).waits === '#') : [];
+  const announced = progress.isFirstBatch ? [...left].filter(([, { due }]) => due.isImmediate) : [];
   progress.isFirstBatch = false;
   if (announced.length > 0) context.waker.prepare();
   if (left.size > 0) await withRetries(context, send, progress);
-  for (const [key, { lane, due }] of announced) if (!existing.has(key)) await context.waker.notify({ lane, due });
+  const hints = announced.flatMap(([key, { lane, due }]) => (existing.has(key) ? [] : { lane, due }));
+  if (hints.length > 0) await waitForHint(context, context.waker.notify(hints));
+  return readEach(context, [...existing]).catch((error) => {
+    if (!isTenureError(error, 'AccessDenied')) throw error;
+    return new Map([...existing].map((key) => [key, error]));
+  });
 }
 
 /**
  * Appends after the group's previous submission, and fails if that one fails, because resubmitting it would reorder the
  * two.
  */
-function append(context: PoolContext, progress: SubmitProgress, task: ResolvedTask): Promise<boolean> {
+function append(context: PoolContext, progress: SubmitProgress, task: ResolvedTask): Promise<Submitted> {
   const { appending } = progress;
-  const { group, key } = task;
-  const backOff = waitAfterRace(context);
+  const { group } = task;
   const appended = Promise.resolve(appending.get(group)).then(async () => {
     try {
-      const submission = await inLane(context, task);
-      const created = await withRetries(
-        context,
-        () => ringing(context, [submission.lane], () => context.groups.append(group, key, submission, backOff)),
-        progress,
-      );
-      progress.taken += 1;
-      return created;
+      return await store(context, progress, task);
     } catch (error) {
       // Later calls start a new chain, or their retries would pass this failure around forever. A list stays failed.
       if (appending === context.appending) appending.delete(group);
@@ -253,14 +297,14 @@ function append(context: PoolContext, progress: SubmitProgress, task: ResolvedTa
   return appended;
 }
 
-async function inLane(context: PoolContext, { group, submission }: ResolvedTask): Promise<Submission> {
-  return { ...submission, lane: laneOf(group, await withRetries(context, context.lanes)) };
+async function inLane(context: PoolContext, { key, group, submission }: ResolvedTask): Promise<Submission> {
+  return { ...submission, lane: laneOf(submission.ordered ? group : key, await withRetries(context, context.lanes)) };
 }
 
 interface ResolvedTask {
   readonly key: string;
   readonly group: string;
-  readonly ordered: boolean;
+  readonly replace: boolean;
   readonly submission: Omit<Submission, 'lane'>;
 }
 
@@ -272,19 +316,18 @@ function resolve(
   checkKeys('submit()', options, OPTION_NAMES);
   const { priority = 2, delayMs = 0, maxTries = 5, maxDeaths = 5 } = options;
   const key = checkTaskKey('key', options.key ?? chance.id());
-  checkInteger('priority', priority, 1, 3);
-  checkInteger('delayMs', delayMs, 0, YEAR_MS, 'milliseconds');
+  const now = clock.now().wall;
+  const due = dueAfter(now, key, options);
   const ordered = checkFlag('ordered', options.ordered);
   if (ordered && !options.group) throw badOption('`group`', 'set for an ordered task', options.group);
   if (ordered && delayMs > 0)
     throw badOption('`delayMs`', '0 for an ordered task (its whole group would wait)', delayMs);
-  const now = clock.now().wall;
   const submission = {
     by: chance.id(),
     payload: jsonText('The payload', payload) ?? 'null',
     maxTries: checkInteger('maxTries', maxTries, 1, 100),
     maxDeaths: checkInteger('maxDeaths', maxDeaths, 2, 100),
-    due: dueOf(priority, now + delayMs, key, delayMs > 0 ? '!' : '#'),
+    due,
     at: Math.round(now),
     priority: priority === 2 ? undefined : priority,
     group: options.group ?? undefined,
@@ -293,7 +336,18 @@ function resolve(
     retentionMs: checkRetention(options.retentionMs) ?? retentionMs,
     ...checkTraceContext(options.traceparent === undefined ? activeTraceContext() : options),
   };
-  return { key, group: checkTaskKey('group', options.group ?? key), ordered, submission };
+  return {
+    key,
+    group: checkTaskKey('group', options.group ?? key),
+    replace: checkFlag('replace', options.replace),
+    submission,
+  };
+}
+
+function dueAfter(now: number, key: string, { priority = 2, delayMs = 0 }: RescheduleOptions): Due {
+  checkInteger('priority', priority, 1, 3);
+  checkInteger('delayMs', delayMs, 0, YEAR_MS, 'milliseconds');
+  return Due.of(priority, now + delayMs, key, delayMs > 0 ? '!' : '#');
 }
 
 function activeTraceContext(): TraceContext {

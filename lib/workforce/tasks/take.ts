@@ -5,12 +5,14 @@
 
 import type { PoolContext } from '../context.js';
 import { currentClaimants, mayClaim } from '../lanes/claimants.js';
-import type { Enlistment } from '../lanes/enlistment.js';
-import { retryWhileOwned } from './claim.js';
-import { type IndexEntry, readDue, type TaskRecord } from './store.js';
+import type { WorkerSession } from '../lanes/session.js';
+import { untilAnswered } from './requests.js';
+import type { TaskRecord } from './store.js';
+import type { QueuedTask } from './task-queue.js';
 
 /**
  * - `claimed`: this worker has the task.
+ * - `released`: it has run the task, and left it open.
  * - `elsewhere`: another worker is running it.
  * - `gone`: it has ended or was rescheduled, and the index lags.
  * - `suspect`: it may not run beside this worker's other suspects.
@@ -19,25 +21,22 @@ import { type IndexEntry, readDue, type TaskRecord } from './store.js';
 export type Taken =
   | { readonly is: 'claimed'; readonly task: TaskRecord }
   | { readonly is: 'elsewhere'; readonly worker: string }
-  | { readonly is: 'gone' | 'suspect' | 'later' };
+  | { readonly is: 'released' | 'gone' | 'suspect' | 'later' };
 
-export interface TakeRequest extends IndexEntry {
-  readonly lane: number;
-  /** Whether it is probably claimed already. A read then costs a fraction of a refused write. */
-  readonly readsFirst: boolean;
-  /** Whether this worker can run a task that earlier workers have died with. */
-  admits(task: TaskRecord): boolean;
-}
-
-export async function take(context: PoolContext, me: Enlistment, request: TakeRequest): Promise<Taken> {
+/** @param admits whether this worker can run a task that earlier workers have died with */
+export async function take(
+  context: PoolContext,
+  me: WorkerSession,
+  { lane, due, group, isOwn }: QueuedTask,
+  admits: (task: TaskRecord) => boolean,
+): Promise<Taken> {
   const { tasks, cluster } = context;
-  const { lane, due } = request;
-  const { key } = readDue(due);
-  const send = <T>(request: () => Promise<T>) => retryWhileOwned(context, me.lease, request);
-  const inLane = request.group === undefined ? lane : undefined;
+  const send = <T>(request: () => Promise<T>) => untilAnswered(context, me.lease.revoked, request);
+  const inLane = group === undefined ? lane : undefined;
   const attempt = cluster.chance.id();
-  let isKnown = request.readsFirst;
-  let task = isKnown ? await send(() => tasks.read(key)) : undefined;
+  // Another worker's task is probably claimed already, and a read costs a fraction of a refused write.
+  let isKnown = !isOwn;
+  let task = isKnown ? await send(() => tasks.read(due.key)) : undefined;
   for (;;) {
     if (isKnown) {
       if (task === undefined) return { is: 'gone' };
@@ -46,23 +45,16 @@ export async function take(context: PoolContext, me: Enlistment, request: TakeRe
       // An earlier request of this worker may have succeeded without a response.
       if (worker === me.name) return { is: 'claimed', task };
       if (await isRunningElsewhere(context, me, task)) return { is: 'elsewhere', worker: worker! };
-      if (task.due !== due) return { is: 'gone' };
+      if (!due.equals(task.due)) return { is: 'gone' };
     }
     if (me.lease.revoked.isSet || !mayClaim(me.plan, me.name, lane)) return { is: 'later' };
     const { token } = currentClaimants(me.plan)!;
     if (task !== undefined && task.token > token) return { is: 'later' };
-    if (task !== undefined && !request.admits(task)) return { is: 'suspect' };
+    if (task !== undefined && !admits(task)) return { is: 'suspect' };
     // Without a read, only a task that no worker has died with is claimed. A refusal returns the task.
-    const write = {
-      due,
-      token,
-      attempt,
-      worker: me.name,
-      maxClaims: task?.claims ?? 0,
-      replaces: task?.attempt,
-      inLane,
-    };
-    const reply = await send(() => tasks.claim(key, write));
+    const held = { maxClaims: task?.claims ?? 0, replaces: task?.attempt };
+    const write = { due, token, attempt, worker: me.name, inLane, ...held };
+    const reply = await send(() => tasks.claim(due.key, write));
     if (reply === undefined || (!reply.applied && isSame(task, reply.task))) return { is: 'later' };
     isKnown = true;
     task = reply.task;
@@ -72,12 +64,14 @@ export async function take(context: PoolContext, me: Enlistment, request: TakeRe
 /** Whether another worker has claimed the task and is still listed. Also true if the plan cannot be read to rule it out. */
 export async function isRunningElsewhere(
   context: PoolContext,
-  me: Enlistment,
+  me: WorkerSession,
   { worker }: TaskRecord,
 ): Promise<boolean> {
   if (worker === undefined || worker === me.name) return false;
   const isListed = () => me.plan?.claimants?.workers.has(worker) === true;
-  return isListed() || (await retryWhileOwned(context, me.lease, () => me.readPlan())) === undefined || isListed();
+  return (
+    isListed() || (await untilAnswered(context, me.lease.revoked, () => me.readPlan())) === undefined || isListed()
+  );
 }
 
 /** A refusal that shows nothing new would only be repeated. */

@@ -12,7 +12,7 @@ export interface FencedClaim {
   readonly scope: TaskScope;
   readonly key: string;
   readonly attempt: string;
-  readonly lease: { readonly lane: number; readonly token: number };
+  readonly lease: { readonly stampLanes: readonly number[]; readonly token: number };
   /** The task's TTL if it ends now, in epoch seconds. */
   readonly expiresAt: () => number;
 }
@@ -34,9 +34,9 @@ export class TaskFence {
   constructor(private readonly claim: FencedClaim) {}
 
   /**
-   * The fencing token. A worker that takes over a task has a higher one than the worker that lost it. External systems
-   * should reject tokens lower than the highest they have seen. Read it for each write: it rises for all running tasks
-   * of the pool when a worker dies.
+   * The fencing token. A try has a higher one than an earlier try that was lost, timed out or was abandoned. External
+   * systems should reject tokens lower than the highest they have seen. Read it for each write: in those events it rises
+   * for all running tasks of the pool.
    */
   get token(): number {
     return this.claim.lease.token;
@@ -81,20 +81,26 @@ export class TaskFence {
   }
 
   /**
-   * Stamps a single write with the token, like `leadership.fence.stamp()`. The write is refused if a task of this
-   * lane has stamped the item with a higher token.
+   * Stamps a single write with the token, like `leadership.fence.stamp()`. The write is refused if any task of this
+   * pool has stamped the item with a higher token.
    *
    * @param input the input of a PutCommand, UpdateCommand or DeleteCommand, which is not modified
-   * @param options see {@link StampOptions}. Default attribute: `fence:<pool>.<lane>`
+   * @param options see {@link StampOptions}. Default attribute: `fence:work.<cluster>.<pool>`, and `fence:<pool>.<lane>` for
+   * the stamps of releases 0.2 and 0.3
    * @throws TenureError `BadOption` if the input cannot be stamped
    * @example await documents.send(new PutCommand(task.fence.stamp({ TableName: 'invoices', Item: invoice })));
    */
   stamp<I extends StampableInput>(input: I, options?: StampOptions): Stamped<I> {
     const { scope, lease, attempt } = this.claim;
-    const { lane, token } = lease;
-    const election = `${scope.pool}.${lane}`;
-    const fence = new Fence({ tableName: scope.tableName, election, term: token, attempt, multiRegion: false });
-    return fence.stamp(input, options);
+    const { tableName, cluster, pool } = scope;
+    const names = [`work.${cluster}.${pool}`, ...lease.stampLanes.map((lane) => `${pool}.${lane}`)];
+    return names
+      .slice(0, options?.attribute === undefined ? undefined : 1)
+      .reduce(
+        (stamped, election) =>
+          new Fence({ tableName, election, term: lease.token, attempt, multiRegion: false }).stamp(stamped, options),
+        input as Stamped<I>,
+      );
   }
 
   #conditionOf(update: Update): { condition: Condition; update: string } {

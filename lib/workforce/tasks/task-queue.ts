@@ -1,99 +1,100 @@
 /**
- * One worker's view of the tasks that are waiting in all lanes: when to query each lane, and which task to try next. It
- * sends no requests.
+ * Decides which task a worker tries next, and which lanes it queries. It sends no requests.
  *
- * A worker prefers its own lanes, so that workers seldom race for a task. It takes a task of another lane if that lane's
- * owner has left tasks waiting for a poll, or if it is more urgent than the task that the worker would start otherwise.
+ * Each waiting task has one preferred worker, so that workers do not race for it: the owner of its lane or, if there are
+ * more workers than lanes, the one that its key hashes to among those that share the lane. A worker takes the most urgent
+ * task that it knows of. Among equals it takes its own, oldest first, and then other workers' that have waited for a poll.
  */
+import type { Clock } from '../../base/clock.js';
 import type { Random } from '../../base/random.js';
 import type { DoorbellState } from './doorbell.js';
-import { type IndexEntry, readDue } from './store.js';
+import type { Due } from './due.js';
+import { type IndexEntry, laneOf } from './store.js';
 
-/** The longest interval between queries of a lane, in polls, for its owner and for other workers. */
-const MAX_POLLS = {
-  /** It has no due task. */
-  quiet: { own: 30, other: 300 },
-  /** It has running tasks, which may be released or rescheduled, or its submitters do not ring the doorbell. */
-  watched: { own: 1, other: 3 },
-};
-/** Each active lane is queried by about this many workers besides its owner, however large the pool. */
+/** The longest interval between queries of a lane, in polls, for its own workers and for the others. */
+const MAX_POLLS = { usual: { own: 30, other: 300 }, withSilentSubmitters: { own: 1, other: 3 } };
+/** Each lane with waiting tasks is queried by about this many other workers in a poll, however large the pool. */
 const HELPERS = 4;
 const MIN_OTHER_LANES_PER_POLL = 8;
-const HEAD_START_POLLS = { changed: 4, waiting: 30 };
-/** By how many polls another worker's task must be older to go before this worker's own. */
+/** Another worker's task that has waited this many polls longer goes before a worker's own, so that none starves. */
 const OVERTAKE_POLLS = 5;
-/** A task that is running elsewhere is read again after this many polls. */
-const POLLS_WHILE_ELSEWHERE = 30;
+/** The entries that a query asks for: at least, and where a worker that is out of work helps others. */
+const PAGE = { min: 10, helping: 100 };
 
 /** A due task, or the first task of an ordered group. */
 export interface WaitingTask extends IndexEntry {
   readonly lane: number;
-  /** Whether no other worker is likely to have claimed it. */
-  readonly isLikelyFree?: boolean | undefined;
+}
+
+export interface QueuedTask extends WaitingTask {
+  /** Whether this worker is the preferred one. */
+  readonly isOwn: boolean;
+  /** Since when it has been waiting, in epoch ms. */
+  readonly since: number;
 }
 
 /** Names the unit that is processed serially: a task, or a whole ordered group. */
 export const titleOf = ({ due, group }: IndexEntry): string =>
-  group === undefined ? `Task "${readDue(due).key}"` : `Group "${group}"`;
+  group === undefined ? `Task "${due.key}"` : `Group "${group}"`;
 
-/** A waiting task, and its place in the order: by priority, then by age. */
-interface QueuedTask extends Omit<WaitingTask, 'lane'> {
-  readonly rank: string;
+/** A worker's part of a lane: it is the `index`th of `count` workers that share it. */
+export interface Share {
+  readonly index: number;
+  readonly count: number;
 }
 
-/** An entry of the index that is not worth trying. */
-interface Skipped {
-  readonly due: string;
-  /** In monotonic ms. */
-  readonly until: number;
-  /** The worker that is running it. The entry is tried again if that worker is gone. */
-  readonly worker: string | undefined;
-}
-
-class LaneQueue {
-  /** From the last query, in order. */
-  waiting: QueuedTask[] = [];
-  /** The titles of its tasks that this worker is running. */
-  readonly running = new Set<string>();
-  readonly skipped = new Map<string, Skipped>();
-  /** Whether two queries in a row have shown the same task waiting. */
-  isNeglected = false;
-  /** The priority at which the last query was cut off; undefined if it returned all due tasks. */
-  cutAt: number | undefined;
-  mark: string | undefined;
-  hasTasks = false;
-  /** Whether to query it as soon as possible. */
-  isChanged = true;
-  /** Times in monotonic ms. */
-  queriedAt = Number.NEGATIVE_INFINITY;
-  activeAt = Number.NEGATIVE_INFINITY;
-  nextDueAt = Number.POSITIVE_INFINITY;
-
-  /** Whether all tasks of the last query have been tried, and there are more. */
-  get needsRefill(): boolean {
-    return this.cutAt !== undefined && this.waiting.length === 0;
-  }
-}
-
-/** The worker's current rights, from the plan. */
-export interface LaneAccess {
-  /** Whether it owns the lane, or the owner takes no tasks. */
-  isOwn(lane: number): boolean;
-  mayClaim(lane: number): boolean;
-  isListed(worker: string): boolean;
+/** A worker's place in the plan. */
+export interface Assignment {
+  /** By lane; undefined for the lanes of other workers. */
+  readonly shares: readonly (Share | undefined)[];
+  /** The lanes whose tasks it may claim. */
+  readonly lanes: readonly number[];
   /** The number of workers in the pool. */
   readonly workers: number;
 }
 
+class LaneQueue {
+  /** From the last query, in the order in which they are tried. */
+  waiting: QueuedTask[] = [];
+  /** The titles of its tasks that this worker is running. */
+  readonly running = new Set<string>();
+  /** The entries that are not worth trying for now, by title. */
+  readonly skipped = new Map<string, { readonly due: Due; isOver(): boolean }>();
+  /** The last query's tasks of other workers: since when each has been waiting, by sort key. */
+  others = new Map<string, number>();
+  /** If the index has more due tasks than the last query returned, the priority that it ended with. */
+  cut: { readonly priority: number; readonly hadOwn: boolean } | undefined;
+  mark: string | undefined;
+  hasTasks = false;
+  /** Whether to query it at the next poll. */
+  isChanged = true;
+  /** Times in monotonic ms. */
+  queriedAt = Number.NEGATIVE_INFINITY;
+  changedAt = Number.NEGATIVE_INFINITY;
+  nextDueAt = Number.POSITIVE_INFINITY;
+
+  /** Whether the tasks of the last query are used up, and there are more. */
+  get needsRefill(): boolean {
+    return this.cut !== undefined && (this.cut.hadOwn ? !this.waiting[0]?.isOwn : this.waiting.length === 0);
+  }
+
+  isWorthTrying(entry: IndexEntry): boolean {
+    const title = titleOf(entry);
+    return !this.running.has(title) && !entry.due.equals(this.skipped.get(title)?.due);
+  }
+}
+
 export class TaskQueue {
   readonly #lanes: LaneQueue[];
-  #hasSilentSubmitters = false;
-  #offers = 0;
+  #assignment: Assignment = { shares: [], lanes: [], workers: 1 };
+  #maxPolls = MAX_POLLS.usual;
+  /** Whether it had no task of its own when it last looked for one. */
+  #isOutOfWork = true;
 
   constructor(
     lanes: number,
-    private readonly pollMs: number,
-    private readonly chance: Random,
+    private readonly concurrency: number,
+    private readonly effects: { readonly clock: Clock; readonly chance: Random; readonly pollMs: number },
   ) {
     this.#lanes = Array.from({ length: lanes }, () => new LaneQueue());
   }
@@ -103,172 +104,162 @@ export class TaskQueue {
     return this.#lanes.every(({ hasTasks }) => !hasTasks);
   }
 
-  /** Whether any task is waiting for a slot. */
-  get hasWaiting(): boolean {
-    return this.#lanes.some(({ waiting }) => waiting.length > 0);
+  /** Starts afresh, because lanes have moved or workers have come or gone. */
+  assign(assignment: Assignment): void {
+    this.#assignment = assignment;
+    for (const lane of this.#lanes) Object.assign(lane, { waiting: [], cut: undefined, isChanged: true });
   }
 
-  heard(doorbell: DoorbellState, now: number): void {
-    this.#hasSilentSubmitters = doorbell.hasSilentSubmitters;
+  applyDoorbell({ mark, hasSilentSubmitters }: DoorbellState): void {
+    this.#maxPolls = hasSilentSubmitters ? MAX_POLLS.withSilentSubmitters : MAX_POLLS.usual;
     for (const [number, lane] of this.#lanes.entries()) {
-      const mark = doorbell.mark(number);
-      if (mark !== lane.mark) this.touch(number, now);
-      lane.mark = mark;
+      if (mark(number) !== lane.mark) this.touch(number);
+      lane.mark = mark(number);
     }
   }
 
-  /** Notes that a lane may have changed. It is queried now, and then at growing intervals, because the index lags. */
-  touch(number: number, now: number): void {
-    const lane = this.#lanes[number]!;
-    lane.isChanged = true;
-    lane.activeAt = now;
+  /** Notes that a lane may have changed. It is queried at the next poll, and then at growing intervals, because the index lags. */
+  touch(number: number): void {
+    Object.assign(this.#lanes[number]!, { isChanged: true, changedAt: this.effects.clock.now().mono });
   }
 
-  /** Tries again the tasks of workers that are no longer listed. */
-  planChanged(access: LaneAccess, now: number): void {
-    for (const [number, { skipped }] of this.#lanes.entries()) {
-      for (const [title, { worker }] of skipped) {
-        if (worker === undefined || access.isListed(worker)) continue;
-        skipped.delete(title);
-        this.touch(number, now);
-      }
+  /** Adds a task that the index may not show yet, behind the own tasks of its priority. */
+  offer(task: WaitingTask): void {
+    const lane = this.#lanes[task.lane]!;
+    const offered = { ...task, isOwn: true, since: this.effects.clock.now().wall };
+    lane.waiting = inOrder([...lane.waiting.filter(({ due }) => !due.equals(task.due)), offered]);
+  }
+
+  /** Begins a poll. Returns the lanes to query: those of its own that are due, and a bounded number of others. */
+  lanesToPoll(): number[] {
+    const { clock, chance, pollMs } = this.effects;
+    const { shares, lanes, workers } = this.#assignment;
+    const now = clock.now().mono;
+    const due = lanes.filter((number) => this.#isDue(number, now));
+    for (const lane of this.#lanes) {
+      // Their preferred workers have probably taken them meanwhile.
+      lane.waiting = lane.waiting.filter(({ isOwn }) => isOwn);
+      if (!lane.cut?.hadOwn) lane.cut = undefined;
     }
-  }
-
-  /**
-   * Adds a task that the index may not show yet.
-   * @param goesLast puts it behind the other tasks of its priority, for a group that has just had its turn
-   */
-  offer({ lane: number, due, group }: WaitingTask, goesLast = false): void {
-    const { waiting } = this.#lanes[number]!;
-    if (waiting.some((task) => task.due === due)) return;
-    this.#offers += 1;
-    const rank = goesLast ? `${due[0]}~${String(this.#offers).padStart(16, '0')}` : due;
-    const position = waiting.findIndex((task) => task.rank > rank);
-    waiting.splice(position < 0 ? waiting.length : position, 0, { due, group, rank, isLikelyFree: true });
-  }
-
-  /** The lanes to query at this poll: those of its own that are due, and a bounded number of others. */
-  lanesToPoll(access: LaneAccess, now: number): number[] {
-    const due = [...this.#lanes.keys()].filter((n) => access.mayClaim(n) && this.#isDue(n, access.isOwn(n), now));
-    const limit = Math.max(MIN_OTHER_LANES_PER_POLL, Math.ceil((HELPERS * this.#lanes.length) / access.workers));
+    // Other workers' lanes are queried in turn, and one that has changed moves ahead by some polls.
+    const turnOf = ({ queriedAt, isChanged }: LaneQueue) => queriedAt - (isChanged ? OVERTAKE_POLLS * pollMs : 0);
     const others = due
-      .filter((number) => !access.isOwn(number))
-      .map((number) => ({ number, at: this.#turnOf(this.#lanes[number]!), tie: this.chance.unit() }))
-      .sort((a, b) => a.at - b.at || a.tie - b.tie);
-    return [...due.filter(access.isOwn), ...others.slice(0, limit).map(({ number }) => number)];
+      .filter((number) => shares[number] === undefined)
+      .map((number) => ({ number, turn: turnOf(this.#lanes[number]!), tie: chance.unit() }))
+      .sort((a, b) => a.turn - b.turn || a.tie - b.tie)
+      .slice(0, Math.max(MIN_OTHER_LANES_PER_POLL, Math.ceil((HELPERS * this.#lanes.length) / workers)));
+    return [...due.filter((number) => shares[number] !== undefined), ...others.map(({ number }) => number)];
   }
 
   /** The lanes that must be queried before their next tasks can start. */
-  lanesToRefill(access: LaneAccess): number[] {
-    return [...this.#lanes.keys()].filter((number) => this.#lanes[number]!.needsRefill && access.mayClaim(number));
+  lanesToRefill(): number[] {
+    return this.#assignment.lanes.filter((number) => this.#lanes[number]!.needsRefill);
   }
 
   /** How many entries to ask for, so that those that will be skipped hide no others. */
-  pageSize(number: number, wanted: number): number {
+  pageSize(number: number): number {
     const { running, skipped } = this.#lanes[number]!;
-    return wanted + running.size + skipped.size;
+    const count = this.#assignment.shares[number]?.count;
+    if (count === undefined) return (this.#isOutOfWork ? PAGE.helping : PAGE.min) + running.size + skipped.size;
+    // The workers that share a lane run as many tasks as this one, and some of them lag behind.
+    return (2 * count - 1) * (Math.max(PAGE.min, this.concurrency) + running.size) + skipped.size;
   }
 
-  /** Records a query. @param nextDueAt when the lane's next delayed task is due, in monotonic ms */
-  see(
-    number: number,
-    found: { due: readonly IndexEntry[]; isCut: boolean; nextDueAt: number },
-    access: LaneAccess,
-    now: number,
-  ): void {
+  /** Records a query. @param nextAt when the lane's next delayed task is due, in epoch ms */
+  applyQuery(number: number, entries: readonly IndexEntry[], isCut: boolean, nextAt: number): void {
+    const { clock, chance, pollMs } = this.effects;
+    const { mono, wall } = clock.now();
     const lane = this.#lanes[number]!;
-    const shown = new Set(found.due.map(titleOf));
-    for (const [title, { until, worker }] of lane.skipped) {
-      const isOver = until <= now || (worker !== undefined && !(access.isListed(worker) && shown.has(title)));
-      if (isOver) lane.skipped.delete(title);
-    }
-    const before = new Set(lane.waiting.map(({ due }) => due));
-    const waiting = found.due.filter((entry) => this.#isWorthTrying(lane, entry));
-    if (!lane.needsRefill) lane.isNeglected = waiting.some(({ due }) => before.has(due));
-    lane.waiting = waiting.map((entry) => ({ ...entry, rank: entry.due }));
-    lane.cutAt = found.isCut ? readDue(found.due.at(-1)!.due).priority : undefined;
-    lane.hasTasks = found.due.length > 0;
-    lane.nextDueAt = found.nextDueAt;
-    lane.isChanged = false;
-    lane.queriedAt = now;
-    if (lane.hasTasks) lane.activeAt = now;
+    const share = this.#assignment.shares[number];
+    for (const [title, skip] of lane.skipped) if (skip.isOver()) lane.skipped.delete(title);
+    // A task that was just offered keeps its place, whatever the index shows.
+    const offered = lane.waiting.filter(({ isOwn, since, due }) => isOwn && since > due.at && since > wall - pollMs);
+    const found = entries
+      .filter((entry) => lane.isWorthTrying(entry) && !offered.some((task) => titleOf(task) === titleOf(entry)))
+      .map(({ due, group }) => ({
+        ...{ lane: number, due, group },
+        isOwn:
+          share !== undefined && (share.count === 1 || laneOf(`#${group ?? due.key}`, share.count) === share.index),
+        since: Math.min(due.at, wall, lane.others.get(due.sortKey) ?? wall), // the submitter's clock may be ahead
+      }));
+    const [own, others] = [found.filter(({ isOwn }) => isOwn), found.filter(({ isOwn }) => !isOwn)];
+    // Helpers start at different places, away from the head, where the preferred worker is.
+    others.reverse();
+    if (others.length > 1) others.push(...others.splice(0, Math.floor((chance.unit() * others.length) / 2)));
+    lane.waiting = inOrder([...own, ...offered, ...others]);
+    lane.others = new Map(others.map(({ due, since }) => [due.sortKey, since]));
+    lane.cut = isCut ? { priority: entries.at(-1)!.due.priority, hadOwn: own.length > 0 } : undefined;
+    Object.assign(lane, {
+      hasTasks: entries.length > 0,
+      isChanged: false,
+      queriedAt: mono,
+      nextDueAt: mono + nextAt - wall,
+    });
   }
 
   /** Records a query that failed. It is repeated at the next poll, and holds back no other lane. */
-  failed(number: number): void {
-    Object.assign(this.#lanes[number]!, { cutAt: undefined, isChanged: true });
+  queryFailed(number: number): void {
+    Object.assign(this.#lanes[number]!, { cut: undefined, isChanged: true });
   }
 
-  /** Removes the task to try next, and counts it as running until {@link finished}. */
-  next(access: LaneAccess): WaitingTask | undefined {
-    let [own, neglected, foreign]: (number | undefined)[] = [];
-    let lastPriority = 3;
-    const rankOf = (number: number) => this.#lanes[number]!.waiting[0]!.rank;
-    const earlier = (one: number | undefined, other: number) =>
-      one !== undefined && rankOf(one) < rankOf(other) ? one : other;
-    for (const [number, lane] of this.#lanes.entries()) {
-      if ((lane.waiting.length === 0 && lane.cutAt === undefined) || !access.mayClaim(number)) continue;
+  /** Removes the task to try next. */
+  next(): QueuedTask | undefined {
+    const { clock, pollMs } = this.effects;
+    const waitedSince = clock.now().wall - pollMs;
+    const isTakeable = ({ isOwn, since }: QueuedTask) => isOwn || since <= waitedSince;
+    const rankOf = ({ isOwn, since }: QueuedTask) => (isOwn ? since : since + OVERTAKE_POLLS * pollMs);
+    let best: QueuedTask | undefined;
+    let hasWork = false;
+    let refillPriority = Number.POSITIVE_INFINITY;
+    for (const number of this.#assignment.lanes) {
+      const lane = this.#lanes[number]!;
       // The index may show a task twice, at its old and its new position.
-      while (lane.waiting.length > 0 && !this.#isWorthTrying(lane, lane.waiting[0]!)) lane.waiting.shift();
-      // It may have more tasks of that priority, so less urgent ones wait for its next query.
-      if (lane.needsRefill) lastPriority = Math.min(lastPriority, lane.cutAt!);
-      const head = lane.waiting[0];
-      if (head === undefined) continue;
-      if (head.isLikelyFree || access.isOwn(number)) own = earlier(own, number);
-      else if (lane.isNeglected) neglected = earlier(neglected, number);
-      else foreign = earlier(foreign, number);
+      while (lane.waiting.length > 0 && !lane.isWorthTrying(lane.waiting[0]!)) lane.waiting.shift();
+      if (lane.needsRefill) refillPriority = Math.min(refillPriority, lane.cut!.priority);
+      const takeable = lane.waiting.find(isTakeable);
+      hasWork ||= takeable !== undefined;
+      // A more urgent task goes before less urgent work, even if it has not waited yet.
+      const head = takeable?.due.priority === lane.waiting[0]?.due.priority ? takeable : lane.waiting[0];
+      if (
+        head !== undefined &&
+        (best === undefined || (head.due.priority - best.due.priority || rankOf(head) - rankOf(best)) < 0)
+      )
+        best = head;
     }
-    const first = neglected !== undefined && (own === undefined || this.#overtakes(neglected, own)) ? neglected : own;
-    if (first === undefined) return undefined;
-    const priorityOf = (number: number) => Number(rankOf(number)[0]);
-    const number = foreign !== undefined && priorityOf(foreign) < priorityOf(first) ? foreign : first;
-    if (priorityOf(number) > lastPriority) return undefined;
-    const lane = this.#lanes[number]!;
-    const { due, group, isLikelyFree = access.isOwn(number) } = lane.waiting.shift()!;
-    lane.running.add(titleOf({ due, group }));
-    return { lane: number, due, group, isLikelyFree };
+    if (refillPriority > 3) this.#isOutOfWork = !hasWork || !best!.isOwn;
+    // A refill may bring a task that goes first.
+    if (!hasWork || best!.due.priority + (best!.isOwn ? 0 : 1) > refillPriority) return undefined;
+    const { waiting } = this.#lanes[best!.lane]!;
+    return waiting.splice(waiting.indexOf(best!), 1)[0];
   }
 
-  /** Ends the processing of a task. Its entry is skipped for some polls, or while it is running on `worker`. */
-  finished(task: WaitingTask, now: number, skip: { readonly polls: number } | { readonly worker: string }): void {
+  /** Counts a task as running until {@link finish}. */
+  start(task: WaitingTask): void {
+    this.#lanes[task.lane]!.running.add(titleOf(task));
+  }
+
+  isRunning(task: WaitingTask): boolean {
+    return this.#lanes[task.lane]!.running.has(titleOf(task));
+  }
+
+  /** Ends the processing of a task. Its entry is skipped until `isOver`. */
+  finish(task: WaitingTask, isOver: () => boolean): void {
     const lane = this.#lanes[task.lane]!;
-    const title = titleOf(task);
-    const { polls = POLLS_WHILE_ELSEWHERE, worker } = skip as { polls?: number; worker?: string };
-    lane.running.delete(title);
-    if (polls > 0) lane.skipped.set(title, { due: task.due, until: now + polls * this.pollMs, worker });
-    lane.hasTasks = true;
-    lane.activeAt = now;
+    lane.running.delete(titleOf(task));
+    lane.skipped.set(titleOf(task), { due: task.due, isOver });
   }
 
-  /**
-   * Whether another worker's waiting task goes before this worker's own. Of equal priority, it must be much older:
-   * otherwise all workers would race for the oldest task of a backlog.
-   */
-  #overtakes(other: number, own: number): boolean {
-    const [theirs, ours] = [this.#lanes[other]!.waiting[0]!, this.#lanes[own]!.waiting[0]!];
-    if (theirs.rank[0] !== ours.rank[0] || ours.rank !== ours.due) return theirs.rank < ours.rank;
-    return readDue(ours.due).at - readDue(theirs.due).at > OVERTAKE_POLLS * this.pollMs;
-  }
-
-  /** Other workers' lanes are queried in turn. One that has changed, or has shown a task once, moves ahead by some polls. */
-  #turnOf({ queriedAt, isChanged, waiting, isNeglected }: LaneQueue): number {
-    const polls =
-      waiting.length > 0 && !isNeglected ? HEAD_START_POLLS.waiting : isChanged ? HEAD_START_POLLS.changed : 0;
-    return queriedAt - polls * this.pollMs;
-  }
-
-  #isWorthTrying({ running, skipped }: LaneQueue, entry: IndexEntry): boolean {
-    const title = titleOf(entry);
-    return !running.has(title) && skipped.get(title)?.due !== entry.due;
-  }
-
-  #isDue(number: number, isOwn: boolean, now: number): boolean {
-    const lane = this.#lanes[number]!;
-    if (lane.isChanged || lane.waiting.length > 0 || lane.nextDueAt <= now) return true;
-    const limits = lane.hasTasks || this.#hasSilentSubmitters ? MAX_POLLS.watched : MAX_POLLS.quiet;
-    const maxMs = (isOwn ? limits.own : limits.other) * this.pollMs;
+  #isDue(number: number, now: number): boolean {
+    const { pollMs } = this.effects;
+    const { isChanged, nextDueAt, others, skipped, queriedAt, changedAt } = this.#lanes[number]!;
+    if (isChanged || nextDueAt <= now || [...skipped.values()].some((skip) => skip.isOver())) return true;
+    const limit = this.#maxPolls[this.#assignment.shares[number] === undefined ? 'other' : 'own'];
+    const maxPolls = others.size === 0 ? limit : Math.min(limit, this.#isOutOfWork ? 1 : OVERTAKE_POLLS);
     // The interval doubles while nothing happens. Half a poll is allowed for timers.
-    return now - lane.queriedAt + this.pollMs / 2 >= Math.min(maxMs, lane.queriedAt - lane.activeAt);
+    return now - queriedAt + pollMs / 2 >= Math.min(maxPolls * pollMs, queriedAt - changedAt);
   }
 }
+
+/** By priority, and own tasks first. The sort is stable. */
+const inOrder = (tasks: QueuedTask[]): QueuedTask[] =>
+  tasks.sort((a, b) => a.due.priority - b.due.priority || Number(b.isOwn) - Number(a.isOwn));

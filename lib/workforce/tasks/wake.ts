@@ -5,7 +5,9 @@
 import { tryParseJson } from '../../base/json-text.js';
 import { sendDatagram } from '../../base/udp.js';
 import type { ClusterContext } from '../../cluster/context.js';
-import type { LanePlan, PlanStore } from '../lanes/plan.js';
+import type { PlanStore } from '../lanes/dynamodb.js';
+import type { LanePlan } from '../lanes/plan.js';
+import { Due } from './due.js';
 import type { WaitingTask } from './task-queue.js';
 
 /** A submitter reads the workers' addresses at most this often, in polls. */
@@ -25,7 +27,7 @@ export function parseHint(bytes: Buffer, pool: string): TaskHint | undefined {
   const [tag, forPool, lane, due, hops] = fields as unknown[];
   const isDue = typeof due === 'string' && /^[123]#\d{14}#.{1,256}$/su.test(due);
   const isValid = tag === TAG && forPool === pool && Number.isSafeInteger(lane) && Number.isSafeInteger(hops);
-  return isValid && isDue ? { lane: lane as number, due, hops: hops as number } : undefined;
+  return isValid && isDue ? { lane: lane as number, due: new Due(due), hops: hops as number } : undefined;
 }
 
 interface LocalWorker {
@@ -57,13 +59,13 @@ export class TaskWaker {
 
   /** Offers a task to this process's workers, or else notifies another. */
   async announce(task: WaitingTask): Promise<void> {
-    if (![...this.local].some((worker) => worker.offer(task))) await this.notify(task);
+    if (![...this.local].some((worker) => worker.offer(task))) await this.notify([task]);
   }
 
-  /** Sends a datagram about a task, if any worker listens. */
-  async notify(task: WaitingTask): Promise<void> {
+  /** Sends a datagram about each task, if any worker listens. */
+  async notify(tasks: readonly WaitingTask[]): Promise<void> {
     const plan = await this.#plan?.read;
-    if (plan !== undefined) this.send({ ...task, hops: 0 }, plan, undefined);
+    if (plan !== undefined) for (const task of tasks) this.send({ ...task, hops: 0 }, plan, undefined);
   }
 
   /** Sends a hint to the lane's owner, or else to any worker that listens, but not back to `sender`. */
@@ -74,6 +76,6 @@ export class TaskWaker {
     if (listening.length === 0 || hops < 0 || hops > MAX_HOPS) return;
     const owner = hops === 0 ? listening.find(([name]) => name === plan.lanes[lane]?.owner) : undefined;
     const [, { wakeAt }] = owner ?? listening[Math.floor(this.cluster.chance.unit() * listening.length)]!;
-    sendDatagram(JSON.stringify([TAG, this.pool, lane, due, hops]), wakeAt!);
+    sendDatagram(JSON.stringify([TAG, this.pool, lane, due.sortKey, hops]), wakeAt!);
   }
 }

@@ -7,10 +7,11 @@ import { UpdateItemCommand } from '@aws-sdk/client-dynamodb';
 import { beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import type { Sender } from '../../../lib/dynamo/send.js';
 import { engineClient } from '../../../lib/local/engine/engine.js';
-import { DynamoPlanStore, poolsOf } from '../../../lib/workforce/lanes/dynamodb.js';
-import { DynamoTaskStore, taskKey } from '../../../lib/workforce/tasks/dynamodb.js';
+import { PlanStore, poolsOf } from '../../../lib/workforce/lanes/dynamodb.js';
+import { Due, type Priority } from '../../../lib/workforce/tasks/due.js';
+import { TaskStore, taskKey } from '../../../lib/workforce/tasks/dynamodb.js';
 import { Groups } from '../../../lib/workforce/tasks/groups.js';
-import { dueOf, type Priority, readDue, type Submission, type TaskStore } from '../../../lib/workforce/tasks/store.js';
+import type { Submission } from '../../../lib/workforce/tasks/store.js';
 import { createWorkTable } from '../../../lib/workforce/tasks/work-table.js';
 import { onEachEngine } from '../../support/lease.js';
 import { MemoryTable } from '../../support/simulation/workforce/memory-table.js';
@@ -31,12 +32,13 @@ const submission = (
     maxDeaths: 5,
     lane,
     at: NOW,
-    due: dueOf(priority, at, key, at > NOW ? '!' : '#'),
+    due: Due.of(priority, at, key, at > NOW ? '!' : '#'),
   }) satisfies Submission;
 
 function contract(given: () => { client: Sender; tableName: string }): void {
   let tasks: TaskStore;
   const scope = () => ({ tableName: given().tableName, cluster: 'shop', pool });
+  const dueIn = async (now: number, min: number) => (await tasks.peek(0, now, min)).due;
   const claimOf = (key: string, token: number, attempt = `${key}-${token}`, due = submission(key).due) =>
     tasks.claim(key, { due, token, attempt, worker: 'w.1', maxClaims: 100 });
   const takeOver = (key: string, token: number, how: { replaces: string; inLane?: number }) =>
@@ -63,7 +65,7 @@ function contract(given: () => { client: Sender; tableName: string }): void {
 
   beforeEach(() => {
     pool = `pool-${randomBytes(4).toString('hex')}`;
-    tasks = new DynamoTaskStore(given().client, scope());
+    tasks = new TaskStore(given().client, scope());
   });
 
   test('a task with more claims than expected is not claimed, and the response has their count', async () => {
@@ -87,11 +89,10 @@ function contract(given: () => { client: Sender; tableName: string }): void {
   describe('an ordered group', () => {
     const groups = () => new Groups(given().client, scope(), tasks);
     const append = (key: string, by = `by-${key}`) => groups().append('g', key, { ...submission(key), by }, () => {});
-    const shown = async () =>
-      (await tasks.due(0, NOW, 9)).map(({ due, group }) => `${group} ${readDue(due).key}`).join();
+    const shown = async () => (await dueIn(NOW, 9)).map(({ due, group }) => `${group} ${due.key}`).join();
     async function first(): Promise<string | undefined> {
       const next = await groups().advance('g', EXPIRES.expiresAt);
-      return next === 'again' ? first() : next && readDue(next.due).key;
+      return next === 'again' ? first() : next?.key;
     }
 
     test('indexes only its first open task, leaves the index when empty, and returns with the next task', async () => {
@@ -149,7 +150,7 @@ function contract(given: () => { client: Sender; tableName: string }): void {
     await tasks.submit('d', { ...submission('d'), by: 'another' });
     const { key, due, ...alone } = (await tasks.read('d'))!;
     expect(found.get('a')).toEqual({ ...alone, key: 'a', due: submission('a').due });
-    await until('the index to include them', async () => (await tasks.due(0, NOW, 9)).length === 4);
+    await until('the index to include them', async () => (await dueIn(NOW, 9)).length === 4);
   });
 
   test('an unreadable task does not hide the others', async () => {
@@ -187,8 +188,8 @@ function contract(given: () => { client: Sender; tableName: string }): void {
     expect(task).not.toHaveProperty('due');
     for (const late of [
       tasks.end('a', 'a-7', { ...done, result: '"other"' }),
-      tasks.retry('a', 'a-7', { claims: 0, tries: 1, due: dueOf(2, NOW, 'a') }),
-      tasks.release('a', 'a-7', { claims: 0 }),
+      tasks.release('a', 'a-7', { claims: 0, tries: 1, due: Due.of(2, NOW, 'a') }),
+      tasks.release('a', 'a-7', { claims: 0, due: submission('a').due }),
       tasks.cancel('a', EXPIRES),
       claimOf('a', 9),
       tasks.submit('a', submission('a')),
@@ -198,9 +199,9 @@ function contract(given: () => { client: Sender; tableName: string }): void {
   });
 
   test('failed tasks are paged in both directions, and a retry applies once', async () => {
-    const dueKeys = ['a', 'a b', 'é'].map((key) => dueOf(1, NOW, key));
+    const dueKeys = ['a', 'a b', 'é'].map((key) => Due.of(1, NOW, key));
     for (const due of dueKeys) {
-      const { key } = readDue(due);
+      const { key } = due;
       await tasks.submit(key, submission(key));
       await claimOf(key, 5);
       expect((await tasks.progress(key, `${key}-5`, '50')).task?.progress).toBe('50');
@@ -213,7 +214,7 @@ function contract(given: () => { client: Sender; tableName: string }): void {
       dueKeys[0],
     ]);
     const seen = (await tasks.read('a'))!;
-    const reopening = { by: 'again', lane: 0, due: dueOf(2, NOW + 1, 'a'), retries: 1, earlier: '[]' };
+    const reopening = { by: 'again', lane: 0, due: Due.of(2, NOW + 1, 'a'), retries: 1, earlier: '[]' };
     const { task } = await tasks.reopen(seen, reopening);
     expect(task).toMatchObject({ state: 'open', tries: 0, claims: 0, token: 5, retries: 1 });
     for (const late of [
@@ -230,21 +231,45 @@ function contract(given: () => { client: Sender; tableName: string }): void {
     for (const [at, key] of ['a', 'b', 'c'].entries()) {
       await tasks.submit(key, submission(key));
       await claimOf(key, 5);
-      const due = dueOf(1, NOW + at, key);
+      const due = Due.of(1, NOW + at, key);
       const { task } = await tasks.end(key, `${key}-5`, { state: 'dead', error: 'gone', due, ...EXPIRES });
       expect(task).toMatchObject({ state: 'dead', due });
     }
-    await until('the index to include them', async () => (await tasks.dead(0, 9)).length === 3);
-    expect(await tasks.due(0, NOW + 9, 9)).toEqual([]);
-    expect((await tasks.dead(NOW + 1, 9)).map((due) => readDue(due).key)).toEqual(['c', 'b']);
-    expect(await tasks.dead(0, 1)).toHaveLength(1);
+    await until('the index to include them', async () => (await tasks.endedSince('dead', 0, 9)).length === 3);
+    expect(await dueIn(NOW + 9, 9)).toEqual([]);
+    expect((await tasks.endedSince('dead', NOW + 1, 9)).map((due) => due.key)).toEqual(['c', 'b']);
+    expect(await tasks.endedSince('dead', 0, 1)).toHaveLength(1);
+  });
+
+  test('a task is replaced only as it was seen, and nothing of it remains', async () => {
+    await tasks.submit('a', { ...submission('a'), group: 'g', backoffMs: 7 });
+    const waiting = await tasks.read('a');
+    const next = { ...submission('a', { at: NOW + 5 }), by: 'next' };
+    await claimOf('a', 5);
+    expect((await tasks.submit('a', next, waiting)).applied).toBe(false);
+    const ending = { state: 'failed', error: 'gone', due: Due.of(1, NOW, 'a'), ...EXPIRES } as const;
+    const failed = (await tasks.end('a', 'a-5', ending)).task;
+    const { task } = await tasks.submit('a', next, failed);
+    const fresh = (await tasks.submit('b', { ...next, due: Due.of(2, NOW + 5, 'b', '!') })).task;
+    expect(task).toEqual({ ...fresh, key: 'a', due: next.due });
+    for (const late of [tasks.submit('a', next, failed), tasks.end('a', 'a-5', ending), claimOf('a', 5)])
+      expect(await late).toEqual({ applied: false, task });
+  });
+
+  test('only a waiting task is rescheduled, and only once', async () => {
+    const [from, to] = [submission('a').due, Due.of(1, NOW + 5, 'a', '!')];
+    await tasks.submit('a', submission('a'));
+    expect(await tasks.reschedule(from, to)).toMatchObject({ applied: true, task: { due: to, priority: 1 } });
+    expect([(await tasks.reschedule(from, to)).applied, (await claimOf('a', 5)).applied]).toEqual([false, false]);
+    await claimOf('a', 5, 'running', to);
+    expect((await tasks.reschedule(to, from)).applied).toBe(false);
   });
 
   test('a failed task is due later, and the same worker may claim it again, but not with a stale claim', async () => {
     await tasks.submit('a', submission('a'));
     await claimOf('a', 5);
-    const due = dueOf(2, NOW + 1_000, 'a');
-    const put = await tasks.retry('a', 'a-5', { claims: 0, tries: 1, error: 'no paper', due });
+    const due = Due.of(2, NOW + 1_000, 'a');
+    const put = await tasks.release('a', 'a-5', { claims: 0, tries: 1, error: 'no paper', due });
     expect(put).toMatchObject({ applied: true, task: { state: 'open', claims: 0, tries: 1, token: 5, due } });
     expect((await claimOf('a', 5)).applied).toBe(false); // duplicated by the network
     expect(await claimOf('a', 5, 'second', due)).toMatchObject({ applied: true, task: { claims: 1, tries: 1 } });
@@ -255,7 +280,7 @@ function contract(given: () => { client: Sender; tableName: string }): void {
   test('releasing a task undoes its claim, except for the token', async () => {
     await tasks.submit('a', submission('a'));
     await claimOf('a', 5);
-    expect(await tasks.release('a', 'a-5', { claims: 0 })).toMatchObject({
+    expect(await tasks.release('a', 'a-5', { claims: 0, due: submission('a').due })).toMatchObject({
       applied: true,
       task: { claims: 0, token: 5 },
     });
@@ -282,8 +307,7 @@ function contract(given: () => { client: Sender; tableName: string }): void {
       tasks.submit('urgent', submission('urgent', { priority: 1 })),
       tasks.submit('elsewhere', submission('elsewhere', { lane: 1 })),
     ]);
-    const keys = async (now: number, least = 10) =>
-      (await tasks.due(0, now, least)).map(({ due }) => readDue(due).key).join(' ');
+    const keys = async (now: number, least = 10) => (await dueIn(now, least)).map(({ due }) => due.key).join(' ');
     await until('the index', async () => (await keys(NOW)) === 'urgent first second low');
     expect(await keys(NOW + 1)).toBe('urgent first second late low');
     expect(await keys(NOW, 2)).toBe('urgent first');
@@ -294,22 +318,22 @@ function contract(given: () => { client: Sender; tableName: string }): void {
   test('a lane full of tasks that are not due yet does not hide those of the next priority', async () => {
     for (const n of [1, 2, 3]) await tasks.submit(`later-${n}`, submission(`later-${n}`, { priority: 1, at: NOW + n }));
     await tasks.submit('now', submission('now', { priority: 3 }));
-    await until('the index', async () => (await tasks.due(0, NOW, 2)).length === 1);
-    expect(await tasks.due(0, NOW, 2)).toEqual([{ due: dueOf(3, NOW, 'now') }]);
+    await until('the index', async () => (await dueIn(NOW, 2)).length === 1);
+    expect(await dueIn(NOW, 2)).toEqual([{ due: Due.of(3, NOW, 'now') }]);
   });
 
   test('a retry scheduled by a clock an hour ahead is not delayed further, but a postponed task is', async () => {
     for (const [key, waits] of [
       ['failed', 0],
-      ['failed-often', 20],
+      ['failed-often', 9],
       ['put-off', '!'],
     ] as const) {
       await tasks.submit(key, submission(key));
       await claimOf(key, 5);
-      const hourAhead = dueOf(2, NOW + 3_600_000, key, waits);
-      await tasks.retry(key, `${key}-5`, { claims: 0, tries: 1, due: hourAhead });
+      const hourAhead = Due.of(2, NOW + 3_600_000, key, waits);
+      await tasks.release(key, `${key}-5`, { claims: 0, tries: 1, due: hourAhead });
     }
-    const keys = async (now: number) => (await tasks.due(0, now, 9)).map(({ due }) => readDue(due).key).join(' ');
+    const keys = async (now: number) => (await dueIn(now, 9)).map(({ due }) => due.key).join(' ');
     await until('the index', async () => (await keys(NOW)) === 'failed failed-often');
     // A delay of minutes may be intended, so the task waits.
     expect(await keys(NOW + 3_600_000 - 300_000)).toBe('failed');
@@ -327,7 +351,7 @@ function contract(given: () => { client: Sender; tableName: string }): void {
     expect((await claimOf('a', 5)).applied).toBe(true);
   });
 
-  const plansOf = () => new DynamoPlanStore(given().client, { ...scope(), tableName: given().tableName });
+  const plansOf = () => new PlanStore(given().client, { ...scope(), tableName: given().tableName });
 
   test('a plan is created once, and replaced only by a writer with the latest revision and a current term', async () => {
     const plans = plansOf();
@@ -371,8 +395,8 @@ function contract(given: () => { client: Sender; tableName: string }): void {
       return { ...looked, acks: Object.fromEntries(looked.acks) };
     };
     expect(await seen()).toEqual({ plan, acks: { 'w.1': ready, 'w.2': stopped }, malformed: [] });
-    await plans.forget('w.1');
-    await plans.forget('w.1');
+    await plans.deleteAck('w.1');
+    await plans.deleteAck('w.1');
     expect((await seen()).acks).toEqual({ 'w.2': stopped });
   });
 

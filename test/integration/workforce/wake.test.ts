@@ -60,7 +60,7 @@ describe.concurrent('wake', () => {
     const { pool, started, startOne, addresses } = await poolOf(scene, 1);
     for (const key of ['first', 'second']) await pool.submit({}, { key, group: 'g', ordered: true });
     const { due } = await pool.context.tasks.read('second');
-    const hint = (lane: unknown) => JSON.stringify(['tenure-task', `${scene.name}/mail`, lane, due, 0]);
+    const hint = (lane: unknown) => JSON.stringify(['tenure-task', `${scene.name}/mail`, lane, due.sortKey, 0]);
     for (const text of [hint(0), hint(7), hint(-1), hint('0'), '[]', 'null', '\u0000'])
       sendDatagram(text, addresses[0]);
     await startOne();

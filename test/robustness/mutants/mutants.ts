@@ -20,6 +20,7 @@ import { SESSION_MUTANTS } from './sessions.js';
 import { SLOW_MUTANTS } from './slow.js';
 import { TABLE_MUTANTS } from './table.js';
 import { TASK_FAILURE_MUTANTS } from './task-failures.js';
+import { TASK_OUTCOME_MUTANTS } from './task-outcomes.js';
 import { WORKFORCE_MUTANTS } from './workforce.js';
 
 export type { Mutant } from './mutant.js';
@@ -35,6 +36,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...PEERS_MUTANTS,
   ...WORKFORCE_MUTANTS,
   ...TASK_FAILURE_MUTANTS,
+  ...TASK_OUTCOME_MUTANTS,
   ...RECIPE_MUTANTS,
   ...CELL_MUTANTS,
   ...FORWARDING_MUTANTS,

@@ -5,7 +5,7 @@ const assign = at('lib/workforce/lanes/assign.ts');
 const waits = at('lib/lease/observed-age.ts');
 const heldLane = at('lib/workforce/lanes/held-lane.ts');
 const assigner = at('lib/workforce/lanes/assigner.ts');
-const enlistment = at('lib/workforce/lanes/enlistment.ts');
+const session = at('lib/workforce/lanes/session.ts');
 const claimants = at('lib/workforce/lanes/claimants.ts');
 const take = at('lib/workforce/tasks/take.ts');
 const queue = at('lib/workforce/tasks/task-queue.ts');
@@ -39,7 +39,7 @@ export const WORKFORCE_MUTANTS: readonly Mutant[] = [
     number: 171,
     name: 'a worker acknowledges a revocation before its work has stopped',
     breaks: 'S14',
-    patches: [enlistment('if (lane.isBusy || !lane.revoked.isSet) continue;', 'if (!lane.revoked.isSet) continue;')],
+    patches: [session('if (lane.isBusy || !lane.revoked.isSet) continue;', 'if (!lane.revoked.isSet) continue;')],
     by: MOVES,
   },
   {
@@ -58,7 +58,7 @@ export const WORKFORCE_MUTANTS: readonly Mutant[] = [
         'Math.min(memberMs, remainingLeaseMs(readAt, now, timings))',
         'Math.max(memberMs, 0 * readAt.mono * now.mono * timings.drift)',
       ),
-      enlistment('isStale ||= clock.now().mono - readAt.mono > leaseMs();', ''),
+      session('isStale ||= clock.now().mono - readAt.mono > leaseMs();', ''),
     ],
     by: BLIND,
   },
@@ -81,9 +81,9 @@ export const WORKFORCE_MUTANTS: readonly Mutant[] = [
     name: 'reading a revocation extends the lease on the lane',
     breaks: 'S14',
     patches: [
-      enlistment(
-        "else if (verdict === 'revoked') held?.revoked.set();",
-        "else if (verdict === 'revoked') { held?.revoked.set(); held?.extend(readAt); }",
+      session(
+        "else if (status === 'revoked') held?.revoked.set();",
+        "else if (status === 'revoked') { held?.revoked.set(); held?.extend(readAt); }",
       ),
     ],
     by: { scenario: 'work that does not stop keeps its lane for a lease, and no longer' },
@@ -133,10 +133,7 @@ export const WORKFORCE_MUTANTS: readonly Mutant[] = [
     name: 'an old token can claim a task from the current owner',
     breaks: 'S17',
     patches: [
-      tasks(
-        "    atMost('token', token),\n    replaces === undefined ? absent('attempt') : is('attempt', replaces),\n",
-        '',
-      ),
+      tasks("    atMost('token', token),\n    hasAttempt(replaces),\n", ''),
       tasks("    atMost('claims', maxClaims),\n", ''),
     ],
     by: { scenario: "a crashed worker's claim lands after another has claimed the task" },
@@ -157,7 +154,7 @@ export const WORKFORCE_MUTANTS: readonly Mutant[] = [
         '    task = reply.task;',
         "    if (!reply.applied && reply.task?.worker === me.name) return { is: 'elsewhere', worker: me.name };\n    task = reply.task;",
       ),
-      take('let isKnown = request.readsFirst;', 'let isKnown = false;'),
+      take('let isKnown = !isOwn;', 'let isKnown = false;'),
     ],
     by: ANSWERS,
   },
@@ -193,14 +190,14 @@ export const WORKFORCE_MUTANTS: readonly Mutant[] = [
     number: 189,
     name: 'effects are stamped with a constant token',
     breaks: 'S22',
-    patches: [fence('term: token, attempt', 'term: 1, attempt')],
+    patches: [fence('term: lease.token, attempt', 'term: 1, attempt')],
     by: LATE_EFFECT,
   },
   {
     number: 190,
     name: 'a worker does not enlist again after its registration has ended',
     breaks: 'it has lanes',
-    patches: [at('lib/workforce/lanes/holder.ts')('await anySet(enlistment.lease.revoked);', 'await anySet(stop);')],
+    patches: [at('lib/workforce/lanes/holder.ts')('await anySet(session.lease.revoked);', 'await anySet(stop);')],
     by: { scenario: 'a worker that loses only its membership gets lanes again' },
   },
   {
@@ -221,21 +218,21 @@ export const WORKFORCE_MUTANTS: readonly Mutant[] = [
     number: 193,
     name: 'an open task has a TTL',
     breaks: 'L7',
-    patches: [tasks("state: 'open',\n    token: 0,", "state: 'open',\n    expiresAt: 1,\n    token: 0,")],
+    patches: [tasks("state: 'open', token: 0,", "state: 'open', expiresAt: 1, token: 0,")],
     by: ANSWERS,
   },
   {
     number: 194,
     name: 'the lease on a lane counts from the response',
     breaks: 'S14',
-    patches: [enlistment('readAt = sentAt;', 'readAt = sentAt.mono < 0 ? sentAt : clock.now();')],
+    patches: [session('readAt = sentAt;', 'readAt = sentAt.mono < 0 ? sentAt : clock.now();')],
     by: SLOW,
   },
   {
     number: 196,
     name: 'a closing worker releases no lane until all its work has ended',
     breaks: 'a owns all lanes but one',
-    patches: [enlistment('if (isEnding) return {', 'if (isEnding && this.#lanes.size === 0) return {')],
+    patches: [session('if (isEnding) return {', 'if (isEnding && this.#lanes.size === 0) return {')],
     by: { scenario: 'a closing owner of shards releases each lane as its work ends' },
   },
   {
@@ -249,7 +246,7 @@ export const WORKFORCE_MUTANTS: readonly Mutant[] = [
     number: 198,
     name: 'a worker gets lanes although it cannot read their tasks',
     breaks: 'a has all',
-    patches: [runner('this.context.tasks.due(0, 0, 1)', 'Promise.resolve()')],
+    patches: [runner('this.context.tasks.peek(0, 0, 1)', 'Promise.resolve()')],
     by: { scenario: 'a worker that cannot read the tasks gets no lanes' },
   },
   {
@@ -258,8 +255,13 @@ export const WORKFORCE_MUTANTS: readonly Mutant[] = [
     breaks: 'it is done',
     patches: [
       runner(
-        'if (isFull || this.#current === undefined) return;',
-        'if (this.#queue?.hasWaiting) this.#isPaused = false;\n    if (isFull || this.#current === undefined || this.#queue!.hasWaiting) return;',
+        'clock.now().mono >= this.#pollAt ? this.#poll()',
+        'this.#queue!.hasWaiting ? undefined : clock.now().mono >= this.#pollAt ? this.#poll()',
+      ),
+      runner('clock.now().mono < this.#pollAt + pollMs && ', ''),
+      queue(
+        '  get isEmpty(',
+        '  get hasWaiting() { return this.#lanes.some(({ waiting }) => waiting.length > 0); }\n  get isEmpty(',
       ),
     ],
     by: { scenario: 'an urgent task overtakes tasks that were fetched before it' },
@@ -269,7 +271,7 @@ export const WORKFORCE_MUTANTS: readonly Mutant[] = [
     name: 'a task that the index shows twice runs twice concurrently',
     breaks: 'S25',
     patches: [
-      queue('!running.has(title) && skipped', 'skipped'),
+      queue('!this.running.has(title) && ', ''),
       runner('if (this.#keys.has(key)) return', 'if (false) return'),
     ],
     by: { scenario: 'the index shows a task at both its old and its new position' },
@@ -292,14 +294,14 @@ export const WORKFORCE_MUTANTS: readonly Mutant[] = [
     number: 203,
     name: 'a retry waits for a time set by a wrong clock',
     breaks: 'all tasks have ended',
-    patches: [at('lib/workforce/tasks/store.ts')("(waits !== '!' && at > now + maxBackoffMs(Number(waits)))", 'false')],
+    patches: [at('lib/workforce/tasks/due.ts')("(delay !== '!' && at > now + maxBackoffMs(delay))", 'false')],
     by: { scenario: 'a retry scheduled by a clock that is an hour ahead does not wait an hour' },
   },
   {
     number: 204,
     name: 'ordered tasks are in the index',
     breaks: 'S23',
-    patches: [groups(', lane: undefined', '')],
+    patches: [groups('{ ...submission, ordered: true }', '{ ...submission, ordered: false }')],
     by: { scenario: 'ordered tasks run in submission order, regardless of clocks, keys and failures' },
   },
   {
@@ -320,14 +322,17 @@ export const WORKFORCE_MUTANTS: readonly Mutant[] = [
     number: 207,
     name: 'a group is not advanced past a task that another worker ended',
     breaks: 'all tasks have ended',
-    patches: [runner("taken.is !== 'claimed' && taken.is !== 'gone'", "taken.is !== 'claimed'")],
+    patches: [runner("taken.is !== 'later' &&", "taken.is !== 'later' && taken.is !== 'gone' &&")],
     by: { scenario: 'a worker crashes between ending a task and advancing its group' },
   },
   {
     number: 208,
     name: 'a group does not yield to waiting tasks',
     breaks: 'the other task was not the last',
-    patches: [runner("taken.is === 'claimed' && isWanted", 'false')],
+    patches: [
+      queue('isOwn: true, since: this.effects.clock.now().wall }', 'isOwn: true, since: 0 }'),
+      queue('[...lane.waiting.filter(({ due }) => !due.equals(task.due)), offered]', '[offered, ...lane.waiting]'),
+    ],
     by: { scenario: 'a long group yields to other work, and does not wait for the index' },
   },
   {
@@ -355,7 +360,7 @@ export const WORKFORCE_MUTANTS: readonly Mutant[] = [
     number: 401,
     name: 'polling the plan ends in a TypeError, which is caught and reported',
     breaks: 'failed unexpectedly with TypeError',
-    patches: [enlistment('lastAck = ack;', 'lastAck = ack; ack.no.such;')],
+    patches: [session('lastAck = ack;', 'lastAck = ack; ack.no.such;')],
     by: { scenario: 'a read of the plan never ends: the worker gives it up and runs its tasks' },
   },
   {
@@ -378,7 +383,7 @@ export const WORKFORCE_MUTANTS: readonly Mutant[] = [
     number: 472,
     name: 'a claim is taken over on a plan that was read before the claim',
     breaks: 'S17',
-    patches: [take('(await retryWhileOwned(context, me.lease, () => me.readPlan())) === undefined', 'false')],
+    patches: [take('(await untilAnswered(context, me.lease.revoked, () => me.readPlan())) === undefined', 'false')],
     by: { scenario: "a new worker's claim is seen before the plan that lists it" },
   },
   {
@@ -414,21 +419,21 @@ export const WORKFORCE_MUTANTS: readonly Mutant[] = [
     number: 476,
     name: 'a running task keeps its first token',
     breaks: "the running task has the pool's token",
-    patches: [running('else this.token = Math.max(this.token, token);', '')],
+    patches: [running('else if (hasLost === false) this.#token = Math.max(this.#token, token);', '')],
     by: { scenario: "another worker's death does not fence off a running task" },
   },
   {
     number: 477,
     name: 'a task that is handed back keeps its index key',
     breaks: 'the claim is refused',
-    patches: [claim('due: nudged(due!)', 'due')],
+    patches: [claim('next.due.distinctFrom(due)', 'next.due')],
     by: { scenario: 'a duplicated claim lands after its task was handed back' },
   },
   {
     number: 478,
     name: 'a hung task keeps its worker from enlisting again',
     breaks: 'the other slot works',
-    patches: [at('lib/workforce/lanes/holder.ts')('await anySet(enlistment.lease.revoked);', 'await ended;')],
+    patches: [at('lib/workforce/lanes/holder.ts')('await anySet(session.lease.revoked);', 'await ended;')],
     by: { scenario: 'a hung task costs one slot, also after an outage' },
   },
   {
@@ -442,7 +447,7 @@ export const WORKFORCE_MUTANTS: readonly Mutant[] = [
     number: 480,
     name: 'quiet lanes are queried only when the doorbell rings',
     breaks: 'it starts',
-    patches: [queue('quiet: { own: 30, other: 300 }', 'quiet: { own: 1e9, other: 1e9 }')],
+    patches: [queue('usual: { own: 30, other: 300 }', 'usual: { own: 1e9, other: 1e9 }')],
     by: { scenario: 'a task is found although the doorbell did not ring' },
   },
   {

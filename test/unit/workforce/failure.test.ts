@@ -1,9 +1,9 @@
 /** Whatever a handler throws can be stored, and retry delays are trusted by both releases. */
 import { runInNewContext } from 'node:vm';
 import { expect, test } from 'vitest';
+import { Due, delayKindOf } from '../../../lib/workforce/tasks/due.js';
 import { describeFailure, failureLines, summaryOf } from '../../../lib/workforce/tasks/failure.js';
 import { nextTryOf } from '../../../lib/workforce/tasks/handler-errors.js';
-import { delayKindOf, dueOf, isDue } from '../../../lib/workforce/tasks/store.js';
 
 const fail = () => {
   throw new Error('a getter');
@@ -27,6 +27,13 @@ test.each<[string, () => unknown, string]>([
   ['an error of another realm', () => runInNewContext('new Error("far")'), 'far'],
   ['an empty message', () => new RangeError(''), 'RangeError'],
   ['an aggregate without a message', () => new AggregateError([new Error('a'), 'b']), 'AggregateError: a; "b"'],
+  ['a cause', () => new TypeError('fetch failed', { cause: new Error('ENOTFOUND') }), 'fetch failed: ENOTFOUND'],
+  ['a cause that the message repeats', () => new Error('Saving: full', { cause: new Error('full') }), 'Saving: full'],
+  [
+    'a cause after a long message',
+    () => new Error('x'.repeat(900), { cause: new Error('why') }),
+    `${'x'.repeat(395)}: why`,
+  ],
   ['lone surrogates', () => new Error('\udc00a\ud800b'), '\ufffda\ufffdb'],
   ['a pair at the limit', () => new Error(`${'x'.repeat(399)}😀`), 'x'.repeat(399)],
   ['a huge message', () => new Error('€'.repeat(1e6)), '€'.repeat(200)],
@@ -41,7 +48,13 @@ test.each<[string, () => unknown, string]>([
   ],
   ['a revoked proxy', () => revoked.proxy, 'a value that cannot be shown'],
   ['a circular cause', () => circular, 'circular'],
-  ['a wide and deep aggregate', () => nested(6), '\0'.repeat(80)],
+  [
+    'a wide and deep aggregate',
+    () => nested(6),
+    Array(3)
+      .fill(`${'\0'.repeat(80)}: x`)
+      .join(': '),
+  ],
   ['undefined', () => undefined, 'undefined'],
   ['null', () => null, 'null'],
   ['an empty string', () => '', '""'],
@@ -80,6 +93,6 @@ test('a failure is shown with its causes, unless its message says it all', () =>
 });
 
 test.each([1, 1_000, 30_000, 300_000, 364_000, 376_000, 86_400_000])('a retry after %d ms is not due sooner', (ms) => {
-  const due = dueOf(2, 1e12 + ms, 'x', delayKindOf(ms));
-  expect([-10_000, 0, ms - 1, ms].map((after) => isDue(due, 1e12 + after))).toEqual([false, false, false, true]);
+  const due = Due.of(2, 1e12 + ms, 'x', delayKindOf(ms));
+  expect([-10_000, 0, ms - 1, ms].map((after) => due.isReached(1e12 + after))).toEqual([false, false, false, true]);
 });

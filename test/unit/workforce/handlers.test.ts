@@ -40,7 +40,7 @@ test('events follow a task, with the very error that was thrown', async () => {
   for (const name of ['started', 'completed', 'retrying', 'failed'] as const)
     pool.on(name, (event) => events.push([name, event]));
   const failure = { name: 'AggregateError', cause: { message: '7' }, errors: [{ message: 'a' }] };
-  expect(await run({ maxTries: 2 })).toMatchObject({ state: 'failed', error: 'all failed', failure });
+  expect(await run({ maxTries: 2 })).toMatchObject({ state: 'failed', error: 'all failed: 7', failure });
   await run({}, 'y');
   expect(events).toMatchObject([
     ['started', { key: 'x', tries: 0 }],

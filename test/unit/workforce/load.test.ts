@@ -2,7 +2,7 @@
 import { BatchExecuteStatementCommand, type BatchStatementRequest, type QueryInput } from '@aws-sdk/client-dynamodb';
 import { expect, test } from 'vitest';
 import { LEASE_MS } from '../../support/simulation/cluster/table.js';
-import { OWNS, workforceOf } from '../../support/simulation/workforce/setup.js';
+import { keysOfOneLane, OWNS, workforceOf } from '../../support/simulation/workforce/setup.js';
 import { LANES, type WorkerProcess, WorkforceSimulation } from '../../support/simulation/workforce/simulation.js';
 
 test.each([
@@ -163,7 +163,7 @@ test('running tasks in one lane do not enlarge the queries of other lanes', asyn
     if (IndexName !== undefined) limits.set(ExpressionAttributeValues![':lane']!.S!, Limit!);
     return serve(command);
   };
-  await sim.answer(pool.scatter(Array(10).fill({ payload: { takesMs: 60_000 }, group: 'one' })));
+  await sim.answer(pool.scatter(keysOfOneLane('t', 10).map((key) => ({ key, payload: { takesMs: 60_000 } }))));
   await sim.until('all run', () => sim.runs.size === 10);
   await sim.pass(3_000);
   expect([...limits.values()].sort()).toEqual([...Array(LANES - 1).fill(20), 30]);
@@ -187,7 +187,7 @@ test('urgent tasks that share a lane all start before the others', async () => {
   const node = sim.addWorker('a');
   await sim.until('it works', () => node.worker !== undefined);
   await sim.answer(node.worker!.close());
-  const urgent = plainTasks(40).map((task, n) => ({ ...task, key: `urgent-${n}`, group: 'one', priority: 1 as const }));
+  const urgent = keysOfOneLane('urgent', 40).map((key) => ({ key, payload: { isPlain: true }, priority: 1 as const }));
   await sim.answer(node.pool.scatter([...plainTasks(100), ...urgent]));
   await sim.pass(1_000);
   void sim.startWorker(node);

@@ -4,6 +4,7 @@ import { describe, expect, test, vi } from 'vitest';
 import { Workforce, type WorkforceOptions } from '../../../lib/workforce/index.js';
 import type { Handler } from '../../../lib/workforce/tasks/claim.js';
 import type { SubmitOptions } from '../../../lib/workforce/tasks/submission.js';
+import { keysOfOneLane } from '../../support/simulation/workforce/setup.js';
 import { LANES, type WorkerProcess, WorkforceSimulation } from '../../support/simulation/workforce/simulation.js';
 
 /** A pool whose only worker runs one task at a time. */
@@ -70,9 +71,9 @@ test('a cancelled task gets no other result, even if it is running', async () =>
 
 test('lanes() shows the owner and backlog of each lane', async () => {
   const { world, hand, in: within } = await scene();
-  const tasks = Array.from({ length: 12 }, (_, n) => ({
+  const tasks = keysOfOneLane('t', 12).map((key, n) => ({
+    key,
     payload: { takesMs: 60_000 },
-    group: 'one',
     priority: n % 2 ? 1 : 3,
   }));
   await within(hand.pool.scatter(tasks as SubmitOptions & { payload: unknown }[]));

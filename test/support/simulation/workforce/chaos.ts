@@ -20,6 +20,10 @@ const INCIDENTS = [
   'restart',
   'leave',
   'close',
+  'close soon',
+  'pause',
+  'reschedule',
+  'replace',
   'outage',
   'clock step',
   'override',
@@ -46,7 +50,7 @@ function incident(sim: WorkforceSimulation, random: SeededRandom, node: WorkerPr
       break;
     case 'restart':
       sim.kill(node);
-      sim.addWorker(`again-${number}`, { rate });
+      sim.addWorker(`again-${number}`, { rate, ...optionsOf(random) });
       break;
     case 'leave':
       void node.membership?.leave();
@@ -55,6 +59,20 @@ function incident(sim: WorkforceSimulation, random: SeededRandom, node: WorkerPr
       if (node.worker === undefined) break;
       void node.worker.close();
       if (random.withProbability(0.5)) sim.startWorker(node);
+      break;
+    case 'close soon':
+      void node.worker?.close({ graceMs: random.between(0, 2_000) | 0 });
+      if (node.worker !== undefined) sim.startWorker(node, optionsOf(random));
+      break;
+    case 'pause':
+      node.pool.pause().catch(() => {});
+      sim.world.after(random.between(0.2, 2) * LEASE_MS, () => void node.pool.resume().catch(() => {}));
+      break;
+    case 'reschedule':
+      for (const key of sim.submitted) node.pool.reschedule(key, { delayMs: 2_000, priority: 1 }).catch(() => {});
+      break;
+    case 'replace':
+      for (const key of [...sim.submitted].slice(-6)) sim.submit(node, key, randomTask(random), true).catch(() => {});
       break;
     case 'outage':
       faults.outage();
@@ -79,17 +97,23 @@ function incident(sim: WorkforceSimulation, random: SeededRandom, node: WorkerPr
       sim.retryAll(node).catch(() => {});
       break;
     case 'hire':
-      sim.addWorker(`late-${number}`, { rate });
+      sim.addWorker(`late-${number}`, { rate, ...optionsOf(random) });
       break;
   }
 }
+
+const optionsOf = (random: SeededRandom) => ({ timeoutMs: random.pick([undefined, undefined, 5_000]) });
 
 const randomTask = (random: SeededRandom): TaskScript => ({
   takesMs: random.pick([5, 300, 3_000, 15_000]),
   fails: random.pick([0, 0, 0, 1, 2]),
   maxTries: random.pick([1, 2, 5]),
   pays: random.withProbability(0.4),
-  isStubborn: random.withProbability(0.1),
+  isStubborn: random.withProbability(0.2),
+  returnsEarly: random.withProbability(0.3),
+  sharesItem: random.withProbability(0.4),
+  readsToken: random.withProbability(0.5),
+  postpones: random.pick([0, 0, 0, 0, 1]),
   ...(random.withProbability(0.3) && { group: random.pick(['g', 'h', 'i']) }),
 });
 
@@ -101,7 +125,7 @@ export async function chaos(seed: number): Promise<WorkforceSimulation> {
   const random = new SeededRandom(seed);
   const sim = new WorkforceSimulation(seed, RATES);
   sim.drainMs = random.pick([undefined, 3 * LEASE_MS]);
-  for (let n = 0; n < 4; n += 1) sim.addWorker(`w${n}`, { rate: random.between(0.991, 1.009) });
+  for (let n = 0; n < 4; n += 1) sim.addWorker(`w${n}`, { rate: random.between(0.991, 1.009), ...optionsOf(random) });
   for (let n = 0; n < 20; n += 1) {
     await sim.pass(random.between(0.1, 1.5) * LEASE_MS);
     const living = sim.workers.filter(({ machine }) => machine.alive);
@@ -114,6 +138,8 @@ export async function chaos(seed: number): Promise<WorkforceSimulation> {
   const last = sim.addWorker('last');
   // A submitter may have crashed or got no response, so submit every task again.
   await Promise.all([sim.pass(LEASE_MS), ...[...sim.submitted].map((key) => sim.submit(last, key))]);
+  await sim.pass(4 * LEASE_MS); // a pause may still land
+  await sim.answer(last.pool.resume());
   await sim.until('L7: all tasks have ended', () => sim.isDone(), 60 * LEASE_MS);
   await sim.until('L7: all lanes are owned', () => sim.isOwned(), 20 * LEASE_MS);
   return sim;

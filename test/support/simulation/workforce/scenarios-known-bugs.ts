@@ -1,6 +1,6 @@
 /** Scenarios for bugs known from other libraries that distribute work, mainly the Kinesis Client Library. */
 
-import { dueOf } from '../../../../lib/workforce/tasks/store.js';
+import { Due } from '../../../../lib/workforce/tasks/due.js';
 import { must, scenario } from '../cluster/scenarios.js';
 import { LEASE_MS } from '../cluster/table.js';
 import { done, OWNS, owned, workforceOf } from './setup.js';
@@ -167,7 +167,7 @@ export const KNOWN_BUGS = [
       const { Items } = serve(command) as { Items?: { due?: { S: string } }[] };
       if (command.constructor.name !== 'QueryCommand' || !Items?.[0]?.due) return serve(command);
       work.serve = serve;
-      const old = dueOf(1, 0, 't');
+      const old = Due.of(1, 0, 't').sortKey;
       return { Items: [{ ...Items[0], due: { S: old } }, ...Items] };
     };
     let claims = 0;

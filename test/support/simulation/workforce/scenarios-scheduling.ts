@@ -1,8 +1,9 @@
 /** Scenarios in which tasks must not wait, and must not be aborted, whatever happens to their lanes. */
 import { TenureError } from '../../../../lib/base/errors.js';
+import { Due } from '../../../../lib/workforce/tasks/due.js';
 import { must, scenario } from '../cluster/scenarios.js';
 import { LEASE_MS } from '../cluster/table.js';
-import { done, OWNS, workforceOf } from './setup.js';
+import { done, keysOfOneLane, OWNS, workforceOf } from './setup.js';
 import { LANES, type TaskScript, type WorkerProcess, type WorkforceSimulation } from './simulation.js';
 
 const HOUR_MS = 3_600_000;
@@ -54,6 +55,53 @@ export const SCHEDULING = [
     void client.pool.scatter(tasksOf('urgent', 10).map(([key, payload]) => ({ key, payload, priority: 1 })));
     await sim.until('all urgent tasks start', () => started(sim, 'urgent') === 10, LEASE_MS);
     must('at most one task overtook them', started(sim, 'backlog') <= before + 1);
+  }),
+
+  scenario('workers that outnumber the lanes share a backlog', async () => {
+    const [sim] = await workforceOf(LANES, { concurrency: 2 });
+    for (let n = 0; n < LANES + 2; n += 1) sim.addWorker(`spare-${n}`, { concurrency: 2 });
+    const client = await submitter(sim);
+    await sim.pass(LEASE_MS);
+    const payload = { takesMs: 200, isPlain: true };
+    const keys = await sim.answer(client.pool.scatter(Array(600).fill({ payload, group: 'one' })));
+    await sim.until('all are done', () => keys.every((key) => sim.task(key).state === 'done'));
+    const runners = keys.map((key) => runnerOf(sim, key));
+    const shares = sim.workers.slice(0, -1).map((worker) => runners.filter((one) => one === worker).length);
+    must(`each has run half of its share: ${shares}`, Math.min(...shares) >= 600 / shares.length / 2);
+  }),
+
+  scenario('two workers share a backlog that is all in one lane', async () => {
+    const [sim, a] = await workforceOf(2, { concurrency: 10 });
+    const keys = keysOfOneLane('t', 600);
+    void sim.scatter(
+      await submitter(sim),
+      keys.map((key) => [key, { takesMs: 150, isPlain: true }]),
+    );
+    await sim.until('all are done', () => sim.isDone());
+    const share = keys.filter((key) => runnerOf(sim, key) === a).length / keys.length;
+    must(`each has run a quarter: ${share}`, share > 0.25 && share < 0.75);
+  }),
+
+  scenario('tasks on their last try start one after the other', async () => {
+    const [sim, a] = await workforceOf(1, { concurrency: 20 });
+    await sim.answer(a!.pool.scatter(Array(20).fill({ payload: { takesMs: 1_000, isPlain: true }, maxDeaths: 2 })));
+    await sim.until('all run', () => sim.runs.size === 20);
+    sim.kill(a!);
+    sim.addWorker('b', { concurrency: 20 });
+    const restarts = () => [...sim.runs.values()].filter((runs) => runs === 2).length;
+    await sim.until('the first restarts', () => restarts() > 0, 5 * LEASE_MS);
+    await sim.until('none waits for a poll', () => restarts() === 20, 22_000);
+  }),
+
+  scenario('a retry is taken by a free worker, although its own is busy', async () => {
+    const [sim, a] = await workforceOf(1, { concurrency: 1 });
+    const [key] = keysOfOneLane('fails', 1);
+    void sim.submit(a!, key!, { fails: 1, takesMs: 8 * LEASE_MS });
+    await sim.until('it runs', () => sim.runs.has(key!));
+    sim.addWorker('b', { concurrency: 1 });
+    await sim.until('it fails', () => sim.task(key!).tries === '1', 9 * LEASE_MS);
+    void sim.submit(a!, 'long', { takesMs: HOUR_MS });
+    await sim.until('it starts again', () => sim.runs.get(key!) === 2, 2 * PROMPT_MS);
   }),
 
   scenario('workers join and close beside long tasks', async () => {
@@ -216,7 +264,7 @@ export const SCHEDULING = [
     void sim.submit(a!, 't', { takesMs: 5_000 });
     await sim.until('it runs', () => sim.runs.has('t'));
     for (const worker of a!.pool.context.waker.local) {
-      for (let lane = 0; lane < LANES; lane += 1) worker.offer({ lane, due: sim.task('t').due! });
+      for (let lane = 0; lane < LANES; lane += 1) worker.offer({ lane, due: new Due(sim.task('t').due!) });
     }
     await done(sim);
     mustBeUndisturbed(sim);

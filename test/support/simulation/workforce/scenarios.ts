@@ -10,6 +10,7 @@ import { chaos } from './chaos.js';
 import { FAILURES } from './scenarios-failures.js';
 import { GROUPS } from './scenarios-groups.js';
 import { KNOWN_BUGS } from './scenarios-known-bugs.js';
+import { OUTCOMES } from './scenarios-outcomes.js';
 import { SCHEDULING } from './scenarios-scheduling.js';
 import { done, OWNS, owned, workforceOf } from './setup.js';
 import { LANES } from './simulation.js';
@@ -281,4 +282,5 @@ export const WORKFORCE_SCENARIOS: Readonly<Record<string, Scenario>> = Object.fr
   ...GROUPS,
   ...FAILURES,
   ...SCHEDULING,
+  ...OUTCOMES,
 ]);

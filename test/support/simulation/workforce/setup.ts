@@ -1,6 +1,7 @@
 /** Setup and wait helpers for workforce scenarios. */
+import { laneOf } from '../../../../lib/workforce/tasks/store.js';
 import { LEASE_MS } from '../cluster/table.js';
-import { type WorkerOptions, type WorkerProcess, WorkforceSimulation } from './simulation.js';
+import { LANES, type WorkerOptions, type WorkerProcess, WorkforceSimulation } from './simulation.js';
 
 export const owned = (sim: WorkforceSimulation) =>
   sim.until('every lane has an owner', () => sim.isOwned(), 10 * LEASE_MS);
@@ -26,6 +27,13 @@ export async function workforceOf(
   const isAtWork = () => sim.workers.reduce((sum, node) => sum + node.owned.size, 0) === sim.lanes;
   if (sim.ownsLanes) await sim.until('work is running on every lane', isAtWork);
   return [sim, ...sim.workers];
+}
+
+/** Keys that all hash to the first lane. */
+export function keysOfOneLane(prefix: string, count: number): string[] {
+  const keys: string[] = [];
+  for (let n = 0; keys.length < count; n += 1) if (laneOf(`${prefix}${n}`, LANES) === 0) keys.push(`${prefix}${n}`);
+  return keys;
 }
 
 export const OWNS = { does: 'lanes' } as const;

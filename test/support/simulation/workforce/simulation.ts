@@ -1,14 +1,15 @@
 /**
  * Runs the production workforce, including its DynamoDB expressions, in virtual time on the elections' simulated
- * network. It checks the task guarantees (S14 to S18, S20, S22, S23, S25) on every write, and lane ownership after every
+ * network. It checks the task guarantees (S14 to S18, S20, S22, S23, S25, S26) on every write, and lane ownership after every
  * event.
  */
-import { UpdateItemCommand } from '@aws-sdk/client-dynamodb';
+import { PutItemCommand, type UpdateItemCommand } from '@aws-sdk/client-dynamodb';
 import { sleep } from '../../../../lib/base/clock.js';
 import { type Item, toItem } from '../../../../lib/dynamo/item.js';
 import type { Sender } from '../../../../lib/dynamo/send.js';
 import type { Fault } from '../../../../lib/simulation/election/faults.js';
 import type { Task } from '../../../../lib/workforce/tasks/claim.js';
+import { PostponeError } from '../../../../lib/workforce/tasks/handler-errors.js';
 import type { Retried, RetryOptions } from '../../../../lib/workforce/tasks/redrive.js';
 import type { RetryableState } from '../../../../lib/workforce/tasks/store.js';
 import type { Worker } from '../../../../lib/workforce/worker.js';
@@ -34,6 +35,14 @@ export interface TaskScript {
   readonly isPlain?: boolean;
   /** Whether it ignores its abort signal. */
   readonly isStubborn?: boolean;
+  /** Whether it returns when its signal aborts, instead of throwing. */
+  readonly returnsEarly?: boolean;
+  /** Whether its effect replaces an item that other tasks write too. */
+  readonly sharesItem?: boolean;
+  /** Whether it reads its token when it starts. */
+  readonly readsToken?: boolean;
+  /** How many of its runs postpone it by a few seconds. */
+  readonly postpones?: number;
   /** Whether it crashes the process that runs it. */
   readonly kills?: boolean;
   /** For how long it runs before it does so. Default: not at all. */
@@ -54,6 +63,7 @@ export interface WorkerOptions {
   /** For how long its work continues after a lane is revoked. Default 200. */
   readonly stopsAfterMs?: number | ((lane: number) => number);
   readonly concurrency?: number;
+  readonly timeoutMs?: number | undefined;
   readonly script?: Process['script'];
 }
 
@@ -65,7 +75,9 @@ export class WorkforceSimulation extends ClusterSimulation {
   /** The tasks whose signal has aborted during a run. */
   readonly aborted = new Set<string>();
   /** The latest run of each task, until it returns. */
-  readonly #handlers = new Map<string, { readonly node: WorkerProcess; remainingMs(): number }>();
+  readonly #handlers = new Map<string, { readonly node: WorkerProcess; readonly task: Task; readonly run: number }>();
+  /** The runs that had not returned when their task started again, as `<key> <run>`. */
+  readonly #overtaken = new Set<string>();
   /** The client's request timeout. */
   requestTimeoutMs = 1_000;
   /** The maximum lag of eventually consistent reads. */
@@ -78,8 +90,6 @@ export class WorkforceSimulation extends ClusterSimulation {
   lanes = LANES;
   /** Whether to check that work on a lane never overlaps, which holds only in scenarios without pauses. */
   ownsLanes = false;
-  /** The token of each run of each task. */
-  readonly #tokens = new Map<string, number>();
   /** The workers that have confirmed that they run no more tasks. */
   readonly #confirmed = new Set<string | undefined>();
   /** The owner of each token of each lane. */
@@ -112,13 +122,13 @@ export class WorkforceSimulation extends ClusterSimulation {
   /** Starts a worker once the process is a member. Also restarts a closed worker. */
   async startWorker(
     node: WorkerProcess,
-    { does = 'tasks', stopsAfterMs = 200, concurrency = 3 }: WorkerOptions = {},
+    { does = 'tasks', stopsAfterMs = 200, concurrency = 3, timeoutMs }: WorkerOptions = {},
   ): Promise<void> {
     const { machine, pool, owned } = node;
     while (node.membership === undefined) await sleep(machine.clock, 100);
     node.worker =
       does === 'tasks'
-        ? pool.work(node.membership, (task) => this.#run(node, task), { concurrency })
+        ? pool.work(node.membership, (task) => this.#run(node, task), { concurrency, timeoutMs })
         : pool.own(node.membership, async ({ number, signal }) => {
             owned.add(number);
             await sleep(machine.clock, 1e9, signal);
@@ -128,9 +138,9 @@ export class WorkforceSimulation extends ClusterSimulation {
   }
 
   /** Submits a task from this process. */
-  async submit(node: WorkerProcess, key: string, payloadScript: TaskScript = {}): Promise<void> {
+  async submit(node: WorkerProcess, key: string, payloadScript: TaskScript = {}, replace = false): Promise<void> {
     this.submitted.add(key);
-    await node.pool.submit(payloadScript, { key, priority: 2, ...optionsOf(payloadScript) });
+    await node.pool.submit(payloadScript, { key, replace, priority: 2, ...optionsOf(payloadScript) });
   }
 
   /** Submits many tasks from this process. */
@@ -184,21 +194,22 @@ export class WorkforceSimulation extends ClusterSimulation {
 
   async #run(node: WorkerProcess, task: Task): Promise<string> {
     this.#checkStart(node, task.key);
-    const handler = { node, remainingMs: task.remainingMs };
+    const run = (this.runs.get(task.key) ?? 0) + 1;
+    this.runs.set(task.key, run);
+    const handler = { node, task, run };
     this.#handlers.set(task.key, handler);
     try {
-      return await this.#handle(node, task);
+      return await this.#handle(node, task, run);
     } finally {
       if (task.signal.aborted) this.aborted.add(task.key);
       if (this.#handlers.get(task.key) === handler) this.#handlers.delete(task.key);
     }
   }
 
-  async #handle(node: WorkerProcess, { key, payload, tries, signal, fence }: Task): Promise<string> {
+  async #handle(node: WorkerProcess, { key, payload, tries, signal, fence }: Task, run: number): Promise<string> {
     const { machine } = node;
     const payloadScript = payload as TaskScript;
-    const run = (this.runs.get(key) ?? 0) + 1;
-    this.runs.set(key, run);
+    if (payloadScript.readsToken) void fence.token;
     if (payloadScript.group !== undefined) this.#checkOrder(key, this.#groups.get(payloadScript.group)!);
     if (payloadScript.kills) {
       if (payloadScript.killsAfterMs) await sleep(machine.clock, payloadScript.killsAfterMs);
@@ -206,20 +217,23 @@ export class WorkforceSimulation extends ClusterSimulation {
       await new Promise(() => {});
     }
     await sleep(machine.clock, payloadScript.takesMs ?? 10, ...(payloadScript.isStubborn ? [] : [signal]));
+    if (signal.aborted && payloadScript.returnsEarly) return `unfinished by ${node.id}`;
     if (signal.aborted && !payloadScript.isStubborn) throw signal.reason;
+    if (run <= (payloadScript.postpones ?? 0)) throw new PostponeError(3_000);
     if (tries < (payloadScript.fails ?? 0)) throw new Error('scripted failure');
     const result = `done by ${node.id}`;
     if (payloadScript.isPlain) return result;
-    const Key = { pk: `effect#${key}`, sk: 'x' };
-    const effect = { TableName: 'in-memory', Key, UpdateExpression: 'SET #run = :run' };
-    const names = { ExpressionAttributeNames: { '#run': 'run' }, ExpressionAttributeValues: { ':run': run } };
     const send = this.#senderOf(node);
+    const Key = { pk: `effect#${payloadScript.sharesItem ? 'shared' : key}`, sk: 'x' };
     if (payloadScript.pays) {
+      const payment = { Key: { ...Key, pk: `payment#${key}` }, UpdateExpression: 'SET #run = :run' };
+      const names = { ExpressionAttributeNames: { '#run': 'run' }, ExpressionAttributeValues: { ':run': run } };
       const ending = raw(fence.complete(`paid by ${node.id}`).Update);
-      await send('transact', () => this.work.transact([ending, raw({ ...effect, ...names })]));
+      await send('transact', () => this.work.transact([ending, raw({ TableName: 'in-memory', ...payment, ...names })]));
     } else {
-      this.#tokens.set(`${key} ${run}`, fence.token);
-      const stamped = new UpdateItemCommand(raw(fence.stamp({ ...effect, ...names }, { attribute: 'token' })));
+      const { Item, ...put } = fence.stamp({ TableName: 'in-memory', Item: { ...Key, key, run, token: fence.token } });
+      const values = toItem(put.ExpressionAttributeValues);
+      const stamped = new PutItemCommand({ ...put, Item: toItem(Item), ExpressionAttributeValues: values });
       await send('effect', () => this.work.serve(stamped));
     }
     return result;
@@ -248,14 +262,19 @@ export class WorkforceSimulation extends ClusterSimulation {
     if (sk!.S === 'task') this.#checkTask(was, is);
     else if (sk!.S!.endsWith('#plan')) this.#checkPlan(was, is);
     else if (is.hasTasks?.BOOL === false) this.#confirmed.add(sk!.S!.split('#')[3]);
-    else if (pk!.S!.startsWith('effect#')) this.#checkEffect(pk!.S!.slice(7), number(was, 'run'), number(is, 'run'));
+    else if (pk!.S!.startsWith('effect#')) this.#checkEffect(was, is);
   }
 
-  /** Checks "one runner per task" (S25): an earlier run has been aborted, unless its process cannot know yet. */
+  /**
+   * Checks "one runner per task" (S25): an earlier run's signal has aborted. A frozen process runs no timer, like one whose
+   * handler blocks the event loop, and such a handler must see the abort too.
+   */
   #checkStart(node: WorkerProcess, key: string): void {
     const earlier = this.#handlers.get(key);
-    const isRunning = earlier?.node.machine.alive && !earlier.node.machine.frozen && earlier.remainingMs() > 0;
-    if (isRunning) this.#broken('S25', `${node.id} started ${key} while ${earlier.node.id} was running it`);
+    if (earlier === undefined) return;
+    this.#overtaken.add(`${key} ${earlier.run}`);
+    if (earlier.node.machine.alive && !earlier.task.signal.aborted)
+      this.#broken('S25', `${node.id} started ${key} while ${earlier.node.id} was running it`);
   }
 
   #checkOrder(key: string, group: readonly string[]): void {
@@ -263,21 +282,31 @@ export class WorkforceSimulation extends ClusterSimulation {
     if (open !== undefined) this.#broken('S23', `${key} started before ${open} had ended`);
   }
 
-  #checkEffect(key: string, was: number, is: number): void {
-    const token = (run: number) => this.#tokens.get(`${key} ${run}`) ?? 0;
-    if (token(is) < token(was))
-      this.#broken('S22', `run ${is} of ${key} came after run ${was}, which had a later token`);
+  /** Checks "no late task write" (S22), between the tasks that share an item and between the runs of one. */
+  #checkEffect(was: Item | undefined, is: Item): void {
+    const [key, run] = [is.key!.S, number(is, 'run')];
+    if (number(is, 'token') < number(was, 'token'))
+      this.#broken('S22', `${key} wrote with token ${number(is, 'token')} over token ${number(was, 'token')}`);
+    if (was?.key?.S === key && run < number(was, 'run') && this.#overtaken.has(`${key} ${run}`))
+      this.#broken('S22', `run ${run} of ${key} was given up, and overwrote run ${number(was, 'run')}`);
   }
 
   #checkTask(was: Item | undefined, is: Item): void {
     const key = is.pk!.S!;
     const name = key.split('#')[3]!;
     const isRetry = ['failed', 'dead'].includes(was?.state?.S ?? '') && is.state!.S === 'open';
-    const group = (was === undefined || isRetry) && (JSON.parse(is.payload!.S!) as TaskScript | null)?.group;
-    if (group) this.#groups.set(group, [...(this.#groups.get(group) ?? []).filter((other) => other !== name), name]);
-    if (isRetry) this.#checkRetry(name, was!, is);
-    else if (was !== undefined && was.state!.S !== 'open')
-      this.#broken('S16', `${key} was ${was.state!.S}, and was changed`);
+    const isNew = was === undefined || (was.by!.S !== is.by!.S && is.retries === undefined);
+    if (isNew && was !== undefined) this.#checkReplacement(name, was);
+    const group = (isNew || isRetry) && (JSON.parse(is.payload!.S!) as TaskScript | null)?.group;
+    if (isNew || isRetry)
+      for (const [other, keys] of this.#groups)
+        this.#groups.set(
+          other,
+          keys.filter((one) => one !== name),
+        );
+    if (group) this.#groups.set(group, [...(this.#groups.get(group) ?? []), name]);
+    if (isRetry && !isNew) this.#checkRetry(name, was!, is);
+    else if (!isNew && was.state!.S !== 'open') this.#broken('S16', `${key} was ${was.state!.S}, and was changed`);
     const listedAt = ['failed', 'dead'].includes(is.state!.S!) ? `lane#shop#work#${is.state!.S}` : undefined;
     if (is.state!.S !== 'open' && is.lane?.S !== listedAt)
       this.#broken('S16', `${key} has ended, but is still in the index`);
@@ -288,7 +317,9 @@ export class WorkforceSimulation extends ClusterSimulation {
     if (is.result !== undefined && claimant !== undefined && !is.result.S!.includes(` ${claimant.id}`)) {
       this.#broken('S16', `${key} was claimed by ${claimant.id}, and is ${is.result.S}`);
     }
-    if (number(is, 'token') < number(was, 'token')) this.#broken('S17', `the token of ${key} decreased`);
+    if (is.result?.S?.includes('unfinished'))
+      this.#broken('S26', `${key} is done, although its handler was told to stop`);
+    if (!isNew && number(is, 'token') < number(was, 'token')) this.#broken('S17', `the token of ${key} decreased`);
     // Stamps fence off the earlier claim only by a higher token. A worker that has confirmed its end needs no fence.
     const isTakeover = was?.attempt !== undefined && is.attempt !== undefined && was.attempt.S !== is.attempt.S;
     const hasConfirmed = this.#confirmed.has(was?.worker?.S);
@@ -297,6 +328,12 @@ export class WorkforceSimulation extends ClusterSimulation {
     if (is.state!.S === 'dead' && number(is, 'claims') <= number(is, 'maxDeaths')) {
       this.#broken('S20', `${key} is dead after ${number(is, 'claims')} claims`);
     }
+  }
+
+  /** A key is reused only once its task is not running. The new task is another, whatever the old handler does. */
+  #checkReplacement(key: string, was: Item): void {
+    if (was.state!.S === 'open' && was.attempt !== undefined) this.#broken('S16', `${key} was replaced while it ran`);
+    this.#handlers.delete(key);
   }
 
   /** A retry applies once per call, keeps the earlier outcome, and leaves no claim that a late write could match. */

@@ -4,10 +4,12 @@
  */
 import { isDeepStrictEqual } from 'node:util';
 import { type Instant, sleep } from '../../base/clock.js';
-import { Latch, type ReadonlyLatch } from '../../base/latch.js';
+import { anySet, Latch, type ReadonlyLatch } from '../../base/latch.js';
 import type { Membership } from '../../cluster/membership.js';
 import { asTenureError } from '../../election/request.js';
 import type { PoolContext } from '../context.js';
+import { untilAnswered } from '../tasks/requests.js';
+import { currentClaimants } from './claimants.js';
 import { HeldLane, laneRemainingMs, laneStatus } from './held-lane.js';
 import { type Lane, type LanePlan, STOPPED, type WorkerAck, workerName } from './plan.js';
 import { type LeaseHost, WorkLease } from './work-lease.js';
@@ -19,7 +21,7 @@ export interface WorkerRole {
   /** Must succeed before the worker announces itself. */
   prepare?(): Promise<unknown>;
   /** Called after each read of the plan. Returns true if nothing depends on the next read, which can then wait. */
-  onPlan?(enlistment: Enlistment): boolean;
+  onPlan?(session: WorkerSession): boolean;
   /** Given for a worker that runs tasks. */
   readonly tasks?: { readonly wakeAt: string | undefined };
 }
@@ -27,10 +29,10 @@ export interface WorkerRole {
 /** An idle worker of tasks reads the plan only this often, in polls. */
 const IDLE_POLLS = 3;
 
-export class Enlistment {
+export class WorkerSession {
   /** The worker's name in the plan and in its claims. */
   readonly name: string;
-  /** The lease of its claims, which is that of the member's registration. It is revoked when the enlistment is ending. */
+  /** The lease of its claims, which is that of the member's registration. It is revoked when the session is ending. */
   readonly lease: WorkLease;
   readonly #incarnation: string;
   /** By lane number. A lane that has ended stays until its work has stopped. */
@@ -38,8 +40,11 @@ export class Enlistment {
   #plan: LanePlan | undefined;
   /** Set when work stops on a revoked lease, so that the acknowledgement is sent promptly. */
   #stopped = new Latch();
+  #hasUnfencedHandler = false;
+  /** When it last raised the pool's token, in monotonic ms. */
+  #raisedAt = Number.NEGATIVE_INFINITY;
 
-  /** @param isBusy whether any enlistment of this worker still has work on a lane */
+  /** @param isBusy whether any session of this worker still has work on a lane */
   constructor(
     private readonly context: PoolContext,
     private readonly member: Membership,
@@ -77,8 +82,29 @@ export class Enlistment {
     return plan;
   }
 
-  abandon(): void {
-    this.lease.end();
+  /** Raises the pool's token. Returns false if the registration ends first; the assigner then raises it. */
+  async raiseTokenAbove(token: number): Promise<boolean> {
+    const { clock, pollMs } = this.context.cluster;
+    const step = async () => {
+      const plan = await this.readPlan();
+      const claimants = currentClaimants(plan);
+      // An outdated list gets a new token when it is written again.
+      if (plan === undefined || claimants === undefined || claimants.token > token) return 'raised';
+      // At most once per poll, because each rise makes every running task read its claim.
+      const waitMs = this.#raisedAt + pollMs - clock.now().mono;
+      if (waitMs > 0) return sleep(clock, waitMs).then(() => 'again');
+      const rev = plan.rev + 1;
+      this.#raisedAt = clock.now().mono;
+      await this.context.plans.replace(plan, { ...plan, claimants: { ...claimants, rev, token: rev } });
+      return 'again';
+    };
+    let outcome: string | undefined = 'again';
+    while (outcome === 'again') outcome = await untilAnswered(this.context, this.lease.over, step);
+    this.#hasUnfencedHandler ||= outcome === undefined;
+    return outcome !== undefined;
+  }
+
+  endLanes(): void {
     for (const lane of this.#lanes.values()) lane.end();
   }
 
@@ -89,7 +115,7 @@ export class Enlistment {
     const { clock, emitter, timings } = cluster;
     // The pool's lease was fixed by its first user, and may be shorter than this member's.
     const leaseMs = () => this.#plan?.leaseMs ?? timings.leaseMs;
-    let seq = 0;
+    let [seq, answered] = [0, 0];
     let lastAck: WorkerAck | undefined;
     let readAt = clock.now();
     let isStale = false;
@@ -97,7 +123,8 @@ export class Enlistment {
       // Give up the lanes even if only the plan is unreadable, so that they can move to other workers.
       isStale ||= clock.now().mono - readAt.mono > leaseMs();
       const hasLeft = member.signal.aborted;
-      if (lease.hasLapsed() || hasLeft) this.abandon();
+      if (hasLeft) lease.end();
+      if (lease.hasLapsed()) this.endLanes();
       if (isStale || stop.isSet) lease.revoked.set();
       const isEnding = lease.revoked.isSet; // stays true: no new work starts under this name
       for (const lane of this.#lanes.values()) {
@@ -124,17 +151,20 @@ export class Enlistment {
         if (!isDeepStrictEqual(ack, lastAck)) {
           seq += 1;
           await plans.acknowledge(this.name, ack, seq);
+          answered += 1;
           lastAck = ack;
         }
         if (isEnding && lease.over.isSet) polls = Number.POSITIVE_INFINITY; // only work that hangs is left
       } catch (cause) {
         emitter.emit('error', asTenureError(cause, 'Polling the plan'));
       }
-      const wakeUps = [...(isEnding ? [] : [stop, lease.revoked]), ...(hasLeft ? [] : [member.signal])];
-      await sleep(clock, Math.min(polls * cluster.pollMs, leaseMs() / 5), this.#stopped, ...wakeUps);
+      const wakeUps = [...(isEnding ? [] : [stop, lease.revoked]), member.signal];
+      // Work that hangs must not keep the process alive once its member has left.
+      if (hasLeft) await anySet(this.#stopped);
+      else await sleep(clock, Math.min(polls * cluster.pollMs, leaseMs() / 5), this.#stopped, ...wakeUps);
     }
     lease.end();
-    if (seq > 0) await this.#acknowledgeStop(); // otherwise no assigner knows this worker
+    if (seq > 0) await this.#acknowledgeStop(answered === seq); // otherwise no assigner knows this worker
   }
 
   /** A later registration has none of this one's rights. */
@@ -149,10 +179,10 @@ export class Enlistment {
   #applyPlan(plan: LanePlan, readAt: Instant, isEnding: boolean): void {
     for (const [number, lane] of plan.lanes.entries()) {
       const held = this.#lanes.get(number);
-      const verdict = laneStatus(this.name, lane);
-      if (held !== undefined && (verdict === 'not mine' || held.token !== lane.token)) held.end();
-      else if (verdict === 'revoked') held?.revoked.set();
-      else if (verdict === 'mine') held?.extend(readAt);
+      const status = laneStatus(this.name, lane);
+      if (held !== undefined && (status === 'not mine' || held.token !== lane.token)) held.end();
+      else if (status === 'revoked') held?.revoked.set();
+      else if (status === 'mine') held?.extend(readAt);
     }
     this.#forgetEnded();
     if (isEnding) return;
@@ -185,7 +215,7 @@ export class Enlistment {
   /** The current acknowledgement. It lists the busy lanes, so that they do not hold back the others. */
   #ack(lanes: readonly Lane[], ackedRevision: number, isEnding: boolean): WorkerAck {
     this.#forgetEnded();
-    const ofTasks = this.role.tasks && { hasTasks: true, wakeAt: this.role.tasks.wakeAt };
+    const ofTasks = this.role.tasks && { hasTasks: true, canPause: true, wakeAt: this.role.tasks.wakeAt };
     if (isEnding) return { ackedRevision: STOPPED, busyLanes: [...this.#lanes.keys()], ...ofTasks };
     const revocations = lanes.flatMap(({ owner, drain }, number) =>
       owner === this.name && drain !== undefined ? [{ drain, number }] : [],
@@ -198,17 +228,23 @@ export class Enlistment {
   }
 
   /** Sends the final acknowledgement, so that the next owners need not wait. If it fails, they wait for a lease. */
-  async #acknowledgeStop(): Promise<void> {
+  async #acknowledgeStop(isLast: boolean): Promise<void> {
     const { plans, cluster } = this.context;
     const { clock, timings, emitter } = cluster;
-    const ack = { ackedRevision: STOPPED, busyLanes: [], ...(this.role.tasks && { hasTasks: false }) };
+    const ack = {
+      ackedRevision: STOPPED,
+      busyLanes: [],
+      isLast,
+      ...(this.role.tasks && { hasTasks: this.#hasUnfencedHandler }),
+    };
     const until = clock.now().mono + timings.leaseMs;
     while (clock.now().mono < until) {
       try {
         return await plans.acknowledge(this.name, ack, STOPPED); // the highest sequence number
       } catch (cause) {
         emitter.emit('error', asTenureError(cause, 'Releasing the lanes'));
-        await sleep(clock, timings.renewMs);
+        if (this.member.signal.aborted) return;
+        await sleep(clock, timings.renewMs, this.member.signal);
       }
     }
   }

@@ -1,0 +1,50 @@
+/** Mutants of handlers that are stopped or outlive their try, and of closed workers. */
+import { at, type Mutant } from './mutant.js';
+
+const claim = at('lib/workforce/tasks/claim.ts');
+const fence = at('lib/workforce/tasks/task-fence.ts');
+
+export const TASK_OUTCOME_MUTANTS: readonly Mutant[] = [
+  {
+    number: 482,
+    name: "a task's stamp is compared only with those of its lane",
+    breaks: 'S22',
+    patches: [fence('.slice(0, options?.attribute', '.slice(1, options?.attribute')],
+    by: { scenario: "a lost worker's write lands after another task has replaced the item" },
+  },
+  {
+    number: 483,
+    name: 'a try that timed out shares its token with the retry',
+    breaks: 'S22',
+    patches: [claim('if (this.#abandoned.isSet) {', 'if (false) {')],
+    by: { scenario: 'a try that timed out writes after its retry' },
+  },
+  {
+    number: 484,
+    name: 'a handler that returns because its signal aborted completes its task',
+    breaks: 'S26',
+    patches: [claim('if (over.isSet && !fence.completes) throw new ReleaseTask();', '')],
+    by: { scenario: 'a handler returns because its worker closes' },
+  },
+  {
+    number: 485,
+    name: "a task's signal aborts only by a timer",
+    breaks: 'S25',
+    patches: [claim('workSignal(over, checkClock,', 'workSignal(over, () => checkClock,')],
+    by: { scenario: 'a handler blocks its event loop for longer than the lease' },
+  },
+  {
+    number: 486,
+    name: "a closed worker's item is deleted although an acknowledgement may still land",
+    breaks: 'a has all',
+    patches: [at('lib/workforce/lanes/session.ts')('answered === seq', 'true')],
+    by: { scenario: "a closed worker's first acknowledgement lands after its last" },
+  },
+  {
+    number: 487,
+    name: 'the stamps of earlier releases are ignored',
+    breaks: 'the write is refused',
+    patches: [fence('=== undefined ? undefined : 1', '=== undefined ? 1 : 1')],
+    by: { scenario: 'an item has a stamp of release 0.3' },
+  },
+];

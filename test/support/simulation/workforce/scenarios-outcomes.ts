@@ -1,0 +1,151 @@
+/** Scenarios in which a handler is stopped or outlives its try, and in which a worker must close in time. */
+import { laneOf } from '../../../../lib/workforce/tasks/store.js';
+import { must, scenario } from '../cluster/scenarios.js';
+import { LEASE_MS } from '../cluster/table.js';
+import { done, keysOfOneLane, OWNS, workforceOf } from './setup.js';
+import { LANES, type WorkerProcess, type WorkforceSimulation } from './simulation.js';
+
+const HOUR_MS = 3_600_000;
+const GRACE_MS = 500;
+
+async function mustCloseInTime(sim: WorkforceSimulation, { worker, pool }: WorkerProcess): Promise<void> {
+  let isClosed = false;
+  void worker!
+    .close({ graceMs: GRACE_MS })
+    .then(() => pool.close())
+    .then(() => {
+      isClosed = true;
+    });
+  await sim.until('it has closed', () => isClosed, GRACE_MS + 2_100);
+}
+
+/** Makes the table refuse a process's writes of tasks, and collects its errors. */
+function throttle(sim: WorkforceSimulation, node: WorkerProcess, when: (input: string) => boolean): string[] {
+  const serve = sim.work.serve.bind(sim.work);
+  sim.work.serve = (command) => {
+    if (command.constructor.name === 'UpdateItemCommand' && when(JSON.stringify(command.input)))
+      throw Object.assign(new Error('The throughput was exceeded.'), { name: 'ThrottlingException' });
+    return serve(command);
+  };
+  const errors: string[] = [];
+  node.cluster.on('error', ({ message }) => errors.push(message));
+  return errors;
+}
+
+export const OUTCOMES = [
+  scenario("a lost worker's write lands after another task has replaced the item", async () => {
+    const [sim, a] = await workforceOf(1);
+    const [first] = keysOfOneLane('first', 1);
+    const second = ['x', 'y', 'z'].find((key) => laneOf(key, LANES) !== 0)!;
+    let isSent = false;
+    a!.script = (what) => {
+      isSent ||= what === 'effect';
+      return what === 'effect' ? { landsAfterMs: 8 * LEASE_MS, answers: false } : undefined;
+    };
+    void sim.submit(a!, first!, { sharesItem: true });
+    await sim.until('the write is sent', () => isSent);
+    sim.kill(a!);
+    const b = sim.addWorker('b');
+    await sim.until('b has run it', () => sim.isDone(), 5 * LEASE_MS);
+    void sim.submit(b, second, { sharesItem: true });
+    await sim.pass(8 * LEASE_MS);
+  }),
+
+  scenario('an item has a stamp of release 0.3', async () => {
+    const [sim, a] = await workforceOf(1);
+    const attribute = `fence:work.${laneOf('group', LANES)}`;
+    const keys = ['t1', 't2', 't3', 't4'];
+    const submit = (key: string) => a!.pool.submit({ sharesItem: true }, { key, group: 'group', maxTries: 1 });
+    for (const key of keys) {
+      await sim.answer(submit(key).then(() => a!.pool.result(key)));
+      must('a worker of that release is fenced off', sim.work.items.get('effect#shared x')![attribute] !== undefined);
+    }
+    sim.work.items.get('effect#shared x')![attribute] = { N: '999' };
+    const { state } = await sim.answer(submit('late').then(() => a!.pool.result('late')));
+    must('the write is refused', state === 'failed');
+  }),
+
+  scenario('a try that timed out writes after its retry', async () => {
+    for (const readsToken of [true, false]) {
+      const [sim, a] = await workforceOf(1, { timeoutMs: 2_000 });
+      void sim.submit(a!, 't', { takesMs: 3 * LEASE_MS, isStubborn: true, readsToken });
+      await sim.until('it has timed out', () => sim.task('t').tries === '1');
+      Object.assign(sim.work.items.get('task#shop#work#t task')!, { payload: { S: '{}' } }); // the retry is quick
+      await done(sim);
+      must('the retry succeeded', sim.task('t').state === 'done');
+    }
+  }),
+
+  scenario('a handler returns because its worker closes', async () => {
+    const [sim, a] = await workforceOf(1);
+    void sim.submit(a!, 't', { takesMs: HOUR_MS, returnsEarly: true });
+    await sim.until('it runs', () => sim.runs.has('t'));
+    await mustCloseInTime(sim, a!);
+    const { state, tries, claims } = sim.task('t');
+    await sim.pass(100);
+    must('it is handed back', `${state} ${tries} ${claims}` === 'open 0 0');
+  }),
+
+  scenario('a handler blocks its event loop for longer than the lease', async () => {
+    const [sim, a] = await workforceOf(1);
+    void sim.submit(a!, 't', { takesMs: HOUR_MS });
+    await sim.until('it runs', () => sim.runs.has('t'));
+    a!.machine.freeze(false);
+    sim.addWorker('b');
+    await sim.until('b runs it', () => sim.runs.get('t') === 2, 6 * LEASE_MS);
+  }),
+
+  scenario('a handler ignores its signal while its worker closes', async () => {
+    const [sim, a] = await workforceOf(1);
+    void sim.submit(a!, 't', { takesMs: 3 * LEASE_MS, isStubborn: true, readsToken: true });
+    await sim.until('it runs', () => sim.runs.has('t'));
+    await mustCloseInTime(sim, a!);
+    must('it is handed back', sim.task('t').claims === '0');
+    Object.assign(sim.work.items.get('task#shop#work#t task')!, { payload: { S: '{}' } });
+    sim.addWorker('b');
+    await done(sim);
+  }),
+
+  scenario('workers close in time during an outage, whatever they are doing', async () => {
+    for (const options of [{}, { takesMs: HOUR_MS }, { takesMs: 200 }, { ...OWNS, stopsAfterMs: HOUR_MS }]) {
+      const [sim, a] = await workforceOf(1, 'does' in options ? options : {});
+      if ('takesMs' in options) {
+        void sim.submit(a!, 't', options);
+        await sim.until('it runs', () => sim.runs.has('t'));
+      }
+      Object.assign(a!.link, { sends: false, hears: false });
+      await mustCloseInTime(sim, a!);
+    }
+  }),
+
+  scenario('a throttled table is reported once, and the pool still closes', async () => {
+    for (const refused of ['#claims = #claims +', '"done"']) {
+      const [sim, a] = await workforceOf(1);
+      const errors = throttle(sim, a!, (input) => input.includes(refused));
+      void sim.scatter(
+        a!,
+        [...'xyz'].map((key) => [key, {}]),
+      );
+      await sim.pass(6 * LEASE_MS);
+      must(`one error has the cause: ${errors}`, errors.length === 1 && errors[0]!.includes('throughput'));
+      let isClosed = false;
+      void a!.pool.close().then(() => {
+        isClosed = true;
+      });
+      await sim.until('it has closed', () => isClosed, 2 * LEASE_MS);
+    }
+  }),
+
+  scenario("closed workers' items are deleted while their member lives", async () => {
+    for (const options of [{}, OWNS]) {
+      const [sim, a] = await workforceOf(1, options);
+      for (let n = 0; n < 5; n += 1) {
+        await sim.answer(a!.worker!.close());
+        await sim.answer(sim.startWorker(a!, options));
+        await sim.until('it has lanes', () => a!.worker!.lanes.length > 0);
+      }
+      const items = () => [...sim.work.items.keys()].filter((key) => key.includes('#worker#')).length;
+      await sim.until('one item is left', () => items() === 1, LEASE_MS);
+    }
+  }),
+];
