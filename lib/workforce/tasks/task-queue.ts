@@ -251,8 +251,9 @@ export class TaskQueue {
 
   #isDue(number: number, now: number): boolean {
     const { pollMs } = this.effects;
-    const { isChanged, nextDueAt, others, skipped, queriedAt, changedAt } = this.#lanes[number]!;
-    if (isChanged || nextDueAt <= now || [...skipped.values()].some((skip) => skip.isOver())) return true;
+    const { isChanged, nextDueAt, waiting, others, skipped, queriedAt, changedAt } = this.#lanes[number]!;
+    if (isChanged || nextDueAt <= now) return true;
+    if (!waiting[0]?.isOwn && [...skipped.values()].some((skip) => skip.isOver())) return true;
     const limit = this.#maxPolls[this.#assignment.shares[number] === undefined ? 'other' : 'own'];
     const maxPolls = others.size === 0 ? limit : Math.min(limit, this.#isOutOfWork ? 1 : OVERTAKE_POLLS);
     // The interval doubles while nothing happens. Half a poll is allowed for timers.
