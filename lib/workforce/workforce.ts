@@ -423,12 +423,12 @@ export class Workforce<Payload = unknown, Result = unknown> implements AsyncDisp
    */
   async pause(): Promise<Paused> {
     const context = this.#open();
-    return describePause(context, await withRetries(context, () => context.doorbell.pause()));
+    return describePause(context, (await withRetries(context, () => context.doorbell.setPaused(true)))!);
   }
 
   /** Ends a {@link pause}. Idempotent. @throws TenureError `RequestFailed`, or a permanent failure */
   async resume(): Promise<void> {
-    await withRetries(this.#open(), () => this.#context.doorbell.resume());
+    await withRetries(this.#open(), () => this.#context.doorbell.setPaused(false));
   }
 
   /** Returns undefined unless the pool is paused. @throws TenureError `RequestFailed`, or a permanent failure */

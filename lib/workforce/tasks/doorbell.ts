@@ -5,9 +5,10 @@
  */
 import { GetItemCommand } from '@aws-sdk/client-dynamodb';
 import type { Clock } from '../../base/clock.js';
+import { TenureError } from '../../base/errors.js';
 import type { Random } from '../../base/random.js';
 import { sendUpdate } from '../../dynamo/conditional-update.js';
-import { absent, type Update } from '../../dynamo/expression.js';
+import { absent, atMost, either, type Update } from '../../dynamo/expression.js';
 import { type Item, keyOf } from '../../dynamo/item.js';
 import { type Sender, sendCommand } from '../../dynamo/send.js';
 import { inPool, type TaskScope, taskKey } from './dynamodb.js';
@@ -29,6 +30,8 @@ export interface DoorbellState {
   readonly hasSilentSubmitters: boolean;
   /** In epoch ms; undefined unless the pool is paused. */
   readonly pausedAt: number | undefined;
+  /** The number of pauses and resumptions. */
+  readonly pauseRev: number;
 }
 
 export class Doorbell {
@@ -76,15 +79,20 @@ export class Doorbell {
     await this.#write({ set: { silentAt: Math.round(wall) } }).catch(() => {});
   }
 
-  /** Returns since when the pool has been paused. */
-  async pause(): Promise<number> {
-    const pausedAt = Math.round(this.effects.clock.now().wall);
-    const { item } = await this.#write({ when: [absent('pausedAt')], set: { pausedAt } });
-    return Number(item?.pausedAt?.N ?? pausedAt);
-  }
-
-  async resume(): Promise<void> {
-    await this.#write({ remove: ['pausedAt'] });
+  /**
+   * Pauses or resumes the pool, unless another call has done either since the read. So a delayed write undoes no later one.
+   * @returns since when the pool has been paused
+   */
+  async setPaused(isPaused: boolean): Promise<number | undefined> {
+    for (let tries = 0; tries < 10; tries += 1) {
+      const { pausedAt, pauseRev } = await this.read({ consistent: true });
+      if (isPaused === (pausedAt !== undefined)) return pausedAt;
+      const now = isPaused ? Math.round(this.effects.clock.now().wall) : undefined;
+      const when = [either(absent('pauseRev'), atMost('pauseRev', pauseRev))];
+      const set = { pausedAt: now, pauseRev: pauseRev + 1 };
+      if ((await this.#write({ when, set, remove: isPaused ? [] : ['pausedAt'] })).applied) return now;
+    }
+    throw new TenureError('RequestFailed', 'Other calls keep pausing and resuming the pool. Try again.');
   }
 
   async read({ consistent = false } = {}): Promise<DoorbellState> {
@@ -95,6 +103,7 @@ export class Doorbell {
       mark: (lane) => Item?.[markOf(lane)]?.N,
       hasSilentSubmitters: Item === undefined || silentMs < DAY_MS,
       pausedAt: Item?.pausedAt && Number(Item.pausedAt.N ?? 0),
+      pauseRev: Number(Item?.pauseRev?.N ?? 0),
     };
   }
 

@@ -43,7 +43,7 @@ export const TASK_OUTCOME_MUTANTS: readonly Mutant[] = [
   {
     number: 487,
     name: 'the stamps of earlier releases are ignored',
-    breaks: 'the write is refused',
+    breaks: 'that release is fenced off',
     patches: [fence('=== undefined ? undefined : 1', '=== undefined ? 1 : 1')],
     by: { scenario: 'an item has a stamp of release 0.3' },
   },

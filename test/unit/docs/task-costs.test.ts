@@ -29,7 +29,7 @@ afterEach(() => {
 });
 
 /** Three members, each with a worker if `works` is set, and a submitter. Each is a process of its own. */
-async function start(works = true) {
+async function start(works = true, concurrency = 10) {
   const table = new MemoryTable();
   const ofTasks = { writes: 0 };
   const units = meter(table, (amount, sk) => {
@@ -52,12 +52,13 @@ async function start(works = true) {
   };
   const failed = new Set<string>();
   const handler = async ({ key, payload }: { key: string; payload: unknown }) => {
+    if (payload === 'long') await sleep(400_000);
     if (payload === 'fails once' && !failed.has(key) && failed.add(key)) throw new Error('The service is unavailable.');
   };
   for (const id of ['worker-1', 'worker-2', 'worker-3']) {
     const { cluster, pool } = open();
     const member = await cluster.join({ id });
-    if (works) pool.work(member, handler);
+    if (works) pool.work(member, handler, { concurrency });
     await sleep(300);
   }
   await sleep(20_000);
@@ -114,6 +115,13 @@ test('an idle pool, also with delayed tasks', async () => {
   await world.pool.scatter(Array.from({ length: 1_600 }, () => ({ payload: 'x', delayMs: 86_400_000 })));
   await sleep(120_000);
   expectRates('idle, with 1,600 delayed tasks', await world.rates(() => sleep(120_000)));
+});
+
+test('long tasks', async () => {
+  await using world = await start(true, 100);
+  await world.pool.scatter(Array.from({ length: 160 }, () => ({ payload: 'long' })));
+  await sleep(120_000);
+  expectRates('160 tasks that run for minutes', await world.rates(() => sleep(240_000)));
 });
 
 test.each([

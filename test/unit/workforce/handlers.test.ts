@@ -119,6 +119,62 @@ test("a task is kept for its submitter's retention, however it ends", async () =
   expect(['x', 'week', 'cancelled'].map(hours)).toEqual([1, 168, 2]);
 });
 
+test('a handler and its listeners see the store of work(), whoever submits, cancels or frees a slot', async () => {
+  const store = new AsyncLocalStorage<string>();
+  const seen = new Set<string | undefined>();
+  const note = () => void seen.add(store.getStore());
+  const { sim, pool, wait, starts } = await store.run('worker', () =>
+    scene(async ({ key, signal }) => {
+      note();
+      signal.addEventListener('abort', note);
+      await wait(key === 'cancelled' ? 5_000 : 10);
+      note();
+      store.enterWith(key);
+    }),
+  );
+  await sim.pass(5_000);
+  await sim.answer(store.run('tenant a', () => pool.submit(null, { key: 'cancelled' })));
+  await sim.answer(store.run('tenant b', () => Promise.all(Array.from({ length: 30 }, () => pool.submit(null)))));
+  await sim.until('all have started', () => starts.length === 31);
+  await sim.answer(store.run('tenant c', () => pool.cancel('cancelled')));
+  await sim.pass(6_000);
+  expect([...seen]).toEqual(['worker']);
+});
+
+test.each(['aborted', 'throwIfAborted'])('%s checks the clock, also on a signal that was read earlier', async (how) => {
+  let signal: AbortSignal | undefined;
+  const { sim, pool } = await scene((task) => {
+    signal = task.signal;
+    return new Promise(() => {});
+  });
+  await sim.answer(pool.submit(null));
+  await sim.until('it runs', () => signal !== undefined);
+  sim.workers[0]!.machine.freeze(false);
+  await sim.pass(60_000);
+  if (how === 'aborted') expect(signal!.aborted).toBe(true);
+  else expect(() => signal!.throwIfAborted()).toThrow('aborted');
+});
+
+test('a key is free once its retention has passed, although its item is still there', async () => {
+  const { sim, pool, run, starts } = await scene(() => DONE);
+  await run({ retentionMs: 60_000 });
+  const again = () => sim.answer(pool.submitAll([{ key: 'x', payload: null, retentionMs: 60_000 }]));
+  expect(await again()).toEqual([{ key: 'x', created: false }]);
+  await sim.pass(62_000);
+  expect(await again()).toEqual([{ key: 'x', created: true }]);
+  await sim.pass(65_000);
+  expect(await sim.answer(pool.submit(null, { key: 'x' }))).toEqual({ key: 'x', created: true });
+  await sim.until('it has run three times', () => starts.length === 3);
+});
+
+test('submit() does not wait for a doorbell that hangs', async () => {
+  const { sim, pool } = await scene(() => DONE);
+  sim.workers[0]!.script = (what) => (what === 'UpdateItemCommand doorbell' ? 'hangs' : undefined);
+  const began = sim.world.now;
+  await sim.answer(pool.submit(null));
+  expect(sim.world.now - began).toBeLessThan(500);
+});
+
 test('invalid options are rejected', async () => {
   const { pool } = await scene(() => DONE);
   const invalid = [

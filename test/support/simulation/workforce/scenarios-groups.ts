@@ -84,6 +84,7 @@ export const GROUPS = [
       void sim.scatter(a!, tasksOf('wxyz', { takesMs: LEASE_MS, isStubborn: true }));
       await sim.until('x runs', () => sim.runs.has('x'), 2 * LEASE_MS);
       for (const key of 'xy') void a!.pool.cancel(key);
+      sim.addWorker('d'); // it does not know yet that x is running
       await sim.pass(LEASE_MS / 2);
       must('z waits', startOrder(sim) === 'wx');
       await done(sim);

@@ -120,8 +120,9 @@ export const SCHEDULING = [
 
   scenario('a superseded worker keeps its tasks for as long as it may be unaware', async () => {
     const [sim, , b] = await workforceOf(2);
+    await sim.pass(PROMPT_MS);
     void sim.submit(b!, 't', { takesMs: 3 * LEASE_MS });
-    await sim.until('b runs it', () => sim.runs.has('t'));
+    await sim.until('b runs it', () => sim.runs.has('t') && runnerOf(sim, 't') === b);
     Object.assign(b!.link, { sends: false, hears: false });
     sim.addWorker('b');
     await done(sim);

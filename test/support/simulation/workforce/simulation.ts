@@ -234,7 +234,11 @@ export class WorkforceSimulation extends ClusterSimulation {
       const { Item, ...put } = fence.stamp({ TableName: 'in-memory', Item: { ...Key, key, run, token: fence.token } });
       const values = toItem(put.ExpressionAttributeValues);
       const stamped = new PutItemCommand({ ...put, Item: toItem(Item), ExpressionAttributeValues: values });
-      await send('effect', () => this.work.serve(stamped));
+      await send('effect', () => {
+        const was = this.work.items.get(`${Key.pk} x`);
+        this.work.serve(stamped);
+        this.#checkEffect(was, toItem(Item));
+      });
     }
     return result;
   }
@@ -258,11 +262,10 @@ export class WorkforceSimulation extends ClusterSimulation {
   }
 
   #changed(was: Item | undefined, is: Item): void {
-    const { pk, sk } = is;
+    const { sk } = is;
     if (sk!.S === 'task') this.#checkTask(was, is);
     else if (sk!.S!.endsWith('#plan')) this.#checkPlan(was, is);
     else if (is.hasTasks?.BOOL === false) this.#confirmed.add(sk!.S!.split('#')[3]);
-    else if (pk!.S!.startsWith('effect#')) this.#checkEffect(was, is);
   }
 
   /**
@@ -296,7 +299,7 @@ export class WorkforceSimulation extends ClusterSimulation {
     const name = key.split('#')[3]!;
     const isRetry = ['failed', 'dead'].includes(was?.state?.S ?? '') && is.state!.S === 'open';
     const isNew = was === undefined || (was.by!.S !== is.by!.S && is.retries === undefined);
-    if (isNew && was !== undefined) this.#checkReplacement(name, was);
+    if (isNew && was !== undefined) this.#checkReplacement(name, was, is);
     const group = (isNew || isRetry) && (JSON.parse(is.payload!.S!) as TaskScript | null)?.group;
     if (isNew || isRetry)
       for (const [other, keys] of this.#groups)
@@ -331,7 +334,8 @@ export class WorkforceSimulation extends ClusterSimulation {
   }
 
   /** A key is reused only once its task is not running. The new task is another, whatever the old handler does. */
-  #checkReplacement(key: string, was: Item): void {
+  #checkReplacement(key: string, was: Item, is: Item): void {
+    if (is.attempt !== undefined) this.#broken('S16', `${key} was overwritten, and the earlier claim still holds`);
     if (was.state!.S === 'open' && was.attempt !== undefined) this.#broken('S16', `${key} was replaced while it ran`);
     this.#handlers.delete(key);
   }
