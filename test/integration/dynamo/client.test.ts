@@ -389,6 +389,20 @@ describe('the hidden state of the SDK', () => {
     expect(counts).toEqual([1, 3]);
   });
 
+  test("user agent: it is built once, and every request has the application's", async () => {
+    const defaultUserAgentProvider = vi.fn(async (): Promise<[string, string][]> => [['aws-sdk-js', '3']]);
+    const handle = handleOf(theirs({ defaultUserAgentProvider, customUserAgent: 'shop' }));
+    const seen: unknown[] = [];
+    answer = ({ headers }, response) => {
+      seen.push([headers['user-agent'], headers['x-amz-user-agent']]);
+      response.end('{}');
+    };
+    for (let n = 0; n < 3; n += 1) await sent(handle);
+    expect(seen[0]).toEqual([expect.stringMatching(/^aws-sdk-js\/3 .*shop$/), 'aws-sdk-js/3 shop']);
+    expect(seen).toEqual([seen[0], seen[0], seen[0]]);
+    expect(defaultUserAgentProvider).toHaveBeenCalledOnce();
+  });
+
   /** Clients as another release of the SDK might make them. */
   const UNEXPECTED: Readonly<Record<string, () => DynamoDBClient>> = {
     'accessors in place of its fields': () => {
