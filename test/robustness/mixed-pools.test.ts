@@ -1,9 +1,9 @@
 /**
- * A rolling update and a rollback of a pool, with workers and submitters of release eca13c7 and of the current build.
- * `mixed-builds.test.ts` says how the release is built.
+ * A rolling update and a rollback of a pool, with workers and submitters of an earlier release and of the current build.
+ * `mixed-builds.test.ts` says how a release is built.
  */
 import { GetItemCommand } from '@aws-sdk/client-dynamodb';
-import { expect, onTestFinished, test } from 'vitest';
+import { describe, expect, onTestFinished, test } from 'vitest';
 import { engineEnv } from '../../lib/local/engine/engine.js';
 import { Subprocess } from '../../lib/local/process/subprocess.js';
 import { createWorkTable } from '../../lib/workforce/index.js';
@@ -13,9 +13,10 @@ import { freshTable } from '../support/table.js';
 import { until } from '../support/until.js';
 
 const LEASE_MS = 15_000;
+const HOUR_MS = 3_600_000;
 
-test('old and new workers share a pool through an update and a rollback, and each task has one effect', async () => {
-  const [old, current] = [await buildRelease('eca13c7'), workingTree()];
+/** An empty pool, and functions that start, command and observe its workers. */
+async function freshPool() {
   const { tableName, endpoint, client } = await freshTable();
   const workTable = `${tableName}-work`;
   await createWorkTable({ client, tableName: workTable });
@@ -44,31 +45,72 @@ test('old and new workers share a pool through an update and a rollback, and eac
   const finish = async (keys: string[]) => {
     for (const key of keys) expect(await until(`the effect of ${key}`, () => effectsOf(key)), key).toBe('1');
   };
+  const stamp = (by: Awaited<ReturnType<typeof start>>, key: string) => {
+    const before = reports.length;
+    by.send({ stamp: key });
+    return until('the write is answered', () => reports.slice(before).find(({ write }) => write)?.write);
+  };
+  return { reports, start, runnersOf, submit, finish, stamp };
+}
 
-  // The old release creates the pool and leads it. Both builds run the tasks of both builds' submitters.
-  const ada = await start(old, 'old-ada');
-  const ben = await start(current, 'new-ben');
-  const shared = [...submit(ada, 'by-old', 40, 50), ...submit(ben, 'by-new', 40, 50)];
-  await finish(shared);
-  expect([new Set(runnersOf(shared)), runnersOf(shared).length]).toEqual([new Set(['old-ada', 'new-ben']), 80]);
+describe.each([
+  ['0.2', 'eca13c7'],
+  ['0.3', 'ed588e9c'],
+])('with release %s', (_, commit) => {
+  test('old and new workers share a pool through an update and a rollback, and each task has one effect', async () => {
+    const [old, current] = [await buildRelease(commit), workingTree()];
+    const { reports, start, runnersOf, submit, finish } = await freshPool();
 
-  // The old worker crashes, and the new one takes over its tasks.
-  const interrupted = submit(ben, 'interrupted', 8, 5_000);
-  await until('the old worker runs one', () => runnersOf(interrupted).includes('old-ada'));
-  ada.kill('SIGKILL');
-  await finish(interrupted);
+    // The old release creates the pool and leads it. Both builds run the tasks of both builds' submitters.
+    const ada = await start(old, 'old-ada');
+    const ben = await start(current, 'new-ben');
+    const shared = [...submit(ada, 'by-old', 40, 50), ...submit(ben, 'by-new', 40, 50)];
+    await finish(shared);
+    expect([new Set(runnersOf(shared)), runnersOf(shared).length]).toEqual([new Set(['old-ada', 'new-ben']), 80]);
 
-  // An old worker joins the new one's pool, which aborts no task that ends within `drainMs`.
-  const running = submit(ben, 'running', 8, LEASE_MS / 2);
-  await until('all run', () => runnersOf(running).length === 8);
-  const cleo = await start(old, 'old-cleo');
-  await finish(running);
-  expect(runnersOf(running)).toEqual(Array(8).fill('new-ben'));
+    // The old worker crashes, and the new one takes over its tasks.
+    const interrupted = submit(ben, 'interrupted', 8, 5_000);
+    await until('the old worker runs one', () => runnersOf(interrupted).includes('old-ada'));
+    ada.kill('SIGKILL');
+    await finish(interrupted);
 
-  // The rollback ends with a crash of the new worker, whose claims the old one takes over.
-  const orphaned = submit(cleo, 'orphaned', 8, 5_000);
-  await until('the new worker runs one', () => runnersOf(orphaned).includes('new-ben'));
-  ben.kill('SIGKILL');
-  await finish([...orphaned, ...shared, ...interrupted, ...running]);
-  expect(reports.filter(({ error, aborted }) => error ?? aborted)).toEqual([]);
+    // An old worker joins the new one's pool, which aborts no task that ends within `drainMs`.
+    const running = submit(ben, 'running', 8, LEASE_MS / 2);
+    await until('all run', () => runnersOf(running).length === 8);
+    const cleo = await start(old, 'old-cleo');
+    await finish(running);
+    expect(runnersOf(running)).toEqual(Array(8).fill('new-ben'));
+
+    // The rollback ends with a crash of the new worker, whose claims the old one takes over.
+    const orphaned = submit(cleo, 'orphaned', 8, 5_000);
+    await until('the new worker runs one', () => runnersOf(orphaned).includes('new-ben'));
+    ben.kill('SIGKILL');
+    await finish([...orphaned, ...shared, ...interrupted, ...running]);
+    expect(reports.filter(({ error, aborted }) => error ?? aborted)).toEqual([]);
+  });
+
+  test.each([
+    ['old', 'new'],
+    ['new', 'old'],
+  ] as const)(
+    "the %s worker's late write is refused after the %s worker has stamped the item",
+    async (first, second) => {
+      const builds = { old: await buildRelease(commit), new: workingTree() };
+      const { start, runnersOf, submit, stamp } = await freshPool();
+      const lost = await start(builds[first], first);
+      const keys = submit(lost, 'long', 1, HOUR_MS);
+      const key = keys[0]!;
+      await until('it runs', () => runnersOf(keys).includes(first));
+      expect(await stamp(lost, key)).toBe('accepted');
+
+      lost.kill('SIGSTOP');
+      const successor = await start(builds[second], second);
+      await until('it is taken over', () => runnersOf(keys).includes(second));
+      expect(await stamp(successor, key)).toBe('accepted');
+
+      lost.kill('SIGCONT');
+      expect(await stamp(lost, key)).toBe('refused');
+      expect(await stamp(successor, key)).toBe('accepted');
+    },
+  );
 });
