@@ -60,7 +60,15 @@ const CANDIDATE_SETTINGS = libraryOnly(noticeQueue, multiRegion, drift, requestT
 const RULES: Readonly<Record<string, readonly Rule[]>> = {
   status: [{ ignored: ['--all'], when: ({ args }) => args.length === 0, reason: 'without the name of an election' }],
   challenge: [needs('--wait', '--timeout')],
-  submit: [needs('--wait', '--timeout')],
+  submit: [
+    needs('--wait', '--timeout'),
+    {
+      ignored: ['--replace'],
+      when: ({ has }) => !has('--key') && !has('--key-field'),
+      reason: 'without --key or --key-field: the task would be added beside the one that it should replace',
+      refuse: true,
+    },
+  ],
   run: [
     {
       ignored: ['--on-lost'],
@@ -86,6 +94,7 @@ const RULES: Readonly<Record<string, readonly Rule[]>> = {
   work: [
     ...replacedBy({ [ENVIRONMENT.clusterLeaseMs]: '--lease', [ENVIRONMENT.concurrency]: '--concurrency' }),
     libraryOnly(ENVIRONMENT.clusterRenewMs, drift),
+    needs('--postpone-code', '--postpone-delay'),
     {
       ignored: ['--wake-advertise'],
       when: ({ has }) => !has('--wake') && !has('--wake-port'),

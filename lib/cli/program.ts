@@ -27,6 +27,7 @@ import { registerConsole } from './commands/local/console.js';
 import { registerDev } from './commands/local/dev.js';
 import { registerSimulate } from './commands/local/simulate/simulate.js';
 import { registerTable } from './commands/local/table.js';
+import { registerPause } from './commands/tasks/pause.js';
 import { registerPools } from './commands/tasks/pools.js';
 import { registerSubmit } from './commands/tasks/submit.js';
 import { registerTasks } from './commands/tasks/tasks.js';
@@ -51,7 +52,7 @@ const COMMANDS: Readonly<Record<string, readonly RegisterCommand[]>> = {
     registerRevoke,
   ],
   'Cluster Commands:': [registerMembers, registerMember, registerBrake],
-  'Worker Pool Commands:': [registerSubmit, registerWork, registerPools, registerTasks],
+  'Worker Pool Commands:': [registerSubmit, registerWork, registerPools, registerPause, registerTasks],
   'Cell Commands:': [registerServe, registerCell],
   'Operations Commands:': [registerDoctor, registerTable, registerAgent, registerConsole],
   'Local Commands:': [registerDev, registerSimulate, registerCompletion],

@@ -7,6 +7,7 @@ import { writeFileSync } from 'node:fs';
 import { Readable } from 'node:stream';
 import { UpdateItemCommand } from '@aws-sdk/client-dynamodb';
 import { beforeAll, describe, expect, inject, vi } from 'vitest';
+import { anySet, Latch } from '../../../lib/base/latch.js';
 import { suggest } from '../../../lib/cli/commands/local/completion.js';
 import { makeProgram } from '../../../lib/cli/program.js';
 import { Cluster } from '../../../lib/cluster/index.js';
@@ -270,6 +271,142 @@ describe('without a worker', () => {
   });
 });
 
+describe('operations', () => {
+  /** Starts a task with the payload 1, which runs until the test ends. No other task starts meanwhile. */
+  async function startTask({ cluster, pool }: Awaited<ReturnType<typeof poolOf>>, key: string) {
+    const [started, over] = [new Latch(), new Latch()];
+    await pool.submit(1, { key });
+    const hold = () => {
+      started.set();
+      return anySet(over);
+    };
+    pool.work(await cluster.join(), hold, { concurrency: 1 });
+    await anySet(started);
+    return { [Symbol.dispose]: () => over.set() };
+  }
+
+  test('a pool is paused and resumed, and lists and waits say that it is paused', async ({ scene }) => {
+    const { pool, title } = await poolOf(scene);
+    const listed = async () => JSON.parse((await tenure(scene, ['pools', scene.name, '--json'])).out)[0];
+    expect(await tenure(scene, ['pool', 'pause', title])).toEqual({
+      code: 0,
+      out: expect.stringContaining(`tenure pool resume ${title}`),
+      err: '',
+    });
+    const paused = { paused: true, pausedAt: (await pool.paused())!.pausedAt, olderWorkers: 0 };
+    expect(JSON.parse((await tenure(scene, ['pool', 'pause', title, '--json'])).out)).toEqual({
+      pool: title,
+      ...paused,
+    });
+    expect(await listed()).toMatchObject(paused);
+    const note = expect.stringContaining(`${title} has been paused since`);
+    expect(await tenure(scene, ['pools', scene.name])).toEqual({
+      code: 0,
+      out: expect.stringMatching(/ PAUSED\nsums .* yes\n/),
+      err: note,
+    });
+    expect(await tenure(scene, ['tasks', title])).toMatchObject({ code: 0, err: note });
+    const asJson = await tenure(scene, ['tasks', title, '--json']);
+    expect([JSON.parse(asJson.out).length, asJson.err]).toEqual([1, note]);
+    await pool.cancel('made');
+    expect(await tenure(scene, ['task', 'wait', title, 'made'])).toMatchObject({ err: note });
+
+    expect(await tenure(scene, ['pool', 'resume', title])).toEqual({ code: 0, out: `Resumed ${title}.\n`, err: '' });
+    expect(await listed()).toMatchObject({ paused: false });
+    expect(await tenure(scene, ['pools', scene.name])).toMatchObject({ out: expect.stringMatching(/ no\n$/), err: '' });
+    expect(JSON.parse((await tenure(scene, ['pool', 'resume', title, '--json'])).out)).toEqual({
+      pool: title,
+      paused: false,
+    });
+    expect(await tenure(scene, ['pool', 'pause', `${scene.name}/smus`])).toMatchObject({ code: 2, out: '' });
+  });
+
+  test.for([
+    [2, '2 workers of release 0.2 or 0.3 ignore the pause'],
+    [undefined, 'this role may not check'],
+  ] as const)('pause warns if the number of older workers is %s', async ([olderWorkers, warning], { scene }) => {
+    const { title } = await poolOf(scene);
+    using _ = vi.spyOn(Workforce.prototype, 'pause').mockResolvedValue({ pausedAt: 1, olderWorkers });
+    expect(await tenure(scene, ['pool', 'pause', title])).toMatchObject({
+      code: 0,
+      err: expect.stringContaining(warning),
+    });
+  });
+
+  test('a waiting task is rescheduled, and any other is refused with the reason', async ({ scene }) => {
+    const opened = await poolOf(scene);
+    const { pool, title } = opened;
+    using _ = await startTask(opened, 'running');
+    const move = (key: string, ...flags: string[]) => tenure(scene, ['task', 'reschedule', title, key, ...flags]);
+    const before = (await pool.get('made'))!.dueAt!;
+    expect(await move('made', '--delay', '3h')).toEqual({ code: 0, out: `Rescheduled made in ${title}.\n`, err: '' });
+    expect((await move('made', '--priority', '1', '--json')).out).toBe('{"key":"made","rescheduled":true}\n');
+    const { dueAt, priority } = (await pool.get('made'))!;
+    expect([Math.round((dueAt! - before) / 3_600_000), priority]).toEqual([2, 1]);
+
+    await pool.cancel('made');
+    await pool.submit(1, { key: 'ordered', group: 'g', ordered: true });
+    for (const [code, why, key, ...flags] of [
+      [3, 'it is running', 'running', '--delay', '0s'],
+      [3, 'it is cancelled. To use its key again, submit it with --replace', 'made', '--delay', '0s'],
+      [3, 'has no task "none"', 'none', '--delay', '0s'],
+      [2, 'ordered', 'ordered', '--delay', '0s'],
+      [2, 'pass --delay', 'made'],
+      [2, '--delay must be a duration', 'made', '--delay', 'soon'],
+    ] as const) {
+      expect(await move(key, ...flags)).toEqual({ code, out: '', err: expect.stringContaining(why) });
+    }
+  });
+
+  test('--replace reuses keys, and leaves out only the tasks that are running', async ({ scene }) => {
+    const opened = await poolOf(scene);
+    const { pool, title } = opened;
+    using _ = await startTask(opened, 'k-1');
+    const replace = (input: string, ...flags: string[]) =>
+      tenure(scene, ['submit', title, '--replace', ...flags], input);
+    await pool.cancel('made');
+    expect(await replace('2', '--key', 'made')).toEqual({ code: 0, out: 'made\n', err: '' });
+    expect(await pool.get('made')).toMatchObject({ state: 'open', payload: 2 });
+    expect(await replace('1', '--key', 'k-1')).toMatchObject({ code: 0, err: expect.stringContaining('not replaced') });
+
+    await pool.submit('old', { key: 'k-102' }); // in the second batch
+    const lines = Array.from({ length: 102 }, (_, n) => n + 2).join('\n');
+    expect(await replace(lines, '--file', '-', '--key', 'k')).toMatchObject({
+      code: 6,
+      err: expect.stringMatching(
+        /101 new or replaced, 0 already there, 1 in conflict.*"k-1" already has a running task/s,
+      ),
+    });
+    expect([(await pool.get('k-1'))!.payload, (await pool.get('k-102'))!.payload]).toEqual([1, 103]);
+    expect((await replace('{"id":"made"}\n{"id":"made"}', '--file', '-', '--key-field', 'id', '--json')).out).toBe(
+      '{"key":"made","created":true}\n{"key":"made","created":false}\n',
+    );
+  });
+
+  test('work says that its pool is paused, and --postpone-code postpones without using up a try', async ({
+    scene,
+    cli,
+  }) => {
+    const { pool, title } = await poolOf(scene);
+    await pool.pause();
+    await pool.scatter([75, 76].map((code) => ({ key: `exit-${code}`, payload: code, maxTries: 1 })));
+    const command = ['--', 'sh', '-c', 'read -r code; exit "$code"'];
+    const flags = ['--postpone-code', '75', '--postpone-delay'];
+    expect(await tenure(scene, ['work', title, ...flags, '400d', ...command])).toMatchObject({
+      code: 2,
+      err: expect.stringContaining('at most 366d'),
+    });
+    const worker = cli.start(['work', title, '--lease', '8s', ...flags, '2h', ...command]);
+    await worker.waitForOutput('has been paused since');
+    await pool.resume();
+    expect(await pool.result('exit-76')).toMatchObject({ state: 'failed', tries: 1 });
+    await worker.waitForOutput('exit-75 is postponed by 2');
+    const isPostponed = async () => (await pool.get('exit-75'))!.dueAt! > Date.now() + 3_600_000;
+    await until('the new due time', isPostponed);
+    expect(await pool.get('exit-75')).toMatchObject({ state: 'open', tries: 0 });
+  });
+});
+
 test('table create --tasks never reuses the elections table', async ({ scene }) => {
   const { tableName } = scene.table;
   const result = await tenure(scene, ['table', 'create', '--tasks']);
@@ -366,7 +503,7 @@ test('a payload reaches the command as one line of unchanged text, and so does i
 test('work reports retries, final failures and output that cannot be stored', async ({ scene, cli }) => {
   const { pool, title } = await poolOf(scene);
   const script = `case "$TENURE_TASK_KEY" in
-    failing) exit 3 ;; ansi) printf 'M\\374ller' ;; marked) printf '\\357\\273\\2771.0' ;; large) seq 1 20000 ;; esac`;
+    failing) exit 75 ;; ansi) printf 'M\\374ller' ;; marked) printf '\\357\\273\\2771.0' ;; large) seq 1 20000 ;; esac`;
   const worker = cli.start(['work', title, '--lease', '8s', '--', 'sh', '-c', script]);
   const policy = ['--backoff', '10ms', '--backoff-factor', '1.5', '--backoff-max', '1s', '--retention', '2h'];
   await tenure(scene, ['submit', title, '1', '--key', 'failing', '--max-tries', '2', ...policy]);

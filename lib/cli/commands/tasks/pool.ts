@@ -21,6 +21,7 @@ export interface PoolFlags {
 }
 
 export const POOL_HELP = 'the cluster and pool, as in shop/sums';
+export const KEY_HELP = 'the task key, as printed by `tenure submit`';
 export const TASKS_TABLE_HELP = 'the tasks table for a new pool (default: TENURE_WORK_TABLE)';
 
 /**

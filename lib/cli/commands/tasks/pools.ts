@@ -6,6 +6,7 @@ import type { LaneView } from '../../../workforce/index.js';
 import type { CommandCall, ToAction } from '../../command.js';
 import { EXIT } from '../../failure.js';
 import { asTable, MAX_COLUMN_CHARS } from '../../output/style.js';
+import { pauseNotes, readPause } from './pause.js';
 import { POOL_HELP, withPool } from './pool.js';
 
 export function registerPools(program: Command, toAction: ToAction): void {
@@ -13,7 +14,7 @@ export function registerPools(program: Command, toAction: ToAction): void {
     .command('pools')
     .summary('list the worker pools of a cluster')
     .description(
-      'Lists each pool with its workers and its open, failed and dead tasks. It counts about 100 open tasks per ' +
+      'Lists each pool with its workers, its open, failed and dead tasks, and whether it is paused. It counts about 100 open tasks per ' +
         'lane, and 1000 failed or dead ones; a count such as `600+` is a lower bound.',
     )
     .argument('<cluster>', 'the cluster name')
@@ -39,16 +40,35 @@ async function listAll({ args, connection, options, print, note, json, style }: 
   const { countFailures } = await import('../../../workforce/overview.js');
   await using cluster = await connection.cluster(args[0]!);
   const pools = [];
+  const notes: string[] = [];
   for (const { name, tableName } of await listPools(cluster)) {
     await using pool = new Workforce({ cluster, name, tableName });
-    const [lanes, { failed, dead, isMore }] = await Promise.all([pool.lanes(), countFailures(pool.context)]);
+    const [lanes, { failed, dead, isMore }, paused] = await Promise.all([
+      pool.lanes(),
+      countFailures(pool.context),
+      readPause(pool),
+    ]);
     const failures = { failed, isMoreFailed: isMore.failed, dead, isMoreDead: isMore.dead };
-    pools.push({ name, tableName, ...summaryOf(lanes), ...failures });
+    const pause = paused === 'unknown' ? { paused: null } : { paused: paused !== undefined, ...paused };
+    pools.push({ name, tableName, ...summaryOf(lanes), ...failures, ...pause });
+    notes.push(...pauseNotes(`${cluster.name}/${name}`, paused));
   }
   if (options.json) json(pools);
   else if (pools.length === 0) note(`Cluster ${cluster.name} has no pools in table ${connection.tableName}.`);
   else {
-    const head = ['POOL', 'LANES', 'WORKERS', 'MOVING', 'UNOWNED', 'OPEN', 'OLDEST', 'FAILED', 'DEAD', 'TASKS IN'];
+    const head = [
+      'POOL',
+      'LANES',
+      'WORKERS',
+      'MOVING',
+      'UNOWNED',
+      'OPEN',
+      'OLDEST',
+      'FAILED',
+      'DEAD',
+      'TASKS IN',
+      'PAUSED',
+    ];
     const rows = pools.map((pool) => [
       plainText(pool.name, MAX_COLUMN_CHARS),
       ...[pool.lanes, pool.workers, pool.moving, pool.unowned].map(String),
@@ -56,8 +76,10 @@ async function listAll({ args, connection, options, print, note, json, style }: 
       atLeast(pool.failed, pool.isMoreFailed),
       atLeast(pool.dead, pool.isMoreDead),
       plainText(pool.tableName),
+      pool.paused === null ? 'unknown' : pool.paused ? 'yes' : 'no',
     ]);
     for (const line of asTable(head, rows, style)) print(line);
+    for (const line of notes) note(`tenure: ${line}`);
   }
   return EXIT.done;
 }

@@ -29,6 +29,7 @@ interface SubmitFlags extends PoolFlags, WaitFlags, InputFlags {
   readonly backoffFactor?: number;
   readonly backoffMax?: string;
   readonly retention?: string;
+  readonly replace?: boolean;
   readonly wait?: boolean;
 }
 
@@ -49,6 +50,8 @@ export function registerSubmit(program: Command, toAction: ToAction): void {
     .description(
       'Submits a task and prints its key. With --key the command is idempotent: each key has one task and one ' +
         'result. A known key with a different payload is a conflict: nothing is submitted, and the exit code is 6.\n\n' +
+        'With --replace, a task that is waiting or has finished gives way to the new one, so repeating the command ' +
+        'runs the task again. A running task stays; if its payload differs, the exit code is 6.\n\n' +
         'With --file each line is a task, and the keys are KEY-1, KEY-2 and so on; blank lines do not count. The ' +
         'file is JSON Lines in UTF-8 or UTF-16. Nothing is submitted unless every line is valid. Standard error ' +
         'shows how many tasks were read, new and already there.\n\n' +
@@ -62,6 +65,7 @@ export function registerSubmit(program: Command, toAction: ToAction): void {
       '--key-field <name>',
       'take each key from this field of the payload, such as id or order.id; --key is then a prefix',
     )
+    .option('--replace', 'replace a waiting or finished task that has the key')
     .option('--group <text>', 'tasks of one group share a lane, and run concurrently unless --ordered')
     .option('--ordered', 'with --group: run the tasks one by one, in submission order')
     .option('--priority <number>', '1 to 3; lower runs first (default: 2)', parseCount(1, 3))
@@ -88,6 +92,7 @@ export function registerSubmit(program: Command, toAction: ToAction): void {
       `
 Examples:
   $ tenure submit shop/sums '[1, 2, 3]' --key order-17 --wait
+  $ tenure submit shop/sums '[1, 2, 4]' --key order-17 --replace
   $ tenure submit shop/sums --file orders.jsonl --key import-7
   $ tenure submit shop/mail --file customers.jsonl --key welcome --key-field id
   $ seq 1 100 | tenure submit shop/squares --file - --wait --json | jq .value`,
@@ -113,12 +118,12 @@ function parseFactor(text: string): number {
 }
 
 function submitOptionsOf(flags: SubmitFlags): SubmitOptions {
-  const { group, ordered, priority, maxTries, maxDeaths, backoffFactor: factor } = flags;
+  const { group, ordered, priority, maxTries, maxDeaths, backoffFactor: factor, replace } = flags;
   const ms = (flag: string, text: string | undefined) => (text === undefined ? undefined : parseDurationMs(flag, text));
   const [initialMs, maxMs] = [ms('--backoff', flags.backoff), ms('--backoff-max', flags.backoffMax)];
   const backoff = (initialMs ?? maxMs ?? factor) === undefined ? undefined : { initialMs, factor, maxMs };
   const [delayMs, retentionMs] = [ms('--delay', flags.delay), ms('--retention', flags.retention)];
-  return { group, ordered, priority, delayMs, maxTries, maxDeaths, backoff, retentionMs };
+  return { group, ordered, priority, delayMs, maxTries, maxDeaths, backoff, retentionMs, replace };
 }
 
 async function submitTo(
@@ -127,7 +132,7 @@ async function submitTo(
   input: Input,
   stop: AbortSignal,
 ): Promise<number> {
-  const { options, print, json } = call;
+  const { options, print, note, json } = call;
   const { tasks, matches } = await compareWithPool(options, opened, input.tasks, stop);
   const conflicts = tasks.filter((_, at) => matches[at] === 'conflict');
   const counts = { read: tasks.length, created: 0, existing: 0 };
@@ -141,6 +146,8 @@ async function submitTo(
       }
       counts[submitted.created ? 'created' : 'existing'] += 1;
       keys.push(submitted.key);
+      if (options.replace && !submitted.created && options.file === undefined && !options.json)
+        note(`tenure: ${submitted.key} is running with the same payload, and was not replaced.`);
       if (options.wait) continue;
       if (options.json) json(submitted);
       else print(submitted.key);
@@ -154,7 +161,7 @@ async function submitTo(
 
 /** Finds the tasks of a file that the pool already has. A single task is compared by the write that submits it. */
 async function compareWithPool(
-  { file, key, keyField }: SubmitFlags,
+  { file, key, keyField, replace }: SubmitFlags,
   { pool: { context } }: OpenPool,
   given: readonly InputTask[],
   stop: AbortSignal,
@@ -162,6 +169,7 @@ async function compareWithPool(
   if (file === undefined || (key ?? keyField) === undefined) return { tasks: given, matches: [] };
   const { matchesOf, withEarlierNumbering } = await import('./known-tasks.js');
   const tasks = keyField === undefined ? await withEarlierNumbering(context, given, key!) : given;
+  if (replace) return { tasks, matches: repeatsIn(tasks) };
   const matches: Match[] = [];
   const progress = new ProgressLine();
   try {
@@ -175,7 +183,20 @@ async function compareWithPool(
   return { tasks, matches };
 }
 
-/** Submits the tasks in order, until `stop` aborts or another submitter causes a conflict. */
+/** A line that repeats an earlier one must not replace that line's task, which may have run already. */
+function repeatsIn(tasks: readonly InputTask[]): Match[] {
+  const seen = new Set<string | undefined>();
+  return tasks.map(({ key }) => {
+    const match = seen.has(key) ? 'same' : 'new';
+    seen.add(key);
+    return match;
+  });
+}
+
+/**
+ * Submits the tasks in order, until `stop` aborts or another submitter causes a conflict. A running task does not stop
+ * the replacement of the others.
+ */
 async function* submitEach(
   { note }: CommandCall<SubmitFlags>,
   { pool }: OpenPool,
@@ -184,7 +205,10 @@ async function* submitEach(
   stop: AbortSignal,
 ): AsyncGenerator<[InputTask, Submitted]> {
   const progress = new ProgressLine();
-  const again = tasks[0]?.key === undefined ? '' : ' It is safe to run the command again: submitted tasks are kept.';
+  const ifRepeated = common.replace
+    ? ' Running the command again replaces those too, even if they have finished.'
+    : ' It is safe to run the command again: submitted tasks are kept.';
+  const again = tasks[0]?.key === undefined ? '' : ifRepeated;
   const send = async (some: readonly InputTask[]) => {
     const listed = some.map(({ json, key }) => ({ payload: new JsonText(json), key, ...common }));
     if (listed.length !== 1) return pool.submitAll(listed);
@@ -201,7 +225,7 @@ async function* submitEach(
       progress.clear();
       for (const [at, task] of some.entries())
         yield [task, isKnown(at) ? { key: task.key!, created: false } : sent.shift()!];
-      if (hasConflict) return;
+      if (hasConflict && !common.replace) return;
       done += some.length;
       if (tasks.length > done) progress.show(done, tasks.length, 'tasks submitted');
     }
@@ -217,7 +241,7 @@ async function* submitEach(
 function reportCounts({ options, note }: CommandCall<SubmitFlags>, counts: Counts): void {
   const { read, created, existing, conflicts } = counts;
   const message =
-    `${read} ${read === 1 ? 'task' : 'tasks'} read: ${created} new, ${existing} already there` +
+    `${read} ${read === 1 ? 'task' : 'tasks'} read: ${created} ${options.replace ? 'new or replaced' : 'new'}, ${existing} already there` +
     `${conflicts > 0 ? `, ${conflicts} in conflict` : ''}.`;
   note(options.json ? JSON.stringify({ at: Date.now(), event: 'summary', ...counts, message }) : `tenure: ${message}`);
 }
@@ -232,14 +256,18 @@ function reportConflicts(
     for (const { key, line } of conflicts) json({ key, created: false, conflict: true, ...(isFile && { line }) });
   const lines = conflicts.map(
     ({ key, line }) =>
-      `Conflict${isFile ? ` in line ${line}` : ''}: the key ${show(key)} already has a task with a different payload.`,
+      `Conflict${isFile ? ` in line ${line}` : ''}: the key ${show(key)} already has a ${options.replace ? 'running ' : ''}task with a different payload.`,
   );
   for (const line of shortened(lines)) note(`tenure: ${line}`);
-  const remedy =
-    isFile && options.keyField === undefined
-      ? 'Keys follow the order of the lines, so add new tasks at the end of the file, or submit only those with ' +
-        'another --key. For a file that will be edited, use --key-field from the start.'
-      : 'A submitted task cannot be changed: give the new payload another key.';
-  note(`tenure: ${created === 0 ? 'Nothing was submitted' : 'Submitting stopped'}. ${remedy}`);
+  const partly = options.replace ? 'Those tasks were left out' : 'Submitting stopped';
+  note(`tenure: ${created === 0 ? 'Nothing was submitted' : partly}. ${remedyOf(options)}`);
   return EXIT.conflict;
+}
+
+function remedyOf({ replace, file, keyField }: SubmitFlags): string {
+  if (replace) return 'A running task cannot be replaced: wait for it or cancel it, and then submit it again.';
+  return file !== undefined && keyField === undefined
+    ? 'Keys follow the order of the lines, so add new tasks at the end of the file, or submit only those with ' +
+        'another --key. For a file that will be edited, use --key-field from the start.'
+    : 'Give the new payload another key, or pass --replace to replace the task that has this one.';
 }

@@ -12,7 +12,7 @@ import { decodeText } from '../../../base/text-input.js';
 import { givenEnvironment } from '../../../local/process/environment.js';
 import type { Task } from '../../../workforce/tasks/claim.js';
 import { MAX_JSON_BYTES } from '../../../workforce/tasks/dynamodb.js';
-import { ReleaseTask } from '../../../workforce/tasks/handler-errors.js';
+import { PostponeError, ReleaseTask } from '../../../workforce/tasks/handler-errors.js';
 import {
   type Deadline,
   type DeadlineEnforcerClient,
@@ -28,6 +28,8 @@ export interface TaskCommandOptions {
   readonly environment: NodeJS.ProcessEnv;
   /** The time limit of one try. */
   readonly timeoutMs: number | undefined;
+  /** The exit code that postpones a task, and by how long. */
+  readonly postpone: { readonly code: number; readonly delayMs: number } | undefined;
   /** Receives each line of a command's standard error. */
   readonly note: (key: string, line: string) => void;
 }
@@ -55,10 +57,11 @@ export class TaskCommands {
   /**
    * Runs the command for a task.
    * @returns its standard output, as JSON if it is valid
-   * @throws ReleaseTask if the task was lost or the command was killed; Error with a summary of standard error if it failed
+   * @throws ReleaseTask if the task was lost or the command was killed; PostponeError if it asked for that;
+   * Error with a summary of standard error if it failed
    */
   async run(task: Task): Promise<unknown> {
-    const { command, timeoutMs, note } = this.options;
+    const { command, timeoutMs, postpone, note } = this.options;
     const group = new ProcessGroup(command, this.#environment(task), 'pipe');
     const errors = new ErrorOutput(group.piped.stderr, (line) => note(task.key, line));
     const output = new Output(group.piped.stdout);
@@ -83,7 +86,9 @@ export class TaskCommands {
       const drained = new Latch();
       void Promise.all([output.closed, errors.closed]).then(() => drained.set());
       await sleep(realClock, DRAIN_MS, drained);
+      if (task.signal.aborted) throw new ReleaseTask(); // the worker would not record the outcome
       if (ended?.code === 0) return output.value();
+      if (postpone !== undefined && ended?.code === postpone.code) throw new PostponeError(postpone.delayMs);
       const how = ended === undefined ? 'stopped by --timeout' : describeExit(ended);
       throw new Error([how, errors.text()].filter(Boolean).join(': '));
     } finally {

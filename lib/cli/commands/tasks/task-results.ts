@@ -4,13 +4,14 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { realClock } from '../../../base/clock.js';
 import { stringifyJson } from '../../../base/json-source.js';
-import { anySignal } from '../../../base/latch.js';
+import { anySet, anySignal } from '../../../base/latch.js';
 import type { TaskResult } from '../../../workforce/index.js';
 import type { CommandCall } from '../../command.js';
 import { EXIT } from '../../failure.js';
 import { parseDurationMs } from '../../option-values.js';
 import { ProgressLine } from '../../output/terminal.js';
 import { terminationSignal } from '../../process/termination.js';
+import { pauseNotes, readPause } from './pause.js';
 import type { OpenPool } from './pool.js';
 
 export interface WaitFlags {
@@ -38,6 +39,9 @@ export async function printResults(
   let [ended, failed] = [0, 0];
   const showProgress = () => progress.show(ended, keys.length, 'tasks finished');
   try {
+    // Only a hint, so it must not fail the wait or outlast it.
+    const paused = await Promise.race([readPause(pool).catch(() => undefined), anySet(signal).then(() => undefined)]);
+    for (const line of pauseNotes(title, paused)) note(`tenure: ${line}`);
     showProgress();
     for await (const result of pool.gather(keys, { signal, raw: true })) {
       progress.clear();

@@ -1,4 +1,4 @@
-/** `tenure tasks <pool>` and `tenure task show|wait|cancel|retry <pool> <key>`. */
+/** `tenure tasks <pool>` and `tenure task show|wait|cancel|reschedule|retry <pool> <key>`. */
 import { type Command, Option } from 'commander';
 import { formatDuration, formatTime } from '../../../base/durations.js';
 import { show } from '../../../base/errors.js';
@@ -10,11 +10,11 @@ import type { CommandCall, ToAction } from '../../command.js';
 import { EXIT } from '../../failure.js';
 import { parseCount } from '../../option-values.js';
 import { asTable, MAX_COLUMN_CHARS, shortened } from '../../output/style.js';
-import { type OpenPool, POOL_HELP, withPool } from './pool.js';
+import { pauseNotes, readPause } from './pause.js';
+import { KEY_HELP, type OpenPool, POOL_HELP, withPool } from './pool.js';
+import { registerReschedule } from './task-reschedule.js';
 import { printResults, type WaitFlags } from './task-results.js';
 import { registerRetry } from './task-retry.js';
-
-const KEY_HELP = 'the task key, as printed by `tenure submit`';
 
 export function registerTasks(program: Command, toAction: ToAction): void {
   program
@@ -37,7 +37,7 @@ export function registerTasks(program: Command, toAction: ToAction): void {
     .action(toAction(list));
   const task = program
     .command('task')
-    .summary('show, wait for, cancel or retry tasks')
+    .summary('show, wait for, cancel, reschedule or retry tasks')
     .description('Acts on tasks. By default, a finished task is kept for a week.');
   task
     .command('show')
@@ -69,6 +69,7 @@ export function registerTasks(program: Command, toAction: ToAction): void {
     .argument('<key>', KEY_HELP)
     .addHelpText('after', '\nExamples:\n  $ tenure task cancel shop/sums order-17')
     .action(toAction(cancel));
+  registerReschedule(task, toAction);
   registerRetry(task, toAction);
 }
 
@@ -94,6 +95,7 @@ function list(call: CommandCall<ListFlags>): Promise<number> {
     else for (const line of asTable(HEAD, tasks.map(row), style)) print(line);
     if (cursor !== undefined)
       note(`tenure: there are more than ${max}: --limit lists up to 1000, and --cursor ${cursor} lists the next ones.`);
+    for (const line of pauseNotes(title, await readPause(pool))) note(`tenure: ${line}`);
     if (!options.json) for (const line of await hintsOf(opened, state)) note(`tenure: ${line}`);
     for (const line of shortened(malformed.map(({ message }) => message))) note(`tenure: ${line}`);
     return malformed.length > 0 ? EXIT.failed : EXIT.done;

@@ -5,10 +5,13 @@
 import { constants } from 'node:os';
 import { type Command, Option } from 'commander';
 import { formatDuration } from '../../../base/durations.js';
+import { show } from '../../../base/errors.js';
 import { anySet, Latch } from '../../../base/latch.js';
 import type { Handler, Workforce } from '../../../workforce/index.js';
+import { PostponeError } from '../../../workforce/tasks/handler-errors.js';
+import { YEAR_MS } from '../../../workforce/tasks/policy.js';
 import type { CommandCall, ToAction } from '../../command.js';
-import { EXIT, Failure } from '../../failure.js';
+import { EXIT, Failure, usage } from '../../failure.js';
 import { type MetricsFlags, metricsOption, serveMetrics } from '../../metrics.js';
 import { parseCount, parseDurationMs, parsePort } from '../../option-values.js';
 import { explainError } from '../../output/explain-error.js';
@@ -17,13 +20,16 @@ import { DeadlineEnforcerClient } from '../../process/deadline-enforcer-client.j
 import { checkCommand, refuseSwallowedFlags } from '../../process/find-command.js';
 import { onShutdown } from '../../process/termination.js';
 import { requestedTasksTable } from '../../tables.js';
+import { pauseNotes } from './pause.js';
 import { type OpenPool, POOL_HELP, type PoolFlags, TASKS_TABLE_HELP, withPool } from './pool.js';
-import type { TaskCommands } from './task-command.js';
+import type { TaskCommandOptions, TaskCommands } from './task-command.js';
 import { quoted } from './task-results.js';
 
 interface WorkFlags extends PoolFlags, MetricsFlags {
   readonly concurrency: number;
   readonly timeout?: string;
+  readonly postponeCode?: number;
+  readonly postponeDelay: string;
   readonly lease: string;
   readonly id?: string;
   readonly zone?: string;
@@ -41,7 +47,8 @@ export function registerWork(program: Command, toAction: ToAction): void {
       'Joins the cluster and runs the command for each task, with the JSON payload as one line on standard input. Standard ' +
         'output is the result: JSON or text, at most 8 KB of UTF-8; otherwise the task is done without a value. ' +
         'A non-zero exit code fails the try, and the task is retried later. The stored error is the end of ' +
-        'standard error, with a stack trace reduced to its message.\n\n' +
+        'standard error, with a stack trace reduced to its message. With --postpone-code, that one exit code ' +
+        'postpones the task instead, without using up a try.\n\n' +
         "If this worker loses a task, the command's process group is killed before another worker starts it. " +
         'SIGTERM, SIGINT, SIGHUP and SIGQUIT let running tasks finish. A second signal kills the commands and ' +
         'gives their tasks back.\n\n' +
@@ -53,6 +60,12 @@ export function registerWork(program: Command, toAction: ToAction): void {
     .argument('<command...>', 'the command and its arguments, after --')
     .option('--concurrency <number>', 'the number of tasks to run at once', parseCount(1, 1000), 1)
     .option('--timeout <duration>', 'stop the command and fail the try after this long')
+    .option(
+      '--postpone-code <number>',
+      'the exit code with which the command postpones its task, such as 75',
+      parseCount(1, 255),
+    )
+    .option('--postpone-delay <duration>', 'how long a postponed task waits, up to 366d', '1m')
     .option(
       '--lease <duration>',
       'expire this worker after this long without a heartbeat; each member has its own',
@@ -75,7 +88,8 @@ export function registerWork(program: Command, toAction: ToAction): void {
       `
 Examples:
   $ tenure work shop/sums -- jq add
-  $ tenure work shop/images --concurrency 4 --timeout 10m -- ./resize.sh --width 800`,
+  $ tenure work shop/images --concurrency 4 --timeout 10m -- ./resize.sh --width 800
+  $ tenure work shop/mail --postpone-code 75 --postpone-delay 5m -- ./send.sh`,
     )
     .action(toAction(work));
 }
@@ -87,16 +101,24 @@ function work(call: CommandCall<WorkFlags>): Promise<number> {
     throw new Failure('`tenure work` needs process groups, which Windows does not have.');
   const timeoutMs = options.timeout === undefined ? undefined : parseDurationMs('--timeout', options.timeout);
   const leaseMs = parseDurationMs('--lease', options.lease);
+  const postpone = postponeOf(options);
   refuseSwallowedFlags(command);
   checkCommand(command[0]!);
   const tasksTable = requestedTasksTable(options.tasksTable);
-  return withPool(call, (opened) => workIn(call, opened, { command, timeoutMs }), { tasksTable, leaseMs });
+  return withPool(call, (opened) => workIn(call, opened, { command, timeoutMs, postpone }), { tasksTable, leaseMs });
+}
+
+function postponeOf({ postponeCode: code, postponeDelay }: WorkFlags): TaskCommandOptions['postpone'] {
+  if (code === undefined) return undefined;
+  const delayMs = parseDurationMs('--postpone-delay', postponeDelay);
+  if (delayMs > YEAR_MS) throw usage(`--postpone-delay must be at most 366d, but is ${show(postponeDelay)}.`);
+  return { code, delayMs };
 }
 
 async function workIn(
   call: CommandCall<WorkFlags>,
   { title, cluster, pool }: OpenPool,
-  ofCommand: { readonly command: readonly string[]; readonly timeoutMs: number | undefined },
+  ofCommand: Pick<TaskCommandOptions, 'command' | 'timeoutMs' | 'postpone'>,
 ): Promise<number> {
   const { args, options, connection } = call;
   const report = reporter(call, title);
@@ -105,7 +127,8 @@ async function workIn(
     const { message } = explainError(error, connection);
     if (shouldReport(message)) report('error', message);
   });
-  await pool.context.tasks.read('-'); // fail fast on a permanent error
+  const paused = await pool.paused(); // also fails fast on a permanent error
+  for (const line of pauseNotes(title, paused)) report('paused', line);
   await using metrics = await serveMetrics(options);
   if (metrics !== undefined) report('metrics', `serving metrics at ${metrics.url}`, { url: metrics.url });
   const [clusterName, poolName] = args[0]!.split('/');
@@ -166,7 +189,10 @@ function reported(commands: TaskCommands, report: ReportEvent): Handler {
       report('done', `${key} is done`, { key });
       return result;
     } catch (error) {
-      report('failed', `${key}: ${(error as Error).message}`, { key });
+      if (error instanceof PostponeError) {
+        const { delayMs } = error;
+        report('postponed', `${key} is postponed by ${formatDuration(delayMs)}`, { key, delayMs });
+      } else report('failed', `${key}: ${(error as Error).message}`, { key });
       throw error;
     }
   };

@@ -1,0 +1,79 @@
+/** `tenure pool pause|resume <pool>`, and what other commands say about a paused pool. */
+import type { Command } from 'commander';
+import { formatTime } from '../../../base/durations.js';
+import { isTenureError } from '../../../base/errors.js';
+import type { Paused, Workforce } from '../../../workforce/index.js';
+import type { CommandCall, ToAction } from '../../command.js';
+import { EXIT } from '../../failure.js';
+import { POOL_HELP, withPool } from './pool.js';
+
+export function registerPause(program: Command, toAction: ToAction): void {
+  const pool = program
+    .command('pool')
+    .summary('pause or resume a pool')
+    .description('Stops and restarts the work of a whole pool. `tenure pools` shows which pools are paused.');
+  pool
+    .command('pause')
+    .summary('stop starting tasks')
+    .description(
+      'Pauses a pool until it is resumed, so that an outage does not use up the tries of its tasks. From about a ' +
+        'poll later, workers start no task. Running tries finish, and tasks can still be submitted. Workers of ' +
+        'releases 0.2 and 0.3 ignore a pause; the command warns if there are any.',
+    )
+    .argument('<pool>', POOL_HELP)
+    .addHelpText('after', '\nExamples:\n  $ tenure pool pause shop/sums')
+    .action(toAction(pause));
+  pool
+    .command('resume')
+    .summary('start tasks again')
+    .description('Lets the workers of a paused pool start tasks again. It has no effect on a pool that is not paused.')
+    .argument('<pool>', POOL_HELP)
+    .addHelpText('after', '\nExamples:\n  $ tenure pool resume shop/sums')
+    .action(toAction(resume));
+}
+
+function pause(call: CommandCall<object>): Promise<number> {
+  const { options, print, warn, json } = call;
+  return withPool(call, async ({ pool, title }) => {
+    const paused = await pool.pause();
+    if (options.json) json({ pool: title, paused: true, ...paused });
+    else print(`Paused ${title}. Running tasks will finish. To resume: tenure pool resume ${title}`);
+    if (paused.olderWorkers === undefined)
+      warn('Workers of releases 0.2 and 0.3 ignore a pause, and this role may not check whether the pool has any.');
+    else if (paused.olderWorkers > 0) warn(describeOlderWorkers(paused.olderWorkers));
+    return EXIT.done;
+  });
+}
+
+function resume(call: CommandCall<object>): Promise<number> {
+  const { options, print, json } = call;
+  return withPool(call, async ({ pool, title }) => {
+    await pool.resume();
+    if (options.json) json({ pool: title, paused: false });
+    else print(`Resumed ${title}.`);
+    return EXIT.done;
+  });
+}
+
+/** @returns `unknown` for a role that may read only the index of the tasks table, such as `pool-observer` */
+export function readPause(pool: Workforce): Promise<Paused | undefined | 'unknown'> {
+  return pool.paused().catch((error) => {
+    if (isTenureError(error, 'AccessDenied')) return 'unknown' as const;
+    throw error;
+  });
+}
+
+/** The lines that explain why no task of a pool starts. None unless it is known to be paused. */
+export function pauseNotes(title: string, paused: Paused | undefined | 'unknown'): string[] {
+  if (paused === undefined || paused === 'unknown') return [];
+  const { pausedAt, olderWorkers = 0 } = paused;
+  return [
+    `${title} has been paused since ${formatTime(pausedAt)}. To resume: tenure pool resume ${title}`,
+    ...(olderWorkers > 0 ? [describeOlderWorkers(olderWorkers)] : []),
+  ];
+}
+
+const describeOlderWorkers = (count: number): string =>
+  count === 1
+    ? '1 worker of release 0.2 or 0.3 ignores the pause and still starts tasks. Stop or upgrade it.'
+    : `${count} workers of release 0.2 or 0.3 ignore the pause and still start tasks. Stop or upgrade them.`;
