@@ -16,6 +16,14 @@ from tenure import Problem, ask, token_beside
 WAIT_MS = 20_000  # how long one request may wait for a task, or for a result
 
 
+class Postpone(Exception):
+    """Raised by a handler to run its task again after delay_ms, without using up a try."""
+
+    def __init__(self, delay_ms):
+        super().__init__(f"postponed by {delay_ms} ms")
+        self.delay_ms = round(delay_ms)
+
+
 class Pool:
     """One pool of a cluster: `shop/sums`."""
 
@@ -25,9 +33,22 @@ class Pool:
         self.pool = f"{self.cluster}/pools/{quote(name, safe='')}"
         self.token = token or token_beside(url)
 
-    def submit(self, payload, key):
-        """Returns False if a task with that key already exists."""
-        return self.ask(f"{self.pool}/tasks", {"payload": payload, "key": key})["created"]
+    def submit(self, payload, key, replace=False):
+        """Returns False if a task with that key stays. With replace, only a running one does."""
+        options = {"replace": True} if replace else {}
+        return self.ask(f"{self.pool}/tasks", {"payload": payload, "key": key, **options})["created"]
+
+    def reschedule(self, key, delay_ms=None, priority=None):
+        """Moves a waiting task. Returns False if it is running, has ended or does not exist."""
+        changes = {name: value for name, value in (("delayMs", delay_ms), ("priority", priority)) if value is not None}
+        return self.ask(f"{self.pool}/tasks/{quote(key, safe='')}/reschedule", changes)["rescheduled"]
+
+    def pause(self):
+        """Stops workers from starting tasks, except the number of them in the result's "olderWorkers"."""
+        return self.ask(f"{self.pool}/pause", {})
+
+    def resume(self):
+        self.ask(f"{self.pool}/resume", {})
 
     def result(self, key):
         """Waits for the end of a task: {"state": "done", "value": ...}, or another state and an "error"."""
@@ -48,6 +69,9 @@ class Pool:
                 at, claim = f"{self.pool}/tasks/{quote(task['key'], safe='')}", {"program": program, "claim": task["claim"]}
                 try:
                     value = handler(task["payload"])
+                except Postpone as postponed:
+                    self.ask(f"{at}/postpone", {**claim, "delayMs": postponed.delay_ms})
+                    continue
                 except Exception as error:  # the task is retried later
                     self.ask(f"{at}/fail", {**claim, "error": str(error)})
                     continue
@@ -60,7 +84,7 @@ class Pool:
             self.ask(f"{self.cluster}/membership/leave", {"program": program})
 
     def ask(self, url, body=None):
-        """Every request is idempotent, so it is retried until it is answered."""
+        """Retries until there is an answer. That is safe, except that a replacement may then run twice."""
         while True:
             try:
                 return ask(url, body, WAIT_MS / 1000 + 10, self.token)

@@ -3,7 +3,7 @@ import type { Context } from 'hono';
 import { streamSSE } from 'hono/streaming';
 import { show, TenureError } from '../../base/errors.js';
 import { anySignal, type ReadonlyLatch } from '../../base/latch.js';
-import type { SubmitOptions, Workforce } from '../../workforce/index.js';
+import type { Paused, Priority, SubmitOptions, Workforce } from '../../workforce/index.js';
 import { unparsed } from '../../workforce/overview.js';
 import type { TaskRecord } from '../../workforce/tasks/store.js';
 import { invalid, Problem } from '../api/problem.js';
@@ -104,6 +104,12 @@ export function agentClusters(table: ApiTable, settings: ClusterSettings, closin
         await bodyOf(c, ROUTES.cancel.body);
         return c.json({ key, cancelled: await inPool(c, (pool) => pool.cancel(key)) });
       },
+      reschedule: async (c) => {
+        const key = keyOf(c);
+        const { delayMs, priority }: RequestOf<'Reschedule'> = await bodyOf(c, ROUTES.reschedule.body);
+        const options = { delayMs, priority: priority as Priority | undefined };
+        return c.json({ key, rescheduled: await inPool(c, (pool) => pool.reschedule(key, options)) });
+      },
       tasks: async (c) => {
         const request: RequestOf<'TasksQuery'> = queryOf(c, ROUTES.tasks.query);
         const { tasks, cursor, malformed } = await inPool(c, (pool) => pool.list({ ...request, raw: true }));
@@ -128,6 +134,16 @@ export function agentClusters(table: ApiTable, settings: ClusterSettings, closin
           release();
         }
       },
+      pause: async (c) => {
+        await bodyOf(c, ROUTES.pause.body);
+        return c.json(pauseBody(await inPool(c, (pool) => pool.pause())));
+      },
+      resume: async (c) => {
+        await bodyOf(c, ROUTES.resume.body);
+        await inPool(c, (pool) => pool.resume());
+        return c.json(pauseBody(undefined));
+      },
+      paused: async (c) => c.json(pauseBody(await inPool(c, (pool) => pool.paused()))),
       claim: async (c) => {
         const { program, waitMs = 0 }: RequestOf<'ClaimRequest'> = await bodyOf(c, ROUTES.claim.body);
         const claims = await members.of(clusterOf(c), program).claims(poolOf(c));
@@ -149,6 +165,10 @@ export function agentClusters(table: ApiTable, settings: ClusterSettings, closin
         const request: RequestOf<'Fail'> = await bodyOf(c, ROUTES.fail.body);
         return c.json((await working(c, request.program)).fail(keyOf(c), request));
       },
+      postpone: async (c) => {
+        const request: RequestOf<'Postpone'> = await bodyOf(c, ROUTES.postpone.body);
+        return c.json((await working(c, request.program)).postpone(keyOf(c), request));
+      },
     },
     async close() {
       await members.close();
@@ -156,6 +176,11 @@ export function agentClusters(table: ApiTable, settings: ClusterSettings, closin
     },
   };
 }
+
+const pauseBody = (paused: Paused | undefined): ResponseOf<'PauseState'> => ({
+  paused: paused !== undefined,
+  ...paused,
+});
 
 const queryAfter = (last: string): number | undefined =>
   validate(ROUTES.changes.query.shape.after, last, 'The Last-Event-ID header');

@@ -82,6 +82,10 @@ const traceContext = {
 export const Submit = z.strictObject({
   payload: z.unknown().describe("The task's input: any JSON of at most 8192 bytes"),
   key: textOf(256, 'The idempotency key. Default: random').optional(),
+  replace: z
+    .boolean({ error: 'true or false' })
+    .optional()
+    .describe('Replace a waiting or finished task that has the key. A running task stays. Default false'),
   group: textOf(256, 'Tasks of one group share a lane, and run concurrently unless they are ordered').optional(),
   ordered: z.boolean().optional().describe('Start only after the earlier ordered tasks of the group have finished'),
   priority: whole(1, 3).optional().describe('Lower runs first. Default 2'),
@@ -115,6 +119,12 @@ export const TaskQuery = z.strictObject({
     .describe('Whether to add `details`, with the payload and the earlier outcomes. Default false'),
 });
 export const Cancel = z.strictObject({});
+export const Reschedule = z.strictObject({
+  delayMs: whole(0, YEAR_MS).optional().describe('Start this long from now. Default: unchanged'),
+  priority: whole(1, 3).optional().describe('Lower runs first. Default: unchanged'),
+});
+export const Pause = z.strictObject({});
+export const Resume = z.strictObject({});
 export const TasksQuery = z.strictObject({
   state: z.enum(['open', 'failed', 'dead'], { error: 'open, failed or dead' }).optional().describe('Default open'),
   max: inQuery(whole(1, 1000)).optional().describe('The size of a page. Default 100'),
@@ -148,6 +158,10 @@ export const Fail = z.strictObject({
     .optional()
     .describe('False fails the task now, however many tries are left. Default true'),
   retryAfterMs: whole(0, YEAR_MS).optional().describe('The delay before the next try, instead of the backoff'),
+});
+export const Postpone = z.strictObject({
+  ...ofClaim,
+  delayMs: whole(0, YEAR_MS).describe('The delay before the task runs again'),
 });
 export const Progress = z.strictObject({
   ...ofClaim,
@@ -211,7 +225,9 @@ export const Left = z.strictObject({ cluster: z.string(), left: z.literal(true) 
 export const Submitted = z
   .strictObject({
     key: z.string(),
-    created: z.boolean().describe('False if a task with this key already existed; it is unchanged'),
+    created: z
+      .boolean()
+      .describe('False if a task with this key already existed and was not replaced; it is unchanged'),
     conflict: z.literal(true).optional().describe('Present if the existing task has a different payload'),
   })
   .meta({ id: 'Submitted' });
@@ -320,6 +336,27 @@ export const Cancelled = z
   })
   .meta({ id: 'Cancelled' });
 
+export const Rescheduled = z
+  .strictObject({
+    key: z.string(),
+    rescheduled: z.boolean().describe('False if the task is running, has finished or does not exist'),
+  })
+  .meta({ id: 'Rescheduled' });
+
+export const PauseState = z
+  .strictObject({
+    paused: z.boolean(),
+    pausedAt: epochMs('When the pool was paused').optional(),
+    olderWorkers: z
+      .int()
+      .optional()
+      .describe(
+        'The number of workers of releases 0.2 and 0.3, which ignore the pause and still start tasks. Absent if the ' +
+          'pool is not paused, or the agent may not list its workers',
+      ),
+  })
+  .meta({ id: 'PauseState' });
+
 const heldMs = milliseconds.describe(
   'How long the claim is exclusive, counted from **before this request was sent**; 0 if it is lost',
 );
@@ -368,6 +405,8 @@ export const NAMED_OF_CLUSTERS = {
   Retried,
   RetriedAll,
   Cancelled,
+  Rescheduled,
+  PauseState,
   Claimed,
   ClaimState,
   Ended,

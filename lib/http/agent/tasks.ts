@@ -14,7 +14,12 @@ import { MAX_REQUEST_WAIT_MS } from '../../names/limits.js';
 import type { Worker, Workforce } from '../../workforce/index.js';
 import type { Task } from '../../workforce/tasks/claim.js';
 import { jsonText } from '../../workforce/tasks/dynamodb.js';
-import { NonRetryableError, ReleaseTask, RetryAfterError } from '../../workforce/tasks/handler-errors.js';
+import {
+  NonRetryableError,
+  PostponeError,
+  ReleaseTask,
+  RetryAfterError,
+} from '../../workforce/tasks/handler-errors.js';
 import { invalid, Problem } from '../api/problem.js';
 import type { RequestOf, ResponseOf } from '../api/routes.js';
 import type { ClientLiveness } from './client-liveness.js';
@@ -137,11 +142,11 @@ export class AgentClaims {
   }
 
   fail(key: string, request: RequestOf<'Fail'>): ResponseOf<'Ended'> {
-    const error = errorOf(request);
-    const claimed = this.#of(key, request.claim);
-    const accepted = !claimed.task.signal.aborted;
-    claimed.end({ error });
-    return { key, accepted };
+    return this.#endWith(errorOf(request), key, request.claim);
+  }
+
+  postpone(key: string, { claim, delayMs }: RequestOf<'Postpone'>): ResponseOf<'Ended'> {
+    return this.#endWith(new PostponeError(delayMs), key, claim);
   }
 
   /** Gives all tasks back. Resolves when no grant is outstanding. */
@@ -176,6 +181,13 @@ export class AgentClaims {
     }
     if ('error' in outcome) throw outcome.error;
     return outcome.value;
+  }
+
+  #endWith(error: Error, key: string, claim: string): ResponseOf<'Ended'> {
+    const claimed = this.#of(key, claim);
+    const accepted = !claimed.task.signal.aborted;
+    claimed.end({ error });
+    return { key, accepted };
   }
 
   #of(key: string, claim: string): TaskClaim {

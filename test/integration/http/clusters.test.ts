@@ -276,6 +276,57 @@ describe.concurrent('a cluster', () => {
     });
   });
 
+  test('pauses and resumes a pool, and postpones, reschedules and replaces a task', async ({ scene }) => {
+    const { host, pool, path, join, claim } = await programsOf(scene);
+    const ask = async (route: string, body?: object) =>
+      (await host.ask(body ? 'POST' : 'GET', `${path}/pools/sums/${route}`, body)).body;
+    expect((await ask('pause', {})).code).toBe('NoTask');
+    await pool.submit(1, { key: 'a', maxTries: 1 });
+    expect(await ask('pause')).toEqual({ paused: false });
+    const paused = await ask('pause', {});
+    expect(paused).toEqual({ paused: true, pausedAt: (await pool.paused())!.pausedAt, olderWorkers: 0 });
+    expect(await ask('pause')).toEqual(paused);
+    expect(await ask('resume', {})).toEqual({ paused: false });
+    expect(await pool.paused()).toBeUndefined();
+
+    const program = await join(600_000);
+    const first = { program, claim: (await claim(program)).claim };
+    expect(await ask('tasks/a/reschedule', { delayMs: 0 })).toEqual({ key: 'a', rescheduled: false });
+    expect(await ask('tasks', { key: 'a', payload: 2, replace: true })).toMatchObject({ created: false });
+    for (const bad of [{}, { delayMs: -1 }])
+      expect((await ask('tasks/a/postpone', { ...first, ...bad })).code).toBe('BadOption');
+    expect(await ask('tasks/a/postpone', { ...first, delayMs: 7_200_000 })).toEqual({ key: 'a', accepted: true });
+    await until('the new due time', async () => (await pool.get('a'))!.dueAt! > Date.now() + 3_600_000);
+    expect(await ask('tasks/a/reschedule', { priority: 1 })).toEqual({ key: 'a', rescheduled: true });
+    expect(await pool.get('a')).toMatchObject({ priority: 1 });
+    expect(await ask('tasks/a/reschedule', { delayMs: 0 })).toEqual({ key: 'a', rescheduled: true });
+    const second = await claim(program);
+    expect(second).toMatchObject({ key: 'a', payload: 1, tries: 0 });
+    await ask('tasks/a/complete', { program, claim: second.claim });
+    expect(await ask('tasks', { key: 'a', payload: 2, replace: true })).toEqual({ key: 'a', created: true });
+    expect(await claim(program)).toMatchObject({ key: 'a', payload: 2 });
+    await host.ask('POST', `${path}/membership/leave`, { program });
+  });
+
+  test('does the same for the Python client', async ({ scene }) => {
+    const { host, pool } = await programsOf(scene);
+    await pool.submit(1, { key: 'a', delayMs: 3_600_000 });
+    const program = `
+import sys
+from tasks import Pool, Postpone
+pool, seen = Pool(*sys.argv[1:]), []
+def handler(payload):
+    seen.append(payload)
+    raise Postpone(0) if len(seen) == 1 else SystemExit(str(seen))
+print(pool.pause()["paused"], pool.submit(2, "a", replace=True), pool.reschedule("a", priority=1), pool.reschedule("b", 0))
+pool.resume()
+pool.work(handler)`;
+    const client = run(scene, 'python3', ['-c', program, host.url, `${scene.name}/sums`], { PYTHONPATH: file('') });
+    await client.ended;
+    expect([client.out, client.err]).toEqual(['True True True False\n', '[2, 2]\n']);
+    expect(await pool.get('a')).toMatchObject({ state: 'open', tries: 0, priority: 1 });
+  });
+
   test('counts, lists, shows and retries failed tasks', async ({ scene }) => {
     const { host, pool, path } = await programsOf(scene);
     const ask = async (method: 'GET' | 'POST', route: string, body?: object) =>
