@@ -2,6 +2,7 @@
 import type { Member } from '../cluster/index.js';
 import type { LaneView } from '../workforce/index.js';
 import type { FailureCounts } from '../workforce/overview.js';
+import type { PauseView } from './pause-view.js';
 
 /** The leader named in a lease record. `since` is epoch ms, on the writer's clock. */
 export interface LeaderView {
@@ -15,6 +16,7 @@ export interface PoolView {
   readonly leader?: LeaderView | undefined;
   readonly lanes: readonly LaneView[];
   readonly counts?: FailureCounts | undefined;
+  readonly paused?: PauseView;
   /** The error, if the pool cannot be read. */
   readonly trouble?: string | undefined;
 }

@@ -3,6 +3,7 @@ import type { JsonText } from '../base/json-text.js';
 import { escapeInvisible, plainText } from '../base/plain-text.js';
 import type { ListedState, TaskCounts, TaskView } from '../workforce/index.js';
 import { errorLines } from '../workforce/tasks/failure.js';
+import type { PauseView } from './pause-view.js';
 
 /** The page's query: one page of a list, and optionally one task. */
 export interface TasksQuery {
@@ -32,6 +33,7 @@ export interface TasksView extends Pick<TasksQuery, 'state' | 'key'> {
   /** On the console's clock. */
   readonly readAt: number;
   readonly counts: TaskCounts;
+  readonly paused: PauseView;
   readonly rows: readonly TaskRow[];
   /** The cursor of the next page, if there is one. */
   readonly next: string | undefined;

@@ -10,6 +10,7 @@ import { listPools, Workforce } from '../workforce/index.js';
 import { countFailures } from '../workforce/overview.js';
 import { assignerElectionOf } from '../workforce/worker.js';
 import type { ClusterView, LeaderView, PoolView } from './cluster-view.js';
+import { readPause } from './pause-view.js';
 import { describeFailure } from './watched-election.js';
 import { WatchedPool } from './watched-pool.js';
 
@@ -105,12 +106,13 @@ export class WatchedCluster {
   async #pool({ name, tableName }: { name: string; tableName: string }): Promise<PoolView> {
     try {
       const { workforce } = this.#open({ name, tableName });
-      const [leader, lanes, counts] = await Promise.all([
+      const [leader, lanes, counts, paused] = await Promise.all([
         this.#leader(assignerElectionOf(this.#cluster.name, name)),
         workforce.lanes({ max: MAX_COUNTED }),
         countFailures(workforce.context),
+        readPause(workforce),
       ]);
-      return { name, leader, lanes, counts };
+      return { name, leader, lanes, counts, paused };
     } catch (error) {
       return { name, lanes: [], trouble: describeFailure(error) };
     }

@@ -1,6 +1,7 @@
 /** Reads the tasks of a pool, and retries failed and dead ones. It reads only when a page asks. */
 import type { Workforce } from '../workforce/index.js';
 import { ImpossibleAction, type TaskAction } from './console-source.js';
+import { readPause } from './pause-view.js';
 import { detailsOf, rowOf, type TasksQuery, type TasksView } from './tasks-view.js';
 import { describeFailure } from './watched-election.js';
 
@@ -20,13 +21,24 @@ export class WatchedPool {
     if (this.#counted === undefined || mono - this.#counted.at >= FRESH_MS) {
       this.#counted = { at: mono, counts: this.workforce.counts() };
     }
-    const [counts, list, task] = await Promise.all([
+    const [counts, paused, list, task] = await Promise.all([
       this.#counted.counts,
+      readPause(this.workforce),
       this.workforce.list({ state, cursor, max: ROWS_PER_PAGE, raw: true }),
       key === undefined ? undefined : this.#task(key, withData),
     ]);
     const rows = list.tasks.map((listed) => rowOf(listed, withData));
-    return { state, key, readAt: wall, counts, rows, next: list.cursor, unreadable: list.malformed.length, task };
+    return {
+      state,
+      key,
+      readAt: wall,
+      counts,
+      paused,
+      rows,
+      next: list.cursor,
+      unreadable: list.malformed.length,
+      task,
+    };
   }
 
   /** @returns a description of the result. @throws ImpossibleAction, TenureError */

@@ -1,6 +1,6 @@
 /** The summary and the member table of the cluster page. */
 import { byId, clock, element, moment, setText, span } from './format.js';
-import { describeFailures } from './task-counts.js';
+import { describeFailures, isPaused } from './task-counts.js';
 
 /** A larger cluster is truncated. */
 const MAX_ROWS = 300;
@@ -26,12 +26,13 @@ export function showSummary(cluster, now, trouble) {
   setText(byId('read'), `${clock(readAt)}, ${span(now - readAt)} ago`);
 }
 
-/** A sentence for each pool that has failed or dead tasks, or whose tasks are unknown. */
+/** A sentence for each pool that is paused or has failed or dead tasks, or whose tasks are unknown. */
 function poolProblems({ pools }) {
-  return pools.flatMap(({ name, counts, trouble }) => {
+  return pools.flatMap(({ name, counts, paused, trouble }) => {
     if (trouble !== undefined) return `Pool ${name} cannot be read.`;
     const failures = describeFailures(counts);
-    return failures ? `Pool ${name} has ${failures}.` : [];
+    const facts = [isPaused(paused) && 'is paused', failures && `has ${failures}`].filter(Boolean);
+    return facts.length > 0 ? `Pool ${name} ${facts.join(' and ')}.` : [];
   });
 }
 

@@ -1,6 +1,6 @@
 /** Renders a cluster's pools: each worker's lanes and open tasks. */
 import { byId, element, moment, setText, span } from './format.js';
-import { describeFailures, tasksUrl } from './task-counts.js';
+import { describeFailures, describePause, tasksUrl } from './task-counts.js';
 
 const SVG = 'http://www.w3.org/2000/svg';
 /** Lanes per line. */
@@ -52,10 +52,10 @@ function showFailures(link, cluster, { name, counts }) {
   setText(link, failures || 'Tasks');
 }
 
-function showPool(card, { name, leader, lanes, trouble }) {
+function showPool(card, { name, leader, lanes, paused, trouble }) {
   setText(
     card.querySelector('.tasks'),
-    trouble ? `Unknown: ${trouble}.` : `${describeOpenTasks(lanes)} ${ledBy(leader)}`,
+    trouble ? `Unknown: ${trouble}.` : `${describePause(paused)} ${describeOpenTasks(lanes)} ${ledBy(leader)}`.trim(),
   );
   const byOwner = new Map();
   for (const lane of lanes) {

@@ -1,4 +1,5 @@
-/** Words and links for a pool's failed and dead tasks, which the cluster page and the tasks page share. */
+/** Words and links for a pool's tasks and its pause, which the cluster page and the tasks page share. */
+import { moment } from './format.js';
 
 /** A count, which is a lower bound if the console stopped counting. */
 export const countOf = (counts, state) => `${counts[state].toLocaleString('en-US')}${counts.isMore[state] ? '+' : ''}`;
@@ -9,6 +10,20 @@ export function describeFailures(counts) {
     .filter((state) => counts?.[state] > 0)
     .map((state) => `${countOf(counts, state)} ${state} ${counts[state] === 1 ? 'task' : 'tasks'}`)
     .join(' and ');
+}
+
+export const isPaused = (paused) => paused?.pausedAt !== undefined;
+
+/** Whole sentences, or an empty string if the pool is known not to be paused. */
+export function describePause(paused) {
+  if (paused === 'unknown') return "The console's role may not read whether the pool is paused.";
+  if (paused === undefined) return '';
+  const { pausedAt, olderWorkers } = paused;
+  const since = `The pool has been paused since ${moment(pausedAt)}`;
+  if (!olderWorkers) return `${since}, so no task starts.`;
+  const who =
+    olderWorkers === 1 ? 'worker of release 0.2 or 0.3 still starts' : 'workers of release 0.2 or 0.3 still start';
+  return `${since}, but ${olderWorkers} ${who} tasks.`;
 }
 
 export const tasksUrl = (params) => `tasks.html?${new URLSearchParams(params)}`;

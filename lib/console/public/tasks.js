@@ -3,7 +3,7 @@
 import { confirm, sendAction, showResult, takeToken } from './actions.js';
 import { byId, clock, element, enable, moment, setText, span } from './format.js';
 import { startPolling } from './poll.js';
-import { countOf, describeFailures, tasksUrl } from './task-counts.js';
+import { countOf, describeFailures, describePause, isPaused, tasksUrl } from './task-counts.js';
 import { showTask } from './task-details.js';
 import { initTheme } from './theme.js';
 
@@ -65,14 +65,20 @@ function go(changes) {
 
 function showSummary(view, now, trouble) {
   const failures = describeFailures(view?.counts);
-  const headline = failures || 'No failed or dead tasks';
+  const paused = isPaused(view?.paused);
+  const headline = paused ? `Paused${failures && `, with ${failures}`}` : failures || 'No failed or dead tasks';
   const seen = view === undefined ? 'Unknown' : `Unknown. Last seen ${clock(view.readAt)}: ${headline}`;
   const isKnown = trouble === undefined && view !== undefined;
-  byId('summary').dataset.state = !isKnown ? 'unknown' : failures ? 'vacant' : 'led';
+  byId('summary').dataset.state = !isKnown ? 'unknown' : failures || paused ? 'vacant' : 'led';
   setText(byId('headline'), isKnown ? headline : seen);
   const meaning =
     'The handler of a failed task threw. The workers of a dead task crashed. Neither runs again until you retry it.';
-  setText(byId('why'), trouble ?? (failures && meaning));
+  const notes = [
+    describePause(view?.paused),
+    paused && `To resume it, run “tenure pool resume ${cluster}/${pool}”.`,
+    failures && meaning,
+  ];
+  setText(byId('why'), trouble ?? notes.filter(Boolean).join(' '));
   if (view === undefined) return;
   for (const state of ['open', 'failed', 'dead']) setText(byId(`count-${state}`), countOf(view.counts, state));
   setText(byId('read'), `${clock(view.readAt)}, ${span(now - view.readAt)} ago`);

@@ -5,6 +5,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 import { anySet, Latch } from '../../../lib/base/latch.js';
 import { Cluster } from '../../../lib/cluster/index.js';
 import { type Console, startConsole, tableSource } from '../../../lib/console/console.js';
+import type { PauseView } from '../../../lib/console/pause-view.js';
 import { TenureError } from '../../../lib/index.js';
 import { createWorkTable, type Handler, JsonText, RetryAfterError, Workforce } from '../../../lib/workforce/index.js';
 import { freshTable } from '../../support/table.js';
@@ -30,6 +31,8 @@ const finished = new Latch();
 let shown: Console;
 let pages: Pages;
 let isDown = false;
+/** Replaces what the tasks page reads. */
+let paused: PauseView;
 
 const open = (query: Record<string, string>, settings?: PageSettings): Promise<Page> =>
   pages.open(
@@ -72,13 +75,18 @@ describe.skipIf(chromium === undefined)('the page of tasks', () => {
 
     const source = tableSource({ tableName, client, elections: ['cluster.shop'] });
     const { read } = source.tasks;
-    source.tasks.read = (query) => (isDown ? Promise.reject(new TenureError('RequestFailed', 'down')) : read(query));
+    source.tasks.read = async (query) => {
+      if (isDown) throw new TenureError('RequestFailed', 'down');
+      const view = await read(query);
+      return view && { ...view, paused: paused ?? view.paused };
+    };
     shown = await startConsole({ source, port: 0, token: TOKEN });
     pages = await Pages.start(chromium!);
   });
 
   afterEach(async () => {
     isDown = false;
+    paused = undefined;
     await pages.clear();
   });
 
@@ -133,6 +141,7 @@ describe.skipIf(chromium === undefined)('the page of tasks', () => {
     expect(await page.locator('main img').count()).toBe(0);
     expect(await page.isVisible('#retry-all')).toBe(false);
     expect(await axeViolations(page)).toEqual([]);
+    expect(await page.evaluate('document.documentElement.scrollWidth')).toBeLessThanOrEqual(1280);
     await page.setViewportSize({ width: 390, height: 844 });
     expect(await page.evaluate('document.documentElement.scrollWidth')).toBeLessThanOrEqual(390);
 
@@ -142,6 +151,33 @@ describe.skipIf(chromium === undefined)('the page of tasks', () => {
     const readOnly = await (await fetch(`${shown.viewUrl}tasks?cluster=shop&pool=print&state=open`)).text();
     expect(readOnly).toContain('"progress":"Hidden"');
     expect(readOnly).not.toContain('page 7');
+  });
+
+  test('both pages say that a pool is paused, until it is resumed', async () => {
+    await busy.pause();
+    const page = await pages.open(`${shown.viewUrl}cluster.html`);
+    await waitForText(page, '#why', 'Pool print is paused.');
+    await waitForText(page, '[data-pool="print"] .tasks', 'The pool has been paused since');
+    expect(await page.textContent('[data-pool="mail"] .tasks')).not.toContain('paused');
+    await page.click('[data-pool="print"] a');
+    await waitForText(page, '#headline', 'Paused');
+    expect(await page.textContent('#why')).toMatch(/so no task starts.*tenure pool resume shop\/print/);
+    await busy.resume();
+    await waitForText(page, '#headline', 'No failed or dead tasks');
+  });
+
+  test.each([
+    [
+      { pausedAt: 1, olderWorkers: 2 },
+      'Paused, with 27 failed tasks',
+      'but 2 workers of release 0.2 or 0.3 still start',
+    ],
+    ['unknown', '27 failed tasks', 'may not read whether the pool is paused'],
+  ] as const)('explains a pause that is %j', async (pause, headline, why) => {
+    paused = pause;
+    const page = await open({});
+    await waitForText(page, '#why', why);
+    expect(await page.textContent('#headline')).toBe(headline);
   });
 
   test.each(['light', 'dark'] as const)(
