@@ -68,6 +68,8 @@ const pool: Scenario = async (account) => {
   await Promise.all([pool.result('done'), pool.result('failed')]);
 };
 
+const paused: Scenario = (account) => pool(account).then(() => account.pool().pool.pause());
+
 async function etcd(account: Account, isStored: boolean): Promise<JsonApi> {
   const table = isStored ? { tableName: TABLES.cells, client: account.client } : undefined;
   const gateway = await startGateway(etcdProtocol, { name: 'shop', ...(table && { table }), etcd: { port: 0 } });
@@ -174,15 +176,19 @@ const SCENARIOS: Readonly<Record<string, Scenario>> = {
     isCutOff = true;
     expect((await account.run('brake release shop')).out).toContain('dead');
   },
-  pools: after(pool, 'pools shop'),
+  pools: after(paused, 'pools shop'),
+  'pool pause': after(pool, 'pool pause shop/sums'),
+  'pool resume': after(paused, 'pool resume shop/sums'),
   lanes: after(pool, 'lanes shop/sums'),
   tasks: (account) => after(pool, 'tasks shop/sums')(account).then(() => account.run('tasks shop/sums --failed')),
   'task show': after(pool, 'task show shop/sums failed'),
   'task wait': after(pool, 'task wait shop/sums done'),
   'task cancel': after(pool, 'task cancel shop/sums open'),
+  'task reschedule': after(pool, 'task reschedule shop/sums open --delay 0s'),
   'task retry': after(pool, 'task retry shop/sums --failed'),
   submit: after(nothing, `submit shop/sums 1 --group g --ordered --tasks-table ${TABLES.tasks}`),
   'submit --wait': after(pool, 'submit shop/sums 1 --wait'),
+  'submit --replace': after(pool, 'submit shop/sums 2 --key failed --replace'),
   'submit --file'(account) {
     const file = join(folderOf(account), 'tasks.jsonl');
     writeFileSync(file, '1\n2\n3\n');
@@ -218,6 +224,8 @@ const SCENARIOS: Readonly<Record<string, Scenario>> = {
       const claim = async () => (await request(`${shop}/pools/sums/claim`, { program, waitMs: 5_000 })).task;
       const task: { claim: string } = await until('a task', claim);
       await request(`${shop}/pools/sums/tasks/one/complete`, { program, claim: task.claim });
+      await request(`${shop}/pools/sums/pause`, {});
+      await request(`${shop}/pools/sums/resume`, {});
     },
   ),
   'console NAME': serving(election, 'console billing', challengeInConsole),
@@ -260,6 +268,16 @@ test.concurrent.each([...COMMANDS])('%s', async (line, policy) => {
   await using account = await Account.open(policy);
   await account.expectAllowed(() => SCENARIOS[line]!(account));
   expect(account.requests.length > 0, 'whether it sent requests').toBe(policy.length > 0);
+});
+
+test('with `pool-observer`, `pools` and the cluster page work, and do not say whether a pool is paused', async () => {
+  await using account = await Account.open(['pool-observer', 'observer'].flatMap(policyOfGrant));
+  await paused(account);
+  expect((await account.run('pools shop')).out).toMatch(/\nsums .* unknown\n/);
+  expect(JSON.parse((await account.run('pools shop --json')).out)).toMatchObject([{ name: 'sums', paused: null }]);
+  await serving(nothing, 'console cluster.shop', async ({ origin, search }) => {
+    expect(await request(`${origin}/cluster${search}`)).toMatchObject({ cluster: { pools: [{ paused: 'unknown' }] } });
+  })(account);
 });
 
 interface Template {
