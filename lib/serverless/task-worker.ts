@@ -25,13 +25,14 @@ export interface TaskWorkerOptions {
 }
 
 /**
- * Creates a Lambda handler that is a worker of a pool. It returns at once if no task is due. Otherwise it joins the
- * cluster and runs tasks until none is due or its time is up. It starts no task in the last third of its time. Tasks
+ * Creates a Lambda handler that is a worker of a pool. It returns at once if no task is due or the pool is paused.
+ * Otherwise it joins the cluster and runs tasks until none is due, the pool is paused or its time is up. It starts no task in the last third of its time. Tasks
  * still running shortly before the timeout (15 s, or an eighth of the time) are aborted through their `signal` and
  * released. Its settings come from the environment that `WorkPool.addLambdaWorker()` sets.
  *
- * @param work handles one task, as in `Workforce.work`. It must throw when its `signal` aborts, because returning
- * completes the task
+ * @param work handles one task, as in `Workforce.work`. It should stop when its `signal` aborts; whether it then returns
+ * or throws, the task is handed back. After a second, the invocation ends without it, and Lambda may let it continue in
+ * a later invocation, beside the task's next try
  * @param options see {@link TaskWorkerOptions}
  * @returns a handler that resolves to the number of tasks that it started
  * @throws TenureError `BadOption` for invalid arguments. An invocation rejects with `BadOption` for an invalid
@@ -62,10 +63,10 @@ export function taskWorker(
       return work(task);
     };
     try {
-      if (!(await isDue(pool))) return { begun };
+      if (!(await hasWork(pool))) return { begun };
       const worker = pool.work(await cluster.join({ signal: draining.signal }), counted, { concurrency });
       do await sleep(realClock, POLL_MS, draining.signal);
-      while (!draining.signal.aborted && (await isDue(pool).catch(() => true)));
+      while (!draining.signal.aborted && (await hasWork(pool).catch(() => true)));
       const graceMs = context.getRemainingTimeInMillis() - Math.min(END_MS, leftMs / 8);
       // A timer instead of `graceMs`, whose maximum a long invocation may exceed.
       const cancelAbort = realClock.after(graceMs, () => void worker.close({ graceMs: 0 }));
@@ -91,6 +92,7 @@ async function openPool(): Promise<{ cluster: Cluster; pool: Workforce }> {
   return { cluster, pool: new Workforce({ cluster, ...place }) };
 }
 
-async function isDue(pool: Workforce): Promise<boolean> {
+async function hasWork(pool: Workforce): Promise<boolean> {
+  if ((await pool.paused()) !== undefined) return false;
   return (await pool.lanes({ max: 1 })).some(({ oldestMs }) => oldestMs > 0);
 }

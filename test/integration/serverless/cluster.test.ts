@@ -5,6 +5,7 @@ import { Ajv2020 as Ajv } from 'ajv/dist/2020.js';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import * as z from 'zod/mini';
 import { work } from '../../../examples/workforce/lambda.js';
+import { anySet } from '../../../lib/base/latch.js';
 import { Cluster, type MemberChange } from '../../../lib/cluster/index.js';
 import type { Item } from '../../../lib/dynamo/item.js';
 import { engineEnv } from '../../../lib/local/engine/engine.js';
@@ -188,6 +189,38 @@ describe.concurrent('a Lambda worker', () => {
     await until('the failure to be counted', async () => (await failedTasks()) === 1);
     await pool.retry('bad');
     await until('the count to clear', async () => (await failedTasks()) === 0);
+  });
+
+  test('returns without joining while its pool is paused', { concurrent: false }, async () => {
+    const pool = poolOf('paused');
+    await pool.submit([1, 2]);
+    await until('the task to be due', async () => (await pool.lanes()).some(({ oldestMs }) => oldestMs > 0));
+    await pool.pause();
+    using join = vi.spyOn(Cluster.prototype, 'join').mockRejectedValue(new Error('joined'));
+    expect(await taskWorker(work)({}, invocation(60_000))).toEqual({ begun: 0 });
+    await pool.resume();
+    await expect(taskWorker(work)({}, invocation(60_000))).rejects.toThrow('joined');
+    expect(join).toHaveBeenCalledOnce();
+  });
+
+  test('stops when its pool is paused, and at its end hands back tasks whose handlers return or hang', {
+    concurrent: false,
+  }, async () => {
+    const pool = poolOf('ending');
+    const keys = await pool.scatter(['returns', 'hangs'].map((key) => ({ key, payload: 0, maxTries: 1 })));
+    await until('the tasks to be due', async () => (await pool.lanes()).some(({ oldestMs }) => oldestMs > 0));
+    let [started, leftMs] = [0, 1_800_000];
+    const handler = taskWorker(({ key, signal }) => {
+      started += 1;
+      return key === 'returns' ? anySet(signal) : new Promise(() => {});
+    });
+    const invoked = handler({}, { getRemainingTimeInMillis: () => leftMs });
+    await until('both tasks to start', () => started === 2);
+    leftMs = 15_000;
+    await pool.pause();
+    expect(await invoked).toEqual({ begun: 2 });
+    for (const key of keys)
+      expect(await pool.get(key)).toMatchObject({ state: 'open', worker: undefined, tries: 0, deaths: 0 });
   });
 
   // The environment is that of the test above.
