@@ -136,7 +136,7 @@ describe('without a worker', () => {
       `3 failed tasks. To list: tenure tasks ${title} --failed`,
     );
     const listed = await tenure(scene, ['tasks', title, '--failed']);
-    expect(listed.out).toMatch(/\na +failed +\d.* 1 +- +ada +no paper\n/);
+    expect(listed.out).toMatch(/\na +failed +\d.* 1 +- +ada +no paper: AggregateError: tray 1\n/);
     expect(listed.err).toContain(`To retry: tenure task retry ${title} --failed`);
     const first = await tenure(scene, ['tasks', title, '--failed', '--json', '--limit', '2']);
     const [, cursor] = /--cursor (\S+)/.exec(first.err)!;

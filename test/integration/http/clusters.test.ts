@@ -343,7 +343,7 @@ pool.work(handler)`;
     const cause = { name: 'AggregateError', message: '', errors: [{ name: 'Error', message: 'tray 1' }] };
     const failed = {
       state: 'failed',
-      error: 'no paper',
+      error: 'no paper: AggregateError: tray 1',
       failure: { name: 'Error', message: 'no paper', cause },
       tries: 1,
     };
