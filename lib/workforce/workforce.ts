@@ -397,7 +397,7 @@ export class Workforce<Payload = unknown, Result = unknown> implements AsyncDisp
     const { tasks, cluster, retentionMs } = this.#open();
     const seen = await tasks.read(checkTaskKey('key', key));
     const ending = { expiresAt: expiresAt(cluster.clock.now().wall, seen?.retentionMs ?? retentionMs) };
-    const task = seen?.state === 'open' ? (await tasks.cancel(key, ending)).task : seen;
+    const task = seen?.state === 'open' ? (await tasks.cancel(seen, ending)).task : seen;
     const isCancelled = task?.state === 'cancelled';
     if (isCancelled) for (const worker of this.#context.waker.local) worker.cancelled(key);
     return isCancelled;
@@ -415,7 +415,8 @@ export class Workforce<Payload = unknown, Result = unknown> implements AsyncDisp
   }
 
   /**
-   * Pauses the pool in every process. From two polls later no task starts, until {@link resume}. Running tries finish, and
+   * Pauses the pool in every process. Workers learn of it within two polls, and then start no task until
+   * {@link resume}. Running tries finish, and
    * tasks can still be submitted. Idempotent.
    *
    * @throws TenureError `RequestFailed`, or a permanent failure

@@ -41,7 +41,8 @@ export function nextClaimants(plan: LanePlan, lanes: readonly Lane[], states: Wo
   const rev = plan.rev + 1;
   const token = before?.rev !== plan.rev || hasLostWorker || hasLostLane ? rev : before.token;
   const isMixed = [...acks.keys()].some((name) => isOlder(name) && isReady(name));
-  return { rev, token, isMixed, workers };
+  const isUpToDate = [...acks].every(([name, { canPause }]) => canPause || !isReady(name));
+  return { rev, token, isMixed, isUpToDate, workers };
 }
 
 /** Whether the next list says the same as the plan's, so that it need not be written. */
@@ -51,6 +52,10 @@ export const isUnchanged = (plan: LanePlan, next: Claimants | undefined): boolea
 /** The plan's list, unless the assigner of an older release has changed the plan since it was written. */
 export const currentClaimants = (plan: LanePlan | undefined): Claimants | undefined =>
   plan?.claimants?.rev === plan?.rev ? plan?.claimants : undefined;
+
+/** Whether the pool may have workers of release 0.2 or 0.3, whose stamps fence a group's tasks only if they share a lane. */
+export const mayHaveOlderWorkers = (plan: LanePlan | undefined): boolean =>
+  plan === undefined || (plan.lanes.some(({ owner }) => owner !== undefined) && !currentClaimants(plan)?.isUpToDate);
 
 /** Whether a lane belongs to a worker of an older release, which takes over every claim in it. */
 export function hasOlderOwner(plan: LanePlan, lane: number): boolean {

@@ -209,9 +209,8 @@ function claimantsText({ workers, ...rest }: Claimants): string {
 function claimantsOf(title: string, item: Item, text: string): Claimants {
   const data = tryParseJson(text);
   if (!isClaimants(data)) throw malformed(title, PLAN, item, 'claimants', 'JSON: { rev, token, isMixed, workers }');
-  const { rev, token, isMixed } = data;
   const workers = new Map(data.workers.map(([name, isReady, wakeAt]) => [name, { isReady, wakeAt }]));
-  return { rev, token, isMixed, workers };
+  return { ...data, workers };
 }
 
 type StoredPlan = Pick<LanePlan, 'rev' | 'term' | 'leaseMs' | 'table'> & {

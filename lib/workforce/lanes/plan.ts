@@ -44,6 +44,8 @@ export interface Claimants {
   readonly token: number;
   /** Whether the pool also has workers of release 0.2, whose claims last only as long as their lanes. */
   readonly isMixed: boolean;
+  /** Whether no worker is of release 0.2 or 0.3. Their assigners omit it. */
+  readonly isUpToDate?: boolean | undefined;
   /** By worker name. */
   readonly workers: ReadonlyMap<string, Claimant>;
 }

@@ -100,6 +100,7 @@ export class WorkerSession {
     };
     let outcome: string | undefined = 'again';
     while (outcome === 'again') outcome = await untilAnswered(this.context, this.lease.over, step);
+    if (outcome !== undefined) this.role.onPlan?.(this); // its other tasks adopt the token now
     this.#hasUnfencedHandler ||= outcome === undefined;
     return outcome !== undefined;
   }
@@ -115,6 +116,7 @@ export class WorkerSession {
     const { clock, emitter, timings } = cluster;
     // The pool's lease was fixed by its first user, and may be shorter than this member's.
     const leaseMs = () => this.#plan?.leaseMs ?? timings.leaseMs;
+    lease.revoked.onceSet(stop.onceSet(() => lease.revoked.set())); // also while a request is in flight
     let [seq, answered] = [0, 0];
     let lastAck: WorkerAck | undefined;
     let readAt = clock.now();
@@ -125,7 +127,7 @@ export class WorkerSession {
       const hasLeft = member.signal.aborted;
       if (hasLeft) lease.end();
       if (lease.hasLapsed()) this.endLanes();
-      if (isStale || stop.isSet) lease.revoked.set();
+      if (isStale) lease.revoked.set();
       const isEnding = lease.revoked.isSet; // stays true: no new work starts under this name
       for (const lane of this.#lanes.values()) {
         if (isStale) lane.end();
@@ -143,7 +145,7 @@ export class WorkerSession {
         const sentAt = clock.now();
         const plan = await this.readPlan();
         readAt = sentAt;
-        if (plan !== undefined) this.#applyPlan(plan, readAt, isEnding);
+        if (plan !== undefined) this.#applyPlan(plan, readAt, lease.revoked.isSet);
         const isIdle = role.onPlan?.(this) === true && !plan?.lanes.some(({ drain }) => drain !== undefined);
         if (plan?.expiring) polls = 1 / 5;
         else if (isIdle) polls = IDLE_POLLS;
@@ -158,7 +160,7 @@ export class WorkerSession {
       } catch (cause) {
         emitter.emit('error', asTenureError(cause, 'Polling the plan'));
       }
-      const wakeUps = [...(isEnding ? [] : [stop, lease.revoked]), member.signal];
+      const wakeUps = [...(isEnding ? [] : [lease.revoked]), member.signal];
       // Work that hangs must not keep the process alive once its member has left.
       if (hasLeft) await anySet(this.#stopped);
       else await sleep(clock, Math.min(polls * cluster.pollMs, leaseMs() / 5), this.#stopped, ...wakeUps);

@@ -145,7 +145,14 @@ export class TaskClaim {
     const { key, payload, tries, traceparent, tracestate, worker } = this.#task;
     const { over, session } = lease;
     const returned = new Latch();
-    const parent: Parent = { worker, revoked: session.lease.revoked, over, returned, isInterrupted: false };
+    const parent: Parent = {
+      worker,
+      revoked: session.lease.revoked,
+      over,
+      returned,
+      awaitsTask: lease.awaitsTask,
+      isInterrupted: false,
+    };
     const startedAt = clock.now().mono;
     let timeout: Error | undefined;
     const timeOut = () => {
@@ -159,11 +166,14 @@ export class TaskClaim {
       lease.checkClock();
       if (!returned.isSet && clock.now().mono - startedAt >= timeoutMs) timeOut();
     };
-    const signal = workSignal(over, checkClock, () => timeout);
+    let signal = workSignal(over, checkClock, () => timeout);
     const task: Task = {
       ...{ key, payload: JSON.parse(payload), payloadJson: payload, tries, traceparent, tracestate, fence },
       get signal() {
         return signal();
+      },
+      set signal(value) {
+        signal = () => value;
       },
       remainingMs: () => lease.remainingMs(),
       progress: progressReporter(context, this.#task, fence, firstOf(returned, over)),

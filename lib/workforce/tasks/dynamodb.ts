@@ -7,7 +7,7 @@
  *     release, end          open, and still this claim
  *     progress              open, and still this claim
  *     reschedule            open, unclaimed, and same `due`
- *     cancel                open
+ *     cancel                open, and not replaced or retried since it was read
  *     reopen                failed or dead, and not retried since it was read
  *
  * An ended task leaves its lane's index, and no delayed write can change it (exactly one result). Failed and dead tasks
@@ -215,8 +215,8 @@ const reschedule = (from: Due, { priority, sortKey }: Due): Update => ({
   remove: [],
 });
 
-const cancel = (set: Pick<Ending, 'expiresAt'>): Update => ({
-  when: [isOpen, ...READABLE],
+const cancel = (by: string, set: Pick<Ending, 'expiresAt'>): Update => ({
+  when: [isOpen, is('by', by), ...READABLE],
   set: { state: 'cancelled', ...set },
   remove: ended,
 });
@@ -325,8 +325,8 @@ export class TaskStore {
     return this.#update(from.key, reschedule(from, to));
   }
 
-  cancel(key: string, ending: Pick<Ending, 'expiresAt'>): Promise<TaskReply> {
-    return this.#update(key, cancel(ending));
+  cancel({ key, by }: Pick<TaskRecord, 'key' | 'by'>, ending: Pick<Ending, 'expiresAt'>): Promise<TaskReply> {
+    return this.#update(key, cancel(by, ending));
   }
 
   /** The due tasks of a lane in order, at least `min` if it has that many, and when the next of the others is due. */

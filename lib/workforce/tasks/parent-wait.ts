@@ -19,6 +19,7 @@ export interface Parent {
   /** Set when it must stop. */
   readonly over: ReadonlyLatch;
   readonly returned: ReadonlyLatch;
+  readonly awaitsTask: Latch;
   /** Whether a wait was cut short because its worker is closing. If the handler then throws, that is not a failure. */
   isInterrupted: boolean;
 }
@@ -46,6 +47,7 @@ export class ParentWait {
     private readonly parent: Parent,
     left: ReadonlyLatch,
   ) {
+    parent.awaitsTask.set();
     left.onceSet(parent.revoked.onceSet(() => left.onceSet(parent.over.onceSet(() => this.stop.set()))));
   }
 

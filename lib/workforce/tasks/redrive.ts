@@ -99,7 +99,7 @@ async function reopen(context: PoolContext, task: TaskRecord): Promise<boolean> 
   const send = async () => {
     if (ordered && group !== undefined)
       return context.groups.appendAgain(group, task, reopening, waitAfterRace(context));
-    context.waker.prepare();
+    void context.waker.recentPlan();
     const isReopened = (await context.tasks.reopen(task, reopening)).task?.by === by;
     if (isReopened) await waitForHint(context, context.waker.announce({ lane, due }));
     return isReopened;

@@ -233,6 +233,7 @@ export class TaskRunner implements WorkerRole {
       const running = new RunningClaim(context, me, waiting, taken.task);
       const claim = new TaskClaim(context, running, { ...this.options, abandoned });
       this.#claims.add(running);
+      running.awaitsTask.onceSet(() => this.#suspects.leave(waiting)); // or it could block the task that it awaits
       await claim.run().finally(() => {
         running.end();
         this.#claims.delete(running);

@@ -14,6 +14,8 @@ const CHECK_POLLS = 2;
 export class RunningClaim {
   /** Set when the handler must stop: the claim is lost or is about to be, or the task is cancelled. */
   readonly over = new Latch();
+  /** Set when the handler waits for another task's result. */
+  readonly awaitsTask = new Latch();
   #token: number;
   #isTokenRead = false;
   readonly #ended = new Latch();

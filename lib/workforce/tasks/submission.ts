@@ -6,6 +6,7 @@ import { isSameJson } from '../../base/json-text.js';
 import { badOption, checkFlag, checkInteger, checkKeys } from '../../base/option-checks.js';
 import { isPlain, PLAIN_TEXT_RULE } from '../../base/plain-text.js';
 import type { PoolContext } from '../context.js';
+import { mayHaveOlderWorkers } from '../lanes/claimants.js';
 import { batchesOf, checkList, settleAll } from './batches.js';
 import { Due, type Priority } from './due.js';
 import { jsonText, MAX_KEY_BYTES } from './dynamodb.js';
@@ -135,16 +136,18 @@ async function store(
     const now = cluster.clock.now().wall;
     if (found !== undefined && !isReplaceable(found, replace, now))
       return { key, created: false, ...(!isSameJson(found.payload, wanted.payload) && { conflict: true }) };
-    // The handler of a cancelled task may not know it yet.
-    const notBefore = found?.state === 'cancelled' && found.attempt ? now + ABORT_POLLS * cluster.pollMs : 0;
-    const due = notBefore > placed.due.at ? Due.of(placed.due.priority, notBefore, key, '!') : placed.due;
+    // The handler of a cancelled task may not know it yet, and its group waits for it only while the task is there.
+    const abortMs = found?.state === 'cancelled' && found.attempt ? ABORT_POLLS * cluster.pollMs : 0;
+    if (abortMs > 0 && ordered) await sleep(cluster.clock, abortMs);
+    const isEarly = abortMs > 0 && !ordered && now + abortMs > placed.due.at;
+    const due = isEarly ? Due.of(placed.due.priority, now + abortMs, key, '!') : placed.due;
     const submission = { ...placed, due: due.distinctFrom(found?.due) };
     const write = async (): Promise<TaskRecord | 'created' | undefined> => {
       if (ordered)
         return (await groups.append(group, key, submission, waitAfterRace(context), found))
           ? 'created'
           : tasks.read(key);
-      if (due.isImmediate) waker.prepare();
+      if (due.isImmediate) void waker.recentPlan();
       const { task } = await tasks.submit(key, submission, found);
       if (task?.by === wanted.by && due.isImmediate)
         await waitForHint(context, waker.announce({ lane, due: submission.due }));
@@ -195,6 +198,7 @@ export async function submitAll(
   isStrict: boolean,
 ): Promise<Submitted[]> {
   const reports: Submitted[][] = [];
+  const replacing = new Map<string, Promise<Submitted>>();
   const progress = { appending: new Map(context.appending), taken: 0, isFirstBatch: true };
   const resolved = resolveEach(context, tasks);
   // An array is already in memory. Another iterable may be too large for that, so it is validated as it is sent.
@@ -206,11 +210,18 @@ export async function submitAll(
       const existing = submitUnordered(context, progress, batch);
       const outcomes = batch.map(async (task): Promise<Submitted> => {
         if (task.submission.ordered) return append(context, progress, task);
-        const [found, { key, replace }] = [await existing, task];
+        const { key } = task;
+        if (task.replace) {
+          // Of several with one key, the last must win.
+          const stored = Promise.resolve(replacing.get(key)).then(() => store(context, progress, task));
+          replacing.set(key, stored);
+          return stored.finally(() => replacing.get(key) === stored && replacing.delete(key));
+        }
+        const found = await existing;
         const other = found.get(key);
         if (!(other instanceof TenureError))
           return found.has(key) ? store(context, progress, task, other) : { key, created: true };
-        if (isStrict || replace) throw other;
+        if (isStrict) throw other;
         return { key, created: false };
       });
       await settleAll([existing, ...outcomes]);
@@ -253,7 +264,7 @@ async function submitUnordered(
   const existing = new Set<string>();
   const left = new Map<string, Submission>();
   for (const one of batch) {
-    if (one.submission.ordered) continue;
+    if (one.submission.ordered || one.replace) continue;
     if (left.has(one.key)) existing.add(one.key);
     else left.set(one.key, await inLane(context, one));
   }
@@ -267,7 +278,7 @@ async function submitUnordered(
   // A long list would flood the workers with datagrams, and keeps them polling anyway.
   const announced = progress.isFirstBatch ? [...left].filter(([, { due }]) => due.isImmediate) : [];
   progress.isFirstBatch = false;
-  if (announced.length > 0) context.waker.prepare();
+  if (announced.length > 0) void context.waker.recentPlan();
   if (left.size > 0) await withRetries(context, send, progress);
   const hints = announced.flatMap(([key, { lane, due }]) => (existing.has(key) ? [] : { lane, due }));
   if (hints.length > 0) await waitForHint(context, context.waker.notify(hints));
@@ -298,7 +309,9 @@ function append(context: PoolContext, progress: SubmitProgress, task: ResolvedTa
 }
 
 async function inLane(context: PoolContext, { key, group, submission }: ResolvedTask): Promise<Submission> {
-  return { ...submission, lane: laneOf(submission.ordered ? group : key, await withRetries(context, context.lanes)) };
+  const lanes = await withRetries(context, context.lanes);
+  const isTogether = submission.ordered || (group !== key && mayHaveOlderWorkers(await context.waker.recentPlan()));
+  return { ...submission, lane: laneOf(isTogether ? group : key, lanes) };
 }
 
 interface ResolvedTask {

@@ -75,7 +75,9 @@ class LaneQueue {
 
   /** Whether the tasks of the last query are used up, and there are more. */
   get needsRefill(): boolean {
-    return this.cut !== undefined && (this.cut.hadOwn ? !this.waiting[0]?.isOwn : this.waiting.length === 0);
+    return (
+      this.cut !== undefined && (this.cut.hadOwn ? !this.waiting.some(({ isOwn }) => isOwn) : this.waiting.length === 0)
+    );
   }
 
   isWorthTrying(entry: IndexEntry): boolean {

@@ -49,12 +49,13 @@ export class TaskWaker {
     readonly pool: string,
   ) {}
 
-  /** Starts reading the addresses, so that they are known when a task has been stored. */
-  prepare(): void {
+  /** A recent plan, if it can be read. Call it early, so that the addresses are known when a task has been stored. */
+  recentPlan(): Promise<LanePlan | undefined> {
     const { clock, pollMs } = this.cluster;
     const at = clock.now().mono;
-    if (this.#plan !== undefined && at - this.#plan.at < PLAN_POLLS * pollMs) return;
-    this.#plan = { at, read: this.plans.read().catch(() => undefined) };
+    if (this.#plan === undefined || at - this.#plan.at >= PLAN_POLLS * pollMs)
+      this.#plan = { at, read: this.plans.read().catch(() => undefined) };
+    return this.#plan.read;
   }
 
   /** Offers a task to this process's workers, or else notifies another. */

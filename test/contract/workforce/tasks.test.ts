@@ -39,6 +39,7 @@ function contract(given: () => { client: Sender; tableName: string }): void {
   let tasks: TaskStore;
   const scope = () => ({ tableName: given().tableName, cluster: 'shop', pool });
   const dueIn = async (now: number, min: number) => (await tasks.peek(0, now, min)).due;
+  const cancel = (key: string) => tasks.cancel({ key, by: `by-${key}` }, EXPIRES);
   const claimOf = (key: string, token: number, attempt = `${key}-${token}`, due = submission(key).due) =>
     tasks.claim(key, { due, token, attempt, worker: 'w.1', maxClaims: 100 });
   const takeOver = (key: string, token: number, how: { replaces: string; inLane?: number }) =>
@@ -98,13 +99,13 @@ function contract(given: () => { client: Sender; tableName: string }): void {
     test('indexes only its first open task, leaves the index when empty, and returns with the next task', async () => {
       for (const key of ['z', 'g', 'a']) expect(await append(key)).toBe(true);
       expect([await append('z'), await append('z', 'another')]).toEqual([true, false]);
-      await tasks.cancel('g', EXPIRES);
+      await cancel('g');
       expect(await first()).toBe('z');
       await until('z alone', async () => (await shown()) === 'g z');
       expect(await tasks.backlog(0, 9)).toMatchObject({ open: 1, isMore: true });
-      await tasks.cancel('z', EXPIRES);
+      await cancel('z');
       expect(await first()).toBe('a');
-      await tasks.cancel('a', EXPIRES);
+      await cancel('a');
       expect(await first()).toBeUndefined();
       await until('an empty index', async () => (await shown()) === '');
       await append('b');
@@ -117,7 +118,7 @@ function contract(given: () => { client: Sender; tableName: string }): void {
       const found: string[] = [];
       for (let key = await first(); key !== undefined; key = await first()) {
         found.push(key);
-        await tasks.cancel(key, EXPIRES);
+        await cancel(key);
       }
       expect(found.sort()).toEqual(keys);
     });
@@ -190,7 +191,7 @@ function contract(given: () => { client: Sender; tableName: string }): void {
       tasks.end('a', 'a-7', { ...done, result: '"other"' }),
       tasks.release('a', 'a-7', { claims: 0, tries: 1, due: Due.of(2, NOW, 'a') }),
       tasks.release('a', 'a-7', { claims: 0, due: submission('a').due }),
-      tasks.cancel('a', EXPIRES),
+      cancel('a'),
       claimOf('a', 9),
       tasks.submit('a', submission('a')),
     ]) {
@@ -252,7 +253,7 @@ function contract(given: () => { client: Sender; tableName: string }): void {
     const { task } = await tasks.submit('a', next, failed);
     const fresh = (await tasks.submit('b', { ...next, due: Due.of(2, NOW + 5, 'b', '!') })).task;
     expect(task).toEqual({ ...fresh, key: 'a', due: next.due });
-    for (const late of [tasks.submit('a', next, failed), tasks.end('a', 'a-5', ending), claimOf('a', 5)])
+    for (const late of [tasks.submit('a', next, failed), tasks.end('a', 'a-5', ending), claimOf('a', 5), cancel('a')])
       expect(await late).toEqual({ applied: false, task });
   });
 
@@ -291,7 +292,7 @@ function contract(given: () => { client: Sender; tableName: string }): void {
   test("a cancelled task rejects its worker's writes", async () => {
     await tasks.submit('a', submission('a'));
     await claimOf('a', 5);
-    expect(await tasks.cancel('a', EXPIRES)).toMatchObject({ applied: true, task: { state: 'cancelled' } });
+    expect(await cancel('a')).toMatchObject({ applied: true, task: { state: 'cancelled' } });
     expect(await tasks.end('a', 'a-5', { state: 'done', result: '1', ...EXPIRES })).toMatchObject({
       applied: false,
       task: { state: 'cancelled' },
@@ -311,7 +312,7 @@ function contract(given: () => { client: Sender; tableName: string }): void {
     await until('the index', async () => (await keys(NOW)) === 'urgent first second low');
     expect(await keys(NOW + 1)).toBe('urgent first second late low');
     expect(await keys(NOW, 2)).toBe('urgent first');
-    await tasks.cancel('urgent', EXPIRES);
+    await cancel('urgent');
     await until('the index', async () => (await keys(NOW)) === 'first second low');
   });
 

@@ -167,6 +167,26 @@ test('a key is free once its retention has passed, although its item is still th
   await sim.until('it has run three times', () => starts.length === 3);
 });
 
+test('of the tasks of a list that replace one key, the last stays', async () => {
+  const { sim, pool } = await scene(() => DONE);
+  await sim.answer(
+    pool.scatter(Array.from({ length: 60 }, (_, payload) => ({ key: 'x', payload, replace: true, delayMs: 1e6 }))),
+  );
+  expect(sim.task('x').payload).toBe('59');
+});
+
+test.each([
+  [true, 5],
+  [false, 1],
+])('if all workers are up to date (%s), an unordered group is in %d lanes', async (isUpToDate, count) => {
+  const { sim, pool } = await scene(() => DONE);
+  await sim.pass(5_000);
+  for (const [key, item] of sim.work.items) if (key.includes('#worker#') && !isUpToDate) delete item.canPause;
+  await sim.pass(5_000);
+  const keys = await sim.answer(pool.scatter(Array(50).fill({ payload: null, group: 'g', delayMs: 1e6 })));
+  expect(new Set(keys.map((key) => sim.task(key).lane)).size).toBe(count);
+});
+
 test('submit() does not wait for a doorbell that hangs', async () => {
   const { sim, pool } = await scene(() => DONE);
   sim.workers[0]!.script = (what) => (what === 'UpdateItemCommand doorbell' ? 'hangs' : undefined);

@@ -106,6 +106,43 @@ export const OUTCOMES = [
     await done(sim);
   }),
 
+  scenario('no task starts after close(), although a read of the plan is slow', async () => {
+    const [sim, a] = await workforceOf(1);
+    void sim.scatter(
+      a!,
+      keysOfOneLane('t', 200).map((key) => [key, { takesMs: 50, isPlain: true }]),
+    );
+    await sim.until('they run', () => sim.runs.size > 0);
+    let isReading = false;
+    a!.script = (what) => {
+      isReading ||= what === 'GetItemCommand plan';
+      return what === 'GetItemCommand plan' ? 'hangs' : undefined;
+    };
+    await sim.until('it reads the plan', () => isReading);
+    void a!.worker!.close();
+    const started = sim.runs.size;
+    await sim.pass(LEASE_MS);
+    must('none starts', sim.runs.size === started);
+  }),
+
+  scenario('a parent and its child are both on their last try', async () => {
+    const [sim, a] = await workforceOf(1);
+    await sim.answer(a!.worker!.close());
+    for (const key of ['parent', 'child']) {
+      await sim.answer(
+        a!.pool.submit(null, {
+          key,
+          maxDeaths: 2,
+          priority: key === 'parent' ? 1 : 2,
+          delayMs: key === 'parent' ? 0 : 8_000,
+        }),
+      );
+      Object.assign(sim.work.items.get(`task#shop#work#${key} task`)!, { claims: { N: '1' } });
+    }
+    a!.pool.work(a!.membership!, async ({ key }) => void (key === 'parent' && (await a!.pool.result('child'))));
+    await sim.until('the parent is done', () => sim.task('parent').state === 'done', 2 * LEASE_MS);
+  }),
+
   scenario('workers close in time during an outage, whatever they are doing', async () => {
     for (const options of [{}, { takesMs: HOUR_MS }, { takesMs: 200 }, { ...OWNS, stopsAfterMs: HOUR_MS }]) {
       const [sim, a] = await workforceOf(1, 'does' in options ? options : {});
