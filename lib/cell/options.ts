@@ -11,16 +11,13 @@ import { MemoryLogStore } from '../log/memory.js';
 import { WRITE_BUDGET_RANGE } from '../names/limits.js';
 import { Cell } from './cell.js';
 import type { CellContext, CellEffects, CellTimings, Notifier, Transport } from './context.js';
-import { effectsOf, findHead, headOf, titleOf } from './dynamodb.js';
+import { effectsOf, findHead, headOf, RING, titleOf } from './dynamodb.js';
 import type { Machine } from './machine.js';
 import { CellObserver } from './observer.js';
 import type { AppliedEntry } from './replicated-state.js';
 import { MemorySnapshots } from './snapshot/store.js';
 import { inThread } from './snapshot/thread.js';
 import type { CellListener } from './types.js';
-
-/** The number of slots in the log of a new cell. */
-const RING = 65_536;
 
 /** An in-memory log keeps this many slots before a snapshot, so that a gateway that lags a little need not reload. */
 const KEPT_SLOTS = 16;

@@ -60,6 +60,8 @@ const NO_EVENTS: readonly never[] = [];
 export class ReplicatedState<State, Command, Result, Event> {
   /** The last applied slot, or 0. */
   slot = 0;
+  /** When the last slot that was read from the log was written, in epoch ms. Snapshots do not have it. */
+  at: number | undefined;
   /** The index of the last applied entry. */
   index = 0;
   /** The total size of all entries so far. */
@@ -96,6 +98,7 @@ export class ReplicatedState<State, Command, Result, Event> {
     const body = bodyOf<Command>(this.title, slot);
     if (this.verifyDigests && body.digest !== this.digest) throw diverged(this.title, slot.slot);
     const digest = new Digest(this.digest);
+    this.at = body.at;
     for (const batch of [body, ...(body.forwarded ?? [])]) {
       const { gateway, seq } = batch;
       const entries = this.#acceptBatch(slot.slot, batch, batch === body ? body.tookMs : 0);

@@ -18,17 +18,17 @@ export async function* pages<Page extends { readonly LastEvaluatedKey?: Item | u
   } while (from !== undefined);
 }
 
-/** Reads all items of a partition whose sort keys begin with `prefix`, strongly consistent. Rejects with the client's error. */
+/** Reads all items of a partition whose sort keys begin with `prefix`, if it is given, strongly consistent. Rejects with the client's error. */
 export async function itemsWithPrefix(
   client: Sender,
   tableName: string,
-  { pk, prefix }: { readonly pk: string; readonly prefix: string },
+  { pk, prefix }: { readonly pk: string; readonly prefix?: string },
 ): Promise<Item[]> {
   const query = {
     TableName: tableName,
-    KeyConditionExpression: '#pk = :pk AND begins_with(#sk, :sk)',
-    ExpressionAttributeNames: { '#pk': 'pk', '#sk': 'sk' },
-    ExpressionAttributeValues: toItem({ ':pk': pk, ':sk': prefix }),
+    KeyConditionExpression: prefix === undefined ? '#pk = :pk' : '#pk = :pk AND begins_with(#sk, :sk)',
+    ExpressionAttributeNames: { '#pk': 'pk', ...(prefix !== undefined && { '#sk': 'sk' }) },
+    ExpressionAttributeValues: toItem({ ':pk': pk, ...(prefix !== undefined && { ':sk': prefix }) }),
     ConsistentRead: true,
   };
   const items: Item[] = [];

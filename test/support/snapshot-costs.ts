@@ -1,6 +1,6 @@
 /** What a cell's snapshots add to the units of its log: the requests of the real store, as often as the real schedule has them. */
 import { createHash } from 'node:crypto';
-import { DynamoSnapshots } from '../../lib/cell/dynamodb.js';
+import { DynamoSnapshots } from '../../lib/cell/snapshot/dynamodb.js';
 import { isSnapshotDue } from '../../lib/cell/snapshot/schedule.js';
 import type { SnapshotPointer } from '../../lib/cell/snapshot/store.js';
 import type { Sender } from '../../lib/dynamo/send.js';

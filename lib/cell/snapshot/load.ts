@@ -1,8 +1,10 @@
 /** Builds a cell's state from the table: from the latest snapshot, and then from the log. */
 import { sleep } from '../../base/clock.js';
+import { show, TenureError } from '../../base/errors.js';
 import type { CellContext } from '../context.js';
-import { type Pace, UNPACED } from '../pace.js';
+import { type Pace, Stopped, UNPACED } from '../pace.js';
 import { ReplicatedState } from '../replicated-state.js';
+import type { RetainedSnapshot } from './store.js';
 
 export type Stored<S, C, R, E> = Pick<CellContext<S, C, R, E>, 'title' | 'machine' | 'log' | 'snapshots' | 'clock'>;
 
@@ -14,18 +16,35 @@ const [TURN_SLOTS, TURN_BYTES] = [64, 64_000];
 /** Half of the 3,000 read units a second of the log's partition. The serving gateways need the rest. */
 const READ_BYTES_PER_MS = 6_144;
 
-/** Loads the latest snapshot, or an empty state if there is none. Yields to the event loop between parts. */
+/** Loads the current snapshot, or an empty state if there is none. */
 export async function loadSnapshot<S, C, R, E>(
   context: Stored<S, C, R, E>,
   pace: Pace = UNPACED,
 ): Promise<ReplicatedState<S, C, R, E>> {
-  const { title, machine, snapshots, clock } = context;
+  return loadRetained(context, await pace.run(() => context.snapshots.pointer()), pace);
+}
+
+/**
+ * Loads one snapshot, or the empty state. Yields to the event loop between parts.
+ * @throws TenureError `SnapshotGone`, or `MalformedRecord` if it is damaged
+ */
+export async function loadRetained<S, C, R, E>(
+  { title, machine, snapshots, clock }: Stored<S, C, R, E>,
+  snapshot: RetainedSnapshot | undefined,
+  pace: Pace = UNPACED,
+): Promise<ReplicatedState<S, C, R, E>> {
   const replicated = new ReplicatedState(title, machine);
-  const pointer = await pace.run(() => snapshots.pointer());
-  if (pointer === undefined) return replicated;
-  for await (const part of snapshots.load(pointer, pace)) {
-    replicated.restore(part);
-    await sleep(clock, 0);
+  if (snapshot === undefined) return replicated;
+  try {
+    for await (const part of snapshots.load(snapshot, pace)) {
+      replicated.restore(part);
+      await sleep(clock, 0);
+    }
+    if (replicated.slot !== snapshot.slot) throw new Error(`it has the state of slot ${replicated.slot}`);
+  } catch (error) {
+    if (error instanceof TenureError || error instanceof Stopped) throw error;
+    const message = `Snapshot ${show(snapshot.id)} of slot ${snapshot.slot} of ${title} is damaged: ${(error as Error).message}.`;
+    throw new TenureError('MalformedRecord', message, { details: { snapshot: snapshot.id } });
   }
   return replicated;
 }

@@ -1,6 +1,6 @@
-/** When a snapshot is due. It bounds the replay at startup and lets the ring reuse its slots, but costs write units. */
+/** When a snapshot is due, and when it is deleted. It bounds the replay at startup and lets the ring reuse its slots, but costs write units. */
 import { UNIT_BYTES } from '../../log/store.js';
-import type { SnapshotPointer } from './store.js';
+import type { RetainedSnapshot, SnapshotPointer } from './store.js';
 
 /** No snapshot is taken for a shorter log. */
 const MIN_BYTES = 1_000_000;
@@ -38,4 +38,19 @@ export function isSnapshotDue(
   // A slot costs at least a unit, and the log compresses about as well as the state.
   const isPaidFor = newSlots * UNIT_BYTES >= COST_FACTOR * storedBytes || newBytes >= COST_FACTOR * bytes;
   return isPaidFor ? isLarge || isLong : isLarge && newBytes > MOST_BYTES;
+}
+
+const HOUR_MS = 3_600_000;
+const KEPT_HOURS = 24;
+
+/**
+ * The snapshots to delete: those that the log no longer reaches, except the first of each hour within a day of the newest.
+ * @param overwritten the last slot that the ring has overwritten
+ */
+export function expiredSnapshots<S extends RetainedSnapshot>(newestFirst: readonly S[], overwritten: number): S[] {
+  const hourOf = ({ at = Number.NaN }: S) => Math.floor(at / HOUR_MS);
+  const finished = newestFirst.filter(({ at }) => at !== undefined);
+  const recent = finished.filter((snapshot) => hourOf(finished[0]!) - hourOf(snapshot) <= KEPT_HOURS);
+  const hourly = new Map(recent.map((snapshot) => [hourOf(snapshot), snapshot]));
+  return newestFirst.filter((snapshot) => snapshot.slot < overwritten && hourly.get(hourOf(snapshot)) !== snapshot);
 }

@@ -148,7 +148,7 @@ export async function makeSnapshot<S, C, R, E>(context: Stored<S, C, R, E>, end:
   const replicated = await loadSnapshot(context, pace);
   const from = replicated.slot;
   if (!(await replay(context, replicated, pace, end))) return;
-  const at = { slot: replicated.slot, logBytes: replicated.bytes };
+  const at = { slot: replicated.slot, logBytes: replicated.bytes, at: replicated.at };
   if (replicated.slot > from) await snapshots.save(at, yielding(replicated.save()), pace);
 
   async function* yielding(parts: Iterable<unknown>) {

@@ -1,5 +1,5 @@
 /**
- * The snapshot store interface and its in-memory implementation. The DynamoDB implementation is in `../dynamodb.ts`.
+ * The snapshot store interface and its in-memory implementation. The DynamoDB implementation is in `dynamodb.ts`.
  */
 
 import { TenureError } from '../../base/errors.js';
@@ -10,6 +10,13 @@ export interface SnapshotPosition {
   readonly slot: number;
   /** The total size of the log up to that slot. */
   readonly logBytes: number;
+  /** When that slot was written, in epoch ms. */
+  readonly at?: number | undefined;
+}
+
+/** A stored snapshot. One without `at` is unfinished, or was made by release 0.2 or 0.3. */
+export interface RetainedSnapshot extends Omit<SnapshotPosition, 'logBytes'> {
+  readonly id: string;
 }
 
 /** Identifies the current snapshot. */
@@ -21,15 +28,22 @@ export interface SnapshotPointer extends SnapshotPosition {
   readonly storedBytes?: number | undefined;
 }
 
-/** A replaced snapshot is kept while the log still reaches back to it, because a slow reader may be loading it. */
+/** A replaced snapshot is kept while the log still reaches back to it, and one an hour is kept for a day. */
 export interface SnapshotStore {
   /** A strongly consistent read. Undefined if there is no snapshot yet. */
   pointer(): Promise<SnapshotPointer | undefined>;
   /** Yields the saved parts. Throws `SnapshotGone` if one is missing; read the pointer again then. */
-  load(pointer: SnapshotPointer, pace?: Pace): AsyncIterable<unknown>;
-  /** Stores the parts under a new id, then points to them, unless the current snapshot is newer. */
-  save(at: SnapshotPosition, parts: AsyncIterable<unknown>, pace?: Pace): Promise<void>;
-  /** Deletes the snapshots that are older than the log, finished or not. Absent if `save` does that. */
+  load(snapshot: RetainedSnapshot, pace?: Pace): AsyncIterable<unknown>;
+  /**
+   * Stores the parts under a new id, then points to them, unless the current snapshot is newer.
+   * @param isRepair replaces the current pointer whatever it says, unless it changes meanwhile
+   */
+  save(at: SnapshotPosition, parts: AsyncIterable<unknown>, pace?: Pace, isRepair?: boolean): Promise<void>;
+  /** All stored snapshots, newest first. Absent if the store keeps only the current one. */
+  retained?(): Promise<RetainedSnapshot[]>;
+  /** Asks the running gateways for a snapshot of the state that they hold. */
+  requestRepair?(): Promise<void>;
+  /** Deletes the snapshots that are no longer kept, finished or not. Absent if `save` does that. */
   sweep?(pace?: Pace): Promise<void>;
 }
 
@@ -44,7 +58,7 @@ export class MemorySnapshots implements SnapshotStore {
     return this.#current?.pointer;
   }
 
-  async *load({ id }: SnapshotPointer): AsyncGenerator<unknown> {
+  async *load({ id }: RetainedSnapshot): AsyncGenerator<unknown> {
     const parts = this.#current?.pointer.id === id ? this.#current.parts : undefined;
     if (parts === undefined)
       throw new TenureError('SnapshotGone', 'This snapshot was replaced. Read the pointer again.');

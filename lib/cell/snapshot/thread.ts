@@ -14,9 +14,11 @@ import { systemRandom } from '../../base/random.js';
 import { startThread } from '../../base/thread.js';
 import { type Sender, sendCommand } from '../../dynamo/send.js';
 import type { SnapshotThread } from '../context.js';
-import { type CellPlace, DynamoSnapshots, effectsOf, type Head, pack, sent, titleOf } from '../dynamodb.js';
+import { effectsOf, type Head } from '../dynamodb.js';
 import type { Machine } from '../machine.js';
 import { type Pace, Stopped, UNPACED } from '../pace.js';
+import { type CellPlace, sent, titleOf } from '../place.js';
+import { DynamoSnapshots, pack } from './dynamodb.js';
 import { makeSnapshot } from './snapshotter.js';
 import type { SnapshotPosition, SnapshotStore } from './store.js';
 

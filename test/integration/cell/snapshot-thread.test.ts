@@ -4,9 +4,10 @@ import { expect, vi } from 'vitest';
 import type { TenureError } from '../../../lib/base/errors.js';
 import { Latch } from '../../../lib/base/latch.js';
 import { programBeside } from '../../../lib/base/thread.js';
-import { DynamoSnapshots, headOf } from '../../../lib/cell/dynamodb.js';
+import { headOf } from '../../../lib/cell/dynamodb.js';
 import { openCell } from '../../../lib/cell/options.js';
 import { Stopped, UNPACED } from '../../../lib/cell/pace.js';
+import { DynamoSnapshots } from '../../../lib/cell/snapshot/dynamodb.js';
 import { inThread } from '../../../lib/cell/snapshot/thread.js';
 import { explainError } from '../../../lib/cli/output/explain-error.js';
 import { runnable } from '../../../lib/local/process/runnable.js';
@@ -75,7 +76,7 @@ test('failing snapshot writes are reported as errors of the table, and only they
     Array(3).fill({ code: 'AccessDenied', cause: denied }),
   );
   expect(reported.join()).not.toContain('snapshot thread');
-  expect([beforePut.mock.calls.length, savesHere.mock.calls.length]).toEqual([5, 0]);
+  expect([beforePut.mock.calls.length, savesHere.mock.calls.length]).toEqual([6, 0]);
 });
 
 test('a worker that cannot start is reported, and blocks no write', async ({ scene }) => {

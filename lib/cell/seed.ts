@@ -1,0 +1,41 @@
+/** Creates a cell whose first snapshot is a given state. */
+import { show, TenureError } from '../base/errors.js';
+import { systemRandom } from '../base/random.js';
+import { TRIMMED } from '../log/store.js';
+import { headOf, itemsOf, logOf, RING } from './dynamodb.js';
+import { type Pace, UNPACED } from './pace.js';
+import { type CellPlace, titleOf } from './place.js';
+import type { ReplicatedState } from './replicated-state.js';
+import { DynamoSnapshots } from './snapshot/dynamodb.js';
+
+/**
+ * The head item is written last, so no gateway starts on a part of the state, and an interrupted call can be repeated.
+ * @param replicated loses its gateways, and its slots are numbered anew
+ * @throws TenureError `BadOption` if the cell exists
+ */
+export async function seedCell<S, C, R, E>(
+  place: CellPlace,
+  machine: string,
+  replicated: ReplicatedState<S, C, R, E>,
+  pace: Pace = UNPACED,
+): Promise<void> {
+  const head = { machine, incarnation: systemRandom.id(), ring: RING };
+  const exists = new TenureError(
+    'BadOption',
+    `Table ${show(place.tableName)} has ${titleOf(place.name)} already. Choose another name or table.`,
+  );
+  // An interrupted call leaves only snapshots of slot 1.
+  if ((await pace.run(() => itemsOf(place))).some(({ sk, slot }) => sk?.S !== 'repair' && slot?.N !== '1'))
+    throw exists;
+  const snapshots = new DynamoSnapshots(place, RING, () => systemRandom.id());
+  for (const unfinished of await pace.run(() => snapshots.retained())) await snapshots.remove(unfinished, pace);
+  replicated.slot = 1;
+  replicated.gateways.clear();
+  for (const session of replicated.sessions.values()) Object.assign(session, { gateway: 0, epoch: session.epoch + 1 });
+  async function* parts() {
+    yield* replicated.save();
+  }
+  await snapshots.save({ slot: 1, logBytes: replicated.bytes, at: Date.now() }, parts(), pace, true);
+  await pace.run(() => logOf(place, head).put({ slot: 1, by: 'seed', body: TRIMMED }), 1);
+  if ((await pace.run(() => headOf(place, head), 1)).incarnation !== head.incarnation) throw exists;
+}
