@@ -352,6 +352,7 @@ describe('operations', () => {
       [3, 'has no task "none"', 'none', '--delay', '0s'],
       [2, 'ordered', 'ordered', '--delay', '0s'],
       [2, 'pass --delay', 'made'],
+      [2, '--delay must be at most 366d', 'made', '--delay', '400d'],
       [2, '--delay must be a duration', 'made', '--delay', 'soon'],
     ] as const) {
       expect(await move(key, ...flags)).toEqual({ code, out: '', err: expect.stringContaining(why) });

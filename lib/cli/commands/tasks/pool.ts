@@ -4,8 +4,10 @@ import { isTenureError, show } from '../../../base/errors.js';
 import type { Cluster, ClusterOptions } from '../../../cluster/index.js';
 import { plainTableName } from '../../../dynamo/table-name.js';
 import type { Workforce } from '../../../workforce/index.js';
+import { YEAR_MS } from '../../../workforce/tasks/policy.js';
 import type { CommandCall } from '../../command.js';
 import { Failure, usage } from '../../failure.js';
+import { parseDurationMs } from '../../option-values.js';
 import { createCommandOf, defaultTable } from '../../tables.js';
 
 export interface OpenPool {
@@ -23,6 +25,13 @@ export interface PoolFlags {
 export const POOL_HELP = 'the cluster and pool, as in shop/sums';
 export const KEY_HELP = 'the task key, as printed by `tenure submit`';
 export const TASKS_TABLE_HELP = 'the tasks table for a new pool (default: TENURE_WORK_TABLE)';
+
+/** Parses the delay of a task. */
+export function parseDelayMs(option: string, text: string): number {
+  const delayMs = parseDurationMs(option, text);
+  if (delayMs > YEAR_MS) throw usage(`${option} must be at most 366d, but is ${show(text)}.`);
+  return delayMs;
+}
 
 /**
  * Opens the pool that the first argument names, and closes it when `use` settles.

@@ -4,8 +4,8 @@ import { show } from '../../../base/errors.js';
 import type { Priority, TaskView } from '../../../workforce/index.js';
 import type { CommandCall, ToAction } from '../../command.js';
 import { EXIT, usage } from '../../failure.js';
-import { parseCount, parseDurationMs } from '../../option-values.js';
-import { KEY_HELP, POOL_HELP, withPool } from './pool.js';
+import { parseCount } from '../../option-values.js';
+import { KEY_HELP, POOL_HELP, parseDelayMs, withPool } from './pool.js';
 
 interface RescheduleFlags {
   readonly delay?: string;
@@ -38,7 +38,7 @@ function reschedule(call: CommandCall<RescheduleFlags>): Promise<number> {
   const { delay, priority } = options;
   if (delay === undefined && priority === undefined)
     throw usage('Say what to change: pass --delay, as in --delay 2h or --delay 0s, or --priority, or both.');
-  const delayMs = delay === undefined ? undefined : parseDurationMs('--delay', delay);
+  const delayMs = delay === undefined ? undefined : parseDelayMs('--delay', delay);
   return withPool(call, async ({ pool, title }) => {
     const rescheduled = await pool.reschedule(key, { delayMs, priority });
     if (options.json) json({ key, rescheduled });

@@ -5,13 +5,11 @@
 import { constants } from 'node:os';
 import { type Command, Option } from 'commander';
 import { formatDuration } from '../../../base/durations.js';
-import { show } from '../../../base/errors.js';
 import { anySet, Latch } from '../../../base/latch.js';
 import type { Handler, Workforce } from '../../../workforce/index.js';
 import { PostponeError } from '../../../workforce/tasks/handler-errors.js';
-import { YEAR_MS } from '../../../workforce/tasks/policy.js';
 import type { CommandCall, ToAction } from '../../command.js';
-import { EXIT, Failure, usage } from '../../failure.js';
+import { EXIT, Failure } from '../../failure.js';
 import { type MetricsFlags, metricsOption, serveMetrics } from '../../metrics.js';
 import { parseCount, parseDurationMs, parsePort } from '../../option-values.js';
 import { explainError } from '../../output/explain-error.js';
@@ -21,7 +19,7 @@ import { checkCommand, refuseSwallowedFlags } from '../../process/find-command.j
 import { onShutdown } from '../../process/termination.js';
 import { requestedTasksTable } from '../../tables.js';
 import { pauseNotes } from './pause.js';
-import { type OpenPool, POOL_HELP, type PoolFlags, TASKS_TABLE_HELP, withPool } from './pool.js';
+import { type OpenPool, POOL_HELP, type PoolFlags, parseDelayMs, TASKS_TABLE_HELP, withPool } from './pool.js';
 import type { TaskCommandOptions, TaskCommands } from './task-command.js';
 import { quoted } from './task-results.js';
 
@@ -109,10 +107,7 @@ function work(call: CommandCall<WorkFlags>): Promise<number> {
 }
 
 function postponeOf({ postponeCode: code, postponeDelay }: WorkFlags): TaskCommandOptions['postpone'] {
-  if (code === undefined) return undefined;
-  const delayMs = parseDurationMs('--postpone-delay', postponeDelay);
-  if (delayMs > YEAR_MS) throw usage(`--postpone-delay must be at most 366d, but is ${show(postponeDelay)}.`);
-  return { code, delayMs };
+  return code === undefined ? undefined : { code, delayMs: parseDelayMs('--postpone-delay', postponeDelay) };
 }
 
 async function workIn(
