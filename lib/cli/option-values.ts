@@ -35,7 +35,7 @@ export function asFlag(ms: number): string {
 export const parseCount =
   (min: number, max: number) =>
   (text: string): number => {
-    if (/^\d{1,15}$/.test(text) && Number(text) >= min && Number(text) <= max) return Number(text);
+    if (/^\d{1,16}$/.test(text) && Number(text) >= min && Number(text) <= max) return Number(text);
     throw new InvalidArgumentError(`It must be a whole number from ${min} to ${max}.`);
   };
 

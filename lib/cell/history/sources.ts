@@ -1,0 +1,115 @@
+/** What a cell's past is read from: its retained snapshots, and the stretches of the log that follow them. */
+import { sleep } from '../../base/clock.js';
+import { isTenureError } from '../../base/errors.js';
+import type { LogStore, Slot } from '../../log/store.js';
+import { bodyOf } from '../batch.js';
+import type { ReplicatedState } from '../replicated-state.js';
+import { loadRetained, type Stored } from '../snapshot/load.js';
+import type { RetainedSnapshot } from '../snapshot/store.js';
+
+/** A state from which a replay can start. Without a snapshot, it is the empty state before slot 1. */
+export interface Base {
+  readonly slot: number;
+  /** When that slot was written, if that is known. */
+  readonly at?: number | undefined;
+  readonly snapshot?: RetainedSnapshot;
+}
+
+const PAGE_SLOTS = 256;
+/** A quarter of the 3,000 read units a second of the log's partition, which the gateways share. */
+const READ_BYTES_PER_MS = 3_072;
+
+/** Resolves with undefined if what `read` needs is damaged or gone. */
+async function unlessDamaged<T>(read: () => Promise<T>): Promise<T | undefined> {
+  try {
+    return await read();
+  } catch (error) {
+    if (isTenureError(error, 'MalformedRecord') || isTenureError(error, 'SnapshotGone')) return undefined;
+    throw error;
+  }
+}
+
+/** The bases, newest first. A snapshot among them may still turn out to be damaged. */
+export async function basesOf<S, C, R, E>(stored: Stored<S, C, R, E>): Promise<Base[]> {
+  const snapshots = (await stored.snapshots.retained?.()) ?? [];
+  const current = await unlessDamaged(() => stored.snapshots.pointer());
+  if (current && !snapshots.some(({ id, slot }) => id === current.id && slot > 0)) snapshots.push(current);
+  const bases: Base[] = [];
+  for (const snapshot of snapshots.filter(({ slot }) => slot > 0).sort((a, b) => b.slot - a.slot))
+    bases.push({ slot: snapshot.slot, at: snapshot.at ?? (await timeOf(stored, snapshot.slot)), snapshot });
+  return [...bases, { slot: 0, at: await timeOf(stored, 1) }];
+}
+
+const timeOf = <S, C, R, E>({ title, log }: Stored<S, C, R, E>, slot: number) =>
+  unlessDamaged(async () => {
+    const found = await log.read(slot);
+    return found?.slot === slot ? bodyOf(title, found).at : undefined;
+  });
+
+/** Resolves with undefined if the snapshot is damaged, unfinished or gone. */
+export async function loadBase<S, C, R, E>(
+  stored: Stored<S, C, R, E>,
+  base: Base,
+): Promise<ReplicatedState<S, C, R, E> | undefined> {
+  const replicated = await unlessDamaged(() => loadRetained(stored, base.snapshot));
+  if (replicated && base.snapshot) replicated.at = base.at;
+  return replicated;
+}
+
+/** The index of a base, from the start of its snapshot. Undefined if that cannot be read. */
+export async function indexOf<S, C, R, E>(
+  { snapshots }: Stored<S, C, R, E>,
+  { snapshot }: Base,
+): Promise<number | undefined> {
+  if (snapshot === undefined) return 0;
+  try {
+    for await (const part of snapshots.load(snapshot)) return (part as { index?: number }).index;
+  } catch (error) {
+    if (isTenureError(error) && error.code !== 'SnapshotGone') throw error;
+  }
+  return undefined;
+}
+
+/** How a pass over the log ended: at its end, because the visitor stopped it, or at a slot that is gone or damaged. */
+export type Ending = 'end' | 'stopped' | 'gap';
+
+/** Visits the slots after `after` in order, until `visit` returns false. */
+export async function readLog<S, C, R, E>(
+  stored: Stored<S, C, R, E>,
+  after: number,
+  visit: (slot: Slot, at: number) => boolean,
+): Promise<Ending> {
+  const { title, log, clock } = stored;
+  for (let [last, page, isKnownToGoOn] = [after, PAGE_SLOTS, false]; ; ) {
+    const startedAt = clock.now().mono;
+    const range = await unlessDamaged(() => log.readOn(last + 1, page));
+    if (range === undefined) {
+      if (page === 1) return 'gap';
+      page = Math.ceil(page / 2); // the slots before the damaged one are still good
+      continue;
+    }
+    for (const slot of range.slots) {
+      const body = await unlessDamaged(async () => bodyOf(title, slot));
+      if (body === undefined) return 'gap';
+      if (!visit(slot, body.at)) return 'stopped';
+      last = slot.slot;
+    }
+    if (range.lapped) return 'gap';
+    if (isKnownToGoOn) {
+      if (range.slots.length === 0) return 'gap';
+      // The log had only grown. Following a busy cell any further would never end.
+      if (range.isEnd) return 'end';
+    }
+    isKnownToGoOn = range.isEnd || range.slots.length === 0;
+    if (isKnownToGoOn && !(await goesOn(stored, last))) return 'end';
+    const bytes = range.slots.reduce((sum, slot) => sum + (slot.bytes ?? 0), 0);
+    await sleep(clock, Math.max(0, startedAt + bytes / READ_BYTES_PER_MS - clock.now().mono));
+  }
+}
+
+/** Whether anything was written after this slot. A read takes a missing slot for the end of the log. */
+async function goesOn<S, C, R, E>({ log, snapshots }: Stored<S, C, R, E>, slot: number): Promise<boolean> {
+  if (((await unlessDamaged(() => snapshots.pointer()))?.slot ?? 0) > slot) return true;
+  const searchable: LogStore & { firstAfter?(slot: number): Promise<number | undefined> } = log;
+  return (await searchable.firstAfter?.(slot)) !== undefined;
+}

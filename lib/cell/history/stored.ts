@@ -1,0 +1,15 @@
+/** Opens a cell's log and snapshots for reading, without joining it. */
+import { show, TenureError } from '../../base/errors.js';
+import { type CellPlace, effectsOf, findHead, titleOf } from '../dynamodb.js';
+import type { Machine } from '../machine.js';
+import type { Stored } from '../snapshot/load.js';
+
+/** @throws TenureError `BadOption` if the cell does not exist, or runs another machine */
+export async function storedCell<S, C, R, E>(
+  place: CellPlace,
+  machine: Machine<S, C, R, E>,
+): Promise<Stored<S, C, R, E>> {
+  const [title, head] = [titleOf(place.name), await findHead(place)];
+  if (head === undefined) throw new TenureError('BadOption', `There is no ${title} in table ${show(place.tableName)}.`);
+  return { ...effectsOf(place, head, machine), title, machine };
+}
