@@ -51,6 +51,7 @@ const NO_TABLE: Rule = {
   ignored: ['--table', '--profile', '--region', '--endpoint'],
   reason: 'on this command, which uses no table',
 };
+const IN_FILE: Rule = { ...NO_TABLE, when: ({ has }) => has('--file'), reason: 'with --file, which uses no table' };
 const NO_JSON: Rule = { ignored: ['--json'], reason: 'on this command, which prints only text' };
 
 const { noticeQueue, multiRegion, drift, requestTimeoutMs } = ENVIRONMENT;
@@ -165,6 +166,7 @@ const RULES: Readonly<Record<string, readonly Rule[]>> = {
     { ignored: ['--sasl'], when: ({ args }) => isEtcdSource(args[0] ?? ''), reason: 'on an etcd' },
     needs('--cut-over', '--no-block'),
   ],
+  'cell export': [IN_FILE],
   'cell image': [NO_TABLE],
   simulate: [NO_TABLE],
   completion: [NO_TABLE, NO_JSON],

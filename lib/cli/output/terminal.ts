@@ -70,7 +70,7 @@ export function repeatFilter(): (message: string) => boolean {
   };
 }
 
-const CLEAR = '\r\u001b[K';
+export const CLEAR = '\r\u001b[K';
 const BAR_WIDTH = 24;
 
 /** A progress bar on standard error that is redrawn in place. Shown only on a terminal. */

@@ -206,6 +206,10 @@ const SCENARIOS: Readonly<Record<string, Scenario>> = {
     const { url } = await etcd(account, false);
     await untilPrinted(nothing, `cell import ${url} --cell shop`, 'in sync')(account);
   },
+  async 'cell export'(account) {
+    await cell(account);
+    await account.run(`cell export ${join(folderOf(account), 'shop.tenure')} --cell shop`);
+  },
   'cell quota': after(cell, 'cell quota --cell shop --mb 32'),
   'cell upgrade': after(cell, 'cell upgrade --cell shop'),
   'cell restore': after(cell, 'cell restore --cell shop'),

@@ -3,6 +3,7 @@ import type { Command } from 'commander';
 import type { MaintenanceOptions } from '../../../gateway/maintenance.js';
 import type { CommandCall, ToAction } from '../../command.js';
 import { parseCount } from '../../option-values.js';
+import { addExportCommand } from './export.js';
 import { addImageCommand } from './image.js';
 import { addImportCommand } from './import.js';
 import { addListCommand } from './list.js';
@@ -18,6 +19,7 @@ export function registerCell(program: Command, toAction: ToAction): void {
     .description('Lists, imports into and maintains cells: the replicated stores that gateways serve.');
   addListCommand(cell, toAction);
   addImportCommand(cell, toAction);
+  addExportCommand(cell, toAction);
   addMaintenanceCommand(cell, toAction, {
     name: 'quota',
     summary: 'show or set the size limit of the data',

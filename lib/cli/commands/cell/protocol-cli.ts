@@ -1,5 +1,6 @@
 /** The interface through which a protocol extends the CLI, and the helper for its maintenance commands. */
 import { type Command, Option } from 'commander';
+import type { ReplicatedState } from '../../../cell/replicated-state.js';
 import type { GatewayOptions } from '../../../gateway/gateway.js';
 import type { MaintenanceOptions, QuotaUsage } from '../../../gateway/maintenance.js';
 import type { AnyProtocol } from '../../../gateway/protocol.js';
@@ -19,7 +20,16 @@ export interface ProtocolCli {
   /** @param usage such as `0.5 of 64 MB` */
   formatQuota(usage: string): string;
   restore(options: MaintenanceOptions, skip: number): Promise<Output>;
+  /** The formats of its own server, by their name in `tenure cell export --format`. */
+  readonly exportFormats?: Readonly<Record<string, ExportFormat>>;
 }
+
+/** Returns the bytes of a file with this state, which nothing else uses or changes. */
+type ExportFormat = (
+  // biome-ignore lint/suspicious/noExplicitAny: the type parameters are invariant
+  replicated: ReplicatedState<any, any, any, any>,
+  warn: (message: string) => void,
+) => Promise<AsyncIterable<Uint8Array> | Iterable<Uint8Array>>;
 
 /** A flag of both etcd and Consul. */
 export const advertiseOption = (): Option =>

@@ -7,10 +7,9 @@ import type { Gateway, GatewayOptions } from '../../../gateway/gateway.js';
 import { ALL_CELL_METRICS } from '../../../names/cell-metrics.js';
 import { WRITE_BUDGET_RANGE } from '../../../names/limits.js';
 import { PROTOCOLS, type ProtocolName } from '../../../names/protocols.js';
-import { TABLES } from '../../../names/tables.js';
 import { metricLine } from '../../../serverless/metric-line.js';
 import type { CommandCall, ToAction } from '../../command.js';
-import { EXIT, Failure, usage } from '../../failure.js';
+import { EXIT, usage } from '../../failure.js';
 import { parseCount, parseDurationMs, parsePort } from '../../option-values.js';
 import { explainError } from '../../output/explain-error.js';
 import { repeatFilter } from '../../output/terminal.js';
@@ -18,6 +17,7 @@ import { untilTerminated } from '../../process/termination.js';
 import { checkCellTable } from './misplaced-cell.js';
 import { advertiseOption } from './protocol-cli.js';
 import { PROTOCOL_CLIS, type ProtocolFlags, protocolOption, protocolOrDefault } from './protocols.js';
+import { openFile } from './store.js';
 
 const METER_MS = 60_000;
 
@@ -218,11 +218,6 @@ async function storeOf({ options: { cell, file }, connection, note }: CommandCal
     return { options: { name: cell, table: { tableName, client } }, words, close };
   }
   if (file === undefined) return { options: {}, words: 'the data is in memory', close };
-  const { startDatabase } = await import('../../../local/engine/database.js');
-  const { ensureTable } = await import('../../../dynamo/table.js');
-  const { client, stop } = await startDatabase({ file, note }).catch((error: Error) => {
-    throw new Failure(error.message.replace(/\s+/g, ' '));
-  });
-  await ensureTable(client, 'cells', TABLES.cells);
-  return { options: { table: { tableName: 'cells', client } }, words: `the data is in ${file}`, close: stop };
+  const opened = await openFile(file, note);
+  return { options: { table: opened.table }, words: `the data is in ${file}`, close: opened.close };
 }

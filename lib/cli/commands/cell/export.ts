@@ -1,0 +1,95 @@
+/** `tenure cell export`: writes the state of a cell to a file, without joining the cell. */
+import { existsSync } from 'node:fs';
+import { resolve } from 'node:path';
+import { type Command, Option } from 'commander';
+import { show } from '../../../base/errors.js';
+
+import type { CommandCall, ToAction } from '../../command.js';
+import { EXIT, Failure, usage } from '../../failure.js';
+import { checkTarget, writePrivateFile } from '../../output/private-file.js';
+import { megabytes, withProgress } from '../../output/progress.js';
+import { onShutdown } from '../../process/termination.js';
+import { PROTOCOL_CLIS, storedProtocol } from './protocols.js';
+import { fileOption, type Store, type StoreFlags, storeTitle, withStore } from './store.js';
+
+const OWN_FORMAT = 'tenure';
+
+type ExportCall = CommandCall<StoreFlags & { readonly format: string; readonly overwrite?: boolean }>;
+
+export function addExportCommand(cell: Command, toAction: ToAction): void {
+  const formats = Object.values(PROTOCOL_CLIS).flatMap(({ exportFormats = {} }) => Object.keys(exportFormats));
+  cell
+    .command('export <output>')
+    .summary('write the data of a cell to a file')
+    .description(
+      'Writes one consistent state of a cell to a file, while the cell serves. It only reads the table. `tenure cell import` loads ' +
+        'the file into a new cell. The file holds all data unencrypted, so only its owner can read it.',
+    )
+    .requiredOption('--cell <name>', 'the name of the cell')
+    .addOption(fileOption('instead of --cell: the file of a stopped `tenure serve --file`'))
+    .addOption(
+      new Option('--format <name>', "the format that `cell import` reads, or that of the protocol's own server")
+        .choices([OWN_FORMAT, ...formats])
+        .default(OWN_FORMAT),
+    )
+    .option('--overwrite', 'replace the output file if it exists')
+    .addHelpText('after', '\nExamples:\n  $ tenure cell export shop.tenure --cell shop')
+    .action(toAction(runExport));
+}
+
+async function runExport(call: ExportCall): Promise<number> {
+  const { args, options, print, json } = call;
+  const { cell, file, format, overwrite = false } = options;
+  const output = args[0]!;
+  if (file !== undefined && !existsSync(file)) throw usage(`There is no file ${show(file)}.`);
+  if (file !== undefined && resolve(file) === resolve(output)) throw usage('The output must not be the --file itself.');
+  await checkTarget(output, overwrite);
+  const { protocol, at, pieces } = await withStore(call, (place) => readCell(call, place));
+  const bytes = await write(output, pieces);
+  if (options.json) json({ file: output, cell, protocol, format, at, bytes });
+  else print(`Wrote cell ${show(cell)} as of ${new Date(at).toISOString()} to ${output} (${megabytes(bytes)}).`);
+  return EXIT.done;
+}
+
+async function readCell(call: ExportCall, place: Store) {
+  const { cell, format } = call.options;
+  const protocol = await storedProtocol(place, cell);
+  if (protocol === undefined) throw usage(`There is no cell ${show(cell)} in ${storeTitle(call)}.`);
+  const { load, exportFormats = {} } = PROTOCOL_CLIS[protocol];
+  const formats = [OWN_FORMAT, ...Object.keys(exportFormats)];
+  if (!formats.includes(format))
+    throw usage(`Cell ${show(cell)} runs ${protocol}, so --format must be ${formats.join(' or ')}, but is ${format}.`);
+  const { machine } = await load();
+  const { observeCell } = await import('../../../cell/options.js');
+  const { writeExport } = await import('../../../cell/export-file.js');
+  const at = Date.now();
+  const { observer, close } = (await observeCell(place, machine))!;
+  const replicated = await withProgress(
+    () => `Reading the cell: ${Math.round((Date.now() - at) / 1_000)} s`,
+    () => observer.read().finally(close),
+  );
+  const pieces =
+    (await exportFormats[format]?.(replicated, call.warn)) ??
+    writeExport({ machine: machine.name, cell, at }, replicated.save());
+  return { protocol, at, pieces };
+}
+
+/** Returns the size of the file. */
+async function write(output: string, pieces: AsyncIterable<Uint8Array> | Iterable<Uint8Array>): Promise<number> {
+  let [bytes, isInterrupted] = [0, false];
+  const stopListening = onShutdown(() => {
+    isInterrupted = true;
+  });
+  async function* counted() {
+    for await (const piece of pieces) {
+      if (isInterrupted) throw new Failure('The export was interrupted, and has left no file.');
+      bytes += piece.length;
+      yield piece;
+    }
+  }
+  await withProgress(
+    () => `Writing the file: ${megabytes(bytes)}`,
+    () => writePrivateFile(output, counted()).finally(stopListening),
+  );
+  return bytes;
+}
