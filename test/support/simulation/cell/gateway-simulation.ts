@@ -99,7 +99,7 @@ export abstract class GatewaySimulation<
         way.request('other', undefined, serve).then(resolve, reject).finally(cancel);
       });
     const { clock, chance } = machine;
-    const stores = storesOf(this.table, send, () => way.happens('stale read', 4), chance.attempt);
+    const stores = storesOf(this.table, send, () => way.happens('stale read', 4), chance.id);
     const stateMachine = this.stateMachine();
     const { version } = stateMachine;
     const report = ({ code, message }: TenureError) => {
