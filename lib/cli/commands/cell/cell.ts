@@ -4,11 +4,13 @@ import type { MaintenanceOptions } from '../../../gateway/maintenance.js';
 import type { CommandCall, ToAction } from '../../command.js';
 import { parseCount } from '../../option-values.js';
 import { addExportCommand } from './export.js';
+import { addHistoryCommands } from './history.js';
 import { addImageCommand } from './image.js';
 import { addImportCommand } from './import.js';
 import { addListCommand } from './list.js';
 import { addMaintenanceCommand, type Output } from './protocol-cli.js';
 import { PROTOCOL_CLIS, type ProtocolFlags, protocolOf, protocolOption } from './protocols.js';
+import { addUndoCommand } from './undo.js';
 
 const MB = 1_000_000;
 
@@ -44,6 +46,8 @@ export function registerCell(program: Command, toAction: ToAction): void {
       1_000_000_000,
     )
     .addOption(protocolOption());
+  addHistoryCommands(cell, toAction);
+  addUndoCommand(cell, toAction);
   addImageCommand(cell, toAction);
 }
 

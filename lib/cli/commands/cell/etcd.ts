@@ -5,6 +5,7 @@ import { advertiseOption, type ProtocolCli } from './protocol-cli.js';
 
 export const etcdCli: ProtocolCli = {
   load: async () => (await import('../../../etcd/protocol.js')).etcdProtocol,
+  keyspace: async () => (await import('../../../etcd/keyspace.js')).etcdKeyspace,
   serveFlags: () => [
     new Option(
       '--etcd <port>',

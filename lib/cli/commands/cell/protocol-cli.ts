@@ -1,5 +1,6 @@
 /** The interface through which a protocol extends the CLI, and the helper for its maintenance commands. */
 import { type Command, Option } from 'commander';
+import type { AnyKeyspace } from '../../../cell/history/keyspace.js';
 import type { ReplicatedState } from '../../../cell/replicated-state.js';
 import type { GatewayOptions } from '../../../gateway/gateway.js';
 import type { MaintenanceOptions, QuotaUsage } from '../../../gateway/maintenance.js';
@@ -11,6 +12,8 @@ import { checkCellTable } from './misplaced-cell.js';
 export interface ProtocolCli {
   /** Imports the protocol on demand, so that other commands start without loading a server. */
   load(): Promise<AnyProtocol>;
+  /** Imports what `changes`, `get` and `undo` need. */
+  keyspace(): Promise<AnyKeyspace>;
   /** Its flags of `tenure serve`. A port flag implies `--protocol`. */
   serveFlags(): Option[];
   /** Converts those flags to the protocol's options for `startGateway`. `--host` and `--admin` override the result. */

@@ -10,6 +10,7 @@ const portOption = (flag: string, title: string, usual: number): Option =>
 
 export const registryCli: ProtocolCli = {
   load: async () => (await import('../../../registry/protocol.js')).registryProtocol,
+  keyspace: async () => (await import('../../../registry/keyspace.js')).registryKeyspace,
   serveFlags: () => [
     portOption('consul', 'Consul', 8500),
     portOption('eureka', 'Eureka', 8761),

@@ -5,6 +5,7 @@ import type { ProtocolCli } from './protocol-cli.js';
 
 export const zookeeperCli: ProtocolCli = {
   load: async () => (await import('../../../zookeeper/protocol.js')).zookeeperProtocol,
+  keyspace: async () => (await import('../../../zookeeper/keyspace.js')).zookeeperKeyspace,
   serveFlags: () => [
     new Option('--config <file>', "read ports and settings from ZooKeeper's zoo.cfg; flags take precedence"),
     new Option('--zookeeper <port>', 'the port for ZooKeeper clients; 0 for a free port (default: 2181)')

@@ -1,0 +1,97 @@
+/** What a protocol supplies so that its nodes or keys can be listed, compared and put back. */
+import type { Machine } from '../machine.js';
+import type { AppliedEntry, ReplicatedState } from '../replicated-state.js';
+
+/** A node or key at one moment. */
+export interface Item {
+  readonly key: string;
+  /** In base64. */
+  readonly value: string | null;
+  /** What is put back with the value, such as an ACL. It is compared, and never shown. */
+  readonly attributes?: string | undefined;
+  /** What may be shown of it beside the value. */
+  readonly details: Readonly<Record<string, string | number | undefined>>;
+  /** Differs after every write to it. */
+  readonly stamp: string | number;
+  /** What it counts against the quota. */
+  readonly weight: number;
+  /** Set if it belongs to a session or a lease, in the protocol's word for that. */
+  readonly held?: 'ephemeral' | 'leased' | 'locked' | undefined;
+  /** The key that must exist while this one does. */
+  readonly parent?: string | undefined;
+  /** It is created if it is missing, but never changed or deleted. */
+  readonly isOnlyCreated?: boolean | undefined;
+  /** It would have been removed by now, unless it has children. */
+  readonly isExpired?: boolean | undefined;
+  /** The next sequence number of its children, which must not fall. */
+  readonly counter?: number | undefined;
+  /** Its name may have come from its parent's counter. */
+  readonly isSequential?: boolean | undefined;
+}
+
+export interface Step<I extends Item = Item> {
+  readonly key: string;
+  readonly action: 'create' | 'update' | 'delete';
+  readonly past: I | undefined;
+  readonly current: I | undefined;
+  /** Its counter must be raised to at least this. */
+  readonly counter?: number | undefined;
+}
+
+/** Steps that take effect together, or not at all. */
+export interface Write<Command, I extends Item> {
+  readonly steps: readonly Step<I>[];
+  readonly commands: readonly Command[];
+}
+
+export interface KeyChange {
+  readonly key: string;
+  readonly action: 'created' | 'changed' | 'deleted';
+}
+
+export interface Keyspace<S, C, R, E, I extends Item = Item> {
+  readonly machine: Machine<S, C, R, E>;
+  readonly noun: 'node' | 'key';
+  /**
+   * Converts what an operator typed to a prefix.
+   * @throws TenureError `BadOption`
+   */
+  prefixOf(text: string): string;
+  /** Converts a key to text. */
+  textOf(key: string): string;
+  covers(prefix: string, key: string): boolean;
+  /** The longest prefix that covers both keys. */
+  common(a: string, b: string): string;
+  /** The items under a prefix, and the parents that they need. Parents come first. @param now epoch ms */
+  items(state: S, prefix: string, now: number): Iterable<I>;
+  stampOf(state: S, key: string): Item['stamp'] | undefined;
+  /** The weight that the quota still has room for. */
+  room(replicated: ReplicatedState<S, C, R, E>): number;
+  /** The keys that an entry has just changed. */
+  changes(state: S, applied: AppliedEntry<C, E>): Iterable<KeyChange>;
+  /** Who or what caused an entry, as far as the log knows. */
+  clientOf(applied: AppliedEntry<C, E>): string | undefined;
+  /** The counters that these events may have raised, or all of them. Absent if items have none. */
+  counters?(state: S, events?: readonly E[]): Iterable<readonly [key: string, counter: number]>;
+  /** Commands of every version of the machine that carry out the steps in order, if their keys are still as `current`. */
+  writes(steps: readonly Step<I>[], state: S, now: number): Write<C, I>[];
+  /** Why a write that has just been applied had no effect, or undefined if it had. */
+  refusalOf(results: readonly R[], write: Write<C, I>, state: S): string | undefined;
+}
+
+// biome-ignore lint/suspicious/noExplicitAny: the type parameters are invariant
+export type AnyKeyspace = Keyspace<any, any, any, any, any>;
+
+export const CONFLICT = 'a client has changed it meanwhile';
+export const FULL = 'the cell is full';
+
+/** The part of a {@link Keyspace} for keys that have no hierarchy. */
+export const FLAT_KEYS = {
+  noun: 'key',
+  covers: (prefix: string, key: string) => key.startsWith(prefix),
+  common(a: string, b: string): string {
+    let length = 0;
+    while (length < a.length && a[length] === b[length]) length += 1;
+    return a.slice(0, length);
+  },
+} as const;

@@ -1,0 +1,61 @@
+/** etcd's keys, for listing changes and undoing them. */
+import { isUtf8 } from 'node:buffer';
+import { CONFLICT, FLAT_KEYS, FULL, type Keyspace } from '../cell/history/keyspace.js';
+import { etcd } from './machine/machine.js';
+import { changesFrom } from './machine/reads.js';
+import { isDeletion, type Store } from './machine/store.js';
+import { type Command, NO_LEASE, type Result, type RevisionEvent, type Txn } from './machine/types.js';
+import { weightOf } from './machine/weight.js';
+
+const CAUSES: Partial<Record<Command['do'], string>> = {
+  expire: 'expiry of a lease',
+  revoke: 'revocation of a lease',
+  import: 'tenure cell import',
+};
+
+export const etcdKeyspace: Keyspace<Store, Command, Result, RevisionEvent> = {
+  ...FLAT_KEYS,
+  machine: etcd,
+  prefixOf: (text) => Buffer.from(text).toString('latin1'),
+  textOf(key) {
+    const bytes = Buffer.from(key, 'latin1');
+    return isUtf8(bytes)
+      ? bytes.toString()
+      : key.replace(/[\x80-\xff]/g, (byte) => `\\x${byte.charCodeAt(0).toString(16)}`);
+  },
+  *items(store, prefix) {
+    for (const [key, versions] of store.index.entries(prefix)) {
+      if (!key.startsWith(prefix)) return;
+      const kv = versions.at(-1)!;
+      if (isDeletion(kv)) continue;
+      const { value, version, modRevision } = kv;
+      const lease = kv.lease === NO_LEASE ? undefined : BigInt(kv.lease).toString(16);
+      const held = lease === undefined ? undefined : 'leased';
+      yield { key, value, details: { version, modRevision, lease }, stamp: modRevision, weight: weightOf(kv), held };
+    }
+  },
+  stampOf: (store, key) => store.get(key)?.modRevision,
+  room: ({ state }) => state.quota / 2 - state.liveWeight,
+  *changes(store, { entry, events }) {
+    const imported = entry.do === 'run' && entry.command.do === 'import' ? entry.command : undefined;
+    for (const { revision } of events) {
+      for (const key of imported?.gone ?? []) yield { key, action: 'deleted' };
+      for (const { key, version } of imported ? (imported.keys ?? []) : changesFrom(store, revision))
+        yield { key, action: version === 0 ? 'deleted' : version === 1 ? 'created' : 'changed' };
+    }
+  },
+  clientOf: ({ entry }) => (entry.do === 'run' ? CAUSES[entry.command.do] : undefined),
+  writes(steps) {
+    const txn: Txn = {
+      do: 'txn',
+      compare: steps.map(({ key, current }) => ({ key, target: 'mod', is: '=', operand: Number(current?.stamp ?? 0) })),
+      success: steps.map(({ key, past }) => (past ? { do: 'put', key, value: past.value! } : { do: 'delete', key })),
+      failure: [],
+    };
+    return [{ steps, commands: [txn] }];
+  },
+  refusalOf([result]) {
+    if (result!.error) return result!.error === 'noSpace' ? FULL : result!.error;
+    return result!.branches![0] ? undefined : CONFLICT;
+  },
+};
