@@ -5,12 +5,12 @@
  */
 
 import { type Instant, sleep } from '../base/clock.js';
-import type { TenureError } from '../base/errors.js';
+import { isTenureError, type TenureError } from '../base/errors.js';
 import { Latch, type ReadonlyLatch } from '../base/latch.js';
 import { backoffMs } from '../base/retry.js';
 import { isThrottled } from '../dynamo/failure.js';
 import { remainingLeaseMs } from '../lease/timing.js';
-import { type Slot, writeUnitsOf } from '../log/store.js';
+import { type AppendResult, type Slot, writeUnitsOf } from '../log/store.js';
 import { type Batch, type Entry, isHeartbeat, type SlotBody, storedBytesOf } from './batch.js';
 import { BatchSize } from './batch-size.js';
 import type { CellContext } from './context.js';
@@ -294,8 +294,18 @@ export class Appender<State, Command, Result, Event> {
     const body: SlotBody<Command> = { ...batch, ...head, ...(forwarded.length > 0 && { forwarded }) };
     const by = `${batch.gateway}.${batch.seq}`;
     this.writing = slot;
-    const { applied, found, replacedBytes = 0 } = await log.put({ slot, by, body });
-    if (found?.slot !== slot) throw new OutOfSync();
+    const {
+      applied,
+      found,
+      replacedBytes = 0,
+    } = await log.put({ slot, by, body }).catch((error): AppendResult => {
+      if (!isTenureError(error, 'MalformedRecord')) throw error;
+      return { applied: false, found: undefined };
+    });
+    if (found?.slot !== slot) {
+      if ((found?.slot ?? 0) < slot && (await this.replica.unblock())) return false;
+      throw new OutOfSync();
+    }
     this.#answeredAt = clock.now().mono;
     this.#writeMs = this.#answeredAt - sentAt.mono;
     this.#lostWrites = applied ? 0 : this.#lostWrites + 1;

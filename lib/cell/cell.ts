@@ -17,10 +17,10 @@ import { FailureDetector } from './liveness.js';
 import { Stopped } from './pace.js';
 import { Pacer } from './pacing.js';
 import { Peers } from './peers/peers.js';
+import { incomplete, recover } from './recovery.js';
 import { OutOfSync, Replica } from './replica.js';
 import type { AppliedEntry, ReplicatedState } from './replicated-state.js';
-import { loadSnapshot, replay } from './snapshot/load.js';
-import { Snapshotter } from './snapshot/snapshotter.js';
+import { type SnapshotHealth, Snapshotter } from './snapshot/snapshotter.js';
 import { Trimmer } from './trimmer.js';
 import type { CellListener, CellView, OutcomeCallback, SessionHandle, WriteOptions } from './types.js';
 
@@ -54,6 +54,8 @@ export class Cell<State, Command, Result, Event> implements CellView<State, Comm
   /** When liveness was last checked, and how late the recent checks were. */
   #checked = { at: 0, blockedMs: 0 };
   #isLapseReported = false;
+  /** Whether the last state that was loaded is one that the log has had, even if it is out of date. */
+  #isStateSound = false;
   #running = Promise.resolve();
 
   /**
@@ -100,6 +102,10 @@ export class Cell<State, Command, Result, Event> implements CellView<State, Comm
 
   get isServing(): boolean {
     return this.#generation.appender.hasLease;
+  }
+
+  get health(): SnapshotHealth {
+    return this.#generation.snapshotter.health;
   }
 
   get gateway(): number {
@@ -240,9 +246,11 @@ export class Cell<State, Command, Result, Event> implements CellView<State, Comm
         if (this.#closing.isSet) return; // `close` has already ended the previous generation
         this.#generation = generation;
         isLoaded = true;
+        this.#isStateSound = true;
         await this.#serve(generation);
       } catch (error) {
         if (error instanceof Stopped) continue;
+        if (isLoaded) this.#isStateSound = error instanceof OutOfSync || isTenureError(error, 'MalformedRecord');
         if (!(error instanceof OutOfSync)) this.context.report(asFailure(this.context.title, error));
         else if (isLoaded && this.#isOpen.isSet) this.context.report(fellBehind(this.context.title));
         if (clock.now().mono - startedAt > 10 * timings.leaseMs) failures = 1; // it was healthy for a long time
@@ -282,15 +290,23 @@ export class Cell<State, Command, Result, Event> implements CellView<State, Comm
     const { context } = this;
     const pacer = new Pacer(context);
     const pace = new Background(context, pacer, this.#closing);
-    const replicated = await loadSnapshot(context, pace);
-    if (!(await replay(context, replicated, pace))) throw new OutOfSync();
+    const held = this.#isStateSound ? () => this.replicated.copy() : undefined;
+    const recovered = await recover(context, { pace, held });
+    const { replicated, isComplete, damage, pointer } = recovered;
+    if (damage.length > 0) await pace.run(async () => context.snapshots.requestRepair?.());
+    if (!isComplete) throw incomplete(recovered);
+    if (damage.length > 0) {
+      const message = `${damage.join(' ')} This gateway has loaded the whole state in another way, and a new snapshot will follow.`;
+      this.given.report(new TenureError('MalformedRecord', message));
+    }
     const replica = new Replica(
       context,
       replicated,
       (applied: AppliedEntry<Command, Event>) => this.#onApplied(generation, applied),
       (slot, body) => this.#onSlot(generation, slot, body),
+      (): boolean => appender.hasLease,
     );
-    const snapshotter = new Snapshotter(context, replica, pacer);
+    const snapshotter = new Snapshotter(context, replica, pacer, pointer);
     const trimmer = new Trimmer(
       context,
       () => replicated.slot,

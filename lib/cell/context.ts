@@ -7,7 +7,7 @@ import type { Random } from '../base/random.js';
 import type { LogStore } from '../log/store.js';
 import type { Machine } from './machine.js';
 import type { Pace } from './pace.js';
-import type { SnapshotStore } from './snapshot/store.js';
+import type { SnapshotPointer, SnapshotStore } from './snapshot/store.js';
 
 export interface CellTimings {
   /** How long a gateway may be unresponsive before it is evicted. No session timeout is shorter. */
@@ -26,6 +26,14 @@ export interface CellEffects {
   readonly snapshots: SnapshotStore;
   readonly clock: Clock;
   readonly chance: Random;
+  /** Checks the cell's single items for a running gateway, and restores those that never change. Default: no checks. */
+  readonly audit?: (() => Promise<Audit>) | undefined;
+}
+
+export interface Audit {
+  readonly pointer: SnapshotPointer | undefined;
+  /** Why a snapshot of the gateway's own state is needed, if it is. */
+  readonly damage: string | undefined;
 }
 
 /**

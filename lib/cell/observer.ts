@@ -1,9 +1,9 @@
 /** A read-only replica of a cell, for the console. It does not join the cell. */
-import { isTenureError, TenureError } from '../base/errors.js';
+import { isTenureError } from '../base/errors.js';
 import type { CellContext } from './context.js';
+import { incomplete, isDamage, recover } from './recovery.js';
 import { OutOfSync, Replica } from './replica.js';
 import type { AppliedEntry, ReplicatedState } from './replicated-state.js';
-import { loadSnapshot } from './snapshot/load.js';
 
 export class CellObserver<State, Command, Result, Event> {
   #replica: Replica<State, Command, Result, Event> | undefined;
@@ -20,9 +20,8 @@ export class CellObserver<State, Command, Result, Event> {
    * @throws TenureError if the table cannot be read or the log is damaged
    */
   async read(): Promise<ReplicatedState<State, Command, Result, Event>> {
-    let blockedAt: number | undefined;
     for (;;) {
-      this.#replica ??= new Replica(this.context, await loadSnapshot(this.context), this.onApplied);
+      this.#replica ??= await this.#load();
       const { replicated } = this.#replica;
       try {
         await this.#replica.catchUp();
@@ -30,18 +29,15 @@ export class CellObserver<State, Command, Result, Event> {
       } catch (error) {
         if (isTenureError(error, 'RequestFailed')) throw error; // transient: keep the replica for the next call
         this.#replica = undefined;
-        if (!(error instanceof OutOfSync)) throw error;
-        // A slot is overwritten only after a snapshot covers it, so reloading must get past it.
-        if (blockedAt === replicated.slot + 1) throw missingSlot(this.context.title, blockedAt);
-        blockedAt = replicated.slot + 1;
+        if (!(error instanceof OutOfSync || isDamage(error))) throw error;
       }
     }
   }
-}
 
-const missingSlot = (title: string, slot: number): TenureError =>
-  new TenureError(
-    'MalformedRecord',
-    `Slot ${slot} of the log of ${title} is missing, and no snapshot covers it. Restore the table from a backup.`,
-    { details: { slot } },
-  );
+  async #load(): Promise<Replica<State, Command, Result, Event>> {
+    const { context, onApplied } = this;
+    const recovered = await recover(context, { onApplied });
+    if (!recovered.isComplete) throw incomplete(recovered);
+    return new Replica(context, recovered.replicated, onApplied);
+  }
+}

@@ -11,7 +11,8 @@ import { MemoryLogStore } from '../log/memory.js';
 import { WRITE_BUDGET_RANGE } from '../names/limits.js';
 import { Cell } from './cell.js';
 import type { CellContext, CellEffects, CellTimings, Notifier, Transport } from './context.js';
-import { effectsOf, findHead, headOf, RING, titleOf } from './dynamodb.js';
+import { effectsOf, RING, titleOf } from './dynamodb.js';
+import { audit, checkedHead, openIdentity } from './identity.js';
 import type { Machine } from './machine.js';
 import { CellObserver } from './observer.js';
 import type { AppliedEntry } from './replicated-state.js';
@@ -63,6 +64,8 @@ export interface CellBindings<State, Command, Result, Event> {
    * incrementally.
    */
   readonly snapshotProgram?: string | undefined;
+  /** Opens a cell also if its table was restored or copied. Default `false`. */
+  readonly isRestoring?: boolean | undefined;
 }
 
 export interface OpenCell<State, Command, Result, Event> {
@@ -84,8 +87,13 @@ export async function openCell<S, C, R, E>(
   try {
     const place = { client: clientHandle.client, tableName: options.tableName, name };
     const first = { machine: bindings.machine.name, incarnation: systemRandom.id(), ring: RING };
-    const head = await retryTransient(() => headOf(place, first), timings.leaseMs, bindings.report);
-    const effects = effectsOf(place, head, bindings.machine);
+    const open = () => openIdentity(place, first, bindings.isRestoring === true);
+    const identity = await retryTransient(open, timings.leaseMs, bindings.report);
+    const { head } = identity;
+    const effects = {
+      ...effectsOf(place, head, bindings.machine),
+      audit: () => audit(place, identity, bindings.report),
+    };
     const { snapshotProgram } = bindings;
     const snapshotThread =
       snapshotProgram === undefined ? undefined : inThread(snapshotProgram, place, head, bindings.report);
@@ -139,7 +147,7 @@ export async function observeCell<S, C, R, E>(
   const close = () => clientHandle.release();
   try {
     const place = { client: clientHandle.client, tableName: options.tableName, name };
-    const head = await findHead(place);
+    const { head } = await checkedHead(place);
     if (head !== undefined) {
       const context = contextOf(name, timings, effectsOf(place, head, machine), { machine, report: () => {} });
       return { observer: new CellObserver(context, onApplied), close };

@@ -1,6 +1,6 @@
 /** The read path of a gateway: it keeps the local copy of the replicated state up to date with the log. */
 import { sleep } from '../base/clock.js';
-import { isTenureError } from '../base/errors.js';
+import { isTenureError, TenureError } from '../base/errors.js';
 import { Latch, type ReadonlyLatch } from '../base/latch.js';
 import type { Slot } from '../log/store.js';
 import type { SlotBody } from './batch.js';
@@ -28,12 +28,14 @@ export class Replica<State, Command, Result, Event> {
   /**
    * @param onApplied called for each entry right after it is applied
    * @param onSlot called after each slot
+   * @param hasLease whether the log has accepted a write of this gateway within a lease
    */
   constructor(
     private readonly context: CellContext<State, Command, Result, Event>,
     readonly replicated: ReplicatedState<State, Command, Result, Event>,
     private readonly onApplied: (entry: AppliedEntry<Command, Event>) => void,
     private readonly onSlot: (slot: Slot, body: SlotBody<Command>) => void = () => {},
+    readonly hasLease: () => boolean = () => false,
   ) {
     this.notifications = new Notifications(context.clock, replicated, () => this.notify());
   }
@@ -66,6 +68,21 @@ export class Replica<State, Command, Result, Event> {
     return this.#next;
   }
 
+  /**
+   * Repairs the position of the next slot, if the item of the previous lap is missing or damaged. That item could also have
+   * been the next slot itself, so only a gateway that is up to date may do it.
+   * @returns whether it did
+   */
+  async unblock(): Promise<boolean> {
+    const { log, title, report } = this.context;
+    const { slot } = this.replicated;
+    if (log.damage === undefined || !this.hasLease() || !(await log.damage.isBlocked(slot + 1))) return false;
+    if ((await log.damage.firstAfter(slot)) !== undefined || !(await log.damage.unblock(slot + 1))) return false;
+    const message = `The item for slot ${slot + 1} of the log of ${title} was missing or damaged, and has been replaced.`;
+    report(new TenureError('MalformedRecord', message, { details: { slot: slot + 1 } }));
+    return true;
+  }
+
   /** Triggers an immediate read. */
   notify(): void {
     this.#notified.set();
@@ -92,11 +109,22 @@ export class Replica<State, Command, Result, Event> {
     }
   }
 
+  /** Rethrows the error of a read, unless it is about an item that is no longer in the way. */
+  async #retryIfRepaired(slot: number, error: unknown): Promise<undefined> {
+    if (!isTenureError(error, 'MalformedRecord')) throw error;
+    if (this.replicated.slot >= slot || (await this.unblock())) return;
+    await this.context.log.readOn(slot, 1); // another gateway may have repaired it
+  }
+
   async #readOn(eventual: boolean): Promise<void> {
     let found = 0;
     for (let max = this.#expected; ; max = Math.min(MAX_SLOTS_PER_READ, max * 4)) {
       const next = this.replicated.slot + 1;
-      const { slots, lapped, isEnd } = await this.context.log.readOn(next, max, { eventual });
+      const range = await this.context.log
+        .readOn(next, max, { eventual })
+        .catch((error) => this.#retryIfRepaired(next, error));
+      if (range === undefined) continue;
+      const { slots, lapped, isEnd } = range;
       for (const slot of slots) this.applyIfNext(slot);
       found += slots.length;
       if (lapped && this.replicated.slot < next) throw new OutOfSync();

@@ -273,6 +273,13 @@ export class ReplicatedState<State, Command, Result, Event> {
     for (const machine of this.machine.save(this.state)) yield { machine };
   }
 
+  /** A copy that shares nothing with this state. It is made in one step. */
+  copy(): ReplicatedState<State, Command, Result, Event> {
+    const copy = new ReplicatedState(this.title, this.machine);
+    for (const part of this.save()) copy.restore(JSON.parse(JSON.stringify(part)));
+    return copy;
+  }
+
   /**
    * Loads the next saved part into a new instance.
    * @throws TenureError `NewerFormat`, as {@link apply} does

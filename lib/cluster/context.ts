@@ -6,7 +6,7 @@ import { badOption, checkKeys, checkMs, isClusterName } from '../base/option-che
 import { type Random, systemRandom } from '../base/random.js';
 import type { OpenSocket } from '../base/udp.js';
 import { type AnyDynamoDBClient, acquireClient, type ClientHandle } from '../dynamo/client.js';
-import type { GivenEffects } from '../election/context.js';
+import type { AcceptedEffects } from '../election/context.js';
 import { variablesOf } from '../election/environment.js';
 import { DynamoLeaseStore } from '../lease/dynamodb.js';
 import { clusterKey, electionKeys, type LeaseKeys } from '../lease/key.js';
@@ -80,7 +80,7 @@ export interface ClusterContext extends ClusterEffects {
   /** Released when the cluster is closed; undefined in a simulation. */
   readonly clientHandle: ClientHandle | undefined;
   /** The effects of the registrar's election. Empty outside simulations, where it has its own client. */
-  readonly ofElection: GivenEffects;
+  readonly ofElection: AcceptedEffects;
 }
 
 export const isSuspectedByPeers = ({ doubts }: Pick<ClusterContext, 'doubts'>, incarnation: string): boolean =>

@@ -25,8 +25,8 @@ export interface Effects {
   readonly store: LeaseStore;
   /** The local clocks and timers. Default: the system's. */
   readonly clock: Clock;
-  /** The random source for jitter, owner tokens and write nonces. Default: the kernel's. */
-  readonly chance: Random;
+  /** The random source for jitter (`unit`), and for owner tokens and write nonces (`attempt`). Default: the kernel's. */
+  readonly chance: { unit(): number; attempt(): string };
   /** Sends expiry timers to their queue. Default: SQS, if `noticeQueueUrl` is set. */
   readonly post: ExpiryTimerSender;
   /** Releases the lease if this process dies. Default: a child process, if the option `guardian` is set. */
@@ -46,7 +46,10 @@ export type GivenEffects = { readonly [E in keyof Effects]?: Effects[E] | undefi
 type AcceptedStore = Omit<LeaseStore, 'bury' | 'withdraw'> & Partial<Pick<LeaseStore, 'bury' | 'withdraw'>>;
 
 /** {@link GivenEffects}, with a store written for any release. */
-export type AcceptedEffects = Omit<GivenEffects, 'store'> & { readonly store?: AcceptedStore | undefined };
+export type AcceptedEffects = Omit<GivenEffects, 'store' | 'chance'> & {
+  readonly store?: AcceptedStore | undefined;
+  readonly chance?: Random | GivenEffects['chance'];
+};
 
 /** One election of one candidate. */
 export interface Context
@@ -91,7 +94,8 @@ export function contextOf(options: ElectionOptions, effects: AcceptedEffects): C
   }
   const place = electionKeys(name);
   const clock = effects.clock ?? realClock;
-  const chance = effects.chance ?? systemRandom;
+  const random = effects.chance ?? systemRandom;
+  const chance = 'id' in random ? random : { unit: () => random.unit(), id: () => random.attempt() };
   const emitter = new Emitter();
   const post = effects.post ?? (noticeQueueUrl === undefined ? undefined : sqsTimerSender(noticeQueueUrl));
   const processGuardian = () =>

@@ -3,8 +3,12 @@
 import { show, TenureError } from '../base/errors.js';
 import type { Entry } from '../cell/batch.js';
 import { type CellPlace, findHead, titleOf } from '../cell/dynamodb.js';
+import { checkedHead, identityOf, writeIdentity } from '../cell/identity.js';
 import type { Machine } from '../cell/machine.js';
 import { type CellOptions, type CellTable, type OpenCell, observeCell, openCell } from '../cell/options.js';
+import { isDamage } from '../cell/recovery.js';
+import { acquireClient } from '../dynamo/client.js';
+import { DEFAULT_TIMEOUT_MS } from '../dynamo/send.js';
 
 export interface MaintenanceOptions extends CellOptions, CellTable {
   /** Receives errors of requests that are retried. */
@@ -21,7 +25,10 @@ type Submit<Command> = <T>(entry: Entry<Command>) => Promise<T>;
 
 /** Checks for a cell without creating it, as opening would. */
 export async function cellExists(place: CellPlace): Promise<boolean> {
-  return (await findHead(place)) !== undefined;
+  return findHead(place).then(
+    (head) => head !== undefined,
+    (error) => isDamage(error) || Promise.reject(error),
+  );
 }
 
 /**
@@ -43,21 +50,32 @@ export function upgrade(machine: AnyMachine, options: MaintenanceOptions): Promi
 }
 
 /**
- * Prepares a cell that was restored from a backup: ends all sessions, and advances all counters by `skip`.
+ * Prepares a cell that was restored from a backup: ends all sessions, advances all counters by `skip`, and lets
+ * gateways serve it from this table.
  * @throws TenureError `BadOption` if a sequence number would overflow
  */
-export function restoreCell<S, C, R, E>(
+export async function restoreCell<S, C, R, E>(
   machine: Machine<S, C, R, E>,
   options: MaintenanceOptions,
   skip: number,
 ): Promise<{ index: number; state: S }> {
-  return withCell(machine, options, async ({ replicated }, submit) => {
-    if (await submit({ do: 'restore', skip })) return { index: replicated.index, state: replicated.state };
+  const restore: Parameters<typeof withCell<S, C, R, E, { index: number; state: S }>>[2] = async (cell, submit) => {
+    if (await submit({ do: 'restore', skip })) return { index: cell.index, state: cell.state };
     throw new TenureError(
       'BadOption',
       `Sequence numbers end at 2147483647, so they cannot skip ${skip}. Nothing was changed. Choose a smaller --skip.`,
     );
-  });
+  };
+  const restored = await withCell(machine, options, restore, true);
+  const { name, tableName, client } = options;
+  const handle = acquireClient({ tableName, requestTimeoutMs: DEFAULT_TIMEOUT_MS, client });
+  try {
+    const place = { client: handle.client, tableName, name };
+    await writeIdentity(place, await identityOf(place, (await checkedHead(place)).head!));
+  } finally {
+    handle.release();
+  }
+  return restored;
 }
 
 /** Joins an existing cell for the duration of `work`. */
@@ -65,6 +83,7 @@ export async function withCell<S, C, R, E, T>(
   machine: Machine<S, C, R, E>,
   options: MaintenanceOptions,
   work: (cell: OpenCell<S, C, R, E>['cell'], submit: Submit<C>) => Promise<T>,
+  isRestoring = false,
 ): Promise<T> {
   const { name, tableName, report } = options;
   const existing = await observeCell(options, machine); // opening would create a cell under a mistyped name
@@ -72,7 +91,7 @@ export async function withCell<S, C, R, E, T>(
   existing.close();
   let onLost = () => {};
   const listener = { events: () => {}, sessionLost: () => {}, hangUp: () => onLost() };
-  const { cell, close } = await openCell(options, { machine, listener, report });
+  const { cell, close } = await openCell(options, { machine, listener, report, isRestoring });
   const submit: Submit<C> = (entry) =>
     new Promise((resolve, reject) => {
       const message = 'The command was cut off from the cell, and may have taken effect. Run it again.';

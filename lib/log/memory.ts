@@ -85,6 +85,12 @@ export class MemoryLogStore implements LogStore {
     for (; this.#dropped < slot; this.#dropped += 1) this.#slots.delete(positionOf(this.ring, this.#dropped + 1));
   }
 
+  /** Replaces whatever this slot's position holds, as damage or a repair would. */
+  replace(slot: number, by: Slot | undefined): void {
+    if (by === undefined) this.#slots.delete(positionOf(this.ring, slot));
+    else this.#slots.set(positionOf(this.ring, slot), by);
+  }
+
   /** The slot currently at this slot's ring position. */
   at(slot: number): Slot | undefined {
     return this.#slots.get(positionOf(this.ring, slot));

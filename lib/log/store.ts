@@ -79,6 +79,18 @@ export interface LogStore {
   read(slot: number, options?: CallOptions & { readonly eventual?: boolean }): Promise<Slot | undefined>;
   /** Reads up to `max` consecutive slots from `slot` on, in one request. */
   readOn(slot: number, max: number, options?: CallOptions & { readonly eventual?: boolean }): Promise<SlotRange>;
+  /** Absent if the store cannot be damaged. */
+  readonly damage?: LogDamage;
+}
+
+/** Finds and repairs what other reads would take for the end of the log. */
+export interface LogDamage {
+  /** The first slot above `slot`, also beyond a gap. It need not search the whole ring. */
+  firstAfter(slot: number): Promise<number | undefined>;
+  /** Whether this slot's position holds neither it, nor a later slot, nor the one that it must overwrite. */
+  isBlocked(slot: number): Promise<boolean>;
+  /** Puts the slot that this one must overwrite back, trimmed, if its position is blocked. Returns whether it was. */
+  unblock(slot: number): Promise<boolean>;
 }
 
 /** Consecutive slots of a log. */

@@ -71,9 +71,15 @@ export const POOL_ROLES = {
 };
 
 export const CELL_ROLES = {
-  /** It deletes only old snapshots. */
+  /** It deletes only old snapshots, and describes the table to notice that it was restored. */
   gateway: (cell: string): Access[] => [
-    allow('cells', [...READ, 'PutItem', 'UpdateItem', 'DeleteItem'], `cell#${cell}`, `log#${cell}#*`, `snap#${cell}#*`),
+    allow(
+      'cells',
+      [...READ, 'PutItem', 'UpdateItem', 'DeleteItem', 'DescribeTable'],
+      `cell#${cell}`,
+      `log#${cell}#*`,
+      `snap#${cell}#*`,
+    ),
   ],
 };
 

@@ -19,7 +19,7 @@ import type { PoolContext } from './context.js';
 import { PlanStore, poolsOf } from './lanes/dynamodb.js';
 import { LaneHolder } from './lanes/holder.js';
 import { type LaneWork, workOn } from './lanes/owned-lane.js';
-import { lanesOf } from './lanes/plan.js';
+import { lanesOf } from './lanes/settings.js';
 import {
   countTasks,
   describeLanes,

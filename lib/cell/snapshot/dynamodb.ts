@@ -30,6 +30,7 @@ const POINTER: Attributes = {
   logBytes: required(integer(0)),
   bytes: required(integer(0)),
   storedBytes: optional(integer(0)),
+  at: optional(integer(0)),
   checksum: optional(text(1, 200)),
 };
 /** A finished attempt also has its `chunks`, unless release 0.2 or 0.3 made it. */
@@ -64,7 +65,7 @@ export function pack(parts: AsyncIterable<unknown>): Packed {
   return packed;
 }
 
-/** The checksum starts with the id, because releases 0.2 and 0.3 leave the attribute when they replace the pointer. */
+/** The checksum starts with the id, because releases 0.2 and 0.3 leave it and `at` when they replace the pointer. */
 type StoredSnapshot = RetainedSnapshot & { readonly chunks?: number; readonly checksum?: string };
 type StoredPointer = SnapshotPointer & StoredSnapshot & { readonly chunks: number };
 
@@ -136,13 +137,15 @@ export class DynamoSnapshots implements SnapshotStore {
       },
     );
     await this.#put(attempt, { slot: position.slot, id, ...(at !== undefined && { at }), ...content }, pace);
-    const set = { format: FORMAT, ...position, id, bytes: packed.bytes, storedBytes, ...content };
+    const set = { format: FORMAT, ...position, at: at ?? Date.now(), id, bytes: packed.bytes, storedBytes, ...content };
     const write = { when: [either(absent('pk'), below('slot', position.slot))], set, remove: [] };
     const point = () => sent(place, () => sendUpdate(place.client, place.tableName, pointer, write));
     const { item } = await pace.run(point, 1);
-    if (item?.id?.S === id) return;
-    if (isRepair && isDeepStrictEqual(item, before)) await this.#put(pointer, set, pace);
-    else await this.remove({ id }, pace); // a newer snapshot won
+    if (item?.id?.S !== id) {
+      if (!isRepair || !isDeepStrictEqual(item, before)) return this.remove({ id }, pace); // a newer snapshot won
+      await this.#put(pointer, set, pace);
+    }
+    if (isRepair) await pace.run(() => deleteItem(place, keyIn(place, 'repair')), 1);
   }
 
   async sweep(pace: Pace = UNPACED): Promise<void> {
@@ -213,5 +216,6 @@ export class DynamoSnapshots implements SnapshotStore {
 /** @throws TenureError `MalformedRecord` or `NewerFormat` */
 export function pointerIn(name: string, item: Item): StoredPointer {
   const pointer = parse(`snapshot of ${titleOf(name)}`, POINTER, item) as unknown as StoredPointer;
-  return { storedBytes: Math.min(pointer.bytes, pointer.chunks * OLD_CHUNK_BYTES), ...pointer };
+  const at = pointer.checksum?.startsWith(`${pointer.id} `) ? pointer.at : undefined;
+  return { storedBytes: Math.min(pointer.bytes, pointer.chunks * OLD_CHUNK_BYTES), ...pointer, at };
 }

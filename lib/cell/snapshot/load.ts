@@ -3,7 +3,7 @@ import { sleep } from '../../base/clock.js';
 import { show, TenureError } from '../../base/errors.js';
 import type { CellContext } from '../context.js';
 import { type Pace, Stopped, UNPACED } from '../pace.js';
-import { ReplicatedState } from '../replicated-state.js';
+import { type AppliedEntry, ReplicatedState } from '../replicated-state.js';
 import type { RetainedSnapshot } from './store.js';
 
 export type Stored<S, C, R, E> = Pick<CellContext<S, C, R, E>, 'title' | 'machine' | 'log' | 'snapshots' | 'clock'>;
@@ -58,15 +58,16 @@ export async function replay<S, C, R, E>(
   replicated: ReplicatedState<S, C, R, E>,
   pace: Pace,
   end = Number.POSITIVE_INFINITY,
+  onApplied: (entry: AppliedEntry<C, E>) => void = () => {},
 ): Promise<boolean> {
   for (let page = LEAST_PAGE; replicated.slot < end; ) {
     const [startedAt, bytesBefore] = [clock.now().mono, replicated.bytes];
     const max = Math.min(page, end - replicated.slot);
     const { slots, lapped, isEnd } = await pace.run(() => log.readOn(replicated.slot + 1, max));
-    if (lapped) return false;
+    if (lapped && slots.length === 0) return false;
     let turn = { slot: replicated.slot, bytes: replicated.bytes };
     for (const slot of slots) {
-      replicated.apply(slot, () => {});
+      replicated.apply(slot, onApplied);
       if (replicated.slot - turn.slot < TURN_SLOTS && replicated.bytes - turn.bytes < TURN_BYTES) continue;
       await sleep(clock, 0);
       turn = { slot: replicated.slot, bytes: replicated.bytes };

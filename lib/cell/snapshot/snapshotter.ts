@@ -1,15 +1,18 @@
 /**
  * Takes snapshots, and deletes old ones. Any gateway can take one: it loads the previous snapshot into a separate state,
- * applies the log to it, and saves the result.
+ * applies the log to it, and saves the result. If either is damaged, it saves the state that it serves from instead.
  */
 import { sleep } from '../../base/clock.js';
+import { TenureError } from '../../base/errors.js';
 import { Latch, type ReadonlyLatch } from '../../base/latch.js';
 import { PARTITION_WRITE_UNITS } from '../../log/store.js';
 import { Background, reportingFailure } from '../background.js';
 import type { CellContext } from '../context.js';
-import type { Pace } from '../pace.js';
+import { type Pace, UNPACED } from '../pace.js';
 import type { Pacer } from '../pacing.js';
+import { isDamage } from '../recovery.js';
 import { type Replica, reportRecoverable } from '../replica.js';
+import type { ReplicatedState } from '../replicated-state.js';
 import { loadSnapshot, replay, type Stored } from './load.js';
 import { isSnapshotDue } from './schedule.js';
 import type { SnapshotPointer } from './store.js';
@@ -22,6 +25,21 @@ const OVERDUE = 7 / 8;
  */
 const OVERDUE_GAP_MS = 40;
 
+/** The cell's single items are checked this often, in leases. */
+const AUDIT_LEASES = 3;
+
+export interface SnapshotHealth {
+  /** The last slot that a snapshot covers. */
+  readonly snapshotSlot: number;
+  /** Undefined without a snapshot. For one of release 0.2 or 0.3, it counts from when this gateway learned of it. */
+  readonly snapshotAgeMs: number | undefined;
+  /** The number of this gateway's snapshots that have failed, or had to be taken from memory, since it last loaded. */
+  readonly snapshotFailures: number;
+  /** The number of slots that can be written before writes wait for a snapshot. */
+  readonly ringRoom: number;
+  readonly ring: number;
+}
+
 export class Snapshotter<State, Command, Result, Event> {
   /** The latest snapshot known to this gateway. */
   #last: SnapshotPointer | undefined;
@@ -30,12 +48,25 @@ export class Snapshotter<State, Command, Result, Event> {
   /** Set, and replaced, whenever this gateway has taken one. */
   #taken = new Latch();
   #isSweepDue = false;
+  /** Why the next snapshot must be taken from memory, if it must. */
+  #damage: string | undefined;
+  #failures = 0;
 
   constructor(
     private readonly context: CellContext<State, Command, Result, Event>,
     private readonly replica: Replica<State, Command, Result, Event>,
     private readonly pacer: Pacer,
-  ) {}
+    loaded?: SnapshotPointer,
+  ) {
+    this.#learn(loaded);
+  }
+
+  get health(): SnapshotHealth {
+    const { clock, log } = this.context;
+    const snapshotAgeMs = this.#last && Math.max(0, clock.now().wall - this.#last.at!);
+    const ringRoom = Math.max(0, this.covered + log.ring - this.replica.replicated.slot);
+    return { snapshotSlot: this.covered, snapshotAgeMs, snapshotFailures: this.#failures, ringRoom, ring: log.ring };
+  }
 
   /** The last slot that a snapshot is known to cover. */
   get covered(): number {
@@ -60,9 +91,9 @@ export class Snapshotter<State, Command, Result, Event> {
 
   /** Waits until the slot can be written, by this gateway's snapshot or by another's. */
   async makeRoom(slot: number, stop: ReadonlyLatch): Promise<void> {
-    const { snapshots, clock, timings } = this.context;
+    const { clock, timings } = this.context;
     while (!stop.isSet) {
-      this.#learn(await snapshots.pointer());
+      await this.#readPointer();
       if (this.hasRoom(slot)) return;
       this.#needed.set();
       await sleep(clock, timings.leaseMs / 10, stop, this.#taken);
@@ -74,14 +105,16 @@ export class Snapshotter<State, Command, Result, Event> {
    * @param isFirst whether this is the gateway with the lowest id, which normally takes the snapshots
    */
   async run(stop: ReadonlyLatch, isFirst: () => boolean): Promise<void> {
-    const { clock, timings, snapshots } = this.context;
+    const { clock, timings } = this.context;
     const pace = new Background(this.context, this.pacer, stop, () => this.#isOverdue());
-    for (let dueAfter: number | undefined; !stop.isSet; ) {
+    let dueAfter: number | undefined;
+    for (let round = 0; !stop.isSet; round += 1) {
       await sleep(clock, timings.leaseMs, stop, this.#needed);
       this.#needed = new Latch();
-      if (stop.isSet || !this.#isDue(isFirst())) continue;
       try {
-        this.#learn(await snapshots.pointer());
+        if (round % AUDIT_LEASES === 0 && !stop.isSet) await this.#audit();
+        if (stop.isSet || !this.#isDue(isFirst())) continue;
+        await this.#readPointer();
         if (!this.#isDue(isFirst())) continue;
         // The others step in only if the same snapshot is due at two checks in a row, and nobody is taking it.
         const isMine = isFirst() || dueAfter === this.covered;
@@ -105,7 +138,9 @@ export class Snapshotter<State, Command, Result, Event> {
   }
 
   #isDue(isFirst: boolean): boolean {
-    return isSnapshotDue(this.#last, this.replica.replicated, this.context.log.ring, isFirst);
+    return (
+      this.#damage !== undefined || isSnapshotDue(this.#last, this.replica.replicated, this.context.log.ring, isFirst)
+    );
   }
 
   #isOverdue(): boolean {
@@ -118,25 +153,96 @@ export class Snapshotter<State, Command, Result, Event> {
     return clock.now().mono - this.pacer.otherSavingAt < timings.leaseMs;
   }
 
+  /** A pointer that is ahead of the log must not let the ring wrap. */
   #learn(pointer: SnapshotPointer | undefined): void {
-    if (pointer !== undefined && pointer.slot >= this.covered) this.#last = pointer;
+    if (pointer === undefined || pointer.id === this.#last?.id) return;
+    if (pointer.slot < this.covered || pointer.slot > this.replica.replicated.slot) return;
+    this.#last = { ...pointer, at: pointer.at ?? this.context.clock.now().wall };
+    this.#damage = undefined; // the next audit finds what another gateway's snapshot has not repaired
+  }
+
+  async #readPointer(pace: Pace = UNPACED): Promise<void> {
+    try {
+      this.#learn(await pace.run(() => this.context.snapshots.pointer()));
+    } catch (error) {
+      if (!isDamage(error)) throw error;
+      this.#damage = error.message;
+    }
+  }
+
+  async #audit(): Promise<void> {
+    const { audit, title } = this.context;
+    if (audit === undefined) return;
+    const { covered, replica } = this;
+    const { pointer, damage } = await audit();
+    const { slot = 0 } = pointer ?? {};
+    if (slot > replica.replicated.slot) await replica.catchUp();
+    this.#learn(pointer);
+    const isWrong = slot < covered || (slot > replica.replicated.slot && replica.hasLease());
+    this.#damage =
+      damage ?? (isWrong ? `The item "snapshot" of ${title} is missing, or names the wrong snapshot.` : undefined);
   }
 
   async #take(pace: Pace, stop: ReadonlyLatch): Promise<void> {
-    const { snapshots, snapshotThread } = this.context;
-    const { slot } = this.replica.replicated;
+    const { snapshotThread, report, title } = this.context;
+    const { replicated } = this.replica;
+    const { slot } = replicated;
     const inProcess = () => makeSnapshot(this.context, slot, pace);
     this.pacer.isSaving = true;
+    let damage = this.#damage;
     try {
-      await (snapshotThread?.(slot, pace, stop, inProcess) ?? inProcess());
+      if (damage === undefined) {
+        await (snapshotThread?.(slot, pace, stop, inProcess) ?? inProcess()).catch((error) => {
+          if (!isDamage(error)) throw error;
+          damage = error.message;
+        });
+        await this.#readPointer(pace);
+        // Another gateway's snapshot may have replaced the one that was being read.
+        damage =
+          this.covered >= slot ? undefined : (damage ?? `The log of ${title} has a gap after slot ${this.covered}.`);
+      }
+      if (damage !== undefined) {
+        this.#failures += 1;
+        report(new TenureError('MalformedRecord', `${damage} This gateway is writing a new snapshot from memory.`));
+        await saveState(this.context, replicated, pace, this.replica.hasLease() || this.#damage !== undefined);
+        this.#damage = undefined;
+        await this.#readPointer(pace);
+      }
+    } catch (error) {
+      this.#failures += Number(damage === undefined);
+      throw error;
     } finally {
       this.pacer.isSaving = false;
       this.#isSweepDue = true;
     }
-    this.#learn(await pace.run(() => snapshots.pointer()));
     this.#taken.set();
     this.#taken = new Latch();
   }
+}
+
+/**
+ * Saves a state that may change meanwhile. It is serialized in one step, which holds up the event loop.
+ * @param isRepair see {@link SnapshotStore.save}
+ */
+export function saveState<S, C, R, E>(
+  { snapshots, clock }: Pick<Stored<S, C, R, E>, 'snapshots' | 'clock'>,
+  replicated: ReplicatedState<S, C, R, E>,
+  pace: Pace,
+  isRepair: boolean,
+): Promise<void> {
+  const texts = Array.from(replicated.save(), (part) => JSON.stringify(part)).reverse();
+  async function* parts() {
+    while (texts.length > 0) {
+      yield JSON.parse(texts.pop()!);
+      await sleep(clock, 0);
+    }
+  }
+  return snapshots.save(
+    { slot: replicated.slot, logBytes: replicated.bytes, at: replicated.at },
+    parts(),
+    pace,
+    isRepair,
+  );
 }
 
 /**

@@ -1,7 +1,7 @@
 /** Creates and runs the simulated candidates: long-running processes, and functions that are invoked and frozen. */
 
 import type { SeededRandom } from '../../base/seeded-random.js';
-import type { Effects } from '../../election/context.js';
+import type { AcceptedEffects } from '../../election/context.js';
 import { Election } from '../../election/election.js';
 import type { ExpiryTimerSender } from '../../election/timers/expiry-timer.js';
 import type { LeaseStore } from '../../lease/store.js';
@@ -178,7 +178,7 @@ interface Wiring {
 }
 
 /** An election's effects: direct, recorded for its clone, or replayed from its original. */
-function effectsOf({ store, machine, post, lockstep, isCopy }: Wiring): Partial<Effects> {
+function effectsOf({ store, machine, post, lockstep, isCopy }: Wiring): AcceptedEffects {
   const { chance } = machine;
   if (lockstep === undefined) return { store, roster: store.roster, chance, post };
   if (!isCopy) {

@@ -111,11 +111,12 @@ describe.concurrent('the table of a cell', () =>
       const name = freshName();
       const snapshots = snapshotsOf(name);
       const stored = ['/a\u2028b', '\u2029\u0085', '€𝄞'.repeat(20_000)];
-      await snapshots.save({ slot: 1, logBytes: 1 }, parts('replaced below'));
       const body = { B: deflateRawSync(stored.map((text) => `"${text}"\n`).join('')) };
       const Item = { pk: { S: `snap#${name}#s1#0` }, sk: { S: 'chunk' }, body };
       await table.client.send(new PutItemCommand({ TableName: table.tableName, Item }));
-      expect(await loaded(snapshots)).toEqual(stored);
+      const loaded = [];
+      for await (const part of snapshots.load({ slot: 1, id: 's1' })) loaded.push(part);
+      expect(loaded).toEqual(stored);
     });
 
     test('snapshots that are older than the log, superseded or incomplete are deleted', async () => {

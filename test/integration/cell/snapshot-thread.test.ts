@@ -22,11 +22,11 @@ const PROGRAM = runnable(SOURCES);
 const HEAD = { machine: ledger.name, incarnation: 'first', ring: 16 };
 const listener = { events: () => {}, sessionLost: () => {}, hangUp: () => {} };
 
-/** @param beforePut called before each `PutItem`, which only snapshots send */
+/** @param beforePut called before each `PutItem` of a snapshot */
 async function cellOf(scene: Scene, snapshotProgram: string, beforePut: () => unknown = () => {}) {
   const client = scene.client(undefined, 60_000);
   client.middlewareStack.add((next, { commandName }) => async (request) => {
-    if (commandName === 'PutItemCommand') await beforePut();
+    if (commandName === 'PutItemCommand' && request.input.Item.sk.S !== 'identity') await beforePut();
     return next(request);
   });
   const place = { client, tableName: scene.table.tableName, name: scene.name };

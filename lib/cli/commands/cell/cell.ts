@@ -11,6 +11,7 @@ import { addListCommand } from './list.js';
 import { addMaintenanceCommand, type Output } from './protocol-cli.js';
 import { PROTOCOL_CLIS, type ProtocolFlags, protocolOf, protocolOption } from './protocols.js';
 import { addUndoCommand } from './undo.js';
+import { repair, repairOrSkip } from './repair.js';
 
 const MB = 1_000_000;
 
@@ -35,6 +36,11 @@ export function registerCell(program: Command, toAction: ToAction): void {
     run: upgrade,
   }).addOption(protocolOption());
   addMaintenanceCommand(cell, toAction, {
+    name: 'repair',
+    summary: 'replace a damaged head item or snapshot, or cover a gap in the log, if that loses nothing',
+    run: repair,
+  }).addOption(protocolOption());
+  addMaintenanceCommand(cell, toAction, {
     name: 'restore',
     summary: 'after restoring a backup: end all sessions or leases, and skip the numbers issued since the backup',
     run: restore,
@@ -44,6 +50,10 @@ export function registerCell(program: Command, toAction: ToAction): void {
       'more than the increase of the zxid, revision or index since the backup',
       parseCount(1, 2 ** 31 - 1),
       1_000_000_000,
+    )
+    .option(
+      '--accept-loss',
+      'if the log has a gap, continue from the last complete state; without it, the command says what would be lost',
     )
     .addOption(protocolOption());
   addHistoryCommands(cell, toAction);
@@ -68,7 +78,12 @@ async function upgrade(options: MaintenanceOptions, call: Call): Promise<Output>
   return { result, text: `The cell is at version ${result.version}.` };
 }
 
-async function restore(options: MaintenanceOptions, call: Call<{ readonly skip: number }>): Promise<Output> {
+async function restore(
+  options: MaintenanceOptions,
+  call: Call<{ readonly skip: number; readonly acceptLoss?: boolean }>,
+): Promise<Output> {
+  const lost = await repairOrSkip(options.name, call, call.options.acceptLoss === true);
+  if (lost !== undefined) call.note(`tenure: ${lost.text}`);
   const { result, text } = await (await cliOf(call, options.name)).restore(options, call.options.skip);
-  return { result, text: `${text} Start the gateways.` };
+  return { result: { ...result, ...(lost && { lost: lost.result }) }, text: `${text} Start the gateways.` };
 }

@@ -1,0 +1,143 @@
+/** An operator's repairs of a cell on a table: those that lose nothing, and the one that gives up a part of the log. */
+import { realClock, sleep } from '../base/clock.js';
+import { TenureError } from '../base/errors.js';
+import type { DynamoLogStore } from '../log/dynamodb.js';
+import type { SlotBody } from './batch.js';
+import { effectsOf, type Head, logOf } from './dynamodb.js';
+import { checkedHead, readIdentity, writeHead } from './identity.js';
+import type { Machine } from './machine.js';
+import { DEFAULT_LEASE_MS } from './options.js';
+import { UNPACED } from './pace.js';
+import { type CellPlace, titleOf } from './place.js';
+import { isDamage, type Recovered, recover } from './recovery.js';
+import type { Stored } from './snapshot/load.js';
+import { saveState } from './snapshot/snapshotter.js';
+
+/** For how long a repair waits for running gateways to write a snapshot. */
+const MAX_WAIT_MS = 600_000;
+
+/** The part of the log that follows the last complete state. */
+export interface Loss {
+  /** The last slot of that state, and when it was written, in epoch ms. */
+  readonly keptSlot: number;
+  readonly keptAt: number | undefined;
+  /** The last slot that is known to have been written, and the time of the last that can be read. */
+  readonly lastSlot: number;
+  readonly lastAt: number | undefined;
+  /** The clients' commands in the slots that can be read. */
+  readonly commands: number;
+  /** The slots that cannot be read, whose commands are unknown. */
+  readonly unreadableSlots: number;
+}
+
+/**
+ * Puts a missing or damaged head back.
+ * @param guess finds the head of a cell that has no identity item
+ * @returns undefined if the cell does not exist
+ */
+export async function repairHead(
+  place: CellPlace,
+  guess: () => Promise<Head | undefined>,
+): Promise<{ head: Head; wasDamaged: boolean } | undefined> {
+  const found = await checkedHead(place).catch((error) => (isDamage(error) ? undefined : Promise.reject(error)));
+  if (found?.head !== undefined) return { head: found.head, wasDamaged: false };
+  const head = (await readIdentity(place))?.head ?? (await guess());
+  if (head !== undefined) await writeHead(place, head);
+  return head && { head, wasDamaged: true };
+}
+
+export class CellRepair<S, C, R, E> {
+  readonly #stored: Stored<S, C, R, E> & { readonly log: DynamoLogStore };
+
+  constructor(place: CellPlace, head: Head, machine: Machine<S, C, R, E>) {
+    this.#stored = { ...effectsOf(place, head, machine), log: logOf(place, head), title: titleOf(place.name), machine };
+  }
+
+  /**
+   * Replaces a damaged snapshot from what the table still has, or else has a running gateway do it.
+   * @param onWait called when it begins to wait for a gateway
+   * @returns the damage that it found, and the loss if neither is possible
+   */
+  async repair(onWait: () => void): Promise<{ damage: readonly string[]; loss?: Loss; skip?: () => Promise<void> }> {
+    const recovered = await recover(this.#stored);
+    const { damage, replicated } = recovered;
+    if (recovered.isComplete) {
+      if (damage.length > 0) await saveState(this.#stored, replicated, UNPACED, true);
+      return { damage };
+    }
+    const { snapshots, log } = this.#stored;
+    const idOf = () =>
+      snapshots.pointer().then(
+        (pointer) => pointer?.id,
+        (error) => (isDamage(error) ? undefined : Promise.reject(error)),
+      );
+    let id = await idOf();
+    await snapshots.requestRepair?.();
+    const { loss, present } = await this.#survey(recovered);
+    const leaseMs = Math.max(DEFAULT_LEASE_MS, ...[...replicated.gateways.values()].map((gateway) => gateway.leaseMs));
+    const startedAt = realClock.now().mono;
+    // A running gateway writes three slots in a lease.
+    for (let last = loss.lastSlot, hasWaited = false; ; hasWaited = true) {
+      await sleep(realClock, leaseMs);
+      const before = id;
+      id = await idOf();
+      if (id !== before && (await recover(this.#stored)).isComplete) return { damage };
+      const later = await log.firstAfter(last);
+      if (later === undefined) {
+        if (hasWaited) return this.repair(onWait); // the gateway has stopped, and more is lost
+        return { damage, loss, skip: () => this.#skip(recovered, loss, present) };
+      }
+      if (realClock.now().mono - startedAt > MAX_WAIT_MS) throw notRepaired(damage);
+      if (!hasWaited) onWait();
+      for (last = later; ; ) {
+        const { slots, isEnd } = await log.readOn(last + 1, 512);
+        last += slots.length;
+        if (isEnd || slots.length === 0) break;
+      }
+    }
+  }
+
+  /** Reads the whole ring. `present` has the slots whose items let the next lap overwrite them. */
+  async #survey({ replicated }: Recovered<S, C, R, E>): Promise<{ loss: Loss; present: Set<number> }> {
+    const { slot: keptSlot, at: keptAt } = replicated;
+    const present = new Set<number>();
+    let [lastSlot, commands, readable] = [keptSlot + 1, 0, 0];
+    let lastAt: number | undefined;
+    for await (const { number, slot } of this.#stored.log.items()) {
+      lastSlot = Math.max(lastSlot, number);
+      if (slot?.slot === number) present.add(number);
+      const body = number > keptSlot + 1 ? (slot?.body as Partial<SlotBody> | null | undefined) : undefined;
+      if (!Array.isArray(body?.entries)) continue;
+      const entries = [body, ...(body.forwarded ?? [])].flatMap((batch) => batch.entries ?? []);
+      commands += entries.filter((entry) => entry.do === 'run').length;
+      readable += 1;
+      lastAt = Math.max(lastAt ?? 0, body.at ?? 0);
+    }
+    return {
+      loss: { keptSlot, keptAt, lastSlot, lastAt, commands, unreadableSlots: lastSlot - keptSlot - readable },
+      present,
+    };
+  }
+
+  /** Saves the last complete state as that of the log's last slot, so that the log continues from it. */
+  async #skip(
+    { replicated }: Recovered<S, C, R, E>,
+    { keptSlot, lastSlot }: Loss,
+    present: Set<number>,
+  ): Promise<void> {
+    const { log } = this.#stored;
+    const oldest = Math.max(1, lastSlot + 1 - log.ring);
+    present.delete(keptSlot + 1); // its content may be what is damaged
+    for (let slot = oldest; slot <= lastSlot; slot += 1)
+      if (!present.has(slot) && (slot > keptSlot || slot === lastSlot + 1 - log.ring)) await log.fill(slot);
+    Object.assign(replicated, { slot: lastSlot, at: Date.now() });
+    await saveState(this.#stored, replicated, UNPACED, true);
+  }
+}
+
+const notRepaired = (damage: readonly string[]): TenureError =>
+  new TenureError(
+    'MalformedRecord',
+    `${damage.join(' ')} A gateway is running, but has written no new snapshot. Keep it running, because it has the data. ` +
+      'Look at its log: releases 0.2 and 0.3 cannot repair, so copy their data through a client.',
+  );
