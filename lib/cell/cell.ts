@@ -17,7 +17,7 @@ import { FailureDetector } from './liveness.js';
 import { Stopped } from './pace.js';
 import { Pacer } from './pacing.js';
 import { Peers } from './peers/peers.js';
-import { incomplete, recover } from './recovery.js';
+import { incomplete, recover, repaired } from './recovery.js';
 import { OutOfSync, Replica } from './replica.js';
 import type { AppliedEntry, ReplicatedState } from './replicated-state.js';
 import { type SnapshotHealth, Snapshotter } from './snapshot/snapshotter.js';
@@ -297,7 +297,7 @@ export class Cell<State, Command, Result, Event> implements CellView<State, Comm
     if (!isComplete) throw incomplete(recovered);
     if (damage.length > 0) {
       const message = `${damage.join(' ')} This gateway has loaded the whole state in another way, and a new snapshot will follow.`;
-      this.given.report(new TenureError('MalformedRecord', message));
+      context.report(repaired(message));
     }
     const replica = new Replica(
       context,
@@ -335,7 +335,7 @@ export class Cell<State, Command, Result, Event> implements CellView<State, Comm
    * cause.
    */
   #report(error: TenureError): void {
-    const isPermanent = error.permanent || isUnreadable(error);
+    const isPermanent = error.permanent || (isUnreadable(error) && !error.details.isRepaired);
     if (this.#isOpen.isSet || !isPermanent) this.given.report(error);
     else {
       this.#openError = error;

@@ -14,7 +14,7 @@ import { plainTableName } from '../dynamo/table-name.js';
 import type { Audit } from './context.js';
 import { findHead, type Head, headDamaged, headIn, headOf } from './dynamodb.js';
 import { type CellPlace, FORMAT, getItem, keyIn, partitionOf, putItem, sent, titleOf } from './place.js';
-import { isDamage } from './recovery.js';
+import { isDamage, repaired } from './recovery.js';
 import { pointerIn } from './snapshot/dynamodb.js';
 
 export interface Identity {
@@ -115,12 +115,7 @@ export async function audit(place: CellPlace, own: Identity, report: (error: Ten
     throw new TenureError('RequestFailed', message);
   }
   const restored = (sk: string) =>
-    report(
-      new TenureError(
-        'MalformedRecord',
-        `The item ${show(sk)} of ${title} was missing or damaged, and has been restored.`,
-      ),
-    );
+    report(repaired(`The item ${show(sk)} of ${title} was missing or damaged, and has been restored.`));
   if (stored === undefined) await writeIdentity(place, own).then(() => restored('identity'));
   if (!isDeepStrictEqual(head && orDamage(() => headIn(place, head)), own.head))
     await writeHead(place, own.head).then(() => restored('head'));

@@ -99,6 +99,10 @@ async function replayAll<S, C, R, E>(
   }
 }
 
+/** Reports damage that a gateway repairs by itself, and that does not stop it. */
+export const repaired = (message: string): TenureError =>
+  new TenureError('MalformedRecord', message, { details: { isRepaired: true } });
+
 /** The error for a state that is not complete. */
 export const incomplete = <S, C, R, E>({ damage, replicated }: Recovered<S, C, R, E>): TenureError =>
   new TenureError(

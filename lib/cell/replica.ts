@@ -1,11 +1,12 @@
 /** The read path of a gateway: it keeps the local copy of the replicated state up to date with the log. */
 import { sleep } from '../base/clock.js';
-import { isTenureError, TenureError } from '../base/errors.js';
+import { isTenureError } from '../base/errors.js';
 import { Latch, type ReadonlyLatch } from '../base/latch.js';
 import type { Slot } from '../log/store.js';
 import type { SlotBody } from './batch.js';
 import type { CellContext } from './context.js';
 import { Notifications } from './peers/notifications.js';
+import { repaired } from './recovery.js';
 import type { AppliedEntry, ReplicatedState } from './replicated-state.js';
 
 const MAX_SLOTS_PER_READ = 64;
@@ -79,7 +80,7 @@ export class Replica<State, Command, Result, Event> {
     if (log.damage === undefined || !this.hasLease() || !(await log.damage.isBlocked(slot + 1))) return false;
     if ((await log.damage.firstAfter(slot)) !== undefined || !(await log.damage.unblock(slot + 1))) return false;
     const message = `The item for slot ${slot + 1} of the log of ${title} was missing or damaged, and has been replaced.`;
-    report(new TenureError('MalformedRecord', message, { details: { slot: slot + 1 } }));
+    report(repaired(message));
     return true;
   }
 

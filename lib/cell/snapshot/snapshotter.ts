@@ -3,14 +3,13 @@
  * applies the log to it, and saves the result. If either is damaged, it saves the state that it serves from instead.
  */
 import { sleep } from '../../base/clock.js';
-import { TenureError } from '../../base/errors.js';
 import { Latch, type ReadonlyLatch } from '../../base/latch.js';
 import { PARTITION_WRITE_UNITS } from '../../log/store.js';
 import { Background, reportingFailure } from '../background.js';
 import type { CellContext } from '../context.js';
 import { type Pace, UNPACED } from '../pace.js';
 import type { Pacer } from '../pacing.js';
-import { isDamage } from '../recovery.js';
+import { isDamage, repaired } from '../recovery.js';
 import { type Replica, reportRecoverable } from '../replica.js';
 import type { ReplicatedState } from '../replicated-state.js';
 import { loadSnapshot, replay, type Stored } from './load.js';
@@ -51,6 +50,7 @@ export class Snapshotter<State, Command, Result, Event> {
   /** Why the next snapshot must be taken from memory, if it must. */
   #damage: string | undefined;
   #failures = 0;
+  #overdueAfter: number | undefined;
 
   constructor(
     private readonly context: CellContext<State, Command, Result, Event>,
@@ -86,6 +86,8 @@ export class Snapshotter<State, Command, Result, Event> {
     const { ring } = this.context.log;
     const room = this.covered + ring - this.replica.replicated.slot;
     if (!this.#isOverdue() || room <= 0) return 0;
+    if (this.#overdueAfter !== this.covered) this.#needed.set(); // another gateway may have taken it already
+    this.#overdueAfter = this.covered;
     return OVERDUE_GAP_MS * (((1 - OVERDUE) * ring) / room) * (PARTITION_WRITE_UNITS / this.pacer.limit);
   }
 
@@ -114,12 +116,12 @@ export class Snapshotter<State, Command, Result, Event> {
       try {
         if (round % AUDIT_LEASES === 0 && !stop.isSet) await this.#audit();
         if (stop.isSet || !this.#isDue(isFirst())) continue;
-        await this.#readPointer();
+        const base = await this.#readPointer();
         if (!this.#isDue(isFirst())) continue;
         // The others step in only if the same snapshot is due at two checks in a row, and nobody is taking it.
         const isMine = isFirst() || dueAfter === this.covered;
         dueAfter = this.#isAnotherSaving() ? undefined : this.covered;
-        if (isMine && dueAfter !== undefined) await this.#take(pace, stop);
+        if (isMine && dueAfter !== undefined) await this.#take(base, pace, stop);
       } catch (error) {
         reportRecoverable(this.context, error);
       }
@@ -161,12 +163,15 @@ export class Snapshotter<State, Command, Result, Event> {
     this.#damage = undefined; // the next audit finds what another gateway's snapshot has not repaired
   }
 
-  async #readPointer(pace: Pace = UNPACED): Promise<void> {
+  async #readPointer(pace: Pace = UNPACED): Promise<SnapshotPointer | undefined> {
     try {
-      this.#learn(await pace.run(() => this.context.snapshots.pointer()));
+      const pointer = await pace.run(() => this.context.snapshots.pointer());
+      this.#learn(pointer);
+      return pointer;
     } catch (error) {
       if (!isDamage(error)) throw error;
       this.#damage = error.message;
+      return undefined;
     }
   }
 
@@ -183,7 +188,7 @@ export class Snapshotter<State, Command, Result, Event> {
       damage ?? (isWrong ? `The item "snapshot" of ${title} is missing, or names the wrong snapshot.` : undefined);
   }
 
-  async #take(pace: Pace, stop: ReadonlyLatch): Promise<void> {
+  async #take(base: SnapshotPointer | undefined, pace: Pace, stop: ReadonlyLatch): Promise<void> {
     const { snapshotThread, report, title } = this.context;
     const { replicated } = this.replica;
     const { slot } = replicated;
@@ -196,14 +201,13 @@ export class Snapshotter<State, Command, Result, Event> {
           if (!isDamage(error)) throw error;
           damage = error.message;
         });
-        await this.#readPointer(pace);
-        // Another gateway's snapshot may have replaced the one that was being read.
-        damage =
-          this.covered >= slot ? undefined : (damage ?? `The log of ${title} has a gap after slot ${this.covered}.`);
+        // Another gateway's snapshot may have replaced the one that was being read, and let the ring wrap.
+        const isReplaced = (await this.#readPointer(pace))?.id !== base?.id || (base?.slot ?? 0) >= slot;
+        damage = isReplaced ? undefined : (damage ?? `The log of ${title} has a gap after slot ${base?.slot ?? 0}.`);
       }
       if (damage !== undefined) {
         this.#failures += 1;
-        report(new TenureError('MalformedRecord', `${damage} This gateway is writing a new snapshot from memory.`));
+        report(repaired(`${damage} This gateway is writing a new snapshot from memory.`));
         await saveState(this.context, replicated, pace, this.replica.hasLease() || this.#damage !== undefined);
         this.#damage = undefined;
         await this.#readPointer(pace);

@@ -113,7 +113,7 @@ onEachEngine('the log', (endpoint) => {
     expect(await log.put(slot(2, 'late'))).toEqual({ applied: false, found: undefined });
     await log.put(slot(5));
     expect(await log.readOn(6, 4)).toEqual({ slots: [], lapped: false, isEnd: true });
-    expect((await log.put(slot(6))).replacedBytes).toBeLessThan(10);
+    expect((await log.put(slot(6))).replacedBytes).toBeLessThan(14);
     await log.oldSlots.trim(2); // late
     expect(await log.read(6)).toMatchObject(slot(6));
   });

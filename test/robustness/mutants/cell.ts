@@ -44,7 +44,7 @@ export const CELL_MUTANTS: readonly Mutant[] = [
     breaks: 'R3',
     patches: [
       ring("return found === awaited ? 'there' : 'lapped';", "return found === awaited ? 'there' : 'not yet';"),
-      appender('if (found?.slot !== slot) throw new OutOfSync();', 'if (found?.slot !== slot) return;'),
+      appender('      throw new OutOfSync();', '      return false;'),
     ],
     by: CHAOS,
   },
@@ -73,8 +73,8 @@ export const CELL_MUTANTS: readonly Mutant[] = [
     breaks: 'C3',
     patches: [
       appender(
-        'await log.put({ slot, by, body });',
-        'await log.put({ slot, by, body }).catch(() => ({ applied: true, found: { slot, by, body, bytes: 0 } }));',
+        '.put({ slot, by, body })',
+        '.put({ slot, by, body }).catch(() => ({ applied: true, found: { slot, by, body, bytes: 0 } }))',
       ),
     ],
     by: CHAOS,

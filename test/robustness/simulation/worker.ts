@@ -11,6 +11,7 @@ import {
 } from '../../../lib/simulation/election/seeds.js';
 import { chaos as cells, chaosWithForwarding, chaosWithNotifications } from '../../support/simulation/cell/chaos.js';
 import { CELL_SCENARIOS } from '../../support/simulation/cell/scenarios.js';
+import { chaosWithDamage } from '../../support/simulation/cell/scenarios-damage.js';
 import { chaos as clusters } from '../../support/simulation/cluster/chaos.js';
 import { PEERS_SCENARIOS } from '../../support/simulation/cluster/peers/scenarios.js';
 import { CLUSTER_SCENARIOS } from '../../support/simulation/cluster/scenarios.js';
@@ -38,6 +39,7 @@ const CHAOS = {
   cell: cells,
   'cell-with-pokes': chaosWithNotifications,
   'cell-forwarding': chaosWithForwarding,
+  'cell-damage': chaosWithDamage,
   cluster: clusters,
   etcd: etcds,
   registry: registries,

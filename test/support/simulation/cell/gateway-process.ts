@@ -11,6 +11,8 @@ export class GatewayProcess<C extends AnyCell = AnyCell> {
   isClosing = false;
   /** Its `NewerFormat` error message, if any. */
   tooOld: string | undefined;
+  /** Why it has refused to start, if it has. */
+  refusal: string | undefined;
 
   constructor(readonly machine: SimulatedHost) {}
 

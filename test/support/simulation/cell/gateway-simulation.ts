@@ -53,8 +53,8 @@ export abstract class GatewaySimulation<
   constructor(seed: number, rates: Partial<Record<Fault, number>> = {}, ring = 1_000) {
     super(seed, LEASE_MS, rates);
     const now = () => this.world.now;
-    const wrote = (slot: Slot) => this.checker.wrote(slot, ring, this.table.pointer?.slot ?? 0);
-    const trimmed = (slot: number) => this.checker.trimmed(slot, this.table.pointer?.slot ?? 0);
+    const wrote = (slot: Slot) => this.checker.wrote(slot, ring, this.table.coveredSlot);
+    const trimmed = (slot: number) => this.checker.trimmed(slot, this.table.coveredSlot);
     this.table = new CellTable(ring, now, wrote, (slot, parts) => this.checker.covered(slot, parts), trimmed);
   }
 
@@ -104,7 +104,7 @@ export abstract class GatewaySimulation<
     const { version } = stateMachine;
     const report = ({ code, message }: TenureError) => {
       this.reported[code] = (this.reported[code] ?? 0) + 1;
-      if (code === 'MembershipLost') return;
+      if (code === 'MembershipLost' || (code === 'MalformedRecord' && this.table.isDamaged)) return;
       if (code === 'NewerFormat' && version < this.checker.replicated.version) gateway.tooOld = message;
       else if (code !== 'RequestFailed' && code !== 'SnapshotGone') this.checker.violated(message);
       else if (!/simulated failure|no answer|A newer snapshot/.test(message)) this.checker.violated(message);
@@ -125,7 +125,13 @@ export abstract class GatewaySimulation<
         transport: this.peers?.transportOf(gateway),
       },
       gateway,
-    ).then((cell) => gateway.opened(cell), report);
+    ).then(
+      (cell) => gateway.opened(cell),
+      (error: TenureError) => {
+        gateway.refusal = error.message;
+        report(error);
+      },
+    );
     return gateway;
   }
 

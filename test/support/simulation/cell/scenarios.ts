@@ -7,6 +7,7 @@ import type { Scenario } from '../election/directed.js';
 import { chaos, chaosWithNotifications } from './chaos.js';
 import { answer, SECRET, served, session, TTL_MS, write, writeOn } from './directed.js';
 import type { Gateway } from './gateway.js';
+import { DAMAGE_SCENARIOS } from './scenarios-damage.js';
 import { FORWARDING_SCENARIOS } from './scenarios-forwarding.js';
 import { MAINTENANCE_SCENARIOS } from './scenarios-maintenance.js';
 import { SESSION_SCENARIOS } from './scenarios-sessions.js';
@@ -231,4 +232,5 @@ export const CELL_SCENARIOS: Readonly<Record<string, Scenario>> = Object.fromEnt
   ...FORWARDING_SCENARIOS,
   ...MAINTENANCE_SCENARIOS,
   ...TREE_SCENARIOS,
+  ...DAMAGE_SCENARIOS,
 ]);

@@ -3,9 +3,10 @@
 import { TenureError } from '../../../../lib/base/errors.js';
 import type { CellEffects } from '../../../../lib/cell/context.js';
 import { UNPACED } from '../../../../lib/cell/pace.js';
-import type { SnapshotPointer } from '../../../../lib/cell/snapshot/store.js';
+import type { RetainedSnapshot, SnapshotPointer } from '../../../../lib/cell/snapshot/store.js';
 import { MemoryLogStore } from '../../../../lib/log/memory.js';
-import type { AppendResult, Slot, SlotRange } from '../../../../lib/log/store.js';
+import { slotBefore } from '../../../../lib/log/ring.js';
+import { type AppendResult, type Slot, type SlotRange, TRIMMED } from '../../../../lib/log/store.js';
 
 /** How long an eventually consistent read may miss a write. */
 const STALE_MS = 200;
@@ -15,7 +16,13 @@ export const SLOT_BYTES = 2_500;
 export class CellTable {
   readonly log: MemoryLogStore;
   pointer: SnapshotPointer | undefined;
+  /** The last slot that any snapshot has covered, whatever has happened to it since. */
+  coveredSlot = 0;
+  isRepairRequested = false;
+  /** Whether a fault has damaged an item. */
+  isDamaged = false;
   readonly #parts = new Map<string, { readonly slot: number; readonly texts: string[] }>();
+  readonly #presented = new Set<string>();
   readonly #writtenAt = new Map<number, number>();
 
   constructor(
@@ -63,11 +70,58 @@ export class CellTable {
     return this.#parts.get(id)?.texts;
   }
 
+  /** An unfinished snapshot of the real table does not decompress. */
+  wasPresented(id: string): boolean {
+    return this.#presented.has(id);
+  }
+
+  retained(): RetainedSnapshot[] {
+    return [...this.#parts].map(([id, { slot }]) => ({ id, slot })).sort((a, b) => b.slot - a.slot);
+  }
+
+  /** Deletes a snapshot's parts, or corrupts the last. */
+  damageSnapshot(id: string, how: 'delete' | 'corrupt'): void {
+    this.isDamaged = true;
+    if (how === 'delete') this.#parts.delete(id);
+    else this.#parts.get(id)?.texts.push('{"damaged');
+  }
+
+  /** Deletes the item at a slot's position, or rolls it back by a lap. */
+  damageSlot(slot: number, how: 'delete' | 'roll back'): void {
+    this.isDamaged = true;
+    const before = slotBefore(this.log.ring, this.log.at(slot)?.slot ?? 0);
+    this.log.replace(
+      slot,
+      how === 'delete' || before === undefined ? undefined : { slot: before, by: 'old', body: {} },
+    );
+  }
+
+  firstAfter(slot: number): number | undefined {
+    const numbers = Array.from(
+      { length: Math.min(this.log.ring, 1_000) },
+      (_, n) => this.log.at(slot + 1 + n)?.slot ?? 0,
+    );
+    return numbers.find((number) => number > slot);
+  }
+
+  isBlocked(slot: number): boolean {
+    return (this.log.at(slot)?.slot ?? 0) < (slotBefore(this.log.ring, slot) ?? 0);
+  }
+
+  unblock(slot: number): boolean {
+    const isBlocked = this.isBlocked(slot);
+    if (isBlocked) this.log.replace(slot, { slot: slot - this.log.ring, by: 'repair', body: TRIMMED });
+    return isBlocked;
+  }
+
   /** Makes the snapshot current unless a newer one is, and deletes those that are older than the log. */
-  present(pointer: SnapshotPointer): void {
-    if (pointer.slot <= (this.pointer?.slot ?? 0)) return;
+  present(pointer: SnapshotPointer, isRepair = false): void {
+    if (pointer.slot <= (this.pointer?.slot ?? 0) - Number(isRepair)) return;
     this.pointer = pointer;
-    this.covered(pointer.slot, this.parts(pointer.id) ?? []);
+    this.coveredSlot = Math.max(this.coveredSlot, pointer.slot);
+    this.isRepairRequested &&= !isRepair;
+    if (!this.#presented.has(pointer.id)) this.covered(pointer.slot, this.parts(pointer.id) ?? []);
+    this.#presented.add(pointer.id);
     for (const [id, { slot }] of this.#parts) if (slot < pointer.slot - this.log.ring) this.#parts.delete(id);
   }
 }
@@ -84,8 +138,10 @@ export function storesOf(
   send: Send,
   isStale: () => boolean,
   newId: () => string,
-): Pick<CellEffects, 'log' | 'snapshots'> {
+): Pick<CellEffects, 'log' | 'snapshots' | 'audit'> {
   return {
+    audit: () =>
+      send('audit', () => ({ pointer: table.pointer, damage: table.isRepairRequested ? 'It is damaged.' : undefined })),
     log: {
       ring: table.log.ring,
       slotBytes: table.log.slotBytes,
@@ -93,6 +149,11 @@ export function storesOf(
       read: (slot) => send('read', () => table.log.at(slot)),
       readOn: (slot, max, { eventual = false } = {}) =>
         send(eventual ? 'follow' : 'read on', () => table.following(slot, max, eventual && isStale())),
+      damage: {
+        firstAfter: (slot) => send('first after', () => table.firstAfter(slot)),
+        isBlocked: (slot) => send('is blocked', () => table.isBlocked(slot)),
+        unblock: (slot) => send('unblock', () => table.unblock(slot)),
+      },
       oldSlots: {
         findLarge: (from, to, bytes) => send('find large', () => table.log.findLarge(from, to, bytes)),
         trim: (slot) => send('trim', () => table.trim(slot)),
@@ -100,6 +161,8 @@ export function storesOf(
     },
     snapshots: {
       pointer: () => send('pointer', () => table.pointer),
+      retained: () => send('retained', () => table.retained().filter(({ id }) => table.wasPresented(id))),
+      requestRepair: () => send('request repair', () => void Object.assign(table, { isRepairRequested: true })),
       async *load({ id }, pace = UNPACED) {
         for (let place = 0; ; place += 1) {
           const parts = await pace.run(() => send('load', () => table.parts(id)));
@@ -108,7 +171,7 @@ export function storesOf(
           yield JSON.parse(parts[place]!);
         }
       },
-      async save(at, parts, pace = UNPACED) {
+      async save(at, parts, pace = UNPACED, isRepair = false) {
         const id = newId();
         let [bytes, places] = [0, 0];
         for await (const part of parts) {
@@ -117,7 +180,7 @@ export function storesOf(
           bytes += text.length;
           await pace.run(() => send('save', () => table.putPart(at.slot, id, place, text)), 1);
         }
-        await pace.run(() => send('present', () => table.present({ ...at, id, bytes })), 1);
+        await pace.run(() => send('present', () => table.present({ ...at, id, bytes }, isRepair)), 1);
       },
     },
   };
