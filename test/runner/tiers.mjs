@@ -96,6 +96,7 @@ export const LONG_PARTS = {
     seeds('cell', 2_000, 1),
     seeds('cell-with-pokes', 500, 1),
     seeds('cell-forwarding', 1_000, 1),
+    seeds('cell-damage', 500, 1),
     seeds('etcd', 2_000, 1),
     seeds('registry', 2_000, 1),
   ],

@@ -10,8 +10,8 @@ import { addImportCommand } from './import.js';
 import { addListCommand } from './list.js';
 import { addMaintenanceCommand, type Output } from './protocol-cli.js';
 import { PROTOCOL_CLIS, type ProtocolFlags, protocolOf, protocolOption } from './protocols.js';
-import { addUndoCommand } from './undo.js';
 import { repair, repairOrSkip } from './repair.js';
+import { addUndoCommand } from './undo.js';
 
 const MB = 1_000_000;
 
