@@ -3,7 +3,7 @@
  * gzip, and the 32 bytes of the SHA-256 of all that comes before them.
  */
 import { createHash } from 'node:crypto';
-import { Readable } from 'node:stream';
+import { pipeline, Readable } from 'node:stream';
 import { createGunzip, createGzip } from 'node:zlib';
 import * as z from 'zod/mini';
 import { isTenureError, show, TenureError } from '../base/errors.js';
@@ -92,7 +92,8 @@ export async function checkExport(file: StoredFile): Promise<CheckedExport> {
     async load(machine) {
       const replicated = new ReplicatedState(title, machine);
       try {
-        const text = Readable.from(file.read(body, end)).compose(createGunzip()) as Readable;
+        // With `compose()`, an early end of the input would be an uncaught exception. Here the loop gets every error.
+        const text = pipeline(Readable.from(file.read(body, end)), createGunzip(), () => {});
         for await (const line of splitLines(text)) replicated.restore(JSON.parse(line));
       } catch (error) {
         throw malformed(error);

@@ -4,7 +4,7 @@
  */
 import type { Command, Option } from 'commander';
 import { ENVIRONMENT } from '../names/environment.js';
-import { isEtcdSource } from './commands/cell/import-source.js';
+import { type SourceKind, sourceKindOf } from './commands/cell/import-source.js';
 import { usage } from './failure.js';
 import { isBareNumber } from './option-values.js';
 import type { Environment } from './tables.js';
@@ -52,6 +52,10 @@ const NO_TABLE: Rule = {
   reason: 'on this command, which uses no table',
 };
 const IN_FILE: Rule = { ...NO_TABLE, when: ({ has }) => has('--file'), reason: 'with --file, which uses no table' };
+const importsFrom =
+  (...kinds: SourceKind[]) =>
+  ({ args, options }: ParsedCommand): boolean =>
+    kinds.includes(sourceKindOf(args[0] ?? '', options.from as SourceKind | undefined));
 const NO_JSON: Rule = { ignored: ['--json'], reason: 'on this command, which prints only text' };
 
 const { noticeQueue, multiRegion, drift, requestTimeoutMs } = ENVIRONMENT;
@@ -159,11 +163,34 @@ const RULES: Readonly<Record<string, readonly Rule[]>> = {
   'cell import': [
     {
       ignored: ['--cacert', '--cert', '--key', '--no-block', '--overwrite'],
-      when: ({ args }) => !isEtcdSource(args[0] ?? ''),
+      when: importsFrom('zookeeper'),
       reason: 'on a ZooKeeper. Name an etcd by its URL, such as https://etcd1:2379',
       refuse: true,
     },
-    { ignored: ['--sasl'], when: ({ args }) => isEtcdSource(args[0] ?? ''), reason: 'on an etcd' },
+    { ignored: ['--sasl'], when: importsFrom('etcd'), reason: 'on an etcd' },
+    {
+      ignored: ['--cut-over', '--undo'],
+      when: importsFrom('consul', 'eureka', 'file'),
+      reason: 'on a Consul, a Eureka or a file. Name a ZooKeeper by its host and port, such as zk1:2181',
+      refuse: true,
+    },
+    {
+      ignored: ['--file'],
+      when: importsFrom('zookeeper', 'etcd'),
+      reason: 'on a ZooKeeper or an etcd, which is imported into a table: use --cell',
+      refuse: true,
+    },
+    {
+      ignored: ['--overwrite'],
+      when: importsFrom('file'),
+      reason: 'on a file, which is imported only into a new cell',
+      refuse: true,
+    },
+    { ignored: ['--lease', '--cacert', '--cert', '--key'], when: importsFrom('file'), reason: 'on a file' },
+    { ignored: ['--sasl'], when: importsFrom('consul', 'eureka', 'file'), reason: 'except on a ZooKeeper' },
+    { ignored: ['--overwrite'], when: importsFrom('eureka'), reason: 'on a Eureka, where the newer record wins' },
+    { ignored: ['--skip'], when: importsFrom('zookeeper', 'etcd', 'consul', 'eureka'), reason: 'except on a file' },
+    IN_FILE,
     needs('--cut-over', '--no-block'),
   ],
   'cell export': [IN_FILE],

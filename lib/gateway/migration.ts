@@ -120,6 +120,16 @@ export class MigrationTarget<State, Command, Result, Event> {
     if (index > this.opened.cell.index) await this.#done((callback) => this.opened.cell.submit(entry, callback));
   }
 
+  /** Whether no gateway serves the cell. */
+  get isAlone(): boolean {
+    return this.opened.cell.replicated.gateways.size === 1;
+  }
+
+  /** Does what `tenure cell restore` does. That disconnects the import too, so it must be the last step. */
+  async restore(skip: number): Promise<void> {
+    await this.#done((callback) => this.opened.cell.submit({ do: 'restore', skip }, callback));
+  }
+
   close(): Promise<void> {
     this.#stopKeepAlive();
     return this.opened.close();

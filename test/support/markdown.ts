@@ -42,3 +42,7 @@ export const sectionOf = (page: string, heading: string): string =>
 /** The code spans in the first column of the tables in a text. */
 export const firstColumn = (markdown: string): string[] =>
   [...markdown.matchAll(/^\| (.*?) \|/gm)].flatMap(([, cell]) => cell!.match(/(?<=`)\w+(?=`)/g) ?? []);
+
+/** The shell blocks of a text. */
+export const commandsIn = (markdown: string): string[] =>
+  [...markdown.matchAll(/^ *```sh\n([\s\S]*?)^ *```$/gm)].map(([, block]) => block!);

@@ -168,7 +168,7 @@ function explain({ verb, key, session = '', index: expected }: KvOperation, fail
   }
 }
 
-function checkSize({ key, value = '' }: KvOperation): void {
+export function checkSize({ key, value = '' }: Pick<KvOperation, 'key' | 'value'>): void {
   const [keyBytes, bytes] = [Buffer.byteLength(key), Buffer.byteLength(value, 'base64')];
   if (keyBytes > MAX_KEY_BYTES) refuse(413, `The key is too large (${keyBytes} > ${MAX_KEY_BYTES} bytes)`);
   if (bytes > MAX_VALUE_BYTES) refuse(413, `Value for key "${key}" is too large (${bytes} > ${MAX_VALUE_BYTES} bytes)`);

@@ -27,6 +27,10 @@ const TLS = '--tls 2281 --tls-key k --tls-cert c';
 
 test.each([
   ['serve --tls-key k --tls-cert c', '--tls-key, --tls-cert have no effect without --tls'],
+  ['cell import shop.tenure --cell c --cut-over', '--cut-over has no effect on a Consul, a Eureka or a file'],
+  ['cell import http://e:8761/eureka/ --cell c --undo', '--undo has no effect on a Consul, a Eureka or a file'],
+  ['cell import shop.tenure --cell c --overwrite', '--overwrite has no effect on a file'],
+  ['cell import http://eureka:2379 --file f', '--file has no effect on a ZooKeeper or an etcd'],
   ['serve --tls-ca a', '--tls-ca has no effect without --tls'],
   ['submit c/p 1 --replace', '--replace has no effect without --key or --key-field'],
   ['serve --table cells', '--table has no effect without --cell'],

@@ -8,7 +8,7 @@ import { addHistoryCommands } from './history.js';
 import { addImageCommand } from './image.js';
 import { addImportCommand } from './import.js';
 import { addListCommand } from './list.js';
-import { addMaintenanceCommand, type Output } from './protocol-cli.js';
+import { addMaintenanceCommand, type Output, skipOption } from './protocol-cli.js';
 import { PROTOCOL_CLIS, type ProtocolFlags, protocolOf, protocolOption } from './protocols.js';
 import { repair, repairOrSkip } from './repair.js';
 import { addUndoCommand } from './undo.js';
@@ -45,12 +45,7 @@ export function registerCell(program: Command, toAction: ToAction): void {
     summary: 'after restoring a backup: end all sessions or leases, and skip the numbers issued since the backup',
     run: restore,
   })
-    .option(
-      '--skip <n>',
-      'more than the increase of the zxid, revision or index since the backup',
-      parseCount(1, 2 ** 31 - 1),
-      1_000_000_000,
-    )
+    .addOption(skipOption('more than the increase of the zxid, revision or index since the backup'))
     .option(
       '--accept-loss',
       'if the log has a gap, continue from the last complete state; without it, the command says what would be lost',

@@ -4,21 +4,24 @@ import { resolve } from 'node:path';
 import { type Command, Option } from 'commander';
 import { show } from '../../../base/errors.js';
 
+import type { Moment } from '../../../cell/history/state-at.js';
+import type { AnyProtocol } from '../../../gateway/protocol.js';
 import type { CommandCall, ToAction } from '../../command.js';
 import { EXIT, Failure, usage } from '../../failure.js';
 import { checkTarget, writePrivateFile } from '../../output/private-file.js';
 import { megabytes, withProgress } from '../../output/progress.js';
 import { onShutdown } from '../../process/termination.js';
+import { addMomentOptions, type MomentFlags, momentOf } from './moment.js';
 import { PROTOCOL_CLIS, storedProtocol } from './protocols.js';
 import { fileOption, type Store, type StoreFlags, storeTitle, withStore } from './store.js';
 
 const OWN_FORMAT = 'tenure';
 
-type ExportCall = CommandCall<StoreFlags & { readonly format: string; readonly overwrite?: boolean }>;
+type ExportCall = CommandCall<StoreFlags & MomentFlags & { readonly format: string; readonly overwrite?: boolean }>;
 
 export function addExportCommand(cell: Command, toAction: ToAction): void {
   const formats = Object.values(PROTOCOL_CLIS).flatMap(({ exportFormats = {} }) => Object.keys(exportFormats));
-  cell
+  const command = cell
     .command('export <output>')
     .summary('write the data of a cell to a file')
     .description(
@@ -33,8 +36,11 @@ export function addExportCommand(cell: Command, toAction: ToAction): void {
         .default(OWN_FORMAT),
     )
     .option('--overwrite', 'replace the output file if it exists')
-    .addHelpText('after', '\nExamples:\n  $ tenure cell export shop.tenure --cell shop')
-    .action(toAction(runExport));
+    .addHelpText(
+      'after',
+      '\nExamples:\n  $ tenure cell export shop.tenure --cell shop\n  $ tenure cell export shop.tenure --cell shop --at 10m',
+    );
+  addMomentOptions(command).action(toAction(runExport));
 }
 
 async function runExport(call: ExportCall): Promise<number> {
@@ -60,18 +66,35 @@ async function readCell(call: ExportCall, place: Store) {
   if (!formats.includes(format))
     throw usage(`Cell ${show(cell)} runs ${protocol}, so --format must be ${formats.join(' or ')}, but is ${format}.`);
   const { machine } = await load();
-  const { observeCell } = await import('../../../cell/options.js');
   const { writeExport } = await import('../../../cell/export-file.js');
-  const at = Date.now();
-  const { observer, close } = (await observeCell(place, machine))!;
-  const replicated = await withProgress(
-    () => `Reading the cell: ${Math.round((Date.now() - at) / 1_000)} s`,
-    () => observer.read().finally(close),
+  const [startedAt, moment] = [Date.now(), momentOf(call.options)];
+  const { replicated, at } = await withProgress(
+    () => `Reading the cell: ${Math.round((Date.now() - startedAt) / 1_000)} s`,
+    () => (moment === undefined ? currentState(place, machine) : pastState(place, machine, moment)),
   );
   const pieces =
     (await exportFormats[format]?.(replicated, call.warn)) ??
     writeExport({ machine: machine.name, cell, at }, replicated.save());
   return { protocol, at, pieces };
+}
+
+async function currentState(place: Store, machine: AnyProtocol['machine']) {
+  const { observeCell } = await import('../../../cell/options.js');
+  const at = Date.now();
+  const { observer, close } = (await observeCell(place, machine))!;
+  return { replicated: await observer.read().finally(close), at };
+}
+
+async function pastState(place: Store, machine: AnyProtocol['machine'], moment: Moment) {
+  const { storedCell } = await import('../../../cell/history/stored.js');
+  const { describeMoment, stateAt } = await import('../../../cell/history/state-at.js');
+  const { replicated, index, at, isExact } = await stateAt(await storedCell(place, machine), moment);
+  if (isExact) return { replicated, at: 'at' in moment ? moment.at : (at ?? Date.now()) };
+  const time = at === undefined ? '' : `, of ${new Date(at).toISOString()}`;
+  throw new Failure(
+    `The log does not have the state ${describeMoment(moment)}. To export the last complete state before it${time}, ` +
+      `use --before ${index + 1}.`,
+  );
 }
 
 /** Returns the size of the file. */

@@ -1,10 +1,14 @@
 /** The interface between `tenure cell import` and each kind of source. */
+import { existsSync } from 'node:fs';
 import type { JoinCellOptions } from '../../../gateway/join.js';
 import type { Migration } from '../../../gateway/migration.js';
 import type { CommandCall } from '../../command.js';
 
 export type ImportCall = CommandCall<{
   readonly cell: string;
+  readonly file?: string;
+  readonly from?: SourceKind;
+  readonly skip: number;
   readonly user?: string;
   readonly sasl?: boolean;
   readonly cacert?: string;
@@ -25,5 +29,12 @@ export interface ImportSource {
   undo(to: JoinCellOptions): Promise<void>;
 }
 
-/** An etcd is named by its URL, and a ZooKeeper by its host and port. */
-export const isEtcdSource = (source: string): boolean => /^https?:\/\//i.test(source);
+export const SOURCE_KINDS = ['zookeeper', 'etcd', 'consul', 'eureka', 'file'] as const;
+export type SourceKind = (typeof SOURCE_KINDS)[number];
+
+/** Without `--from`, a URL names an etcd unless its path is Eureka's, and a host and port name a ZooKeeper. */
+export function sourceKindOf(source: string, from: SourceKind | undefined): SourceKind {
+  if (from !== undefined) return from;
+  if (/^https?:\/\//i.test(source)) return /[^/]\/eureka(\/|$)/.test(source) ? 'eureka' : 'etcd';
+  return /:\d+(\/|$)/.test(source) && !existsSync(source) ? 'zookeeper' : 'file';
+}

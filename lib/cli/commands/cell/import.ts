@@ -1,4 +1,4 @@
-/** `tenure cell import`: migrates a running server into a cell. */
+/** `tenure cell import`: migrates a running server, or loads an exported file, into a cell. */
 
 import { type Command, Option } from 'commander';
 import type { Imported, Migration } from '../../../gateway/migration.js';
@@ -6,8 +6,10 @@ import type { ToAction } from '../../command.js';
 import { EXIT, Failure, usage } from '../../failure.js';
 import { parseDurationMs } from '../../option-values.js';
 import { terminationSignal } from '../../process/termination.js';
-import { type ImportCall, isEtcdSource } from './import-source.js';
+import { type ImportCall, SOURCE_KINDS, sourceKindOf } from './import-source.js';
 import { checkCellTable } from './misplaced-cell.js';
+import { skipOption } from './protocol-cli.js';
+import { fileOption } from './store.js';
 
 /** The phases of an import. `state` is part of the `--json` output, so its values never change. */
 const PHASES = {
@@ -31,15 +33,21 @@ type Report = (imported: Imported, phase: keyof typeof PHASES) => void;
 export function addImportCommand(cell: Command, toAction: ToAction): void {
   cell
     .command('import <source>')
-    .summary('migrate the data of a running ZooKeeper or etcd into a cell')
+    .summary('copy an exported file, or the data of a running server, into a cell')
     .description(
       'Copies the data of a running ZooKeeper (3.6 or later, as `host:port`) or etcd (3.4 or later, as a URL) into a cell, and follows ' +
         'its changes until Ctrl-C. With --cut-over it blocks all writes at the source and copies the rest, so no write is lost. Then ' +
         'point the clients at the gateways. It first checks that the cell can hold the data, and unblocks the source if it fails. ' +
         '--undo makes the source writable again.\n\nAn etcd is blocked by its alarm CORRUPT. The cut-over then keeps leases alive in ' +
-        'the cell for as long as they are at the source.\n\nNothing else may write to the cell before the cut-over.',
+        'the cell for as long as they are at the source.\n\nNothing else may write to the cell before the cut-over.\n\n' +
+        'The keys of a Consul (--from consul, with the token in CONSUL_HTTP_TOKEN) and the instances of a Eureka (a URL with /eureka) ' +
+        'are copied once, and the source is left as it is.\n\nA file of `tenure cell export` is verified, and becomes a new cell. As ' +
+        'after `tenure cell restore`, its sessions or leases have ended, and its counters skip ahead.',
     )
     .requiredOption('--cell <name>', 'the target cell; created if it does not exist')
+    .addOption(fileOption('a file, Consul or Eureka: instead of --cell, the local file for `tenure serve --file`'))
+    .addOption(new Option('--from <kind>', 'the kind of the source (default: by its form)').choices(SOURCE_KINDS))
+    .addOption(skipOption('a file: more than the increase of the zxid, revision or index since the export'))
     .option('--cut-over', 'block writes at the source, copy the rest, and exit')
     .option('--undo', 'make the source writable again after a cut-over')
     .option('--lease <duration>', 'the lease that the gateways of the cell use (default: 3s)')
@@ -50,18 +58,20 @@ export function addImportCommand(cell: Command, toAction: ToAction): void {
       ).env('TENURE_IMPORT_USER'),
     )
     .option('--sasl', 'ZooKeeper: log in as --user with SASL DIGEST-MD5, instead of the digest scheme')
-    .option('--cacert <file>', "etcd: the CA of the source's certificate (default: those that Node trusts)")
-    .option('--cert <file>', 'etcd: the client certificate, in PEM format')
-    .option('--key <file>', 'etcd: the private key of --cert, in PEM format')
+    .option('--cacert <file>', "a URL: the CA of the source's certificate (default: those that Node trusts)")
+    .option('--cert <file>', 'a URL: the client certificate, in PEM format')
+    .option('--key <file>', 'a URL: the private key of --cert, in PEM format')
     .option(
       '--no-block',
       'etcd: cut over from a source whose clients you have stopped, and report its writes until Ctrl-C',
     )
-    .option('--overwrite', 'etcd: replace the keys of a cell that clients have written to')
+    .option('--overwrite', 'etcd and Consul: replace the keys of a cell that clients have written to')
     .addHelpText(
       'after',
       '\nExamples:\n  $ tenure cell import zk1:2181 --cell shop\n  $ tenure cell import zk1:2181 --cell shop --cut-over\n' +
-        '  $ tenure cell import http://etcd1:2379 --cell shop --cut-over',
+        '  $ tenure cell import http://etcd1:2379 --cell shop --cut-over\n' +
+        '  $ tenure cell import http://consul1:8500 --from consul --cell shop\n' +
+        '  $ tenure cell import http://eureka1:8761/eureka --cell shop\n  $ tenure cell import shop.tenure --cell shop',
     )
     .action(toAction(runImport));
 }
@@ -70,9 +80,13 @@ async function runImport(call: ImportCall): Promise<number> {
   const { args, options, connection } = call;
   const { cell: name, lease, cutOver, undo } = options;
   if (cutOver && undo) throw usage('--cut-over and --undo exclude each other.');
-  const source = isEtcdSource(args[0]!)
-    ? (await import('./etcd-import.js')).etcdSource(call)
-    : (await import('./zookeeper-import.js')).zookeeperSource(call);
+  const kind = sourceKindOf(args[0]!, options.from);
+  if (kind === 'file') return (await import('./file-import.js')).importFile(call);
+  if (kind === 'consul' || kind === 'eureka') return (await import('./registry-import.js')).importRegistry(call, kind);
+  const source =
+    kind === 'etcd'
+      ? (await import('./etcd-import.js')).etcdSource(call)
+      : (await import('./zookeeper-import.js')).zookeeperSource(call);
   const { client, tableName } = connection;
   const leaseMs = lease === undefined ? undefined : parseDurationMs('--lease', lease);
   const to = { name, leaseMs, table: { tableName, client } };

@@ -7,6 +7,7 @@ import type { MaintenanceOptions, QuotaUsage } from '../../../gateway/maintenanc
 import type { AnyProtocol } from '../../../gateway/protocol.js';
 import type { CommandCall, ToAction } from '../../command.js';
 import { EXIT } from '../../failure.js';
+import { parseCount } from '../../option-values.js';
 import { checkCellTable } from './misplaced-cell.js';
 
 export interface ProtocolCli {
@@ -41,6 +42,10 @@ export const advertiseOption = (): Option =>
     "this gateway's client URLs in etcd's member list (default: the bound address, or for 0.0.0.0 the machine's first external " +
       "one), or the IP address of Consul's --node (default: that external one)",
   );
+
+/** A flag of the commands that continue a cell from a backup. */
+export const skipOption = (description: string): Option =>
+  new Option('--skip <n>', description).argParser(parseCount(1, 2 ** 31 - 1)).default(1_000_000_000);
 
 export interface Output {
   /** For `--json`. */

@@ -35,10 +35,19 @@ export async function storedProtocol(
   const { findHead } = await import('../../../cell/dynamodb.js');
   const head = await findHead({ client, tableName, name });
   if (head === undefined) return undefined;
-  for (const [protocol, { load }] of Object.entries(PROTOCOL_CLIS))
-    if ((await load()).machine.name === head.machine) return protocol as ProtocolName;
+  const known = await protocolOfMachine(head.machine);
+  if (known !== undefined) return known.protocol;
   const message = `Cell ${show(name)} runs ${show(head.machine)}, which this release does not know. Update Tenure.`;
   throw new TenureError('NewerFormat', message);
+}
+
+/** Finds a state machine by its name. */
+export async function protocolOfMachine(name: string) {
+  for (const [protocol, { load }] of Object.entries(PROTOCOL_CLIS)) {
+    const { machine } = await load();
+    if (machine.name === name) return { protocol: protocol as ProtocolName, machine };
+  }
+  return undefined;
 }
 
 /** The protocol with which to open a cell: the flag if it is set, then the cell's own, then the default. */

@@ -1,4 +1,5 @@
 /** Where a command finds a cell: in the table, or in the local file of `tenure serve --file`. */
+import { chmodSync, existsSync, statSync } from 'node:fs';
 import type { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { Option } from 'commander';
 import { show } from '../../../base/errors.js';
@@ -45,7 +46,11 @@ export async function withStore<T>(call: CommandCall<StoreFlags>, work: (place: 
     return work({ name, tableName: connection.tableName, client: connection.client });
   }
   if (name !== FILE_CELL) throw usage('--cell and --file exclude each other: a file holds one cell.');
+  const isNew = !existsSync(file);
   const { table, close } = await openFile(file, note);
+  // The engine lets everyone read its database, which is a folder or a file with two journals.
+  for (const path of isNew ? [file, `${file}-wal`, `${file}-shm`].filter(existsSync) : [])
+    chmodSync(path, statSync(path).mode & 0o700);
   return work({ name, ...table }).finally(close);
 }
 

@@ -1,0 +1,41 @@
+/** Every file in `exports` was written by `tenure cell export`, and must always import. Never write one again: add a new one. */
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { storedCell } from '../../lib/cell/history/stored.js';
+import type { Machine } from '../../lib/cell/machine.js';
+import { loadSnapshot } from '../../lib/cell/snapshot/load.js';
+import { inspector as etcdInspector } from '../../lib/etcd/machine/inspector.js';
+import { etcd } from '../../lib/etcd/machine/machine.js';
+import { registry } from '../../lib/registry/machine/machine.js';
+import { zookeeper } from '../../lib/zookeeper/machine/machine.js';
+import { tenure } from '../integration/cli/in-process.js';
+import { ignoreStalls } from '../support/ignore-stalls.js';
+import { ROOT } from '../support/markdown.js';
+import { freshTable } from '../support/table.js';
+
+ignoreStalls();
+
+async function imported<S, C, R, E>(name: string, machine: Machine<S, C, R, E>): Promise<S> {
+  const { client, tableName, endpoint } = await freshTable();
+  const file = join(ROOT, 'test/compat/exports', `${name}.tenure`);
+  const result = await tenure('cell', 'import', file, '--cell', name, '--table', tableName, '--endpoint', endpoint);
+  expect(result).toMatchObject({ code: 0, err: '' });
+  return (await loadSnapshot(await storedCell({ client, tableName, name }, machine))).state;
+}
+
+test('ZooKeeper, format 1', async () => {
+  const tree = await imported('zookeeper-1', zookeeper);
+  expect([tree.at('/kept'), tree.at('/lock')]).toMatchObject([{ data: btoa('value'), version: 0 }, undefined]);
+});
+
+test('etcd, format 1', async () => {
+  const store = await imported('etcd-1', etcd);
+  expect([...etcdInspector.keys(store, '')]).toMatchObject([{ key: 'kept', bytes: 5, created: 2, modified: 3 }]);
+});
+
+test('Consul and Eureka, format 1', async () => {
+  const { keys, instances, sessions } = await imported('registry-1', registry);
+  expect([...keys.list('')]).toMatchObject([{ key: 'kept', value: btoa('value'), flags: '7' }, { key: 'lock' }]);
+  expect([keys.get('lock')!.session, sessions.size]).toEqual([undefined, 0]);
+  expect([...instances.values()]).toMatchObject([{ app: 'WEB', id: 'ada', status: 'UP' }]);
+});
