@@ -13,6 +13,7 @@ import { maintenanceServices } from './maintenance.js';
 import { type Advertisement, Membership } from './membership.js';
 import { samples } from './metrics.js';
 import { pageOf } from './pages.js';
+import { snapshotServices } from './snapshots.js';
 import { Watches, type WatchSettings } from './watch-stream.js';
 
 export class EtcdApi implements Backend, CellListener<RevisionEvent> {
@@ -34,6 +35,7 @@ export class EtcdApi implements Backend, CellListener<RevisionEvent> {
       ...leaseServices(context, this.#keeper),
       ...concurrencyServices(context),
       ...maintenanceServices(context, this.#membership),
+      ...snapshotServices(context),
     };
   }
 

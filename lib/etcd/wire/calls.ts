@@ -98,6 +98,7 @@ export interface Services {
   status: Unary<m.Empty, m.StatusResponse>;
   defragment: Unary<m.Empty, m.HeaderResponse>;
   hashKV: Unary<m.HashKVRequest, m.HashKVResponse>;
+  snapshot: ServerStream<m.Empty, m.SnapshotResponse>;
   authenticate: Unary<m.AuthenticateRequest, m.AuthenticateResponse>;
   authStatus: Unary<m.Empty, m.AuthStatusResponse>;
 

@@ -262,6 +262,11 @@ export interface HashKVResponse extends HeaderResponse {
   compactRevision: bigint;
   hashRevision: bigint;
 }
+export interface SnapshotResponse extends HeaderResponse {
+  remainingBytes: bigint;
+  blob: Uint8Array;
+  version: string;
+}
 
 export interface AuthenticateRequest {
   name: string;

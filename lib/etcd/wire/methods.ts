@@ -51,6 +51,7 @@ const ROWS: Record<MethodName, Row> = {
   status: [`${MAINTENANCE}Status`, 'maintenance/status', 'Empty', 'StatusResponse'],
   defragment: [`${MAINTENANCE}Defragment`, 'maintenance/defragment', 'Empty', 'HeaderResponse'],
   hashKV: [`${MAINTENANCE}HashKV`, 'maintenance/hashkv', 'HashKVRequest', 'HashKVResponse'],
+  snapshot: [`${MAINTENANCE}Snapshot`, 'maintenance/snapshot', 'Empty', 'SnapshotResponse', 'serverStream'],
   authenticate: [`${AUTH}Authenticate`, 'auth/authenticate', 'AuthenticateRequest', 'AuthenticateResponse'],
   authStatus: [`${AUTH}AuthStatus`, 'auth/status', 'Empty', 'AuthStatusResponse'],
   lock: [`${LOCK}Lock`, 'lock/lock', 'LockRequest', 'LockResponse'],
@@ -95,7 +96,6 @@ const REFUSED: [service: string, calls: Record<string, string>, reason: string][
     },
     'the members are the running gateways. Start or stop a gateway instead',
   ],
-  [MAINTENANCE, { Snapshot: 'maintenance/snapshot' }, 'the data is in a DynamoDB table. Back up the table instead'],
   [MAINTENANCE, { Hash: 'maintenance/hash' }, 'there is no database file to hash. Use HashKV'],
   [
     MAINTENANCE,

@@ -78,6 +78,7 @@ const MESSAGES = {
     events=11:Event[]`,
 
   LeaseId: 'ID',
+  StoredLease: 'ID TTL',
   LeaseGrantRequest: 'TTL ID',
   LeaseGrantResponse: `${HEADER} ID TTL error:string`,
   LeaseKeepAliveResponse: `${HEADER} ID TTL`,
@@ -96,6 +97,7 @@ const MESSAGES = {
     errors:string[] dbSizeInUse isLearner:bool storageVersion:string dbSizeQuota downgradeInfo:DowngradeInfo`,
   HashKVRequest: 'revision',
   HashKVResponse: `${HEADER} hash:uint32 compact_revision hash_revision`,
+  SnapshotResponse: `${HEADER} remaining_bytes:uint64 blob:bytes version:string`,
   AuthenticateRequest: 'name:string password:string',
   AuthenticateResponse: `${HEADER} token:string`,
   AuthStatusResponse: `${HEADER} enabled:bool authRevision:uint64`,

@@ -1,10 +1,12 @@
 /** Requests whose work grows with the state. Each read of a key's fields counts as work, and advances the gateway's clock. */
 import { type ClientHttp2Stream, connect, constants } from 'node:http2';
 import { expect, onTestFinished, test } from 'vitest';
+import { snapshotChunks } from '../../../lib/etcd/export/snapshot-file.js';
 import { encodeFrame } from '../../../lib/etcd/wire/grpc-codec.js';
 import { Listener } from '../../../lib/etcd/wire/listener.js';
 import { METHODS, type MethodName } from '../../../lib/etcd/wire/methods.js';
 import { base64, type Encoding, EtcdClient, type Json } from '../../support/etcd/client.js';
+import { fileOf } from '../../support/etcd/snapshot-file.js';
 import { until } from '../../support/until.js';
 import { workPerTurn } from '../../support/work-per-turn.js';
 import { steppedApi } from '../../unit/etcd/stepped-api.js';
@@ -78,6 +80,16 @@ test('a stream of a range is sent in slices', async () => {
     return started.ended.then(() => started);
   });
   expect(stream.messages.flatMap(({ range_response }) => range_response.kvs)).toHaveLength(KEYS);
+});
+
+test.for<Encoding>(['grpc', 'json'])('a snapshot over %s is made in slices', async (encoding) => {
+  const { client, cell, apply, inSlices } = await serve();
+  apply({ do: 'compact', revision: KEYS / 2 });
+  const { messages } = await inSlices(async () => {
+    const started = client.start('snapshot', {}, encoding);
+    return started.ended.then(() => started);
+  });
+  expect(fileOf(messages).equals(Buffer.concat([...snapshotChunks(cell.state)]))).toBe(true);
 });
 
 test('leases, and the keys of a lease, are sent in slices', async () => {

@@ -16,13 +16,14 @@ const INSTALLED = join(packageRoot(), '.engines', 'etcd');
 const TOOLS: Readonly<Record<string, string>> = {
   etcd: 'go.etcd.io/etcd/server/v3',
   etcdctl: 'go.etcd.io/etcd/etcdctl/v3',
+  etcdutl: 'go.etcd.io/etcd/etcdutl/v3',
 };
 
 const go = goIn(GO_MODULE);
 
 /**
  * Builds a program, and returns its path. The first build takes minutes; later ones come from Go's cache.
- * @param name `etcd`, `etcdctl`, or a folder of the module
+ * @param name `etcd`, `etcdctl`, `etcdutl`, or a folder of the module
  */
 export async function ensureGoProgram(name: string): Promise<string> {
   const path = join(INSTALLED, name);

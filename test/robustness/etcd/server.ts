@@ -26,11 +26,15 @@ export async function isHealthy(url: string): Promise<boolean> {
 
 /**
  * Starts a cluster of one member with no data, and waits until it serves.
+ * @param other another program than the pinned etcd
  * @param flags further flags, such as `--unsafe-no-fsync`, or a function that makes them from its URL
  */
-export async function startEtcd(flags: readonly string[] | ((url: string) => string[]) = []): Promise<RealEtcd> {
-  program ??= ensureGoProgram('etcd');
-  const file = await program;
+export async function startEtcd(
+  flags: readonly string[] | ((url: string) => string[]) = [],
+  other?: string,
+): Promise<RealEtcd> {
+  if (other === undefined) program ??= ensureGoProgram('etcd');
+  const file = other ?? (await program!);
   const folder = await mkdtemp(join(tmpdir(), 'tenure-etcd-'));
   const [port, peerPort] = (await freePorts(2)) as [number, number];
   const [url, peerUrl] = [`http://${HOST}:${port}`, `http://${HOST}:${peerPort}`];

@@ -76,6 +76,7 @@ test('every call is served with the same messages, or refused with a reason', ()
   // Added to etcd since.
   expect([...extra].sort()).toEqual([
     'HashKVResponse.hash_revision',
+    'SnapshotResponse.version',
     'StatusResponse.dbSizeQuota',
     'StatusResponse.downgradeInfo',
     'StatusResponse.storageVersion',

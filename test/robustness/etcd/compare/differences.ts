@@ -115,7 +115,7 @@ export const KNOWN_DIFFERENCES: readonly KnownDifference[] = [
     reason: 'etcd counts its internal header too',
   },
   {
-    what: 'member changes, Snapshot, Hash, MoveLeader, Downgrade, users, roles and activating an alarm',
+    what: 'member changes, Hash, MoveLeader, Downgrade, users, roles and activating an alarm',
     reason: 'they are not offered, and are refused with code 12 and a reason',
   },
 ];
