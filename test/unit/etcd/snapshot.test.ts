@@ -42,6 +42,11 @@ test('the file has the versions by revision, the leases and the compacted revisi
   ]);
 });
 
+test('the file of an empty store is the one that real etcd was started on', () => {
+  const file = Buffer.concat([...snapshotChunks(steppedApi().cell.state)]);
+  expect(file.subarray(-32).toString('hex')).toBe('a0a506ff94c95b813996ab096ee085861d493eb70c0fa4524e2f5faed4ecbcb9');
+});
+
 test.for([
   [0, 1, 1],
   [3, 1_000_000, 2],

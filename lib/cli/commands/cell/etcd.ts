@@ -29,4 +29,7 @@ export const etcdCli: ProtocolCli = {
       text: `All leases have ended, and revisions go on from ${result.revision}. Watchers must list again.`,
     };
   },
+  exportFormats: {
+    etcd: async ({ state }) => (await import('../../../etcd/export/snapshot-file.js')).snapshotChunks(state),
+  },
 };

@@ -44,4 +44,11 @@ export const zookeeperCli: ProtocolCli = {
     const result = await (await import('../../../zookeeper/maintenance.js')).restore(options, skip);
     return { result, text: `All sessions have ended, and zxids go on from ${result.zxid}.` };
   },
+  exportFormats: {
+    async zookeeper({ state, sessions, index }, warn) {
+      const { instructionsFor, snapshotChunks } = await import('../../../zookeeper/export/snapshot-file.js');
+      for (const instruction of instructionsFor(state, index)) warn(instruction);
+      return snapshotChunks(state, sessions);
+    },
+  },
 };

@@ -43,7 +43,7 @@ export interface RealZooKeeperOptions {
 }
 
 /**
- * Starts a standalone server, and waits until it serves.
+ * Starts a server, and waits until it serves. It is standalone, unless `config` lists the servers of an ensemble.
  *
  * @example
  * const real = await startZooKeeper();
@@ -86,7 +86,7 @@ export async function startZooKeeper({
     await writeFile(join(folder, 'jaas.conf'), jaas);
     args.push(`-Djava.security.auth.login.config=${join(folder, 'jaas.conf')}`);
   }
-  const server = 'org.apache.zookeeper.server.ZooKeeperServerMain';
+  const server = `org.apache.zookeeper.server.${'server.1' in lines ? 'quorum.QuorumPeerMain' : 'ZooKeeperServerMain'}`;
   const child = new Subprocess('java', [...args, '-cp', join(jars, '*'), server, join(folder, 'zoo.cfg')], {
     maxOutputChars: 4_000,
   });
@@ -96,7 +96,7 @@ export async function startZooKeeper({
   };
   try {
     // It answers `imok` before it accepts clients.
-    const isServing = async () => !child.isAlive || (await ask(port, 'srvr')).includes('Mode: standalone');
+    const isServing = async () => !child.isAlive || (await ask(port, 'srvr')).includes('Mode: ');
     await until('ZooKeeper to serve clients', isServing, { limitMs: START_LIMIT_MS });
     if (!child.isAlive) throw new Error(`ZooKeeper ended (exit code ${child.exit?.code}) before it answered.`);
   } catch (error) {

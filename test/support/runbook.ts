@@ -1,0 +1,32 @@
+/** Runs the commands of the runbook's procedure "Leave Tenure" as they are written. */
+import { execFile } from 'node:child_process';
+import { promisify } from 'node:util';
+import { type Cli, PROGRAM } from '../integration/cli/cli.js';
+import { sectionOf } from './markdown.js';
+
+/** The shell blocks under a heading such as `To etcd`. */
+export function commandsOf(heading: string): string[] {
+  const text = sectionOf('docs/operating/runbook.md', 'Leave Tenure').split(`### ${heading}\n`)[1]!.split('\n### ')[0]!;
+  return [...text.matchAll(/```sh\n([\s\S]*?)```/g)].map(([, block]) => block!);
+}
+
+/**
+ * Runs them in the test's folder, on the table `TENURE_TABLE`, and returns all that they print.
+ * @param programs the path of each program besides `tenure`, by its name in the commands
+ */
+export async function runCommands(
+  cli: Cli,
+  commands: string,
+  env: NodeJS.ProcessEnv = {},
+  programs: Readonly<Record<string, string>> = {},
+): Promise<string> {
+  const functions = Object.entries(programs).map(([name, path]) => `${name}() { "${path}" "$@"; }`);
+  const script = [
+    `tenure() { "${process.execPath}" "${PROGRAM}" "$@" --table "$TENURE_TABLE"; }`,
+    ...functions,
+    commands,
+  ].join('\n');
+  const options = { cwd: cli.file(''), env: { ...cli.env, ...env } };
+  const { stdout, stderr } = await promisify(execFile)('bash', ['-ec', script], options);
+  return stdout + stderr;
+}
