@@ -1,5 +1,7 @@
 /** A read-only replica of a cell, for the console. It does not join the cell. */
 import { isTenureError } from '../base/errors.js';
+import { TRIMMED } from '../log/store.js';
+import { bodyOf } from './batch.js';
 import type { CellContext } from './context.js';
 import { incomplete, isDamage, recover } from './recovery.js';
 import { OutOfSync, Replica } from './replica.js';
@@ -13,6 +15,12 @@ export class CellObserver<State, Command, Result, Event> {
     private readonly context: CellContext<State, Command, Result, Event>,
     private readonly onApplied: (entry: AppliedEntry<Command, Event>) => void = () => {},
   ) {}
+
+  /** When a slot was written, by its writer's clock. Undefined if the log no longer has it. */
+  async writtenAt(slot: number): Promise<number | undefined> {
+    const found = slot > 0 ? await this.context.log.read(slot) : undefined;
+    return found?.slot === slot && found.body !== TRIMMED ? bodyOf(this.context.title, found).at : undefined;
+  }
 
   /**
    * Returns the state, including every write that was acknowledged before this call. Do not modify it, and do not call

@@ -1,4 +1,5 @@
 /** The JSON that the console sends to the cell page. */
+import type { Heartbeat } from '../cell/heartbeats.js';
 import type { Health, InspectedInstance, InspectedKey, InspectedSession } from '../gateway/protocol.js';
 
 export interface NodeView {
@@ -53,10 +54,12 @@ export interface Rows<Row> {
 /** Users' text is escaped and truncated by `plainText`. */
 export interface RegistryView extends KeyPage {
   readonly index: number;
-  /** Of the whole cell. The two lists below have only the services that the query asks for. */
+  /** Of the whole cell. The three lists below have only the services that the query asks for. */
   readonly totals: { readonly services: number; readonly instances: number; readonly critical: number };
   readonly services: Rows<{ readonly name: string } & Record<Health, number>>;
   readonly instances: Rows<Omit<InspectedInstance, 'tags' | 'meta' | 'checks'> & Record<'checks' | 'labels', string>>;
+  /** The checks of those instances that have an output, the worst first. */
+  readonly checks: Rows<Record<'instance' | 'name' | 'output', string> & { readonly status: Health }>;
   readonly locks: Rows<Record<'key' | 'session' | 'name' | 'node', string>>;
   readonly sessions: Rows<
     Omit<InspectedSession, 'checks' | 'locks'> & { readonly checks: string; readonly locks: number }
@@ -84,14 +87,17 @@ export interface CellPageView {
   /** The size that counts against the quota, which is more than `bytes`. */
   readonly usedBytes: number;
   readonly quotaBytes: number;
-  readonly gateways: readonly {
+  /** Whether any gateway writes heartbeats. Undefined until the console has watched long enough to know. */
+  readonly isServed?: boolean | undefined;
+  /** The members, including those that have crashed and were not evicted. */
+  readonly gateways: readonly (Heartbeat & {
     readonly id: number;
     readonly sessions: number;
     readonly watches?: number | undefined;
     readonly address?: string | undefined;
     /** The URL that it advertises to clients. */
     readonly url?: string | undefined;
-  }[];
+  })[];
   /** Truncated; `allSessions` is the total. */
   readonly sessions: readonly SessionView[];
   readonly allSessions: number;

@@ -5,6 +5,8 @@ import type { CellQuery, RegistryView, Rows } from './cell-view.js';
 import { keyPage } from './key-space.js';
 
 const MAX_ROWS = 200;
+/** Consul's limit for the output of a check. */
+const MAX_OUTPUT_CHARS = 4_096;
 const WORST_FIRST: readonly Health[] = ['critical', 'warning', 'passing'];
 /** Spring applications put the credentials of their management endpoints into their metadata. */
 const SECRET = /pass|pwd|secret|token|key|credential|auth/i;
@@ -39,6 +41,10 @@ export function registryView<State>(inspector: RegistryInspector<State>, state: 
   const locks = sessions.flatMap(({ id, name, node, locks }) =>
     [...locks].map((key) => ({ key, session: id, name, node })),
   );
+  const asked = instances.filter(({ service }) => isAsked(service)).sort(byHealth);
+  const checks = asked
+    .flatMap(({ id, checks }) => checks.filter(({ output }) => output !== '').map((one) => ({ instance: id, ...one })))
+    .sort((a, b) => WORST_FIRST.indexOf(a.status) - WORST_FIRST.indexOf(b.status));
   return {
     ...keyPage(inspector.keys(state, query.prefix), query.prefix, query, plain<InspectedKey>),
     index: inspector.index(state),
@@ -47,7 +53,8 @@ export function registryView<State>(inspector: RegistryInspector<State>, state: 
       [...services.values()].filter(({ name }) => isAsked(name)).sort((a, b) => byText(a.name, b.name)),
       plain,
     ),
-    instances: rowsOf(instances.filter(({ service }) => isAsked(service)).sort(byHealth), formatInstance),
+    instances: rowsOf(asked, formatInstance),
+    checks: rowsOf(checks, ({ output, ...check }) => ({ ...plain(check), output: formatOutput(output) })),
     locks: rowsOf(
       locks.sort((a, b) => byText(a.key, b.key)),
       plain,
@@ -74,8 +81,16 @@ function formatInstance({
   return plain({ ...instance, checks: failing.join(', '), labels: labels.join(', ') });
 }
 
+/** Keeps the line breaks. */
+function formatOutput(output: string): string {
+  const lines = withoutCredentials(output.slice(0, MAX_OUTPUT_CHARS)).trimEnd().split(/\r?\n/);
+  return lines.map((line) => plainText(line, MAX_OUTPUT_CHARS)).join('\n');
+}
+
+const withoutCredentials = (text: string): string => text.replace(/\/\/[^/@\s]*@/g, '//***@');
+
 /** Masks the value of a `name=value` whose name suggests a secret, and the credentials in a URL. */
 function withoutSecret(label: string): string {
   const name = label.slice(0, label.indexOf('=') + 1);
-  return SECRET.test(name) ? `${name}***` : label.replace(/\/\/[^/@\s]*@/g, '//***@');
+  return SECRET.test(name) ? `${name}***` : withoutCredentials(label);
 }

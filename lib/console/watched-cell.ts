@@ -4,6 +4,7 @@
 
 import { realClock } from '../base/clock.js';
 import { show, TenureError } from '../base/errors.js';
+import { HeartbeatWatch, type Observed } from '../cell/heartbeats.js';
 import { type CellTable, type ObservedCell, observeCell } from '../cell/options.js';
 import type { ReplicatedState } from '../cell/replicated-state.js';
 import type { AnyProtocol, InspectedNode, Inspector, TreeInspector } from '../gateway/protocol.js';
@@ -23,7 +24,8 @@ export type WatchesAt = (gateway: number) => Promise<number | undefined>;
 
 export class WatchedCell {
   #cell: ObservedCell<unknown, unknown, unknown, unknown> | undefined;
-  #reading: Promise<State> | undefined;
+  #watch: HeartbeatWatch<State> | undefined;
+  #reading: Promise<Observed<State>> | undefined;
 
   constructor(
     private readonly protocol: AnyProtocol,
@@ -48,9 +50,10 @@ export class WatchedCell {
     this.#cell?.close();
   }
 
-  async #read(): Promise<State> {
+  async #read(): Promise<Observed<State>> {
     this.#cell ??= await observeCell(this.place, this.protocol.machine);
-    if (this.#cell !== undefined) return this.#cell.observer.read();
+    this.#watch ??= this.#cell && new HeartbeatWatch(this.#cell.observer, realClock);
+    if (this.#watch !== undefined) return this.#watch.read();
     const { name, tableName } = this.place;
     throw new TenureError('BadOption', `there is no cell ${show(name)} in table ${show(tableName)} yet`);
   }
@@ -59,17 +62,23 @@ export class WatchedCell {
 function viewOf(
   inspector: Inspector<unknown>,
   name: string,
-  { slot, index, state, sessions, gateways }: State,
+  { replicated, heartbeats, isServed }: Observed<State>,
   query: CellQuery,
 ): CellPageView {
+  const { slot, index, state, sessions, gateways } = replicated;
   const { path } = query;
   const served = new Map<number, number>();
   for (const { gateway } of sessions.values()) served.set(gateway, (served.get(gateway) ?? 0) + 1);
   const { nodes, bytes, usedBytes, quotaBytes } = inspector.size(state);
   const common = {
-    ...{ name, slot, index, nodes, bytes, usedBytes, quotaBytes, path },
+    ...{ name, slot, index, nodes, bytes, usedBytes, quotaBytes, path, isServed },
     readAt: realClock.now().wall,
-    gateways: [...gateways].map(([id, { pokedAt }]) => ({ id, sessions: served.get(id) ?? 0, address: pokedAt })),
+    gateways: [...gateways].map(([id, { pokedAt }]) => ({
+      id,
+      sessions: served.get(id) ?? 0,
+      address: pokedAt,
+      ...heartbeats.get(id)!,
+    })),
     allSessions: sessions.size,
   };
   if ('instances' in inspector) return { ...common, sessions: [], registry: registryView(inspector, state, query) };

@@ -34,6 +34,8 @@ export interface Host {
   readonly report: (cause: unknown) => void;
   /** Logs why a client was refused or disconnected. */
   readonly warn: Warn;
+  /** The samples that the admin endpoint adds to the protocol's own, for a protocol that also reports metrics elsewhere. */
+  readonly cellMetrics?: (() => readonly Sample[]) | undefined;
 }
 
 /** Logs that a limit was reached. Repeated warnings about the same `limit` are counted instead. */
@@ -100,7 +102,7 @@ export interface InspectedInstance {
   readonly meta: Readonly<Record<string, string>>;
   /** The worst status of its checks, which include those of its node. */
   readonly health: Health;
-  readonly checks: readonly { readonly name: string; readonly status: Health }[];
+  readonly checks: readonly { readonly name: string; readonly status: Health; readonly output: string }[];
 }
 
 export interface InspectedSession {

@@ -1,5 +1,5 @@
 /** Renders the keys, leases and gateways of a cell without a tree. */
-import { count, fill, number, remember } from './cell-tables.js';
+import { count, fill, heartbeatOf, number, remember } from './cell-tables.js';
 import { byId, enable, setText, span } from './format.js';
 
 /** The size of a page, as in `key-space.ts`. */
@@ -44,7 +44,7 @@ export function showKeys({ gateways, keySpace }) {
   fill('leases', leases, ({ id, ttlMs, keys }) => [id, span(ttlMs), number(keys)]);
   const more = allLeases - leases.length;
   setText(byId('more-leases'), more > 0 ? `And ${count(more, 'more lease')}.` : '');
-  fill('members', gateways, ({ id, watches, url = '–', address = '–' }) => {
-    return [`${id}`, watches === undefined ? '–' : number(watches), url, address];
+  fill('members', gateways, ({ id, watches, url = '–', address = '–', ...gateway }) => {
+    return [`${id}`, watches === undefined ? '–' : number(watches), url, address, heartbeatOf(gateway)];
   });
 }

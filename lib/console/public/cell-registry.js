@@ -1,6 +1,6 @@
 /** Renders the services, instances, locks, sessions, keys and gateways of a cell for Consul and Eureka. */
 import { showKeyPage } from './cell-keys.js';
-import { count, fill, number, remember } from './cell-tables.js';
+import { count, fill, heartbeatOf, number, remember } from './cell-tables.js';
 import { byId, setText, span } from './format.js';
 
 /** The statuses of a cluster's members, whose marks are reused. */
@@ -25,15 +25,22 @@ export function registryCounts({ totals: { services, instances, critical }, lock
   return [count(services, 'service'), `${count(instances, 'instance')}${failing}`, count(locks.all, 'lock')];
 }
 
-export function showRegistry({ gateways, registry }) {
+export function showRegistry({ gateways, registry, isServed }) {
+  // Without a gateway no check runs and nothing expires, so a status is only the last known one.
+  const healthOf = (health, text) =>
+    isServed ? { text, status: MARKS[health] } : { text: `was ${text}`, status: 'stale' };
   setText(byId('index'), number(registry.index));
   list('services', 'service', registry.services, ({ name, passing, warning, critical }) => {
     const counts = Object.entries({ passing, warning, critical });
-    return [name, ...counts.map(([health, n]) => (n > 0 ? { text: number(n), status: MARKS[health] } : '–'))];
+    return [name, ...counts.map(([health, n]) => (n > 0 ? healthOf(health, number(n)) : '–'))];
   });
   list('instances', 'instance', registry.instances, ({ id, service, health, checks, address, port, node, labels }) => {
-    const status = { text: checks ? `${health}: ${checks}` : health, status: MARKS[health] };
+    const status = healthOf(health, checks ? `${health}: ${checks}` : health);
     return [id, service, status, `${address.includes(':') ? `[${address}]` : address}:${port}`, node, labels || '–'];
+  });
+  byId('outputs').hidden = registry.checks.all === 0;
+  list('checks', 'check', registry.checks, ({ instance, name, status, output }) => {
+    return [instance, name, healthOf(status, status), output];
   });
   list('locks', 'lock', registry.locks, ({ key, session, name, node }) => [key, session, name || '–', node]);
   list('holders', 'session', registry.sessions, (one) => [
@@ -46,7 +53,7 @@ export function showRegistry({ gateways, registry }) {
   setText(byId('version-title'), 'Lock index');
   setText(byId('holder-title'), 'Session');
   showKeyPage(registry);
-  fill('peers', gateways, ({ id, address = '–' }) => [`${id}`, address]);
+  fill('peers', gateways, ({ id, address = '–', ...gateway }) => [`${id}`, address, heartbeatOf(gateway)]);
 }
 
 function endOf({ isEndless, ttlMs, checks }) {

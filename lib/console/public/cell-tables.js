@@ -1,8 +1,16 @@
 /** The tables of the cell page. */
-import { byId, element } from './format.js';
+import { byId, element, span } from './format.js';
 
 export const number = (n) => n.toLocaleString('en-US');
 export const count = (n, what) => `${number(n)} ${what}${n === 1 ? '' : 's'}`;
+
+const HEARTBEAT_MARKS = { live: 'up', unknown: 'silent', silent: 'down' };
+
+/** The table cell for a gateway's last heartbeat. */
+export function heartbeatOf({ heartbeatAgeMs, status }) {
+  const age = status === 'live' && heartbeatAgeMs < 2_000 ? 'just now' : `${span(heartbeatAgeMs)} ago`;
+  return { text: status === 'silent' ? `silent: ${age}` : age, status: HEARTBEAT_MARKS[status] };
+}
 
 /** Keeps a part of the page's query in its address. */
 export function remember(name, value) {

@@ -2,7 +2,7 @@
 
 import { initKeys, keysQuery, showKeys } from './cell-keys.js';
 import { initRegistry, registryCounts, registryQuery, showRegistry } from './cell-registry.js';
-import { count, fill, number, remember } from './cell-tables.js';
+import { count, fill, heartbeatOf, number, remember } from './cell-tables.js';
 import { showPath, showTree } from './cell-tree.js';
 import { byId, clock, setText, span } from './format.js';
 import { startPolling } from './poll.js';
@@ -18,10 +18,11 @@ const hex = (id) => `0x${id.toString(16)}`;
 const restartPolling = startPolling({
   address: () => ['/cell', { path, ...keysQuery, ...registryQuery }],
   everyMs: 1_000,
+  warningOf: (last) => (last?.cell.isServed ? undefined : last?.cell.isServed === false ? 'Not served' : 'Checking'),
   render(last, now, why) {
-    const cell = last?.cell;
-    showSummary(cell, now, why);
-    if (cell === undefined) return;
+    showSummary(last?.cell, now, why);
+    if (last === undefined) return;
+    const cell = why === undefined ? last.cell : outdated(last.cell, now);
     const kind = cell.registry ? 'registry' : cell.keySpace ? 'keys' : 'tree';
     for (const part of document.querySelectorAll('[data-for]')) part.hidden = !part.dataset.for.includes(kind);
     if (cell.registry) return showRegistry(cell);
@@ -30,8 +31,8 @@ const restartPolling = startPolling({
     showTree(cell, go);
     const hasWatches = cell.gateways.some(({ watches }) => watches !== undefined);
     byId('watches').hidden = !hasWatches;
-    fill('gateways', cell.gateways, ({ id, sessions, watches = '–', address = '–' }) => {
-      return [`${id}`, `${sessions}`, ...(hasWatches ? [`${watches}`] : []), address];
+    fill('gateways', cell.gateways, ({ id, sessions, watches = '–', address = '–', ...gateway }) => {
+      return [`${id}`, `${sessions}`, ...(hasWatches ? [`${watches}`] : []), address, heartbeatOf(gateway)];
     });
     fill('sessions', cell.sessions, ({ id, client = '–', gateway, ttlMs, nodes }) => {
       return [hex(id), client, gateway === 0 ? 'none' : `${gateway}`, span(ttlMs), `${nodes}`];
@@ -40,6 +41,14 @@ const restartPolling = startPolling({
     setText(byId('more'), more > 0 ? `And ${count(more, 'more session')}.` : '');
   },
 });
+
+/** The cell as it was last read, with nothing shown as current. */
+function outdated(cell, now) {
+  const gateways = cell.gateways.map((one) => {
+    return { ...one, status: 'unknown', heartbeatAgeMs: one.heartbeatAgeMs + now - cell.readAt };
+  });
+  return { ...cell, gateways, isServed: undefined };
+}
 
 /** Opens the subtree at another path. */
 function go(to) {
@@ -50,16 +59,13 @@ function go(to) {
 
 function showSummary(cell, now, trouble) {
   const isKnown = trouble === undefined;
-  byId('summary').dataset.state = !isKnown ? 'unknown' : cell?.gateways.length === 0 ? 'vacant' : 'led';
+  byId('summary').dataset.state = !isKnown ? 'unknown' : cell?.isServed ? 'led' : 'vacant';
   const headline = cell ? headlineOf(cell) : 'No data yet';
   setText(
     byId('headline'),
     isKnown ? headline : cell ? `Unknown. Last seen ${clock(cell.readAt)}: ${headline}` : 'Unknown',
   );
-  const isIdle = cell?.gateways.length === 0;
-  const lasting = cell?.registry ? 'Sessions and instances' : cell?.keySpace ? 'Leases' : 'Sessions';
-  const idle = `No gateway is running. ${lasting} do not expire until one starts.`;
-  setText(byId('why'), trouble ?? (isIdle ? idle : ''));
+  setText(byId('why'), trouble ?? (cell ? whyNotServed(cell) : ''));
   if (cell === undefined) return;
   setText(byId('name'), `Cell ${cell.name}`);
   document.title = `Cell ${cell.name} – Tenure`;
@@ -70,7 +76,21 @@ function showSummary(cell, now, trouble) {
   setText(byId('read'), `${clock(cell.readAt)}, ${span(now - cell.readAt)} ago`);
 }
 
-function headlineOf({ gateways, allSessions, keySpace, registry }) {
+function whyNotServed({ isServed, gateways, keySpace, registry }) {
+  if (isServed) return '';
+  if (isServed === undefined)
+    return 'No recent heartbeat is in the log. The console is waiting a lease for the next one.';
+  const cause =
+    gateways.length === 0
+      ? 'No gateway is running.'
+      : 'No gateway writes heartbeats: they have stopped, or cannot write to the table.';
+  const lasting = registry ? 'Checks do not run, and sessions and instances' : keySpace ? 'Leases' : 'Sessions';
+  return `${cause} This is the last known state. ${lasting} do not expire until a gateway serves again.`;
+}
+
+function headlineOf({ isServed, gateways: members, allSessions, keySpace, registry }) {
+  if (!isServed) return isServed === false ? 'Not served' : 'Checking whether a gateway runs';
+  const gateways = members.filter(({ status }) => status !== 'silent');
   if (registry) return [count(gateways.length, 'gateway'), ...registryCounts(registry)].join(', ');
   const watchers = gateways.reduce((sum, { watches = 0 }) => sum + watches, 0);
   const clients = keySpace

@@ -6,9 +6,10 @@ import { byId, setText } from './format.js';
  * @param address returns the path and the query to request
  * @param everyMs the polling interval
  * @param render receives the last successful response, the console's time, and the reason if the data is stale
+ * @param warningOf returns what to show in place of "Live", if a fresh response says that its data is not current
  * @returns a function that polls again at once, for when the address has changed. It discards the data unless `keep` is set
  */
-export function startPolling({ address, everyMs, render }) {
+export function startPolling({ address, everyMs, render, warningOf = () => undefined }) {
   const token = takeToken();
   /** Older data is shown as stale. */
   const freshMs = 3 * everyMs;
@@ -28,7 +29,11 @@ export function startPolling({ address, everyMs, render }) {
       .catch(() => undefined);
     if (found === undefined) return { trouble: 'The console does not answer.' };
     if (found.error !== undefined) return { trouble: found.error };
-    return found.trouble === undefined ? { found } : { trouble: `The console is running, but ${found.trouble}.` };
+    if (found.trouble === undefined) return { found };
+    // An error about the stored data comes as whole sentences.
+    return {
+      trouble: /^[A-Z].*\.$/s.test(found.trouble) ? found.trouble : `The console is running, but ${found.trouble}.`,
+    };
   }
 
   async function poll() {
@@ -51,9 +56,10 @@ export function startPolling({ address, everyMs, render }) {
     const now = Date.now() - skew;
     const isOld = last !== undefined && now - last.now > freshMs;
     const why = trouble ?? (isOld ? 'The console has not answered yet.' : undefined);
-    document.body.toggleAttribute('data-outage', why !== undefined);
-    byId('link').dataset.state = why === undefined ? 'live' : 'cut';
-    setText(byId('link'), why === undefined ? 'Live' : 'No response, retrying');
+    const warning = why === undefined ? warningOf(last) : 'No response, retrying';
+    document.body.toggleAttribute('data-outage', warning !== undefined);
+    byId('link').dataset.state = warning === undefined ? 'live' : 'cut';
+    setText(byId('link'), warning ?? 'Live');
     setText(byId('title'), last?.title ?? '');
     render(last, now, why);
   }

@@ -1,4 +1,4 @@
-/** Presents the registry for metrics and the console. It passes on no value of a key, and no target or output of a check. */
+/** Presents the registry for metrics and the console. It passes on no value of a key, and no target of a check. */
 import type { InspectedInstance, RegistryInspector } from '../../gateway/protocol.js';
 import { SERF_HEALTH } from './catalog.js';
 import type { Node, State } from './state.js';
@@ -33,11 +33,17 @@ function instancesOf({ record, services, checks }: Node): InspectedInstance[] {
   return [...services.values()].map(({ id, name, node, address, port, tags, meta = {} }) => {
     const own = [undefined, id]
       .flatMap((key) => byService.get(key) ?? [])
-      .map(({ name, status }) => ({ name, status }));
+      .map((check) => ({ name: check.name, status: check.status, output: outputOf(check) }));
     const health =
       (['critical', 'warning'] as const).find((bad) => own.some(({ status }) => status === bad)) ?? 'passing';
     return { service: name, id, node, address: address || record.address, port, tags, meta, health, checks: own };
   });
+}
+
+/** Leaves out a probe's target, whose path may be a secret, and the constant output of a node that is alive. */
+function outputOf({ id, status, output, probe }: Check): string {
+  if (id === SERF_HEALTH && status === 'passing') return '';
+  return probe === undefined ? output : output.replace(/^(HTTP \S+|TCP connect) \S+: /, '$1: ');
 }
 
 /** The `serfHealth` of a client on another machine always passes, and only a request changes a check without a TTL or a probe. */

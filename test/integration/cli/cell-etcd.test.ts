@@ -66,6 +66,7 @@ test('upgrade and ls take the protocol from the cell', async () => {
     {
       ...{ cell: 'k8s', protocol: 'etcd', version: 1, latestVersion: 1, gateways: 1, sessions: 0, nodes: 2 },
       ...{ leases: 1, revision: 3, usedBytes: expect.any(Number), quotaBytes: 64_000_000 },
+      ...{ isServed: true, heartbeats: [expect.objectContaining({ status: 'live' })] },
     },
   ]);
   expect((await cell('ls', table)).out).toMatch(/ LEASES +KEYS .*\nk8s +etcd +1 +1 +1 +2 /);

@@ -87,7 +87,10 @@ test('upgrade and ls take the protocol from the cell', async () => {
     {
       ...{ cell: 'shop', protocol: 'registry', version: 1, latestVersion: 1, gateways: 1, sessions: 1, nodes: 2 },
       ...{ instances: 3, usedBytes: expect.any(Number), quotaBytes: 64_000_000 },
+      ...{ isServed: true, heartbeats: [expect.objectContaining({ status: 'live' })] },
     },
   ]);
-  expect((await cell('ls', table)).out).toMatch(/ SESSIONS +KEYS +INSTANCES +QUOTA\nshop +registry +1 +1 +1 +2 +3 /);
+  expect((await cell('ls', table)).out).toMatch(
+    / SESSIONS +KEYS +INSTANCES +QUOTA +LAST HEARTBEATS\nshop +registry +1 +1 +1 +2 +3 /,
+  );
 });

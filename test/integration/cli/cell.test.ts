@@ -112,6 +112,10 @@ test('ls lists each cell with its usage, and one of an unknown protocol does not
     {
       ...{ cell: 'shop', protocol: 'zookeeper', version, latestVersion: version, gateways: 1, sessions: 1, nodes: 5 },
       ...{ usedBytes: expect.closeTo(540_000, -5), quotaBytes: 2_000_000 },
+      ...{
+        isServed: true,
+        heartbeats: [{ gateway: expect.any(Number), heartbeatAgeMs: expect.any(Number), status: 'live' }],
+      },
     },
   ]);
 
@@ -119,10 +123,11 @@ test('ls lists each cell with its usage, and one of an unknown protocol does not
   const unknown = expect.stringContaining('runs "later/1", which this release does not know');
   const { code, out, err } = await cell('ls', own);
   expect([code, err]).toEqual([1, unknown]);
-  expect(out).toMatch(/^CELL +PROTOCOL .*\nshop +zookeeper +\d+ +1 +1 +5 +0\.5 of 2 MB \(2\d%\)\n$/);
+  const listing = /^CELL +PROTOCOL .*\nshop +zookeeper +\d+ +1 +1 +5 +0\.5 of 2 MB \(2\d%\) +[\d.]+ m?s ago\n$/;
+  expect(out).toMatch(listing);
   expect(await cell('upgrade --cell later', own)).toMatchObject({ code: 1, err: unknown });
   expect(await cell('upgrade --cell later --protocol zookeeper', own)).toMatchObject(failure('but this gateway runs'));
-  expect(await cell('ls shop', own)).toMatchObject({ code: 0, out });
+  expect(await cell('ls shop', own)).toMatchObject({ code: 0, out: expect.stringMatching(listing) });
   expect(await cell('ls none', own)).toMatchObject({ code: 1, err: expect.stringContaining('no such cell') });
 });
 

@@ -56,7 +56,9 @@ describe.skipIf(chromium === undefined)('the page of a registry cell', () => {
       Check,
     });
     const hostile = { Name: HOSTILE, ID: `${HOSTILE}\u202e`, Tags: [HOSTILE], Meta: { note: HOSTILE } };
-    await apis.put('agent/service/register', { ...hostile, Check: { Name: HOSTILE, TTL: '1h', Status: 'warning' } });
+    await apis.put('agent/service/register', { ...hostile, Check: { CheckID: 'slow', Name: HOSTILE, TTL: '1h' } });
+    const Output = `${HOSTILE}\u202e\npg://ada:${SECRET}@db is slow\n`;
+    await apis.put('agent/check/update/slow', { Status: 'warning', Output });
     leader = await apis.lock('shop/leader', { Name: 'ada', TTL: '1h', Checks: [] }, SECRET);
     endless = await apis.lock(encodeURIComponent(`${HOSTILE}é`), { Name: HOSTILE, Checks: [] });
     shown = await openCellConsole({ protocol: registryProtocol, cell: 'shop', tableName, client });
@@ -99,6 +101,18 @@ describe.skipIf(chromium === undefined)('the page of a registry cell', () => {
     ]);
     const headings = ['Services', 'Instances', 'Locks', 'Sessions', 'Keys', 'Gateways'];
     expect(await page.locator('main h2:visible').allTextContents()).toEqual(headings);
+  });
+
+  test("shows the output of checks, with users' text as text", async () => {
+    const page = await open();
+    await until('the probe', async () => (await rows(page, 'checks')).some(([instance]) => instance === 'web'));
+    expect(await rows(page, 'checks')).toEqual([
+      ['SHOP:ben', 'Eureka status', 'critical', 'DOWN'],
+      ['web', 'ready', 'critical', 'HTTP GET: 404 Not Found'],
+      [`${HOSTILE}\\u202e`, HOSTILE, 'warning', `${HOSTILE}\\u202e\npg://***@db is slow`],
+      ['SHOP:ada', 'Eureka status', 'passing', 'UP'],
+    ]);
+    expect(await page.locator('main img').count()).toBe(0);
   });
 
   test('sends no value, and no target or header of a check', async () => {

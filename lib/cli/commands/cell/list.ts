@@ -1,6 +1,9 @@
 /** `tenure cell ls`: lists the cells of a table. */
 import type { Command } from 'commander';
+import { realClock } from '../../../base/clock.js';
+import { formatDuration } from '../../../base/durations.js';
 import { isTenureError, show } from '../../../base/errors.js';
+import { type Heartbeat, HeartbeatWatch } from '../../../cell/heartbeats.js';
 import type { ProtocolName } from '../../../names/protocols.js';
 import type { CommandCall, ToAction } from '../../command.js';
 import type { Connection } from '../../connection.js';
@@ -20,7 +23,11 @@ interface CellSummary {
   readonly version: number;
   /** The version to which `tenure cell upgrade` would switch. */
   readonly latestVersion: number;
+  /** The members, including those that have crashed and were not evicted. */
   readonly gateways: number;
+  /** Whether any of them writes heartbeats. */
+  readonly isServed: boolean;
+  readonly heartbeats: readonly (Heartbeat & { readonly gateway: number })[];
   readonly sessions: number;
   /** Nodes or keys. */
   readonly nodes: number;
@@ -39,8 +46,8 @@ export function addListCommand(cell: Command, toAction: ToAction): void {
     .alias('list')
     .summary('list the cells of the table')
     .description(
-      'Lists cells with their protocol, version, gateways, sessions or leases, nodes or keys, instances, and quota usage. It loads each cell without joining it. ' +
-        'If all gateways of a cell have crashed, they count until another one starts.',
+      'Lists cells with their protocol, version, gateways, sessions or leases, nodes or keys, instances, quota usage, and the last heartbeat of each gateway. It loads each cell without joining it. ' +
+        'If all gateways of a cell have crashed, they count until another one starts, and the cell is listed as not served. Confirming that takes a lease, or at most 10 s.',
     )
     .argument('[cell...]', 'cell names (default: all, by a scan that costs half a read unit per 4 KB in the table)')
     .setOptionValueWithSource('cells', true, 'default') // selects the default table for cells
@@ -72,6 +79,7 @@ async function list({ args, connection, options, print, note, json, style }: Com
     column(({ protocol }) => (protocol === 'zookeeper' ? 'NODES' : 'KEYS')),
     ...(hasInstances ? ['INSTANCES'] : []),
     'QUOTA',
+    'LAST HEARTBEATS',
   ];
   const rows = cells.map((summary) => row(summary, hasInstances));
   if (options.json) json(cells);
@@ -89,7 +97,14 @@ function row(summary: CellSummary, hasInstances: boolean): string[] {
     ...[gateways, leases ?? sessions, nodes].map(String),
     ...(hasInstances ? [`${summary.instances ?? '-'}`] : []),
     `${(usedBytes / MB).toFixed(1)} of ${quotaBytes / MB} MB (${Math.floor((100 * usedBytes) / quotaBytes)}%)`,
+    heartbeatsOf(summary),
   ];
+}
+
+function heartbeatsOf({ isServed, heartbeats }: CellSummary): string {
+  const ages = heartbeats.map(({ heartbeatAgeMs }) => formatDuration(heartbeatAgeMs));
+  const text = ages.length === 0 ? 'no gateway' : `${ages.join(', ')} ago`;
+  return isServed ? text : `not served: ${text}`;
 }
 
 async function summaryOf(connection: Connection, name: string): Promise<CellSummary> {
@@ -101,7 +116,10 @@ async function summaryOf(connection: Connection, name: string): Promise<CellSumm
   const { observeCell } = await import('../../../cell/options.js');
   const observed = await observeCell({ name, tableName, client }, machine);
   if (observed === undefined) throw missing;
-  const { version, gateways, sessions, state } = await observed.observer.read().finally(observed.close);
+  const watch = new HeartbeatWatch(observed.observer, realClock);
+  const { replicated, isServed, heartbeats: byId } = await watch.settle().finally(observed.close);
+  const { version, gateways, sessions, state } = replicated;
+  const heartbeats = [...gateways.keys()].map((gateway) => ({ gateway, ...byId.get(gateway)! }));
   const { nodes, usedBytes, quotaBytes } = inspector.size(state);
   const ofKeys = 'leases' in inspector && {
     leases: inspector.leases(state).size,
@@ -112,7 +130,17 @@ async function summaryOf(connection: Connection, name: string): Promise<CellSumm
     instances: inspector.instances(state).length,
   };
   const counts = { gateways: gateways.size, sessions: sessions.size, nodes, ...ofKeys, ...ofRegistry };
-  return { cell: name, protocol, version, latestVersion: machine.version, ...counts, usedBytes, quotaBytes };
+  return {
+    cell: name,
+    protocol,
+    version,
+    latestVersion: machine.version,
+    ...counts,
+    usedBytes,
+    quotaBytes,
+    isServed,
+    heartbeats,
+  };
 }
 
 async function cellNames({ client, tableName }: Connection): Promise<string[]> {
