@@ -70,7 +70,7 @@ export type TenureErrorCode =
   | 'GuardianFailed'
   /** The candidate cannot receive wake-up datagrams, and falls back to polling. */
   | 'WakeFailed'
-  /** A member receives no datagrams from its peers. Its membership is unaffected. */
+  /** A member receives no datagrams from its peers, or a gateway cannot reach its cell's writer. Its membership is unaffected. */
   | 'PeersFailed'
   /** A cluster has no registrar, so dead members are not expired and watchers see no changes. */
   | 'NoRegistrar'

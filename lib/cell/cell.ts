@@ -116,6 +116,12 @@ export class Cell<State, Command, Result, Event> implements CellView<State, Comm
     return this.replicated.gateways;
   }
 
+  /** Whether this gateway forwards its writes to another, and how many of those that it would prefer do not answer. */
+  get forwarding(): { readonly isForwarding: boolean; readonly unreachableWriters: number } {
+    const { forwarder } = this.#generation.peers;
+    return { isForwarding: forwarder?.writer !== undefined, unreachableWriters: forwarder?.unreachableWriters ?? 0 };
+  }
+
   get queuedBytes(): number {
     return this.#generation.appender.queuedBytes;
   }

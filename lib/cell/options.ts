@@ -6,6 +6,7 @@ import { checkInteger, checkMs } from '../base/option-checks.js';
 import { type Random, systemRandom } from '../base/random.js';
 import { retry } from '../base/retry.js';
 import { type AnyDynamoDBClient, acquireClient } from '../dynamo/client.js';
+import type { TableMeter } from '../dynamo/table-meter.js';
 import { isTableName } from '../dynamo/table-name.js';
 import { MemoryLogStore } from '../log/memory.js';
 import { WRITE_BUDGET_RANGE } from '../names/limits.js';
@@ -66,6 +67,8 @@ export interface CellBindings<State, Command, Result, Event> {
   readonly snapshotProgram?: string | undefined;
   /** Opens a cell also if its table was restored or copied. Default `false`. */
   readonly isRestoring?: boolean | undefined;
+  /** Counts the requests to the table. */
+  readonly tableMeter?: TableMeter | undefined;
 }
 
 export interface OpenCell<State, Command, Result, Event> {
@@ -85,7 +88,8 @@ export async function openCell<S, C, R, E>(
   const { name, timings } = checked(options);
   const clientHandle = clientHandleFor(options, timings);
   try {
-    const place = { client: clientHandle.client, tableName: options.tableName, name };
+    const client = bindings.tableMeter?.measure(clientHandle.client) ?? clientHandle.client;
+    const place = { client, tableName: options.tableName, name };
     const first = { machine: bindings.machine.name, incarnation: systemRandom.id(), ring: RING };
     const open = () => openIdentity(place, first, bindings.isRestoring === true);
     const identity = await retryTransient(open, timings.leaseMs, bindings.report);

@@ -121,6 +121,9 @@ const THROTTLED_NAMES: readonly unknown[] = [
   'RequestLimitExceeded',
 ];
 
+/** {@link isThrottled} for an error of the SDK. */
+export const isThrottling = (error: unknown): boolean => error instanceof Error && THROTTLED_NAMES.includes(error.name);
+
 /** Whether DynamoDB refused a request for its rate. It had no effect, and was not billed. */
 export function isThrottled(error: unknown): error is TenureError {
   return isTenureError(error, 'RequestFailed') && THROTTLED_NAMES.includes(error.details.name);

@@ -3,6 +3,7 @@ import { Hono } from 'hono';
 import type { CellView } from '../cell/types.js';
 import { metricsResponse } from '../http/server/prometheus.js';
 import type { CellMetricName, RegistryMetricName } from '../names/cell-metrics.js';
+import type { CellHealth } from './cell-health.js';
 import { quotaPercent } from './limits.js';
 import type { Inspector, ProtocolServer, Sample } from './protocol.js';
 
@@ -16,7 +17,12 @@ export const samplesResponse = (samples: readonly Sample[]): Response =>
   metricsResponse(samples.map(({ name, type, value }) => ({ name, type, samples: [{ value }] })));
 
 /** @param isClosing fails the health check during shutdown, so that a load balancer sends no new clients */
-export function adminApp(cell: Monitored<unknown>, server: ProtocolServer<unknown>, isClosing: () => boolean): Hono {
+export function adminApp(
+  cell: Monitored<unknown>,
+  server: ProtocolServer<unknown>,
+  health: CellHealth,
+  isClosing: () => boolean,
+): Hono {
   const app = new Hono();
   app.get('/health', (c) => {
     const isServing = cell.isServing && !isClosing();
@@ -24,7 +30,7 @@ export function adminApp(cell: Monitored<unknown>, server: ProtocolServer<unknow
   });
   app.get('/metrics', () => {
     const serving: Sample = { name: 'serving', type: 'gauge', value: Number(cell.isServing) };
-    return samplesResponse([serving, ...server.metrics()]);
+    return samplesResponse([serving, ...server.metrics(), ...health.samples()]);
   });
   server.addAdminRoutes?.(app);
   return app;
@@ -35,6 +41,7 @@ export function createMeter<State>(
   cell: Monitored<State>,
   server: ProtocolServer<unknown>,
   inspector: Inspector<State>,
+  health: CellHealth,
 ): () => CellMetrics {
   let previous = { responses: 0, totalMs: 0 };
   return () => {
@@ -53,6 +60,7 @@ export function createMeter<State>(
       StateSize: size.bytes,
       Quota: size.quotaBytes,
       QuotaUsage: quotaPercent(size),
+      ...health.figures(),
       ...server.figures?.(),
     };
   };

@@ -3,8 +3,10 @@
 import { realClock } from '../base/clock.js';
 import { internalError, isBug, show, TenureError } from '../base/errors.js';
 import { DEFAULT_LEASE_MS } from '../cell/options.js';
+import { TableMeter } from '../dynamo/table-meter.js';
 import { adminApp, type CellMetrics, createMeter } from './admin.js';
 import { openAdminEndpoint } from './admin-endpoint.js';
+import { CellHealth } from './cell-health.js';
 import { type JoinCellOptions, joinCell, LOOPBACK } from './join.js';
 import { createWarn, MAX_GATEWAYS, watchQuota } from './limits.js';
 import type { Protocol, ProtocolServer } from './protocol.js';
@@ -39,10 +41,12 @@ export async function startGateway<S, C, R, E, Options>(
   options: GatewayOptions & NoInfer<Options>,
 ): Promise<Gateway> {
   const { host = LOOPBACK, leaseMs = DEFAULT_LEASE_MS, admin, report } = options;
+  let health: CellHealth | undefined;
   const createServer = protocol.configure(options, {
     address: host,
     leaseMs,
     clock: realClock,
+    cellMetrics: () => health?.samples() ?? [],
     warn: createWarn(realClock, (error) => report?.(error)),
     report(cause) {
       if (cause instanceof TenureError) return void report?.(cause);
@@ -61,7 +65,8 @@ export async function startGateway<S, C, R, E, Options>(
 
   // The server needs an open cell. Until it exists, there are no clients to pass events to.
   let server: ProtocolServer<E> | undefined;
-  const joinOptions = { ...options, report: reportDelay };
+  const tableMeter = new TableMeter(realClock);
+  const joinOptions = { ...options, report: reportDelay, tableMeter };
   const { cell, close: leaveCell } = await joinCell(protocol, joinOptions, {
     events: (events, index) => server?.events(events, index),
     sessionLost: (session, why) => server?.sessionLost(session, why),
@@ -91,12 +96,13 @@ export async function startGateway<S, C, R, E, Options>(
       const message = `The cell already has ${MAX_GATEWAYS} gateways, which is the limit. Let clients share gateways, or use another cell.`;
       throw new TenureError('LimitReached', message, { details: { limit: 'gateways' } });
     }
+    health = new CellHealth(cell, tableMeter, realClock);
     server = createServer(cell);
     const addresses = await server.listen();
-    adminEndpoint?.mount(adminApp(cell, server, () => isClosing));
+    adminEndpoint?.mount(adminApp(cell, server, health, () => isClosing));
     const address = Object.values(addresses)[0]!;
     const port = Number(address.slice(address.lastIndexOf(':') + 1));
-    const meter = createMeter(cell, server, protocol.inspector);
+    const meter = createMeter(cell, server, protocol.inspector, health);
     return { address, port, addresses, adminUrl: adminEndpoint?.url, meter, close };
   } catch (error) {
     await close();

@@ -37,11 +37,11 @@ export interface JoinCellOptions extends Partial<CellOptions> {
 /** @throws TenureError `BadOption`, or a permanent table error such as `TableMissing` */
 export async function joinCell<S, C, R, E>(
   { machine, snapshotProgram }: Pick<Protocol<S, C, R, E>, 'machine' | 'snapshotProgram'>,
-  options: JoinCellOptions,
+  options: JoinCellOptions & Pick<CellBindings<S, C, R, E>, 'tableMeter'>,
   listener: CellListener<E>,
 ): Promise<OpenCell<S, C, R, E>> {
   const { name = 'main', leaseMs, pollMs, writeBudget, table, memory = cellInMemory(), report = () => {} } = options;
-  const { host = LOOPBACK, peers } = options;
+  const { host = LOOPBACK, peers, tableMeter } = options;
   let opened: OpenCell<S, C, R, E> | undefined;
   const isShared = table !== undefined || peers !== undefined;
   const network = isShared
@@ -56,7 +56,15 @@ export async function joinCell<S, C, R, E>(
       )
     : undefined;
   const { notifier, transport } = network ?? {};
-  const bindings: CellBindings<S, C, R, E> = { machine, listener, report, notifier, transport, snapshotProgram };
+  const bindings: CellBindings<S, C, R, E> = {
+    machine,
+    listener,
+    report,
+    notifier,
+    transport,
+    snapshotProgram,
+    tableMeter,
+  };
   const cellOptions = { name, leaseMs, pollMs, writeBudget };
   try {
     opened = await (table

@@ -1,6 +1,19 @@
 /** The metrics that each gateway emits once a minute, shared with the cell's dashboard and alarms. */
 import type { Metric } from './metrics.js';
 
+/** Of the table, the snapshots, the ring and forwarding. */
+const HEALTH_METRICS = {
+  TableErrors: { unit: 'Count', statistic: 'Sum', label: 'Failed requests to the table per minute' },
+  TableThrottles: { unit: 'Count', statistic: 'Sum', label: 'Throttled requests to the table per minute' },
+  TableLatency: { unit: 'Milliseconds', statistic: 'Maximum', label: 'Mean latency of the table per minute' },
+  ReadUnits: { unit: 'Count', statistic: 'Sum', label: 'Read units consumed per minute' },
+  WriteUnits: { unit: 'Count', statistic: 'Sum', label: 'Write units consumed per minute' },
+  SnapshotAge: { unit: 'None', statistic: 'Minimum', label: 'Seconds since the last snapshot' },
+  SnapshotFailures: { unit: 'Count', statistic: 'Sum', label: 'Snapshot failures per minute' },
+  RingUsage: { unit: 'None', statistic: 'Maximum', label: 'Percent of the ring that no snapshot covers' },
+  UnreachableWriters: { unit: 'Count', statistic: 'Maximum', label: 'Gateways to which writes cannot be forwarded' },
+} as const satisfies Record<string, Pick<Metric, 'unit' | 'statistic' | 'label'>>;
+
 /** In the namespace `Tenure`, with the dimension `Cell`. The statistic aggregates across gateways. */
 export const CELL_METRICS = {
   Gateways: { unit: 'Count', statistic: 'Sum', label: 'Gateways that can serve clients' },
@@ -16,6 +29,7 @@ export const CELL_METRICS = {
   StateSize: { unit: 'None', statistic: 'Maximum', label: 'Bytes of all paths or keys, and their data' },
   Quota: { unit: 'None', statistic: 'Maximum', label: 'The quota of the cell, in bytes' },
   QuotaUsage: { unit: 'None', statistic: 'Maximum', label: 'Percent of the quota in use' },
+  ...HEALTH_METRICS,
 } as const satisfies Record<string, Pick<Metric, 'unit' | 'statistic' | 'label'>>;
 
 /** The additional metrics of the gateways for Consul and Eureka. */
@@ -31,4 +45,5 @@ const REGISTRY_METRICS = {
 export const ALL_CELL_METRICS = { ...CELL_METRICS, ...REGISTRY_METRICS };
 
 export type CellMetricName = keyof typeof ALL_CELL_METRICS;
+export type HealthMetricName = keyof typeof HEALTH_METRICS;
 export type RegistryMetricName = keyof typeof REGISTRY_METRICS;

@@ -47,7 +47,7 @@ const ASSUMED = {
 
 const ELECTION = { heartbeatS: 3, rosterS: 30, candidates: 3, memoryMb: 128 };
 const CLUSTER = { heartbeatS: 9, registrarHeartbeatS: 3, pollS: 1, memberKb: 0.5, registrars: 5 };
-const GATEWAY = { cpu: 0.5, memoryGb: 1, logKbPerMinute: 0.7 };
+const GATEWAY = { cpu: 0.5, memoryGb: 1, logKbPerMinute: 1.3 };
 /** Ten metrics each for the cluster, the service and the task family, and eight counts. Each task logs 2 KB a minute. */
 const CONTAINER_INSIGHTS = { metrics: 3 * 10 + 8, logKbPerMinute: 2 };
 

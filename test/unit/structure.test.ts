@@ -124,6 +124,7 @@ test('only lib/dynamo sends commands to AWS, so that every request has a deadlin
     'dynamo/client.ts', // below send.ts
     'dynamo/send.ts',
     'dynamo/signed-request.ts', // only signs
+    'dynamo/table-meter.ts', // below send.ts
     'dynamo/table.ts', // gives the SDK's waiter a client that uses send.ts
   ]);
 });

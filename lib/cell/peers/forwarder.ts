@@ -11,6 +11,8 @@ const CANDIDATES = 2;
 const PROBES_AT_ONCE = 4;
 /** A member that never answers is probed ever more rarely, down to once in this many leases. */
 const MAX_PROBE_LEASES = 20;
+/** A member is unreachable if it still writes to the log after this many unanswered probes, which take over a lease. */
+const UNREACHABLE_PROBES = 5;
 
 interface Candidate {
   isReachable: boolean;
@@ -18,6 +20,10 @@ interface Candidate {
   doubtedUpTo: number;
   unanswered: number;
   probeAt: number;
+  /** Its last batch at the time of probe number {@link UNREACHABLE_PROBES}. A later one shows that it has not stopped. */
+  accepted?: number | undefined;
+  /** It has been reported as unreachable, and has not answered since. */
+  isReported?: boolean;
 }
 
 export class Forwarder {
@@ -28,6 +34,8 @@ export class Forwarder {
     private readonly leaseMs: number,
     private readonly replicated: Pick<ReplicatedState<unknown, unknown, unknown, unknown>, 'slot' | 'gateways'>,
     private readonly links: Links,
+    /** Called once when a member that should be the writer runs but does not answer, until it has answered again. */
+    private readonly onUnreachable: (id: number) => void,
   ) {}
 
   /** The gateway to forward to, or undefined if this one writes to the table itself. */
@@ -37,6 +45,12 @@ export class Forwarder {
       if (this.isReachable(id)) return id;
     }
     return undefined;
+  }
+
+  /** The number of members that run and would be preferred as the writer, but do not answer. */
+  get unreachableWriters(): number {
+    const writer = this.writer ?? this.links.me;
+    return [...this.#candidates].filter(([id, { isReported }]) => isReported && id < writer).length;
   }
 
   isReachable(id: number): boolean {
@@ -60,6 +74,8 @@ export class Forwarder {
     if (candidate === undefined || heard <= candidate.doubtedUpTo) return;
     candidate.isReachable = isWriting;
     candidate.unanswered = 0;
+    candidate.accepted = undefined;
+    candidate.isReported = false;
     candidate.probeAt = Math.min(candidate.probeAt, this.clock.now().mono + this.leaseMs / 3);
   }
 
@@ -69,10 +85,15 @@ export class Forwarder {
     const now = this.clock.now().mono;
     for (const id of this.#candidates.keys()) if (!gateways.has(id)) this.#candidates.delete(id);
     let [reachable, probed] = [0, 0];
-    for (const [id, { key }] of gateways) {
+    for (const [id, { key, accepted }] of gateways) {
       if (id >= this.links.me || reachable === CANDIDATES || probed === PROBES_AT_ONCE) return;
       if (key === undefined) continue;
-      const candidate = this.#candidates.get(id) ?? { isReachable: false, doubtedUpTo: 0, unanswered: 0, probeAt: now };
+      const candidate: Candidate = this.#candidates.get(id) ?? {
+        isReachable: false,
+        doubtedUpTo: 0,
+        unanswered: 0,
+        probeAt: now,
+      };
       this.#candidates.set(id, candidate);
       if (now >= candidate.probeAt) {
         if (candidate.unanswered > 0) this.doubt(id);
@@ -80,8 +101,13 @@ export class Forwarder {
         const leases = candidate.isReachable ? 1 / 3 : Math.min(MAX_PROBE_LEASES, 2 ** candidate.unanswered / 12);
         candidate.probeAt = now + leases * this.leaseMs;
         candidate.unanswered += 1;
+        if (candidate.unanswered === UNREACHABLE_PROBES) candidate.accepted = accepted;
         probed += 1;
         this.send(id);
+      }
+      if (reachable === 0 && !candidate.isReported && accepted > (candidate.accepted ?? accepted)) {
+        candidate.isReported = true;
+        this.onUnreachable(id);
       }
       if (candidate.isReachable) reachable += 1;
     }

@@ -3,6 +3,7 @@
  * batch once and in order, however often, late or by whom it is put.
  */
 import { sleep } from '../../base/clock.js';
+import { show, TenureError } from '../../base/errors.js';
 import { Latch, type ReadonlyLatch } from '../../base/latch.js';
 import type { Slot } from '../../log/store.js';
 import type { Entry, SlotBody } from '../batch.js';
@@ -98,6 +99,16 @@ export class Peers<State, Command, Result, Event> {
     }
   }
 
+  #reportUnreachable(gateway: number): void {
+    const { title, notifier, report } = this.context;
+    const address = this.replica.replicated.gateways.get(gateway)?.pokedAt;
+    const message =
+      `This gateway cannot forward its writes to gateway ${gateway} of ${title} at ${show(address)}, which is running but does not answer. ` +
+      'Clients are still served, but writes are slower and cost more. Check that firewalls and security groups allow TCP and UDP in both ' +
+      `directions between that address and this gateway's, ${show(notifier?.address)}, and that --peer-host and --peer-address are right.`;
+    report(new TenureError('PeersFailed', message, { details: { gateway, address } }));
+  }
+
   /** Announces this gateway's key once the cell shares slots, and probes possible writers. */
   #check(): void {
     const { clock, timings, transport } = this.context;
@@ -107,7 +118,9 @@ export class Peers<State, Command, Result, Event> {
     if (transport === undefined || member === undefined || !replicated.sharesSlots) return;
     if (this.#links === undefined) {
       this.#links = new Links(writer.gateway, replicated.gateways, transport);
-      this.forwarder = new Forwarder(clock, timings.leaseMs, replicated, this.#links);
+      this.forwarder = new Forwarder(clock, timings.leaseMs, replicated, this.#links, (id) =>
+        this.#reportUnreachable(id),
+      );
       this.followers = new Followers(clock, timings.leaseMs, replicated, this.#links);
     }
     const now = clock.now().mono;

@@ -3,6 +3,7 @@
  * applies the log to it, and saves the result. If either is damaged, it saves the state that it serves from instead.
  */
 import { sleep } from '../../base/clock.js';
+import type { TenureError } from '../../base/errors.js';
 import { Latch, type ReadonlyLatch } from '../../base/latch.js';
 import { PARTITION_WRITE_UNITS } from '../../log/store.js';
 import { Background, reportingFailure } from '../background.js';
@@ -32,7 +33,7 @@ export interface SnapshotHealth {
   readonly snapshotSlot: number;
   /** Undefined without a snapshot. For one of release 0.2 or 0.3, it counts from when this gateway learned of it. */
   readonly snapshotAgeMs: number | undefined;
-  /** The number of this gateway's snapshots that have failed, or had to be taken from memory, since it last loaded. */
+  /** The number of this gateway's snapshots that have failed, or had to be taken from memory, and of their failed requests, since it last loaded. */
   readonly snapshotFailures: number;
   /** The number of slots that can be written before writes wait for a snapshot. */
   readonly ringRoom: number;
@@ -108,7 +109,12 @@ export class Snapshotter<State, Command, Result, Event> {
    */
   async run(stop: ReadonlyLatch, isFirst: () => boolean): Promise<void> {
     const { clock, timings } = this.context;
-    const pace = new Background(this.context, this.pacer, stop, () => this.#isOverdue());
+    // A request that fails is retried without end, so the snapshot itself would never count as failed.
+    const report = (error: TenureError) => {
+      this.#failures += 1;
+      this.context.report(error);
+    };
+    const pace = new Background({ ...this.context, report }, this.pacer, stop, () => this.#isOverdue());
     let dueAfter: number | undefined;
     for (let round = 0; !stop.isSet; round += 1) {
       await sleep(clock, timings.leaseMs, stop, this.#needed);

@@ -116,6 +116,20 @@ export const quota = (usage: Metric): AlarmSpec => ({
     'THEN raise the quota with `tenure cell quota`, after giving each gateway 512 MiB plus eight times the new quota.',
 });
 
+/**
+ * A snapshot is due at 62.5% of the ring at the latest, and other gateways step in at 75%. Writes slow down from 87.5%.
+ * @param ringUsage in percent
+ */
+export const snapshotOverdue = (ringUsage: Metric): AlarmSpec => ({
+  metric: ringUsage,
+  ...above(80),
+  ...minutes(2),
+  describe: ({ threshold }, when) =>
+    `The log since the last snapshot filled more than ${threshold}% of its ring ${when}. Writes slow down at 87.5%, and stop at 100%. ` +
+    "FIRST check the gateways' logs for the reason why snapshots fail, such as a missing permission or throttling. " +
+    'THEN check whether gateways run out of memory: the one that takes a snapshot holds the state twice.',
+});
+
 /** Only for a registry. */
 export const massExpiry = (brakeOn: Metric): AlarmSpec => ({
   metric: brakeOn,
@@ -134,4 +148,5 @@ export type CellAlarmName =
   | 'notServing'
   | 'fewServing'
   | 'quota'
+  | 'snapshotOverdue'
   | 'massExpiry';

@@ -20,6 +20,7 @@ import {
   massExpiry,
   notServing,
   quota,
+  snapshotOverdue,
   throttledWrites,
 } from './alarm-table.js';
 
@@ -43,13 +44,22 @@ export class CellMonitoring extends Monitor<CellAlarmName> {
 
   /** @internal */
   constructor(scope: Construct, id: string, props: CellMonitoringProps) {
-    super(scope, id, props, { ...CELL_ALARMS, ...GATEWAY_ALARMS, notServing, fewServing, quota, massExpiry });
+    super(scope, id, props, {
+      ...CELL_ALARMS,
+      ...GATEWAY_ALARMS,
+      notServing,
+      fewServing,
+      quota,
+      snapshotOverdue,
+      massExpiry,
+    });
     this.#props = props;
     const { cell, table, gateways } = props;
     this.ensureAlarm('throttled', `Cell ${cell}`, CELL_ALARMS.throttled(table));
     const serving = this.metric('Gateways', { period: Duration.minutes(1), statistic: Stats.MINIMUM });
     this.ensureAlarm('notServing', `Cell ${cell}`, notServing(serving, gateways !== undefined));
     this.ensureAlarm('quota', `Cell ${cell}`, quota(this.metric('QuotaUsage')));
+    this.ensureAlarm('snapshotOverdue', `Cell ${cell}`, snapshotOverdue(this.metric('RingUsage')));
     if (props.protocol === 'registry')
       this.ensureAlarm('massExpiry', `Cell ${cell}`, massExpiry(this.metric('BrakeOn')));
     if (gateways === undefined) return;
@@ -91,10 +101,27 @@ export class CellMonitoring extends Monitor<CellAlarmName> {
           graph('Nodes or keys, and state size', { left: [this.metric('Nodes')], right: [this.metric('StateSize')] }),
           graph('Quota: usage (%) and size', { left: [this.metric('QuotaUsage')], right: [this.metric('Quota')] }),
         ]),
+        this.#healthRow(),
         ...(gateways ? [gatewayRow(gateways)] : []),
       ],
       metrics: isRegistry ? ALL_CELL_METRICS : CELL_METRICS,
     };
+  }
+
+  #healthRow(): Row {
+    const metrics = (...names: CellMetricName[]) => names.map((name) => this.metric(name));
+    return row(6, [
+      graph('Table: errors, and latency (ms)', {
+        left: metrics('TableErrors', 'TableThrottles'),
+        right: metrics('TableLatency'),
+      }),
+      graph("This cell's units, and forwarding", {
+        left: metrics('WriteUnits', 'ReadUnits'),
+        right: metrics('UnreachableWriters'),
+      }),
+      graph('Snapshots: age (s) and failures', { left: metrics('SnapshotAge'), right: metrics('SnapshotFailures') }),
+      graph('Ring usage (%)', { left: metrics('RingUsage') }),
+    ]);
   }
 
   #registryRow(): Row {

@@ -22,10 +22,12 @@ export class EtcdApi implements Backend, CellListener<RevisionEvent> {
   readonly #keeper: LeaseKeeper<Store>;
   readonly #membership: Membership;
   readonly #watches: Watches;
+  readonly #cellMetrics: Host['cellMetrics'];
 
-  constructor(cell: EtcdCell, settings: WatchSettings, host: Pick<Host, 'clock' | 'leaseMs' | 'warn'>) {
+  constructor(cell: EtcdCell, settings: WatchSettings, host: Pick<Host, 'clock' | 'leaseMs' | 'warn' | 'cellMetrics'>) {
     const context = new Context(cell, host);
     this.#context = context;
+    this.#cellMetrics = host.cellMetrics;
     this.#keeper = new LeaseKeeper(cell, (store) => store.leases, host.clock, host.leaseMs);
     this.#membership = new Membership(context, () => this.#watches.watchers);
     this.#watches = new Watches(context, settings);
@@ -51,7 +53,7 @@ export class EtcdApi implements Backend, CellListener<RevisionEvent> {
   }
 
   get(path: string, query: URLSearchParams): Promise<Page | undefined> {
-    return pageOf(this.#context, () => this.metrics(), path, query);
+    return pageOf(this.#context, () => [...this.metrics(), ...(this.#cellMetrics?.() ?? [])], path, query);
   }
 
   metrics(): Sample[] {

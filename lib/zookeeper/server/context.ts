@@ -3,7 +3,7 @@
 import type { Clock } from '../../base/clock.js';
 import type { CellView } from '../../cell/types.js';
 import type { Backlog } from '../../gateway/backlog.js';
-import type { Warn } from '../../gateway/protocol.js';
+import type { Host, Warn } from '../../gateway/protocol.js';
 import type { Scheduler } from '../../gateway/scheduler.js';
 import type { AnyCommand, Result, ZooKeeperMachine } from '../machine/types.js';
 import type { ZooKeeperSettings } from '../options.js';
@@ -36,6 +36,7 @@ export interface ServerContext {
   readonly scheduler: Scheduler;
   readonly backlog: Backlog;
   readonly warn: Warn;
+  readonly cellMetrics?: Host['cellMetrics'];
   /** All connections, including those without a session. */
   readonly peers: ReadonlySet<ClientPeer>;
   readonly traffic: Traffic;

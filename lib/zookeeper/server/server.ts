@@ -31,6 +31,7 @@ export class ZooKeeperServer implements ServerContext, ProtocolServer<TreeEvent>
   readonly scheduler: Scheduler;
   readonly backlog: Backlog;
   readonly warn: Warn;
+  readonly cellMetrics: Host['cellMetrics'];
   readonly traffic = new Traffic();
   readonly peers = new Set<ClientPeer>();
   readonly #bindAddress: string;
@@ -48,6 +49,7 @@ export class ZooKeeperServer implements ServerContext, ProtocolServer<TreeEvent>
     this.clock = host.clock;
     this.report = host.report;
     this.warn = host.warn;
+    this.cellMetrics = host.cellMetrics;
     this.scheduler = new Scheduler(host.clock, host.report);
     this.backlog = new Backlog(host.clock, host.warn);
     this.watches = new Watches(settings.maxWatches);

@@ -23,8 +23,14 @@ export function conf(settings: ZooKeeperSettings): Record<string, number> {
 /** All other metrics are gauges. */
 const COUNTERS: ReadonlySet<string> = new Set(['packets_received', 'packets_sent']);
 
-/** The applicable metrics of ZooKeeper's `mntr`, and the quota of the cell. */
+/** The output of `mntr`. */
 export function metrics(context: ServerContext): Record<string, string | number> {
+  const ofCell = (context.cellMetrics?.() ?? []).map(({ name, value }) => [name, value]);
+  return { ...ownMetrics(context), ...Object.fromEntries(ofCell) };
+}
+
+/** The applicable metrics of ZooKeeper's `mntr`, and the quota of the cell. */
+function ownMetrics(context: ServerContext): Record<string, string | number> {
   const { cell, machine, peers, traffic, watches } = context;
   const { min, mean, max } = latencies(context);
   const { nodes, ephemerals, bytes, usedBytes, quotaBytes } = machine.size(cell.state);
@@ -49,7 +55,7 @@ export function metrics(context: ServerContext): Record<string, string | number>
 
 /** The numeric metrics, under the names that ZooKeeper exports to Prometheus. */
 export function samples(context: ServerContext): Sample[] {
-  return Object.entries(metrics(context)).flatMap(([name, value]): Sample[] =>
+  return Object.entries(ownMetrics(context)).flatMap(([name, value]): Sample[] =>
     typeof value === 'number' ? [{ name, type: COUNTERS.has(name) ? 'counter' : 'gauge', value }] : [],
   );
 }

@@ -7,6 +7,8 @@ import { createServer } from 'node:http';
 import { Vpc } from 'aws-cdk-lib/aws-ec2';
 import * as ecs from 'aws-cdk-lib/aws-ecs';
 import { expect, onTestFinished, test } from 'vitest';
+import { isSnapshotDue } from '../../../lib/cell/snapshot/schedule.js';
+import type { SnapshotPointer } from '../../../lib/cell/snapshot/store.js';
 import { Cell, type CellProps, type SidecarOptions } from '../../../lib/cloud/index.js';
 import { startGateway } from '../../../lib/gateway/gateway.js';
 import { engineEnv } from '../../../lib/local/engine/engine.js';
@@ -163,4 +165,19 @@ test('a gateway that has never reached its table reports that it does not serve'
   const [line] = await gateway.waitFor(/.*\n/, 'out');
   const CloudWatchMetrics = [{ Namespace: 'Tenure', Dimensions: [['Cell']], Metrics: [{ Name: 'Gateways' }] }];
   expect(JSON.parse(line)).toMatchObject({ _aws: { CloudWatchMetrics }, Cell: 'shop', Gateways: 0 });
+});
+
+test('an alarm fires after a snapshot is due, and before writes slow down for want of one', () => {
+  const alarms = Object.entries(new Synthesised(makeCell({ image }).stack).of('AWS::CloudWatch::Alarm'));
+  const [, { Properties }] = alarms.find(([path]) => path.endsWith('/SnapshotOverdue'))!;
+  expect(Properties).toMatchObject({
+    MetricName: 'RingUsage',
+    Statistic: 'Maximum',
+    ComparisonOperator: 'GreaterThanThreshold',
+    TreatMissingData: 'notBreaching',
+  });
+  const ring = 65_536;
+  const slot = (ring * Number(Properties.Threshold)) / 100;
+  const costly = { slot: 0, logBytes: 0, bytes: 1e9, storedBytes: 1e9 } as SnapshotPointer;
+  expect([isSnapshotDue(costly, { slot, bytes: 0 }, ring, false), slot < (7 / 8) * ring]).toEqual([true, true]);
 });

@@ -7,6 +7,7 @@ import {
   massExpiry,
   notServing,
   quota,
+  snapshotOverdue,
 } from '../../../lib/cloud/cell/alarm-table.js';
 import { CLUSTER_ALARMS, POOL_ALARMS } from '../../../lib/cloud/cluster/alarm-table.js';
 import { ALARMS } from '../../../lib/cloud/election/monitoring/alarm-table.js';
@@ -23,7 +24,7 @@ const ownClusterAlarms = Object.entries({ ...CLUSTER_ALARMS, ...POOL_ALARMS }).f
 test.each([
   ['Election alarms', ALARMS],
   ['Cluster alarms', Object.fromEntries(ownClusterAlarms)],
-  ['Cell alarms', { ...CELL_ALARMS, ...GATEWAY_ALARMS, notServing, fewServing, quota, massExpiry }],
+  ['Cell alarms', { ...CELL_ALARMS, ...GATEWAY_ALARMS, notServing, fewServing, quota, snapshotOverdue, massExpiry }],
 ])('%s: each has a heading', (heading, alarms) => {
   expect(
     section(heading)

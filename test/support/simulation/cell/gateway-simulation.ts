@@ -105,6 +105,7 @@ export abstract class GatewaySimulation<
     const report = ({ code, message }: TenureError) => {
       this.reported[code] = (this.reported[code] ?? 0) + 1;
       if (code === 'MembershipLost' || (code === 'MalformedRecord' && this.table.isDamaged)) return;
+      if (code === 'PeersFailed') return; // the network between gateways fails too
       if (code === 'NewerFormat' && version < this.checker.replicated.version) gateway.tooOld = message;
       else if (code !== 'RequestFailed' && code !== 'SnapshotGone') this.checker.violated(message);
       else if (!/simulated failure|no answer|A newer snapshot/.test(message)) this.checker.violated(message);
