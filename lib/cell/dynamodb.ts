@@ -56,9 +56,12 @@ export async function findHead(place: CellPlace): Promise<Head | undefined> {
   return item && headIn(place, item);
 }
 
-/** The items of the cell's own partition. */
-export const itemsOf = (place: CellPlace): Promise<Item[]> =>
-  sent(place, () => itemsWithPrefix(place.client, place.tableName, { pk: partitionOf(place.name) }));
+/** The items that show that a cell exists. Its partition may have others, such as the doctor's. */
+export async function itemsOf(place: CellPlace): Promise<Item[]> {
+  const { client, tableName, name } = place;
+  const items = await sent(place, () => itemsWithPrefix(client, tableName, { pk: partitionOf(name) }));
+  return items.filter(({ sk }) => /^(head|identity|snapshot|attempt#.*)$/.test(sk!.S!));
+}
 
 export function headIn(place: CellPlace, item: Item): Head {
   try {

@@ -25,8 +25,13 @@ export interface Effects {
   readonly store: LeaseStore;
   /** The local clocks and timers. Default: the system's. */
   readonly clock: Clock;
-  /** The random source for jitter (`unit`), and for owner tokens and write nonces (`attempt`). Default: the kernel's. */
-  readonly chance: { unit(): number; attempt(): string };
+  /** The random source for jitter, owner tokens and write nonces. Default: the kernel's. */
+  readonly chance: {
+    /** A number in [0, 1). */
+    unit(): number;
+    /** A new random id. */
+    attempt(): string;
+  };
   /** Sends expiry timers to their queue. Default: SQS, if `noticeQueueUrl` is set. */
   readonly post: ExpiryTimerSender;
   /** Releases the lease if this process dies. Default: a child process, if the option `guardian` is set. */

@@ -213,6 +213,7 @@ const SCENARIOS: Readonly<Record<string, Scenario>> = {
   },
   'cell quota': after(cell, 'cell quota --cell shop --mb 32'),
   'cell upgrade': after(cell, 'cell upgrade --cell shop'),
+  'cell repair': after(cell, 'cell repair --cell shop'),
   'cell restore': after(cell, 'cell restore --cell shop'),
   'cell changes': after(cell, 'cell changes --cell shop'),
   'cell get': after(cell, 'cell get ke --cell shop'),

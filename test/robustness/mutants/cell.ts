@@ -1,6 +1,6 @@
 /**
- * Mutants of the cell's log, membership and snapshots. Faults that the code cannot express have no mutant: nothing is deleted from the
- * log, only members write, and sessions are attached only through the log.
+ * Mutants of the cell's log, membership and snapshots. Faults that the code cannot express have no mutant: only members
+ * write, and sessions are attached only through the log.
  */
 import { at, type Mutant } from './mutant.js';
 
@@ -293,5 +293,26 @@ export const CELL_MUTANTS: readonly Mutant[] = [
       ),
     ],
     by: { scenario: 'C17: lost, late, duplicated or wrong notifications change nothing' },
+  },
+  {
+    number: 780,
+    name: 'a starting gateway takes a gap for the end of the log',
+    breaks: 'C1',
+    patches: [at('lib/cell/recovery.ts')('if (damage === undefined) return undefined;', 'return undefined;')],
+    by: { scenario: 'a slot is rolled back after all gateways have died' },
+  },
+  {
+    number: 781,
+    name: 'a gateway drops its state when the snapshot is damaged',
+    breaks: 'it has served all along',
+    patches: [snapshotter('          damage = error.message;', '          throw error;')],
+    by: { scenario: 'a gateway whose snapshot is damaged keeps serving, and replaces it' },
+  },
+  {
+    number: 782,
+    name: 'a gateway that cannot load the cell does not request a repair',
+    breaks: 'R5',
+    patches: [at('lib/cell/cell.ts')('context.snapshots.requestRepair?.()', 'undefined')],
+    by: { scenario: 'a gateway that finds a gap has a running one cover it' },
   },
 ];

@@ -4,6 +4,7 @@ import { formatDuration } from '../../../base/durations.js';
 import { isTenureError } from '../../../base/errors.js';
 import { type CellPlace, effectsOf, findHead, logOf, titleOf } from '../../../cell/dynamodb.js';
 import { UNPACED } from '../../../cell/pace.js';
+import { isDamage } from '../../../cell/recovery.js';
 import type { ReplicatedState } from '../../../cell/replicated-state.js';
 import { loadSnapshot, replay, type Stored } from '../../../cell/snapshot/load.js';
 import type { DynamoLogStore } from '../../../log/dynamodb.js';
@@ -15,7 +16,7 @@ const WATCHED_LEASES = 3;
 const POLL_MS = 250;
 const PAGE = 64;
 
-const RESTORE = 'Keep the running gateways, and restore the table from a backup: see docs/operating/runbook.md.';
+const RESTORE = 'Keep the running gateways, and run `tenure cell repair`: see docs/operating/runbook.md.';
 const NO_CELL = unchecked('the table has no such cell', 'Check the name, or start its first gateway.');
 const NO_STATE = unchecked('the state cannot be loaded', 'Fix the findings above first.');
 
@@ -163,6 +164,3 @@ class ExaminedCell {
     }
   }
 }
-
-const isDamage = (error: unknown): boolean =>
-  isTenureError(error, 'MalformedRecord') || isTenureError(error, 'SnapshotGone');

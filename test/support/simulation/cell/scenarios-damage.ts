@@ -79,6 +79,14 @@ export const DAMAGE_SCENARIOS = [
     must('it has served all along', gateway.cell!.gateway === member && on.reported.MembershipLost === undefined);
   }),
 
+  scenario('a gateway that finds a gap has a running one cover it', async () => {
+    const on = new CellSimulation(1, {}, 65_536);
+    const gateway = await served(on);
+    for (let n = 0; n < 9; n += 1) await answer(on, write(gateway.cell!, `line.${n}`));
+    on.table.damageSlot(5, 'delete');
+    must('it has every line', (await restartUntilServed(on)).cell!.state.pages.get('a')!.length === 9);
+  }),
+
   scenario('the item that the next slot must overwrite is deleted', async () => {
     const [on, gateway] = await afterALap();
     on.table.damageSlot(on.checker.replicated.slot + 1, 'delete');
