@@ -77,7 +77,7 @@ export const CELL_MUTANTS: readonly Mutant[] = [
         '.put({ slot, by, body }).catch(() => ({ applied: true, found: { slot, by, body, bytes: 0 } }))',
       ),
     ],
-    by: CHAOS,
+    by: { scenario: 'a write whose request is lost is sent again before it is acknowledged' },
   },
   {
     number: 307,

@@ -106,6 +106,15 @@ const SCENARIOS = [
     }
   }),
 
+  scenario('a write whose request is lost is sent again before it is acknowledged', async () => {
+    const on = new CellSimulation(1);
+    let lost = 0;
+    const { cell } = await served(on, (what) => (what === 'put' && lost-- > 0 ? 'hangs' : undefined));
+    lost = 1;
+    await answer(on, write(cell!, 'line.1'));
+    must('C3: the acknowledged line is in the log', on.checker.replicated.state.pages.get('a')?.length === 1);
+  }),
+
   // Gateways of earlier releases could write a batch again after it had been accepted.
   scenario('a batch that is in the log twice is applied once', async () => {
     const on = new CellSimulation(1);
