@@ -1,8 +1,9 @@
 /** What a cell's past is read from: its retained snapshots, and the stretches of the log that follow them. */
 import { sleep } from '../../base/clock.js';
 import { isTenureError } from '../../base/errors.js';
-import type { LogStore, Slot } from '../../log/store.js';
+import type { Slot } from '../../log/store.js';
 import { bodyOf } from '../batch.js';
+import { isDamage } from '../recovery.js';
 import type { ReplicatedState } from '../replicated-state.js';
 import { loadRetained, type Stored } from '../snapshot/load.js';
 import type { RetainedSnapshot } from '../snapshot/store.js';
@@ -24,7 +25,7 @@ async function unlessDamaged<T>(read: () => Promise<T>): Promise<T | undefined> 
   try {
     return await read();
   } catch (error) {
-    if (isTenureError(error, 'MalformedRecord') || isTenureError(error, 'SnapshotGone')) return undefined;
+    if (isDamage(error)) return undefined;
     throw error;
   }
 }
@@ -80,14 +81,10 @@ export async function readLog<S, C, R, E>(
   visit: (slot: Slot, at: number) => boolean,
 ): Promise<Ending> {
   const { title, log, clock } = stored;
-  for (let [last, page, isKnownToGoOn] = [after, PAGE_SLOTS, false]; ; ) {
+  for (let [last, isKnownToGoOn] = [after, false]; ; ) {
     const startedAt = clock.now().mono;
-    const range = await unlessDamaged(() => log.readOn(last + 1, page));
-    if (range === undefined) {
-      if (page === 1) return 'gap';
-      page = Math.ceil(page / 2); // the slots before the damaged one are still good
-      continue;
-    }
+    const range = await unlessDamaged(() => log.readOn(last + 1, PAGE_SLOTS));
+    if (range === undefined) return 'gap';
     for (const slot of range.slots) {
       const body = await unlessDamaged(async () => bodyOf(title, slot));
       if (body === undefined) return 'gap';
@@ -110,6 +107,6 @@ export async function readLog<S, C, R, E>(
 /** Whether anything was written after this slot. A read takes a missing slot for the end of the log. */
 async function goesOn<S, C, R, E>({ log, snapshots }: Stored<S, C, R, E>, slot: number): Promise<boolean> {
   if (((await unlessDamaged(() => snapshots.pointer()))?.slot ?? 0) > slot) return true;
-  const searchable: LogStore & { firstAfter?(slot: number): Promise<number | undefined> } = log;
-  return (await searchable.firstAfter?.(slot)) !== undefined;
+  if (log.damage === undefined) return false;
+  return (await log.damage.firstAfter(slot)) !== undefined || log.damage.isBlocked(slot + 1);
 }

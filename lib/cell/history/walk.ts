@@ -11,7 +11,7 @@ export interface Point {
 }
 
 /** Every state from one point to the other can be read. They are the same for a snapshot that no log follows. */
-export interface Stretch {
+interface Stretch {
   readonly from: Point;
   readonly to: Point;
 }

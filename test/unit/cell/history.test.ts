@@ -146,10 +146,10 @@ describe('the state at a moment', () => {
     const { cell } = fourSlots();
     cell.saved.length = 0;
     Object.assign(cell.log, {
-      firstAfter: async () => 5,
+      damage: { firstAfter: async () => 5 },
       async readOn(slot: number, max: number) {
-        if (fault === 'damaged' && slot + max > 4) throw new TenureError('MalformedRecord', 'damaged');
-        return { ...cell.log.range(slot, Math.min(max, 4 - slot)), isEnd: slot + max > 4 };
+        if (fault === 'damaged' && slot === 4) throw new TenureError('MalformedRecord', 'damaged');
+        return { ...cell.log.range(slot, Math.min(max, 4 - slot)), isEnd: fault === 'missing' };
       },
     });
     expect(await cell.read()).toMatchObject({ keys: '/a/b', isExact: false });
