@@ -83,6 +83,8 @@ async function runImport(call: ImportCall): Promise<number> {
   const kind = sourceKindOf(args[0]!, options.from);
   if (kind === 'file') return (await import('./file-import.js')).importFile(call);
   if (kind === 'consul' || kind === 'eureka') return (await import('./registry-import.js')).importRegistry(call, kind);
+  if (kind === 'etcd' && options.from === undefined && /:(850[01]|8761)\/?$/.test(args[0]!))
+    call.warn(`${args[0]} is taken for an etcd. For a Consul or a Eureka, add --from consul or --from eureka.`);
   const source =
     kind === 'etcd'
       ? (await import('./etcd-import.js')).etcdSource(call)
