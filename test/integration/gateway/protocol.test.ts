@@ -92,7 +92,9 @@ test("the gateway publishes the protocol's addresses, metrics and admin routes",
   await once(client, 'data');
   const get = async (path: string) => (await fetch(`${gateway.adminUrl}${path}`)).text();
   expect(await get('/health')).toBe('{"serving":true}');
-  expect(await get('/metrics')).toBe('# TYPE serving gauge\nserving 1\n# TYPE total counter\ntotal 7\n');
+  expect(await get('/metrics')).toMatch(
+    /^# TYPE serving gauge\nserving 1\n# TYPE total counter\ntotal 7\n(# TYPE cell_.*\ncell_.*\n)+$/,
+  );
   expect(await get('/total')).toBe('7');
   expect(gateway.meter()).toMatchObject({ Gateways: 1, Clients: 1, Answers: 1, Nodes: 1, StateSize: 8 });
 });
