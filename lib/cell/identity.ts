@@ -90,7 +90,7 @@ export async function openIdentity(place: CellPlace, first: Head, isRestoring: b
 }
 
 /** Why a cell must be restored before it is served. */
-export function restoreReason(stored: Identity, own: Identity): string | undefined {
+function restoreReason(stored: Identity, own: Identity): string | undefined {
   if (stored.isRestoring) return 'has not finished its restore';
   if (stored.table !== own.table) return `is a copy or a backup of the one in table ${show(stored.table)}`;
   const isRecreated = stored.tableId !== undefined && own.tableId !== undefined && stored.tableId !== own.tableId;

@@ -64,7 +64,8 @@ export async function recover<S, C, R, E>(
     damage.clear(); // a newer snapshot has replaced it, and may have let the ring wrap
   }
   if (gap !== undefined) damage.add(gap);
-  const others = ((await pace.run(async () => snapshots.retained?.())) ?? []).filter(({ id }) => id !== pointer?.id);
+  // This includes the current one, because its attempt item may be right where the pointer is wrong.
+  const others = (await pace.run(async () => snapshots.retained?.())) ?? [];
   let isComplete = false;
   // The log stops every older state at the same gap.
   for (const snapshot of [...others, undefined])

@@ -38,7 +38,7 @@ export const titleOf = ({ due, group }: IndexEntry): string =>
   group === undefined ? `Task "${due.key}"` : `Group "${group}"`;
 
 /** A worker's part of a lane: it is the `index`th of `count` workers that share it. */
-export interface Share {
+interface Share {
   readonly index: number;
   readonly count: number;
 }

@@ -109,10 +109,10 @@ const SCENARIOS = [
   scenario('a write whose request is lost is sent again before it is acknowledged', async () => {
     const on = new CellSimulation(1);
     let lost = 0;
-    const { cell } = await served(on, (what) => (what === 'put' && lost-- > 0 ? 'hangs' : undefined));
+    const gateway = await served(on, (what) => (what === 'put' && lost-- > 0 ? 'hangs' : undefined));
     lost = 1;
-    await answer(on, write(cell!, 'line.1'));
-    must('C3: the acknowledged line is in the log', on.checker.replicated.state.pages.get('a')?.length === 1);
+    await session(on, gateway);
+    must('C3: the acknowledged session is in the log', on.checker.replicated.sessions.size === 1);
   }),
 
   // Gateways of earlier releases could write a batch again after it had been accepted.
