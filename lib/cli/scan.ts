@@ -9,7 +9,8 @@ import { unexpectedKey } from '../dynamo/table.js';
 interface ItemKind {
   /** The start of the partition key. */
   readonly prefix: string;
-  readonly sk: string;
+  /** The sort key, or several. */
+  readonly sk: string | readonly string[];
   /** Returns only the partition keys. */
   readonly keysOnly?: boolean;
 }
@@ -20,15 +21,16 @@ export async function* scanItems(
   tableName: string,
   { prefix, sk, keysOnly }: ItemKind,
 ): AsyncGenerator<Item> {
+  const sortKeys = Object.fromEntries([sk].flat().map((S, n) => [`:sk${n}`, { S }]));
   const scan = pages((from) =>
     sendCommand(
       client,
       new ScanCommand({
         TableName: tableName,
-        FilterExpression: '#sk = :sk AND begins_with(#pk, :prefix)',
+        FilterExpression: `#sk IN (${Object.keys(sortKeys).join(', ')}) AND begins_with(#pk, :prefix)`,
         ...(keysOnly && { ProjectionExpression: '#pk' }),
         ExpressionAttributeNames: { '#pk': 'pk', '#sk': 'sk' },
-        ExpressionAttributeValues: { ':sk': { S: sk }, ':prefix': { S: prefix } },
+        ExpressionAttributeValues: { ...sortKeys, ':prefix': { S: prefix } },
         ExclusiveStartKey: from,
       }),
     ),

@@ -91,6 +91,8 @@ test.each([
   await gateway.put('kept');
   await gateway.close();
   await remove(table, ({ sk }) => deleted.includes(sk!.S!));
+  if (flags === '')
+    expect(await run(table, 'tenure cell ls')).toMatchObject({ code: 1, err: expect.stringContaining('head item') });
   const refusal = flags === '' ? await run(table, 'tenure serve --cell shop --etcd 0') : await run(table, REPAIR!);
   expect(refusal.err).toMatch(flags === '' ? /head item .* is missing.*tenure cell repair/ : /again with --protocol/);
   expect(await run(table, `${REPAIR}${flags}`)).toMatchObject({ code: 0 });

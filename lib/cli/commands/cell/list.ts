@@ -144,10 +144,15 @@ async function summaryOf(connection: Connection, name: string): Promise<CellSumm
 }
 
 async function cellNames({ client, tableName }: Connection): Promise<string[]> {
-  const names: string[] = [];
+  const names = new Set<string>();
   try {
-    for await (const { pk } of scanItems(client, tableName, { prefix: PREFIX, sk: 'head', keysOnly: true }))
-      names.push(pk!.S!.slice(PREFIX.length));
+    // The other two items show a cell that has lost its head.
+    for await (const { pk } of scanItems(client, tableName, {
+      prefix: PREFIX,
+      sk: ['head', 'identity', 'snapshot'],
+      keysOnly: true,
+    }))
+      names.add(pk!.S!.slice(PREFIX.length));
   } catch (error) {
     const { name, message } = error as Error;
     if (name !== 'AccessDeniedException') throw error;
@@ -156,5 +161,5 @@ async function cellNames({ client, tableName }: Connection): Promise<string[]> {
         `or name the cells: \`tenure cell ls NAME\` needs only GetItem and Query. DynamoDB said: ${message}`,
     );
   }
-  return names.sort();
+  return [...names].sort();
 }
