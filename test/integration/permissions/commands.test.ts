@@ -205,7 +205,7 @@ const SCENARIOS: Readonly<Record<string, Scenario>> = {
   async 'cell import'(account) {
     const { url } = await etcd(account, false);
     await untilPrinted(nothing, `cell import ${url} --cell shop`, 'in sync')(account);
-    await account.run('cell import test/compat/exports/registry-1.tenure --cell saved');
+    await account.run(`cell import test/compat/exports/registry-1.tenure --cell saved --table ${TABLES.cells}`);
   },
   async 'cell export'(account) {
     await cell(account);
