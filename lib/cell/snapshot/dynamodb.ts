@@ -1,7 +1,7 @@
 /** Snapshots on DynamoDB: their chunks, an attempt item that describes each, and the pointer to the current one. */
 
 import { createHash } from 'node:crypto';
-import { Readable } from 'node:stream';
+import { pipeline, Readable } from 'node:stream';
 import { isDeepStrictEqual } from 'node:util';
 import { createDeflateRaw, createInflateRaw } from 'node:zlib';
 import { isTenureError, show, TenureError } from '../../base/errors.js';
@@ -113,7 +113,8 @@ export class DynamoSnapshots implements SnapshotStore {
     const packed = Readable.from(Array(chunks).keys())
       .map(read, { concurrency: READ_AHEAD })
       .map((body: Uint8Array) => hash.update(body) && body);
-    for await (const line of splitLines(packed.compose(createInflateRaw()) as Readable)) yield JSON.parse(line);
+    // `compose()` leaves the error of a truncated stream uncaught. Here the reader gets it.
+    for await (const line of splitLines(pipeline(packed, createInflateRaw(), () => {}))) yield JSON.parse(line);
     if (checksum?.startsWith(`${id} `) && checksum !== `${id} ${hash.digest('base64url')}`)
       throw new Error('its checksum is wrong');
   }

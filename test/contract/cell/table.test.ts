@@ -107,6 +107,25 @@ describe.concurrent('the table of a cell', () =>
       await fc.assert(roundTrip, { seed: printedSeed('snapshots'), numRuns: 15 });
     });
 
+    test.each(['truncated', 'empty', 'followed by more bytes'])(
+      'a snapshot whose chunk is %s does not load',
+      async (how) => {
+        const name = freshName();
+        const snapshots = snapshotsOf(name);
+        await snapshots.save({ slot: 1, logBytes: 1 }, parts('first', 'second'));
+        const whole = deflateRawSync('"first"\n"second"\n');
+        const body = {
+          B:
+            how === 'followed by more bytes'
+              ? Buffer.concat([whole, whole])
+              : whole.subarray(0, how === 'empty' ? 0 : 12),
+        };
+        const Item = { pk: { S: `snap#${name}#s1#0` }, sk: { S: 'chunk' }, body };
+        await table.client.send(new PutItemCommand({ TableName: table.tableName, Item }));
+        await expect(loaded(snapshots)).rejects.toThrow();
+      },
+    );
+
     test('a stored snapshot with unescaped line separators loads, also where a character spans two buffers', async () => {
       const name = freshName();
       const snapshots = snapshotsOf(name);
