@@ -242,7 +242,8 @@ export class Appender<State, Command, Result, Event> {
     const before = replicated.slot;
     // A rejected write is billed like any other, and a read costs a fifth of that.
     const isLikelyBehind = isAfterPause && clock.now().mono - this.#behindAt < READ_FIRST_LEASES * timings.leaseMs;
-    if (isLikelyBehind || this.#lostWrites > this.#turns.rivals + 1) await this.replica.catchUp();
+    if (this.gateway !== 0 && !this.hasLease) await this.replica.catchUpToEnd();
+    else if (isLikelyBehind || this.#lostWrites > this.#turns.rivals + 1) await this.replica.catchUp();
     const slot = replicated.slot + 1;
     // Checked just before the write, because the log may advance while a snapshot is taken.
     if (!this.snapshotter.hasRoom(slot)) return void (await this.snapshotter.makeRoom(slot, stop));

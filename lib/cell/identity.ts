@@ -5,7 +5,7 @@
 import { hash } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
 import { QueryCommand } from '@aws-sdk/client-dynamodb';
-import { show, TenureError } from '../base/errors.js';
+import { isTenureError, show, TenureError } from '../base/errors.js';
 import { tryParseJson } from '../base/json-text.js';
 import { type Item, toItem } from '../dynamo/item.js';
 import { sendCommand } from '../dynamo/send.js';
@@ -45,9 +45,16 @@ export function writeIdentity(place: CellPlace, identity: Identity): Promise<voi
 export const writeHead = (place: CellPlace, head: Head): Promise<void> =>
   putItem(place, { ...keyIn(place, 'head'), ...toItem({ format: FORMAT, ...head }) });
 
-/** The identity of a cell that is served from this table. The replicas of a global table have different ids. */
-export async function identityOf({ client, tableName }: CellPlace, head: Head): Promise<Identity> {
-  const table = await describeTable(client, tableName).catch(() => undefined);
+/**
+ * The identity of a cell that is served from this table. The replicas of a global table have different ids.
+ * @param needsId whether to reject after a transient failure, instead of omitting the id
+ */
+export async function identityOf(place: CellPlace, head: Head, needsId = false): Promise<Identity> {
+  const { client, tableName } = place;
+  const table = await sent(place, () => describeTable(client, tableName)).catch((error) => {
+    if (needsId && isTenureError(error, 'RequestFailed')) throw error;
+    return undefined;
+  });
   return { head, table: plainTableName(tableName), tableId: table?.Replicas?.length ? undefined : table?.TableId };
 }
 
@@ -73,8 +80,8 @@ export async function checkedHead(place: CellPlace): Promise<{ head?: Head; stor
  */
 export async function openIdentity(place: CellPlace, first: Head, isRestoring: boolean): Promise<Identity> {
   const { head, stored } = await checkedHead(place);
-  const own = await identityOf(place, head ?? (await headOf(place, first)));
-  if (isRestoring) return { ...own, isRestoring };
+  const own = await identityOf(place, head ?? (await headOf(place, first)), stored?.tableId !== undefined);
+  if (isRestoring) return own;
   const why = stored && restoreReason(stored, own);
   if (why !== undefined) {
     const { name, tableName } = place;

@@ -85,13 +85,18 @@ async function replayAll<S, C, R, E>(
   const { log, title } = context;
   const missing = () =>
     `Slot ${replicated.slot + 1} of the log of ${title} is missing, and no snapshot that loads covers it.`;
+  const first = replicated.slot + 1;
   try {
     if (!(await replay(context, replicated, pace, undefined, onApplied))) return missing();
     const { damage } = log;
     if (damage === undefined) return undefined;
     const next = replicated.slot + 1;
     const later = await pace.run(() => damage.firstAfter(replicated.slot));
-    if (later === undefined) return (await pace.run(() => damage.isBlocked(next))) ? missing() : undefined;
+    if (later === undefined) {
+      // If nothing follows a snapshot, its own slot shows that the log has not been deleted.
+      const isGone = next === first && next > 1 && (await pace.run(() => damage.isBlocked(next - 1 + log.ring)));
+      return isGone || (await pace.run(() => damage.isBlocked(next))) ? missing() : undefined;
+    }
     // On a busy cell, the next slot has been written meanwhile.
     return (await pace.run(() => log.readOn(next, 1))).slots.length > 0 ? undefined : missing();
   } catch (error) {

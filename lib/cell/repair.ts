@@ -16,6 +16,9 @@ import { saveState } from './snapshot/snapshotter.js';
 /** For how long a repair waits for running gateways to write a snapshot. */
 const MAX_WAIT_MS = 600_000;
 
+/** A gateway with the longest lease writes every 20 s. The slot that says how long its lease is may be the missing one. */
+const MAX_SILENCE_MS = 21_000;
+
 /** The part of the log that follows the last complete state. */
 export interface Loss {
   /** The last slot of that state, and when it was written, in epoch ms. */
@@ -55,10 +58,12 @@ export class CellRepair<S, C, R, E> {
 
   /**
    * Replaces a damaged snapshot from what the table still has, or else has a running gateway do it.
-   * @param onWait called when it begins to wait for a gateway
+   * @param onWait called with a sentence whenever it begins to wait
    * @returns the damage that it found, and the loss if neither is possible
    */
-  async repair(onWait: () => void): Promise<{ damage: readonly string[]; loss?: Loss; skip?: () => Promise<void> }> {
+  async repair(
+    onWait: (why: string) => void,
+  ): Promise<{ damage: readonly string[]; loss?: Loss; skip?: () => Promise<void> }> {
     const recovered = await recover(this.#stored);
     const { damage, replicated } = recovered;
     if (recovered.isComplete) {
@@ -76,19 +81,24 @@ export class CellRepair<S, C, R, E> {
     const { loss, present } = await this.#survey(recovered);
     const leaseMs = Math.max(DEFAULT_LEASE_MS, ...[...replicated.gateways.values()].map((gateway) => gateway.leaseMs));
     const startedAt = realClock.now().mono;
+    const isLongSilent = Date.now() - (loss.lastAt ?? Date.now()) > 3 * MAX_SILENCE_MS;
+    let stoppedAt = isLongSilent ? 0 : startedAt + MAX_SILENCE_MS;
+    onWait(`${damage.join(' ')} Watching the log for a running gateway.`);
     // A running gateway writes three slots in a lease.
-    for (let last = loss.lastSlot, hasWaited = false; ; hasWaited = true) {
+    for (let last = loss.lastSlot, hasWaited = false; ; ) {
       await sleep(realClock, leaseMs);
       const before = id;
       id = await idOf();
       if (id !== before && (await recover(this.#stored)).isComplete) return { damage };
       const later = await log.firstAfter(last);
       if (later === undefined) {
+        if (realClock.now().mono < stoppedAt) continue;
         if (hasWaited) return this.repair(onWait); // the gateway has stopped, and more is lost
         return { damage, loss, skip: () => this.#skip(recovered, loss, present) };
       }
       if (realClock.now().mono - startedAt > MAX_WAIT_MS) throw notRepaired(damage);
-      if (!hasWaited) onWait();
+      if (!hasWaited) onWait('A gateway is running. Waiting until it has written a new snapshot.');
+      [hasWaited, stoppedAt] = [true, realClock.now().mono + MAX_SILENCE_MS];
       for (last = later; ; ) {
         const { slots, isEnd } = await log.readOn(last + 1, 512);
         last += slots.length;

@@ -70,6 +70,19 @@ export class Replica<State, Command, Result, Event> {
   }
 
   /**
+   * Like {@link catchUp}, but does not take a slot that was deleted or rolled back for the end of the log. A gateway that has
+   * been away would otherwise write into the gap.
+   */
+  async catchUpToEnd(): Promise<void> {
+    await this.catchUp();
+    const { slot } = this.replicated;
+    if (this.context.log.damage === undefined || (await this.context.log.readOn(slot + 2, 1)).slots.length === 0)
+      return;
+    await this.catchUp();
+    if (this.replicated.slot === slot) throw new OutOfSync();
+  }
+
+  /**
    * Repairs the position of the next slot, if the item of the previous lap is missing or damaged. That item could also have
    * been the next slot itself, so only a gateway that is up to date may do it.
    * @returns whether it did

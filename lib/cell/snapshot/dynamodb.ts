@@ -151,7 +151,9 @@ export class DynamoSnapshots implements SnapshotStore {
 
   async sweep(pace: Pace = UNPACED): Promise<void> {
     const current = await pace.run(() => this.pointer());
-    const others = (await pace.run(() => this.retained())).filter(({ id, slot }) => slot > 0 || id !== current?.id);
+    const others = (await pace.run(() => this.retained())).filter(
+      ({ id, slot }) => id !== current?.id || slot === current.slot,
+    );
     for (const snapshot of expiredSnapshots(others, (current?.slot ?? 0) - this.ring))
       await this.remove(snapshot, pace);
   }

@@ -44,7 +44,7 @@ async function repairCell(name: string, call: Call) {
   if (found === undefined) throw usage(`There is no cell ${show(name)} in table ${show(tableName)}.`);
   const { head, wasDamaged } = found;
   const { machine } = await PROTOCOL_CLIS[await protocolOf(call, name)].load();
-  const onWait = () => call.note('tenure: A gateway is running. Waiting until it has written a new snapshot.');
+  const onWait = (why: string) => call.note(`tenure: ${why}`);
   const { damage, ...rest } = await new CellRepair(place, head, machine).repair(onWait);
   return {
     ...rest,

@@ -87,6 +87,32 @@ export const DAMAGE_SCENARIOS = [
     must('it has every line', (await restartUntilServed(on)).cell!.state.pages.get('a')!.length === 9);
   }),
 
+  scenario('a slot is damaged while a gateway that has not read it is paused', async () => {
+    for (const how of ['delete', 'roll back'] as const) {
+      const [on, other] = await afterALap();
+      const paused = await served(on, (what) => (what === 'follow' ? 'hangs' : undefined));
+      await on.pass(100);
+      paused.machine.freeze(false);
+      await on.pass(2 * LEASE_MS);
+      await answer(on, write(other.cell!, 'line.last'));
+      on.table.damageSlot(paused.cell!.replicated.slot + 1, how);
+      paused.machine.thaw();
+      await on.until('it has every line', () => paused.cell!.state.pages.get('a')!.includes('line.last'));
+    }
+  }),
+
+  scenario('the whole log is deleted, and its snapshot stays', async () => {
+    const on = new CellSimulation(1, {}, 100);
+    const gateway = await served(on);
+    for (let n = 0; on.table.pointer === undefined; n += 1)
+      await answer(on, write(gateway.cell!, `line.${n}`)).then(() => on.pass(500));
+    gateway.kill();
+    await on.pass(LEASE_MS);
+    for (let slot = 1; slot <= 100; slot += 1) on.table.damageSlot(slot, 'delete');
+    const next = on.start();
+    await on.until('it refuses', () => next.refusal !== undefined);
+  }),
+
   scenario('the item that the next slot must overwrite is deleted', async () => {
     const [on, gateway] = await afterALap();
     on.table.damageSlot(on.checker.replicated.slot + 1, 'delete');
