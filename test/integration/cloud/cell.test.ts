@@ -84,10 +84,11 @@ test('a gateway is allowed exactly its own requests, in its own cell only', asyn
         by,
         action,
         on: `{${idOf('Cell/Table')}!Arn}`,
-        context: { 'dynamodb:LeadingKeys': [key] },
+        context: key === '' ? {} : { 'dynamodb:LeadingKeys': [key] },
       });
     expect(seen.filter((request) => !may(request))).toEqual([]);
-    expect(seen.filter((request) => may({ ...request, key: request.key.replace('shop', 'shop2') }))).toEqual([]);
+    const ofItems = seen.filter(({ key }) => key !== '');
+    expect(ofItems.filter((request) => may({ ...request, key: request.key.replace('shop', 'shop2') }))).toEqual([]);
   }
   const [line = ''] = template.permissions().Elsewhere!;
   const granted = line.split(' on ')[0]!.split(', ');

@@ -593,7 +593,7 @@ describe('alarms that notify nobody', () => {
     new TenureCluster(stack, 'Shop', { cluster: 'shop' }).addPool('sums');
     new Cell(stack, 'Cell', { cell: 'shop' });
     expect(reports(stack).sort()).toEqual([
-      '/Stack/Cell/Monitoring: 3 of 3 alarms will notify nobody',
+      '/Stack/Cell/Monitoring: 4 of 4 alarms will notify nobody',
       '/Stack/Monitoring: 7 of 7 alarms will notify nobody',
       '/Stack/Shop/Monitoring: 6 of 6 alarms will notify nobody',
     ]);

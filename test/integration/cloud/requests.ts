@@ -16,7 +16,7 @@ export function noteRequests(client: DynamoDBClient, note: (request: SeenRequest
     (next, { commandName = '' }) =>
       (args) => {
         for (const { item, ...access } of accessesOf(commandName.replace('Command', ''), args.input)) {
-          const pk = (item.pk ?? item.lane)!;
+          const pk = item.pk ?? item.lane ?? ''; // DescribeTable names no item
           note({ ...access, key: typeof pk === 'string' ? pk : pk.S! }); // a document client has not marshalled it yet
         }
         return next(args);
