@@ -25,7 +25,12 @@ test("every name in the runbook's commands can be found in a stack of the user's
       variable,
     ).toHaveLength(1);
   }
-  expect(new Set(runbook.match(/(?<=\$)[A-Z_]+/g))).toEqual(new Set(rows.map(([, variable]) => variable)));
+  // The variables of other servers are no resources, and their section defines them.
+  const ofServers = sectionOf('docs/operating/runbook.md', 'Leave Tenure')
+    .split('###')[0]!
+    .match(/(?<=`)[A-Z_]+(?=`)/g)!;
+  const defined = [...rows.map(([, variable]) => variable), ...ofServers];
+  expect(new Set(runbook.match(/(?<=\$)[A-Z_]+/g))).toEqual(new Set(defined));
   expect(runbook, 'an output, which only the demo has').not.toMatch(/<[A-Z]\w+>/);
 });
 
