@@ -34,6 +34,11 @@ export const [spawn, basename, resolve] = Array(3).fill(unavailable('process')) 
 export const [createSocket, isIP, isIPv6, networkInterfaces] = Array(4).fill(unavailable('network')) as (() => never)[];
 export default { lookup: unavailable('network') };
 export const channel = () => ({ publish: console.error, subscribe() {}, unsubscribe() {} });
+export class AsyncResource {
+  runInAsyncScope<T>(run: () => T): T {
+    return run();
+  }
+}
 export const hostname = () => 'browser';
 /** The simulation uses the result only to measure sizes. */
 export const marshall = (item: object) =>

@@ -121,7 +121,7 @@ export const CELL_MUTANTS: readonly Mutant[] = [
       ),
       replicatedState('pieces: [] });\n    return this.index;', 'pieces: [] });\n    return id;'),
     ],
-    by: CHAOS,
+    by: { scenario: 'a gateway joins after another has left' },
   },
   {
     number: 311,

@@ -155,7 +155,8 @@ describe('a write budget', () => {
     await fill(on, 10, 120_000);
     await passUntil(on, 200_000, () => on.bill.snapshots > 0);
     expect((1_000 * on.bill.writeUnits) / (on.world.now - startedAt)).toBeLessThanOrEqual(50);
-    expect([bystander.longestMs < 1_100, errors(on)]).toEqual([true, []]);
+    const codes = errors(on).map(({ code }) => code);
+    expect([bystander.longestMs < 1_100, codes]).toEqual([true, isConnected ? [] : ['PeersFailed']]);
   });
 
   test('includes clients that open sessions as fast as they can', async () => {

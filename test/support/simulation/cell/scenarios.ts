@@ -170,6 +170,15 @@ const SCENARIOS = [
     }
   }),
 
+  scenario('a gateway joins after another has left', async () => {
+    const on = new CellSimulation(1);
+    const first = await served(on);
+    first.close();
+    await on.until('it has left', () => !first.machine.alive);
+    await answer(on, write((await served(on)).cell!, 'line.1'));
+    await on.pass(LEASE_MS);
+  }),
+
   scenario('no entry of a gateway is applied after it leaves', async () => {
     const on = new CellSimulation(1);
     const [leaves, stays] = [await served(on), await served(on)];
