@@ -250,6 +250,8 @@ export const CELL_MUTANTS: readonly Mutant[] = [
     breaks: 'both write',
     patches: [
       appender('this.#lostWrites > this.#turns.rivals + 1', 'false'),
+      appender('this.gateway !== 0 && !this.hasLease', 'false'),
+      snapshotter('if (slot > replica.replicated.slot) await replica.catchUp();', ''),
       appender('if (!hasWon) await this.replica.catchUp();', ''),
     ],
     by: TURNS,

@@ -291,7 +291,7 @@ export const ETCD_MUTANTS: readonly Mutant[] = [
   {
     number: 629,
     name: 'an event is lost between the history and the present',
-    breaks: 'E3',
+    breaks: 'E4',
     patches: [stream('watcher.mark(context.store.revision);', 'watcher.mark(context.store.revision - 1);')],
     by: CHAOS,
   },

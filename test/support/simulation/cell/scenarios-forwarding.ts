@@ -62,7 +62,7 @@ export const FORWARDING_SCENARIOS = [
     const tookMs = await timeOfWrite(on, gateways[2], 'a.1');
     must(`the first write takes ${tookMs} ms`, tookMs < 300);
     const nextMs = await timeOfWrite(on, gateways[2], 'a.2');
-    must(`the next takes ${nextMs} ms`, nextMs < 50);
+    must(`the next write takes ${nextMs} ms`, nextMs < 50);
     await on.pass(2 * LEASE_MS);
     must(`the second gateway has taken over: ${puts}`, puts[2]! <= 2 && puts[1]! > 2);
     must('no follower has disconnected its clients', gateways[1].hangUps + gateways[2].hangUps === 0);
