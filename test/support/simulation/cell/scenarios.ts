@@ -218,7 +218,10 @@ const SCENARIOS = [
     const on = new CellSimulation(1, {}, 65_536); // a ring that is nearly full would slow both down
     // One gateway has such low latency that it could win every slot.
     const near = await served(on, () => ({ landsAfterMs: 1, answers: true }));
-    const far = await served(on, () => ({ landsAfterMs: 8, answers: true, answersAfterMs: 8 }));
+    // The other does not poll, because a poll that happens to fall into a pause of the first would let it catch up.
+    const far = await served(on, (what) =>
+      what === 'follow' ? 'hangs' : { landsAfterMs: 8, answers: true, answersAfterMs: 8 },
+    );
     const writers = [writeOn(on, near, 'near'), writeOn(on, far, 'far')];
     await on.pass(10 * LEASE_MS);
     must(

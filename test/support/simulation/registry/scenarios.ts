@@ -157,6 +157,7 @@ const SCENARIOS = [
       must('D5: the version rises with each change', copy.version > version);
     }
     must('the silent instance has gone', copy.hash === 'UP_1_');
+    must('D5: the delta says so', !('i2' in copy.listing));
   }),
 
   scenario('an override outlives a registration, but not a cancellation', async () => {
