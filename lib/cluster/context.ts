@@ -3,7 +3,7 @@
 import { type Clock, realClock } from '../base/clock.js';
 import { show } from '../base/errors.js';
 import { badOption, checkKeys, checkMs, isClusterName } from '../base/option-checks.js';
-import { type Random, systemRandom } from '../base/random.js';
+import { type GivenRandom, type Random, randomOf, systemRandom } from '../base/random.js';
 import type { OpenSocket } from '../base/udp.js';
 import { type AnyDynamoDBClient, acquireClient, type ClientHandle } from '../dynamo/client.js';
 import type { AcceptedEffects } from '../election/context.js';
@@ -57,7 +57,7 @@ export interface ClusterOptions {
 /** The I/O, time and randomness that simulations and tests replace. */
 export interface ClusterEffects {
   readonly clock: Clock;
-  readonly chance: Random;
+  readonly chance: GivenRandom;
   readonly store: ClusterStore;
   readonly log: Pick<LogStore, 'ring' | 'put' | 'read'>;
   /** The store of a member's or the registrar's lease. */
@@ -67,6 +67,7 @@ export interface ClusterEffects {
 }
 
 export interface ClusterContext extends ClusterEffects {
+  readonly chance: Random & GivenRandom;
   readonly name: string;
   readonly tableName: string;
   readonly client: AnyDynamoDBClient | undefined;
@@ -79,6 +80,8 @@ export interface ClusterContext extends ClusterEffects {
   readonly doubts: Set<(incarnation: string) => boolean>;
   /** Released when the cluster is closed; undefined in a simulation. */
   readonly clientHandle: ClientHandle | undefined;
+  /** @deprecated Use `clientHandle`. */
+  readonly lent: ClientHandle | undefined;
   /** The effects of the registrar's election. Empty outside simulations, where it has its own client. */
   readonly ofElection: AcceptedEffects;
 }
@@ -115,9 +118,10 @@ export function clusterContext(options: ClusterOptions, effects?: ClusterEffects
     doubts: new Set<never>(),
   };
   if (effects !== undefined) {
-    const { clock, chance, leaseAt } = effects;
+    const { clock, leaseAt } = effects;
+    const chance = randomOf(effects.chance);
     const ofElection = { clock, chance, store: leaseAt(electionKeys(registrarOf(name))) };
-    return { ...common, ...effects, clientHandle: undefined, ofElection };
+    return { ...common, ...effects, chance, clientHandle: undefined, lent: undefined, ofElection };
   }
   // Heartbeats have their own timeout. Other requests may take longer, because no lease depends on them.
   const requestTimeoutMs = Math.max(MIN_REQUEST_TIMEOUT_MS, timings.requestTimeoutMs);
@@ -126,11 +130,12 @@ export function clusterContext(options: ClusterOptions, effects?: ClusterEffects
   return {
     ...common,
     clock: realClock,
-    chance: systemRandom,
+    chance: randomOf(systemRandom),
     store: new DynamoClusterStore(clientHandle.client, tableName, name),
     log: new DynamoLogStore(clientHandle.client, tableName, logPlace, LOG_SLOTS),
     leaseAt: (place) => new DynamoLeaseStore(clientHandle.client, tableName, place),
     clientHandle,
+    lent: clientHandle,
     ofElection: {},
   };
 }

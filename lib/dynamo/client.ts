@@ -62,6 +62,10 @@ export interface ClientHandle {
   readonly limiter: Limiter;
   /** An error if a client that is used unchanged has settings that endanger leases. */
   readonly configError: Promise<TenureError | undefined>;
+  /** @deprecated Use `limiter`. */
+  readonly gate: Limiter;
+  /** @deprecated Use `configError`. */
+  readonly unfit: Promise<TenureError | undefined>;
   /** Closes idle connections, so that the next request opens a new one. */
   dropIdle(): void;
   release(): void;
@@ -106,6 +110,7 @@ export function acquireClient({ tableName, requestTimeoutMs, client, asGiven = f
   };
   entry.tables.set(tableName, table);
   let isHeld = true;
+  const configError = entry.connections === undefined ? findConfigError(table.sender) : Promise.resolve(undefined);
   return {
     client: withPolicy(table.sender, {
       hedgeAfterMs: attemptTimeoutMs(requestTimeoutMs),
@@ -113,7 +118,9 @@ export function acquireClient({ tableName, requestTimeoutMs, client, asGiven = f
     }),
     sdk: entry.sdk,
     limiter: table.limiter,
-    configError: entry.connections === undefined ? findConfigError(table.sender) : Promise.resolve(undefined),
+    configError,
+    gate: table.limiter,
+    unfit: configError,
     dropIdle: () => entry.connections?.dropIdle(),
     release() {
       if (!isHeld) return;

@@ -3,7 +3,7 @@
 import { type Clock, realClock } from '../base/clock.js';
 import { Limiter } from '../base/limiter.js';
 import { badOption } from '../base/option-checks.js';
-import { type Random, systemRandom } from '../base/random.js';
+import { type Random, randomOf, systemRandom } from '../base/random.js';
 import { acquireClient, type ClientHandle } from '../dynamo/client.js';
 import { DynamoLeaseStore } from '../lease/dynamodb.js';
 import { electionKeys, type LeaseKeys } from '../lease/key.js';
@@ -99,8 +99,7 @@ export function contextOf(options: ElectionOptions, effects: AcceptedEffects): C
   }
   const place = electionKeys(name);
   const clock = effects.clock ?? realClock;
-  const random = effects.chance ?? systemRandom;
-  const chance = 'id' in random ? random : { unit: () => random.unit(), id: () => random.attempt() };
+  const chance = randomOf(effects.chance ?? systemRandom);
   const emitter = new Emitter();
   const post = effects.post ?? (noticeQueueUrl === undefined ? undefined : sqsTimerSender(noticeQueueUrl));
   const processGuardian = () =>

@@ -4,7 +4,7 @@ import { type Clock, realClock } from '../base/clock.js';
 import type { TenureError } from '../base/errors.js';
 import { Limiter } from '../base/limiter.js';
 import { badOption, checkKeys, checkMs } from '../base/option-checks.js';
-import { type Random, systemRandom } from '../base/random.js';
+import { type GivenRandom, type Random, randomOf, systemRandom } from '../base/random.js';
 import { type AnyDynamoDBClient, acquireClient } from '../dynamo/client.js';
 import type { Sender } from '../dynamo/send.js';
 import { checkId, defaultId } from '../election/candidate-id.js';
@@ -46,7 +46,7 @@ export interface LockOptions extends RecipeOptions {
 export interface RecipeEffects {
   readonly client: Sender;
   readonly clock: Clock;
-  readonly chance: Random;
+  readonly chance: GivenRandom;
 }
 
 /** The dependencies with which a lock queues its callers. */
@@ -56,13 +56,15 @@ export interface LockContext extends RecipeEffects {
   readonly id: string;
   readonly timings: Timings;
   readonly pollMs: number;
-  readonly limiter: Limiter;
+  /** Limits the requests in flight. The name is that of release 0.3, whose `Lock` takes this context. */
+  readonly gate: Limiter;
   /** The application's client, by which the objects of one lock recognize each other. Undefined for the default one. */
   readonly givenClient?: object | undefined;
   readonly onError: (error: TenureError) => void;
 }
 
 export interface RecipeContext extends LockContext {
+  readonly chance: Random & GivenRandom;
   /** DynamoDB's time in epoch ms, to within minutes even if this machine's clock is wrong. */
   readonly tableTime: () => number;
 }
@@ -105,7 +107,14 @@ export function recipeContext(
   };
   if (effects !== undefined) {
     const tableTime = () => Math.round(effects.clock.now().wall);
-    return { ...common, ...effects, limiter: new Limiter(), givenClient: effects.client, tableTime };
+    return {
+      ...common,
+      ...effects,
+      chance: randomOf(effects.chance),
+      gate: new Limiter(),
+      givenClient: effects.client,
+      tableTime,
+    };
   }
   const requestTimeoutMs = more.includes('leaseMs') ? timings.requestTimeoutMs : REQUEST_TIMEOUT_MS;
   // Never released, so that recipes need no close(). An idle client does not keep the process alive.
@@ -115,6 +124,6 @@ export function recipeContext(
     const offsetMs = (client ?? clientHandle.sdk)?.config?.systemClockOffset ?? 0;
     return Math.round(realClock.now().wall + (Math.abs(offsetMs) > MAX_SKEW_MS ? offsetMs : 0));
   };
-  const defaults = { client: clientHandle.client, clock: realClock, chance: systemRandom };
-  return { ...common, ...defaults, limiter: clientHandle.limiter, givenClient: client, tableTime };
+  const defaults = { client: clientHandle.client, clock: realClock, chance: randomOf(systemRandom) };
+  return { ...common, ...defaults, gate: clientHandle.limiter, givenClient: client, tableTime };
 }

@@ -2,6 +2,7 @@
 
 import { TenureError } from '../base/errors.js';
 import { Latch } from '../base/latch.js';
+import { randomOf } from '../base/random.js';
 import { Candidate } from '../election/campaign/candidate.js';
 import { tryTimeoutMs } from '../election/campaign/try-run.js';
 import { type Context, contextOf } from '../election/context.js';
@@ -24,7 +25,8 @@ export class Permit {
     readonly election: string,
     readonly place: LeaseKeys = electionKeys(election),
   ) {
-    const { tableName, id, timings, clock, chance, limiter, onError, tableTime } = context;
+    const { tableName, id, timings, clock, gate: limiter, onError, tableTime } = context;
+    const chance = randomOf(context.chance);
     const store = new ExpiringLeaseStore(context, place);
     const base = contextOf({ name: election, tableName, id, ...timings }, { store, clock, chance });
     // Both the holder's write and the next read find a deleted item.

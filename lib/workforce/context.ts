@@ -14,6 +14,8 @@ export interface PoolContext {
   readonly pool: string;
   /** Limits the requests that are sent once per lane. */
   readonly laneLimiter: Limiter;
+  /** @deprecated Use `laneLimiter`. */
+  readonly laneTurns: Limiter;
   readonly plans: PlanStore;
   /** The number of lanes. Creates the plan if the pool is new. */
   readonly lanes: () => Promise<number>;

@@ -210,6 +210,7 @@ export class Workforce<Payload = unknown, Result = unknown> implements AsyncDisp
     });
     const tasks = new TaskStore(sender, { tableName, ...place });
     const doorbell = new Doorbell(sender, { tableName, ...place }, cluster);
+    const laneLimiter = new Limiter(MAX_IN_FLIGHT.lanes);
     this.#context = {
       doorbell,
       waker: new TaskWaker(cluster, plans, `${cluster.name}/${name}`),
@@ -217,7 +218,8 @@ export class Workforce<Payload = unknown, Result = unknown> implements AsyncDisp
       pool: name,
       tableName,
       plans,
-      laneLimiter: new Limiter(MAX_IN_FLIGHT.lanes),
+      laneLimiter,
+      laneTurns: laneLimiter,
       lanes: lanesOf(plans, { tableName, lanes, drainMs }, cluster.timings.leaseMs, () => doorbell.install()),
       tasks,
       groups: new Groups(sender, { tableName, ...place }, tasks),

@@ -78,6 +78,12 @@ export interface PoolPlace {
 
 /** Reads are strongly consistent. Failed requests and malformed items reject with a `TenureError`. */
 export class PlanStore {
+  /** @deprecated Use `readWithAcks`. */
+  readonly look = this.readWithAcks;
+  /** @deprecated Use `acknowledge`. */
+  readonly say = this.acknowledge;
+  /** @deprecated Use `deleteAck`. */
+  readonly forget = this.deleteAck;
   readonly #title: string;
 
   constructor(

@@ -116,6 +116,7 @@ const DETAILS: Attributes = {
 /** Conditions that keep a malformed task from being overwritten. */
 const READABLE = shapeOf(TASK);
 const isOpen = is('state', 'open');
+const sortKeyOf = ({ sortKey }: Due): string => sortKey;
 const ended = ['lane', 'due'];
 
 /** Serializes a payload or result, enforcing the size limit. */
@@ -227,6 +228,17 @@ const cancel = (by: string, set: Pick<Ending, 'expiresAt'>): Update => ({
  * eventually consistent.
  */
 export class TaskStore {
+  /** @deprecated Use `release`. */
+  readonly retry = (key: string, attempt: string, next: Omit<Release, 'due'> & { readonly due: string }) =>
+    this.release(key, attempt, { ...next, due: new Due(next.due) });
+  /** @deprecated Use `peek`. */
+  readonly due = async (lane: number, now: number, min: number) =>
+    (await this.peek(lane, now, min)).due.map(({ due, group }) => ({ due: due.sortKey, group }));
+  /** @deprecated Use `endedSince`. */
+  readonly dead = async (since: number, max: number) => (await this.endedSince('dead', since, max)).map(sortKeyOf);
+  /** @deprecated Use `endedSince`. */
+  readonly failed = async (since: number, max: number) => (await this.endedSince('failed', since, max)).map(sortKeyOf);
+
   constructor(
     private readonly client: Sender,
     private readonly scope: TaskScope,
