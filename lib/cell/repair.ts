@@ -1,5 +1,5 @@
 /** An operator's repairs of a cell on a table: those that lose nothing, and the one that gives up a part of the log. */
-import { realClock, sleep } from '../base/clock.js';
+import { sleep } from '../base/clock.js';
 import { TenureError } from '../base/errors.js';
 import type { DynamoLogStore } from '../log/dynamodb.js';
 import type { SlotBody } from './batch.js';
@@ -70,7 +70,7 @@ export class CellRepair<S, C, R, E> {
       if (damage.length > 0) await saveState(this.#stored, replicated, UNPACED, true);
       return { damage };
     }
-    const { snapshots, log } = this.#stored;
+    const { snapshots, log, clock } = this.#stored;
     const idOf = () =>
       snapshots.pointer().then(
         (pointer) => pointer?.id,
@@ -80,25 +80,25 @@ export class CellRepair<S, C, R, E> {
     await snapshots.requestRepair?.();
     const { loss, present } = await this.#survey(recovered);
     const leaseMs = Math.max(DEFAULT_LEASE_MS, ...[...replicated.gateways.values()].map((gateway) => gateway.leaseMs));
-    const startedAt = realClock.now().mono;
-    const isLongSilent = Date.now() - (loss.lastAt ?? Date.now()) > 3 * MAX_SILENCE_MS;
+    const { mono: startedAt, wall } = clock.now();
+    const isLongSilent = wall - (loss.lastAt ?? wall) > 3 * MAX_SILENCE_MS;
     let stoppedAt = isLongSilent ? 0 : startedAt + MAX_SILENCE_MS;
     onWait(`${damage.join(' ')} Watching the log for a running gateway.`);
     // A running gateway writes three slots in a lease.
     for (let last = loss.lastSlot, hasWaited = false; ; ) {
-      await sleep(realClock, leaseMs);
+      await sleep(clock, leaseMs);
       const before = id;
       id = await idOf();
       if (id !== before && (await recover(this.#stored)).isComplete) return { damage };
       const later = await log.firstAfter(last);
       if (later === undefined) {
-        if (realClock.now().mono < stoppedAt) continue;
+        if (clock.now().mono < stoppedAt) continue;
         if (hasWaited) return this.repair(onWait); // the gateway has stopped, and more is lost
         return { damage, loss, skip: () => this.#skip(recovered, loss, present) };
       }
-      if (realClock.now().mono - startedAt > MAX_WAIT_MS) throw notRepaired(damage);
+      if (clock.now().mono - startedAt > MAX_WAIT_MS) throw notRepaired(damage);
       if (!hasWaited) onWait('A gateway is running. Waiting until it has written a new snapshot.');
-      [hasWaited, stoppedAt] = [true, realClock.now().mono + MAX_SILENCE_MS];
+      [hasWaited, stoppedAt] = [true, clock.now().mono + MAX_SILENCE_MS];
       for (last = later; ; ) {
         const { slots, isEnd } = await log.readOn(last + 1, 512);
         last += slots.length;
@@ -135,12 +135,12 @@ export class CellRepair<S, C, R, E> {
     { keptSlot, lastSlot }: Loss,
     present: Set<number>,
   ): Promise<void> {
-    const { log } = this.#stored;
+    const { log, clock } = this.#stored;
     const oldest = Math.max(1, lastSlot + 1 - log.ring);
     present.delete(keptSlot + 1); // its content may be what is damaged
     for (let slot = oldest; slot <= lastSlot; slot += 1)
       if (!present.has(slot) && (slot > keptSlot || slot === lastSlot + 1 - log.ring)) await log.fill(slot);
-    Object.assign(replicated, { slot: lastSlot, at: Date.now() });
+    Object.assign(replicated, { slot: lastSlot, at: Math.floor(clock.now().wall) });
     await saveState(this.#stored, replicated, UNPACED, true);
   }
 }

@@ -50,8 +50,7 @@ export async function seedCell<S, C, R, E>(
     `Table ${show(place.tableName)} has ${titleOf(place.name)} already. Choose another name or table.`,
   );
   // An interrupted call leaves only snapshots of slot 1.
-  if ((await pace.run(() => itemsOf(place))).some(({ sk, slot }) => sk?.S !== 'repair' && slot?.N !== '1'))
-    throw exists;
+  if ((await pace.run(() => itemsOf(place))).some(({ slot }) => slot?.N !== '1')) throw exists;
   const snapshots = new DynamoSnapshots(place, RING, () => systemRandom.id());
   for (const unfinished of await pace.run(() => snapshots.retained())) await snapshots.remove(unfinished, pace);
   replicated.slot = 1;

@@ -1,4 +1,4 @@
-/** What a protocol supplies so that its nodes or keys can be listed, compared and put back. */
+/** The interface through which a protocol's nodes or keys are listed, compared and put back. */
 import type { Machine } from '../machine.js';
 import type { AppliedEntry, ReplicatedState } from '../replicated-state.js';
 
@@ -7,13 +7,13 @@ export interface Item {
   readonly key: string;
   /** In base64. */
   readonly value: string | null;
-  /** What is put back with the value, such as an ACL. It is compared, and never shown. */
+  /** The metadata that is put back with the value, such as an ACL. It is compared, and never shown. */
   readonly attributes?: string | undefined;
-  /** What may be shown of it beside the value. */
+  /** The details that may be shown beside the value. */
   readonly details: Readonly<Record<string, string | number | undefined>>;
   /** Differs after every write to it. */
   readonly stamp: string | number;
-  /** What it counts against the quota. */
+  /** Its size, as the quota counts it. */
   readonly weight: number;
   /** Set if it belongs to a session or a lease, in the protocol's word for that. */
   readonly held?: 'ephemeral' | 'leased' | 'locked' | undefined;

@@ -1,4 +1,4 @@
-/** What a cell's past is read from: its retained snapshots, and the stretches of the log that follow them. */
+/** The sources of a cell's history: its retained snapshots, and the stretches of the log that follow them. */
 import { sleep } from '../../base/clock.js';
 import { isTenureError } from '../../base/errors.js';
 import type { Slot } from '../../log/store.js';

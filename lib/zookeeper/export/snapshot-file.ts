@@ -21,7 +21,7 @@ const ADLER_MODULUS = 65_521;
  */
 const snapshotName = (index: number): string => `snapshot.${((Math.floor(index / EPOCH) + 2) * EPOCH).toString(16)}`;
 
-/** What the operator must do for ZooKeeper to load the file correctly. */
+/** The operator's steps, without which ZooKeeper does not load the file correctly. */
 export function* instructionsFor(tree: Tree, index: number): Generator<string> {
   yield `Copy the file to version-2/${snapshotName(index)} in each server's dataDir. ZooKeeper takes its zxid from that name.`;
   if ([...tree.expirable].some((path) => tree.at(path)!.kind === 'ttl'))
