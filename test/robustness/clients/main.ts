@@ -20,3 +20,5 @@ for (const name of chosen === undefined ? Object.keys(CLIENTS) : [chosen]) {
     process.exitCode = 1;
   }
 }
+// Some clients never let the process end: `etcd3` keeps reconnecting a watch that was open when it was closed.
+process.exit();
