@@ -6,7 +6,7 @@ import { runnable } from '../../local/process/runnable.js';
 import { Subprocess } from '../../local/process/subprocess.js';
 import { PROTOCOLS, type ProtocolName } from '../../names/protocols.js';
 import { DemoProcesses, type GroupedProcess, type ProcessGroupOptions } from '../process-group.js';
-import { countWatches } from './watch-count.js';
+import { countEtcdWatches, countWatches } from './watch-count.js';
 
 /** Reads the ids of the live gateways from the log. */
 export interface GatewayReader {
@@ -62,10 +62,11 @@ export class CellGroup extends DemoProcesses<GroupedProcess, never, CellGroupOpt
     this.candidates.set(name, this.#start(name, this.options.candidate, [main!, name, ...others]));
   }
 
-  /** The number of watches on a ZooKeeper gateway, or undefined if it does not answer. */
+  /** The number of watches on a ZooKeeper or etcd gateway, or undefined if it does not answer. */
   async watchesAt(number: number): Promise<number | undefined> {
     const gateway = this.gateways.get(number);
-    return gateway?.process.isAlive ? countWatches(gateway.address) : undefined;
+    const count = this.options.protocol === 'etcd' ? countEtcdWatches : countWatches;
+    return gateway?.process.isAlive ? count(gateway.address) : undefined;
   }
 
   #start(id: string, program: string, args: readonly string[]): GroupedProcess {

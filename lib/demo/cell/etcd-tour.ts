@@ -2,7 +2,7 @@
 import { formatExactMs } from '../../base/durations.js';
 import type { Tour } from '../tour.js';
 import type { Candidate, EtcdLogReader } from './etcd-log-reader.js';
-import { type CellTourContext, GATEWAYS, NAMES, serve, untilLeads } from './steps.js';
+import { type CellTourContext, GATEWAYS, NAMES, serve, untilLeads, untilStandbysWatch } from './steps.js';
 
 type Context = CellTourContext<EtcdLogReader>;
 
@@ -27,6 +27,9 @@ async function elect(context: Context): Promise<void> {
     log(`${name} (process ${pid}) has created ${key} at revision ${revision}, and renews its lease through ${through}`);
   }
   await untilLeads(context, candidates[0]!.name, 'its key is the oldest');
+  // A key is in the log before its client has the response. If a crash loses that response, etcd3 repeats the write and
+  // then waits for its own key for ever. A standby that watches has had its response.
+  await untilStandbysWatch(context, candidates, 'key');
 }
 
 async function killGateway(context: Context): Promise<void> {
@@ -36,12 +39,14 @@ async function killGateway(context: Context): Promise<void> {
   log(`${victim.id} (process ${victim.process.pid}), which serves ${name}, is killed`);
   const killedAt = performance.now();
   await group.kill(victim);
-  const [moved] = await untilCandidates(context, 'the leader to reconnect', ([first]) => first?.gateway !== gateway);
+  const candidates = await untilCandidates(context, 'the leader to reconnect', ([first]) => first?.gateway !== gateway);
+  const [moved] = candidates;
   if (moved?.key !== key) throw new Error(`${name} lost its key ${key} when its gateway was killed.`);
   log(
     `${name} renews its lease through ${group.gateways.get(moved.gateway)?.id} after ${formatExactMs(performance.now() - killedAt)}: ` +
       'the same lease, the same key, and it still leads',
   );
+  await untilStandbysWatch(context, candidates, 'key');
 }
 
 async function killLeader(context: Context): Promise<void> {

@@ -26,3 +26,18 @@ export async function untilLeads({ group, leaders, log }: CellTourContext, name:
   leaders.push(name);
   log(`${name} leads: ${why}`);
 }
+
+/** Waits until each candidate but the first watches the one before it, and logs which gateways hold the watches. */
+export async function untilStandbysWatch(
+  { group, log }: CellTourContext,
+  candidates: readonly { readonly name: string }[],
+  watched: 'node' | 'key',
+): Promise<void> {
+  const standbys = candidates.slice(1).map(({ name }) => name);
+  const counts = await group.until('one watch per standby', async () => {
+    const found = await Promise.all([...group.gateways.keys()].map((number) => group.watchesAt(number)));
+    return found.reduce((sum: number, count = 0) => sum + count, 0) === standbys.length && found;
+  });
+  const perGateway = counts.flatMap((count, n) => (count === undefined ? [] : `${count} at gateway ${n + 1}`));
+  log(`watches: ${perGateway.join(', ')}. Watching the preceding ${watched}: ${standbys.join(', ')}`);
+}

@@ -2,7 +2,7 @@
 import { formatExactMs } from '../../base/durations.js';
 import type { Tour } from '../tour.js';
 import type { CellLogReader, ElectionNode } from './log-reader.js';
-import { type CellTourContext, GATEWAYS, NAMES, serve, untilLeads } from './steps.js';
+import { type CellTourContext, GATEWAYS, NAMES, serve, untilLeads, untilStandbysWatch } from './steps.js';
 
 type Context = CellTourContext<CellLogReader>;
 
@@ -69,14 +69,8 @@ async function summarize({ reader, leaders }: Context): Promise<string[]> {
   throw new Error(`The log does not match the tour: ${summary}.`);
 }
 
-async function showWatches({ group, reader, log }: Context): Promise<void> {
-  const standbys = (await reader.read()).nodes.slice(1).map(({ name }) => name);
-  const counts = await group.until('one watch per standby', async () => {
-    const found = await Promise.all([...group.gateways.keys()].map((number) => group.watchesAt(number)));
-    return found.reduce((sum: number, count = 0) => sum + count, 0) === standbys.length && found;
-  });
-  const perGateway = counts.flatMap((count, n) => (count === undefined ? [] : `${count} at gateway ${n + 1}`));
-  log(`watches: ${perGateway.join(', ')}. Watching the preceding node: ${standbys.join(', ')}`);
+async function showWatches(context: Context): Promise<void> {
+  await untilStandbysWatch(context, (await context.reader.read()).nodes, 'node');
 }
 
 /** Polls the log until the election's nodes satisfy `condition`, and returns them. */

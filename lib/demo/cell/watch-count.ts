@@ -1,4 +1,4 @@
-/** Watches are not in a cell's log, so only the gateway that holds them can count them. */
+/** Asks a gateway how many watches it holds now. */
 import { connect } from 'node:net';
 import { text } from 'node:stream/consumers';
 
@@ -10,5 +10,14 @@ export async function countWatches(address: string): Promise<number | undefined>
   const socket = connect(Number(port), host);
   socket.setTimeout(TIMEOUT_MS, () => socket.destroy()).write('wchs');
   const found = /Total watches:(\d+)/.exec(await text(socket).catch(() => ''));
+  return found ? Number(found[1]) : undefined;
+}
+
+/** Reads etcd's gauge of watchers from `/metrics`. Returns undefined if no gateway answers at `host:port`. */
+export async function countEtcdWatches(address: string): Promise<number | undefined> {
+  const page = await fetch(`http://${address}/metrics`, { signal: AbortSignal.timeout(TIMEOUT_MS) })
+    .then((response) => response.text())
+    .catch(() => '');
+  const found = /^etcd_debugging_mvcc_watcher_total (\d+)$/m.exec(page);
   return found ? Number(found[1]) : undefined;
 }

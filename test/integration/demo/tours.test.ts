@@ -4,6 +4,12 @@ import { until } from '../../support/until.js';
 import { isGone } from '../local/helpers.js';
 import { start } from './npm-start.js';
 
+/** For each line that counts watches, their sum over the gateways. */
+const watchTotals = (output: string) =>
+  (output.match(/watches: .*/g) ?? []).map((line) =>
+    line.match(/\d(?= at gateway)/g)!.reduce((sum, count) => sum + Number(count), 0),
+  );
+
 describe.concurrent('a tour', () => {
   test('members are killed and paused, others join, and each task has one result', async (context) => {
     const tour = start(context, '--cluster', '--tour', '--tasks', '50', '--lease', '8000', '--engine', 'dynoxide');
@@ -40,8 +46,7 @@ describe.concurrent('a tour', () => {
     expect(said).toMatch(
       new RegExp(`3 sessions were opened, \\d moved to another gateway, 1 expired; ${leader}, then \\w+ led`),
     );
-    const watches = said.match(/watches: .*/g)!.map((line) => line.match(/\d(?= at gateway)/g)!.map(Number));
-    expect(watches.map((counts) => counts.reduce((sum, count) => sum + count))).toEqual([2, 2, 1]);
+    expect(watchTotals(said)).toEqual([2, 2, 1]);
     const pids = [...said.matchAll(/\(process (\d+)\)/g)].map(([, pid]) => Number(pid));
     expect(pids.length).toBeGreaterThanOrEqual(6);
     await until('all processes to be gone', () => pids.every(isGone));
@@ -52,6 +57,9 @@ describe.concurrent('a tour', () => {
     expect(await tour.closed, tour.output).toEqual({ code: 0, signal: null });
     const [, leader] = /(\w+) leads: its key is the oldest/.exec(tour.output)!;
     expect(tour.output).toMatch(new RegExp(`${leader} renews its lease through gateway \\d after .*: the same lease`));
+    // No gateway is killed while a standby still waits for a response.
+    expect(watchTotals(tour.output.slice(0, tour.output.indexOf('is killed')))).toEqual([2]);
+    expect(watchTotals(tour.output)).toEqual([2, 2]);
     expect(tour.output).toMatch(new RegExp(`3 leases were granted .* 1 expired; ${leader}, then \\w+ led`));
   });
 
