@@ -37,6 +37,8 @@ test('nightly.ts: each scheduled run happens on one of three hosts', async () =>
 test('on-one-host.ts: a late host skips a run, a failure reaches the caller, and another job is denied', async () => {
   const { role, env } = await candidateRole();
   for (const [name, value] of Object.entries({ ...engineEnv(role.endpoint), ...env })) vi.stubEnv(name, value);
+  // An earlier file of this process may still hold the default client, whose endpoint is the engine and not the proxy.
+  vi.resetModules();
   const { onOneHost } = await import('../../../examples/schedulers/on-one-host.js');
   const night = (day: number) => new Date(Date.UTC(2024, 10, day, 3));
   const job = vi.fn();
