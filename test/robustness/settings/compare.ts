@@ -1,10 +1,13 @@
-/** `npm run compare -- settings`: real servers and gateways with other settings than the defaults, or without a quorum. */
+/** `npm run compare -- settings`: real servers and gateways with other settings than the defaults, with an old client, or without a quorum. */
 import { isDeepStrictEqual } from 'node:util';
 import { type Answers, permissions, staleReads } from './consul.js';
-import { raisedLimits } from './etcd.js';
+import { raisedLimits, singleMemberCommands } from './etcd.js';
+import { ensembleRoles } from './zookeeper.js';
 
 export const SCENARIOS: Readonly<Record<string, () => Promise<readonly [real: Answers, ours: Answers]>>> = {
   "etcd's raised limits": raisedLimits,
+  "etcdctl's commands that call one member": singleMemberCommands,
+  "the roles in ZooKeeper's ensemble": ensembleRoles,
   "limited tokens, against Consul's ACL policies": permissions,
   'an index that is too high, and reads without a leader': staleReads,
 };

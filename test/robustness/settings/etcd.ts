@@ -1,6 +1,7 @@
 import { etcdProtocol } from '../../../lib/etcd/protocol.js';
 import { startGateway } from '../../../lib/gateway/gateway.js';
 import { base64, EtcdClient } from '../../support/etcd/client.js';
+import { Etcdctl } from '../../support/etcdctl.js';
 import { startEtcd } from '../etcd/server.js';
 import type { Answers } from './consul.js';
 
@@ -38,5 +39,28 @@ async function ask(port: number): Promise<Answers> {
   for (const [name, [method, request]] of Object.entries(requests))
     answers[name] = JSON.stringify((await client.call(method, request)).error ?? 'done');
   client.close();
+  return answers;
+}
+
+/** Debian's etcdctl 3.4 sends an invalid `:authority` in the commands that call one member. */
+export async function singleMemberCommands(): Promise<[Answers, Answers]> {
+  const etcd = await startEtcd();
+  const gateway = await startGateway(etcdProtocol, { leaseMs: 30_000, etcd: { port: 0 } });
+  try {
+    return [await callMember(etcd.url), await callMember(`http://${gateway.address}`)];
+  } finally {
+    await Promise.all([etcd.stop(), gateway.close()]);
+  }
+}
+
+/** Ids, versions, sizes, hashes and Raft's counters differ, so every column that has a digit is masked. */
+async function callMember(url: string): Promise<Answers> {
+  const answers: Answers = {};
+  for (const command of ['endpoint status', 'endpoint hashkv', 'defrag'].flatMap((one) => [one, `${one} --cluster`])) {
+    const etcdctl = new Etcdctl([url], command.split(' '));
+    const { code } = await etcdctl.closed;
+    const columns = etcdctl.out.trim().replaceAll(url, 'URL').split(', ');
+    answers[command] = `exit code ${code}: ${columns.map((column) => (/\d/.test(column) ? 'N' : column)).join(', ')}`;
+  }
   return answers;
 }
