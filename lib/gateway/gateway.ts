@@ -7,6 +7,7 @@ import { TableMeter } from '../dynamo/table-meter.js';
 import { adminApp, type CellMetrics, createMeter } from './admin.js';
 import { openAdminEndpoint } from './admin-endpoint.js';
 import { CellHealth } from './cell-health.js';
+import { DenialLog } from './denial-log.js';
 import { type JoinCellOptions, joinCell, LOOPBACK } from './join.js';
 import { createWarn, MAX_GATEWAYS, watchQuota } from './limits.js';
 import type { Protocol, ProtocolServer } from './protocol.js';
@@ -42,6 +43,7 @@ export async function startGateway<S, C, R, E, Options>(
 ): Promise<Gateway> {
   const { host = LOOPBACK, leaseMs = DEFAULT_LEASE_MS, admin, report } = options;
   let health: CellHealth | undefined;
+  const denials = new DenialLog(realClock, (line) => report?.(new TenureError('RequestFailed', line)));
   const createServer = protocol.configure(options, {
     address: host,
     leaseMs,
@@ -49,6 +51,7 @@ export async function startGateway<S, C, R, E, Options>(
     cellMetrics: () => health?.samples() ?? [],
     isCutOffAlone: () => joined.isCutOffAlone(),
     warn: createWarn(realClock, (error) => report?.(error)),
+    logDenial: denials.log,
     report(cause) {
       if (cause instanceof TenureError) return void report?.(cause);
       const error = isBug(cause)
@@ -88,6 +91,7 @@ export async function startGateway<S, C, R, E, Options>(
     isClosing = true;
     stopQuotaWatch();
     await server?.close();
+    denials.close();
     await leaveCell();
     // Last, so that health checks see the gateway drain.
     await adminEndpoint?.close();

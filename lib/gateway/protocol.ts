@@ -5,6 +5,7 @@ import type { LeaseTable } from '../cell/leases/table.js';
 import type { Machine } from '../cell/machine.js';
 import type { CellListener, CellView } from '../cell/types.js';
 import type { CellMetricName } from '../names/cell-metrics.js';
+import type { LogDenial } from './denial-log.js';
 
 export interface Protocol<State, Command, Result, Event, Options = unknown> {
   readonly machine: Machine<State, Command, Result, Event>;
@@ -34,6 +35,8 @@ export interface Host {
   readonly report: (cause: unknown) => void;
   /** Logs why a client was refused or disconnected. */
   readonly warn: Warn;
+  /** Logs a failed login or a refused permission. */
+  readonly logDenial?: LogDenial | undefined;
   /** The samples that the admin endpoint adds to the protocol's own, for a protocol that also reports metrics elsewhere. */
   readonly cellMetrics?: (() => readonly Sample[]) | undefined;
   /** Whether this gateway has no lease while another one is known to serve. */
