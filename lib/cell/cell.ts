@@ -107,6 +107,10 @@ export class Cell<State, Command, Result, Event> implements CellView<State, Comm
     return this.#generation.appender.hasLease;
   }
 
+  get hasLostTable(): boolean {
+    return !this.isServing && !this.#closing.isSet && !this.#generation.end.isSet && !this.#wasBlocked;
+  }
+
   get stateAgeMs(): number {
     const renewedAt = this.#generation.appender.renewedAt ?? this.#renewedAt;
     if (renewedAt === undefined || !this.#isStateSound) return Number.POSITIVE_INFINITY;
@@ -387,6 +391,11 @@ export class Cell<State, Command, Result, Event> implements CellView<State, Comm
     return Math.max(0, blockedMs - intervalMs) + Math.max(0, this.context.clock.now().mono - at - intervalMs);
   }
 
+  /** Whether those delays explain a lapse of the lease. */
+  get #wasBlocked(): boolean {
+    return this.#blockedMs > this.context.timings.leaseMs / 4;
+  }
+
   /** Disconnects all clients because the lease has lapsed, and reports why. */
   #onLapse(): void {
     this.#hangUp();
@@ -394,10 +403,9 @@ export class Cell<State, Command, Result, Event> implements CellView<State, Comm
     this.#isLapseReported = true;
     const { title, timings } = this.context;
     const [{ gateway }, blockedMs] = [this, this.#blockedMs];
-    const cause =
-      blockedMs > timings.leaseMs / 4
-        ? 'The process was paused or its event loop was blocked: check its CPU and memory'
-        : 'Its writes failed or were slow: check the errors before this one, and whether the table throttles';
+    const cause = this.#wasBlocked
+      ? 'The process was paused or its event loop was blocked: check its CPU and memory'
+      : 'Its writes failed or were slow: check the errors before this one, and whether the table throttles';
     const message =
       `This gateway ${gateway === 0 ? 'was evicted from' : 'lost its lease in'} ${title} and disconnected its clients, because the log ` +
       `accepted none of its heartbeats within ${timings.leaseMs} ms. ${cause}. It serves again as soon as it can write.`;

@@ -56,6 +56,8 @@ export interface CellView<State, Command, Result> {
   readonly version: number;
   /** Whether reads and pings may be answered. Each access checks the lease against the clock. */
   readonly isServing: boolean;
+  /** Whether it does not serve because the table accepts none of its writes, and not because it stops, reloads or was paused. */
+  readonly hasLostTable: boolean;
   /** The state has every write that was acknowledged this long ago. Infinite if it may be damaged. */
   readonly stateAgeMs?: number;
   /** This gateway's id, and the members of the cell by theirs. An id is never reused, and is 0 between two memberships. */

@@ -58,6 +58,10 @@ export class EtcdApi implements Backend, CellListener<RevisionEvent> {
     return cell.isServing && store.clusterId !== '0';
   }
 
+  get hasLostTable(): boolean {
+    return this.#context.cell.hasLostTable;
+  }
+
   get limits(): RequestLimits {
     return this.#context.store.limits;
   }

@@ -8,7 +8,7 @@ import { type Need, needOf } from '../machine/permissions.js';
 import type { Store } from '../machine/store.js';
 import type { Command, Done, Result } from '../machine/types.js';
 import type { Call } from '../wire/calls.js';
-import { ERRORS } from '../wire/errors.js';
+import { ERRORS, notServing } from '../wire/errors.js';
 import type { ResponseHeader } from '../wire/messages.js';
 import { Access } from './access.js';
 import { KeyObservers } from './key-observers.js';
@@ -64,10 +64,10 @@ export class Context {
     return { clusterId: this.#cluster.id, memberId, revision: BigInt(revision), raftTerm: RAFT_TERM };
   }
 
-  /** Fails the call and returns false unless the gateway has its lease. "No leader" ends a Go client's watch for good. */
+  /** Fails the call and returns false unless the gateway has its lease. */
   admit(call: Caller): boolean {
     if (this.cell.isServing) return true;
-    call.fail(call.requiresLeader ? ERRORS.noLeader : ERRORS.timeout);
+    call.fail(notServing(call.requiresLeader, this.cell.hasLostTable));
     return false;
   }
 

@@ -149,6 +149,8 @@ export interface Backend {
   readonly services: Services;
   /** While false, new connections are closed at once. gRPC's health service reports it too. */
   readonly isServing: boolean;
+  /** Whether an outage of the table is why it does not serve. */
+  readonly hasLostTable: boolean;
   /** Default: etcd's. */
   readonly limits?: RequestLimits;
   /** Answers a `GET` such as `/version`, `/health`, `/readyz`, `/livez` or `/metrics`. Undefined is a 404. */
@@ -170,7 +172,7 @@ export interface Transport {
   close(): void;
   /**
    * Fails every open call, and closes every connection once that has been sent. The calls' `onCancel` listeners run.
-   * Calls with `hasleader` get "no leader" if they are streams, and all others "request timed out".
+   * In an outage, streams with `hasleader` get "no leader". All other calls get "request timed out".
    */
   hangUp(): void;
   /** Open connections, unary calls in flight, and the count and total latency of those that have ended. */

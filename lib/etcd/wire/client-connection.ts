@@ -14,7 +14,7 @@ export interface Task {
   readonly isCheap: boolean;
   step(): void;
   /** Fails the call because the gateway has stopped serving. */
-  hangUp(): void;
+  hangUp(hasLostTable: boolean): void;
   /** Drops the call because its connection is gone. */
   closed(): void;
 }

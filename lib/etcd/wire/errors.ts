@@ -67,3 +67,10 @@ export const ERRORS = {
   timeout: etcd(Code.Unavailable, 'request timed out'),
   stopped: etcd(Code.Unavailable, 'server stopped'),
 } as const satisfies Record<string, Status>;
+
+/**
+ * The error of a gateway that does not serve. "No leader" ends a watch of Go's client or jetcd for good, so it is kept for a
+ * gateway without its table, which is like a member without a quorum. After the other error, clients resume.
+ */
+export const notServing = (requiresLeader: boolean, hasLostTable: boolean): Status =>
+  requiresLeader && hasLostTable ? ERRORS.noLeader : ERRORS.timeout;

@@ -89,8 +89,10 @@ export class GrpcChannel implements Channel {
   }
 
   destroy(): void {
+    // gRPC reads these as Internal, after which clients resume a watch, and as ResourceExhausted.
+    const isDuplex = this.#method.kind === 'duplex';
+    this.body.close(isDuplex ? constants.NGHTTP2_INTERNAL_ERROR : constants.NGHTTP2_ENHANCE_YOUR_CALM);
     // `close` alone would wait until the client has read what was written.
-    this.body.close(constants.NGHTTP2_ENHANCE_YOUR_CALM);
     this.body.destroy();
   }
 

@@ -103,8 +103,9 @@ export class Listener implements Transport {
   }
 
   hangUp(): void {
+    const { hasLostTable } = this.#backend;
     for (const [socket, client] of [...this.#clients]) {
-      for (const call of [...client.connection.calls]) call.hangUp();
+      for (const call of [...client.connection.calls]) call.hangUp(hasLostTable);
       client.close();
       socket.once(
         'close',

@@ -6,7 +6,7 @@ import { Booking } from './booking.js';
 import type { Credentials, Duplex, DuplexCall, Receiver, Unary, UnaryCall, Work } from './calls.js';
 import type { ClientConnection, Task } from './client-connection.js';
 import type { Decoded, Encoded, MessageReader } from './codec.js';
-import { Code, ERRORS, type Status } from './errors.js';
+import { Code, ERRORS, notServing, type Status } from './errors.js';
 import { BadRequest, CONNECTION_BYTES, STREAM_WINDOW_BYTES } from './limits.js';
 import type { Method, MethodName } from './methods.js';
 import { isCheapRequest } from './request-cost.js';
@@ -20,6 +20,8 @@ const SMALL_BYTES = 4 << 10;
 
 const DEADLINE_EXCEEDED: Status = { code: Code.DeadlineExceeded, message: 'context deadline exceeded' };
 const INTERNAL: Status = { code: Code.Internal, message: 'tenure: internal error. See the log of the gateway' };
+/** For a watch, which clients give up after the code ResourceExhausted. */
+const STREAM_OVERLOADED: Status = { ...ERRORS.tooManyRequests, code: Code.Unavailable };
 const UNIT_MS: Record<string, number> = { H: 3_600_000, M: 60_000, S: 1_000, m: 1, u: 1e-3, n: 1e-6 };
 
 /** An HTTP request and its response, in the encoding of one transport. */
@@ -208,8 +210,8 @@ export class ServerCall implements UnaryCall<object>, DuplexCall<object>, Task, 
     this.#channel.end(this.#status);
   }
 
-  hangUp(): void {
-    this.#cancel(this.requiresLeader && this.#method.kind !== 'unary' ? ERRORS.noLeader : ERRORS.timeout);
+  hangUp(hasLostTable: boolean): void {
+    this.#cancel(notServing(this.requiresLeader && this.#method.kind !== 'unary', hasLostTable));
   }
 
   destroy(): void {
@@ -295,7 +297,8 @@ export class ServerCall implements UnaryCall<object>, DuplexCall<object>, Task, 
     if (!this.#wantsInput) return;
     this.#countInput();
     const isLarge = this.#receivedBytes > SMALL_BYTES;
-    if (isLarge && this.connection.receivedBytes > CONNECTION_BYTES) return void this.#cancel(ERRORS.tooManyRequests);
+    if (isLarge && this.connection.receivedBytes > CONNECTION_BYTES)
+      return void this.#cancel(this.#method.kind === 'duplex' ? STREAM_OVERLOADED : ERRORS.tooManyRequests);
     if (this.#chunkBytes < STREAM_WINDOW_BYTES) return;
     this.#isBodyPaused = true;
     this.#channel.body.pause();

@@ -4,6 +4,7 @@ import { request as http1 } from 'node:http';
 import {
   type ClientHttp2Session,
   connect,
+  constants,
   type IncomingHttpHeaders,
   type OutgoingHttpHeaders,
   type SecureClientSessionOptions,
@@ -13,7 +14,7 @@ import { connect as connectTcp } from 'node:net';
 import { gzipSync } from 'node:zlib';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import type { Call, Services, StreamCall, UnaryCall } from '../../../lib/etcd/wire/calls.js';
-import { ERRORS } from '../../../lib/etcd/wire/errors.js';
+import { Code, ERRORS } from '../../../lib/etcd/wire/errors.js';
 import { encodeFrame, FrameReader } from '../../../lib/etcd/wire/grpc-codec.js';
 import { HANDSHAKE_MS } from '../../../lib/etcd/wire/limits.js';
 import { Listener } from '../../../lib/etcd/wire/listener.js';
@@ -42,6 +43,7 @@ async function start(services: Partial<Services> = {}, tls?: Parameters<Listener
   const backend = {
     services: { ...ECHO, ...services } as Services,
     isServing: true,
+    hasLostTable: false,
     get: (path: string, query: URLSearchParams) =>
       path === '/health' ? { status: 200, contentType: 'text/plain', body: `ok ${query}` } : undefined,
   };
@@ -257,6 +259,7 @@ describe('connections', () => {
     const json = post('/v3/watch', '{}', { 'grpc-metadata-hasleader': 'true' });
     await until('four calls', () => calls.length === 4);
     backend.isServing = false;
+    backend.hasLostTable = true;
     listener.hangUp();
     expect((await Promise.all(results)).map(({ text }) => text)).toEqual([
       ERRORS.noLeader.message,
@@ -269,6 +272,16 @@ describe('connections', () => {
     await expect(post('/v3/kv/range', '{}')).rejects.toThrow();
     backend.isServing = true;
     expect(await call(session(), 'range', {})).toMatchObject({ code: 0 });
+  });
+
+  test('a gateway that has not lost the table does not say "no leader", which would end a watch for good', async () => {
+    const { calls, services } = waiting();
+    const { session, listener, backend } = await start(services);
+    const watch = open(session(), 'watch', { hasleader: 'true' }).result();
+    await until('the call', () => calls.length === 1);
+    backend.isServing = false;
+    listener.hangUp();
+    expect(await watch).toMatchObject({ code: Code.Unavailable, text: ERRORS.timeout.message });
   });
 
   test('closing sends GOAWAY, and lets open calls finish', async () => {
@@ -358,6 +371,33 @@ describe('bad and slow clients', () => {
       text: ERRORS.tooManyRequests.message,
     });
     expect(await call(client, 'range', { key })).toMatchObject({ code: 0 });
+  });
+
+  test('a watch that meets that limit ends with a code after which clients resume it', async () => {
+    const client = (await start(waiting().services)).session();
+    const half = encodeFrame(METHODS.watch.request, {
+      requestUnion: { case: 'createRequest', value: { key: Buffer.alloc(1.5 * MIB) } },
+    }).subarray(0, MIB);
+    const watches = Array.from({ length: 34 }, () => open(client, 'watch'));
+    for (const { stream } of watches) stream.write(half);
+    expect(await Promise.race(watches.map(({ result }) => result()))).toMatchObject({
+      code: Code.Unavailable,
+      text: ERRORS.tooManyRequests.message,
+    });
+  });
+
+  test('a stalled watch that makes room for others is reset with a code after which clients resume it', async () => {
+    const value = Buffer.alloc(8 * MIB);
+    const { session, pass } = await start({
+      watch(one) {
+        one.send({ events: [{ kv: { value } }] });
+        return { message() {}, halfClose() {} };
+      },
+    });
+    const streams = Array.from({ length: 20 }, () => open(session(), 'watch').stream);
+    const reset = await until('a reset', () => pass(2_100).then(() => streams.find(({ rstCode }) => rstCode)));
+    // gRPC reads this as Internal, and ENHANCE_YOUR_CALM as ResourceExhausted.
+    expect(reset.rstCode).toBe(constants.NGHTTP2_INTERNAL_ERROR);
   });
 
   test('a client that sends requests and reads no responses is slowed down, and loses nothing', async () => {

@@ -80,6 +80,25 @@ test.skipIf(!hasEtcdctl).concurrent('etcdctl', async ({ gateways, expect, onTest
   await ben.waitFor('\nben\n', 'out');
 });
 
+// etcdctl requires a leader, and gives its watch up for good when it is told that there is none.
+test.skipIf(!hasEtcdctl).concurrent.for([
+  ['is stopped', (gateways) => gateways.restart(0, 'SIGTERM')],
+  ['is paused beyond its lease', (gateways) => gateways.pause(0, 9_000)],
+] satisfies [string, (gateways: EtcdGateways) => Promise<void>][])(
+  'etcdctl watch goes on after its gateway %s',
+  async ([, disturb], { gateways, expect, onTestFinished }) => {
+    const put = (value: string) => new Etcdctl(gateways.urls.slice(1), ['put', 'k', value]).result();
+    const watch = new Etcdctl(gateways.urls.slice(0, 1), ['watch', 'k', '--rev', '1']);
+    onTestFinished(async () => void (await watch.end()));
+    await put('before');
+    await watch.waitFor('before\n', 'out');
+    await disturb(gateways);
+    await put('after');
+    await until('the event or the end', () => watch.out.includes('after\n') || !watch.isAlive);
+    expect(watch.out).toBe('PUT\nk\nbefore\nPUT\nk\nafter\n');
+  },
+);
+
 test.concurrent('etcd3', async ({ gateways, expect, onTestFinished }) => {
   const connect = (hosts: string[]) => {
     const client = etcd3Client(hosts);

@@ -35,7 +35,7 @@ describe('reads', () => {
     expect((response!.range_response ?? response).header.revision).toBe(waits ? '2' : '1');
   });
 
-  test('a gateway without its lease answers nothing, and says "no leader" only to those who ask', () => {
+  test('a gateway without its lease answers nothing, and says "no leader" only in an outage, to those who ask', () => {
     const { cell, run, start, settle } = steppedApi();
     const waiting = start('range', { key });
     cell.isServing = false;
@@ -48,6 +48,9 @@ describe('reads', () => {
         leaseKeepAlive: {},
         watch: { create_request: {} },
       }[name];
+      cell.hasLostTable = false;
+      expect(run(name, request, { requiresLeader: true }).error).toBe(ERRORS.timeout);
+      cell.hasLostTable = true;
       expect(run(name, request).error).toBe(ERRORS.timeout);
       expect(run(name, request, { requiresLeader: true }).error).toBe(ERRORS.noLeader);
     }

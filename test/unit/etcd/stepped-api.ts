@@ -125,6 +125,7 @@ export function steppedApi() {
     index: 1,
     version: etcd.version,
     isServing: true,
+    hasLostTable: false,
     gateway: 1,
     gateways: new Map([[1, {}]]),
     queuedBytes: 0,

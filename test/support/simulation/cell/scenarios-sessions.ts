@@ -45,6 +45,30 @@ export const SESSION_SCENARIOS = [
     must('but not this client', opened.ok && !cell!.keepAlive(opened.value.id));
   }),
 
+  scenario('a gateway has lost the table in an outage, but not after a pause or once it has stopped', async () => {
+    const on = new CellSimulation(1);
+    const gateway = await served(on);
+    const cell = gateway.cell!;
+    const state = () => {
+      let text = '';
+      gateway.machine.run(() => (text = `serves: ${cell.isServing}, lost: ${cell.hasLostTable}`));
+      return text;
+    };
+    on.outage = true;
+    await on.pass(2 * LEASE_MS);
+    must('in an outage', state() === 'serves: false, lost: true');
+    on.outage = false;
+    await on.until('it serves again', () => cell.isServing);
+    gateway.machine.freeze(false);
+    await on.pass(2 * LEASE_MS);
+    gateway.machine.thaw();
+    must('after a pause', state() === 'serves: false, lost: false');
+    await on.until('it serves again', () => cell.isServing);
+    gateway.machine.run(() => void cell.close());
+    await on.pass(2 * LEASE_MS);
+    must('once it has stopped', state() === 'serves: false, lost: false');
+  }),
+
   scenario('an outage of the table ends no session', async () => {
     const on = new CellSimulation(1);
     const gateway = await served(on);
