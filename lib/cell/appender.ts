@@ -253,6 +253,7 @@ export class Appender<State, Command, Result, Event> {
     // Checked just before the write, because the log may advance while a snapshot is taken.
     if (!this.snapshotter.hasRoom(slot)) return void (await this.snapshotter.makeRoom(slot, stop));
     if (stop.isSet) return;
+    if (this.context.mayAppend?.() === false) return void this.onEvicted();
     const hasWon = await this.#put(slot).catch((error: unknown) =>
       isThrottled(error) ? error : Promise.reject(error),
     );

@@ -69,6 +69,8 @@ export interface Usage {
   readonly limit?: number | undefined;
   /** It is taking a snapshot. */
   readonly isSaving?: boolean | undefined;
+  /** Its write budget, for the operator's commands that join the cell. */
+  readonly budget?: number | undefined;
 }
 
 /** The batch of the gateway that wrote the slot, and what concerns the whole slot. */
@@ -119,7 +121,12 @@ export const BATCH = z.object({
   entries: ENTRIES,
   piece: z.optional(z.string()),
   usage: z.optional(
-    z.object({ units: z.optional(number), limit: z.optional(number), isSaving: z.optional(z.boolean()) }),
+    z.object({
+      units: z.optional(number),
+      limit: z.optional(number),
+      isSaving: z.optional(z.boolean()),
+      budget: z.optional(number),
+    }),
   ),
 });
 const BODY = z.extend(BATCH, { at: number, tookMs: number, digest: z.string(), forwarded: z.optional(z.array(BATCH)) });

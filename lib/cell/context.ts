@@ -75,6 +75,11 @@ export interface CellContext<State, Command, Result, Event> extends CellEffects 
   /** Default: none, so this gateway writes every batch to the table itself. */
   readonly transport?: Transport | undefined;
   readonly snapshotThread?: SnapshotThread | undefined;
+  /**
+   * Is asked before each put, while the state is that of the slot before. If it returns false, the gateway drops what it
+   * has submitted, and joins anew. That makes its writes conditional on the state, provided that it has no `transport`.
+   */
+  readonly mayAppend?: (() => boolean) | undefined;
   /** Receives errors. The cell keeps running. */
   readonly report: (error: TenureError) => void;
 }

@@ -69,6 +69,8 @@ export interface CellBindings<State, Command, Result, Event> {
   readonly isRestoring?: boolean | undefined;
   /** Counts the requests to the table. */
   readonly tableMeter?: TableMeter | undefined;
+  /** See {@link CellContext.mayAppend}. */
+  readonly mayAppend?: (() => boolean) | undefined;
 }
 
 export interface OpenCell<State, Command, Result, Event> {
@@ -195,9 +197,9 @@ function contextOf<S, C, R, E>(
   name: string,
   timings: CellContext<S, C, R, E>['timings'],
   effects: CellEffects,
-  { machine, report, notifier, transport }: Omit<CellBindings<S, C, R, E>, 'listener'>,
+  { machine, report, notifier, transport, mayAppend }: Omit<CellBindings<S, C, R, E>, 'listener'>,
 ): CellContext<S, C, R, E> {
-  return { ...effects, title: titleOf(name), machine, timings, report, notifier, transport };
+  return { ...effects, title: titleOf(name), machine, timings, report, notifier, transport, mayAppend };
 }
 
 function checked({ name, leaseMs = DEFAULT_LEASE_MS, pollMs = 250, writeBudget }: CellOptions) {

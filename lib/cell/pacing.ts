@@ -91,8 +91,14 @@ export class Pacer {
   takeUsage(): Usage | undefined {
     const [{ units, limit }, { isSaving }] = [this.#untold, this];
     this.#untold = { units: 0 };
-    if (units === 0 && limit === undefined && !isSaving) return undefined;
-    return { ...(units > 0 && { units }), ...(limit !== undefined && { limit }), ...(isSaving && { isSaving }) };
+    const budget = this.context.timings.writeBudget;
+    if (units === 0 && limit === undefined && !isSaving && budget === undefined) return undefined;
+    return {
+      ...(units > 0 && { units }),
+      ...(limit !== undefined && { limit }),
+      ...(isSaving && { isSaving }),
+      ...(budget !== undefined && { budget }),
+    };
   }
 
   /** Takes in what another gateway's batch tells. */
