@@ -2,6 +2,7 @@
 
 import { type IVpc, Port, SecurityGroup, type SubnetSelection } from 'aws-cdk-lib/aws-ec2';
 import {
+  type CfnService,
   Cluster,
   type ContainerDefinition,
   ContainerInsights,
@@ -128,6 +129,7 @@ export class Gateways extends Construct {
       vpcSubnets: vpcSubnets ?? {},
       assignPublicIp,
     });
+    detachUnused(this.service);
     this.#balancing = hasLoadBalancer ? this.#balance(containerName, props) : undefined;
     // Gateways of earlier releases listen on any free port.
     allowInternally(this.service.connections, Port.allUdp(), 'Gateways notify each other of writes');
@@ -210,6 +212,14 @@ export class Gateways extends Construct {
     const dns = dnsPort ? [Port.tcp(dnsPort.port), Port.udp(dnsPort.port)] : [];
     for (const port of [...tcp, ...dns]) this.service.connections.allowFrom(this.loadBalancer, port);
   }
+}
+
+/** CloudFormation keeps a service's load balancers and Cloud Map names if the template omits them. An empty list removes them. */
+function detachUnused(service: FargateService): void {
+  const resource = service.node.defaultChild as CfnService;
+  const orEmpty = (list: unknown) => Lazy.uncachedAny({ produce: (context) => context.resolve(list) ?? [] });
+  resource.loadBalancers = orEmpty(resource.loadBalancers);
+  resource.serviceRegistries = orEmpty(resource.serviceRegistries);
 }
 
 /** A public subnet has no NAT gateway, so a task there needs a public address to pull its image and reach the table. */
