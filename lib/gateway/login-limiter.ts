@@ -2,14 +2,30 @@
  * Limits the rate of failed logins, for each user at an address and for each address.
  *
  * Many clients share an address behind a load balancer, and often a user too. So a login over the limit waits its turn
- * instead of being refused, and a successful one costs nothing. A client that keeps retrying a wrong password holds one
- * place in the queue, and delays the correct clients of its user by half a second. Only a flood gets logins refused.
+ * instead of being refused, and a successful one costs nothing. Only a flood gets logins refused.
+ *
+ * Clients that retry an old password must not fill the queue. Where the server sees the password, a wrong one counts only
+ * once, because a repeat is no new guess. Where it does not, refusals are delayed, which slows the clients that wait for them.
  */
-import { createHash } from 'node:crypto';
-import type { Clock } from '../base/clock.js';
+import { createHash, createHmac, randomBytes } from 'node:crypto';
+import { type Clock, sleep } from '../base/clock.js';
+import { Latch } from '../base/latch.js';
 
 /** `limited` means that the password was not checked. */
 export type LoginOutcome = 'accepted' | 'rejected' | 'limited';
+
+export interface Login {
+  /** The client's IP address, without a port. */
+  readonly address: string;
+  /** The name that the client gave. Pass unknown names too, or the limit would reveal which exist. */
+  readonly user: string;
+  /** The password and what it is compared with, if the server sees it. The same text must always get the same verdict. */
+  readonly guess?: string | undefined;
+  /** For a login without a `guess`: how long its refusal may be delayed. Default: 0. */
+  readonly maxDelayMs?: number | undefined;
+}
+
+type Verify = () => LoginOutcome | Promise<LoginOutcome>;
 
 interface Rate {
   /** The failures that are allowed at once. Logins in progress count, because they may fail. */
@@ -25,8 +41,12 @@ const MAX_WAIT_MS = 5_000;
 /** Logins that wait or run, from one address and from all. */
 const MAX_PENDING_PER_ADDRESS = 5_000;
 const MAX_PENDING = 20_000;
-/** Beyond this many users and addresses with recent failures, the least recently used is forgotten. */
+/** Beyond this many users and addresses with recent failures, or wrong guesses, the least recently used is forgotten. */
 const MAX_REMEMBERED = 10_000;
+/** Paces a client that repeats a wrong guess without a pause. */
+const REPEAT_DELAY_MS = 500;
+/** For each delayed refusal of an address. Its clients then retry once in this time together, which is below the limits. */
+const DELAY_STEP_MS = 1_000;
 
 export class LoginLimiter {
   /** The buckets of pending logins. */
@@ -35,43 +55,96 @@ export class LoginLimiter {
   readonly #remembered = new Map<string, Bucket>();
   readonly #pendingByAddress = new Map<string, number>();
   #pending = 0;
+  /** The guesses that wait or run, and those that were wrong, by a keyed hash. */
+  readonly #guesses = new Map<string, Promise<LoginOutcome>>();
+  readonly #wrong = new Set<string>();
+  #hashKey: Buffer | undefined;
+  /** Delayed refusals take no place from pending logins. */
+  readonly #delayedByAddress = new Map<string, number>();
+  #delayed = 0;
+  readonly #closed = new Latch();
 
   constructor(private readonly clock: Clock) {}
 
-  /** The number of users and addresses in memory. */
+  /** The number of users, addresses and guesses in memory. */
   get size(): number {
-    return this.#active.size + this.#remembered.size;
+    return this.#active.size + this.#remembered.size + this.#guesses.size + this.#wrong.size;
   }
 
-  /**
-   * Runs `verify` when the limits allow it. If it throws, so does this, and that counts as a failure.
-   * @param address the client's IP address, without a port
-   * @param user the name that the client gave. Pass unknown names too, or the limit would reveal which exist.
-   * @param verify returns whether the credentials are correct
-   */
-  async attempt(address: string, user: string, verify: () => boolean | Promise<boolean>): Promise<LoginOutcome> {
-    if (this.#pending >= MAX_PENDING || (this.#pendingByAddress.get(address) ?? 0) >= MAX_PENDING_PER_ADDRESS)
-      return 'limited';
+  /** Runs `verify` when the limits allow it, unless the guess is known to be wrong. If it throws, so does this, and that counts as a failure. */
+  async attempt({ address, user, guess, maxDelayMs = 0 }: Login, verify: Verify): Promise<LoginOutcome> {
     const userKey = `${address} ${createHash('sha256').update(user).digest('base64')}`;
-    this.#count(address, 1);
+    // The user's bucket comes first, so that one user's queue takes few places in that of the address.
+    const check = () => this.#through(userKey, USER_RATE, () => this.#through(address, ADDRESS_RATE, verify));
+    if (guess === undefined) {
+      const outcome = await this.#whilePending(address, check);
+      if (outcome === 'rejected' && (this.#isHalfFull(userKey) || this.#isHalfFull(address))) {
+        const ahead = this.#delayedByAddress.get(address) ?? 0;
+        await this.#delay(address, Math.min(maxDelayMs, (ahead + 1) * DELAY_STEP_MS));
+      }
+      return outcome;
+    }
+    this.#hashKey ??= randomBytes(32);
+    const id = createHmac('sha256', this.#hashKey).update(`${userKey} ${guess}`).digest('base64');
+    if (!this.#wrong.has(id)) return this.#whilePending(address, () => this.#checkOnce(id, check, verify));
+    this.#rememberWrong(id);
+    await this.#delay(address, REPEAT_DELAY_MS);
+    return 'rejected';
+  }
+
+  /** Ends the delays, whose timers would keep the process alive. */
+  close(): void {
+    this.#closed.set();
+  }
+
+  /** Concurrent logins with the same guess share one place in the queue. */
+  async #checkOnce(id: string, check: () => Promise<LoginOutcome>, verify: Verify): Promise<LoginOutcome> {
+    const first = this.#guesses.get(id);
+    if (first !== undefined) return first.then((outcome) => (outcome === 'accepted' ? verify() : outcome));
+    const checking = check();
+    this.#guesses.set(id, checking);
     try {
-      // The user's bucket comes first, so that one user's queue takes few places in that of the address.
-      return await this.#through(userKey, USER_RATE, () =>
-        this.#through(address, ADDRESS_RATE, async () => ((await verify()) ? 'accepted' : 'rejected')),
-      );
+      const outcome = await checking;
+      if (outcome === 'rejected') this.#rememberWrong(id);
+      return outcome;
     } finally {
-      this.#count(address, -1);
+      this.#guesses.delete(id);
     }
   }
 
-  #count(address: string, change: number): void {
-    const pending = (this.#pendingByAddress.get(address) ?? 0) + change;
-    if (pending === 0) this.#pendingByAddress.delete(address);
-    else this.#pendingByAddress.set(address, pending);
-    this.#pending += change;
+  #rememberWrong(id: string): void {
+    this.#wrong.delete(id);
+    this.#wrong.add(id);
+    if (this.#wrong.size > MAX_REMEMBERED) this.#wrong.delete(this.#wrong.values().next().value!);
   }
 
-  async #through(key: string, rate: Rate, login: () => Promise<LoginOutcome>): Promise<LoginOutcome> {
+  async #whilePending(address: string, login: () => Promise<LoginOutcome>): Promise<LoginOutcome> {
+    if (this.#pending >= MAX_PENDING || (this.#pendingByAddress.get(address) ?? 0) >= MAX_PENDING_PER_ADDRESS)
+      return 'limited';
+    this.#pending += 1;
+    add(this.#pendingByAddress, address, 1);
+    try {
+      return await login();
+    } finally {
+      this.#pending -= 1;
+      add(this.#pendingByAddress, address, -1);
+    }
+  }
+
+  async #delay(address: string, ms: number): Promise<void> {
+    if (ms === 0 || this.#delayed >= MAX_PENDING) return;
+    this.#delayed += 1;
+    add(this.#delayedByAddress, address, 1);
+    await sleep(this.clock, ms, this.#closed);
+    this.#delayed -= 1;
+    add(this.#delayedByAddress, address, -1);
+  }
+
+  #isHalfFull(key: string): boolean {
+    return (this.#active.get(key) ?? this.#remembered.get(key))?.isHalfFull === true;
+  }
+
+  async #through(key: string, rate: Rate, login: Verify): Promise<LoginOutcome> {
     const bucket = this.#active.get(key) ?? this.#remembered.get(key) ?? new Bucket(this.clock, rate);
     this.#remembered.delete(key);
     this.#active.set(key, bucket);
@@ -93,6 +166,12 @@ export class LoginLimiter {
   }
 }
 
+function add(counts: Map<string, number>, key: string, change: number): void {
+  const count = (counts.get(key) ?? 0) + change;
+  if (count === 0) counts.delete(key);
+  else counts.set(key, count);
+}
+
 /** A leaky bucket of failures, with a queue. */
 class Bucket {
   /** When all failures will have leaked, on the monotonic clock. */
@@ -108,6 +187,10 @@ class Bucket {
 
   get failures(): number {
     return Math.max(0, Math.ceil((this.#emptyAtMs - this.clock.now().mono) / this.rate.intervalMs));
+  }
+
+  get isHalfFull(): boolean {
+    return this.failures > this.rate.burst / 2;
   }
 
   get isIdle(): boolean {

@@ -30,13 +30,18 @@ export class Logins {
     { name, password }: { readonly name: string; readonly password: string },
     verifier: Verifier | undefined,
   ): Promise<PasswordKey | 'rejected' | 'limited'> {
-    let result: PasswordKey | 'rejected' | 'limited' = 'limited';
-    await this.#limiter.attempt(connection.address.replace(/:\d+$/, ''), name, async () => {
+    let key: PasswordKey | undefined;
+    // Each password that is set has a new salt, so a guess that was wrong is checked again after a change.
+    const guess = `${verifier?.salt} ${password}`;
+    const address = connection.address.replace(/:\d+$/, '');
+    const outcome = await this.#limiter.attempt({ address, user: name, guess }, async () => {
       const isPossible = verifier !== undefined && Buffer.byteLength(password) <= MAX_PASSWORD_BYTES;
-      result = isPossible ? await this.#keyOf(password, verifier) : 'rejected';
-      return typeof result === 'object';
+      const result = isPossible ? await this.#keyOf(password, verifier) : 'rejected';
+      if (typeof result === 'string') return result;
+      key = result;
+      return 'accepted';
     });
-    return result;
+    return outcome === 'accepted' ? key! : outcome;
   }
 
   /** @param salt default: a new one */

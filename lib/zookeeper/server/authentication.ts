@@ -1,5 +1,6 @@
 /** Client authentication: the `ip` and `digest` schemes. SASL has its own request, in `sasl.ts`. */
 import { hash } from 'node:crypto';
+import { show } from '../../base/errors.js';
 import type { Identity } from '../machine/types.js';
 
 /** The size limit of a client's identities, about 60 users. Every write carries them into the log. */
@@ -28,6 +29,13 @@ export function authenticated(
 function digestOf(userAndPassword: string): string {
   const [user] = userAndPassword.split(':', 1);
   return `${user}:${hash('sha1', userAndPassword, 'base64')}`;
+}
+
+/** Names a client for the log. Any text passes as `digest` credentials, so their user may be a misplaced password. */
+export function describeClient(identities: readonly Identity[]): string {
+  const user = identities.find(({ scheme }) => scheme === 'sasl');
+  if (user !== undefined) return `user ${show(user.id)}`;
+  return identities.some(({ scheme }) => scheme === 'digest') ? 'with digest credentials' : 'not logged in';
 }
 
 /** Strips the prefix that a dual-stack socket adds to an IPv4 address. */

@@ -4,13 +4,23 @@
  */
 import { randomBytes } from 'node:crypto';
 import type { Socket } from 'node:net';
+import { show } from '../../base/errors.js';
 import type { Outcome, SessionHandle } from '../../cell/types.js';
 import { isQueueBusy, isQueueFull } from '../../gateway/limits.js';
 import { runAtOnce, runInSlices, type Sliced } from '../../gateway/slices.js';
-import type { Identity, Query, QueryResult, Stat } from '../machine/types.js';
+import type {
+  Identity,
+  Multi,
+  MultiResult,
+  Query,
+  QueryResult,
+  Result,
+  Stat,
+  TreeOperation,
+} from '../machine/types.js';
 import { ERROR, type ErrorName, LimitError, OPERATION, RequestError } from '../wire/codes.js';
 import { JuteReader, JuteWriter, MalformedPacket } from '../wire/jute.js';
-import { authenticated, plainAddress } from './authentication.js';
+import { authenticated, describeClient, plainAddress } from './authentication.js';
 import { type ClientPeer, type ServerContext, Traffic } from './context.js';
 import { answerWord } from './four-letter-words.js';
 import { type ConnectRequest, connectResponse, readConnect } from './handshake.js';
@@ -37,6 +47,8 @@ const SET_WATCHES: readonly number[] = [OPERATION.setWatches, OPERATION.setWatch
 
 /** Bypasses ACL checks. */
 const SUPERUSER: readonly Identity[] = [{ scheme: 'super', id: '' }];
+
+const NOT_IN_ACL = 'the ACL does not allow it';
 
 /** Writes the body of a response. */
 type Write = (reply: JuteWriter) => ReturnType<Read>;
@@ -65,6 +77,7 @@ export class Connection implements ReadClient, ClientPeer, Receiver {
   #outstandingBytes = 0;
   /** While a SASL token waits for its answer, later requests wait too: they depend on its identities. */
   #isLoggingIn = false;
+  #isNewSession = false;
   #phase: 'new' | 'opening' | 'open' | 'closed' = 'new';
 
   constructor(socket: Socket, context: ServerContext) {
@@ -128,6 +141,7 @@ export class Connection implements ReadClient, ClientPeer, Receiver {
   query(query: Query): QueryResult {
     const { machine, cell } = this.#context;
     const found = machine.read(cell.state, query, this.identities);
+    if (found.error === 'NOAUTH' && 'path' in query) this.#logDenial(`a read of ${show(query.path)}`, NOT_IN_ACL);
     if (found.error !== undefined) throw new RequestError(found.error);
     return found;
   }
@@ -208,6 +222,7 @@ export class Connection implements ReadClient, ClientPeer, Receiver {
     const ttlMs = Math.min(Math.max(request.timeoutMs, settings.minSessionTimeoutMs), settings.maxSessionTimeoutMs);
     const onOpened = (outcome: Outcome<SessionHandle>) => this.#opened(request, password, outcome);
     this.#phase = 'opening';
+    this.#isNewSession = isNew;
     if (isNew) cell.openSession(ttlMs, password, onOpened, this.address);
     else cell.attachSession(request.session, ttlMs, password, onOpened, this.address);
   }
@@ -235,7 +250,7 @@ export class Connection implements ReadClient, ClientPeer, Receiver {
       const read = READS[operation];
       if (operation === OPERATION.auth) this.#authenticate(header, packet);
       else if (operation === OPERATION.sasl) this.#logIn(header, packet);
-      else if (this.#sasl.isMissing) this.#refuse(header, 'SESSIONCLOSEDREQUIRESASLAUTH');
+      else if (this.#sasl.isMissing) this.#refuseWithoutLogin(header);
       else if (SET_WATCHES.includes(operation) && header.bytes > LIGHT_BYTES)
         this.#socket.continueInSlices(this.#setWatches(header, packet));
       else if (read !== undefined) this.#read(header, (reply) => read(packet, this, reply));
@@ -285,10 +300,23 @@ export class Connection implements ReadClient, ClientPeer, Receiver {
     }
     this.#order.write((done) =>
       cell.write(this.session, { ...command, as: this.identities }, (outcome) => {
-        if (outcome.ok) done(() => this.#respond(header, outcome.index, (reply) => void encode(reply, outcome.value)));
-        else this.hangUp();
+        if (!outcome.ok) return void this.hangUp();
+        this.#logIfDenied(command, outcome.value);
+        done(() => this.#respond(header, outcome.index, (reply) => void encode(reply, outcome.value)));
       }),
     );
+  }
+
+  #logIfDenied(command: TreeOperation | Multi, result: Result): void {
+    if (command.do === 'multi') {
+      const { results } = result as MultiResult;
+      for (const [at, part] of results.entries()) this.#logIfDenied(command.operations[at]!, part);
+    } else if ('error' in result && result.error === 'NOAUTH')
+      this.#logDenial(`the operation ${command.do} on ${show(command.path)}`, NOT_IN_ACL);
+  }
+
+  #logDenial(what: string, why: string): void {
+    this.#context.logDenial?.({ from: this.address, who: describeClient(this.identities), what, why });
   }
 
   #sync(header: Header, path: string): void {
@@ -315,7 +343,11 @@ export class Connection implements ReadClient, ClientPeer, Receiver {
     const scheme = packet.text();
     const credentials = packet.bytes() ?? new Uint8Array();
     const identities = authenticated(this.identities, scheme, credentials, this.#context.settings.superDigest);
-    if (identities === undefined) return void this.#refuse(header, 'AUTHFAILED');
+    if (identities === undefined) {
+      const why = scheme === 'digest' ? 'the connection has too many identities' : 'its scheme is not digest or ip';
+      this.#logDenial('an auth request', why);
+      return void this.#refuse(header, 'AUTHFAILED');
+    }
     this.identities = identities;
     this.#respond(header, 0, () => {});
   }
@@ -324,14 +356,18 @@ export class Connection implements ReadClient, ClientPeer, Receiver {
   #logIn(header: Header, packet: JuteReader): void {
     const token = (packet.isAtEnd ? undefined : packet.bytes()) ?? new Uint8Array();
     this.#isLoggingIn = true;
+    // A client gives up after two thirds of its timeout. It then resumes its session, and must hear the refusal at once.
+    const maxDelayMs = this.#isNewSession ? this.timeoutMs / 2 : 0;
     void this.#sasl
-      .step(token)
+      .step(token, maxDelayMs)
       .catch((error: unknown) => void this.#context.report(error))
       .then((step) => this.#answerLogin(header, step));
   }
 
-  #answerLogin(header: Header, step: SaslStep | undefined): void {
+  #answerLogin(header: Header, step: SaslStep | 'limited' | undefined): void {
     this.#isLoggingIn = false;
+    // Its password may be right. After AUTHFAILED, a client would give up its session for good.
+    if (step === 'limited') return void this.hangUp();
     if (step === undefined) {
       const error = this.#sasl.isMissing ? ERROR.SESSIONCLOSEDREQUIRESASLAUTH : ERROR.AUTHFAILED;
       // The Java client ignores the error code, and recognises a failure only by the null token.
@@ -340,6 +376,11 @@ export class Connection implements ReadClient, ClientPeer, Receiver {
     }
     if (step.identities !== undefined) this.identities = [...this.identities, ...step.identities];
     this.#respond(header, 0, (reply) => void reply.bytes(step.token));
+  }
+
+  #refuseWithoutLogin(header: Header): void {
+    this.#logDenial('a request', 'this gateway requires a SASL login');
+    this.#refuse(header, 'SESSIONCLOSEDREQUIRESASLAUTH');
   }
 
   /** Responds with an error and closes the connection. */

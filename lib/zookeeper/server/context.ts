@@ -38,6 +38,7 @@ export interface ServerContext {
   readonly backlog: Backlog;
   readonly logins: LoginLimiter;
   readonly warn: Warn;
+  readonly logDenial?: Host['logDenial'];
   readonly cellMetrics?: Host['cellMetrics'];
   /** All connections, including those without a session. */
   readonly peers: ReadonlySet<ClientPeer>;

@@ -18,7 +18,7 @@ export class SaslLogin {
 
   /** @param ip the client's address, for the rate limit and the operator's log */
   constructor(
-    private readonly context: Pick<ServerContext, 'cell' | 'settings' | 'logins' | 'report' | 'warn'>,
+    private readonly context: Pick<ServerContext, 'cell' | 'settings' | 'logins' | 'logDenial'>,
     private readonly ip: string,
   ) {}
 
@@ -27,9 +27,13 @@ export class SaslLogin {
     return this.context.settings.sasl?.isRequired === true && !this.#isComplete;
   }
 
-  /** Resolves with undefined if the login has failed, and reports why. After many failures, it waits for its turn. */
-  async step(token: Uint8Array): Promise<SaslStep | undefined> {
-    const { settings, cell, logins, warn } = this.context;
+  /**
+   * Resolves with undefined if the login has failed, and logs why. After many failures, it waits for its turn, and
+   * resolves with `limited` if that does not come.
+   * @param maxDelayMs how long a refusal may be delayed
+   */
+  async step(token: Uint8Array, maxDelayMs: number): Promise<SaslStep | 'limited' | undefined> {
+    const { settings, cell, logins } = this.context;
     const { sasl } = settings;
     if (sasl === undefined) return this.#fail('this gateway has no SASL users. Start it with --jaas');
     // Older gateways may share the cell, and must never find a `sasl` identity in the log.
@@ -46,20 +50,24 @@ export class SaslLogin {
     const password = sasl.users.get(user);
     // An unknown user takes as long as a wrong password. Its name is not logged: it may be a misplaced password.
     const proof = verifyResponse(response, this.#nonce!, password ?? '');
-    const outcome = await logins.attempt(this.ip, user, () => password !== undefined && proof !== undefined);
+    const who = password === undefined ? undefined : `user ${show(user)}`;
+    const outcome = await logins.attempt({ address: this.ip, user, maxDelayMs }, () => {
+      if (password !== undefined && proof !== undefined) return 'accepted';
+      this.#fail(password === undefined ? 'the user is unknown' : 'the response is wrong. Check its password', who);
+      return 'rejected';
+    });
+    if (outcome === 'rejected') return undefined;
     if (outcome === 'limited') {
-      const why = 'too many logins from that address have failed. Find the client with the wrong password';
-      return void warn('logins', `Refused a SASL login from ${this.ip}: ${why}.`);
+      this.#fail('too many logins from that address have failed. Find the client with the wrong password', who);
+      return outcome;
     }
-    if (password === undefined) return this.#fail('the user is unknown');
-    if (proof === undefined) return this.#fail(`the response for user ${show(user)} is wrong. Check its password`);
     this.#isComplete = true;
     const asSuper = sasl.superUsers?.includes(user) ? [{ scheme: 'super', id: '' }] : [];
-    return { token: proof, identities: [{ scheme: 'sasl', id: user }, ...asSuper] };
+    return { token: proof!, identities: [{ scheme: 'sasl', id: user }, ...asSuper] };
   }
 
-  #fail(reason: string): undefined {
-    this.context.report(new TenureError('RequestFailed', `A SASL login from ${this.ip} was refused: ${reason}.`));
+  #fail(why: string, who?: string): undefined {
+    this.context.logDenial?.({ from: this.ip, who, what: 'a SASL login', why });
     return undefined;
   }
 }

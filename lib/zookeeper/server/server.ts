@@ -33,6 +33,7 @@ export class ZooKeeperServer implements ServerContext, ProtocolServer<TreeEvent>
   readonly backlog: Backlog;
   readonly logins: LoginLimiter;
   readonly warn: Warn;
+  readonly logDenial: Host['logDenial'];
   readonly cellMetrics: Host['cellMetrics'];
   readonly traffic = new Traffic();
   readonly peers = new Set<ClientPeer>();
@@ -51,6 +52,7 @@ export class ZooKeeperServer implements ServerContext, ProtocolServer<TreeEvent>
     this.clock = host.clock;
     this.report = host.report;
     this.warn = host.warn;
+    this.logDenial = host.logDenial;
     this.cellMetrics = host.cellMetrics;
     this.scheduler = new Scheduler(host.clock, host.report);
     this.backlog = new Backlog(host.clock, host.warn);
@@ -74,6 +76,7 @@ export class ZooKeeperServer implements ServerContext, ProtocolServer<TreeEvent>
 
   close(): void {
     for (const stop of this.#stopTimers) stop();
+    this.logins.close();
     this.#plain?.close();
     this.#tls?.close();
   }

@@ -8,6 +8,7 @@ import { type Packet, WireClient } from '../../../lib/zookeeper/wire/client.js';
 import { ERROR, OPERATION } from '../../../lib/zookeeper/wire/codes.js';
 import { readAcl } from '../../../lib/zookeeper/wire/records.js';
 import { ignoreStalls } from '../../support/ignore-stalls.js';
+import { until } from '../../support/until.js';
 
 ignoreStalls();
 
@@ -97,19 +98,48 @@ test('a wrong password, an unknown user, a replay and another mechanism fail, an
     const client = await connect();
     await expectRefusal(client, await attempt(client));
   }
-  expect(reports).toHaveLength(attempts.length);
-  expect(reports.join()).not.toContain('pw-');
+  expect(reports).toEqual([
+    'Refused a SASL login from 127.0.0.1 (user "ada"): the response is wrong. Check its password.',
+    'Refused a SASL login from 127.0.0.1: the user is unknown.',
+    'Refused a SASL login from 127.0.0.1: its mechanism is not DIGEST-MD5.',
+  ]);
 });
 
 test('a flood of wrong passwords is cut off and logged once, while other users log in', async () => {
   const { connect, reports } = await serve({ users });
   const clients = await Promise.all(Array.from({ length: 60 }, connect));
-  const guesses = clients.map(async (client) => expectRefusal(client, await logIn(client, 'ada', 'guess')));
+  const errors: number[] = [];
+  const guess = async (client: WireClient) => errors.push((await logIn(client, 'ada', 'guess')).error);
+  for (const client of clients) guess(client).catch(() => {});
   expect((await logIn(await connect(), 'bob')).error).toBe(0);
-  await Promise.all(guesses);
-  expect(reports.filter((report) => report.includes('is wrong')).length).toBeLessThan(40);
-  expect(reports.filter((report) => report.includes('too many logins'))).toHaveLength(1);
+  // A password that was not checked may be right, so its client is only disconnected, and tries again.
+  let closed = 0;
+  for (const client of clients) void client.closed.then(() => closed++);
+  await until('the waiting logins to be cut off', () => closed > 30);
+  expect(new Set(errors)).toEqual(new Set([ERROR.AUTHFAILED]));
+  expect(errors.length).toBeLessThan(20);
+  expect(reports).toEqual([expect.stringContaining('is wrong'), expect.stringContaining('too many logins')]);
   expect((await logIn(await connect(), 'ada')).error).toBe(0);
+});
+
+test('a request that an ACL refuses is logged with its user and path, and without digest credentials', async () => {
+  const { connect, reports } = await serve({ users });
+  const [ada, bob, digest, anonymous] = [await connect(), await connect(), await connect(), await connect()];
+  await logIn(ada, 'ada');
+  await logIn(bob, 'bob');
+  await digest.request(OPERATION.auth, (body) => body.int(0).text('digest').text('pw-without-user'));
+  await create(ada, '/a', 'sasl', 'ada');
+  await get(ada, '/a');
+  await get(bob, '/a');
+  await create(digest, '/a/b', 'world', 'anyone');
+  await anonymous.request(OPERATION.multi, (body) =>
+    body.int(OPERATION.check).boolean(false).int(-1).text('/a').int(-1).int(-1).boolean(true).int(-1),
+  );
+  expect(reports.map((report) => report.replace(/:\d+/, ''))).toEqual([
+    'Refused a read of "/a" from 127.0.0.1 (user "bob"): the ACL does not allow it.',
+    'Refused the operation create on "/a/b" from 127.0.0.1 (with digest credentials): the ACL does not allow it.',
+    'Refused the operation check on "/a" from 127.0.0.1 (not logged in): the ACL does not allow it.',
+  ]);
 });
 
 test('a request that is sent right behind the login runs as its user', async () => {

@@ -14,7 +14,7 @@ afterEach(() => stop());
 
 const HASH_MS = 50;
 const logIn = (address: string, user: string, isCorrect: boolean) =>
-  limiter.attempt(address, user, () => sleep(HASH_MS).then(() => isCorrect));
+  limiter.attempt({ address, user }, () => sleep(HASH_MS).then(() => (isCorrect ? 'accepted' : 'rejected')));
 const many = (count: number, attempt: (at: number) => Promise<LoginOutcome>) =>
   Promise.all(Array.from({ length: count }, (_, at) => attempt(at)));
 const countOf = (outcomes: LoginOutcome[], wanted: LoginOutcome) => outcomes.filter((one) => one === wanted).length;
@@ -79,11 +79,65 @@ test('a success does not forgive earlier failures', async () => {
 
 test('a check that throws gives up its place', async () => {
   for (let attempt = 0; attempt < 12; attempt++)
-    await expect(limiter.attempt('a', 'ann', () => Promise.reject(new Error('broken')))).rejects.toThrow('broken');
+    await expect(
+      limiter.attempt({ address: 'a', user: 'ann' }, () => Promise.reject(new Error('broken'))),
+    ).rejects.toThrow('broken');
   expect(await logIn('a', 'ann', true)).toBe('accepted');
 });
 
 test('memory is bounded', async () => {
-  for (let at = 0; at < 6_000; at++) await limiter.attempt(`address-${at}`, 'ann', () => false);
+  for (let at = 0; at < 6_000; at++) await limiter.attempt({ address: `address-${at}`, user: 'ann' }, () => 'rejected');
   expect(limiter.size).toBe(10_000);
+  for (let at = 0; at < 11_000; at++)
+    await limiter.attempt({ address: `other-${at}`, user: 'ann', guess: 'old' }, () => 'rejected');
+  expect(limiter.size).toBe(20_000);
+});
+
+const check = (password: string) => () =>
+  sleep(HASH_MS).then((): LoginOutcome => (password === 'new' ? 'accepted' : 'rejected'));
+const withPassword = (user: string, guess: string) => limiter.attempt({ address: 'a', user, guess }, check(guess));
+/** As with SASL in a session of 30 s. */
+const withProof = (user: string, password: string) =>
+  limiter.attempt({ address: 'a', user, maxDelayMs: 15_000 }, check(password));
+
+test.each([
+  { logIn: withPassword, clients: 16, users: 1, passwords: 1, pauseMs: 1_000 },
+  { logIn: withPassword, clients: 500, users: 1, passwords: 1, pauseMs: 0 },
+  { logIn: withPassword, clients: 200, users: 1, passwords: 20, pauseMs: 0 },
+  { logIn: withPassword, clients: 300, users: 25, passwords: 3, pauseMs: 0 },
+  { logIn: withProof, clients: 16, users: 1, passwords: 1, pauseMs: 1_000 },
+  { logIn: withProof, clients: 25, users: 1, passwords: 3, pauseMs: 0 },
+  { logIn: withProof, clients: 60, users: 10, passwords: 1, pauseMs: 0 },
+])(
+  '$clients clients of $users users that retry $passwords old passwords after $pauseMs ms keep out no new one (%#)',
+  async ({ logIn, clients, users, passwords, pauseMs }) => {
+    let isRetrying = true;
+    const retries = Array.from({ length: clients }, async (_, at) => {
+      for (; isRetrying; await sleep(pauseMs))
+        expect(await logIn(`user-${at % users}`, `old-${at % passwords}`)).not.toBe('accepted');
+    });
+    await sleep(10_000);
+    const answers = [];
+    for (let login = 0; login < 15; login++) {
+      answers.push(await timed(() => logIn('user-0', 'new')));
+      await sleep(1_100);
+    }
+    isRetrying = false;
+    await Promise.all(retries);
+    expect(answers.filter(([outcome, tookMs]) => outcome !== 'accepted' || tookMs > 2_000)).toEqual([]);
+  },
+);
+
+test('different guesses stay limited, also among repeats, and one that was not checked is not taken for wrong', async () => {
+  const outcomes = await many(1_000, (at) => withPassword('ann', at < 998 ? `guess-${at >> 1}` : 'new'));
+  expect([countOf(outcomes, 'rejected'), outcomes.at(-1)]).toEqual([2 * 20, 'limited']);
+  expect(await withPassword('ann', 'new')).toBe('accepted');
+});
+
+test('a repeated guess is paced, until the limiter is closed', async () => {
+  await withPassword('ann', 'old');
+  expect(await timed(() => withPassword('ann', 'old'))).toEqual(['rejected', 500]);
+  const repeat = timed(() => withPassword('ann', 'old'));
+  limiter.close();
+  expect(await repeat).toEqual(['rejected', 0]);
 });
