@@ -14,7 +14,15 @@ import {
 type Use = 'read' | 'write';
 
 /** Tells whether a caller's roles suffice. It is not asked for the role root, or while authentication is off. */
-export type Need = (roles: readonly Role[], store: Store) => boolean;
+export interface Need {
+  (roles: readonly Role[], store: Store): boolean;
+  /** What the caller asks for, to name it in the log. */
+  readonly subject?: Subject;
+}
+
+export type Subject = Operation | ({ readonly do: Use } & KeyRange) | { readonly do: 'lease'; readonly lease: string };
+
+const about = (subject: Subject, need: Need): Need => Object.assign(need, { subject });
 
 export const ANY_USER: Need = () => true;
 export const ROOT_ROLE: Need = () => false;
@@ -33,16 +41,12 @@ export function denialOf(store: Store, principal: Principal | undefined, need: N
   return user === undefined && need === ROOT_ROLE ? 'userNotFound' : 'permissionDenied';
 }
 
-export const toUse =
-  (use: Use, range: KeyRange): Need =>
-  (roles) =>
-    covers(roles, use, range);
+export const toUse = (use: Use, range: KeyRange): Need =>
+  about({ do: use, key: range.key, end: range.end }, (roles) => covers(roles, use, range));
 
 /** A lease has no owner. Whoever may write all of its keys may revoke it, renew it, and attach more. */
-export const toUseLease =
-  (use: Use, lease: string): Need =>
-  (roles, store) =>
-    coversLease(roles, use, store, lease);
+export const toUseLease = (use: Use, lease: string): Need =>
+  about({ do: 'lease', lease }, (roles, store) => coversLease(roles, use, store, lease));
 
 export const toListLeases: Need = (roles, store) => {
   for (const [lease] of store.leases.entries()) if (!coversLease(roles, 'read', store, lease)) return false;
@@ -50,9 +54,8 @@ export const toListLeases: Need = (roles, store) => {
 };
 
 /** A Txn needs the permissions of its compares and of both branches, whichever one runs. */
-export const toRun =
-  (operation: Operation): Need =>
-  (roles, store) => {
+export const toRun = (operation: Operation): Need =>
+  about(operation, (roles, store) => {
     const leases = new Set<string>();
     const allows = (step: Operation): boolean => {
       if (step.do === 'range') return covers(roles, 'read', step);
@@ -66,7 +69,7 @@ export const toRun =
       return covers(roles, 'write', step) && (!step.prevKv || covers(roles, 'read', step));
     };
     return allows(operation) && [...leases].every((lease) => coversLease(roles, 'write', store, lease));
-  };
+  });
 
 /** Undefined for the commands that no client can send. A renewal is decided for each lease by {@link renewable}. */
 export function needOf(command: Command): Need | undefined {

@@ -32,7 +32,7 @@ export class EtcdApi implements Backend, CellListener<RevisionEvent> {
   constructor(
     cell: EtcdCell,
     settings: WatchSettings & { readonly tokenTtlMs?: number },
-    host: Pick<Host, 'clock' | 'leaseMs' | 'warn' | 'cellMetrics'>,
+    host: Pick<Host, 'clock' | 'leaseMs' | 'warn' | 'logDenial' | 'cellMetrics'>,
   ) {
     const context = new Context(cell, host, settings.tokenTtlMs ?? TOKEN_TTL_MS.usual);
     this.#context = context;

@@ -1,4 +1,5 @@
 /** The Auth service. */
+import { show } from '../../base/errors.js';
 import {
   AUTH_SINCE,
   type AuthChange,
@@ -66,7 +67,7 @@ export function authServices(context: Context): AuthServices {
       const name = context.access.principalOf(call)?.[0];
       const denial = name !== undefined && isOwn(name) ? undefined : context.access.denialOf(call, ROOT_ROLE);
       if (denial === undefined) step();
-      else call.fail(denial);
+      else context.access.refuse(call, ROOT_ROLE, denial);
     });
   }
 
@@ -144,20 +145,21 @@ function authenticate(
   if (!auth.isEnabled) return void call.fail(ERRORS.authNotEnabled);
   const user = auth.users.get(request.name);
   after(call, logins.check(call, request, user?.verifier), (key) => {
-    const from = call.connection.address;
+    // An unknown name is not logged: it may be a password in the wrong place.
+    const who = user && `user ${show(request.name)}`;
+    const log = (why: string) => context.access.logDenial({ from: call.connection.address, who, what: 'a login', why });
     if (key === 'limited') {
-      context.warn('logins', `Refused a login from ${from}: too many logins have failed or are waiting.`);
+      log('too many logins have failed or are waiting');
       return call.fail(ERRORS.tooManyRequests);
     }
     if (key === 'rejected') {
-      // The name is not logged: it may be a password in the wrong place.
       const why =
         user === undefined
           ? 'there is no such user'
           : user.verifier
             ? 'the password is wrong'
             : 'the user has no password';
-      context.warn('passwords', `A login from ${from} failed: ${why}.`);
+      log(why);
       return call.fail(user?.noPassword ? ERRORS.noPasswordUser : ERRORS.authFailed);
     }
     if (context.store.auth.users.get(request.name)?.epoch !== user!.epoch)

@@ -44,10 +44,10 @@ export class Context {
 
   constructor(
     readonly cell: EtcdCell,
-    host: Pick<Host, 'clock' | 'warn'>,
+    host: Pick<Host, 'clock' | 'warn' | 'logDenial'>,
     tokenTtlMs: number,
   ) {
-    this.access = new Access(cell, new Tokens(host.clock, tokenTtlMs));
+    this.access = new Access(cell, new Tokens(host.clock, tokenTtlMs), host.logDenial);
     this.clock = host.clock;
     this.warn = host.warn;
     this.#syncs = new SyncGroups(cell, host.clock);
@@ -119,7 +119,7 @@ export class Context {
     if (!this.admit(call)) return;
     const denial = this.access.denialOf(call, need);
     if (denial === undefined) step();
-    else call.fail(denial);
+    else this.access.refuse(call, need, denial);
   }
 
   #submit(call: Caller, command: Command, bytes: number, done: (result: Done) => void): void {
@@ -144,7 +144,7 @@ export class Context {
         // Authentication was enabled meanwhile, so the command lacked its caller.
         else if (outcome.value.error === 'userEmpty' && as === undefined && this.store.auth.isEnabled)
           this.write(call, command, bytes, done);
-        else if (outcome.value.error) call.fail(REFUSALS[outcome.value.error]);
+        else if (outcome.value.error) this.access.refuse(call, needOf(command), REFUSALS[outcome.value.error]);
         else done(outcome.value);
       },
       { flow },

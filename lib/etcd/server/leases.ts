@@ -6,6 +6,7 @@ import { compareKeys, type Store } from '../machine/store.js';
 import { NO_LEASE } from '../machine/types.js';
 import { weightOf } from '../machine/weight.js';
 import type { DuplexCall, Receiver, Services, UnaryCall, Work } from '../wire/calls.js';
+import { ERRORS, type Status } from '../wire/errors.js';
 import type * as m from '../wire/messages.js';
 import { mapLazily } from '../wire/messages.js';
 import type { Caller, Context } from './context.js';
@@ -40,7 +41,7 @@ export function leaseServices(
       });
     },
     leaseKeepAlive: (call) =>
-      keepAlive(context, call, (id, renewed) => renew(context, keeper, renewals, call, id, renewed)),
+      keepAlive(context, call, (caller, id, renewed) => renew(context, keeper, renewals, caller, id, renewed)),
     leaseTimeToLive({ ID, keys }, call) {
       const id = String(ID);
       context.readLatest(call, keys ? toUseLease('read', id) : ANY_USER, () => {
@@ -75,22 +76,37 @@ function* respondWithKeys(
 function keepAlive(
   context: Context,
   call: DuplexCall<m.LeaseKeepAliveResponse>,
-  renew: (id: string, renewed: Renewed) => void,
+  renew: (caller: Caller, id: string, renewed: Renewed) => void,
 ): Receiver<m.LeaseId> {
   let waiting = 0;
   let isHalfClosed = false;
+  let isRefused = false;
+  const answered = () => {
+    waiting -= 1;
+    if (waiting === MAX_WAITING - 1) call.resume();
+    if (waiting > 0) return;
+    if (isRefused) call.fail(ERRORS.permissionDenied);
+    else if (isHalfClosed) call.end();
+  };
+  const { connection, credentials, requiresLeader } = call;
+  // A client renews all of its leases on one stream, and would give up those that it may keep if their answers were lost.
+  const fail = (status: Status) => {
+    if (status !== ERRORS.permissionDenied) return call.fail(status);
+    isRefused = true;
+    answered();
+  };
+  const caller: Caller = { connection, credentials, requiresLeader, fail };
+  context.access.keepLogin(call);
   return {
     message({ ID }) {
-      if (!context.admit(call)) return;
+      if (!context.admit(call) || isRefused) return;
       waiting += 1;
       if (waiting === MAX_WAITING) call.pause();
-      renew(String(ID), (remainingMs = 0) => {
+      renew(caller, String(ID), (remainingMs = 0) => {
         if (remainingMs > 0) context.counts.renewed += 1;
         // Rounded up: a TTL of 0 would tell the client that the lease has ended.
         call.send({ header: context.header(), ID, TTL: BigInt(Math.ceil(remainingMs / 1_000)) });
-        waiting -= 1;
-        if (waiting === MAX_WAITING - 1) call.resume();
-        if (waiting === 0 && isHalfClosed) call.end();
+        answered();
       });
     },
     halfClose() {

@@ -39,7 +39,7 @@ export function snapshotServices(context: Context): Pick<Services, 'snapshot'> {
     let remaining = databaseBytes;
     const sendNext = () => {
       const denial = context.access.denialOf(call, ROOT_ROLE);
-      if (denial !== undefined) return call.fail(denial);
+      if (denial !== undefined) return context.access.refuse(call, ROOT_ROLE, denial);
       const { done, value: blob } = chunks.next();
       if (done) return call.end();
       running.set(call, nowMs());
@@ -62,6 +62,7 @@ export function snapshotServices(context: Context): Pick<Services, 'snapshot'> {
         if (loss !== undefined)
           context.warn('snapshot passwords', `Sending a snapshot to ${call.connection.address}. ${loss}`);
         running.set(call, nowMs());
+        context.access.keepLogin(call);
         call.inSlices(send(call, snapshotFile(context.store), context.store.revision));
       });
     },

@@ -78,6 +78,7 @@ class WatchStream implements Receiver<m.WatchRequest>, WatcherOwner {
   ) {
     this.#context = watches.context;
     watches.streams.add(this);
+    this.#context.access.keepLogin(call);
     this.#stopChecking = this.#context.access.onChange(() => {
       this.#isCheckDue = true;
       this.wake();
@@ -154,9 +155,11 @@ class WatchStream implements Receiver<m.WatchRequest>, WatcherOwner {
     yield* eachInSlices(this.#watchers.values(), (watcher) => {
       const denial = watcher && this.#denialOf(watcher);
       if (watcher === undefined || denial === undefined) return;
+      const { access } = this.#context;
+      access.logRefusal(this.call, toUse('read', watcher), denial);
       if (denial === ERRORS.permissionDenied) return this.#cancel(watcher.id, reasonOf(denial));
       // Authentication has just been enabled. After this code, a client that has a password logs in and resumes its watches.
-      this.call.fail(denial === ERRORS.userEmpty ? { ...denial, code: Code.Unavailable } : denial);
+      this.call.fail(access.hasLoggedIn(this.call) ? denial : { ...denial, code: Code.Unavailable });
       this.#close();
     });
   }
@@ -195,7 +198,10 @@ class WatchStream implements Receiver<m.WatchRequest>, WatcherOwner {
   #refusalOf({ id, key, end, start }: Watcher): string | undefined {
     if (start < 0) return ERRORS.compacted.message;
     const denial = this.#denialOf({ key, end });
-    if (denial !== undefined) return reasonOf(denial);
+    if (denial !== undefined) {
+      this.#context.access.logRefusal(this.call, toUse('read', { key, end }), denial);
+      return reasonOf(denial);
+    }
     if (end <= key) return 'mvcc: watcher range is empty';
     if (this.#watchers.has(id)) return 'mvcc: duplicate watch ID provided on the WatchStream';
     const { maxWatchers } = this.watches.settings;

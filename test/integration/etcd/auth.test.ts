@@ -84,6 +84,51 @@ test('etcd3 gets its own errors, and logs in again when its token has ended', as
   expect(await root.get('app/a').string()).toBe('again');
 });
 
+test.skipIf(!hasEtcdctl)(
+  'etcdctl and etcd3 keep their watches and leases through changes that leave their rights',
+  async () => {
+    const { url } = await newCell()();
+    const open = new JsonApi(url);
+    await open.secure();
+    let root = await open.as('root');
+    const etcdctl = new Etcdctl([url], '--user ada:secret watch app/a --rev 1'.split(' '));
+    onTestFinished(async () => void (await etcdctl.end()));
+    const ada = new Etcd3({ hosts: url, auth: { username: 'ada', password: 'secret' } });
+    onTestFinished(() => ada.close());
+    const lease = ada.lease(12);
+    onTestFinished(() => lease.release());
+    const renewed = once(lease, 'keepaliveSucceeded');
+    await lease.put('app/lock').value('held');
+    await renewed;
+    const watcher = await ada.watch().key('app/a').create();
+    onTestFinished(() => watcher.cancel());
+    const failures: unknown[] = [];
+    lease.on('keepaliveFailed', (error) => failures.push(error));
+
+    const other = { key: btoa('other') };
+    const changes: Record<string, () => Promise<unknown>> = {
+      nothing: async () => {},
+      grant: () => root.post('auth/role/grant', { name: 'app', perm: other }),
+      revoke: () => root.post('auth/role/revoke', { role: 'app', ...other }),
+      password: () => root.post('auth/user/changepw', { name: 'ada', password: 'new' }),
+      disable: () => root.post('auth/disable'),
+      async enable() {
+        await open.post('auth/enable');
+        root = await open.as('root');
+      },
+    };
+    for (const [name, change] of Object.entries(changes)) {
+      await change();
+      const seen = once(watcher, 'put');
+      await root.put('app/a', name);
+      await etcdctl.waitFor(name, 'out');
+      await seen;
+    }
+    await once(lease, 'keepaliveSucceeded');
+    expect(failures).toEqual([]);
+  },
+);
+
 test('a token works at a gateway that starts after all others have stopped', async () => {
   const serve = newCell();
   const first = await serve();

@@ -157,14 +157,14 @@ describe('open streams', () => {
     expect(on.metric('etcd_debugging_mvcc_watcher_total')).toBe(1);
   });
 
-  test('a watch outlasts the TTL of its token, but not its password', async () => {
+  test('a watch outlasts the TTL of its token, but not its user', async () => {
     const on = secured();
     const call = on.run('watch', { create_request: prefix }, await on.withToken());
     await on.pass(TOKEN_TTL_MS.usual + 2_000);
     on.change({ to: 'addRole', role: 'other' });
     on.put('app/a');
     expect(call.read()).toHaveLength(2);
-    on.change({ to: 'setPassword', user: 'ada', verifier: KEY.verifier });
+    on.change({ to: 'deleteUser', user: 'ada' });
     on.put('app/b');
     expect([call.read(), call.error]).toEqual([[], ERRORS.invalidToken]);
     expect(on.metric('etcd_debugging_mvcc_watcher_total')).toBe(0);
@@ -197,6 +197,143 @@ describe('open streams', () => {
     const call = on.run('snapshot', {}, ADA);
     expect([call.responses, call.error]).toEqual([[], ERRORS.permissionDenied]);
   });
+});
+
+describe('a change of users and roles', () => {
+  const NEW_PASSWORD = { to: 'setPassword', user: 'ada', verifier: { ...KEY.verifier, salt: 'new' } } as const;
+  const GRANT = { ...REVOKE, to: 'grantRole' } as const;
+  const DELETE = { to: 'deleteUser', user: 'ada' } as const;
+  const OTHER = { key: 'other' };
+  const GRANT_OTHER = { to: 'grantPermission', role: 'app', permission: { type: 'readwrite', ...OTHER } } as const;
+  const OPEN_CALLS = ['watch', 'observe', 'waiting lock', 'keep-alive'];
+  const ALL = [...OPEN_CALLS, 'new calls'];
+
+  test.each<[string, AuthChange[], kept: string[]]>([
+    ['a new permission', [GRANT_OTHER], ALL],
+    ['revoking another permission', [GRANT_OTHER, { to: 'revokePermission', role: 'app', range: OTHER }], ALL],
+    [
+      'moving to another role',
+      [
+        { to: 'addRole', role: 'next' },
+        { to: 'grantPermission', role: 'next', permission: { type: 'readwrite', ...APP } },
+        { ...GRANT, role: 'next' },
+        { to: 'deleteRole', role: 'app' },
+      ],
+      ALL,
+    ],
+    ["another user's password", [{ ...NEW_PASSWORD, user: 'root' }], ALL],
+    ['a new password', [NEW_PASSWORD], OPEN_CALLS],
+    ['two new passwords', [NEW_PASSWORD, NEW_PASSWORD], OPEN_CALLS],
+    ['disabling', [{ to: 'disable' }], ALL],
+    ['disabling and enabling', [{ to: 'disable' }, { to: 'enable' }], OPEN_CALLS],
+    ['losing the right to write', [{ ...GRANT_OTHER, permission: { type: 'read', ...APP } }], ['watch', 'observe']],
+    ['losing the role and regaining it', [REVOKE, GRANT], ['keep-alive', 'new calls']],
+    ['losing the role', [REVOKE], []],
+    ['a new password, then losing the role', [NEW_PASSWORD, REVOKE], []],
+    ['deleting the user', [DELETE], []],
+    ['another user of the same name', [DELETE, { to: 'addUser', user: 'ada', verifier: KEY.verifier }, GRANT], []],
+  ])('after %s, a client keeps what it is entitled to', async (_, changes, kept) => {
+    const on = secured();
+    const ada = await on.withToken();
+    on.grant('1');
+    on.grant('2');
+    on.put('app/held', '1');
+    on.put('app/job/1');
+    const watch = on.run('watch', { create_request: prefix }, ada);
+    const lock = on.run('lock', { name: base64('app/job'), lease: 2 }, ada);
+    const observe = on.run('observe', { name: base64('app/job') }, ada);
+    const keepAlive = on.run('leaseKeepAlive', { ID: 1 }, ada);
+    const passSecond = async () => {
+      await on.pass(1_000);
+      on.settle();
+    };
+    await passSecond();
+    for (const change of changes) expect(on.change(change)).toBeUndefined();
+    on.settle();
+    for (const call of [watch, observe, keepAlive]) call.read();
+
+    on.put('app/job/1');
+    on.apply({ do: 'delete', key: 'app/job/1', as: OPERATOR });
+    keepAlive.request({ ID: 1 });
+    await passSecond();
+    const works = {
+      watch: watch.read().some(({ events }) => events !== undefined),
+      observe: observe.read().length > 0,
+      'waiting lock': lock.responses.length > 0,
+      'keep-alive': keepAlive.read().length > 0,
+      'new calls': on.run('put', { key }, ada).error === undefined,
+    };
+    expect(ALL.filter((name) => works[name as keyof typeof works])).toEqual(kept);
+  });
+
+  test('a token that has ended opens no stream, and finishes no change of a password', async () => {
+    const on = secured();
+    on.change({ ...GRANT, role: 'root' });
+    const ada = await on.withToken();
+    on.grant('1');
+    on.run('watch', { create_request: prefix }, ada);
+    const changing = on.start('userChangePassword', { name: 'ada', password: 'mine' }, ada);
+    on.change(NEW_PASSWORD);
+    expect((await on.finished(changing)).error).toEqual(ERRORS.invalidToken);
+    expect(on.run('leaseKeepAlive', { ID: 1 }, ada).error).toEqual(ERRORS.invalidToken);
+    expect(on.run('watch', { create_request: prefix }, ada).read()).toMatchObject([{ canceled: true }]);
+  });
+
+  test('enabling lets a watch with an earlier token log in again', async () => {
+    const on = secured();
+    const ada = await on.withToken();
+    on.run('status', {}, ada);
+    on.change({ to: 'disable' });
+    const call = on.run('watch', { create_request: prefix }, ada);
+    on.change({ to: 'enable' });
+    expect(call.error).toEqual({ ...ERRORS.invalidToken, code: ERRORS.timeout.code });
+  });
+
+  test("a refused keep-alive does not take the answers for the stream's other leases", async () => {
+    const on = secured();
+    on.grant('1');
+    on.grant('2');
+    on.put('vault/a', '1');
+    on.put('app/a', '2');
+    const call = on.start('leaseKeepAlive', { ID: 1 }, ADA);
+    call.request({ ID: 2 });
+    on.settle();
+    await on.pass(1_000);
+    on.settle();
+    expect([call.responses, call.error]).toMatchObject([[{ ID: '2' }], ERRORS.permissionDenied]);
+  });
+});
+
+test('denials are logged with their user and key, and without a password, a token or a value', async () => {
+  const on = secured();
+  const ada = await on.withToken();
+  await on.logIn('ada', 'hunter2');
+  await on.logIn('hunter2', '');
+  on.run('put', { key: base64('vault/\n'), value: base64('hunter2') }, ada);
+  on.run('txn', { success: [{ request_delete_range: { key: base64('vault') } }] }, ada);
+  on.run('range', prefix);
+  on.run('status', {}, { as: { token: 'hunter2' } });
+  on.run('userGet', { name: 'root' }, ada);
+  on.run('watch', { create_request: { key: base64('vault') } }, ada);
+  on.run('watch', { create_request: prefix }, ada);
+  on.run('observe', { name: base64('app/job') }, ada);
+  on.start('put', { key }, ada);
+  on.change(REVOKE);
+  on.settle();
+  const asAda = (what: string) => ['user "ada"', what, 'its roles do not allow it'];
+  expect(on.denials.map(({ who, what, why }) => [who, what, why])).toEqual([
+    ['user "ada"', 'a login', 'the password is wrong'],
+    [undefined, 'a login', 'there is no such user'],
+    asAda('a put of "vault/\\n"'),
+    asAda('a transaction that starts with a delete of "vault"'),
+    [undefined, 'a range of the keys from "app/"', 'it has not logged in'],
+    [undefined, 'a request', expect.stringContaining('its token is invalid')],
+    asAda('a request that needs the role root'),
+    asAda('a read of "vault"'),
+    asAda('a read of the keys from "app/"'),
+    asAda('a read of the keys from "app/job/"'),
+    asAda('a put of "app/a"'),
+  ]);
 });
 
 describe('tokens and passwords', () => {
@@ -262,12 +399,23 @@ describe('tokens and passwords', () => {
   test('after ten failed logins, even the right password waits, although it is remembered', async () => {
     const on = secured();
     await on.logIn();
-    for (let n = 0; n < 10; n += 1) expect((await on.logIn('ada', 'wrong')).error).toEqual(ERRORS.authFailed);
+    for (let n = 0; n < 10; n += 1) expect((await on.logIn('ada', `wrong-${n}`)).error).toEqual(ERRORS.authFailed);
     const right = on.run('authenticate', { name: 'ada', password: 'secret' });
     expect((await on.logIn('nobody')).error).toEqual(ERRORS.authFailed);
     expect(right.isOpen).toBe(true);
     await on.pass(500);
     expect((await on.finished(right)).responses).toHaveLength(1);
+  });
+
+  test('an old password is no new guess, and a password that came early works once it is set', async () => {
+    const on = secured();
+    expect((await on.logIn('ada', 'next')).error).toEqual(ERRORS.authFailed);
+    on.change({ to: 'setPassword', user: 'ada', verifier: (await deriveKey('next')).verifier });
+    await Promise.all(Array.from({ length: 30 }, () => on.logIn()));
+    const retries = Array.from({ length: 30 }, () => on.run('authenticate', { name: 'ada', password: 'secret' }));
+    expect((await on.logIn('ada', 'next')).responses).toHaveLength(1);
+    await on.pass(500);
+    for (const retry of retries) expect((await on.finished(retry)).error).toEqual(ERRORS.authFailed);
   });
 
   test('the right password is hashed once, however many clients log in', async () => {

@@ -18,6 +18,7 @@ import type {
 } from '../../../lib/etcd/wire/calls.js';
 import type { Status } from '../../../lib/etcd/wire/errors.js';
 import { METHODS, type Method } from '../../../lib/etcd/wire/methods.js';
+import type { Denial } from '../../../lib/gateway/denial-log.js';
 import { base64, type Json } from '../../support/etcd/client.js';
 import { withArrays } from '../../support/etcd/lazy.js';
 import { manualClock } from '../../support/manual-clock.js';
@@ -134,7 +135,9 @@ export function steppedApi() {
     sync: (callback: () => void) => syncs.push(callback),
   };
   const settings = { progressIntervalMs: PROGRESS_MS, maxWatchers: MAX_WATCHERS };
-  const host = { clock, leaseMs: 3_000, warn: (limit: string) => warnings.push(limit) };
+  const denials: Denial[] = [];
+  const logDenial = (denial: Denial) => denials.push(denial);
+  const host = { clock, leaseMs: 3_000, warn: (limit: string) => warnings.push(limit), logDenial };
   const api = new EtcdApi(cell as unknown as EtcdCell, settings, host);
   onTestFinished(() => api.close());
 
@@ -183,5 +186,21 @@ export function steppedApi() {
     api.hangUp();
   };
   const metric = (name: string) => api.metrics().find((sample) => sample.name === name)?.value;
-  return { api, cell, writes, syncs, warnings, betweenSlices, pass, apply, settle, start, run, put, hangUp, metric };
+  return {
+    api,
+    cell,
+    writes,
+    syncs,
+    warnings,
+    denials,
+    betweenSlices,
+    pass,
+    apply,
+    settle,
+    start,
+    run,
+    put,
+    hangUp,
+    metric,
+  };
 }
