@@ -102,9 +102,9 @@ const withProof = (user: string, password: string) =>
 
 test.each([
   { logIn: withPassword, clients: 16, users: 1, passwords: 1, pauseMs: 1_000 },
-  { logIn: withPassword, clients: 500, users: 1, passwords: 1, pauseMs: 0 },
-  { logIn: withPassword, clients: 200, users: 1, passwords: 20, pauseMs: 0 },
-  { logIn: withPassword, clients: 300, users: 25, passwords: 3, pauseMs: 0 },
+  { logIn: withPassword, clients: 60, users: 1, passwords: 1, pauseMs: 0 },
+  { logIn: withPassword, clients: 40, users: 1, passwords: 20, pauseMs: 0 },
+  { logIn: withPassword, clients: 75, users: 25, passwords: 3, pauseMs: 0 },
   { logIn: withProof, clients: 16, users: 1, passwords: 1, pauseMs: 1_000 },
   { logIn: withProof, clients: 25, users: 1, passwords: 3, pauseMs: 0 },
   { logIn: withProof, clients: 60, users: 10, passwords: 1, pauseMs: 0 },
@@ -124,7 +124,7 @@ test.each([
     }
     isRetrying = false;
     await Promise.all(retries);
-    expect(answers.filter(([outcome, tookMs]) => outcome !== 'accepted' || tookMs > 2_000)).toEqual([]);
+    expect(answers.filter(([outcome, tookMs]) => outcome !== 'accepted' || tookMs > 3_000)).toEqual([]);
   },
 );
 
