@@ -18,6 +18,7 @@ import { FailureDetector } from './liveness.js';
 import { Stopped } from './pace.js';
 import { Pacer } from './pacing.js';
 import { Peers } from './peers/peers.js';
+import { Relay } from './peers/relay.js';
 import { incomplete, recover, repaired } from './recovery.js';
 import { OutOfSync, Replica } from './replica.js';
 import type { AppliedEntry, ReplicatedState } from './replicated-state.js';
@@ -46,6 +47,7 @@ export class Cell<State, Command, Result, Event> implements CellView<State, Comm
   /** The sessions that are attached to this gateway, whether or not their clients are still connected. */
   readonly #served = new Set<number>();
   private readonly context: CellContext<State, Command, Result, Event>;
+  readonly #relay: Relay | undefined;
   /** Set once clients can be served, or once `#openError` shows that they never will be. */
   readonly #isOpen = new Latch();
   #openError: TenureError | undefined;
@@ -83,7 +85,10 @@ export class Cell<State, Command, Result, Event> implements CellView<State, Comm
     private readonly given: CellContext<State, Command, Result, Event>,
     private readonly listener: CellListener<Event>,
   ) {
-    this.context = { ...given, report: (error) => this.#report(error) };
+    const report = (error: TenureError) => this.#report(error);
+    const relay = given.transport && new Relay({ ...given, report });
+    this.#relay = relay;
+    this.context = { ...given, log: relay?.log ?? given.log, relay, report };
   }
 
   get state(): State {
@@ -133,6 +138,11 @@ export class Cell<State, Command, Result, Event> implements CellView<State, Comm
   get forwarding(): { readonly isForwarding: boolean; readonly unreachableWriters: number } {
     const { forwarder } = this.#generation.peers;
     return { isForwarding: forwarder?.writer !== undefined, unreachableWriters: forwarder?.unreachableWriters ?? 0 };
+  }
+
+  /** Whether this gateway reaches the table only through another. */
+  get isRelaying(): boolean {
+    return this.#relay?.isRelaying === true;
   }
 
   get queuedBytes(): number {
@@ -282,7 +292,12 @@ export class Cell<State, Command, Result, Event> implements CellView<State, Comm
   async #serve(generation: Generation<State, Command, Result, Event>): Promise<void> {
     const { appender, replica, snapshotter, peers, pacer, trimmer, end } = generation;
     const pace = new Background(this.context, pacer, end);
-    const isFirst = () => appender.hasLease && appender.gateway === Math.min(...replica.replicated.gateways.keys());
+    const isFirst = () => {
+      const first = Math.min(...replica.replicated.gateways.keys());
+      // If it relays, the gateway that serves it takes over its work on the table.
+      const isMine = appender.gateway === first || this.#relay?.serves(first) === true;
+      return appender.hasLease && isMine && !this.isRelaying;
+    };
     // Clients that connected during the reload have used the previous state.
     if (this.#isOpen.isSet) this.#hangUp();
     const loops = [
@@ -290,6 +305,7 @@ export class Cell<State, Command, Result, Event> implements CellView<State, Comm
       replica.follow(end),
       peers.run(end),
       snapshotter.run(end, isFirst),
+      snapshotter.followWhileRelaying(end),
       snapshotter.sweep(end, pace),
       trimmer.run(end, pace, isFirst),
       this.#checkLiveness(generation),
@@ -332,7 +348,7 @@ export class Cell<State, Command, Result, Event> implements CellView<State, Comm
       () => replicated.slot,
       () => snapshotter.covered,
     );
-    const peers: Peers<State, Command, Result, Event> = new Peers(context, replica, () => appender);
+    const peers: Peers<State, Command, Result, Event> = new Peers(context, replica, () => appender, this.#relay);
     const appender = new Appender(context, replica, snapshotter, peers, pacer);
     const detector = new FailureDetector(context.clock, context.timings, this.#checkIntervalMs);
     const generation: Generation<State, Command, Result, Event> = {

@@ -55,6 +55,14 @@ export interface Transport {
   send(frame: Buffer, to: string): void;
 }
 
+/** What the components of a gateway need to know when it sends its requests to the table through another. */
+export interface Relaying extends Pick<SnapshotStore, 'pointer'> {
+  /** Whether this gateway reaches the table only through another. */
+  readonly isRelaying: boolean;
+  /** Whether that member relays through this gateway. */
+  serves(peer: number): boolean;
+}
+
 /**
  * Saves the state as of slot `end`, which a worker thread builds.
  * @param inProcess the fallback, which does the same on the calling thread
@@ -74,6 +82,8 @@ export interface CellContext<State, Command, Result, Event> extends CellEffects 
   readonly notifier?: Notifier | undefined;
   /** Default: none, so this gateway writes every batch to the table itself. */
   readonly transport?: Transport | undefined;
+  /** The cell adds it if there is a transport. */
+  readonly relay?: Relaying | undefined;
   readonly snapshotThread?: SnapshotThread | undefined;
   /**
    * Is asked before each put, while the state is that of the slot before. If it returns false, the gateway drops what it

@@ -59,7 +59,7 @@ export class Pacer {
   constructor(
     private readonly context: Pick<
       CellContext<never, never, never, never>,
-      'clock' | 'log' | 'timings' | 'title' | 'report'
+      'clock' | 'log' | 'timings' | 'title' | 'report' | 'relay'
     >,
   ) {
     const { log, timings } = context;
@@ -89,7 +89,9 @@ export class Pacer {
 
   /** Returns what this gateway's next batch must tell the others, if anything. */
   takeUsage(): Usage | undefined {
-    const [{ units, limit }, { isSaving }] = [this.#untold, this];
+    const { units, limit } = this.#untold;
+    // The snapshot of a gateway that relays is stuck, and must not keep the others from taking one.
+    const isSaving = this.isSaving && !this.context.relay?.isRelaying;
     this.#untold = { units: 0 };
     const budget = this.context.timings.writeBudget;
     if (units === 0 && limit === undefined && !isSaving && budget === undefined) return undefined;

@@ -11,7 +11,7 @@ export class CellHealth {
   #previous = { requests: 0, totalMs: 0, errors: 0, throttles: 0, readUnits: 0, writeUnits: 0, snapshotFailures: 0 };
 
   constructor(
-    private readonly cell: Pick<Cell<unknown, unknown, unknown, unknown>, 'health' | 'forwarding'>,
+    private readonly cell: Pick<Cell<unknown, unknown, unknown, unknown>, 'health' | 'forwarding' | 'isRelaying'>,
     private readonly table: Pick<TableMeter, 'usage'>,
     private readonly clock: Clock,
   ) {
@@ -39,6 +39,7 @@ export class CellHealth {
         ring_free_slots: health.ringRoom,
         ring_slots: health.ring,
         forwarding: Number(forwarding.isForwarding),
+        relaying: Number(this.cell.isRelaying),
         unreachable_writers: forwarding.unreachableWriters,
       }),
     ];

@@ -94,6 +94,7 @@ export const LONG_PARTS = {
     seeds('cell', 2_000, TONIGHT),
     seeds('cell-with-pokes', 500, TONIGHT),
     seeds('cell-forwarding', 1_000, TONIGHT),
+    seeds('cell-relays', 300, TONIGHT),
     seeds('cell-damage', 500, TONIGHT),
     seeds('etcd', 2_000, TONIGHT),
     seeds('registry', 2_000, TONIGHT),
@@ -107,6 +108,7 @@ export const LONG_PARTS = {
   ],
   rehearsal: [
     rehearsal('each protocol'),
+    rehearsal('stock clients behind a load balancer', '--cloud-map', '--props', '{"loadBalancer":true}'),
     rehearsal('stock clients without a load balancer', '--cloud-map'),
     rehearsal(
       'the smallest gateways',

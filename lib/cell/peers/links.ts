@@ -5,6 +5,7 @@ import { BATCH, type Batch } from '../batch.js';
 import type { Transport } from '../context.js';
 import type { GatewayMember } from '../replicated-state.js';
 import { type Channel, Identity, senderOf } from './cipher.js';
+import { RELAY_ANSWER, RELAY_REQUEST, type RelayAnswer, type RelayRequest, SLOT } from './relay-messages.js';
 
 /** To a writer: the last slot that the sender has applied, and its batch. Without a batch it is a probe. */
 export interface Request<Command> {
@@ -31,16 +32,18 @@ const count = z.number().check(z.int(), z.gte(0));
 const MESSAGE = z.union([
   z.object({ applied: count, batch: z.optional(BATCH), mayWait: z.optional(z.boolean()) }),
   z.object({
-    slots: z.array(z.object({ slot: count, by: z.string(), body: z.unknown(), bytes: z.optional(count) })),
+    slots: z.array(SLOT),
     heard: count,
     isWriting: z.boolean(),
   }),
+  RELAY_REQUEST,
+  RELAY_ANSWER,
 ]);
 
 export interface Received<Command> {
   readonly from: number;
   /** Undefined for an authentic message that this version does not understand. */
-  readonly message: Request<Command> | Update | undefined;
+  readonly message: Request<Command> | Update | RelayRequest | RelayAnswer | undefined;
 }
 
 export class Links {
@@ -58,6 +61,11 @@ export class Links {
     return this.#identity.publicKey;
   }
 
+  /** The other members that have announced their keys. */
+  get others(): number[] {
+    return [...this.gateways].flatMap(([id, { key }]) => (id === this.me || key === undefined ? [] : [id]));
+  }
+
   /** The channel to a member that has announced its key. */
   channel(peer: number): Channel | undefined {
     const key = this.gateways.get(peer)?.key;
@@ -66,7 +74,7 @@ export class Links {
     return this.#channels.get(peer);
   }
 
-  /** @param json a {@link Request} or an {@link Update} */
+  /** @param json one of the messages of {@link Received} */
   send(peer: number, json: string): void {
     const address = this.gateways.get(peer)?.pokedAt;
     const channel = this.channel(peer);

@@ -12,6 +12,7 @@ import type { Replica } from '../replica.js';
 import { Followers } from './followers.js';
 import { Forwarder } from './forwarder.js';
 import { Links } from './links.js';
+import type { Relay } from './relay.js';
 
 const CHECKS_PER_LEASE = 30;
 
@@ -36,6 +37,7 @@ export class Peers<State, Command, Result, Event> {
     private readonly context: CellContext<State, Command, Result, Event>,
     private readonly replica: Replica<State, Command, Result, Event>,
     private readonly writer: () => Writer,
+    private readonly relay?: Relay,
   ) {}
 
   /** Handles a frame from the network. Returns false, and ignores it, unless a member sent it and it is new. */
@@ -43,7 +45,8 @@ export class Peers<State, Command, Result, Event> {
     const received = this.#links?.open<Command>(frame);
     if (received?.message === undefined) return received !== undefined;
     const { from, message } = received;
-    if ('slots' in message) {
+    if ('relay' in message || 'relayed' in message) this.relay?.receive(from, message);
+    else if ('slots' in message) {
       this.forwarder!.onUpdate(from, message);
       this.#inbox.push(...message.slots);
       this.#received.set();
@@ -75,6 +78,7 @@ export class Peers<State, Command, Result, Event> {
   /** Called when this gateway has left or was evicted. Its next membership has a new key. */
   reset(): void {
     this.followers?.close();
+    this.relay?.disconnect();
     this.#links = this.forwarder = this.followers = undefined;
     this.#announcedAt = Number.NEGATIVE_INFINITY;
   }
@@ -122,6 +126,7 @@ export class Peers<State, Command, Result, Event> {
         this.#reportUnreachable(id),
       );
       this.followers = new Followers(clock, timings.leaseMs, replicated, this.#links);
+      this.relay?.connect(this.#links, this.replica.hasLease);
     }
     const now = clock.now().mono;
     if (member.key !== undefined) this.forwarder!.probe();

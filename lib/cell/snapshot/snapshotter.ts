@@ -119,6 +119,7 @@ export class Snapshotter<State, Command, Result, Event> {
     for (let round = 0; !stop.isSet; round += 1) {
       await sleep(clock, timings.leaseMs, stop, this.#needed);
       this.#needed = new Latch();
+      if (this.context.relay?.isRelaying) continue;
       try {
         if (round % AUDIT_LEASES === 0 && !stop.isSet) await this.#audit();
         if (stop.isSet || !this.#isDue(isFirst())) continue;
@@ -131,6 +132,15 @@ export class Snapshotter<State, Command, Result, Event> {
       } catch (error) {
         reportRecoverable(this.context, error);
       }
+    }
+  }
+
+  /** A gateway that relays takes no snapshots, or is stuck in one, but must learn of the others' to keep writing. */
+  async followWhileRelaying(stop: ReadonlyLatch): Promise<void> {
+    const { clock, timings, relay } = this.context;
+    while (!stop.isSet && relay !== undefined) {
+      await sleep(clock, timings.leaseMs, stop);
+      if (relay.isRelaying) await this.#readPointer().catch((error) => reportRecoverable(this.context, error));
     }
   }
 
@@ -171,7 +181,7 @@ export class Snapshotter<State, Command, Result, Event> {
 
   async #readPointer(pace: Pace = UNPACED): Promise<SnapshotPointer | undefined> {
     try {
-      const pointer = await pace.run(() => this.context.snapshots.pointer());
+      const pointer = await pace.run(() => (this.context.relay ?? this.context.snapshots).pointer());
       this.#learn(pointer);
       return pointer;
     } catch (error) {

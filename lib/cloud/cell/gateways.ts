@@ -42,14 +42,15 @@ const TARGET_GROUP = {
   // ZooKeeper's `ip` ACLs need the client's own address, and for Consul it is the client's node.
   preserveClientIp: true,
   deregistrationDelay: DEREGISTRATION_DELAY,
-  // Not readiness: ECS replaces a task that fails this check. A gateway without a lease turns clients away at once.
+  // Not readiness: ECS replaces a task that fails this check. The times and the thresholds are the lowest that AWS allows,
+  // because the clients of a gateway that has crashed wait until it fails.
   healthCheck: {
     protocol: Protocol.HTTP,
     port: `${ADMIN_PORT}`,
-    path: STARTED,
+    path: IN_SERVICE,
     healthyHttpCodes: HEALTHY_STATUSES.join(','),
     interval: Duration.seconds(5),
-    timeout: Duration.seconds(4), // AWS rejects the default, 6 s, with this interval
+    timeout: Duration.seconds(2),
     healthyThresholdCount: 2,
     unhealthyThresholdCount: 2,
   },

@@ -8,8 +8,8 @@ import { Duration } from 'aws-cdk-lib/core';
  */
 export const STARTED = '/started';
 /**
- * Like {@link STARTED}, but fails while the gateway has lost the table and another one serves. Clients that always take the
- * first address of a DNS answer would stay with such a gateway, so ECS must replace it.
+ * Like {@link STARTED}, but fails while the gateway can neither reach the table nor relay, and another one serves. The
+ * load balancer and DNS would keep sending clients to such a gateway, so ECS must replace it.
  */
 export const IN_SERVICE = '/in-service';
 /** Also passes while a starting gateway waits for the table. */

@@ -68,6 +68,7 @@ test.each<[string, AnyProtocol, object, typeof admin]>([
       cell_ring_free_slots: expect.toSatisfy((free) => free > 65_000 && free < 65_536),
       cell_ring_slots: 65_536,
       cell_forwarding: 0,
+      cell_relaying: 0,
       cell_unreachable_writers: 0,
     });
     for (const name of Object.keys(samples)) expect(read('docs/operating/metrics.md')).toContain(`\`${name}\``);

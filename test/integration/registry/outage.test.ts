@@ -1,5 +1,6 @@
 /** Two gateways on DynamoDB Local, each behind its own broken network. */
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
+import { RelayLinks } from '../../../lib/cell/peers/relay-links.js';
 import { startGateway } from '../../../lib/gateway/gateway.js';
 import { registryProtocol } from '../../../lib/registry/protocol.js';
 import { startProxy } from '../../support/fault-proxy.js';
@@ -37,6 +38,9 @@ async function serve({ endpoint, tableName, clientAt }: TestTable) {
 }
 
 test('a gateway that is cut off alone refuses, and answers stale reads once all are cut off', async () => {
+  // As in release 0.4, no gateway relays for another.
+  const ignoring = vi.spyOn(RelayLinks.prototype, 'receive').mockImplementation(() => {});
+  onTestFinished(() => ignoring.mockRestore());
   const table = await freshTable();
   const [a, b] = [await serve(table), await serve(table)];
   await a.put();

@@ -73,7 +73,7 @@ export const FORWARDING_MUTANTS: readonly Mutant[] = [
     name: 'a gateway that cannot read the table keeps its clients through the writer',
     breaks: 'it stops serving',
     patches: [appender('this.replica.isCutOff ? undefined : ', '')],
-    by: { scenario: 'a follower that cannot reach the table gives up its clients' },
+    by: { scenario: 'a follower that can neither reach the table nor relay gives up its clients' },
   },
   {
     number: 528,

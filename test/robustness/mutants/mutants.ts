@@ -16,6 +16,7 @@ import { PEERS_MUTANTS } from './peers.js';
 import { PROOF_MUTANTS } from './proof.js';
 import { RECIPE_MUTANTS } from './recipes.js';
 import { REGISTRY_MUTANTS } from './registry.js';
+import { RELAY_MUTANTS } from './relay.js';
 import { SESSION_MUTANTS } from './sessions.js';
 import { SLOW_MUTANTS } from './slow.js';
 import { TABLE_MUTANTS } from './table.js';
@@ -42,6 +43,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...RECIPE_MUTANTS,
   ...CELL_MUTANTS,
   ...FORWARDING_MUTANTS,
+  ...RELAY_MUTANTS,
   ...SESSION_MUTANTS,
   ...MAINTENANCE_MUTANTS,
   ...ETCD_MUTANTS,

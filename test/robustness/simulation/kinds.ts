@@ -3,6 +3,7 @@ export const KINDS = [
   'cell',
   'cell-with-pokes',
   'cell-forwarding',
+  'cell-relays',
   'cell-damage',
   'cluster',
   'etcd',

@@ -2,6 +2,7 @@
 import type { SimulationKind } from '../../robustness/simulation/kinds.js';
 import { chaos as cells, chaosWithForwarding, chaosWithNotifications } from './cell/chaos.js';
 import { chaosWithDamage } from './cell/scenarios-damage.js';
+import { chaosWithRelays } from './cell/scenarios-relay.js';
 import { chaos as clusters } from './cluster/chaos.js';
 import { chaos as etcds } from './etcd/chaos.js';
 import { chaos as registries } from './registry/chaos.js';
@@ -11,6 +12,7 @@ export const CHAOS = {
   cell: cells,
   'cell-with-pokes': chaosWithNotifications,
   'cell-forwarding': chaosWithForwarding,
+  'cell-relays': chaosWithRelays,
   'cell-damage': chaosWithDamage,
   cluster: clusters,
   etcd: etcds,

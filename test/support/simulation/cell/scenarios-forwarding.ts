@@ -99,12 +99,6 @@ export const FORWARDING_SCENARIOS = [
     must('it has not disconnected its clients', gateways[2].hangUps === 0);
   }),
 
-  scenario('a follower that cannot reach the table gives up its clients', async () => {
-    const { on, cut, gateways } = await three();
-    cut.add(2);
-    await on.until('it stops serving', () => !gateways[2].cell!.isServing, 3 * LEASE_MS);
-  }),
-
   scenario('a follower that is cut off from everything serves for no longer than a lease', async () => {
     const { on, peers, cut, gateways } = await three();
     await answer(on, write(gateways[2].cell!, 'a.1'));
@@ -118,7 +112,6 @@ export const FORWARDING_SCENARIOS = [
     const { on, cut, gateways } = await three();
     cut.add(0);
     await on.pass(4 * LEASE_MS);
-    must('the writer has stopped serving', !gateways[0].cell!.isServing);
     must('no follower has disconnected its clients', gateways[1].hangUps + gateways[2].hangUps === 0);
   }),
 

@@ -10,6 +10,7 @@ import type { Gateway } from './gateway.js';
 import { DAMAGE_SCENARIOS } from './scenarios-damage.js';
 import { FORWARDING_SCENARIOS } from './scenarios-forwarding.js';
 import { MAINTENANCE_SCENARIOS } from './scenarios-maintenance.js';
+import { RELAY_SCENARIOS } from './scenarios-relay.js';
 import { SESSION_SCENARIOS } from './scenarios-sessions.js';
 import { TREE_SCENARIOS } from './scenarios-tree.js';
 import { CellSimulation, LEASE_MS } from './simulation.js';
@@ -251,6 +252,7 @@ export const CELL_SCENARIOS: Readonly<Record<string, Scenario>> = Object.fromEnt
   ...SCENARIOS,
   ...SESSION_SCENARIOS,
   ...FORWARDING_SCENARIOS,
+  ...RELAY_SCENARIOS,
   ...MAINTENANCE_SCENARIOS,
   ...TREE_SCENARIOS,
   ...DAMAGE_SCENARIOS,
