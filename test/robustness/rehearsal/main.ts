@@ -10,6 +10,7 @@ import type { ProtocolName } from '../../../lib/names/protocols.js';
 import { run } from '../../e2e/package/checks.js';
 import { nodeRelease } from '../../e2e/package/nodes.js';
 import { HOST, holdersOf, LABEL, NAMESPACE } from './cloud-map/holders.js';
+import { REAL_SERVERS } from './cloud-map/real-servers.js';
 import { buildImage, permitAs } from './fargate/dockerfile.js';
 import { HUB, ISOLATED } from './fargate/namespaces.js';
 import { deploymentOf } from './fargate/template.js';
@@ -21,6 +22,9 @@ import { plant } from './plants.js';
 /** The short form must survive a frozen process, so it waits for no lease. */
 const SHORT_PROPS = { gateways: 1, leaseMs: 30_000 };
 const CLOUD_MAP_PROPS = { loadBalancer: false, cloudMap: { name: LABEL, namespace: NAMESPACE } };
+
+/** These forms mostly wait, so their protocols run at the same time. */
+const runsSideBySide = ({ isShort, isCloudMap }: Options) => isShort || isCloudMap;
 
 async function main(options: Options, folder: string): Promise<boolean> {
   const { code, err } = await run('unshare', [...ISOLATED, 'true'], folder);
@@ -39,8 +43,8 @@ async function main(options: Options, folder: string): Promise<boolean> {
   for (const protocol of options.protocols) plans.push(await planOf(protocol, options, built, context, folder));
 
   const problems: string[] = [];
-  const rehearseOne = async (plan: Plan) => problems.push(...(await rehearse(plan, folder)));
-  if (options.isShort) await Promise.all(plans.map(rehearseOne));
+  const rehearseOne = async (plan: Plan) => problems.push(...(await rehearse(plan, folder, runsSideBySide(options))));
+  if (runsSideBySide(options)) await Promise.all(plans.map(rehearseOne));
   else for (const plan of plans) await rehearseOne(plan);
   console.log(
     problems.length === 0 ? '\nThe rehearsal passed.' : `\nThe rehearsal failed:\n- ${problems.join('\n- ')}`,
@@ -58,8 +62,8 @@ async function planOf(
   context: string,
   folder: string,
 ): Promise<Plan> {
-  const { isShort, isCloudMap, props } = options;
-  const usesCloudMap = isCloudMap && !('loadBalancer' in props && props.loadBalancer);
+  const { isShort, isCloudMap, hasRealServers, props } = options;
+  const usesCloudMap = isCloudMap && !hasRealServers && !('loadBalancer' in props && props.loadBalancer);
   const all = { ...(isShort && SHORT_PROPS), ...(usesCloudMap && CLOUD_MAP_PROPS), ...props };
   const deployment = await deploymentOf(built, protocol, all, isCloudMap ? HOST : HUB);
   if (!isCloudMap && deployment.targetGroups.length === 0)
@@ -67,12 +71,14 @@ async function planOf(
   const image = buildImage(context, join(folder, protocol));
   permitAs(deployment.user ?? image.user, image);
   const { file: node } = await nodeRelease(image.nodeVersion, console.log);
-  return { ...options, protocol, image, node, deployment, holders: isCloudMap ? await holdersOf(protocol) : undefined };
+  const holders = isCloudMap ? await holdersOf(protocol) : undefined;
+  const realServer = hasRealServers ? await REAL_SERVERS[protocol as keyof typeof REAL_SERVERS].install() : undefined;
+  return { ...options, protocol, image, node, deployment, holders, realServer };
 }
 
-/** Returns the problems. The short forms run at the same time, so each prints its figures at its end. */
-async function rehearse(plan: Plan, folder: string): Promise<string[]> {
-  const { protocol, deployment, image, isShort } = plan;
+/** Returns the problems. One that runs beside others prints its figures at its end. */
+async function rehearse(plan: Plan, folder: string, isBeside: boolean): Promise<string[]> {
+  const { protocol, deployment, image } = plan;
   const file = join(folder, `${protocol}.json`);
   writeFileSync(file, JSON.stringify(plan));
   const title = `\n${protocol}: ${deployment.count} × ${deployment.cpus} CPU and ${deployment.memoryMiB} MiB, on Node ${image.nodeVersion}`;
@@ -88,13 +94,13 @@ async function rehearse(plan: Plan, folder: string): Promise<string[]> {
     problems = found;
   };
   const rehearsal = new Subprocess('unshare', [...ISOLATED, ...program], { group: true, onMessage });
-  if (!isShort) {
+  if (!isBeside) {
     console.log(title);
     for (const stream of [rehearsal.child.stdout!, rehearsal.child.stderr!])
       stream.on('data', (text) => process.stdout.write(text));
   }
   const exit = await rehearsal.closed;
-  if (isShort) console.log(`${title}\n${rehearsal.output.trimEnd()}`);
+  if (isBeside) console.log(`${title}\n${rehearsal.output.trimEnd()}`);
   return (problems ?? [`the rehearsal itself broke off (${describeExit(exit)})`]).map((one) => `${protocol}, ${one}`);
 }
 

@@ -22,6 +22,7 @@ npm run rehearse -- [OPTION ...]
   --light            a state of 3 MB and 100 small writes a second, instead of a full cell and heavy clients
   --cloud-map        stock clients find the gateways by a name whose addresses change; with
                      --props '{"loadBalancer":true}', by that of a load balancer
+  --real-servers     the same clients and crashes on real servers of etcd or Consul, behind the load balancer
   --seed N           the seed of the data and of the table's latencies
   --write-units N    a provisioned table with this many write units a second (default: a new table, on demand)
   --props JSON       further properties of the Cell construct, such as '{"cpu":512}'
@@ -37,20 +38,24 @@ export type Options = NonNullable<ReturnType<typeof parseOptions>>;
 export function parseOptions(argv: readonly string[]) {
   const [text, flag] = [{ type: 'string' }, { type: 'boolean', default: false }] as const;
   const texts = { protocol: text, seed: text, 'write-units': text, props: text, package: text, umask: text };
-  const flags = { short: flag, light: flag, 'cloud-map': flag, 'keep-going': flag, help: flag };
+  const flags = { short: flag, light: flag, 'cloud-map': flag, 'real-servers': flag, 'keep-going': flag, help: flag };
   const given = parseArguments(argv, { ...texts, plant: text, expect: text, ...flags }, 'npm run rehearse');
   if (given.help) return undefined;
-  if ([given.short, given.light, given['cloud-map']].filter(Boolean).length > 1)
-    throw new BadArguments('--short, --light and --cloud-map exclude each other: choose one.');
+  if ([given.short, given.light, given['cloud-map'], given['real-servers']].filter(Boolean).length > 1)
+    throw new BadArguments('--short, --light, --cloud-map and --real-servers exclude each other: choose one.');
   const { seed = `${randomInt(2 ** 31)}`, umask = '077', 'write-units': units } = given;
   if (!/^[0-7]{3}$/.test(umask)) throw invalidArgument('--umask', umask, 'three octal digits');
   const plant = oneOf('--plant', given.plant, Object.keys(PLANTS) as PlantName[]);
   const protocol = oneOf('--protocol', given.protocol, ALL) ?? (plant && PLANTS[plant].protocol);
+  const hasRealServers = given['real-servers'];
+  if (hasRealServers && protocol !== 'etcd' && protocol !== 'registry')
+    throw new BadArguments('--real-servers needs --protocol etcd or --protocol registry.');
   return {
     protocols: protocol === undefined ? ALL : [protocol],
     isShort: given.short,
     isLight: given.light,
-    isCloudMap: given['cloud-map'],
+    isCloudMap: given['cloud-map'] || hasRealServers,
+    hasRealServers,
     seed: parseInteger('--seed', seed, 0, 2 ** 32 - 1),
     writeUnits: units === undefined ? undefined : parseInteger('--write-units', units, 1, 40_000),
     props: parseProps(given.props ?? '{}'),

@@ -13,4 +13,6 @@ export interface Plan extends Pick<Options, 'isShort' | 'isLight' | 'seed' | 'wr
   readonly deployment: Deployment;
   /** The clients of `--cloud-map`. */
   readonly holders?: readonly Holder[] | undefined;
+  /** The program of `--real-servers`. */
+  readonly realServer?: string | undefined;
 }

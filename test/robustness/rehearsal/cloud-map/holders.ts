@@ -1,6 +1,6 @@
 /**
- * Stock clients with their default settings, each in a program of its own. A holder takes a lock or an ephemeral node of 15 s
- * and keeps writing, or registers with Eureka and keeps fetching.
+ * Stock clients with their default settings, each in a program of its own. A holder takes a lock or an ephemeral node for
+ * `LOCK_SECONDS` and keeps writing, or registers with Eureka and keeps fetching.
  */
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -26,6 +26,10 @@ export interface Holder {
   readonly progress?: string;
   /** It keeps the addresses that it resolved at its start, so it must fail without a load balancer. */
   readonly resolvesOnce?: boolean;
+  /** It holds a registration instead of a lock. */
+  readonly isEureka?: boolean;
+  /** Its lock always lasts 15 s. */
+  readonly hasOwnTtl?: boolean;
 }
 
 const HERE = join(dirname(fileURLToPath(import.meta.url)), 'holders');
@@ -78,7 +82,7 @@ async function zookeeper(): Promise<Holder[]> {
 
 async function etcd(): Promise<Holder[]> {
   const keepAlive =
-    'set -- $(etcdctl --endpoints "$0" lease grant 15) && exec etcdctl --endpoints "$0" lease keep-alive "$2"';
+    'set -- $(etcdctl --endpoints "$0" lease grant $LOCK_SECONDS) && exec etcdctl --endpoints "$0" lease keep-alive "$2"';
   return [
     { name: "etcd's Go client", command: await go('etcd', ETCD) },
     { name: 'etcdctl', command: ['sh', '-c', keepAlive, ETCD], progress: 'keepalived' },
@@ -93,15 +97,16 @@ async function registry(): Promise<Holder[]> {
   const consulLock = [await ensureProgram('consul'), 'lock', 'KEY', 'while sleep 0.5; do echo ok; done'];
   return [
     { name: "Consul's Go API", command: await go('consul', CONSUL) },
-    { name: 'consul lock', command: consulLock },
+    { name: 'consul lock', command: consulLock, hasOwnTtl: true },
     node('consul', CONSUL),
-    { ...node('Spring Cloud Netflix', EUREKA), progress: '^sees .*SPRING:' },
+    { ...node('Spring Cloud Netflix', EUREKA), progress: '^sees .*SPRING:', isEureka: true },
     {
       name: 'py_eureka_client',
       command: [interpreter, inSuites('registry/eureka/clients/client.py'), `${EUREKA}/eureka/`],
       progress: '^sees .*SHOP:2:',
+      isEureka: true,
     },
-    node('eureka-js-client', EUREKA),
+    { ...node('eureka-js-client', EUREKA), isEureka: true },
   ];
 }
 

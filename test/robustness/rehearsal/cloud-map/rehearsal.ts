@@ -1,5 +1,6 @@
-/** Stock clients that know only a name, while every gateway is replaced, crashes, and is cut off from the table. */
+/** Stock clients that know only a name, while every gateway is replaced, is cut off from the table, and crashes. */
 import { SeededRandom } from '../../../../lib/base/seeded-random.js';
+import { PEER_PORTS } from '../../../../lib/cloud/cell/peers.js';
 import { registration } from '../../../support/registry/eureka.js';
 import { sleep, until } from '../../../support/until.js';
 import { mountRoot, openNetwork } from '../fargate/namespaces.js';
@@ -8,91 +9,90 @@ import { SECRET } from '../fargate/template.js';
 import type { Plan } from '../plan.js';
 import { platformEnv, startTable } from '../table.js';
 import { HOST, type Holder } from './holders.js';
-import { type Outcome, RunningHolder } from './running-holder.js';
+import { LONG_S, observedMs, Phases, SHORT_S } from './phases.js';
+import type { RunningHolder } from './running-holder.js';
 import { NamedService } from './service.js';
 
 const RING = 65_536;
-/** Longer than any holder's lock survives without renewals: Consul's sessions last for twice their TTL. */
-const OBSERVED_MS = 35_000;
+/** Three checks of a container, 30 s apart, with room to spare. */
+const UNHEALTHY_MS = 150_000;
 
-const RECONNECT_MS = 10_000;
-
-const describe = ({ verdict, gapMs }: Outcome): string =>
-  verdict === 'kept' ? `kept, ${(gapMs / 1_000).toFixed(1)} s` : verdict;
-
-/**
- * Returns the problems. What a crash or a lost table does to a client depends on the addresses that it happens to try, so that
- * is only reported.
- */
+/** Returns the problems. */
 export async function rehearseCloudMap(plan: Plan, holders: readonly Holder[]): Promise<string[]> {
   const { image, node, deployment, protocol, seed } = plan;
-  const problems: string[] = [];
+  const hasBalancer = deployment.targetGroups.length > 0;
+  const phases = new Phases(holders);
+  const { problems } = phases;
   await Promise.all([openNetwork(), mountRoot(image, node, deployment)]);
   const table = await startTable(plan, RING, () => {});
+  const tablePort = Number(new URL(table).port);
   let isDeploying = true;
-  let cutOff: Task | undefined;
+  /** The gateway that can neither reach the table nor relay. */
+  let isolated: Task | undefined;
   const unhealthy = new Set<Task>();
+  const relaying = new Set<Task>();
   const service = new NamedService({
     image,
     deployment,
     env: platformEnv(table),
     onOutput() {},
     onPeriod() {},
-    onLog: ({ title }, message) => isDeploying && problems.push(`${title} logged: ${message}`),
-    onFailure: (task, why) => (task === cutOff ? unhealthy.add(task) : problems.push(`${task.title} ${why}`)),
+    onLog(task, message) {
+      if (isDeploying) problems.push(`${task.title} logged: ${message}`);
+      if (message.includes('relays its requests')) relaying.add(task);
+      if (message.includes('disconnected its clients')) console.log(`  ${task.title} logged: ${message}`);
+    },
+    onFailure: (task, why) => (task === isolated ? unhealthy.add(task) : problems.push(`${task.title} ${why}`)),
   });
   await service.start(HOST, new SeededRandom(seed));
-  if (protocol === 'registry') void keepChanging(() => service.tasks.find((task) => task !== cutOff)!);
+  if (protocol === 'registry') void keepChanging(() => service.tasks.find((task) => task !== isolated)!);
 
-  const running = holders.map((holder) => new RunningHolder(holder));
-  const print = (title: string, cells: readonly string[]) =>
-    console.log(title.padEnd(12) + cells.map((cell) => cell.padStart(25)).join(''));
-  const phase = async (title: string, disturb: () => Promise<void>): Promise<Outcome[]> => {
-    for (const one of running) await one.prepare();
-    for (const one of running) one.beginPhase();
-    await disturb();
-    const outcomes = running.map((one) => one.outcome());
-    print(title, outcomes.map(describe));
-    return outcomes;
+  const cutOffFor = async (tasks: readonly Task[], ms: number) => {
+    const reconnects = await Promise.all(tasks.map((task) => task.cutOff(tablePort)));
+    await sleep(ms);
+    for (const reconnect of reconnects) await reconnect();
   };
 
-  print(
-    'phase',
-    holders.map(({ name }) => name),
-  );
-  const outcomes = await phase('deployment', () => service.replaceAll().then(() => sleep(OBSERVED_MS)));
+  const isStuck = ({ holder }: RunningHolder) => holder.resolvesOnce === true && !hasBalancer;
+  const deploy = () => service.replaceAll().then(() => sleep(observedMs(LONG_S)));
+  await phases.run('deployment', deploy, (one) => !isStuck(one));
   isDeploying = false;
-  for (const [n, { holder, lastOutput }] of running.entries()) {
-    const mustFail = holder.resolvesOnce === true && deployment.targetGroups.length === 0;
-    const { verdict } = outcomes[n]!;
-    if (verdict === 'kept' && mustFail)
-      problems.push(`${holder.name} no longer needs a load balancer: correct the docs`);
-    if (verdict !== 'kept' && !mustFail) problems.push(`deployment: ${holder.name}: ${verdict}. ${lastOutput}`);
-  }
-  if (problems.length > 0 && !plan.keepsGoing) return problems;
+  for (const one of phases.running.filter(isStuck))
+    if (one.outcome().verdict === 'kept')
+      problems.push(`${one.title} no longer needs a load balancer: correct the docs`);
+  if (problems.length > 0 && !plan.keepsGoing) return phases.finish();
 
-  // Each gateway in turn, so that every client is hit.
-  for (const [n, task] of service.tasks.entries())
-    await phase(`crash ${n + 1}`, async () => void (await Promise.all([service.crash(task), sleep(OBSERVED_MS)])));
+  // Each gateway in turn, so that every client is hit, and the writer too.
   for (const [n, task] of service.tasks.entries()) {
-    let reconnect = async () => {};
-    await phase(`cut off ${n + 1}`, async () => {
-      cutOff = task;
-      reconnect = await task.cutOff(Number(new URL(table).port));
-      await sleep(OBSERVED_MS);
-    });
-    if (deployment.targetGroups.length > 0) await reconnect();
-    else {
-      await until(`${task.title} to fail its health check`, () => unhealthy.has(task));
-      await service.replaceUnhealthy(task);
-      await sleep(RECONNECT_MS);
-      print(
-        '  replaced',
-        running.map((one) => describe(one.outcome())),
-      );
+    await phases.run(
+      `cut off ${n + 1}`,
+      () => cutOffFor([task], observedMs(SHORT_S)),
+      () => true,
+    );
+    if (!relaying.has(task)) problems.push(`${task.title} did not log that it relays`);
+  }
+
+  const survivesCrash = ({ lockS }: RunningHolder) => hasBalancer && lockS === LONG_S;
+  for (const what of ['process', 'host'] as const) {
+    for (const [n, task] of service.tasks.entries()) {
+      const crash = () => Promise.all([service.crash(task, what), sleep(observedMs(LONG_S))]);
+      await phases.run(`${what} dies ${n + 1}`, crash, survivesCrash);
     }
   }
-  return problems;
+
+  const isolate = async () => {
+    const task = service.tasks[0]!;
+    isolated = task;
+    await Promise.all([task.cutOff(tablePort), task.cutOff(PEER_PORTS.first)]);
+    await until(`${task.title} to fail its health check`, () => unhealthy.has(task), { limitMs: UNHEALTHY_MS });
+    await Promise.all([service.replaceUnhealthy(task), sleep(observedMs(SHORT_S))]);
+  };
+  await phases.run('no relay', isolate, () => false);
+
+  // No task may fail a health check, neither during an outage of the table nor after it.
+  await cutOffFor(service.tasks, observedMs(SHORT_S));
+  await sleep(1_000 * SHORT_S);
+  return phases.finish();
 }
 
 /** Changes an instance of Eureka each second, so that a client that fetches has something new to show. */

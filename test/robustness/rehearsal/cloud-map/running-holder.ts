@@ -4,13 +4,11 @@ import { Subprocess } from '../../../../lib/local/process/subprocess.js';
 import { until } from '../../../support/until.js';
 import { HOLDER_ENV, type Holder } from './holders.js';
 
-/** A holder that has had no success for the length of its lease has stalled. */
-const STALLED_MS = 15_000;
 /** A JVM compiles its holder first. */
 const START_MS = 240_000;
 
 export interface Outcome {
-  /** `lost`: it reported that its lock or session is gone. */
+  /** `lost`: it reported that its lock or session is gone. `stalled`: it has had no success for the length of its lock. */
   readonly verdict: 'kept' | 'lost' | 'stalled';
   /** The longest time between two successful requests. */
   readonly gapMs: number;
@@ -22,7 +20,14 @@ export class RunningHolder {
   #lastMs = Number.NEGATIVE_INFINITY;
   #gapMs = 0;
 
-  constructor(readonly holder: Holder) {}
+  constructor(
+    readonly holder: Holder,
+    readonly lockS: number,
+  ) {}
+
+  get title(): string {
+    return this.holder.isEureka ? this.holder.name : `${this.holder.name}, ${this.lockS} s`;
+  }
 
   get lastOutput(): string {
     return this.#process!.lastOutput;
@@ -44,15 +49,15 @@ export class RunningHolder {
 
   outcome(): Outcome {
     const silentMs = performance.now() - this.#lastMs;
-    const verdict = !this.#process?.isAlive ? 'lost' : silentMs > STALLED_MS ? 'stalled' : 'kept';
+    const verdict = !this.#process?.isAlive ? 'lost' : silentMs > 1_000 * this.lockS ? 'stalled' : 'kept';
     return { verdict, gapMs: Math.max(this.#gapMs, silentMs) };
   }
 
   #start(): Subprocess {
     const { name, command, progress = '^ok$' } = this.holder;
-    const key = `${name.replace(/\W+/g, '-')}-${++this.#starts}`;
+    const key = `${name.replace(/\W+/g, '-')}-${this.lockS}-${++this.#starts}`;
     const [file, ...args] = command.map((word) => (word === 'KEY' ? key : word));
-    const env = { PATH: process.env.PATH, ...HOLDER_ENV };
+    const env = { PATH: process.env.PATH, ...HOLDER_ENV, LOCK_SECONDS: `${this.lockS}` };
     this.#process = new Subprocess(file!, args, { env, stdin: 'pipe', group: true, maxOutputChars: 10_000 });
     createInterface(this.#process.child.stdout!).on('line', (line) => {
       if (!new RegExp(progress).test(line)) return;

@@ -1,7 +1,7 @@
 /** An ECS service that clients find by a name: in Cloud Map, or for comparison that of a load balancer. */
 import type { SeededRandom } from '../../../../lib/base/seeded-random.js';
 import { sleep } from '../../../support/until.js';
-import { listen } from '../fargate/balancer.js';
+import { type Listener, listen, unhealthyAfterMs } from '../fargate/balancer.js';
 import { HUB } from '../fargate/namespaces.js';
 import { startResolver } from '../fargate/resolver.js';
 import { Task, type TaskSettings } from '../fargate/task.js';
@@ -14,6 +14,7 @@ export class NamedService {
   tasks: readonly Task[] = [];
   /** The addresses that new connections can get. */
   #published: readonly string[] = [];
+  #listeners: readonly Listener[] = [];
   #started = 0;
 
   constructor(private readonly settings: TaskSettings) {}
@@ -22,7 +23,7 @@ export class NamedService {
     const { count, targetGroups, dnsTtlS } = this.settings.deployment;
     this.tasks = await this.#launch(count);
     this.#published = this.#addresses();
-    await Promise.all(targetGroups.map(({ port }) => listen(port, port, () => this.#published)));
+    this.#listeners = await Promise.all(targetGroups.map(({ port }) => listen(port, port, () => this.#published)));
     await startResolver(name, dnsTtlS ?? 60, random, () => (targetGroups.length > 0 ? [HUB] : this.#published));
   }
 
@@ -38,22 +39,33 @@ export class NamedService {
     await Promise.all([published, ...old.map((task) => task.stop().then(() => task.unplug()))]);
   }
 
-  /** Resolves when the task has a successor, and no resolver has its address. */
-  async crash(task: Task): Promise<void> {
+  /**
+   * Resolves when the task has a successor, and no resolver has its address.
+   * @param what the kernel closes the connections of a process that dies, while those of a host fall silent
+   */
+  async crash(task: Task, what: 'process' | 'host'): Promise<void> {
     this.tasks = this.tasks.filter((one) => one !== task);
-    await task.crash();
+    for (const listener of this.#listeners) listener.onSilent(task.address);
+    if (what === 'process') await task.crash();
     await task.unplug();
-    const withdrawn = this.#publish();
+    await task.crash();
+    const withdrawn = this.#publish().then(() => this.#terminate(task));
     this.tasks = [...this.tasks, ...(await this.#launch(1))];
     await Promise.all([withdrawn, this.#publish()]);
   }
 
-  /** ECS takes an unhealthy task out of Cloud Map, and stops it once its successor is healthy. */
+  /** An unhealthy task leaves the load balancer at once, and Cloud Map later. ECS stops it once its successor is healthy. */
   async replaceUnhealthy(task: Task): Promise<void> {
     this.tasks = this.tasks.filter((one) => one !== task);
+    if (this.#listeners.length > 0) this.#published = this.#addresses();
+    this.#terminate(task);
     const withdrawn = this.#publish();
     this.tasks = [...this.tasks, ...(await this.#launch(1))];
     await Promise.all([withdrawn, this.#publish(), task.stop().then(() => task.unplug())]);
+  }
+
+  #terminate({ address }: Task): void {
+    for (const listener of this.#listeners) listener.onUnhealthy(address);
   }
 
   #addresses(): string[] {
@@ -63,8 +75,8 @@ export class NamedService {
   /** A load balancer takes as long as its health check needs to fail. */
   async #publish(): Promise<void> {
     const { targetGroups, dnsTtlS = 0 } = this.settings.deployment;
-    const [addresses, check] = [this.#addresses(), targetGroups[0]?.check];
-    await sleep(check ? check.failures * check.intervalMs + check.timeoutMs : PROPAGATION_MS);
+    const addresses = this.#addresses();
+    await sleep(targetGroups[0] ? unhealthyAfterMs(targetGroups[0]) : PROPAGATION_MS);
     this.#published = addresses;
     await sleep(1_000 * dnsTtlS);
   }

@@ -101,6 +101,13 @@ export async function mountRoot(
   await run('mount', '--rbind', '/proc', join(root, 'proc'));
 }
 
+/** The command that runs this one with a task's network interface. */
+export const inNetworkOf = (task: number, command: readonly string[]): string[] => [
+  onHost('nsenter'),
+  `--net=/run/netns/task${task}`,
+  ...command,
+];
+
 /** Starts a process of a task's container, in a process group of its own. */
 export function startInTask(
   task: number,
@@ -117,8 +124,8 @@ export function startInTask(
     `--root=${image.root}`,
     `--wd=${image.workdir}`,
   ];
-  const args = [`--net=/run/netns/task${task}`, onHost('unshare'), ...container, '--', ...command];
-  return new Subprocess(onHost('nsenter'), args, {
+  const [file, ...args] = inNetworkOf(task, [onHost('unshare'), ...container, '--', ...command]);
+  return new Subprocess(file!, args, {
     env: { HOME: HOMES[uid] ?? '/', ...env },
     group: true,
     maxOutputChars: 10_000,

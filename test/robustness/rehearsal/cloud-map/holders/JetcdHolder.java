@@ -11,7 +11,7 @@ public class JetcdHolder {
   public static void main(String[] args) throws Exception {
     var client = Client.builder().endpoints(args[0]).build();
     var key = ByteSequence.from(args[1], UTF_8);
-    long lease = client.getLeaseClient().grant(15).get().getID();
+    long lease = client.getLeaseClient().grant(Long.parseLong(System.getenv("LOCK_SECONDS"))).get().getID();
     client.getLeaseClient().keepAlive(lease, Observers.observer(response -> {}));
     for (; ; Thread.sleep(500)) {
       try {

@@ -9,7 +9,7 @@ import org.apache.zookeeper.ZooKeeper;
 
 /** Holds an ephemeral node and keeps writing to it: {@code ZooKeeperHolder plain|curator HOSTS KEY}. */
 public class ZooKeeperHolder {
-  static final int SESSION_MS = 15_000;
+  static final int SESSION_MS = 1_000 * Integer.parseInt(System.getenv("LOCK_SECONDS"));
   static final byte[] DATA = {1};
 
   public static void main(String[] args) throws Exception {

@@ -1,4 +1,4 @@
-"""Holds an ephemeral node and keeps writing to it: kazoo_holder.py HOSTS KEY"""
+"""Holds an ephemeral node and keeps writing to it: kazoo_holder.py HOSTS KEY, with LOCK_SECONDS set"""
 import os
 import sys
 import time
@@ -6,7 +6,7 @@ import time
 from kazoo.client import KazooClient, KazooState
 from kazoo.exceptions import KazooException
 
-client = KazooClient(hosts=sys.argv[1], timeout=15)
+client = KazooClient(hosts=sys.argv[1], timeout=int(os.environ["LOCK_SECONDS"]))
 client.start()
 client.add_listener(lambda state: state == KazooState.LOST and os._exit(1))
 path = client.create("/" + sys.argv[2], ephemeral=True)

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { promisify } from 'node:util';
 import { sleep } from '../../../../support/until.js';
 
-const TTL_S = 15;
+const TTL_S = Number(process.env.LOCK_SECONDS);
 const [client, address, key] = process.argv.slice(2) as [string, string, string];
 
 function lost(): never {

@@ -17,7 +17,7 @@ import (
 	"go.etcd.io/etcd/client/v3/concurrency"
 )
 
-const ttl = 15 * time.Second
+var ttl = must(time.ParseDuration(os.Getenv("LOCK_SECONDS") + "s"))
 
 func main() {
 	hold := map[string]func(address, key string) (write func() error){
@@ -63,7 +63,8 @@ func holdConsul(address, key string) func() error {
 	config := api.DefaultConfig()
 	config.Address = address
 	client := must(api.NewClient(config))
-	go exitOn(must(must(client.LockKey(key)).Lock(nil)))
+	lock := must(client.LockOpts(&api.LockOptions{Key: key, SessionTTL: ttl.String()}))
+	go exitOn(must(lock.Lock(nil)))
 	return func() error {
 		_, err := client.KV().Put(&api.KVPair{Key: key + "-data"}, nil)
 		return err
