@@ -28,6 +28,8 @@ export interface Holder {
   readonly resolvesOnce?: boolean;
   /** It holds a registration instead of a lock. */
   readonly isEureka?: boolean;
+  /** It gives up its lock when one request fails, so it loses it in a crash of a real server too: see `--real-servers`. */
+  readonly losesInCrash?: boolean;
   /** Its lock always lasts 15 s. */
   readonly hasOwnTtl?: boolean;
 }
@@ -96,7 +98,7 @@ async function registry(): Promise<Holder[]> {
   await ensureSpringProgram('eureka-client');
   const consulLock = [await ensureProgram('consul'), 'lock', 'KEY', 'while sleep 0.5; do echo ok; done'];
   return [
-    { name: "Consul's Go API", command: await go('consul', CONSUL) },
+    { name: "Consul's Go API", command: await go('consul', CONSUL), losesInCrash: true },
     { name: 'consul lock', command: consulLock, hasOwnTtl: true },
     node('consul', CONSUL),
     { ...node('Spring Cloud Netflix', EUREKA), progress: '^sees .*SPRING:', isEureka: true },

@@ -72,7 +72,7 @@ export async function rehearseCloudMap(plan: Plan, holders: readonly Holder[]): 
     if (!relaying.has(task)) problems.push(`${task.title} did not log that it relays`);
   }
 
-  const survivesCrash = ({ lockS }: RunningHolder) => hasBalancer && lockS === LONG_S;
+  const survivesCrash = ({ lockS, holder }: RunningHolder) => hasBalancer && lockS === LONG_S && !holder.losesInCrash;
   for (const what of ['process', 'host'] as const) {
     for (const [n, task] of service.tasks.entries()) {
       const crash = () => Promise.all([service.crash(task, what), sleep(observedMs(LONG_S))]);

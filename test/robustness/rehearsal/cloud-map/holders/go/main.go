@@ -66,7 +66,14 @@ func holdConsul(address, key string) func() error {
 	lock := must(client.LockOpts(&api.LockOptions{Key: key, SessionTTL: ttl.String()}))
 	go exitOn(must(lock.Lock(nil)))
 	return func() error {
-		_, err := client.KV().Put(&api.KVPair{Key: key + "-data"}, nil)
+		if _, err := client.KV().Put(&api.KVPair{Key: key + "-data"}, nil); err != nil {
+			return err
+		}
+		// The client learns of a loss from a blocking query, which may be waiting for a dead server.
+		pair, _, err := client.KV().Get(key, nil)
+		if err == nil && (pair == nil || pair.Session == "") {
+			log.Fatal("lost its session")
+		}
 		return err
 	}
 }
