@@ -2,6 +2,7 @@
 import { Token } from 'aws-cdk-lib/core';
 import type { Construct } from 'constructs';
 import type { ProtocolPort } from '../../names/protocols.js';
+import { isRecursorList, RECURSOR_LIST } from '../../names/recursors.js';
 import { checkInteger, show, synthesisError } from '../shared/errors.js';
 import type { ProtocolSettings } from './gateway-container.js';
 
@@ -15,6 +16,11 @@ export interface CellDnsOptions {
   readonly serviceTtlSeconds?: number;
   /** Also leaves out the instances that have a warning. Default `false`. */
   readonly onlyPassing?: boolean;
+  /**
+   * Up to three DNS servers, each as `IP` or `IP:PORT`, that resolve the instances that are registered by host name. The VPC's
+   * resolver is the base of its range plus two, such as `'10.0.0.2'`. Default: none, so such an instance gets only a CNAME.
+   */
+  readonly recursors?: readonly string[];
 }
 
 /** For UDP and TCP. A gateway does not run as root, so it cannot bind port 53. */
@@ -29,11 +35,13 @@ export function dnsFlags(scope: Construct, options: true | CellDnsOptions): Prot
   if (options === true) return {};
   if (typeof options !== 'object')
     throw synthesisError(scope, `\`registry.dns\` must be \`true\` or an object, but is ${show(options)}.`);
-  const { domain, maxStaleMs, serviceTtlSeconds, onlyPassing } = options;
+  const { domain, maxStaleMs, serviceTtlSeconds, onlyPassing, recursors = [] } = options;
   if (domain !== undefined && !isDomain(domain)) {
     const expected = 'a name of up to 128 characters, such as "consul"';
     throw synthesisError(scope, `\`registry.dns.domain\` must be ${expected}, but is ${show(domain)}.`);
   }
+  if (!isRecursorList(recursors, Token.isUnresolved))
+    throw synthesisError(scope, `\`registry.dns.recursors\` must be ${RECURSOR_LIST}, but is ${show(recursors)}.`);
   const checked = (name: keyof CellDnsOptions, max: number) =>
     checkInteger(scope, `registry.dns.${name}`, options[name], 0, max);
   return {
@@ -41,6 +49,7 @@ export function dnsFlags(scope: Construct, options: true | CellDnsOptions): Prot
     ...(maxStaleMs !== undefined && { 'dns-max-stale': `${checked('maxStaleMs', MAX_STALE_MS)}ms` }),
     ...(serviceTtlSeconds !== undefined && { 'dns-service-ttl': `${checked('serviceTtlSeconds', 86_400)}s` }),
     ...(onlyPassing && { 'dns-only-passing': [] }),
+    ...(recursors.length > 0 && { 'dns-recursors': recursors }),
   };
 }
 

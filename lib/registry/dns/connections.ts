@@ -16,7 +16,7 @@ export class Connections {
   constructor(
     private readonly host: Pick<Host, 'clock' | 'warn'>,
     private readonly scheduler: Scheduler,
-    private readonly respond: (query: Buffer) => Buffer | undefined,
+    private readonly respond: (query: Buffer) => Buffer | Promise<Buffer> | undefined,
   ) {}
 
   get size(): number {
@@ -27,6 +27,8 @@ export class Connections {
     this.#makeRoom();
     let received: Buffer = Buffer.alloc(0);
     let cancelTimeout = () => {};
+    /** For a response. Those after it keep their order. */
+    let isWaiting = false;
     const markActive = () => {
       cancelTimeout();
       cancelTimeout = this.host.clock.after(IDLE_MS, () => socket.destroy());
@@ -38,23 +40,35 @@ export class Connections {
     /** More is read only when all that came is answered, so a connection holds one chunk and one response. */
     const readOn = () => {
       if (nextLength() > MAX_QUERY_BYTES) socket.destroy();
-      else if (hasQuery()) socket.pause();
+      else if (hasQuery() || isWaiting) socket.pause();
       else if (socket.readableEnded) socket.end();
       else socket.resume();
+    };
+    const send = (response: Buffer) => {
+      markActive();
+      socket.write(Buffer.concat([Uint8Array.of(response.length >> 8, response.length), response]));
+      readOn();
+    };
+    const sendLater = async (pending: Promise<Buffer>) => {
+      isWaiting = true;
+      const response = await pending;
+      isWaiting = false;
+      if (socket.destroyed) return;
+      send(response);
+      this.scheduler.wake(job);
     };
     const job: Job = {
       isLight: false,
       get isReady() {
-        return hasQuery() && !socket.destroyed && !socket.writableNeedDrain;
+        return hasQuery() && !isWaiting && !socket.destroyed && !socket.writableNeedDrain;
       },
       step: () => {
         const query = received.subarray(2, 2 + nextLength());
         received = received.subarray(2 + query.length);
         const response = this.respond(query);
-        if (response === undefined) return void socket.destroy();
-        markActive();
-        socket.write(Buffer.concat([Uint8Array.of(response.length >> 8, response.length), response]));
-        readOn();
+        if (response === undefined) socket.destroy();
+        else if (response instanceof Promise) void sendLater(response);
+        else send(response);
       },
     };
     // A client may close its side as soon as it has sent its queries.

@@ -63,6 +63,8 @@ function decode(bytes: Buffer): Query | undefined {
 export interface Entry {
   readonly answer: DnsRecord;
   readonly additionals?: readonly DnsRecord[] | undefined;
+  /** The limit on answers does not keep it out, because those before it are useless without it. */
+  readonly isUncounted?: boolean;
 }
 
 export interface Reply {
@@ -119,7 +121,7 @@ export class ResponseWriter {
 
     let isTruncated = false;
     for (const entry of entries) {
-      if (main.records < limits.answers && this.#add(entry, room)) continue;
+      if ((main.records < limits.answers || entry.isUncounted) && this.#add(entry, room)) continue;
       isTruncated = limits.marksPartial || main.records === 0;
       break;
     }

@@ -1,6 +1,7 @@
 /** The options of the DNS server, their defaults and their validation. They follow Consul's `dns_config`. */
 import { isIP } from 'node:net';
 import { badOption, checkFlag, checkInteger, checkKeys, checkMs, isInRange } from '../../base/option-checks.js';
+import { isRecursorList, RECURSOR_LIST } from '../../names/recursors.js';
 
 export interface DnsOptions {
   /** For UDP and TCP; usually 8600, or 0 for a free one. */
@@ -25,6 +26,8 @@ export interface DnsOptions {
   readonly udpAnswerLimit?: number | undefined;
   /** The limit on the instances in any answer with addresses. Default 0, for none. */
   readonly aRecordLimit?: number | undefined;
+  /** The servers that resolve the host names of instances and nodes, each as `IP` or `IP:PORT`. Default: none. */
+  readonly recursors?: readonly string[] | undefined;
 }
 
 /** Validated options, with the defaults filled in. Names are in lower case, and the domain has no final dot. */
@@ -41,6 +44,7 @@ const DEFAULTS: Omit<DnsSettings, 'port'> = {
   enableTruncate: false,
   udpAnswerLimit: 3,
   aRecordLimit: 0,
+  recursors: [],
 };
 
 const WEEK_MS = 7 * 86_400_000;
@@ -55,6 +59,8 @@ export function resolveDnsSettings(options: DnsOptions): DnsSettings {
   if (typeof domain !== 'string' || !/^(?=.{1,128}$)([\w-]{1,63}\.)*[\w-]{1,63}\.?$/.test(domain))
     throw badOption('The DNS domain', 'a name of up to 128 characters, such as consul or sd.example.com', domain);
   if (typeof serviceTtls !== 'object') throw badOption('`dns.serviceTtlMs`', 'an object', serviceTtls);
+  const recursors = get('recursors');
+  if (!isRecursorList(recursors)) throw badOption('The DNS recursors', RECURSOR_LIST, recursors);
   return {
     port: checkInteger('dns.port', options.port, 0, 65_535),
     host,
@@ -67,6 +73,7 @@ export function resolveDnsSettings(options: DnsOptions): DnsSettings {
     enableTruncate: checkFlag('dns.enableTruncate', options.enableTruncate),
     udpAnswerLimit: checkInteger('dns.udpAnswerLimit', get('udpAnswerLimit'), 1, 4_096),
     aRecordLimit: checkInteger('dns.aRecordLimit', get('aRecordLimit'), 0, 4_096),
+    recursors,
   };
 }
 

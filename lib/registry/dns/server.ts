@@ -1,5 +1,6 @@
 /** Consul's DNS interface of one gateway: a UDP and a TCP socket with one port number. */
 import { createSocket, type RemoteInfo, type Socket } from 'node:dgram';
+import { Resolver } from 'node:dns/promises';
 import { once } from 'node:events';
 import { isIP } from 'node:net';
 import { TenureError } from '../../base/errors.js';
@@ -10,6 +11,7 @@ import type { RegistryContext } from '../server/context.js';
 import { Backlog } from './backlog.js';
 import { Connections } from './connections.js';
 import type { DnsSettings } from './options.js';
+import { Recursor } from './recursor.js';
 import { Responder } from './responder.js';
 
 /** A free TCP port may be taken for UDP. */
@@ -18,8 +20,11 @@ const FREE_PORT_ATTEMPTS = 10;
 const RECEIVE_BUFFER_BYTES = 4 * 2 ** 20;
 /** While more than this waits to be sent, queries are dropped, and their clients ask again. */
 const MAX_UNSENT_BYTES = 4 * 2 ** 20;
+/** For each recursor. Node doubles the time for the second try. */
+const RESOLVER_LIMITS = { timeout: 500, tries: 2 };
 
 export class DnsServer {
+  readonly #recursor: Recursor | undefined;
   readonly #responder: Responder;
   readonly #connections: Connections;
   readonly #backlog: Backlog;
@@ -34,7 +39,12 @@ export class DnsServer {
     const { datacenter, node } = context.settings;
     const state = () => context.stateWithin(settings.maxStaleMs);
     const zone = { settings, datacenter, node, state, clock: host.clock, random: Math.random };
-    this.#responder = new Responder(zone, host.report);
+    if (settings.recursors.length > 0) {
+      const resolver = new Resolver(RESOLVER_LIMITS);
+      resolver.setServers(settings.recursors);
+      this.#recursor = new Recursor(resolver, host);
+    }
+    this.#responder = new Responder(zone, host.report, this.#recursor);
     const scheduler = new Scheduler(host.clock, host.report);
     this.#backlog = new Backlog(scheduler);
     this.#connections = new Connections(host, scheduler, (query) => this.#responder.respond(query, 'tcp'));
@@ -70,6 +80,7 @@ export class DnsServer {
     this.#tcp = this.#udp = undefined;
     this.#backlog.clear();
     this.#connections.close();
+    this.#recursor?.close();
   }
 
   metrics(): Sample[] {
@@ -101,6 +112,7 @@ export class DnsServer {
   #answer(socket: Socket, bytes: Buffer, { address, port }: RemoteInfo): void {
     if (port === 0 || socket.getSendQueueSize() > MAX_UNSENT_BYTES) return;
     const response = this.#responder.respond(bytes, 'udp');
-    if (response !== undefined) socket.send(response, port, address);
+    if (response instanceof Promise) void response.then((late) => this.#udp && socket.send(late, port, address));
+    else if (response !== undefined) socket.send(response, port, address);
   }
 }

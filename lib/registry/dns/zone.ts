@@ -67,6 +67,10 @@ export class Zone {
     return isEmpty ? { rcode: 'NOERROR', authority: this.#soaEntry() } : { rcode: 'NOERROR', entries };
   }
 
+  isOutside(name: string): boolean {
+    return this.#names.parse(name.toLowerCase()).kind === 'otherDomain';
+  }
+
   /** Returns undefined if the name does not exist, and an empty array if it has no record of this type. */
   #lookUp(state: State, subject: Subject, type: string, depth: number): Iterable<Entry> | undefined {
     if (subject.kind === 'addr') return this.#address(state, subject.ip, type, depth);
@@ -113,7 +117,7 @@ export class Zone {
     }
   }
 
-  /** The addresses of a host name within the domain. Any other is left to the client's resolver. */
+  /** The addresses of a host name within the domain. Any other is left to the recursors. */
   #follow(state: State, address: Address, type: string, depth: number): DnsRecord[] {
     if (address.type !== 'CNAME' || depth >= MAX_DEPTH || !['A', 'AAAA', 'ANY'].includes(type)) return [];
     const records: DnsRecord[] = [];

@@ -16,6 +16,7 @@ export interface DnsFlags {
   readonly dnsEnableTruncate?: boolean;
   readonly dnsUdpAnswerLimit?: number;
   readonly dnsARecordLimit?: number;
+  readonly dnsRecursors?: readonly string[];
 }
 
 export const dnsFlags = (): Option[] => [
@@ -46,6 +47,10 @@ export const dnsFlags = (): Option[] => [
   new Option('--dns-a-record-limit <n>', 'the limit on instances in an A or AAAA answer (default: none)').argParser(
     parseCount(0, 4_096),
   ),
+  new Option(
+    '--dns-recursors <ip[:port]...>',
+    'ask these servers for the addresses of instances that are registered by host name, and for nothing else (default: none)',
+  ),
 ];
 
 /** @throws Failure for a setting without `--dns` */
@@ -69,6 +74,7 @@ export function dnsOptions(flags: DnsFlags): DnsOptions | undefined {
     enableTruncate: flags.dnsEnableTruncate,
     udpAnswerLimit: flags.dnsUdpAnswerLimit,
     aRecordLimit: flags.dnsARecordLimit,
+    recursors: flags.dnsRecursors?.flatMap((list) => list.split(',')).map((server) => server.trim()),
   };
 }
 

@@ -185,7 +185,7 @@ describe('large services', () => {
   test('each instance is first equally often, whichever was first before', () => {
     const { responder } = withInstances(4);
     const first = () =>
-      JSON.stringify(packet.decode(responder.respond(queryOf('web.service.consul'), 'udp')!).answers![0]);
+      JSON.stringify(packet.decode(responder.respond(queryOf('web.service.consul'), 'udp') as Buffer).answers![0]);
     const pairs = new Map<string, number>();
     for (let n = 0; n < 1_600; n++) {
       const pair = first() + first();
@@ -232,7 +232,7 @@ describe('EDNS', () => {
   const respond = (...records: object[]) => {
     const additionals = records.map((fields) => ({ type: 'OPT', name: '.', ...fields }) as packet.Answer);
     const query = packet.encode({ questions: [{ name: 'consul', type: 'SOA' }], additionals });
-    return dnsOn().responder.respond(query, 'udp')!;
+    return dnsOn().responder.respond(query, 'udp') as Buffer;
   };
 
   test('an unknown version, and two records', () => {

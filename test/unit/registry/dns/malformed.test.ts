@@ -28,7 +28,7 @@ const header = (questions: number, additionals = 0, flags = 0) => [
 const QUESTION = [...queryOf('web.service.consul').subarray(12)];
 
 function checkResponse(query: Buffer): void {
-  const response = responder.respond(query, 'udp');
+  const response = responder.respond(query, 'udp') as Buffer | undefined;
   if (query.length < 12 || query[2]! & 0x80) return void expect(response).toBeUndefined();
   const { id, type, rcode, additionals } = packet.decode(response!) as packet.Packet & { rcode: string };
   expect([id, type, packet.decode.bytes]).toEqual([query.readUInt16BE(0), 'response', response!.length]);
@@ -83,7 +83,7 @@ test.for<[string, number[], string]>([
   ['an update', [...header(1, 0, 5 << 3), ...QUESTION], 'NOTIMP'],
   ['the class CHAOS', [...header(1), ...QUESTION.slice(0, -1), 3], 'REFUSED'],
 ])('%s gets $2', ([, bytes, rcode]) => {
-  expect(readResponse(responder.respond(Buffer.from(bytes), 'udp')!)).toMatchObject({ rcode, answers: [] });
+  expect(readResponse(responder.respond(Buffer.from(bytes), 'udp') as Buffer)).toMatchObject({ rcode, answers: [] });
 });
 
 test('any node name, address, port and metadata', () => {
@@ -106,7 +106,7 @@ test('any node name, address, port and metadata', () => {
     for (const one of instances) dns.register(...one);
     for (const name of ['web.service.consul', 'n.node.consul'])
       for (const type of TYPES) {
-        const response = dns.responder.respond(queryOf(name, type), 'udp')!;
+        const response = dns.responder.respond(queryOf(name, type), 'udp') as Buffer;
         expect(readResponse(response).rcode).toMatch(/NOERROR|NXDOMAIN/);
         expect(packet.decode.bytes).toBe(response.length);
       }

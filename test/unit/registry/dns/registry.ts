@@ -36,7 +36,7 @@ export function dnsOn(options: Omit<DnsOptions, 'port'> = {}, datacenter = 'dc1'
       apply({ do: 'register', node: { ...node, kind: 'catalog' }, service, checks: [check] });
     },
     ask: (name: string, type = 'A', ednsBytes?: number, transport: Transport = 'udp') =>
-      readResponse(responder.respond(queryOf(name, type, ednsBytes), transport)!),
+      readResponse(responder.respond(queryOf(name, type, ednsBytes), transport) as Buffer),
   };
 }
 
