@@ -9,7 +9,7 @@ import { readTextFile } from '../base/text-input.js';
 import { advertisedAddress, parseAddress } from '../base/udp.js';
 import type { TlsOptions } from '../gateway/listeners.js';
 import { PROTOCOLS } from '../names/protocols.js';
-import { parseTokens, type Tokens, tokenSource } from './access/token-file.js';
+import { parseTokens, type TokenFile, tokenSource } from './access/token-file.js';
 import { type CheckPolicy, isLoopbackAddress, parseNetworks } from './checks/guard.js';
 import { type DnsOptions, type DnsSettings, resolveDnsSettings } from './dns/options.js';
 import type { Metadata, NodeDefinition } from './machine/types.js';
@@ -53,7 +53,7 @@ export interface RegistryOptions {
 export interface RegistrySettings extends Pick<RegistryOptions, 'consul' | 'eureka' | 'tls'> {
   readonly dns?: DnsSettings | undefined;
   /** Undefined admits everyone. */
-  readonly tokens: Tokens | undefined;
+  readonly tokens: TokenFile | undefined;
   readonly tokenFile?: ReloadedFile | undefined;
   /** Set when loopback is the only protection. */
   readonly checksHostHeader: boolean;

@@ -12,9 +12,27 @@ export interface Grant {
 /** The request's token lacks a permission, which the message names. Nothing was done. */
 export class Denied extends Error {
   /** @param needed a permission as it is written in the token file */
-  constructor(needed: string, advice = '') {
+  constructor(
+    readonly needed: string,
+    advice = '',
+  ) {
     super(`Permission denied: this token lacks ${JSON.stringify(needed)}.${advice && ` ${advice}`}`);
   }
+}
+
+/** A token's place among the others. */
+export interface Origin {
+  readonly line: number;
+  /** Names the token in the cell's data. It is a short part of a hash. */
+  readonly fingerprint: string;
+  /** All tokens of its file. */
+  readonly byFingerprint: ReadonlyMap<string, Access>;
+}
+
+/** @param patterns names in lower case, which may end in `*` */
+export function isServiceIn(patterns: readonly string[], name: string): boolean {
+  const lower = name.toLowerCase();
+  return patterns.some((one) => (one.endsWith('*') ? lower.startsWith(one.slice(0, -1)) : one === lower));
 }
 
 export class Access {
@@ -23,7 +41,10 @@ export class Access {
   readonly #prefixes: Readonly<Record<Level, readonly string[]>>;
   readonly #services: Readonly<Record<Level, readonly string[]>>;
 
-  constructor(grants: readonly Grant[]) {
+  constructor(
+    grants: readonly Grant[],
+    readonly origin?: Origin,
+  ) {
     const names = (kind: Grant['kind'], level: Level) =>
       grants
         .flatMap((one) => (one.kind === kind && (level === 'read' || one.level === level) ? [one.name] : []))
@@ -44,11 +65,13 @@ export class Access {
     return this.#prefixes[level].some((prefix) => key.startsWith(prefix));
   }
 
+  /** The names of services, in order. Each may end in `*`. */
+  services(level: Level): readonly string[] {
+    return this.#services[level];
+  }
+
   hasService(level: Level, name: string): boolean {
-    const lower = name.toLowerCase();
-    return this.#services[level].some((one) =>
-      one.endsWith('*') ? lower.startsWith(one.slice(0, -1)) : one === lower,
-    );
+    return isServiceIn(this.#services[level], name);
   }
 
   get readsSomeService(): boolean {

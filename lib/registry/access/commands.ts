@@ -1,15 +1,13 @@
 /** Decides whether a token may submit a command or renew a timer. Anything that is not listed needs full access. */
 import { SERF_HEALTH } from '../machine/catalog.js';
 import type { State, Timer } from '../machine/state.js';
-import type { Command, InstanceDefinition, KvOperation, Register, Session, Verb } from '../machine/types.js';
-import { type Access, Denied, type Level } from './access.js';
+import type { Command, InstanceDefinition, KvOperation, Register, Verb } from '../machine/types.js';
+import { type Access, Denied } from './access.js';
+import { checkDnsNames } from './addresses.js';
+import { mayDestroySession, mayRenewSession, mayUseSession } from './sessions.js';
 
 const READ_VERBS: readonly Verb[] = ['get', 'get-tree', 'check-index', 'check-session', 'check-not-exists'];
 const FOR_NODES = 'It is needed to change a node or its own checks, which affects all services and locks there.';
-
-/** A session belongs to the tokens that may write all the keys that its creator could. */
-export const hasSession = (access: Access, level: Level, { prefixes = [''] }: Session): boolean =>
-  prefixes.every((prefix) => access.hasKey(level, prefix));
 
 /** Whether {@link authorize} looks at the state, which must then be current. */
 export const dependsOnState = (command: Command): boolean =>
@@ -28,7 +26,7 @@ export function authorize(access: Access, state: State, command: Command): void 
         throw new Denied('write:key:PREFIX', 'Sessions need it for some prefix.');
       return;
     case 'destroySession':
-      checkSession(access, state, command.id);
+      checkSession(access, state, command.id, mayDestroySession);
       return;
     case 'register':
       checkRegistration(access, state, command);
@@ -43,6 +41,7 @@ export function authorize(access: Access, state: State, command: Command): void 
       return;
     case 'registerInstance':
       for (const name of namesOf(command.instance)) access.checkService('write', name);
+      checkDnsNames(access, state, command.instance.app, []);
       return;
     case 'cancelInstance':
     case 'setOverride':
@@ -57,7 +56,7 @@ export function authorize(access: Access, state: State, command: Command): void 
 
 /** @throws Denied */
 export function authorizeRenewal(access: Access, state: State, timer: Timer): void {
-  if (timer[0] === 'session') checkSession(access, state, timer[1]);
+  if (timer[0] === 'session') checkSession(access, state, timer[1], mayRenewSession);
   else if (timer[0] === 'ttl') checkCheck(access, state, timer[1], timer[2]);
   else if (timer[0] === 'instance') access.checkService('write', timer[1]);
   else throw new Denied('write');
@@ -71,13 +70,16 @@ export function checkNodes(access: Access): void {
 function checkOperation(access: Access, state: State, { verb, key, session }: KvOperation): void {
   const isRead = READ_VERBS.includes(verb);
   access.checkKey(isRead ? 'read' : 'write', key);
-  if (session && !isRead) checkSession(access, state, session);
+  if (session && !isRead) checkSession(access, state, session, mayUseSession);
 }
 
-function checkSession(access: Access, state: State, id: string): void {
+function checkSession(access: Access, state: State, id: string, isAllowed: typeof mayUseSession): void {
   const session = state.sessions.get(id);
-  if (session === undefined || hasSession(access, 'write', session)) return;
-  throw new Denied('write:key:PREFIX', 'A session needs it for all the keys that its creator may write.');
+  if (session === undefined || isAllowed(access, state, session)) return;
+  throw new Denied(
+    'write:key:PREFIX',
+    'A session needs it for all the keys that its creator may write, and for a key that it holds.',
+  );
 }
 
 function checkRegistration(access: Access, state: State, { node, keepsNode, service, checks = [] }: Register): void {
@@ -86,6 +88,7 @@ function checkRegistration(access: Access, state: State, { node, keepsNode, serv
   if (service !== undefined) {
     access.checkService('write', service.name);
     checkServiceId(access, state, node.name, service.id);
+    checkDnsNames(access, state, service.name, service.tags);
   }
   for (const check of checks) {
     // The gateway adds this check to the node by itself, and sessions depend on it.

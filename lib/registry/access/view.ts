@@ -3,7 +3,7 @@ import { instancesOf, type StatusCounts } from '../machine/listings.js';
 import type { View } from '../machine/state.js';
 import type { Check, Entry, Session } from '../machine/types.js';
 import type { Access } from './access.js';
-import { hasSession } from './commands.js';
+import { hasSession } from './sessions.js';
 
 interface Listing<T> {
   readonly size: number;

@@ -3,6 +3,7 @@ import { posix } from 'node:path';
 import { type Context, Hono } from 'hono';
 import { HTTPException } from 'hono/http-exception';
 import { Access, Denied } from '../access/access.js';
+import { logDenied, logUnknownToken } from '../access/denials.js';
 import { type Env, Unavailable } from '../server/call.js';
 import type { RegistryContext } from '../server/context.js';
 import { agentRoutes } from './agent.js';
@@ -57,9 +58,12 @@ export function consulApp(context: RegistryContext): Hono<Env> {
     );
   }
   app.notFound((c) => serve(context, c, '/v1/', notOffered));
-  return app.onError((error) => {
+  return app.onError((error, c) => {
     if (error instanceof HTTPException) return plain(error.message, error.status);
-    if (error instanceof Denied) return plain(error.message, 403);
+    if (error instanceof Denied) {
+      logDenied(context.host, c.env, context.tokens.accessOf(tokenOf(c)), error);
+      return plain(error.message, 403);
+    }
     if (error instanceof Unavailable)
       return error.why === 'busy' ? plain(error.message, 429) : plain('No cluster leader', 500);
     context.host.report(error);
@@ -67,22 +71,25 @@ export function consulApp(context: RegistryContext): Hono<Env> {
   });
 }
 
-function serve(
-  context: RegistryContext,
-  { req, env }: Context<Env>,
-  route: string,
-  handle: Handler,
-): ReturnType<Handler> {
-  const search = env.url.includes('?') ? env.url.slice(env.url.indexOf('?')) : '';
-  const params = new URLSearchParams(search);
+const searchOf = (url: string): string => (url.includes('?') ? url.slice(url.indexOf('?')) : '');
+
+function tokenOf({ req, env }: Context<Env>, params = new URLSearchParams(searchOf(env.url))): string | undefined {
   const bearer = () => /^Bearer +(.+)$/i.exec(req.header('authorization') ?? '')?.[1];
-  const token = params.get('token') || req.header('x-consul-token') || bearer();
+  return params.get('token') || req.header('x-consul-token') || bearer();
+}
+
+function serve(context: RegistryContext, c: Context<Env>, route: string, handle: Handler): ReturnType<Handler> {
+  const { req, env } = c;
+  const search = searchOf(env.url);
+  const params = new URLSearchParams(search);
+  const token = tokenOf(c, params);
+  const refuseToken = () => {
+    logUnknownToken(context.host, env, "Consul's API", token);
+    return refuse(403, "Permission denied: send this gateway's token in X-Consul-Token, or set CONSUL_HTTP_TOKEN.");
+  };
   // As in Consul, the status needs no token. Health indicators and load balancers ask without one.
   const accessNow = () =>
-    context.tokens.accessOf(token) ??
-    (route.startsWith('/v1/status/')
-      ? NO_ACCESS
-      : refuse(403, "Permission denied: send this gateway's token in X-Consul-Token, or set CONSUL_HTTP_TOKEN."));
+    context.tokens.accessOf(token) ?? (route.startsWith('/v1/status/') ? NO_ACCESS : refuseToken());
   accessNow();
   const path = decode(req.path);
   const clean = /\/[/.]/.test(path) ? posix.normalize(path) : path;

@@ -2,6 +2,7 @@
 import { isIPv6 } from 'node:net';
 import * as z from 'zod';
 import { sortInSlices } from '../../gateway/slices.js';
+import { markedFor, withTrustedAddress } from '../access/addresses.js';
 import { serviceTopic, type View } from '../machine/state.js';
 import type { Check, NodeRecord, Register, Result, Service, Topic } from '../machine/types.js';
 import { CATALOG_CHECK, CATALOG_SERVICE, catalogCheckOf, INDEXES, metadata, serviceOf } from './definitions.js';
@@ -71,7 +72,8 @@ export const catalogRoutes: Routes = {
     );
     const node = { name, kind: 'catalog', address, id: ID || undefined, meta, taggedAddresses } as const;
     const service = Service && serviceOf(Service, Service.Service);
-    const { error } = await register(request, { node, keepsNode: given.SkipNodeUpdate, service, checks });
+    const command = { node: markedFor(request.access, node), keepsNode: given.SkipNodeUpdate, service, checks };
+    const { error } = await (command.keepsNode ? registerOnKeptNode : register)(request, command);
     return error
       ? refuse(500, `failed inserting check: Missing service registration on node "${name}"`)
       : request.json(true);
@@ -160,6 +162,32 @@ export function register(request: ConsulRequest, command: Omit<Register, 'do'>):
       refuse(400, `A ${service ? 'service' : 'node'} may have at most ${MAX_CHECKS} checks. Deregister some.`);
   }
   return request.write({ do: 'register', ...command });
+}
+
+/** The node may have been named by another service's token, also while this command was on its way. */
+async function registerOnKeptNode(request: ConsulRequest, command: Omit<Register, 'do'>): Promise<Result> {
+  const { context } = request;
+  const { node, service } = command;
+  if (service === undefined) return register(request, command);
+  const trusted = () => withTrustedAddress(context.state, node, service);
+  const refuseAddress = () =>
+    refuse(
+      403,
+      `Permission denied: the address of the node "${node.name}" was set by a token that may not write "${service.name}". ` +
+        'Send Address or Service.Address, or register the node with a token that has "write".',
+    );
+  if (trusted() !== service) {
+    await context.sync();
+    await context.authorize(request.access, { do: 'register', ...command });
+  }
+  const first = trusted() ?? refuseAddress();
+  const result = await register(request, { ...command, service: first });
+  if (result.error || first !== service) return result;
+  const second = trusted();
+  if (second === service) return result;
+  if (second !== undefined) return register(request, { ...command, service: second });
+  await request.write({ do: 'deregister', node: node.name, service: service.id });
+  return refuseAddress();
 }
 
 const datacenterOf = (request: ConsulRequest): string => request.context.settings.datacenter;

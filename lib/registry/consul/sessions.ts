@@ -1,8 +1,10 @@
 /** The routes below `session/`. */
 import * as z from 'zod';
+import { mayUseSession, ownershipBy } from '../access/sessions.js';
 import { SERF_HEALTH } from '../machine/catalog.js';
 import type { View } from '../machine/state.js';
 import type { Session } from '../machine/types.js';
+import { renewSession } from './forbidden-locks.js';
 import { duration, fields, name, parseDuration, refuse, text, toMs } from './input.js';
 import { Lazy, mapped } from './json.js';
 import type { ConsulRequest, Routes } from './request.js';
@@ -33,9 +35,10 @@ export const sessionRoutes: Routes = {
   'PUT session/create': create,
   async 'PUT session/renew/'(request) {
     const id = request.name('session');
-    await request.context.authorizeRenewal(request.access, 'session', id);
-    const isRenewed = await request.context.renew(request.call, 'session', id);
-    const session = request.context.state.sessions.get(id);
+    const { context, call, access } = request;
+    await context.authorizeRenewal(access, 'session', id);
+    const isRenewed = await renewSession(context, call, access, id);
+    const session = context.state.sessions.get(id);
     if (session === undefined || (session.ttlMs > 0 && !isRenewed)) refuse(404, `Session id '${id}' not found`);
     return request.json([sessionView(session)]);
   },
@@ -45,7 +48,7 @@ export const sessionRoutes: Routes = {
   },
   'GET session/info/'(request) {
     const id = request.name('session');
-    return list(request, ({ sessions }) => sessions.list({ id }));
+    return list(request, ({ sessions }) => (sessions.get({ id }) ? sessions.list({ id }) : inherited(request, id)));
   },
   'GET session/node/'(request) {
     const node = request.name('node name');
@@ -78,7 +81,7 @@ async function create(request: ConsulRequest): Promise<Response> {
     ttlMs: toMs(ttl),
     checks,
     name: Name,
-    prefixes: access.hasKey('write', '') ? undefined : access.prefixes('write'),
+    ...ownershipBy(access),
     fields,
   } as const;
   const { error, subject } = await request.write({ do: 'createSession', session, node });
@@ -86,6 +89,13 @@ async function create(request: ConsulRequest): Promise<Response> {
   if (error === 'missingCheck') refuse(500, `Missing check '${subject}' registration`);
   if (error === 'criticalCheck') refuse(500, `Check '${subject}' is in critical state`);
   return request.json({ ID: id });
+}
+
+/** A token that may use another's session sees it only by its id. */
+function inherited({ context, access }: ConsulRequest, id: string): Session[] {
+  const { state } = context.cell;
+  const session = state.sessions.get(id);
+  return session && mayUseSession(access, state, session) ? [session] : [];
 }
 
 function list(request: ConsulRequest, select: (view: View) => Iterable<Session>): Promise<Response> {

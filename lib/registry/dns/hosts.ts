@@ -1,6 +1,6 @@
 /** Finds a node by its name in any case, and a node or a service by its IP address. An index is made when a query needs it. */
 import type { State } from '../machine/state.js';
-import type { NodeDefinition, Topic } from '../machine/types.js';
+import type { NodeDefinition, NodeRecord, Topic } from '../machine/types.js';
 import { mainAddress } from './addresses.js';
 import type { Names } from './names.js';
 import type { Address } from './records.js';
@@ -20,6 +20,14 @@ function keepLeast(names: Map<string, string>, key: string | undefined, name: st
   if (key !== undefined && !((names.get(key) ?? name) < name)) names.set(key, name);
 }
 
+const isTrusted = (node: NodeDefinition): boolean => node.trustedBy === undefined;
+
+/** Of nodes whose names differ only in case, one that a service's token has created never takes the name from another. */
+function precedes(a: NodeRecord, b: NodeRecord): boolean {
+  if (isTrusted(a) !== isTrusted(b)) return isTrusted(a);
+  return isTrusted(a) ? a.name < b.name : a.createIndex < b.createIndex;
+}
+
 export class Hosts {
   /** @param own the node of this gateway's machine. It is the zone's name server, so it resolves also while the catalog lacks it. */
   constructor(
@@ -29,8 +37,9 @@ export class Hosts {
 
   /** @param name in lower case */
   node(state: State, name: string): NodeDefinition | undefined {
-    const node = state.nodes.get(name) ?? state.nodes.get(this.#spellings(state).get(name) ?? name);
-    return node?.record ?? (name === this.own.name.toLowerCase() ? this.own : undefined);
+    const exact = state.nodes.get(name)?.record;
+    const node = exact && isTrusted(exact) ? exact : (this.#spellings(state).get(name) ?? exact);
+    return name === this.own.name.toLowerCase() && !(node && isTrusted(node)) ? this.own : node;
   }
 
   /** The DNS name of a node with this address, or else of a service. */
@@ -42,8 +51,13 @@ export class Hosts {
   }
 
   readonly #spellings = untilChanged('nodes', ({ nodes }) => {
-    const spellings = new Map<string, string>();
-    for (const name of nodes.keys()) if (name !== name.toLowerCase()) keepLeast(spellings, name.toLowerCase(), name);
+    const spellings = new Map<string, NodeRecord>();
+    for (const { record } of nodes.values()) {
+      const lower = record.name.toLowerCase();
+      if (lower === record.name) continue;
+      const rival = spellings.get(lower) ?? nodes.get(lower)?.record;
+      spellings.set(lower, rival && precedes(rival, record) ? rival : record);
+    }
     return spellings;
   });
 

@@ -86,7 +86,8 @@ export class Recursor {
       const retryMs = this.#nowMs + RETRY_MS;
       if (NO_ADDRESS.has(code)) return { addresses: [], expiryMs: retryMs };
       if (code !== 'ECANCELLED') {
-        const advice = 'Answers have its last addresses, or none. Check --dns-recursors, and that this gateway reaches them';
+        const advice =
+          'Answers have its last addresses, or none. Check --dns-recursors, and that this gateway reaches them';
         this.host.warn('dnsRecursors', `The recursors did not resolve ${name} (${code}). ${advice}.`);
       }
       return { addresses: [], expiryMs: 0, ...this.#cache.get(keyOf(name, family)), retryMs };

@@ -5,6 +5,7 @@
 import { type Node, type State, serviceTopic } from '../machine/state.js';
 import type { Service } from '../machine/types.js';
 import { answers, mainAddress, nodeAddress, serviceAddress } from './addresses.js';
+import type { Hosts } from './hosts.js';
 import type { Entry } from './message.js';
 import type { Names, ServiceName } from './names.js';
 import type { DnsSettings } from './options.js';
@@ -45,6 +46,7 @@ export class Services {
   constructor(
     private readonly settings: DnsSettings,
     private readonly names: Names,
+    private readonly hosts: Hosts,
     private readonly random: () => number,
   ) {}
 
@@ -95,7 +97,7 @@ export class Services {
     const seen = new Set<string>();
     const hostNames: Target[] = [];
     const examine = (service: Service) => {
-      const target = this.#targetOf(group, nodeOf(service), service, type);
+      const target = this.#targetOf(state, group, nodeOf(service), service, type);
       const endpoint = target && `${target.address.text} ${target.srv?.port}`;
       if (!target || !endpoint || seen.has(endpoint)) return undefined;
       seen.add(endpoint);
@@ -106,7 +108,7 @@ export class Services {
     return urn.draw(0) ? urn : new Urn(hostNames, (target) => target, this.random);
   }
 
-  #targetOf(group: Group, node: Node, service: Service, type: string): Target | undefined {
+  #targetOf(state: State, group: Group, node: Node, service: Service, type: string): Target | undefined {
     const own = serviceAddress(service, type);
     // An instance may advertise the name of its own service.
     const isAtNode = own === undefined ? service.address === '' : this.#isNameOf(group.name, own);
@@ -114,7 +116,10 @@ export class Services {
     const { port } = service;
     if (address === undefined || !(type === 'SRV' ? isUint16(port) : answers(address, type))) return undefined;
     if (!this.#isHealthy(node, service)) return undefined;
-    const nodeName = isAtNode && address === mainAddress(node.record) ? service.node : undefined;
+    // In DNS, the node's name may be that of another node, in another case.
+    const hasName = () => this.hosts.node(state, service.node.toLowerCase()) === node.record;
+    const nodeName =
+      type === 'SRV' && isAtNode && address === mainAddress(node.record) && hasName() ? service.node : undefined;
     const srv = type === 'SRV' ? { port, weight: weightOf(node, service), node: nodeName } : undefined;
     const key = srv ? `${address.text} ${port} ${srv.weight} ${nodeName ?? ''}` : address.text;
     const target = group.targets.get(key) ?? group.earlierTargets?.get(key) ?? { address, srv, ttl: group.ttl };

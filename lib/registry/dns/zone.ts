@@ -37,8 +37,8 @@ export class Zone {
   constructor(private readonly options: ZoneOptions) {
     const { settings, datacenter, node } = options;
     this.#names = new Names(settings.domain, datacenter);
-    this.#services = new Services(settings, this.#names, options.random);
     this.#hosts = new Hosts(node, this.#names);
+    this.#services = new Services(settings, this.#names, this.#hosts, options.random);
     const ttl = settings.nodeTtlMs / 1_000;
     this.#nodeTtl = ttl;
     const ip = mainAddress(node);

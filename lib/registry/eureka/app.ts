@@ -2,6 +2,7 @@
 import { type Context, Hono } from 'hono';
 import { HTTPException } from 'hono/http-exception';
 import { Denied } from '../access/access.js';
+import { logDenied, logUnknownToken } from '../access/denials.js';
 import { visibleTo } from '../access/view.js';
 import { MAX_INSTANCE_BYTES } from '../machine/eureka.js';
 import { instanceKey, type View } from '../machine/state.js';
@@ -78,6 +79,7 @@ export function eurekaApp(context: RegistryContext): Hono<Env> {
 
   root.use(async (c, next) => {
     if (accessOf(c) === undefined) {
+      logUnknownToken(context.host, c.env, "Eureka's API", passwordOf(c.req.header('authorization')));
       const advice = "Send this gateway's token as the password, as in http://eureka:TOKEN@HOST/eureka/.";
       return c.text(advice, 401, { 'WWW-Authenticate': 'Basic realm="eureka"' });
     }
@@ -88,7 +90,10 @@ export function eurekaApp(context: RegistryContext): Hono<Env> {
   );
   root.onError((error, c) => {
     if (error instanceof HTTPException) return c.text(error.message, error.status);
-    if (error instanceof Denied) return c.text(error.message, 403);
+    if (error instanceof Denied) {
+      logDenied(context.host, c.env, accessOf(c), error);
+      return c.text(error.message, 403);
+    }
     if (error instanceof Unavailable) return c.text(error.message, 503);
     context.host.report(error);
     return c.text("An internal error occurred. See the gateway's log.", 500);

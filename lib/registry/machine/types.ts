@@ -41,6 +41,8 @@ export interface NodeDefinition {
   readonly id?: string | undefined;
   readonly meta?: Metadata | undefined;
   readonly taggedAddresses?: Metadata | undefined;
+  /** The services that its creator may write, and that may so rely on its addresses. Default: all. The machine only stores them. */
+  readonly trustedBy?: readonly string[] | undefined;
 }
 
 export interface ServiceDefinition {
@@ -110,6 +112,8 @@ export interface SessionDefinition {
   readonly name: string;
   /** The key prefixes that its creator may write. Default: all. The machine only stores them. */
   readonly prefixes?: readonly string[] | undefined;
+  /** The fingerprint of its creator's token. The machine only stores it. */
+  readonly creator?: string | undefined;
   readonly fields?: Readonly<Record<string, unknown>> | undefined;
 }
 

@@ -155,6 +155,7 @@ test.each<[Partial<CellProps>, string]>([
   [{ cloudMap: { namespace: {} as never } }, 'must be a private DNS namespace or a name'],
   [withDns(8600 as never), '`registry.dns` must be `true` or an object'],
   [withDns({ domain: '--emf' }), '`registry.dns.domain` must be a name'],
+  [withDns({ recursors: ['dns.example'] }), '`registry.dns.recursors` must be a list of up to 3 IP addresses'],
   [withDns({ maxStaleMs: -1 }), '`registry.dns.maxStaleMs` must be a whole number'],
   [withDns({ serviceTtlSeconds: 0.5 }), '`registry.dns.serviceTtlSeconds` must be a whole number'],
 ])('%o is refused', (props, message) => {
@@ -172,7 +173,8 @@ test('a namespace may be a parameter, but must have DNS', () => {
 
 test("the load balancer passes UDP and TCP from port 53 to the gateways' DNS, for allowed resolvers only", () => {
   const { stack, makeCell, client } = network();
-  const cell = makeCell(withDns({ domain: 'sd.example', maxStaleMs: 0, serviceTtlSeconds: 5, onlyPassing: true }));
+  const dns = { domain: 'sd.example', maxStaleMs: 0, serviceTtlSeconds: 5, onlyPassing: true, recursors: ['10.0.0.2'] };
+  const cell = makeCell(withDns(dns));
   cell.allowDnsFrom(client);
   const template = new Synthesised(withNag(stack));
   const listener = 'Cell/Gateways/LoadBalancer/Dns';
@@ -197,6 +199,7 @@ test("the load balancer passes UDP and TCP from port 53 to the gateways' DNS, fo
     '--dns-max-stale 0ms',
     '--dns-service-ttl 5s',
     '--dns-only-passing',
+    '--dns-recursors 10.0.0.2',
     '--dns 8600',
     '--dns-host 0.0.0.0',
   ]);

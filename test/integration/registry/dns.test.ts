@@ -7,6 +7,7 @@ import { createServer } from 'node:http';
 import { type AddressInfo, connect } from 'node:net';
 import { delimiter } from 'node:path';
 import { buffer } from 'node:stream/consumers';
+import packet from 'dns-packet';
 import { describe, expect, type TestContext } from 'vitest';
 import { isOnPath } from '../../../lib/local/engine/dynamodb-local.js';
 import { freePort } from '../../../lib/local/engine/server.js';
@@ -111,6 +112,57 @@ describe.concurrent('tenure serve --dns', () => {
     await serving.waitForOutput(`UDP port ${port}: it is taken`, 'err');
     expect((await serving.ended).code).not.toBe(0);
   });
+
+  // Skipped without dig and dnsmasq.
+  test.skipIf(!isOnSystemPath('dig') || !isOnSystemPath('dnsmasq'))(
+    'a host name gets its addresses from the recursors, which no other name reaches',
+    async ({ cli, onTestFinished }) => {
+      // dnsmasq refuses to have a loop of CNAMEs, so this server answers with one.
+      const odd = createSocket('udp4').bind(0, HOST);
+      onTestFinished(() => void odd.close());
+      await once(odd, 'listening');
+      odd.on('message', (bytes, { port }) => {
+        const { id, questions } = packet.decode(bytes);
+        const loop = (name: string, data: string) => ({ type: 'CNAME', name, data }) as const;
+        const answers = [loop('ping.test', 'pong.test'), loop('pong.test', 'ping.test')];
+        odd.send(packet.encode({ id, type: 'response', questions, answers }), port, HOST);
+      });
+      const [recursor, down] = [await freePort(HOST), await freePort(HOST)];
+      const alone = ['--no-daemon', '--conf-file=/dev/null', '--no-resolv', '--no-hosts', '--bind-interfaces'];
+      const records = [
+        '--host-record=real.test,192.0.2.9,2001:db8::9',
+        '--cname=db.test,mid.test',
+        '--cname=mid.test,real.test',
+      ];
+      const place = [`--listen-address=${HOST}`, `--port=${recursor}`, '--local=/test/'];
+      const dnsmasq = new Subprocess('dnsmasq', [...alone, ...records, ...place], { env });
+      onTestFinished(async () => void (await dnsmasq.end()));
+      await dnsmasq.waitFor('started');
+      const { dnsPort, put, serving } = await serve(cli, '--dns-recursors', `${HOST}:${down},${HOST}:${recursor}`);
+      for (const Name of ['db', 'missing', 'late'])
+        await put('agent/service/register', { Name, Address: `${Name}.test` });
+
+      const untilAnswer = (expected: RegExp, ...args: string[]) =>
+        until(`${expected}`, async () => expected.test(await dig(dnsPort, ...args)));
+      await untilAnswer(/^db.test.\n192.0.2.9$/, 'db.service.consul', '+short');
+      await untilAnswer(/^db.test.\n2001:db8::9$/, 'db.service.consul', 'AAAA', '+short', '+tcp');
+      await untilAnswer(/ADDITIONAL SECTION:\ndb.test.*192.0.2.9\ndb.test.*2001:db8::9/, 'db.service.consul', 'SRV');
+      expect(await dig(dnsPort, 'real.test')).toContain('status: REFUSED');
+      // The first of these waits for the recursor, and the client has closed its side by then.
+      const names = ['missing.service.consul', 'other.service.consul'];
+      const responses = await buffer(
+        connect(dnsPort, HOST).end(Buffer.concat(names.map((one) => framed(queryOf(one))))),
+      );
+      expect(unframed(responses).map((bytes) => readResponse(bytes).rcode)).toEqual(['NOERROR', 'NXDOMAIN']);
+      await dnsmasq.end();
+      expect(await dig(dnsPort, 'late.service.consul', '+short')).toBe('late.test.');
+      await serving.waitForOutput('The recursors did not resolve');
+
+      const looped = await serve(cli, '--dns-recursors', `${HOST}:${odd.address().port}`);
+      await looped.put('agent/service/register', { Name: 'loop', Address: 'ping.test' });
+      expect(await dig(looped.dnsPort, 'loop.service.consul', '+short')).toBe('ping.test.');
+    },
+  );
 
   // Skipped without dnsmasq and HAProxy.
   test.skipIf(!isOnSystemPath('dnsmasq') || !isOnSystemPath('haproxy'))(

@@ -1,5 +1,5 @@
 /** The rotation of a token at a running gateway. */
-import { renameSync, writeFileSync } from 'node:fs';
+import { renameSync, rmSync, writeFileSync } from 'node:fs';
 import { expect } from 'vitest';
 import { until } from '../../support/until.js';
 import { test } from '../cli/cli.js';
@@ -25,10 +25,18 @@ test('a changed file takes effect, also on a waiting query, and a bad one is rep
   save(`${NEW} write:kye:a`);
   await serving.waitForOutput('the earlier tokens stay in use. Word 2 on line 1');
   expect([await statusOf(OLD), await statusOf(NEW)]).toEqual([200, 200]);
-  save(`${NEW} write:key:a`);
+  await serving.waitForOutput('Tokens: 2 (1 added, 0 removed, 0 changed). Line 1 has a word without permissions');
+  rmSync(cli.file('tokens'));
+  await serving.waitForOutput('does not exist');
+  expect(await statusOf(OLD)).toBe(200);
+  save(`${NEW} write:key:a\n`);
   await until('the end of the old token', async () => (await statusOf(OLD)) === 403);
   await send(NEW, 'a?flags=1', 'PUT');
   expect((await waiting).status).toBe(403);
+
+  await serving.waitForOutput("Refused a request to Consul's API from 127.0.0.1: its token is unknown.");
+  writeFileSync(cli.file('tokens'), `${OLD} read\n`);
+  await serving.waitForOutput('may be half written');
 
   serving.kill('SIGTERM');
   const { code, err } = await serving.ended;

@@ -8,7 +8,7 @@ import { startVirtualRegistry } from '../../support/registry/virtual-registry.js
 
 /** The owner has the service and the keys named `secret`, and the stranger has others. */
 const PERMISSIONS = {
-  admin: '',
+  admin: 'write',
   reader: 'read',
   owner: 'write:key:secret/ write:service:secret',
   keys: 'write:key:secret/',
@@ -244,7 +244,7 @@ describe('the token file', () => {
   const TOKEN = '0123456789abcdef';
 
   test('may have comments, blank lines, tabs and any line ending', () => {
-    expect(parseTokens(`# all\r\n\r\n  ${TOKEN}\t# old\r${TOKEN}2\tread \n`).size).toBe(2);
+    expect(parseTokens(`# all\r\n\r\n  ${TOKEN}\t# old\r${TOKEN}2\tread \n`).tokens.size).toBe(2);
   });
 
   test.each([

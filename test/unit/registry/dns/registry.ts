@@ -1,13 +1,19 @@
 /** A state that a test fills, and a responder on it. */
 import { expect } from 'vitest';
+import type { Clock } from '../../../../lib/base/clock.js';
 import { SeededRandom } from '../../../../lib/base/seeded-random.js';
 import { type DnsOptions, resolveDnsSettings } from '../../../../lib/registry/dns/options.js';
+import type { Recursor } from '../../../../lib/registry/dns/recursor.js';
 import { Responder, type Transport } from '../../../../lib/registry/dns/responder.js';
 import { registry } from '../../../../lib/registry/machine/machine.js';
 import type { Command, Health, NodeDefinition, ServiceDefinition } from '../../../../lib/registry/machine/types.js';
 import { queryOf, readResponse } from '../../../support/registry/dns.js';
 
-export function dnsOn(options: Omit<DnsOptions, 'port'> = {}, datacenter = 'dc1') {
+export function dnsOn(
+  options: Omit<DnsOptions, 'port'> = {},
+  datacenter = 'dc1',
+  more?: { recursor: Recursor; clock: Clock },
+) {
   const state = registry.create();
   const lease = { isHeld: true };
   const random = new SeededRandom(1);
@@ -17,10 +23,11 @@ export function dnsOn(options: Omit<DnsOptions, 'port'> = {}, datacenter = 'dc1'
       datacenter,
       node: { name: 'Gateway', kind: 'host', address: '192.0.2.200' },
       state: () => (lease.isHeld ? state : undefined),
-      clock: { now: () => ({ mono: 0, wall: 0 }), after: () => () => {} },
+      clock: more?.clock ?? { now: () => ({ mono: 0, wall: 0 }), after: () => () => {} },
       random: () => random.unit(),
     },
     (error) => expect.fail(`${(error as Error).stack}`),
+    more?.recursor,
   );
   let index = 0;
   const apply = (command: Command) => registry.apply(state, command, { index: ++index, at: 0, session: 0, version: 1 });
