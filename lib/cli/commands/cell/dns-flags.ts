@@ -48,8 +48,8 @@ export const dnsFlags = (): Option[] => [
     parseCount(0, 4_096),
   ),
   new Option(
-    '--dns-recursors <ip[:port]...>',
-    'ask these servers for the addresses of instances that are registered by host name, and for nothing else (default: none)',
+    '--dns-recursors <address...>',
+    'ask these servers, each IP or IP:PORT, for the addresses of instances that are registered by host name, and for nothing else (default: none)',
   ),
 ];
 
