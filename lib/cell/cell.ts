@@ -324,6 +324,7 @@ export class Cell<State, Command, Result, Event> implements CellView<State, Comm
 
   async #load(): Promise<Generation<State, Command, Result, Event>> {
     const { context } = this;
+    if (context.beforeLoad !== undefined) await context.beforeLoad();
     const pacer = new Pacer(context);
     const pace = new Background(context, pacer, this.#closing);
     const held = this.#isStateSound ? () => this.replicated.copy() : undefined;

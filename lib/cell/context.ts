@@ -28,6 +28,8 @@ export interface CellEffects {
   readonly chance: Random;
   /** Checks the cell's single items for a running gateway, and restores those that never change. Default: no checks. */
   readonly audit?: (() => Promise<Audit>) | undefined;
+  /** Called before each load, while nothing uses the stores. If it rejects, the gateway keeps its state and tries again. */
+  readonly beforeLoad?: (() => Promise<void>) | undefined;
 }
 
 export interface Audit {

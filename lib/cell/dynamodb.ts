@@ -10,8 +10,18 @@ import { itemsWithPrefix } from '../dynamo/paging.js';
 import { type Attributes, integer, parse, required, text } from '../dynamo/schema.js';
 import { DynamoLogStore } from '../log/dynamodb.js';
 import type { CellEffects } from './context.js';
-import { type CellPlace, FORMAT, getItem, keyIn, partitionOf, sent, titleOf } from './place.js';
-import { DynamoSnapshots } from './snapshot/dynamodb.js';
+import {
+  type CellPlace,
+  commandFor,
+  FORMAT,
+  getItem,
+  keyIn,
+  partitionOf,
+  RESCUE_PREFIX,
+  sent,
+  titleOf,
+} from './place.js';
+import { snapshotsOf } from './snapshot/dynamodb.js';
 
 export { type CellPlace, titleOf } from './place.js';
 
@@ -48,8 +58,10 @@ export async function headOf(place: CellPlace, first: Head): Promise<Head> {
 export async function findHead(place: CellPlace): Promise<Head | undefined> {
   const read = () => getItem(place, keyIn(place, 'head'));
   let item = await read();
-  if (item === undefined && (await itemsOf(place)).length > 0) {
+  const others = item === undefined ? await itemsOf(place) : [];
+  if (others.length > 0) {
     item = await read(); // another gateway may have created the cell meanwhile
+    if (item === undefined && others.some(isRescue)) throw awaitsRepair(place);
     if (item === undefined)
       throw headDamaged(place, `The head item of ${titleOf(place.name)} is missing, but the cell has other items.`);
   }
@@ -60,8 +72,17 @@ export async function findHead(place: CellPlace): Promise<Head | undefined> {
 export async function itemsOf(place: CellPlace): Promise<Item[]> {
   const { client, tableName, name } = place;
   const items = await sent(place, () => itemsWithPrefix(client, tableName, { pk: partitionOf(name) }));
-  return items.filter(({ sk }) => /^(head|identity|snapshot|attempt#.*)$/.test(sk!.S!));
+  return items.filter(({ sk }) => /^(head|identity|snapshot|(attempt|rescue)#.*)$/.test(sk!.S!));
 }
+
+export const isRescue = ({ sk }: Item): boolean => sk!.S!.startsWith(RESCUE_PREFIX);
+
+export const awaitsRepair = (place: CellPlace): TenureError =>
+  new TenureError(
+    'MalformedRecord',
+    `The table of ${titleOf(place.name)} has been replaced, and a gateway from before has saved its state. Keep every gateway ` +
+      `running, and run ${commandFor('repair', place)}.`,
+  );
 
 export function headIn(place: CellPlace, item: Item): Head {
   try {
@@ -72,11 +93,11 @@ export function headIn(place: CellPlace, item: Item): Head {
   }
 }
 
-export const headDamaged = ({ name, tableName }: CellPlace, what: string): TenureError =>
+export const headDamaged = (place: CellPlace, what: string): TenureError =>
   new TenureError(
     'MalformedRecord',
-    `${what} A running gateway restores it within seconds. Otherwise run \`tenure cell repair --cell ${name} --table ${tableName}\`.`,
-    { details: { pk: partitionOf(name), sk: 'head' } },
+    `${what} Keep any running gateway, which restores it within seconds. Otherwise run ${commandFor('repair', place)}.`,
+    { details: { pk: partitionOf(place.name), sk: 'head' } },
   );
 
 /**
@@ -94,11 +115,13 @@ export function effectsOf(place: CellPlace, head: Head, machine: { readonly name
   }
   return {
     log: logOf(place, head),
-    snapshots: new DynamoSnapshots(place, head.ring, () => systemRandom.id()),
+    snapshots: snapshotsOf(place, head.ring),
     clock: realClock,
     chance: systemRandom,
   };
 }
 
+export const logPartitionOf = (name: string, incarnation: string): string => `log#${name}#${incarnation}`;
+
 export const logOf = ({ client, tableName, name }: CellPlace, { incarnation, ring }: Head): DynamoLogStore =>
-  new DynamoLogStore(client, tableName, { title: titleOf(name), pk: `log#${name}#${incarnation}` }, ring);
+  new DynamoLogStore(client, tableName, { title: titleOf(name), pk: logPartitionOf(name, incarnation) }, ring);

@@ -13,9 +13,10 @@ import { describeTable } from '../dynamo/table.js';
 import { plainTableName } from '../dynamo/table-name.js';
 import type { Audit } from './context.js';
 import { findHead, type Head, headDamaged, headIn, headOf } from './dynamodb.js';
-import { type CellPlace, FORMAT, getItem, keyIn, partitionOf, putItem, sent, titleOf } from './place.js';
+import { type CellPlace, commandFor, FORMAT, getItem, keyIn, partitionOf, putItem, sent, titleOf } from './place.js';
 import { isDamage, repaired } from './recovery.js';
 import { pointerIn } from './snapshot/dynamodb.js';
+import { checkTableKind } from './table-kind.js';
 
 export interface Identity {
   readonly head: Head;
@@ -24,6 +25,10 @@ export interface Identity {
   readonly tableId?: string | undefined;
   /** Set while `tenure cell restore` is at work. */
   readonly isRestoring?: boolean | undefined;
+  /** Set while `tenure cell delete` is at work. */
+  readonly isDeleting?: boolean | undefined;
+  /** The saved state from which `tenure cell repair` has continued the cell, after its table was replaced. */
+  readonly continues?: { readonly incarnation: string; readonly slot: number } | undefined;
 }
 
 const checksumOf = (text: string): string => hash('sha256', text, 'base64url').slice(0, 22);
@@ -66,6 +71,7 @@ export async function checkedHead(place: CellPlace): Promise<{ head?: Head; stor
   const head = await findHead(place);
   if (head === undefined) return {};
   const stored = await readIdentity(place);
+  if (stored?.isDeleting) throw halfDeleted(place);
   if (stored === undefined || isDeepStrictEqual(stored.head, head)) return { head, stored };
   throw headDamaged(
     place,
@@ -73,22 +79,35 @@ export async function checkedHead(place: CellPlace): Promise<{ head?: Head; stor
   );
 }
 
+export const halfDeleted = (place: CellPlace): TenureError =>
+  new TenureError(
+    'BadOption',
+    `The deletion of ${titleOf(place.name)} has begun, and cannot be undone. To finish it, run ${commandFor('delete', place)}.`,
+  );
+
 /**
  * Opens a cell for a gateway, and creates it from `first` if it is new.
  * @param isRestoring accepts a restored or copied table
+ * @param warn takes what makes the table unsafe, if the cell is in use there already
  * @throws TenureError `MalformedRecord`, or `BadOption` for such a table
  */
-export async function openIdentity(place: CellPlace, first: Head, isRestoring: boolean): Promise<Identity> {
+export async function openIdentity(
+  place: CellPlace,
+  first: Head,
+  isRestoring: boolean,
+  warn: (error: TenureError) => void,
+): Promise<Identity> {
   const { head, stored } = await checkedHead(place);
+  await checkTableKind(place, head && warn);
   const own = await identityOf(place, head ?? (await headOf(place, first)), stored?.tableId !== undefined);
   if (isRestoring) return own;
   const why = stored && restoreReason(stored, own);
   if (why !== undefined) {
-    const { name, tableName } = place;
     throw new TenureError(
       'BadOption',
-      `Cell ${show(name)} in table ${show(tableName)} ${why}, so it could reissue numbers and revive locks. Stop all its ` +
-        `gateways, and run \`tenure cell restore --cell ${name} --table ${tableName}\` first.`,
+      `Cell ${show(place.name)} in table ${show(place.tableName)} ${why}, so it could reissue numbers and revive locks. If a ` +
+        'gateway is still running from before its table was lost, keep it running: it has the current data, and its log says ' +
+        `how to repair the cell. Otherwise run ${commandFor('restore', place)} first.`,
     );
   }
   if (stored !== undefined && (stored.tableId !== undefined || own.tableId === undefined)) return stored;
@@ -104,9 +123,15 @@ function restoreReason(stored: Identity, own: Identity): string | undefined {
   return isRecreated ? 'is a copy or a backup of one in another table of that name' : undefined;
 }
 
-/** One read of the items that are not snapshot attempts. It writes the head and the identity again if they are damaged. */
-export async function audit(place: CellPlace, own: Identity, report: (error: TenureError) => void): Promise<Audit> {
-  const title = titleOf(place.name);
+/** A cell's single items. `head` and `stored` are undefined if their item is missing or damaged. */
+export interface OwnItems {
+  readonly items: Readonly<Record<string, Item>>;
+  readonly head: Head | undefined;
+  readonly stored: Identity | undefined;
+}
+
+/** One read of the items that are not snapshot attempts. */
+export async function readOwnItems(place: CellPlace): Promise<OwnItems> {
   const query = new QueryCommand({
     TableName: place.tableName,
     KeyConditionExpression: '#pk = :pk AND #sk >= :from',
@@ -115,17 +140,30 @@ export async function audit(place: CellPlace, own: Identity, report: (error: Ten
     ConsistentRead: true,
   });
   const { Items = [] } = await sent(place, () => sendCommand(place.client, query));
-  const { head, identity, repair, snapshot } = Object.fromEntries(Items.map((item) => [item.sk!.S!, item]));
-  const stored = identityIn(identity);
-  if (stored !== undefined && !isDeepStrictEqual(stored.head, own.head)) {
-    const message = `Another ${title} has been created in this one's place. Restart this gateway, which still serves the old one.`;
-    throw new TenureError('RequestFailed', message);
-  }
+  const items: OwnItems['items'] = Object.fromEntries(Items.map((item) => [item.sk!.S!, item]));
+  const head = items.head && orDamage(() => headIn(place, items.head!));
+  return { items, head: head instanceof TenureError ? undefined : head, stored: identityIn(items.identity) };
+}
+
+/** What has taken the place of a gateway's cell, if anything. One of the two items may be damaged, but not both. */
+export function replacementOf({ head, stored }: OwnItems, own: Identity): string | undefined {
+  const found = stored?.head ?? head;
+  if (found === undefined || stored?.isDeleting) return 'no cell';
+  return isDeepStrictEqual(found, own.head) ? undefined : 'another cell of that name';
+}
+
+/** Judges the items of a cell that has not been replaced. It writes the head or the identity again if that is damaged. */
+export async function audit(
+  place: CellPlace,
+  { items: { repair, snapshot }, head, stored }: OwnItems,
+  own: Identity,
+  report: (error: TenureError) => void,
+): Promise<Audit> {
+  const title = titleOf(place.name);
   const restored = (sk: string) =>
     report(repaired(`The item ${show(sk)} of ${title} was missing or damaged, and has been restored.`));
   if (stored === undefined) await writeIdentity(place, own).then(() => restored('identity'));
-  if (!isDeepStrictEqual(head && orDamage(() => headIn(place, head)), own.head))
-    await writeHead(place, own.head).then(() => restored('head'));
+  if (!isDeepStrictEqual(head, own.head)) await writeHead(place, own.head).then(() => restored('head'));
   const pointer = snapshot && orDamage(() => pointerIn(place.name, snapshot));
   if (pointer instanceof TenureError) return { pointer: undefined, damage: pointer.message };
   return { pointer, damage: repair && `A process could not load ${title}, and has asked for a repair.` };

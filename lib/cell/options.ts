@@ -13,12 +13,14 @@ import { WRITE_BUDGET_RANGE } from '../names/limits.js';
 import { Cell } from './cell.js';
 import type { CellContext, CellEffects, CellTimings, Notifier, Transport } from './context.js';
 import { effectsOf, RING, titleOf } from './dynamodb.js';
-import { audit, checkedHead, openIdentity } from './identity.js';
+import { checkedHead, openIdentity } from './identity.js';
 import type { Machine } from './machine.js';
 import { CellObserver } from './observer.js';
+import { checkName } from './place.js';
 import type { AppliedEntry } from './replicated-state.js';
 import { MemorySnapshots } from './snapshot/store.js';
 import { inThread } from './snapshot/thread.js';
+import { TableGuard } from './table-guard.js';
 import type { CellListener } from './types.js';
 
 /** An in-memory log keeps this many slots before a snapshot, so that a gateway that lags a little need not reload. */
@@ -75,6 +77,8 @@ export interface CellBindings<State, Command, Result, Event> {
 
 export interface OpenCell<State, Command, Result, Event> {
   readonly cell: Cell<State, Command, Result, Event>;
+  /** Whether the table is missing or has been replaced, so that nothing should end this gateway. */
+  holdsOnlyCopy(): boolean;
   close(): Promise<void>;
 }
 
@@ -93,22 +97,28 @@ export async function openCell<S, C, R, E>(
     const client = bindings.tableMeter?.measure(clientHandle.client) ?? clientHandle.client;
     const place = { client, tableName: options.tableName, name };
     const first = { machine: bindings.machine.name, incarnation: systemRandom.id(), ring: RING };
-    const open = () => openIdentity(place, first, bindings.isRestoring === true);
+    const open = () => openIdentity(place, first, bindings.isRestoring === true, bindings.report);
     const identity = await retryTransient(open, timings.leaseMs, bindings.report);
-    const { head } = identity;
+    const guard = new TableGuard(place, identity, timings, realClock, bindings.report);
     const effects = {
-      ...effectsOf(place, head, bindings.machine),
-      audit: () => audit(place, identity, bindings.report),
+      ...effectsOf(guard.place, guard.head, bindings.machine),
+      log: guard.log,
+      audit: () => guard.audit(),
+      beforeLoad: () => guard.beforeLoad(),
     };
     const { snapshotProgram } = bindings;
     const snapshotThread =
-      snapshotProgram === undefined ? undefined : inThread(snapshotProgram, place, head, bindings.report);
+      snapshotProgram === undefined
+        ? undefined
+        : inThread(snapshotProgram, guard.place, () => guard.head, bindings.report);
     const cell = await Cell.open({ ...contextOf(name, timings, effects, bindings), snapshotThread }, bindings.listener);
+    guard.member = cell;
     const close = async () => {
       await cell.close();
+      await guard.close();
       clientHandle.release();
     };
-    return { cell, close };
+    return { cell, holdsOnlyCopy: () => guard.holdsOnlyCopy, close };
   } catch (error) {
     clientHandle.release();
     throw error;
@@ -182,7 +192,7 @@ export async function openCellInMemory<S, C, R, E>(
 ): Promise<OpenCell<S, C, R, E>> {
   const { name, timings } = checked(options);
   const cell = await Cell.open(contextOf(name, timings, effects, bindings), bindings.listener);
-  return { cell, close: () => cell.close() };
+  return { cell, holdsOnlyCopy: () => false, close: () => cell.close() };
 }
 
 function clientHandleFor({ tableName, client }: CellTable, { leaseMs }: CellTimings) {
@@ -203,9 +213,7 @@ function contextOf<S, C, R, E>(
 }
 
 function checked({ name, leaseMs = DEFAULT_LEASE_MS, pollMs = 250, writeBudget }: CellOptions) {
-  if (typeof name !== 'string' || !/^[A-Za-z0-9._-]{1,64}$/.test(name)) {
-    throw bad('name', '1 to 64 letters, digits, `.`, `_` or `-`', name);
-  }
+  checkName(name);
   checkMs('leaseMs', leaseMs, 500, 60_000);
   checkMs('pollMs', pollMs, 5, 60_000);
   if (writeBudget !== undefined)

@@ -1,6 +1,6 @@
 /** Where a cell is stored, and the requests for its single items. */
 import { DeleteItemCommand, GetItemCommand, PutItemCommand } from '@aws-sdk/client-dynamodb';
-import { show } from '../base/errors.js';
+import { show, TenureError } from '../base/errors.js';
 import { withClassifiedErrors } from '../dynamo/failure.js';
 import { type Item, keyOf } from '../dynamo/item.js';
 import { type Sender, sendCommand } from '../dynamo/send.js';
@@ -19,6 +19,20 @@ export const titleOf = (name: string): string => `cell ${show(name)}`;
 
 /** The partition of all of a cell's items but its slots and chunks. */
 export const partitionOf = (name: string): string => `cell#${name}`;
+
+/** The start of the sort key of a state that a gateway has saved after it lost its table. */
+export const RESCUE_PREFIX = 'rescue#';
+
+/** A command line for a message. */
+export const commandFor = (command: string, { name, tableName }: CellPlace): string =>
+  `\`tenure cell ${command} --cell ${name} --table ${tableName}\``;
+
+/** @throws TenureError `BadOption` */
+export function checkName(name: string): void {
+  if (typeof name === 'string' && /^[A-Za-z0-9._-]{1,64}$/.test(name)) return;
+  const expected = '1 to 64 letters, digits, `.`, `_` or `-`';
+  throw new TenureError('BadOption', `\`name\` of a cell must be ${expected}, but is ${show(name)}.`);
+}
 
 export const keyIn = ({ name }: CellPlace, sk: string): Item => keyOf({ pk: partitionOf(name) }, sk);
 

@@ -1,15 +1,18 @@
 /** An operator's repairs of a cell on a table: those that lose nothing, and the one that gives up a part of the log. */
-import { sleep } from '../base/clock.js';
-import { TenureError } from '../base/errors.js';
+import { type Clock, sleep } from '../base/clock.js';
+import { isTenureError, TenureError } from '../base/errors.js';
 import type { DynamoLogStore } from '../log/dynamodb.js';
 import type { SlotBody } from './batch.js';
+import { deleteSnapshots } from './delete.js';
 import { effectsOf, type Head, logOf } from './dynamodb.js';
-import { checkedHead, readIdentity, writeHead } from './identity.js';
+import { checkedHead, halfDeleted, readIdentity, writeHead } from './identity.js';
 import type { Machine } from './machine.js';
 import { DEFAULT_LEASE_MS } from './options.js';
-import { UNPACED } from './pace.js';
-import { type CellPlace, titleOf } from './place.js';
+import type { Pace } from './pace.js';
+import { type CellPlace, deleteItem, keyIn, titleOf } from './place.js';
 import { isDamage, type Recovered, recover } from './recovery.js';
+import { loadRescue, pendingRescues, type Rescue, removeRescue } from './rescue.js';
+import { seedCell } from './seed.js';
 import type { Stored } from './snapshot/load.js';
 import { saveState } from './snapshot/snapshotter.js';
 
@@ -18,6 +21,8 @@ const MAX_WAIT_MS = 600_000;
 
 /** A gateway with the longest lease writes every 20 s. The slot that says how long its lease is may be the missing one. */
 const MAX_SILENCE_MS = 21_000;
+
+const WATCH_EVERY_MS = 1_000;
 
 /** The part of the log that follows the last complete state. */
 export interface Loss {
@@ -44,15 +49,43 @@ export async function repairHead(
 ): Promise<{ head: Head; wasDamaged: boolean } | undefined> {
   const found = await checkedHead(place).catch((error) => (isDamage(error) ? undefined : Promise.reject(error)));
   if (found?.head !== undefined) return { head: found.head, wasDamaged: false };
-  const head = (await readIdentity(place))?.head ?? (await guess());
+  const stored = await readIdentity(place);
+  if (stored?.isDeleting) throw halfDeleted(place);
+  const head = stored?.head ?? (await guess());
   if (head !== undefined) await writeHead(place, head);
   return head && { head, wasDamaged: true };
+}
+
+/**
+ * Makes a saved state the cell's, in place of whatever has that name. No gateway may serve that. The cell gets a new log,
+ * because a new table lacks the previous lap that each slot must overwrite. An interrupted call can be repeated.
+ */
+export async function continueFrom<S, C, R, E>(
+  place: CellPlace,
+  rescue: Rescue,
+  machine: Machine<S, C, R, E>,
+  clock: Clock,
+  pace: Pace,
+): Promise<void> {
+  const replicated = await loadRescue(place, rescue, machine, clock, pace);
+  const { incarnation, slot, ring } = rescue;
+  const isCovered = (other: Rescue) => other.incarnation === incarnation && other.slot <= slot;
+  const covered = (await pace.run(() => pendingRescues(place))).filter(isCovered);
+  for (const sk of ['head', 'identity']) await pace.run(() => deleteItem(place, keyIn(place, sk)), 1);
+  await deleteSnapshots(place, pace);
+  await seedCell(place, machine.name, replicated, { clock, pace, continues: { incarnation, slot, ring } });
+  for (const other of covered) await removeRescue(place, other, pace);
 }
 
 export class CellRepair<S, C, R, E> {
   readonly #stored: Stored<S, C, R, E> & { readonly log: DynamoLogStore };
 
-  constructor(place: CellPlace, head: Head, machine: Machine<S, C, R, E>) {
+  constructor(
+    place: CellPlace,
+    head: Head,
+    machine: Machine<S, C, R, E>,
+    private readonly pace: Pace,
+  ) {
     this.#stored = { ...effectsOf(place, head, machine), log: logOf(place, head), title: titleOf(place.name), machine };
   }
 
@@ -64,10 +97,10 @@ export class CellRepair<S, C, R, E> {
   async repair(
     onWait: (why: string) => void,
   ): Promise<{ damage: readonly string[]; loss?: Loss; skip?: () => Promise<void> }> {
-    const recovered = await recover(this.#stored);
+    const recovered = await recover(this.#stored, { pace: this.pace });
     const { damage, replicated } = recovered;
     if (recovered.isComplete) {
-      if (damage.length > 0) await saveState(this.#stored, replicated, UNPACED, true);
+      if (damage.length > 0) await saveState(this.#stored, replicated, this.pace, true);
       return { damage };
     }
     const { snapshots, log, clock } = this.#stored;
@@ -107,6 +140,33 @@ export class CellRepair<S, C, R, E> {
     }
   }
 
+  /** Watches the log for as long as a running gateway can be silent. It writes nothing. */
+  async isServed(onWait: (ms: number) => void): Promise<boolean> {
+    const { log, clock } = this.#stored;
+    const { last, silenceMs } = await this.#end();
+    if (silenceMs > 0) onWait(silenceMs);
+    const hasGrown = async () => (await this.pace.run(() => log.firstAfter(last))) !== undefined;
+    for (const until = clock.now().mono + silenceMs; clock.now().mono < until; ) {
+      await sleep(clock, WATCH_EVERY_MS);
+      if (await hasGrown()) return true;
+    }
+    return false;
+  }
+
+  /** The log's last slot, and the longest lease that a gateway may have. */
+  async #end(): Promise<{ last: number; silenceMs: number }> {
+    const recovered = await recover(this.#stored, { pace: this.pace }).catch((error) =>
+      isTenureError(error, 'NewerFormat') ? undefined : Promise.reject(error),
+    );
+    if (recovered?.isComplete) {
+      const { slot, gateways } = recovered.replicated;
+      return { last: slot, silenceMs: Math.max(0, ...[...gateways.values()].map(({ leaseMs }) => leaseMs)) };
+    }
+    let last = 0;
+    for await (const { number } of this.#stored.log.items()) last = Math.max(last, number);
+    return { last, silenceMs: MAX_SILENCE_MS };
+  }
+
   /** Reads the whole ring. `present` has the slots whose items let the next lap overwrite them. */
   async #survey({ replicated }: Recovered<S, C, R, E>): Promise<{ loss: Loss; present: Set<number> }> {
     const { slot: keptSlot, at: keptAt } = replicated;
@@ -139,9 +199,10 @@ export class CellRepair<S, C, R, E> {
     const oldest = Math.max(1, lastSlot + 1 - log.ring);
     present.delete(keptSlot + 1); // its content may be what is damaged
     for (let slot = oldest; slot <= lastSlot; slot += 1)
-      if (!present.has(slot) && (slot > keptSlot || slot === lastSlot + 1 - log.ring)) await log.fill(slot);
+      if (!present.has(slot) && (slot > keptSlot || slot === lastSlot + 1 - log.ring))
+        await this.pace.run(() => log.fill(slot), 1);
     Object.assign(replicated, { slot: lastSlot, at: Math.floor(clock.now().wall) });
-    await saveState(this.#stored, replicated, UNPACED, true);
+    await saveState(this.#stored, replicated, this.pace, true);
   }
 }
 

@@ -79,11 +79,13 @@ export async function joinCell<S, C, R, E>(
     network?.close();
     throw error;
   }
-  const { cell, close } = opened;
+  const { cell, close, holdsOnlyCopy } = opened;
   isolation = network && new Isolation(name, cell, network.sendText, realClock, leaseMs ?? DEFAULT_LEASE_MS);
   return {
     cell,
-    isCutOffAlone: () => isolation?.isAlone ?? false,
+    holdsOnlyCopy,
+    // A gateway that serves another cell of this name may answer at a former member's address.
+    isCutOffAlone: () => !holdsOnlyCopy() && (isolation?.isAlone ?? false),
     close() {
       isolation?.close();
       return close().finally(() => network?.close());

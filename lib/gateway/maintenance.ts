@@ -1,5 +1,6 @@
 /** Operator commands on a cell. Each joins the cell briefly, as a gateway without clients. */
 
+import { realClock, sleep } from '../base/clock.js';
 import { show, TenureError } from '../base/errors.js';
 import type { Entry } from '../cell/batch.js';
 import { type CellPlace, findHead, titleOf } from '../cell/dynamodb.js';
@@ -19,6 +20,8 @@ export interface QuotaUsage {
   readonly usedBytes: number;
   readonly quotaBytes: number;
 }
+
+const WATCH_EVERY_MS = 100;
 
 type AnyMachine = Machine<unknown, unknown, unknown, unknown>;
 type Submit<Command> = <T>(entry: Entry<Command>) => Promise<T>;
@@ -52,7 +55,7 @@ export function upgrade(machine: AnyMachine, options: MaintenanceOptions): Promi
 /**
  * Prepares a cell that was restored from a backup: ends all sessions, advances all counters by `skip`, and lets
  * gateways serve it from this table.
- * @throws TenureError `BadOption` if a sequence number would overflow
+ * @throws TenureError `BadOption` while a gateway serves the cell, or if a sequence number would overflow
  */
 export async function restoreCell<S, C, R, E>(
   machine: Machine<S, C, R, E>,
@@ -60,6 +63,7 @@ export async function restoreCell<S, C, R, E>(
   skip: number,
 ): Promise<{ index: number; state: S }> {
   const restore: Parameters<typeof withCell<S, C, R, E, { index: number; state: S }>>[2] = async (cell, submit) => {
+    await untilAlone(cell, options);
     if (await submit({ do: 'restore', skip })) return { index: cell.index, state: cell.state };
     throw new TenureError(
       'BadOption',
@@ -76,6 +80,32 @@ export async function restoreCell<S, C, R, E>(
     handle.release();
   }
   return restored;
+}
+
+/**
+ * Waits until this member has evicted all others, which takes a lease. A backup lists the gateways of its time, and only a
+ * write tells a running one from those.
+ * @throws TenureError `BadOption` if one writes
+ */
+async function untilAlone<S, C, R, E>(cell: OpenCell<S, C, R, E>['cell'], options: MaintenanceOptions): Promise<void> {
+  const own = new Set<number>(); // it rejoins under another id if it is evicted
+  const others = () => {
+    own.add(cell.gateway);
+    return [...cell.replicated.gateways].filter(([id]) => !own.has(id));
+  };
+  const before = new Map(others().map(([id, { accepted }]) => [id, accepted]));
+  while (others().length > 0) {
+    await sleep(realClock, WATCH_EVERY_MS);
+    const running = others().filter(([id, { accepted }]) => accepted !== before.get(id));
+    if (running.length === 0) continue;
+    const addresses = running.flatMap(([, { pokedAt }]) => pokedAt ?? []).join(', ');
+    throw new TenureError(
+      'BadOption',
+      `A gateway${addresses && ` (${addresses})`} is serving ${titleOf(options.name)} in table ${show(options.tableName)}, and a ` +
+        'restore would give away locks that its clients hold. Nothing was changed. A cell that is served needs no restore: ' +
+        'check --table. To restore this one all the same, stop its gateways, and wait for the longest session timeout or TTL.',
+    );
+  }
 }
 
 /** Joins an existing cell for the duration of `work`. */

@@ -71,11 +71,11 @@ export const POOL_ROLES = {
 };
 
 export const CELL_ROLES = {
-  /** It deletes only old snapshots, and describes the table to notice that it was restored. */
+  /** It deletes only old snapshots, and describes the table to notice that it was restored or is unsafe. */
   gateway: (cell: string): Access[] => [
     allow(
       'cells',
-      [...READ, 'PutItem', 'UpdateItem', 'DeleteItem', 'DescribeTable'],
+      [...READ, 'PutItem', 'UpdateItem', 'DeleteItem', 'DescribeTable', 'DescribeTimeToLive'],
       `cell#${cell}`,
       `log#${cell}#*`,
       `snap#${cell}#*`,

@@ -4,8 +4,10 @@ import { createHash } from 'node:crypto';
 import { pipeline, Readable } from 'node:stream';
 import { isDeepStrictEqual } from 'node:util';
 import { createDeflateRaw, createInflateRaw } from 'node:zlib';
+import { type Clock, realClock } from '../../base/clock.js';
 import { isTenureError, show, TenureError } from '../../base/errors.js';
 import { splitLines } from '../../base/lines.js';
+import { systemRandom } from '../../base/random.js';
 import { sendUpdate } from '../../dynamo/conditional-update.js';
 import { absent, below, either } from '../../dynamo/expression.js';
 import { type Item, itemBytes, keyOf, toItem } from '../../dynamo/item.js';
@@ -77,6 +79,7 @@ export class DynamoSnapshots implements SnapshotStore {
     private readonly place: CellPlace,
     private readonly ring: number,
     private readonly newId: () => string,
+    private readonly clock: Clock = realClock,
   ) {}
 
   async pointer(): Promise<StoredPointer | undefined> {
@@ -138,7 +141,8 @@ export class DynamoSnapshots implements SnapshotStore {
       },
     );
     await this.#put(attempt, { slot: position.slot, id, ...(at !== undefined && { at }), ...content }, pace);
-    const set = { format: FORMAT, ...position, at: at ?? Date.now(), id, bytes: packed.bytes, storedBytes, ...content };
+    const savedAt = at ?? Math.floor(this.clock.now().wall);
+    const set = { format: FORMAT, ...position, at: savedAt, id, bytes: packed.bytes, storedBytes, ...content };
     const write = { when: [either(absent('pk'), below('slot', position.slot))], set, remove: [] };
     const point = () => sent(place, () => sendUpdate(place.client, place.tableName, pointer, write));
     const { item } = await pace.run(point, 1);
@@ -147,6 +151,13 @@ export class DynamoSnapshots implements SnapshotStore {
       await this.#put(pointer, set, pace);
     }
     if (isRepair) await pace.run(() => deleteItem(place, keyIn(place, 'repair')), 1);
+  }
+
+  /** Saves parts that the pointer does not name. The item is written before the chunks, and again with their number. */
+  async saveAside(key: Item, values: { id: string }, parts: AsyncIterable<unknown>, pace: Pace): Promise<void> {
+    await this.#put(key, values, pace);
+    const content = await this.#saveChunks(values.id, pack(parts).pieces, pace);
+    await this.#put(key, { ...values, ...content }, pace);
   }
 
   async sweep(pace: Pace = UNPACED): Promise<void> {
@@ -215,6 +226,9 @@ export class DynamoSnapshots implements SnapshotStore {
     return keyOf({ pk: `snap#${this.place.name}#${id}#${i}` }, 'chunk');
   }
 }
+
+export const snapshotsOf = (place: CellPlace, ring: number, clock?: Clock): DynamoSnapshots =>
+  new DynamoSnapshots(place, ring, () => systemRandom.id(), clock);
 
 /** @throws TenureError `MalformedRecord` or `NewerFormat` */
 export function pointerIn(name: string, item: Item): StoredPointer {

@@ -29,7 +29,7 @@ export async function loadSnapshot<S, C, R, E>(
  * @throws TenureError `SnapshotGone`, or `MalformedRecord` if it is damaged
  */
 export async function loadRetained<S, C, R, E>(
-  { title, machine, snapshots, clock }: Stored<S, C, R, E>,
+  { title, machine, snapshots, clock }: Omit<Stored<S, C, R, E>, 'log'>,
   snapshot: RetainedSnapshot | undefined,
   pace: Pace = UNPACED,
 ): Promise<ReplicatedState<S, C, R, E>> {

@@ -51,14 +51,14 @@ class WorkerFailure extends Error {}
 export function inThread(
   program: string,
   place: CellPlace,
-  head: Head,
+  head: () => Head,
   report: (error: TenureError) => void,
 ): SnapshotThread {
   const { tableName, name } = place;
   let hasFailed = false;
   return async (end, pace, stop, inProcess) => {
     try {
-      if (!hasFailed) return await supervise(program, { tableName, name, head, end }, place, pace, stop);
+      if (!hasFailed) return await supervise(program, { tableName, name, head: head(), end }, place, pace, stop);
     } catch (error) {
       if (!(error instanceof WorkerFailure)) throw error;
       hasFailed = true;

@@ -36,12 +36,17 @@ const named = (...names: string[]) => {
 /** The SDK reports a profile that does not exist as missing credentials or a missing Region. */
 const isUnset = ({ name, message }: Error) => name === 'CredentialsProviderError' || message === NO_REGION;
 
+const LOST_TABLE =
+  'If the table was deleted, keep its gateways running, because they have the only current copy: create it, and run ' +
+  '`tenure cell repair` before you start another.';
+
 const KNOWN_ERRORS: readonly KnownError[] = [
   {
     matches: named('ResourceNotFoundException'),
     explain: (_, { tableName, tableKind = 'elections', place }) =>
       `There is no table "${tableName}" ${place}. Create it with \`${createCommandOf(tableKind, tableName)}\`, ` +
-      'or check --table, TENURE_TABLE, --region and --endpoint.',
+      'or check --table, TENURE_TABLE, --region and --endpoint.' +
+      (tableKind === 'cells' ? ` ${LOST_TABLE}` : ''),
     permanent: true,
   },
   {

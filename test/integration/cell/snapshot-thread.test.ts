@@ -48,7 +48,7 @@ async function cellOf(scene: Scene, snapshotProgram: string, beforePut: () => un
     expect((await open()).state.pages.get('a')).toEqual(lines);
   };
   const make = (stop: Latch) =>
-    inThread(snapshotProgram, place, HEAD, report)(1, UNPACED, stop, () => expect.unreachable());
+    inThread(snapshotProgram, place, () => HEAD, report)(1, UNPACED, stop, () => expect.unreachable());
   return { keeps, make, reported, savesHere, snapshots: new DynamoSnapshots(place, HEAD.ring, () => 'another') };
 }
 

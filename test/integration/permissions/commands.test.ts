@@ -248,6 +248,7 @@ const SCENARIOS: Readonly<Record<string, Scenario>> = {
   'cell upgrade': after(cell, 'cell upgrade --cell shop'),
   'cell repair': after(cell, 'cell repair --cell shop'),
   'cell restore': after(cell, 'cell restore --cell shop'),
+  'cell delete': after(cell, 'cell delete --cell shop --yes'),
   'cell changes': after(cell, 'cell changes --cell shop'),
   'cell get': after(cell, 'cell get ke --cell shop'),
   'cell history': after(cell, 'cell history --cell shop'),

@@ -11,6 +11,7 @@ import { cpSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
+import { realClock } from '../../../lib/base/clock.js';
 import { packageRoot } from '../../../lib/base/package-root.js';
 import { ReplicatedState } from '../../../lib/cell/replicated-state.js';
 import { seedCell } from '../../../lib/cell/seed.js';
@@ -90,7 +91,7 @@ try {
       });
     let keys = 0;
     while (apply(keys).events.length > 0) keys += 1;
-    await seedCell({ client, tableName: 'cells', name }, machine.name, replicated);
+    await seedCell({ client, tableName: 'cells', name }, machine.name, replicated, { clock: realClock });
     const place = ['--table', 'cells', '--cell', name];
     const tenureMs = await medianMs(async () => {
       const gateway = new Subprocess(process.execPath, [CLI, 'serve', '--json', ...place, `--${name}`, '0'], { env });

@@ -42,7 +42,7 @@ for (let n = 0; n < NODES; n += AT_A_TIME) {
 }
 
 const here = () => makeSnapshot(context, Number.MAX_SAFE_INTEGER, UNPACED);
-const thread = inThread(runnable(SNAPSHOT_PROGRAM), place, HEAD, context.report);
+const thread = inThread(runnable(SNAPSHOT_PROGRAM), place, () => HEAD, context.report);
 const WAYS = Object.entries({
   'in a thread': () => thread(Number.MAX_SAFE_INTEGER, UNPACED, new Latch(), here),
   'in steps': here,

@@ -1,7 +1,8 @@
-/** Mutants of upgrades, quotas and restores. */
+/** Mutants of upgrades, quotas, restores and replaced tables. */
 import { at, type Mutant } from './mutant.js';
 
 const replicatedState = at('lib/cell/replicated-state.ts');
+const guard = at('lib/cell/table-guard.ts');
 const cellQuota = at('lib/zookeeper/machine/cell-quota.ts');
 
 const FULL = { scenario: 'a full tree rejects growth, and lets clients free space' };
@@ -93,5 +94,40 @@ export const MAINTENANCE_MUTANTS: readonly Mutant[] = [
     breaks: 'the numbers were skipped once',
     patches: [at('lib/zookeeper/machine/machine.ts')('node.created + count', 'node.created')],
     by: { scenario: 'a restore raises all sequence numbers, or changes nothing' },
+  },
+  {
+    number: 920,
+    name: 'a gateway trusts its table after a long silence',
+    breaks: 'no heartbeat counts in a copy',
+    patches: [guard('<= silenceMs) return;', '>= 0) return;')],
+    by: { scenario: 'a table is replaced by a copy while its gateway is cut off' },
+  },
+  {
+    number: 921,
+    name: 'a gateway trusts a table that was missing',
+    breaks: 'no heartbeat counts in a copy',
+    patches: [guard('this.#isMissing = true;', '')],
+    by: { scenario: 'a table is missing, and a copy follows at once' },
+  },
+  {
+    number: 922,
+    name: 'a command is acknowledged without a recent read of the identity',
+    breaks: 'no command is acknowledged beside another cell',
+    patches: [guard('? undefined : this.#confirm();', '? undefined : undefined;')],
+    by: { scenario: 'another cell takes the name between two requests' },
+  },
+  {
+    number: 923,
+    name: 'a gateway takes another cell for its own',
+    breaks: 'no command is acknowledged beside another cell',
+    patches: [at('lib/cell/identity.ts')('isDeepStrictEqual(found, own.head)', 'true')],
+    by: { scenario: 'another cell takes the name between two requests' },
+  },
+  {
+    number: 924,
+    name: 'a gateway drops its state for a cell that was repaired from an earlier one',
+    breaks: 'it keeps its later state',
+    patches: [at('lib/cell/rescue.ts')(' && identity.continues.slot >= slot', '')],
+    by: { scenario: 'a cell is repaired from an earlier state than a gateway has' },
   },
 ];

@@ -1,8 +1,9 @@
 /** `tenure cell`: the commands that import into a cell and maintain it. */
-import type { Command } from 'commander';
+import type { Command, Option } from 'commander';
 import type { MaintenanceOptions } from '../../../gateway/maintenance.js';
 import type { CommandCall, ToAction } from '../../command.js';
 import { parseCount } from '../../option-values.js';
+import { addDeleteCommand } from './delete.js';
 import { addLimitsCommand } from './etcd-limits.js';
 import { addPasswdCommand } from './etcd-passwd.js';
 import { addExportCommand } from './export.js';
@@ -12,7 +13,7 @@ import { addImportCommand } from './import.js';
 import { addListCommand } from './list.js';
 import { addMaintenanceCommand, type Output, skipOption } from './protocol-cli.js';
 import { PROTOCOL_CLIS, type ProtocolFlags, protocolOf, protocolOption } from './protocols.js';
-import { repair, repairOrSkip } from './repair.js';
+import { type BudgetFlags, budgetOption, discardRescues, repair, repairOrSkip } from './repair.js';
 import { addUndoCommand } from './undo.js';
 
 const MB = 1_000_000;
@@ -31,19 +32,25 @@ export function registerCell(program: Command, toAction: ToAction): void {
     run: quota,
   })
     .option('--mb <n>', 'the new quota', parseCount(1, 100_000))
-    .addOption(protocolOption());
+    .addOption(ownProtocolOption());
   addLimitsCommand(cell, toAction);
   addPasswdCommand(cell, toAction);
   addMaintenanceCommand(cell, toAction, {
     name: 'upgrade',
     summary: 'switch to the latest state machine version, once all gateways support it',
     run: upgrade,
-  }).addOption(protocolOption());
+  }).addOption(ownProtocolOption());
   addMaintenanceCommand(cell, toAction, {
     name: 'repair',
-    summary: 'replace a damaged head item or snapshot, or cover a gap in the log, if that loses nothing',
+    summary: 'replace a damaged item, or continue a cell whose table was lost from the memory of its gateways',
     run: repair,
-  }).addOption(protocolOption());
+  })
+    .option(
+      '--from <id>',
+      'continue from this saved state, and discard the cell or backup that has taken its name; without it, the command lists the ids',
+    )
+    .addOption(budgetOption())
+    .addOption(ownProtocolOption());
   addMaintenanceCommand(cell, toAction, {
     name: 'restore',
     summary: 'after restoring a backup: end all sessions or leases, and skip the numbers issued since the backup',
@@ -52,13 +59,21 @@ export function registerCell(program: Command, toAction: ToAction): void {
     .addOption(skipOption('more than the increase of the zxid, revision or index since the backup'))
     .option(
       '--accept-loss',
-      'if the log has a gap, continue from the last complete state; without it, the command says what would be lost',
+      'continue although the log has a gap, or a gateway has saved a later state; without it, the command says what would be lost',
     )
-    .addOption(protocolOption());
+    .addOption(budgetOption())
+    .addOption(ownProtocolOption());
+  addDeleteCommand(cell, toAction);
   addHistoryCommands(cell, toAction);
   addUndoCommand(cell, toAction);
   addImageCommand(cell, toAction);
 }
+
+/** These commands create no cell. */
+const ownProtocolOption = (): Option =>
+  Object.assign(protocolOption(), {
+    description: "the cell's protocol; needed only if its head item and the copy are lost",
+  });
 
 type Call<Flags = unknown> = CommandCall<ProtocolFlags & Flags>;
 
@@ -79,10 +94,11 @@ async function upgrade(options: MaintenanceOptions, call: Call): Promise<Output>
 
 async function restore(
   options: MaintenanceOptions,
-  call: Call<{ readonly skip: number; readonly acceptLoss?: boolean }>,
+  call: Call<BudgetFlags & { readonly skip: number; readonly acceptLoss?: boolean }>,
 ): Promise<Output> {
   const lost = await repairOrSkip(options.name, call, call.options.acceptLoss === true);
   if (lost !== undefined) call.note(`tenure: ${lost.text}`);
   const { result, text } = await (await cliOf(call, options.name)).restore(options, call.options.skip);
+  if (call.options.acceptLoss) await discardRescues(options.name, call);
   return { result: { ...result, ...(lost && { lost: lost.result }) }, text: `${text} Start the gateways.` };
 }

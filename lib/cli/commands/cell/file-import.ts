@@ -22,7 +22,7 @@ export async function importFile(call: ImportCall): Promise<number> {
   const { args, options, print, json } = call;
   const { cell, skip } = options;
   const { header, protocol, replicated } = await readFile(args[0]!);
-  restoreState(replicated, skip);
+  restoreState(replicated, skip, realClock);
   let units = 0;
   const pace: Pace = {
     ...UNPACED,
@@ -41,7 +41,7 @@ export async function importFile(call: ImportCall): Promise<number> {
   await withStore(call, (place) =>
     withProgress(
       () => `Writing the cell: ${megabytes(units * UNIT_BYTES)}`,
-      () => seedCell(place, header.machine, replicated, pace),
+      () => seedCell(place, header.machine, replicated, { clock: realClock, pace }),
     ),
   );
   const created = `Created cell ${show(cell)} in ${storeTitle(call)}, as of ${new Date(header.at).toISOString()}.`;

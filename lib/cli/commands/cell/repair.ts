@@ -1,17 +1,45 @@
 /** `tenure cell repair`, and the part of `tenure cell restore` that continues after a gap in the log. */
-import { show } from '../../../base/errors.js';
+import { Option } from 'commander';
+import { realClock, sleep } from '../../../base/clock.js';
+import { formatDuration } from '../../../base/durations.js';
+import { show, TenureError } from '../../../base/errors.js';
+import { commandPace } from '../../../cell/command-pace.js';
 import type { Head } from '../../../cell/dynamodb.js';
+import { type CellPlace, commandFor } from '../../../cell/place.js';
 import type { Loss } from '../../../cell/repair.js';
+import type { Rescue } from '../../../cell/rescue.js';
 import type { MaintenanceOptions } from '../../../gateway/maintenance.js';
+import { WRITE_BUDGET_RANGE } from '../../../names/limits.js';
 import type { CommandCall } from '../../command.js';
 import { Failure, usage } from '../../failure.js';
+import { parseCount } from '../../option-values.js';
 import { scanItems } from '../../scan.js';
 import type { Output } from './protocol-cli.js';
-import { PROTOCOL_CLIS, type ProtocolFlags, protocolOf } from './protocols.js';
+import { PROTOCOL_CLIS, type ProtocolFlags, protocolOf, protocolOfMachine } from './protocols.js';
 
-type Call = CommandCall<ProtocolFlags>;
+/** A gateway with the default lease finds a new table within a second or two. */
+const NOTICE_MS = 5_000;
+/** For how long a repair waits until a gateway has saved its state in full. */
+const MAX_SAVE_MS = 600_000;
+const WATCH_EVERY_MS = 250;
+
+export interface BudgetFlags {
+  readonly writeBudget?: number;
+}
+
+export const budgetOption = (): Option =>
+  new Option('--write-budget <units>', 'keep to this many write units a second (default: no limit)')
+    .argParser(parseCount(...WRITE_BUDGET_RANGE))
+    .env('TENURE_WRITE_BUDGET');
+
+type Call = CommandCall<ProtocolFlags & BudgetFlags & { readonly from?: string }>;
+
+const placeOf = ({ connection: { client, tableName } }: Call, name: string): CellPlace => ({ client, tableName, name });
+const paceOf = ({ options }: CommandCall<BudgetFlags>) => commandPace(realClock, options.writeBudget);
 
 export async function repair({ name }: MaintenanceOptions, call: Call): Promise<Output> {
+  const continued = await continueCell(placeOf(call, name), call);
+  if (continued !== undefined) return continued;
   const { damage, loss } = await repairCell(name, call);
   if (loss !== undefined) throw lost(call, name, damage, loss);
   const text =
@@ -27,6 +55,14 @@ export async function repairOrSkip(
   call: Call,
   acceptsLoss: boolean,
 ): Promise<(Output & { result: Loss }) | undefined> {
+  const { pendingRescues } = await import('../../../cell/rescue.js');
+  if (!acceptsLoss && (await pendingRescues(placeOf(call, name))).length > 0) {
+    throw new Failure(
+      `A gateway that lost its table has saved a state of cell ${show(name)}, which may be later than the backup. Keep it ` +
+        `running, and run ${commandFor('repair', placeOf(call, name))}. To restore the backup all the same, stop the gateway ` +
+        'and add --accept-loss. Nothing was changed.',
+    );
+  }
   const { damage, loss, skip, place, head } = await repairCell(name, call);
   if (loss === undefined) return undefined;
   if (!acceptsLoss) throw lost(call, name, damage, loss);
@@ -36,16 +72,115 @@ export async function repairOrSkip(
   return { result: loss, text: `${damage.join(' ')} ${describeLoss(loss)}` };
 }
 
+/** Deletes the saved states, after the operator has preferred a backup. */
+export async function discardRescues(name: string, call: Call): Promise<void> {
+  const { pendingRescues, removeRescue } = await import('../../../cell/rescue.js');
+  const place = placeOf(call, name);
+  for (const rescue of await pendingRescues(place)) await removeRescue(place, rescue, paceOf(call));
+}
+
+/** Continues a cell whose table was replaced, from the state that a gateway has saved. Returns undefined if there is none. */
+async function continueCell(place: CellPlace, call: Call): Promise<Output | undefined> {
+  const { readOwnItems, halfDeleted } = await import('../../../cell/identity.js');
+  const { continueFrom } = await import('../../../cell/repair.js');
+  const { checkTableKind } = await import('../../../cell/table-kind.js');
+  const { from } = call.options;
+  const before = await readOwnItems(place);
+  if (before.stored?.isDeleting) throw halfDeleted(place);
+  const rescues = await savedStates(place, call, (before.head ?? before.stored) === undefined);
+  if (rescues.length === 0 && from === undefined) return undefined;
+  const { head, stored } = await readOwnItems(place);
+  const isInDoubt = (head ?? stored) !== undefined || new Set(rescues.map(({ incarnation }) => incarnation)).size > 1;
+  const rescue = from === undefined && !isInDoubt ? rescues[0] : rescues.find(({ id }) => id === from);
+  if (rescue?.chunks === undefined) throw undecided(place, rescues, from);
+  await checkTableKind(place, ({ message }) => call.warn(message));
+  await refuseIfServed(call, place, 'Keep the gateways that have stopped serving. Nothing was changed.');
+  await continueFrom(place, rescue, await machineOf(rescue), realClock, paceOf(call));
+  const savers = rescues.filter(({ incarnation }) => incarnation === rescue.incarnation).length;
+  const absent = Math.max(0, rescue.gateways - savers);
+  const loss =
+    absent === 0
+      ? 'Nothing is lost.'
+      : `${absent} of its ${rescue.gateways} gateways saved nothing, so any write that only they had seen is lost.`;
+  return {
+    result: { damage: ['The table was replaced.'], continued: { slot: rescue.slot, at: rescue.at, absent } },
+    text: `The cell continues from the state that a gateway has saved: ${describeRescue(rescue)}. ${loss} Its gateways serve again by themselves.`,
+  };
+}
+
+/** Waits for gateways that have yet to notice the new table, and until the state to continue from is complete. */
+async function savedStates(place: CellPlace, call: Call, isEmpty: boolean): Promise<Rescue[]> {
+  const { pendingRescues } = await import('../../../cell/rescue.js');
+  const startedAt = realClock.now().mono;
+  for (let hasWaited = false; ; hasWaited = true) {
+    const rescues = await pendingRescues(place);
+    const wanted = rescues.find(({ id }) => id === call.options.from) ?? rescues[0];
+    const isAnyAbsent = wanted === undefined ? isEmpty : rescues.length < wanted.gateways;
+    const isSaving = wanted !== undefined && wanted.chunks === undefined;
+    const waitMs = isSaving ? MAX_SAVE_MS : Number(isAnyAbsent) * NOTICE_MS;
+    if (realClock.now().mono - startedAt >= waitMs) return rescues;
+    if (!hasWaited && wanted !== undefined)
+      call.note(`tenure: Waiting until the gateways have saved their states. So far: ${listRescues(rescues)}.`);
+    await sleep(realClock, WATCH_EVERY_MS);
+  }
+}
+
+const describeRescue = ({ slot, at }: Rescue): string =>
+  `slot ${slot}${at === undefined ? '' : `, written at ${new Date(at).toISOString()}`}`;
+
+const listRescues = (rescues: readonly Rescue[]): string =>
+  rescues.map((one) => `--from ${one.id} (${describeRescue(one)}${one.chunks ? '' : ', unfinished'})`).join(', ');
+
+function undecided({ name, tableName }: CellPlace, rescues: readonly Rescue[], from: string | undefined): Failure {
+  if (rescues.length === 0) return usage(`No gateway has saved a state of cell ${show(name)}, so omit --from.`);
+  const unknown = from === undefined ? '' : `There is no complete state ${show(from)}. `;
+  return new Failure(
+    `${unknown}Keep the gateways running that have stopped serving: they lost their table, and have saved their states of cell ` +
+      `${show(name)}. Continuing from one discards whatever else table ${show(tableName)} has under that name, so export that ` +
+      `if you need it. Then run the command again with one of these: ${listRescues(rescues)}. Nothing was changed.`,
+  );
+}
+
+async function machineOf({ machine }: Head) {
+  const known = await protocolOfMachine(machine);
+  if (known !== undefined) return known.machine;
+  throw new TenureError(
+    'NewerFormat',
+    `The cell runs ${show(machine)}, which this release does not know. Update Tenure.`,
+  );
+}
+
+/** @throws Failure if a gateway writes to the log of the cell that the table has under this name */
+export async function refuseIfServed(call: CommandCall<BudgetFlags>, place: CellPlace, advice: string): Promise<void> {
+  const { readOwnItems } = await import('../../../cell/identity.js');
+  const { CellRepair } = await import('../../../cell/repair.js');
+  const found = await readOwnItems(place);
+  const head = found.stored?.head ?? found.head;
+  if (head === undefined || found.stored?.isDeleting) return;
+  const onWait = (ms: number) =>
+    call.note(`tenure: Watching the log for a running gateway, for ${formatDuration(ms)}.`);
+  if (!(await new CellRepair(place, head, await machineOf(head), paceOf(call)).isServed(onWait))) return;
+  throw usage(
+    `A gateway is serving cell ${show(place.name)} in table ${show(place.tableName)}. ${advice} If this is the cell to ` +
+      'discard, stop the gateways that serve it, and run the command again.',
+  );
+}
+
 async function repairCell(name: string, call: Call) {
   const { CellRepair, repairHead } = await import('../../../cell/repair.js');
   const { client, tableName } = call.connection;
   const place = { client, tableName, name };
   const found = await repairHead(place, () => guessHead(name, call));
-  if (found === undefined) throw usage(`There is no cell ${show(name)} in table ${show(tableName)}.`);
+  if (found === undefined) {
+    throw usage(
+      `There is no cell ${show(name)} in table ${show(tableName)}. If its table was lost, keep its gateways running, and run ` +
+        '`tenure cell repair` once they report that they have saved their state.',
+    );
+  }
   const { head, wasDamaged } = found;
   const { machine } = await PROTOCOL_CLIS[await protocolOf(call, name)].load();
   const onWait = (why: string) => call.note(`tenure: ${why}`);
-  const { damage, ...rest } = await new CellRepair(place, head, machine).repair(onWait);
+  const { damage, ...rest } = await new CellRepair(place, head, machine, paceOf(call)).repair(onWait);
   return {
     ...rest,
     place,
@@ -74,7 +209,7 @@ async function guessHead(name: string, call: Call): Promise<Head | undefined> {
   if (others.length > 0) {
     throw new Failure(
       `Cell ${show(name)} has no head item, and there are several logs of that name: ${[...logs].map((pk) => show(pk)).join(', ')}. ` +
-        'Delete the items of those that belong to earlier cells, and run the command again.',
+        'Keep any running gateway. Back the table up, delete the items of the logs of earlier cells, and run the command again.',
     );
   }
   if (call.isDefault('protocol'))

@@ -98,7 +98,7 @@ async function allowed(scratch: Scratch, subject: Subject): Promise<Result | und
   const tried = new Set<string>();
   for (const { index, actions, keys } of scratch.access) {
     for (const action of actions.map((one) => one.replace('dynamodb:', ''))) {
-      if (action === 'DescribeTable') continue; // a gateway works without it, and the checks of the table say if it is denied
+      if (action.startsWith('Describe')) continue; // a gateway works without it, and the checks of the table say if it is denied
       for (const pattern of keys) {
         const request = `${action} on ${pattern}${index === undefined ? '' : ` in the index ${index}`}`;
         if (!tried.has(request) && !(await isAllowed(scratch, action, pattern, index))) denied.push(request);

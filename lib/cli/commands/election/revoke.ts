@@ -1,11 +1,10 @@
 /** `tenure revoke <election> --term N`: removes an unresponsive leader. */
 
-import { createInterface } from 'node:readline/promises';
 import type { Command } from 'commander';
 import { show } from '../../../base/errors.js';
-import { escapeInvisible } from '../../../base/plain-text.js';
 import type { LeaderStatus } from '../../../election/leader-status.js';
 import type { CommandCall, ToAction } from '../../command.js';
+import { confirmed } from '../../confirm.js';
 import { EXIT, usage } from '../../failure.js';
 import { changeLine } from './leader-state.js';
 import { outcomePrinter } from './operator-command.js';
@@ -56,7 +55,10 @@ async function revoke(call: CommandCall<RevokeOptions>): Promise<number> {
     return EXIT.nobody;
   }
   const meaning = dead ? DEAD_EFFECT : PLAIN_EFFECT;
-  if (!options.yes && !(await confirmed(`Revoke ${holder}, leader of ${election.name} in term ${term}? ${meaning}`))) {
+  if (
+    !options.yes &&
+    !(await confirmed('Revoking', `Revoke ${holder}, leader of ${election.name} in term ${term}? ${meaning}`))
+  ) {
     printOutcome('kept', before, 'Cancelled.');
     return EXIT.failed;
   }
@@ -76,14 +78,3 @@ function termOf(text: string): number {
 }
 
 const termNotActive = (term: number, status: LeaderStatus) => `term ${term} is not active; ${changeLine(status)}`;
-
-async function confirmed(question: string): Promise<boolean> {
-  if (!process.stdin.isTTY)
-    throw usage('Revoking needs confirmation, but standard input is not a terminal: add --yes.');
-  const lines = createInterface({ input: process.stdin, output: process.stderr });
-  try {
-    return /^y(es)?$/i.test((await lines.question(`${escapeInvisible(question)} [y/N] `)).trim());
-  } finally {
-    lines.close();
-  }
-}
