@@ -14,9 +14,11 @@ import { type AppendResult, type Slot, writeUnitsOf } from '../log/store.js';
 import { type Batch, type Entry, isHeartbeat, type SlotBody, storedBytesOf } from './batch.js';
 import { BatchSize } from './batch-size.js';
 import type { CellContext } from './context.js';
+import type { Disruptions } from './disruptions.js';
 import type { Pacer } from './pacing.js';
 import { HEARTBEAT_WAIT } from './peers/followers.js';
 import type { Peers } from './peers/peers.js';
+import { quickRetryMs } from './persistent-log.js';
 import { OutOfSync, type Replica, reportRecoverable } from './replica.js';
 import type { AppliedEntry } from './replicated-state.js';
 import type { Snapshotter } from './snapshot/snapshotter.js';
@@ -47,6 +49,7 @@ export class Appender<State, Command, Result, Event> {
   /** When the pending batch was first sent, and when the last accepted batch was. The lease counts from the latter. */
   #sentAt: Instant | undefined;
   #renewedAt: Instant | undefined;
+  #dueSince: number | undefined;
   #writeMs = 0;
   /** Consecutive lost writes. Each one returns a single slot. */
   #lostWrites = 0;
@@ -58,6 +61,9 @@ export class Appender<State, Command, Result, Event> {
   #wonAt: number | undefined;
   /** When a write after a pause last found that this gateway was behind. */
   #behindAt = Number.NEGATIVE_INFINITY;
+  /** The read before a put that is still unanswered. */
+  #read: { readonly at: number; readonly isToEnd: boolean } | undefined;
+  #reportedAt = Number.NEGATIVE_INFINITY;
   /** The number of entries that the last write acknowledged, and until when the next one waits for as many. */
   #expected = { entries: 0, until: 0 };
   readonly #turns: Turns;
@@ -69,6 +75,7 @@ export class Appender<State, Command, Result, Event> {
     private readonly snapshotter: Snapshotter<State, Command, Result, Event>,
     private readonly peers: Peers<State, Command, Result, Event>,
     private readonly pacer: Pacer,
+    private readonly disruptions: Disruptions,
   ) {
     this.#nonce = context.chance.id();
     this.#queue = new WriteQueue(this.context.log.slotBytes);
@@ -89,6 +96,12 @@ export class Appender<State, Command, Result, Event> {
   /** When this gateway sent the last batch that the log has accepted. */
   get renewedAt(): Instant | undefined {
     return this.#renewedAt;
+  }
+
+  /** For how long this gateway has been trying to write its next batch; 0 if none is due. */
+  get waitingMs(): number {
+    const now = this.context.clock.now().mono;
+    return this.gateway === 0 ? 0 : now - (this.#dueSince ?? this.#sentAt?.mono ?? now);
   }
 
   get queuedBytes(): number {
@@ -162,6 +175,7 @@ export class Appender<State, Command, Result, Event> {
         await sleep(clock, Math.ceil(idleMs), stop, this.#work);
         continue;
       }
+      if (this.gateway !== 0) this.#dueSince ??= clock.now().mono;
       if (this.#forward()) continue;
       let maxDelayMs = timings.leaseMs / 3;
       try {
@@ -173,7 +187,13 @@ export class Appender<State, Command, Result, Event> {
         if (!this.hasLease) this.context.report(throttled);
         maxDelayMs = THROTTLED_RETRY * timings.leaseMs;
       } catch (error) {
-        reportRecoverable(this.context, error);
+        const isPartial = isTenureError(error, 'RequestFailed') && this.disruptions.reachesTable;
+        if (isPartial) maxDelayMs = quickRetryMs(timings.leaseMs);
+        // Quick retries must not flood the operator's log.
+        if (!isPartial || clock.now().mono - this.#reportedAt >= timings.leaseMs / 3) {
+          this.#reportedAt = clock.now().mono;
+          reportRecoverable(this.context, error);
+        }
         this.peers.followers?.onFailure();
         failures += 1;
       }
@@ -240,15 +260,12 @@ export class Appender<State, Command, Result, Event> {
 
   /** Resolves with the error if the table has throttled the put. A throttled read is a failure like any other. */
   async #write(stop: ReadonlyLatch): Promise<TenureError | undefined> {
-    const { clock, timings } = this.context;
+    const { clock } = this.context;
     const { replicated } = this.replica;
     const isAfterPause = clock.now().mono - this.#answeredAt > 2 * this.#writeMs + 1;
     await this.#yieldToOthers(stop);
     const before = replicated.slot;
-    // A rejected write is billed like any other, and a read costs a fifth of that.
-    const isLikelyBehind = isAfterPause && clock.now().mono - this.#behindAt < READ_FIRST_LEASES * timings.leaseMs;
-    if (this.gateway !== 0 && !this.hasLease) await this.replica.catchUpToEnd();
-    else if (isLikelyBehind || this.#lostWrites > this.#turns.rivals + 1) await this.replica.catchUp();
+    await this.#readIfBehind(isAfterPause);
     const slot = replicated.slot + 1;
     // Checked just before the write, because the log may advance while a snapshot is taken.
     if (!this.snapshotter.hasRoom(slot)) return void (await this.snapshotter.makeRoom(slot, stop));
@@ -263,6 +280,19 @@ export class Appender<State, Command, Result, Event> {
     // The rejection has returned one slot, and any number may follow it.
     if (!hasWon) await this.replica.catchUp();
     return undefined;
+  }
+
+  /** A rejected write is billed like any other, and a read costs a fifth of that. */
+  async #readIfBehind(isAfterPause: boolean): Promise<void> {
+    const { clock, timings } = this.context;
+    const isLikelyBehind = isAfterPause && clock.now().mono - this.#behindAt < READ_FIRST_LEASES * timings.leaseMs;
+    const isToEnd = this.gateway !== 0 && !this.hasLease;
+    // If each try of a put needed a read as well, few would get through a table that fails in part.
+    if (this.#read?.isToEnd === isToEnd && clock.now().mono - this.#read.at < timings.leaseMs) return;
+    if (isToEnd) await this.replica.catchUpToEnd();
+    else if (isLikelyBehind || this.#lostWrites > this.#turns.rivals + 1) await this.replica.catchUp();
+    else return;
+    this.#read = { at: clock.now().mono, isToEnd };
   }
 
   /** This gateway's batch in flight, or else its next one. */
@@ -281,7 +311,8 @@ export class Appender<State, Command, Result, Event> {
     const { callbacks, ...content } = this.pacer.fill(replicated.gateways.size, this.#batchSize.scale, (room) =>
       this.#queue.take({ ...room, mayInterleave: replicated.sharesSlots }),
     );
-    const usage = this.pacer.takeUsage();
+    const paced = this.pacer.takeUsage();
+    const usage = this.disruptions.takeInterruption() ? { ...paced, wasInterrupted: true } : paced;
     const seq = replicated.gateways.get(this.gateway)!.accepted + 1;
     this.#pending = { seq, callbacks };
     this.#sealed = { gateway: this.gateway, seq, ...content, ...(usage && { usage }) };
@@ -314,6 +345,7 @@ export class Appender<State, Command, Result, Event> {
       throw new OutOfSync();
     }
     this.#answeredAt = clock.now().mono;
+    this.#read = undefined;
     this.#writeMs = this.#answeredAt - sentAt.mono;
     this.#lostWrites = applied ? 0 : this.#lostWrites + 1;
     if (followers !== undefined) followers.isWriting = true;
@@ -367,6 +399,7 @@ export class Appender<State, Command, Result, Event> {
 
   #renewLease(): void {
     this.#renewedAt = this.#sentAt;
+    this.#dueSince = undefined;
     this.#sentAt = undefined;
   }
 

@@ -71,6 +71,8 @@ export interface Usage {
   readonly isSaving?: boolean | undefined;
   /** Its write budget, for the operator's commands that join the cell. */
   readonly budget?: number | undefined;
+  /** It has refused its clients since its last batch. */
+  readonly wasInterrupted?: boolean | undefined;
 }
 
 /** The batch of the gateway that wrote the slot, and what concerns the whole slot. */
@@ -126,6 +128,7 @@ export const BATCH = z.object({
       limit: z.optional(number),
       isSaving: z.optional(z.boolean()),
       budget: z.optional(number),
+      wasInterrupted: z.optional(z.boolean()),
     }),
   ),
 });

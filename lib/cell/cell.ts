@@ -14,11 +14,13 @@ import { Appender } from './appender.js';
 import { Background } from './background.js';
 import { type Entry, type SlotBody, storedBytesOf } from './batch.js';
 import type { CellContext } from './context.js';
+import { Disruptions } from './disruptions.js';
 import { FailureDetector } from './liveness.js';
 import { Stopped } from './pace.js';
 import { Pacer } from './pacing.js';
 import { Peers } from './peers/peers.js';
 import { Relay } from './peers/relay.js';
+import { persistentLog } from './persistent-log.js';
 import { incomplete, recover, repaired } from './recovery.js';
 import { OutOfSync, Replica } from './replica.js';
 import type { AppliedEntry, ReplicatedState } from './replicated-state.js';
@@ -28,6 +30,8 @@ import type { CellListener, CellView, OutcomeCallback, SessionHandle, WriteOptio
 
 /** How often per lease a gateway checks sessions, other gateways and its own lease. */
 const CHECKS_PER_LEASE = 30;
+/** A write that takes longer is a delay. The client of a TTL check may have only a second to spare. */
+const LATE_WRITE_MS = 300;
 
 /** The components that belong to one loaded state. A new generation starts only when the state must be reloaded. */
 interface Generation<State, Command, Result, Event> {
@@ -42,6 +46,7 @@ interface Generation<State, Command, Result, Event> {
 }
 
 export class Cell<State, Command, Result, Event> implements CellView<State, Command, Result> {
+  readonly disruptions: Disruptions;
   /** Undefined until the first state is loaded, which is before `open` resolves. */
   #generation!: Generation<State, Command, Result, Event>;
   /** The sessions that are attached to this gateway, whether or not their clients are still connected. */
@@ -88,7 +93,9 @@ export class Cell<State, Command, Result, Event> implements CellView<State, Comm
     const report = (error: TenureError) => this.#report(error);
     const relay = given.transport && new Relay({ ...given, report });
     this.#relay = relay;
-    this.context = { ...given, log: relay?.log ?? given.log, relay, report };
+    this.disruptions = new Disruptions(given.clock, given.timings);
+    const log = persistentLog({ ...given, log: relay?.log ?? given.log }, this.disruptions);
+    this.context = { ...given, log, relay, report };
   }
 
   get state(): State {
@@ -350,8 +357,8 @@ export class Cell<State, Command, Result, Event> implements CellView<State, Comm
       () => snapshotter.covered,
     );
     const peers: Peers<State, Command, Result, Event> = new Peers(context, replica, () => appender, this.#relay);
-    const appender = new Appender(context, replica, snapshotter, peers, pacer);
-    const detector = new FailureDetector(context.clock, context.timings, this.#checkIntervalMs);
+    const appender = new Appender(context, replica, snapshotter, peers, pacer, this.disruptions);
+    const detector = new FailureDetector(context.clock, context.timings, this.#checkIntervalMs, this.disruptions);
     const generation: Generation<State, Command, Result, Event> = {
       replica,
       snapshotter,
@@ -395,6 +402,8 @@ export class Cell<State, Command, Result, Event> implements CellView<State, Comm
       if (hasLease) this.#isOpen.set();
       if (hasLease) this.#isLapseReported = false;
       if (hadLease && !hasLease) this.#onLapse();
+      if (appender.waitingMs > LATE_WRITE_MS) this.disruptions.onOwn('delay');
+      if (!hasLease && this.#isOpen.isSet) this.disruptions.onOwn('interruption');
       const proposals = detector.check(replica.replicated, appender.gateway, hadLease && hasLease);
       for (const proposal of proposals) appender.submit(proposal, () => {});
       hadLease = hasLease;
@@ -432,6 +441,8 @@ export class Cell<State, Command, Result, Event> implements CellView<State, Comm
   #onSlot(generation: Generation<State, Command, Result, Event>, slot: Slot, body: SlotBody<Command>): void {
     if (generation !== this.#generation) return;
     const { appender, peers, trimmer } = generation;
+    for (const { gateway, usage } of [body, ...(body.forwarded ?? [])])
+      if (usage?.wasInterrupted && gateway !== appender.gateway) this.disruptions.onOther('interruption');
     trimmer.onSlot(storedBytesOf(slot, body));
     appender.onSlot(slot, body);
     peers.onSlot(slot, body);
@@ -446,6 +457,8 @@ export class Cell<State, Command, Result, Event> implements CellView<State, Comm
     const me = generation.appender.gateway;
     generation.appender.onApplied(applied);
     if (generation.appender.hasLease) this.#isOpen.set();
+    const isEviction = entry.do === 'leave' && entry.gateway !== applied.gateway && outcome.ok && outcome.value;
+    if (isEviction) this.disruptions.onOther('interruption');
     if (entry.do === 'restore' && outcome.ok && outcome.value) this.#hangUp();
     if (entry.do === 'leave' && entry.gateway === me && !generation.replica.replicated.gateways.has(me)) {
       generation.appender.onEvicted();
@@ -472,6 +485,7 @@ export class Cell<State, Command, Result, Event> implements CellView<State, Comm
 
   #hangUp(): void {
     this.#disconnects += 1;
+    if (this.#isOpen.isSet && !this.#closing.isSet) this.disruptions.onOwn('interruption');
     this.#served.clear();
     this.#generation.appender.dropPending();
     this.#callServer(() => this.listener.hangUp());

@@ -110,6 +110,7 @@ export class Replica<State, Command, Result, Event> {
       const isNotified = this.#notified.isSet;
       if (isNotified) this.#notified = new Latch();
       if (stop.isSet) return;
+      const startedAt = clock.now().mono;
       try {
         // After a notification the read is strongly consistent: an eventually consistent one could miss the new slot.
         await this.#readOn(!isNotified);
@@ -118,7 +119,7 @@ export class Replica<State, Command, Result, Event> {
       } catch (error) {
         reportRecoverable(this.context, error);
         failures += 1;
-        this.#failingSince ??= clock.now().mono;
+        this.#failingSince ??= startedAt;
       }
     }
   }

@@ -1,4 +1,5 @@
 /** The cell as a protocol server sees it: sessions, writes in log order, and reads of the local replica. */
+import type { Disruptions } from './disruptions.js';
 
 /**
  * The outcome of a log entry. It is delivered by a synchronous callback and not by a promise, because a server must
@@ -60,6 +61,8 @@ export interface CellView<State, Command, Result> {
   readonly hasLostTable: boolean;
   /** The state has every write that was acknowledged this long ago. Infinite if it may be damaged. */
   readonly stateAgeMs?: number;
+  /** The cell's recent failures, which postpone expiries. */
+  readonly disruptions?: Disruptions | undefined;
   /** This gateway's id, and the members of the cell by theirs. An id is never reused, and is 0 between two memberships. */
   readonly gateway: number;
   readonly gateways: ReadonlyMap<number, { readonly pokedAt?: string | undefined }>;

@@ -1,6 +1,7 @@
 /**
  * Tells a gateway without a lease whether it alone is cut off from the table. It asks the members that it knew. One
  * that serves and has evicted it answers, because the eviction shows that the table took a write after the lease had lapsed.
+ * One that has just lost its own lease does not, because then the table fails for both.
  */
 import { randomBytes } from 'node:crypto';
 import { type Clock, every } from '../base/clock.js';
@@ -11,7 +12,7 @@ const QUESTIONS_PER_LEASE = 6;
 /** Each round asks the next members in turn. */
 const MEMBERS_PER_ROUND = 8;
 
-type Member = Pick<CellView<unknown, unknown, unknown>, 'isServing' | 'gateway' | 'gateways'>;
+type Member = Pick<CellView<unknown, unknown, unknown>, 'isServing' | 'gateway' | 'gateways' | 'disruptions'>;
 
 export class Isolation {
   /** An answer must repeat it, so that only a receiver of the question can make this gateway refuse its clients. */
@@ -41,7 +42,11 @@ export class Isolation {
     if (name !== this.name) return;
     if (kind === 'evicted') {
       if (nonce === this.#nonce) this.#answeredAt = this.clock.now().mono;
-    } else if (this.cell.isServing && !this.cell.gateways.has(Number(gateway)))
+    } else if (
+      this.cell.isServing &&
+      this.cell.disruptions?.isSteady !== false &&
+      !this.cell.gateways.has(Number(gateway))
+    )
       this.send(`tenure-evicted ${name} ${gateway} ${nonce}`, from);
   }
 

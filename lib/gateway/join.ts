@@ -15,6 +15,7 @@ import {
   openCellInMemory,
 } from '../cell/options.js';
 import type { CellListener } from '../cell/types.js';
+import { DisruptionNotices } from './disruption-notices.js';
 import { Isolation } from './isolation.js';
 import { openPeerNetwork } from './peer-network.js';
 import type { Protocol } from './protocol.js';
@@ -47,6 +48,7 @@ export async function joinCell<S, C, R, E>(
   const { host = LOOPBACK, peers, tableMeter } = options;
   let opened: OpenCell<S, C, R, E> | undefined;
   let isolation: Isolation | undefined;
+  let notices: DisruptionNotices | undefined;
   const isShared = table !== undefined || peers !== undefined;
   const network = isShared
     ? await openPeerNetwork(
@@ -56,7 +58,10 @@ export async function joinCell<S, C, R, E>(
           notify: (slot, from) => opened?.cell.notify(slot, from),
           receive: (frame) => opened?.cell.receive(frame) ?? false,
           onUnreachable: (address) => opened?.cell.onUnreachable(address),
-          onText: (text, from) => isolation?.receive(text, from),
+          onText(text, from) {
+            isolation?.receive(text, from);
+            notices?.receive(text);
+          },
         },
       )
     : undefined;
@@ -81,6 +86,7 @@ export async function joinCell<S, C, R, E>(
   }
   const { cell, close, holdsOnlyCopy } = opened;
   isolation = network && new Isolation(name, cell, network.sendText, realClock, leaseMs ?? DEFAULT_LEASE_MS);
+  notices = network && new DisruptionNotices(cell, network.sendText, realClock, leaseMs ?? DEFAULT_LEASE_MS);
   return {
     cell,
     holdsOnlyCopy,
@@ -88,6 +94,7 @@ export async function joinCell<S, C, R, E>(
     isCutOffAlone: () => !holdsOnlyCopy() && (isolation?.isAlone ?? false),
     close() {
       isolation?.close();
+      notices?.close();
       return close().finally(() => network?.close());
     },
   };

@@ -96,6 +96,7 @@ export const LONG_PARTS = {
     seeds('cell-forwarding', 1_000, TONIGHT),
     seeds('cell-relays', 300, TONIGHT),
     seeds('cell-damage', 500, TONIGHT),
+    ...['cell', 'etcd', 'registry'].map((kind) => seeds(`${kind}-partial`, 300, TONIGHT)),
     seeds('etcd', 2_000, TONIGHT),
     seeds('registry', 2_000, TONIGHT),
   ],
@@ -108,6 +109,7 @@ export const LONG_PARTS = {
   ],
   rehearsal: [
     rehearsal('each protocol'),
+    rehearsal('a table that fails in part', '--partial'),
     rehearsal('stock clients behind a load balancer', '--cloud-map', '--props', '{"loadBalancer":true}'),
     rehearsal('stock clients without a load balancer', '--cloud-map'),
     rehearsal(

@@ -1,9 +1,11 @@
 /**
  * One gateway's timing of the leases in a {@link LeaseTable}. Every gateway times every lease from the moment at which it
  * applied its last renewal, and counts only time in which it was serving. A lease therefore never ends early, whichever
- * gateway took the renewal, and an outage or a pause ends none.
+ * gateway took the renewal, and an outage or a pause ends none. Other failures of the cell postpone an expiry: see
+ * `../disruptions.ts`.
  */
 import { type Clock, every } from '../../base/clock.js';
+import { maxExtensionMs } from '../disruptions.js';
 import type { CellView } from '../types.js';
 import { SequentialClient } from './sequential.js';
 import type { Lease, LeaseCommand, LeaseTable } from './table.js';
@@ -11,7 +13,7 @@ import type { Lease, LeaseCommand, LeaseTable } from './table.js';
 /** The part of the cell that the keeper uses. The machine must pass its commands to {@link LeaseTable.apply}. */
 export type LeaseCell<State> = Pick<
   CellView<State, LeaseCommand, unknown>,
-  'state' | 'isServing' | 'gateway' | 'gateways' | 'write'
+  'state' | 'isServing' | 'gateway' | 'gateways' | 'write' | 'disruptions'
 >;
 
 /** The maximum clock drift, as a fraction of the elapsed time. */
@@ -65,6 +67,7 @@ export class LeaseKeeper<State> {
   /**
    * @param leaseMs the lease of the cell's gateways
    * @param holds delays the expiry of a lease that is due, for as long as it returns true
+   * @param isRenewable false for a lease that no client renews, and that the cell's failures therefore do not extend
    */
   constructor(
     private readonly cell: LeaseCell<State>,
@@ -72,6 +75,7 @@ export class LeaseKeeper<State> {
     private readonly clock: Clock,
     private readonly leaseMs: number,
     private readonly holds?: (id: string) => boolean,
+    private readonly isRenewable: (id: string) => boolean = () => true,
   ) {
     this.#checkedAt = clock.now().mono;
     this.#stop = every(clock, CHECK_MS, () => this.#check());
@@ -194,9 +198,13 @@ export class LeaseKeeper<State> {
   }
 
   /** Clients need time to come back to a gateway that has just begun to serve. */
-  #dueAt({ endsAt, lease }: Timer): number {
-    const graceMs = Math.min(lease.ttlMs * (1 + DRIFT), 2 * this.leaseMs);
-    return Math.max(endsAt, (this.#servingSince ?? this.#counted) + graceMs);
+  #dueAt({ id, endsAt, lease: { ttlMs } }: Timer): number {
+    const { disruptions } = this.cell;
+    const graceMs = Math.min(ttlMs * (1 + DRIFT), 2 * this.leaseMs);
+    const graceEndsAt = Math.min((this.#servingSince ?? this.#counted) + graceMs, endsAt + maxExtensionMs(ttlMs));
+    if (disruptions === undefined || !this.isRenewable(id)) return Math.max(endsAt, graceEndsAt);
+    const now = this.#now();
+    return disruptions.afterDelays(Math.max(disruptions.afterInterruptions(endsAt, now, ttlMs), graceEndsAt), now);
   }
 
   /** Returns the current table. A reloaded state has a new one, whose leases are timed by their recorded age. */

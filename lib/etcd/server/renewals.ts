@@ -26,6 +26,7 @@ export class Renewals {
       get gateways() {
         return cell.gateways;
       },
+      disruptions: cell.disruptions,
       write: (session, command, callback, options) => {
         if (command.do !== 'renew' || this.#waiting.size === 0) return cell.write(session, command, callback, options);
         const by = command.ids.map((id) => [...(this.#waiting.get(id)?.values() ?? [])].map((one) => one.principal));

@@ -42,6 +42,9 @@ export interface Query {
 /** Makes a response from the state, and from the index of what is watched in that state. */
 type Read<T> = (state: State, index: number) => T | Promise<T>;
 
+/** The timers that a client or a gateway keeps from running out. */
+const isRenewable = (timer: string): boolean => /^\["(session|ttl|host|instance)",/.test(timer);
+
 const noLease = (): Unavailable => new Unavailable('noLease', 'This gateway cannot reach its table.');
 
 export class RegistryContext {
@@ -83,7 +86,7 @@ export class RegistryContext {
     this.bodies = new Bodies(clock, this.#scheduler, new Streams(host, this.#scheduler, cell));
     this.tokens = new TokenStore(settings, host);
     const holds = (timer: string) => this.brake.holds(timer);
-    this.#keeper = new LeaseKeeper(cell, (state) => state.timers, clock, leaseMs, holds);
+    this.#keeper = new LeaseKeeper(cell, (state) => state.timers, clock, leaseMs, holds, isRenewable);
     this.#stopRenewingHost = every(clock, HOST_TTL_MS / 4, () => this.#renewHost());
   }
 
@@ -101,10 +104,11 @@ export class RegistryContext {
     return this.cell.state;
   }
 
-  /** A gateway that is cut off alone gives no stale answers, so that its clients go to the others. */
+  /** A gateway that is cut off alone gives no stale answers, so that its clients go to the others. One that still reaches the table does. */
   mayBeStale(maxStaleMs: number): boolean {
-    const { stateAgeMs = Number.POSITIVE_INFINITY } = this.cell;
-    return maxStaleMs > 0 && stateAgeMs <= maxStaleMs && !this.host.isCutOffAlone?.();
+    const { stateAgeMs = Number.POSITIVE_INFINITY, disruptions } = this.cell;
+    const isCutOffAlone = this.host.isCutOffAlone?.() && !disruptions?.reachesTable;
+    return maxStaleMs > 0 && stateAgeMs <= maxStaleMs && !isCutOffAlone;
   }
 
   /** Consul's marks of a stale response, if the gateway has no lease. A new connection may reach a gateway that has one. */

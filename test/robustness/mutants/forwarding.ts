@@ -102,7 +102,7 @@ export const FORWARDING_MUTANTS: readonly Mutant[] = [
     number: 531,
     name: 'after an outage, sessions have only the rest of their timeout',
     breaks: 'its session lives',
-    patches: [at('lib/cell/liveness.ts')('activity.at = Math.max(activity.at, this.#counted);', 'void activity;')],
+    patches: [at('lib/cell/liveness.ts')('activity.isDisconnected = true;', 'void activity;')],
     by: { scenario: 'an outage of the table ends no session' },
   },
 ];

@@ -12,6 +12,7 @@ import { FORWARDING_MUTANTS } from './forwarding.js';
 import { GUARDIAN_MUTANTS } from './guardian.js';
 import { HOLDER_MUTANTS } from './holder.js';
 import type { Mutant } from './mutant.js';
+import { PARTIAL_OUTAGE_MUTANTS } from './partial-outage.js';
 import { PEERS_MUTANTS } from './peers.js';
 import { PROOF_MUTANTS } from './proof.js';
 import { RECIPE_MUTANTS } from './recipes.js';
@@ -48,4 +49,5 @@ export const MUTANTS: readonly Mutant[] = [
   ...MAINTENANCE_MUTANTS,
   ...ETCD_MUTANTS,
   ...REGISTRY_MUTANTS,
+  ...PARTIAL_OUTAGE_MUTANTS,
 ].sort((a, b) => a.number - b.number);

@@ -84,8 +84,8 @@ export const SESSION_MUTANTS: readonly Mutant[] = [
     breaks: 'its session lives',
     patches: [
       liveness(
-        '>= ttlMs * (1 + drift) + (gateway === 0 ? staggerMs : 0)',
-        '>= (gateway === 0 ? staggerMs : ttlMs * (1 + drift))',
+        'this.#dueAt(activity, ttlMs, gateway === 0)',
+        '(gateway === 0 ? activity.at : this.#dueAt(activity, ttlMs, false))',
       ),
     ],
     by: { scenario: 'a client whose gateway crashed has its full timeout to reconnect' },
@@ -160,7 +160,7 @@ export const SESSION_MUTANTS: readonly Mutant[] = [
     breaks: 'its session lives',
     patches: [
       liveness('if (hasLease) this.#counted = this.#now();', 'this.#counted = this.#now();'),
-      liveness('activity.at = Math.max(activity.at, this.#counted);', 'void activity;'),
+      liveness('activity.isDisconnected = true;', 'void activity;'),
     ],
     by: OUTAGE,
   },

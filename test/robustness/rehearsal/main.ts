@@ -24,7 +24,7 @@ const SHORT_PROPS = { gateways: 1, leaseMs: 30_000 };
 const CLOUD_MAP_PROPS = { loadBalancer: false, cloudMap: { name: LABEL, namespace: NAMESPACE } };
 
 /** These forms mostly wait, so their protocols run at the same time. */
-const runsSideBySide = ({ isShort, isCloudMap }: Options) => isShort || isCloudMap;
+const runsSideBySide = ({ isShort, isCloudMap, isPartial }: Options) => isShort || isCloudMap || isPartial;
 
 async function main(options: Options, folder: string): Promise<boolean> {
   const { code, err } = await run('unshare', [...ISOLATED, 'true'], folder);

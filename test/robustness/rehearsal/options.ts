@@ -20,6 +20,7 @@ npm run rehearse -- [OPTION ...]
   --protocol NAME    only ${ALL.join(' or ')}
   --short            only start each protocol, and take a snapshot in its thread
   --light            a state of 3 MB and 100 small writes a second, instead of a full cell and heavy clients
+  --partial          the table fails 10, 50 and 90 % of the requests, of one gateway and of all
   --cloud-map        stock clients find the gateways by a name whose addresses change; with
                      --props '{"loadBalancer":true}', by that of a load balancer
   --real-servers     the same clients and crashes on real servers of etcd or Consul, behind the load balancer
@@ -38,11 +39,21 @@ export type Options = NonNullable<ReturnType<typeof parseOptions>>;
 export function parseOptions(argv: readonly string[]) {
   const [text, flag] = [{ type: 'string' }, { type: 'boolean', default: false }] as const;
   const texts = { protocol: text, seed: text, 'write-units': text, props: text, package: text, umask: text };
-  const flags = { short: flag, light: flag, 'cloud-map': flag, 'real-servers': flag, 'keep-going': flag, help: flag };
+  const flags = {
+    short: flag,
+    light: flag,
+    partial: flag,
+    'cloud-map': flag,
+    'real-servers': flag,
+    'keep-going': flag,
+    help: flag,
+  };
   const given = parseArguments(argv, { ...texts, plant: text, expect: text, ...flags }, 'npm run rehearse');
   if (given.help) return undefined;
-  if ([given.short, given.light, given['cloud-map'], given['real-servers']].filter(Boolean).length > 1)
-    throw new BadArguments('--short, --light, --cloud-map and --real-servers exclude each other: choose one.');
+  if ([given.short, given.light, given.partial, given['cloud-map'], given['real-servers']].filter(Boolean).length > 1)
+    throw new BadArguments(
+      '--short, --light, --partial, --cloud-map and --real-servers exclude each other: choose one.',
+    );
   const { seed = `${randomInt(2 ** 31)}`, umask = '077', 'write-units': units } = given;
   if (!/^[0-7]{3}$/.test(umask)) throw invalidArgument('--umask', umask, 'three octal digits');
   const plant = oneOf('--plant', given.plant, Object.keys(PLANTS) as PlantName[]);
@@ -54,6 +65,7 @@ export function parseOptions(argv: readonly string[]) {
     protocols: protocol === undefined ? ALL : [protocol],
     isShort: given.short,
     isLight: given.light,
+    isPartial: given.partial,
     isCloudMap: given['cloud-map'] || hasRealServers,
     hasRealServers,
     seed: parseInteger('--seed', seed, 0, 2 ** 32 - 1),

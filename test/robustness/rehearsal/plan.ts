@@ -5,7 +5,8 @@ import type { Image } from './fargate/dockerfile.js';
 import type { Deployment } from './fargate/template.js';
 import type { Options } from './options.js';
 
-export interface Plan extends Pick<Options, 'isShort' | 'isLight' | 'seed' | 'writeUnits' | 'keepsGoing'> {
+export interface Plan
+  extends Pick<Options, 'isShort' | 'isLight' | 'isPartial' | 'seed' | 'writeUnits' | 'keepsGoing'> {
   readonly protocol: ProtocolName;
   readonly image: Image;
   /** The binary of the image's Node. */

@@ -2,6 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { rehearseRealServers } from './cloud-map/real-servers.js';
 import { rehearseCloudMap } from './cloud-map/rehearsal.js';
+import { rehearsePartialOutage } from './partial-outage.js';
 import type { Plan } from './plan.js';
 import { Rehearsal } from './rehearsal.js';
 
@@ -12,6 +13,7 @@ process.send!(problems, () => process.exit(0));
 
 function rehearse(plan: Plan): Promise<string[]> {
   const { holders, realServer } = plan;
+  if (plan.isPartial) return rehearsePartialOutage(plan);
   if (holders === undefined) return new Rehearsal(plan).run();
   return realServer ? rehearseRealServers(plan, holders, realServer) : rehearseCloudMap(plan, holders);
 }

@@ -5,7 +5,7 @@ import { findDynoxide } from '../../../lib/local/engine/dynoxide.js';
 import { engineClient } from '../../../lib/local/engine/engine.js';
 import { startServer } from '../../../lib/local/engine/server.js';
 import { ACCOUNT } from '../../support/dynamo-rules/policy.js';
-import { type RuledRequest, startRulesProxy } from '../../support/dynamo-rules/proxy.js';
+import { type RuledRequest, type RulesOptions, startRulesProxy } from '../../support/dynamo-rules/proxy.js';
 import { HUB } from './fargate/namespaces.js';
 import { CELL, TABLE } from './fargate/template.js';
 import type { Plan } from './plan.js';
@@ -24,6 +24,7 @@ export async function startTable(
   plan: Plan,
   ring: number,
   onRequest: (request: RuledRequest) => void,
+  intercept?: RulesOptions['intercept'],
 ): Promise<string> {
   const { protocol, deployment, seed, writeUnits } = plan;
   const dynoxide = await findDynoxide();
@@ -42,6 +43,7 @@ export async function startTable(
     policy: deployment.policy,
     provisioned,
     onRequest,
+    intercept,
   });
   return proxy.endpoint;
 }

@@ -5,9 +5,12 @@ export const KINDS = [
   'cell-forwarding',
   'cell-relays',
   'cell-damage',
+  'cell-partial',
   'cluster',
   'etcd',
+  'etcd-partial',
   'registry',
+  'registry-partial',
   'workforce',
 ] as const;
 

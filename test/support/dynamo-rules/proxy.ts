@@ -35,6 +35,8 @@ export interface RulesOptions {
   readonly nowMs?: () => number;
   /** Called for each request, before its client gets the response. */
   readonly onRequest?: (request: RuledRequest) => void;
+  /** Delays a request from this address, or replaces its reply. Unlike the fault proxy, it can tell clients apart. */
+  readonly intercept?: ((from: string | undefined) => Promise<Reply | undefined> | undefined) | undefined;
 }
 
 export interface RuledRequest extends Readonly<Units> {
@@ -103,6 +105,8 @@ export async function startRulesProxy(options: RulesOptions): Promise<RulesProxy
     const { headers, socket } = incoming;
     const from = socket.remoteAddress;
     const body = await readAll(incoming);
+    const replaced = await options.intercept?.(from);
+    if (replaced !== undefined) return replaced;
     const [op, input] = [operationOf(incoming), decode(body)];
     // The engine's own time counts towards the latency.
     const due = sleep(latencyMs(random, !isRead(op)));

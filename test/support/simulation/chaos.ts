@@ -1,11 +1,15 @@
 /** The random simulation of each part besides the election. Each runs one seed, and throws if a guarantee is violated. */
 import type { SimulationKind } from '../../robustness/simulation/kinds.js';
 import { chaos as cells, chaosWithForwarding, chaosWithNotifications } from './cell/chaos.js';
+import { randomOutage } from './cell/partial-outage.js';
+import { SESSIONS } from './cell/partial-sessions.js';
 import { chaosWithDamage } from './cell/scenarios-damage.js';
 import { chaosWithRelays } from './cell/scenarios-relay.js';
 import { chaos as clusters } from './cluster/chaos.js';
 import { chaos as etcds } from './etcd/chaos.js';
+import { LEASES } from './etcd/partial-leases.js';
 import { chaos as registries } from './registry/chaos.js';
+import { TIMERS } from './registry/partial-timers.js';
 import { chaos as workforces } from './workforce/chaos.js';
 
 export const CHAOS = {
@@ -14,8 +18,11 @@ export const CHAOS = {
   'cell-forwarding': chaosWithForwarding,
   'cell-relays': chaosWithRelays,
   'cell-damage': chaosWithDamage,
+  'cell-partial': (seed: number) => randomOutage(SESSIONS, seed),
   cluster: clusters,
   etcd: etcds,
+  'etcd-partial': (seed: number) => randomOutage(LEASES, seed),
   registry: registries,
+  'registry-partial': (seed: number) => randomOutage(TIMERS, seed),
   workforce: workforces,
 } satisfies Record<SimulationKind, unknown>;

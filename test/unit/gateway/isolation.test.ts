@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { Disruptions } from '../../../lib/cell/disruptions.js';
 import { Isolation } from '../../../lib/gateway/isolation.js';
 import { manualClock } from '../../support/manual-clock.js';
 
@@ -7,6 +8,7 @@ function pair() {
   const cells = [1, 2].map((gateway) => ({
     gateway,
     isServing: true,
+    disruptions: new Disruptions(clock, { leaseMs: 3_000, drift: 0.01 }),
     gateways: new Map([1, 2].map((id) => [id, { pokedAt: `${id - 1}` }])),
   }));
   const sent: string[] = [];
@@ -34,6 +36,17 @@ test('a gateway is alone from its eviction until the other one has lost its leas
   other.isServing = false;
   await pass(3_000);
   expect(isolation.isAlone).toBe(false);
+});
+
+test('a gateway that has just lost its own lease tells no other that it is alone', async () => {
+  const { pass, me, other, isolation } = pair();
+  me.isServing = false;
+  other.gateways.delete(1);
+  other.disruptions.onOwn('interruption');
+  await pass(8_500);
+  expect(isolation.isAlone).toBe(false);
+  await pass(1_500);
+  expect(isolation.isAlone).toBe(true);
 });
 
 test('an answer to no question is ignored', () => {

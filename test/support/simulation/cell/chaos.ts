@@ -115,6 +115,7 @@ export async function settled(on: CellSimulation): Promise<void> {
   const stateOf = (state: typeof replicated.state) => JSON.stringify([...ledger.save(state)]);
   const isSame = ({ cell }: Gateway) =>
     cell?.index === replicated.index && stateOf(cell.state) === stateOf(replicated.state);
-  await on.until('R2: dead sessions end', () => replicated.sessions.size === 0, LEASE_MS + longest * 1.03 + 2_000);
+  // Gateways that compete for a ring of 16 slots have late writes, which add up to two leases.
+  await on.until('R2: dead sessions end', () => replicated.sessions.size === 0, 3 * LEASE_MS + longest * 1.03 + 2_000);
   await on.until('R3: all gateways have the same state', () => open.every(isSame), 2 * LEASE_MS);
 }

@@ -1,13 +1,20 @@
 import type { Cell } from '../../../../lib/cell/cell.js';
+import type { DisruptionNotices } from '../../../../lib/gateway/disruption-notices.js';
+import type { Isolation } from '../../../../lib/gateway/isolation.js';
 import type { SimulatedHost } from '../../../../lib/simulation/kernel/machine.js';
 import type { Link } from '../../../../lib/simulation/kernel/network.js';
 
-type AnyCell = Pick<Cell<unknown, unknown, unknown, unknown>, 'close' | 'notify' | 'receive' | 'onUnreachable'>;
+type AnyCell = Pick<
+  Cell<unknown, unknown, unknown, unknown>,
+  'isServing' | 'close' | 'notify' | 'receive' | 'onUnreachable'
+>;
 
 /** The process of a simulated gateway, whatever protocol it serves. */
 export class GatewayProcess<C extends AnyCell = AnyCell> {
   readonly link: Link = { sends: true, hears: true };
   cell: C | undefined;
+  isolation: Isolation | undefined;
+  notices: DisruptionNotices | undefined;
   isClosing = false;
   /** Its `NewerFormat` error message, if any. */
   tooOld: string | undefined;

@@ -5,6 +5,8 @@ import { Cell } from '../../../../lib/cell/cell.js';
 import type { CellTimings, Notifier } from '../../../../lib/cell/context.js';
 import type { Machine } from '../../../../lib/cell/machine.js';
 import type { CellListener } from '../../../../lib/cell/types.js';
+import { DisruptionNotices } from '../../../../lib/gateway/disruption-notices.js';
+import { Isolation } from '../../../../lib/gateway/isolation.js';
 import type { Slot } from '../../../../lib/log/store.js';
 import type { Fault } from '../../../../lib/simulation/election/faults.js';
 import { SimulatedHost } from '../../../../lib/simulation/kernel/machine.js';
@@ -22,7 +24,9 @@ const TIMINGS: CellTimings = { leaseMs: LEASE_MS, drift: 0.01, pollMs: 250 };
  * Scripts a request by its name (`put`, `follow`, `read on`, `pointer`, `save`). It takes precedence over random
  * faults.
  */
-export type FaultScript = (what: string) => ScriptedFault | 'hangs' | undefined;
+export type FaultScript = (what: string) => ScriptedFault | 'hangs' | 'throttled' | undefined;
+
+const THROTTLED = new TenureError('RequestFailed', 'simulated failure', { details: { name: 'ThrottlingException' } });
 
 /** A gateway that does not poll the log, and whose reads of the log are answered late, though not so late that it loses its lease. */
 export const LAGS: FaultScript = (what) =>
@@ -94,7 +98,8 @@ export abstract class GatewaySimulation<
       new Promise((resolve, reject) => {
         const fault = script(what);
         const cancel = machine.clock.after(LEASE_MS / 4, () => reject(new TenureError('RequestFailed', 'no answer')));
-        if (fault === 'hangs') return;
+        if (fault === 'throttled') machine.clock.after(10, () => reject(THROTTLED));
+        if (fault === 'hangs' || fault === 'throttled') return;
         way.script = () => fault;
         way.request('other', undefined, serve).then(resolve, reject).finally(cancel);
       });
@@ -102,14 +107,16 @@ export abstract class GatewaySimulation<
     const stores = storesOf(this.table, send, () => way.happens('stale read', 4), chance.id);
     const stateMachine = this.stateMachine();
     const { version } = stateMachine;
-    const report = ({ code, message }: TenureError) => {
+    const report = ({ code, message, cause }: TenureError) => {
       this.reported[code] = (this.reported[code] ?? 0) + 1;
       if (code === 'MembershipLost' || (code === 'MalformedRecord' && this.table.isDamaged)) return;
+      if (code === 'LimitReached' && cause === THROTTLED) return;
       if (code === 'PeersFailed') return; // the network between gateways fails too
       if (code === 'NewerFormat' && version < this.checker.replicated.version) gateway.tooOld = message;
       else if (code !== 'RequestFailed' && code !== 'SnapshotGone') this.checker.violated(message);
       else if (!/simulated failure|no answer|A newer snapshot/.test(message)) this.checker.violated(message);
     };
+    const hasDatagrams = this.hasNotifications || this.peers !== undefined;
     const context = {
       ...stores,
       clock,
@@ -122,18 +129,36 @@ export abstract class GatewaySimulation<
     void Cell.open(
       {
         ...context,
-        notifier: this.hasNotifications || this.peers ? this.#notifierOf(gateway) : undefined,
+        notifier: hasDatagrams ? this.#notifierOf(gateway) : undefined,
         transport: this.peers?.transportOf(gateway),
       },
       gateway,
     ).then(
-      (cell) => gateway.opened(cell),
+      (cell) => {
+        if (hasDatagrams) this.#exchangeDatagrams(gateway, cell);
+        gateway.opened(cell);
+      },
       (error: TenureError) => {
         gateway.refusal = error.message;
         report(error);
       },
     );
     return gateway;
+  }
+
+  /** The datagrams that `joinCell` adds to the notifications. */
+  #exchangeDatagrams(from: Gateway, cell: Cell<State, Command, Result, Event>): void {
+    const send = (text: string, address: string) => {
+      const to = this.gateways[Number(address)]!;
+      if (this.peers?.mute.has(from) || this.peers?.deaf.has(to)) return;
+      const deliver = () => {
+        to.isolation?.receive(text, `${this.gateways.indexOf(from)}`);
+        to.notices?.receive(text);
+      };
+      this.world.after(1, () => to.machine.run(deliver));
+    };
+    from.isolation = new Isolation('cell', cell, send, from.machine.clock, LEASE_MS);
+    from.notices = new DisruptionNotices(cell, send, from.machine.clock, LEASE_MS);
   }
 
   /** Like UDP: a notification may be lost, duplicated or delayed, and some name the wrong slot. */

@@ -7,6 +7,8 @@ import type { Scenario } from '../election/directed.js';
 import { chaos, chaosWithNotifications } from './chaos.js';
 import { answer, SECRET, served, session, TTL_MS, write, writeOn } from './directed.js';
 import type { Gateway } from './gateway.js';
+import { partialOutageScenarios } from './partial-outage.js';
+import { SESSIONS } from './partial-sessions.js';
 import { DAMAGE_SCENARIOS } from './scenarios-damage.js';
 import { FORWARDING_SCENARIOS } from './scenarios-forwarding.js';
 import { MAINTENANCE_SCENARIOS } from './scenarios-maintenance.js';
@@ -258,4 +260,5 @@ export const CELL_SCENARIOS: Readonly<Record<string, Scenario>> = Object.fromEnt
   ...TREE_SCENARIOS,
   ...DAMAGE_SCENARIOS,
   ...TABLE_SCENARIOS,
+  ...partialOutageScenarios('sessions', SESSIONS),
 ]);

@@ -1,9 +1,11 @@
 /** Scenarios of etcd on a cell. Every mutant of its machine, services and leases must fail one (`npm run mutants`). */
 import type { Operation, Put } from '../../../../lib/etcd/machine/types.js';
 import { LAGS } from '../cell/gateway-simulation.js';
+import { partialOutageScenarios } from '../cell/partial-outage.js';
 import { must, runFirstSeeds, scenario } from '../cluster/scenarios.js';
 import type { Scenario } from '../election/directed.js';
 import { chaos } from './chaos.js';
+import { LEASES } from './partial-leases.js';
 import { AUTH_SCENARIOS } from './scenarios-auth.js';
 import { LEASE_SCENARIOS } from './scenarios-leases.js';
 import { EtcdSimulation } from './simulation.js';
@@ -131,4 +133,5 @@ export const ETCD_SCENARIOS: Readonly<Record<string, Scenario>> = Object.fromEnt
   ...SCENARIOS,
   ...LEASE_SCENARIOS,
   ...AUTH_SCENARIOS,
+  ...partialOutageScenarios('etcd', LEASES),
 ]);

@@ -24,6 +24,7 @@ export interface Surroundings {
   now(): number;
   violated(what: string): void;
   readonly network: CheckNetwork;
+  readonly maxStaleMs: number | undefined;
 }
 
 const HEADERS = { accept: 'application/json', 'content-type': 'application/json' };
@@ -52,8 +53,12 @@ export class RegistryGateway extends GatewayProcess<RegistryCell> implements Cel
     super.opened(cell);
     const address = '127.0.0.1';
     const report = (error: unknown) => this.around.violated(`a gateway reported ${describeException(error)}`);
-    const host = { address, clock: this.machine.clock, leaseMs: LEASE_MS, report, warn: () => {} };
-    const settings = resolveSettings({ node: this.node, advertise: '192.0.2.100' }, address);
+    const isCutOffAlone = () => this.isolation?.isAlone ?? false;
+    const host = { isCutOffAlone, address, clock: this.machine.clock, leaseMs: LEASE_MS, report, warn: () => {} };
+    const settings = resolveSettings(
+      { node: this.node, advertise: '192.0.2.100', maxStaleMs: this.around.maxStaleMs },
+      address,
+    );
     const context = new RegistryContext(cell, settings, host);
     const prober = new Prober(context, this.around.network);
     this.#server = { context, prober, consul: consulApp(context).fetch, eureka: eurekaApp(context).fetch };

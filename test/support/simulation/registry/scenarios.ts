@@ -1,11 +1,13 @@
 /** Scenarios of the registry on a cell. Every mutant of its machine, server and checks must fail one (`npm run mutants`). */
 import { LAGS, LEASE_MS } from '../cell/gateway-simulation.js';
+import { partialOutageScenarios } from '../cell/partial-outage.js';
 import { must, runFirstSeeds, scenario } from '../cluster/scenarios.js';
 import type { Scenario } from '../election/directed.js';
 import { chaos } from './chaos.js';
 import * as consul from './consul.js';
 import { twoGateways, withLock } from './directed.js';
 import * as eureka from './eureka.js';
+import { TIMERS } from './partial-timers.js';
 import { CALLERS } from './request.js';
 import { TIMER_SCENARIOS } from './scenarios-timers.js';
 import { PROBED_SERVICE, type RegistrySimulation } from './simulation.js';
@@ -186,4 +188,5 @@ const SCENARIOS = [
 export const REGISTRY_SCENARIOS: Readonly<Record<string, Scenario>> = Object.fromEntries([
   ...SCENARIOS,
   ...TIMER_SCENARIOS,
+  ...partialOutageScenarios('the registry', TIMERS),
 ]);

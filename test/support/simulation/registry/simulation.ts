@@ -15,6 +15,8 @@ export class RegistrySimulation extends GatewaySimulation<State, Command, Result
   readonly checker = new RegistryChecker(() => this.world.now, LEASE_MS);
   /** The number of connections that checks have made. */
   probes = 0;
+  /** For gateways that are started from now on. */
+  maxStaleMs: number | undefined;
   #lookups = 0;
 
   /** Only the first caller registers active checks. Its name server and its responses try to send them elsewhere. */
@@ -36,6 +38,7 @@ export class RegistrySimulation extends GatewaySimulation<State, Command, Result
       now: () => this.world.now,
       violated: (what) => this.checker.violated(what),
       network: this.#checkNetwork,
+      maxStaleMs: this.maxStaleMs,
     });
   }
 
