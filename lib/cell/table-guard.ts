@@ -9,7 +9,7 @@ import type { Clock, Instant } from '../base/clock.js';
 import { isTenureError, show, TenureError } from '../base/errors.js';
 import { systemRandom } from '../base/random.js';
 import { isConditionFailure } from '../dynamo/failure.js';
-import { type Sender, sendCommand } from '../dynamo/send.js';
+import { intercepted, sendCommand } from '../dynamo/send.js';
 import { elapsedForHolder } from '../lease/timing.js';
 import type { DynamoLogStore } from '../log/dynamodb.js';
 import { type LogStore, type Slot, TRIMMED } from '../log/store.js';
@@ -61,9 +61,7 @@ export class TableGuard {
   ) {
     this.#answeredAt = clock.now();
     this.#confirmedAt = clock.now();
-    const { client } = unguarded;
-    const send = (command: never, options: never) => this.#send(() => client.send(command, options));
-    this.place = { ...unguarded, client: { send, sendPolicy: client.sendPolicy } as unknown as Sender };
+    this.place = { ...unguarded, client: intercepted(unguarded.client, (send) => this.#send(send)) };
     this.#log = logOf(this.place, identity.head);
     this.log = this.#guardedLog();
   }

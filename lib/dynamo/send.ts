@@ -46,6 +46,12 @@ export function withPolicy(client: AnyClient, policy: SendPolicy): Sender {
   return { send, sendPolicy: { ...client.sendPolicy, ...policy } } as Sender;
 }
 
+/** A view of `client` that passes each try through `around`, within the deadline of its request. */
+export function intercepted(client: AnyClient, around: (send: () => Promise<unknown>) => Promise<unknown>): Sender {
+  const send = (command: never, options: never) => around(async () => client.send(command, options));
+  return { send, sendPolicy: client.sendPolicy } as Sender;
+}
+
 /** An SDK command, of any service, that resolves with `Output`. */
 export interface Command<Output> {
   resolveMiddleware(...args: never[]): (args: never) => Promise<{ output: Output }>;
