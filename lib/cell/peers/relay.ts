@@ -185,9 +185,9 @@ export class Relay implements Relaying {
     };
     snapshots.pointer().then(onAnswer, (error) => {
       if (isUnreachable(error)) this.#onCutOff(error);
-      // No member may hide that the table is gone, or that this gateway is denied access.
-      else if (isTenureError(error) && error.permanent) this.#via = undefined;
-      else onAnswer();
+      else if (isThrottled(error)) onAnswer();
+      // No member may hide that the table is gone or replaced, or that this gateway is denied access.
+      else this.#via = undefined;
     });
   }
 
