@@ -92,7 +92,7 @@ export class VirtualEngine {
     if (op === 'CreateTable') this.#tables.set(input.TableName, { items: new MemoryTable(), description: input });
     const table = this.#tables.get(tableOf(input));
     if (table === undefined) return errorReply(400, 'ResourceNotFoundException', 'Requested resource not found');
-    if (op === 'UpdateTimeToLive') return json(200, {});
+    if (op.endsWith('TimeToLive')) return json(200, {});
     if (op.endsWith('Table')) return json(200, { Table: { ...table.description, TableStatus: 'ACTIVE' } });
     try {
       return json(200, table.items.serve({ constructor: { name: `${op}Command` }, input }));
