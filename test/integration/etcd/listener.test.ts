@@ -374,7 +374,7 @@ describe('bad and slow clients', () => {
   });
 
   test('a watch that meets that limit ends with a code after which clients resume it', async () => {
-    const client = (await start(waiting().services)).session();
+    const client = (await start({ watch: waiting().services.watch })).session();
     const half = encodeFrame(METHODS.watch.request, {
       requestUnion: { case: 'createRequest', value: { key: Buffer.alloc(1.5 * MIB) } },
     }).subarray(0, MIB);
@@ -384,6 +384,8 @@ describe('bad and slow clients', () => {
       code: Code.Unavailable,
       text: ERRORS.tooManyRequests.message,
     });
+    // Also needed because Node 20 corrupts its heap if a client that still sends is destroyed while it handles a response.
+    expect(await call(client, 'range', { key })).toMatchObject({ code: 0 });
   });
 
   test('a stalled watch that makes room for others is reset with a code after which clients resume it', async () => {
