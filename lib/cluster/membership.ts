@@ -219,11 +219,12 @@ export class Membership implements AsyncDisposable {
       this.#isTaken = over() === 'revoked';
       if (!this.#isTaken) {
         this.context.emitter.emit('error', this.#lostError('is rejoining because its lease expired'));
-        await leadership.resign();
         const next = await this.#reregister();
         this.#registered = next ?? this.#registered;
         if (this.#stop.isSet) await next?.leadership.resign();
         else if (next !== undefined) this.peerNetwork?.join(next.incarnation);
+        // Not earlier: while the table fails in part, a release could land and leave a healthy process unlisted.
+        await leadership.resign();
       }
       if (this.#isTaken) this.#leaving ??= this.#leave();
     }

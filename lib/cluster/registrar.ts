@@ -7,6 +7,7 @@
 import { type Instant, sleep } from '../base/clock.js';
 import { isTenureError, isUnreadable, TenureError } from '../base/errors.js';
 import { anySet, Latch } from '../base/latch.js';
+import { retry } from '../base/retry.js';
 import { Election } from '../election/election.js';
 import { asTenureError } from '../election/request.js';
 import type { Leadership } from '../election/term/leadership.js';
@@ -24,6 +25,8 @@ import type { ClusterListing } from './store.js';
 const REGISTRAR_LEASE_MS = 10_000;
 /** How many items a round expires or deletes at most, so that a backlog does not throttle the heartbeats. */
 const MAX_WRITES = 200;
+const READ_TRIES = 6;
+const READ_DELAY_MS = 100;
 
 /** The election for the registrar, with this id as the candidate. Its writes are conditional, so it need not drain. */
 function registrarElection(context: ClusterContext, id: string): Election {
@@ -177,7 +180,7 @@ class Registrar {
     this.leadership.assertHeld();
     // Catch up before reading the members, so that their items reflect the whole log.
     const isReadable = await this.#onLog(() => this.#catchUp());
-    const listing = await store.list();
+    const listing = await this.#read(() => store.list());
     const now = clock.now();
     const { entries, malformed, observations } = listing;
     this.#expiry.observe(entries, now, observations);
@@ -229,15 +232,28 @@ class Registrar {
   async #catchUp(): Promise<void> {
     const { log } = this.context;
     if (this.#recordedSlot !== undefined) {
-      const next = await log.read(this.#recordedSlot + 1, { eventual: true });
-      if (next?.slot === this.#recordedSlot + 1) await this.#record(next);
+      const following = this.#recordedSlot + 1;
+      const next = await this.#read(() => log.read(following, { eventual: true }));
+      if (next?.slot === following) await this.#record(next);
       return;
     }
     // The last slot's writer may have crashed before recording its changes.
-    const newest = await findNewest(log.ring, async (place) => (await log.read(place + 1))?.slot);
-    const slot = newest === 0 ? undefined : await log.read(newest);
+    const newest = await findNewest(log.ring, async (place) => (await this.#read(() => log.read(place + 1)))?.slot);
+    const slot = newest === 0 ? undefined : await this.#read(() => log.read(newest));
     if (slot === undefined) this.#recordedSlot = 0;
     else await this.#record(slot);
+  }
+
+  /** Retries a read. A round takes up to a dozen in a row, which would hardly ever all succeed while the table fails in part. */
+  async #read<T>(read: () => Promise<T>): Promise<T> {
+    const result = await retry(this.context, read, {
+      maxDelayMs: READ_DELAY_MS,
+      shouldRetry(error, failures) {
+        if (failures < READ_TRIES && isTenureError(error, 'RequestFailed')) return true;
+        throw error;
+      },
+    });
+    return result as T; // the policy throws instead of giving up
   }
 
   /** Tries to write the next slot, then records whichever content won it, before anything else is appended. */

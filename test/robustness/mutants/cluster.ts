@@ -4,6 +4,8 @@ import { at, type Mutant } from './mutant.js';
 const registration = at('lib/cluster/registration.ts');
 const registrar = at('lib/cluster/registrar.ts');
 const changes = at('lib/cluster/changes.ts');
+const membership = at('lib/cluster/membership.ts');
+const renewals = at('lib/election/term/renewals.ts');
 const member = at('lib/cluster/member.ts');
 const expiry = at('lib/cluster/expiry.ts');
 const sightings = at('lib/cluster/heartbeat-tracker.ts');
@@ -41,10 +43,7 @@ export const CLUSTER_MUTANTS: readonly Mutant[] = [
     name: 'a registrar appends before recording the previous slot',
     breaks: 'the slot has landed',
     patches: [
-      registrar(
-        'if (next?.slot === this.#recordedSlot + 1) await this.#record(next);',
-        'if (next) this.#recordedSlot += 1;',
-      ),
+      registrar('if (next?.slot === following) await this.#record(next);', 'if (next) this.#recordedSlot = following;'),
     ],
     by: { scenario: 'a slot with a join lands long after the member has left' },
   },
@@ -110,6 +109,32 @@ export const CLUSTER_MUTANTS: readonly Mutant[] = [
     breaks: 'all views converge on a,c',
     patches: [registrar('clock.after(timings.leaseMs, () => stuck.set())', 'clock.after(timings.leaseMs, () => {})')],
     by: { scenario: 'a stuck registrar resigns' },
+  },
+  {
+    number: 960,
+    name: 'a member that cannot renew releases its lease before it has a new one',
+    breaks: 'L12',
+    patches: [
+      membership(
+        'const next = await this.#reregister();',
+        'await leadership.resign(); const next = await this.#reregister();',
+      ),
+    ],
+    by: { scenario: 'a cluster with errors in 90 % of the requests of all (seed 1)' },
+  },
+  {
+    number: 961,
+    name: 'a failed heartbeat waits for the next one',
+    breaks: 'L11',
+    patches: [renewals('isUnreadable(failure) ? this.#dueAt', 'failure !== undefined ? this.#dueAt')],
+    by: { scenario: 'an election with throttling in 50 % of the requests of all (seed 1)' },
+  },
+  {
+    number: 962,
+    name: 'the registrar tries each read once',
+    breaks: 'the dead member is expired meanwhile',
+    patches: [registrar('const READ_TRIES = 6;', 'const READ_TRIES = 1;')],
+    by: { scenario: 'a cluster with throttling in 50 % of the requests of all (seed 1)' },
   },
   {
     number: 150,
@@ -190,7 +215,7 @@ export const CLUSTER_MUTANTS: readonly Mutant[] = [
     name: 'a missing heartbeat is timed from before the read',
     breaks: 'S13',
     patches: [
-      registrar('await store.list();\n    const now = clock.now();', 'await store.list();'),
+      registrar('store.list());\n    const now = clock.now();', 'store.list());'),
       registrar('const isReadable =', 'const now = clock.now();\n    const isReadable ='),
     ],
     by: { scenario: 'the last heartbeat of a member lands while the registrar reads' },

@@ -7,6 +7,7 @@ import { CAMPAIGNING } from './scenarios-campaigning.js';
 import { CHALLENGES } from './scenarios-challenges.js';
 import { GUARDIAN } from './scenarios-guardian.js';
 import { LEADING } from './scenarios-leading.js';
+import { PARTIAL } from './scenarios-partial.js';
 import { SLOW } from './scenarios-slow.js';
 import { TIMERS } from './scenarios-timers.js';
 import { WAKING } from './scenarios-wake.js';
@@ -21,4 +22,5 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = Object.fromEntries(
   ...GUARDIAN,
   ...WAKING,
   ...SLOW,
+  ...PARTIAL,
 ]);
