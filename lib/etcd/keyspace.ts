@@ -1,10 +1,18 @@
 /** etcd's keys, for listing changes and undoing them. */
 import { isUtf8 } from 'node:buffer';
-import { CONFLICT, FLAT_KEYS, FULL, type Keyspace } from '../cell/history/keyspace.js';
+import { CONFLICT, FLAT_KEYS, FULL, type Item, type Keyspace } from '../cell/history/keyspace.js';
 import { etcd } from './machine/machine.js';
 import { changesFrom } from './machine/reads.js';
 import { isDeletion, type Store } from './machine/store.js';
-import { type Command, NO_LEASE, OPERATOR, type Result, type RevisionEvent, type Txn } from './machine/types.js';
+import {
+  type Command,
+  type KeyValue,
+  NO_LEASE,
+  OPERATOR,
+  type Result,
+  type RevisionEvent,
+  type Txn,
+} from './machine/types.js';
 import { weightOf } from './machine/weight.js';
 
 const CAUSES: Partial<Record<Command['do'], string>> = {
@@ -17,6 +25,7 @@ export const etcdKeyspace: Keyspace<Store, Command, Result, RevisionEvent> = {
   ...FLAT_KEYS,
   machine: etcd,
   prefixOf: (text) => Buffer.from(text).toString('latin1'),
+  synonymOf: (prefix) => prefix.replace(/\\x([\da-f]{2})/gi, (_, hex) => String.fromCharCode(Number.parseInt(hex, 16))),
   textOf(key) {
     const bytes = Buffer.from(key, 'latin1');
     return isUtf8(bytes)
@@ -27,14 +36,10 @@ export const etcdKeyspace: Keyspace<Store, Command, Result, RevisionEvent> = {
     for (const [key, versions] of store.index.entries(prefix)) {
       if (!key.startsWith(prefix)) return;
       const kv = versions.at(-1)!;
-      if (isDeletion(kv)) continue;
-      const { value, version, modRevision } = kv;
-      const lease = kv.lease === NO_LEASE ? undefined : BigInt(kv.lease).toString(16);
-      const held = lease === undefined ? undefined : 'leased';
-      yield { key, value, details: { version, modRevision, lease }, stamp: modRevision, weight: weightOf(kv), held };
+      if (!isDeletion(kv)) yield itemOf(kv);
     }
   },
-  stampOf: (store, key) => store.get(key)?.modRevision,
+  itemAt: (store, key) => store.get(key) && itemOf(store.get(key)!),
   room: ({ state }) => state.quota / 2 - state.liveWeight,
   *changes(store, { entry, events }) {
     const imported = entry.do === 'run' && entry.command.do === 'import' ? entry.command : undefined;
@@ -45,7 +50,15 @@ export const etcdKeyspace: Keyspace<Store, Command, Result, RevisionEvent> = {
         yield { key, action: version === 0 ? 'deleted' : version === 1 ? 'created' : 'changed' };
     }
   },
-  clientOf: ({ entry }) => (entry.do === 'run' ? CAUSES[entry.command.do] : undefined),
+  clientOf({ entry }) {
+    if (entry.do !== 'run') return undefined;
+    const { command } = entry;
+    const cause = CAUSES[command.do];
+    // A command names its user only while authentication is on.
+    if (command.as === undefined) return cause;
+    if (command.as === OPERATOR) return cause ?? (isUndo(command) ? 'tenure cell undo' : undefined);
+    return cause === undefined ? `user ${command.as[0]}` : `${cause} by user ${command.as[0]}`;
+  },
   writes(steps) {
     const txn: Txn = {
       do: 'txn',
@@ -60,3 +73,13 @@ export const etcdKeyspace: Keyspace<Store, Command, Result, RevisionEvent> = {
     return result!.branches![0] ? undefined : CONFLICT;
   },
 };
+
+/** A gateway too writes as the operator, when it withdraws a contender for a lock. */
+const isUndo = (command: Command) => command.do === 'txn' && command.compare.every(({ target }) => target === 'mod');
+
+function itemOf(kv: KeyValue): Item {
+  const { key, value, version, modRevision } = kv;
+  const lease = kv.lease === NO_LEASE ? undefined : BigInt(kv.lease).toString(16);
+  const held = lease === undefined ? undefined : 'leased';
+  return { key, value, details: { version, modRevision, lease }, stamp: modRevision, weight: weightOf(kv), held };
+}

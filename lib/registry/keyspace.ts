@@ -3,7 +3,7 @@ import { CONFLICT, FLAT_KEYS, FULL, type Item, type Keyspace, type Step } from '
 import { weightOfEntry } from './machine/key-store.js';
 import { registry } from './machine/machine.js';
 import type { State } from './machine/state.js';
-import type { Change, Command, KvOperation, Result } from './machine/types.js';
+import type { Change, Command, Entry, KvOperation, Result } from './machine/types.js';
 
 const KEY = 'key:';
 const REASONS: Partial<Record<NonNullable<Result['error']>, string>> = { failed: CONFLICT, full: FULL };
@@ -12,18 +12,13 @@ export const registryKeyspace: Keyspace<State, Command, Result, Change> = {
   ...FLAT_KEYS,
   machine: registry,
   prefixOf: (text) => text,
+  // The consul command drops a leading slash, although a key can have one.
+  synonymOf: (prefix) => prefix.replace(/^\//, ''),
   textOf: (key) => key,
   *items({ keys }, prefix) {
-    for (const entry of keys.list(prefix)) {
-      const { key, value, flags, modifyIndex, session } = entry;
-      const [details, held] = [
-        { flags, modifyIndex, session },
-        session === undefined ? undefined : ('locked' as const),
-      ];
-      yield { key, value, attributes: flags, details, stamp: modifyIndex, weight: weightOfEntry(entry), held };
-    }
+    for (const entry of keys.list(prefix)) yield itemOf(entry);
   },
-  stampOf: ({ keys }, key) => keys.get(key)?.modifyIndex,
+  itemAt: ({ keys }, key) => keys.get(key) && itemOf(keys.get(key)!),
   room: ({ state }) => state.quota - state.weight,
   *changes({ keys }, { events }) {
     for (const event of events) {
@@ -42,6 +37,13 @@ export const registryKeyspace: Keyspace<State, Command, Result, Change> = {
   writes: (steps) => [{ steps, commands: [{ do: 'kv', operations: steps.map(operationOf) }] }],
   refusalOf: ([result]) => result!.error && (REASONS[result!.error] ?? result!.error),
 };
+
+function itemOf(entry: Entry): Item {
+  const { key, value, flags, modifyIndex, session } = entry;
+  const held = session === undefined ? undefined : 'locked';
+  const details = { flags, modifyIndex, session };
+  return { key, value, attributes: flags, details, stamp: modifyIndex, weight: weightOfEntry(entry), held };
+}
 
 function operationOf({ key, past, current }: Step<Item>): KvOperation {
   const index = Number(current?.stamp ?? 0);

@@ -67,7 +67,7 @@ export const zookeeperKeyspace: Keyspace<Tree, AnyCommand, Result, TreeEvent, No
         stack.push(`${path === ROOT ? '' : path}/${name}`);
     }
   },
-  stampOf: (tree, path) => tree.at(path) && stampOf(tree.at(path)!),
+  itemAt: (tree, path, now) => tree.at(path) && itemOf(path, tree.at(path)!, now),
   room: ({ version, state }) => (version < 2 ? Number.POSITIVE_INFINITY : state.quota - state.weight),
   *changes(_, { entry, outcome, events }): Generator<KeyChange> {
     for (const { type, path } of events) if (type !== 'children') yield { key: path, action: type };
@@ -92,7 +92,7 @@ export const zookeeperKeyspace: Keyspace<Tree, AnyCommand, Result, TreeEvent, No
     else for (const { type, path } of events) if (type === 'children') yield [path, tree.at(path)?.created ?? 0];
   },
   writes(steps, tree, now) {
-    const writes: Write<AnyCommand, NodeItem>[] = [];
+    const writes: Write<Tree, AnyCommand, NodeItem>[] = [];
     let plain: Step<NodeItem>[] = [];
     const flush = () => {
       if (plain.length > 0) writes.push({ steps: plain, commands: [multiOf(plain)] });
@@ -102,7 +102,7 @@ export const zookeeperKeyspace: Keyspace<Tree, AnyCommand, Result, TreeEvent, No
       if (step.counter === undefined) plain.push(step);
       else {
         flush();
-        writes.push({ steps: [step], commands: withCounter(step, tree.at(step.key), now) });
+        writes.push(withCounter(step, tree.at(step.key), now));
       }
     }
     flush();
@@ -124,8 +124,8 @@ function itemOf(path: string, node: Node, now: number): NodeItem {
   return {
     key: path,
     value: data,
-    attributes: aclText(acl),
-    details: { kind, ttlMs, version, acl: aclText(withoutHashes(acl)) },
+    attributes: textsOf(acl).whole,
+    details: { kind, ttlMs, version, acl: textsOf(acl).shown },
     stamp: stampOf(node),
     weight: nodeWeight(path, node),
     held: kind === 'ephemeral' ? kind : undefined,
@@ -135,8 +135,20 @@ function itemOf(path: string, node: Node, now: number): NodeItem {
     isExpired: kind === 'container' ? created !== 0 : kind === 'ttl' && now - mtime > ttlMs!,
     counter: created,
     isSequential: /\d{10}$/.test(path),
-    ...{ acl, kind, ttlMs, version, aversion },
+    acl,
+    kind,
+    ttlMs,
+    version,
+    aversion,
   };
+}
+
+/** Most nodes share their ACL. */
+const aclTexts = new WeakMap<readonly AclEntry[], { whole: string; shown: string }>();
+
+function textsOf(acl: readonly AclEntry[]) {
+  if (!aclTexts.has(acl)) aclTexts.set(acl, { whole: aclText(acl), shown: aclText(withoutHashes(acl)) });
+  return aclTexts.get(acl)!;
 }
 
 /** As zkCli's `setAcl` takes it: `world:anyone:rwcda`. */
@@ -165,10 +177,10 @@ function operationsOf({ key: path, past, current }: Step<NodeItem>): TreeOperati
 }
 
 /**
- * Only the import's `copy` can set a counter, so it writes the node and its counter at once. It has no condition, and
- * adds only persistent nodes.
+ * Only the import's `copy` can set a counter, so it writes the node and its counter at once. It has no condition
+ * of its own, so it relies on the writer's. It adds only persistent nodes.
  */
-function withCounter(step: Step<NodeItem>, node: Node | undefined, now: number): AnyCommand[] {
+function withCounter(step: Step<NodeItem>, node: Node | undefined, now: number): Write<Tree, AnyCommand, NodeItem> {
   const { value: data, acl, kind, attributes } = step.past!;
   const isSet = node !== undefined && node.data !== data;
   const copied = {
@@ -183,7 +195,11 @@ function withCounter(step: Step<NodeItem>, node: Node | undefined, now: number):
     isEphemeral: false,
   };
   const copy: AnyCommand = { do: 'copy', nodes: [copied], gone: [] };
-  return node === undefined && kind !== 'persistent' ? [multiOf([step]), copy] : [copy];
+  return {
+    steps: [step],
+    commands: node === undefined && kind !== 'persistent' ? [multiOf([step]), copy] : [copy],
+    holds: (tree) => (tree.at(step.key)?.created ?? 0) <= copied.created,
+  };
 }
 
 const withMargin = (counter: number) =>

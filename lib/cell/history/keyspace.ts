@@ -39,9 +39,11 @@ export interface Step<I extends Item = Item> {
 }
 
 /** Steps that take effect together, or not at all. */
-export interface Write<Command, I extends Item> {
+export interface Write<State, Command, I extends Item> {
   readonly steps: readonly Step<I>[];
   readonly commands: readonly Command[];
+  /** What the commands require of the state, besides that the keys are unchanged. */
+  readonly holds?: (state: State) => boolean;
 }
 
 export interface KeyChange {
@@ -57,6 +59,8 @@ export interface Keyspace<S, C, R, E, I extends Item = Item> {
    * @throws TenureError `BadOption`
    */
   prefixOf(text: string): string;
+  /** What the protocol's users mean by a prefix if it matches nothing as it is. */
+  synonymOf?(prefix: string): string;
   /** Converts a key to text. */
   textOf(key: string): string;
   covers(prefix: string, key: string): boolean;
@@ -64,7 +68,7 @@ export interface Keyspace<S, C, R, E, I extends Item = Item> {
   common(a: string, b: string): string;
   /** The items under a prefix, and the parents that they need. Parents come first. @param now epoch ms */
   items(state: S, prefix: string, now: number): Iterable<I>;
-  stampOf(state: S, key: string): Item['stamp'] | undefined;
+  itemAt(state: S, key: string, now: number): I | undefined;
   /** The weight that the quota still has room for. */
   room(replicated: ReplicatedState<S, C, R, E>): number;
   /** The keys that an entry has just changed. */
@@ -74,9 +78,9 @@ export interface Keyspace<S, C, R, E, I extends Item = Item> {
   /** The counters that these events may have raised, or all of them. Absent if items have none. */
   counters?(state: S, events?: readonly E[]): Iterable<readonly [key: string, counter: number]>;
   /** Commands of every version of the machine that carry out the steps in order, if their keys are still as `current`. */
-  writes(steps: readonly Step<I>[], state: S, now: number): Write<C, I>[];
+  writes(steps: readonly Step<I>[], state: S, now: number): Write<S, C, I>[];
   /** Why a write that has just been applied had no effect, or undefined if it had. */
-  refusalOf(results: readonly R[], write: Write<C, I>, state: S): string | undefined;
+  refusalOf(results: readonly R[], write: Write<S, C, I>, state: S): string | undefined;
 }
 
 // biome-ignore lint/suspicious/noExplicitAny: the type parameters are invariant

@@ -21,7 +21,7 @@ const PAGE_SLOTS = 256;
 const READ_BYTES_PER_MS = 3_072;
 
 /** Resolves with undefined if what `read` needs is damaged or gone. */
-async function unlessDamaged<T>(read: () => Promise<T>): Promise<T | undefined> {
+export async function unlessDamaged<T>(read: () => Promise<T>): Promise<T | undefined> {
   try {
     return await read();
   } catch (error) {

@@ -54,6 +54,24 @@ export async function stateAt<S, C, R, E>(
   );
 }
 
+/** The state after a slot, or undefined if the log has a gap before it. */
+export async function stateAfter<S, C, R, E>(
+  stored: Stored<S, C, R, E>,
+  last: number,
+): Promise<ReplicatedState<S, C, R, E> | undefined> {
+  for (const base of await basesOf(stored)) {
+    const replicated = base.slot <= last ? await loadBase(stored, base) : undefined;
+    if (replicated === undefined) continue;
+    // Reading one slot further tells the end of the log from a gap.
+    const ending = await readLog(stored, replicated.slot, (slot) => {
+      if (slot.slot <= last) replicated.apply(slot, () => {});
+      return slot.slot <= last;
+    });
+    return ending === 'gap' ? undefined : replicated;
+  }
+  return undefined;
+}
+
 export const describeMoment = (moment: Moment): string =>
   'before' in moment
     ? `before index ${moment.before}`

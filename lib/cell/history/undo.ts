@@ -1,9 +1,10 @@
 /** Reads the items of an earlier moment, and writes them into the running cell. */
 import type { Stored } from '../snapshot/load.js';
-import { CONFLICT, type Item, type Keyspace, type Step } from './keyspace.js';
-import type { Left, Past } from './plan.js';
+import { CONFLICT, type Item, type Keyspace, type Step, type Write } from './keyspace.js';
+import { differs, type Left, type Past } from './plan.js';
 import { type Moment, stateAt } from './state-at.js';
 import { type Point, walk } from './walk.js';
+import type { Writer } from './writer.js';
 
 /** Within every protocol's limit for a transaction, and small enough that clients' writes do not wait long. */
 const [BATCH_STEPS, BATCH_BYTES] = [100, 100_000];
@@ -36,11 +37,8 @@ export async function readPast<S, C, R, E, I extends Item>(
   return { ...point, items, counters };
 }
 
-/** A cell that this process has joined. */
-export interface Writer<S, C, R> {
-  state(): S;
-  /** Commands are applied in the order of the calls. */
-  run(command: C): Promise<R>;
+interface Progress {
+  /** In epoch ms. */
   now(): number;
   onProgress?(done: number): void;
 }
@@ -50,33 +48,63 @@ export async function writeSteps<S, C, R, E, I extends Item>(
   keyspace: Keyspace<S, C, R, E, I>,
   steps: readonly Step<I>[],
   writer: Writer<S, C, R>,
+  { now, onProgress }: Progress,
 ): Promise<Left[]> {
   const refused: Left[] = [];
-  /** Sends each group as few writes as possible, and returns the steps that failed. */
-  const send = async (groups: readonly (readonly Step<I>[])[]) => {
-    const state = writer.state();
-    const isAsPlanned = ({ key, current }: Step<I>) => keyspace.stampOf(state, key) === current?.stamp;
-    for (const step of groups.flat()) if (!isAsPlanned(step)) refused.push({ key: step.key, reason: CONFLICT });
-    const writes = groups
-      .map((group) => group.filter(isAsPlanned))
-      .flatMap((group) => (group.length === 0 ? [] : keyspace.writes(group, state, writer.now())));
-    const failures = writes.map(async (write) => {
-      const results = await Promise.all(write.commands.map((command) => writer.run(command)));
-      const reason = keyspace.refusalOf(results, write, writer.state());
-      return reason === undefined ? [] : write.steps.map((step) => ({ step, reason }));
-    });
-    return (await Promise.all(failures)).flat();
+  const stillToDo = (step: Step<I>): Step<I>[] => {
+    const { key, past, current, counter = 0 } = step;
+    const item = keyspace.itemAt(writer.state(), key, now());
+    if (item?.stamp === current?.stamp) return [step];
+    // An attempt that was interrupted may have written it.
+    const isAsWanted = item && past ? !item.held && !differs(item, past) : item === past;
+    if (!isAsWanted) refused.push({ key, reason: CONFLICT });
+    return isAsWanted && (item?.counter ?? 0) < counter ? [{ ...step, current: item }] : [];
   };
   let done = 0;
   for (const batch of batchesOf(steps)) {
-    const failed = await send([batch]);
-    // One step fails its whole transaction, so each gets a try of its own.
-    for (const { step, reason } of await send(failed.map(({ step }) => [step])))
-      refused.push({ key: step.key, reason });
+    let isEach = false;
+    for (let rest = batch.flatMap(stillToDo); rest.length > 0; rest = rest.flatMap(stillToDo)) {
+      const groups: Step<I>[][] = isEach ? rest.map((step) => [step]) : [rest];
+      const writes = groups.flatMap((group) => keyspace.writes(group, writer.state(), now()));
+      const { failed, unfinished } = await send(keyspace, writes, writer);
+      if (isEach) refused.push(...failed.map(({ step, reason }) => ({ key: step.key, reason })));
+      // One step fails its whole transaction, so each gets a try of its own.
+      rest = isEach ? unfinished : [...failed.map(({ step }) => step), ...unfinished];
+      isEach ||= failed.length > 0;
+    }
     done += batch.length;
-    writer.onProgress?.(done);
+    onProgress?.(done);
   }
   return refused;
+}
+
+/** Sends the writes for as long as nobody else changes one of their keys. */
+async function send<S, C, R, E, I extends Item>(
+  keyspace: Keyspace<S, C, R, E, I>,
+  writes: readonly Write<S, C, I>[],
+  writer: Writer<S, C, R>,
+) {
+  const stampOf = (key: string) => keyspace.itemAt(writer.state(), key, 0)?.stamp;
+  const stamps = new Map(writes.flatMap(({ steps }) => steps.map(({ key, current }) => [key, current?.stamp])));
+  const pending = new Map(writes.map((write) => [write, [] as R[]]));
+  const holds = (write: Write<S, C, I>) =>
+    write.steps.every(({ key }) => stampOf(key) === stamps.get(key)) && write.holds?.(writer.state()) !== false;
+  const owners = writes.flatMap((write) => write.commands.map(() => write));
+  const failed: { step: Step<I>; reason: string }[] = [];
+  await writer.run(
+    writes.flatMap(({ commands }) => commands),
+    () => [...pending.keys()].every(holds),
+    (position, result) => {
+      const write = owners[position]!;
+      const results = pending.get(write)!;
+      for (const { key } of write.steps) stamps.set(key, stampOf(key));
+      if (results.push(result) < write.commands.length) return;
+      pending.delete(write);
+      const reason = keyspace.refusalOf(results, write, writer.state());
+      if (reason !== undefined) failed.push(...write.steps.map((step) => ({ step, reason })));
+    },
+  );
+  return { failed, unfinished: [...pending.keys()].flatMap(({ steps }) => steps) };
 }
 
 function* batchesOf<I extends Item>(steps: readonly Step<I>[]): Generator<Step<I>[]> {

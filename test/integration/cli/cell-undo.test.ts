@@ -1,7 +1,7 @@
 /** Undoing a mistake in a running cell, as its operator and its clients experience it. */
 import { promisify } from 'node:util';
 import zk from 'node-zookeeper-client';
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { findHead } from '../../../lib/cell/dynamodb.js';
 import { stateAt } from '../../../lib/cell/history/state-at.js';
 import { storedCell } from '../../../lib/cell/history/stored.js';
@@ -9,6 +9,7 @@ import { deleteItem } from '../../../lib/cell/place.js';
 import { keyOf } from '../../../lib/dynamo/item.js';
 import { etcd } from '../../../lib/etcd/machine/machine.js';
 import { startGateway } from '../../../lib/gateway/gateway.js';
+import { DynamoLogStore } from '../../../lib/log/dynamodb.js';
 import { zookeeperProtocol } from '../../../lib/zookeeper/protocol.js';
 import { serveEtcd } from '../../support/etcd/cell.js';
 import { ignoreStalls } from '../../support/ignore-stalls.js';
@@ -177,4 +178,29 @@ test('across a gap in the log, the commands say which state they have, and undo 
   await deleteItem(place, keyOf({ pk: `snap#shop#${newest!.id}#0` }, 'chunk'));
   expect((await cell('get a --before 1000', table)).err).toContain('has no change 1000');
   expect(await jsonOf('get b', table)).toMatchObject({ isExact: true, entries: [{ key: 'b' }] });
+});
+
+test('a write that is acknowledged while the undo still reads the past stays', async () => {
+  const table = await freshTable();
+  const api = await serveEtcd('shop', table);
+  await api.put('a', 'old');
+  await api.delete('a');
+  const before = await firstDeletion(table);
+  const { readOn } = DynamoLogStore.prototype;
+  let written: Promise<unknown> | undefined;
+  const spy = vi.spyOn(DynamoLogStore.prototype, 'readOn').mockImplementation(async function (
+    this: DynamoLogStore,
+    ...args
+  ) {
+    // Only a replay starts at the first slot.
+    if (args[0] === 1) written ??= api.put('a', 'mine');
+    if (args[0] === 1) await written;
+    return readOn.apply(this, args);
+  });
+  onTestFinished(() => spy.mockRestore());
+  expect(await cell(`undo a --before ${before} --write`, table)).toMatchObject({
+    code: 1,
+    out: expect.stringContaining('a client has changed it meanwhile'),
+  });
+  expect(await api.all()).toMatchObject([{ value: btoa('mine') }]);
 });

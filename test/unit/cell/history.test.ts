@@ -9,6 +9,7 @@ import { planUndo } from '../../../lib/cell/history/plan.js';
 import { type Moment, stateAt } from '../../../lib/cell/history/state-at.js';
 import { readPast, writeSteps } from '../../../lib/cell/history/undo.js';
 import { walk } from '../../../lib/cell/history/walk.js';
+import type { Writer } from '../../../lib/cell/history/writer.js';
 import { ReplicatedState } from '../../../lib/cell/replicated-state.js';
 import type { RetainedSnapshot } from '../../../lib/cell/snapshot/store.js';
 import { parseTime } from '../../../lib/cli/commands/cell/moment.js';
@@ -76,16 +77,24 @@ class Recorded {
     return { keys: Object.keys(this.values(replicated.state)).join(''), ...rest };
   }
 
-  /** @param beforeWrite is called with the number of each command, between its check and its effect */
+  /** @param beforeWrite is called with the number of each command, while it is on its way */
   async undo(prefix: string, before: number, deletesNew = false, beforeWrite = (_: number) => {}) {
     const past = await readPast(this, this.keyspace, prefix, { before });
     const plan = planUndo(past, this.keyspace.items(this.live.state, prefix, 0), deletesNew);
     let commands = 0;
-    const run = async (command: unknown) => {
-      beforeWrite(++commands);
-      return this.run(0, command);
+    const run: Writer<unknown, unknown, unknown>['run'] = async (all, holds, onResult) => {
+      for (const [position, command] of all.entries()) {
+        beforeWrite(++commands);
+        if (!holds()) return;
+        onResult(position, this.run(0, command));
+      }
     };
-    const refused = await writeSteps(this.keyspace, plan.steps, { state: () => this.live.state, run, now: () => 0 });
+    const refused = await writeSteps(
+      this.keyspace,
+      plan.steps,
+      { state: () => this.live.state, run },
+      { now: () => 0 },
+    );
     return { ...plan, refused, commands };
   }
 }
@@ -176,6 +185,16 @@ test("changes joins a session's run of deletions, whatever others write between 
   ]);
   const newest = await recentChanges(cell, zookeeperKeyspace, { ...query, limit: 1, isEach: true });
   expect(newest).toMatchObject({ changes: [{ key: '/a/z' }], omitted: 3 });
+});
+
+test.each([
+  [{ do: 'put', as: ['ada', 3] }, 'user ada'],
+  [{ do: 'revoke', as: ['ada'] }, 'revocation of a lease by user ada'],
+  [{ do: 'txn', compare: [{ target: 'mod' }], as: 'operator' }, 'tenure cell undo'],
+  [{ do: 'txn', compare: [{ target: 'create' }], as: 'operator' }, undefined],
+  [{ do: 'put' }, undefined],
+])("changes names who sent etcd's command %j", (command, client) => {
+  expect(etcdKeyspace.clientOf({ entry: { do: 'run', session: 0, command } } as never)).toBe(client);
 });
 
 describe.each([

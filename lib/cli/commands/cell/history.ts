@@ -70,6 +70,30 @@ export async function openPast(call: CellCall) {
   return { stored, keyspace, prefix: keyspace.prefixOf(call.args[0] ?? '') };
 }
 
+export type Opened = Awaited<ReturnType<typeof openPast>>;
+
+/** Looks under the prefix as it was typed. If nothing is there, looks under what the protocol's users mean by it. */
+export async function lookUnder<T>(
+  { note }: CellCall,
+  { keyspace, prefix }: Opened,
+  look: (prefix: string) => Promise<T>,
+  isEmpty: (found: T) => boolean,
+): Promise<T> {
+  const found = await look(prefix);
+  const synonym = keyspace.synonymOf?.(prefix) ?? prefix;
+  if (synonym === prefix || !isEmpty(found)) return found;
+  note(`Nothing is under ${show(keyspace.textOf(prefix))}, so it is read as ${show(keyspace.textOf(synonym))}.`);
+  return look(synonym);
+}
+
+/** Advice for a prefix under which nothing was found. */
+export function spellingAdvice({ noun }: AnyKeyspace, text: string): string {
+  if (text.endsWith('*')) return 'A prefix has no wildcards: leave out the *.';
+  if (noun === 'node') return "A path has whole names, and starts with the clients' chroot if they have one.";
+  const other = text.startsWith('/') ? text.slice(1) : `/${text}`;
+  return `A prefix is compared exactly, with its slashes: ${show(other)} is another one.`;
+}
+
 const timeOf = (at: number | undefined) => (at === undefined ? 'an unknown time' : formatTime(at));
 
 export const describePoint = ({ index, at }: Point): string => `${timeOf(at)} (--before ${index + 1})`;
@@ -89,10 +113,16 @@ export function valueText({ value }: Item, max: number): string {
 async function changes(call: CellCall<{ since: string; limit: number; each?: boolean }>): Promise<number> {
   const { options, print, note, json, style } = call;
   const since = parseTime('--since', options.since, Date.now());
-  const { stored, keyspace, prefix } = await openPast(call);
+  const opened = await openPast(call);
+  const { stored, keyspace } = opened;
   const { recentChanges } = await import('../../../cell/history/changes.js');
-  const query = { prefix, since, limit: options.limit, isEach: options.each === true };
-  const { stretches, isCurrent, omitted, ...found } = await recentChanges(stored, keyspace, query);
+  const query = { since, limit: options.limit, isEach: options.each === true };
+  const { stretches, isCurrent, omitted, ...found } = await lookUnder(
+    call,
+    opened,
+    (prefix) => recentChanges(stored, keyspace, { ...query, prefix }),
+    ({ changes }) => changes.length === 0,
+  );
   const listed = found.changes.map((change) => ({ ...change, key: keyspace.textOf(change.key) }));
   const gaps = stretches
     .map(({ from }, n) => ({ after: stretches[n - 1]?.to, until: from as Point | undefined }))
@@ -109,6 +139,7 @@ async function changes(call: CellCall<{ since: string; limit: number; each?: boo
     ]);
     for (const line of asTable(['INDEX', 'TIME', 'BY', 'CHANGE'], rows, style)) print(line);
   }
+  if (listed.length === 0 && call.args[0]) note(spellingAdvice(keyspace, call.args[0]));
   if (omitted > 0) note(`Earlier lines left out: ${omitted}. Raise --limit, or name a longer prefix.`);
   for (const { after, until } of gaps)
     note(
@@ -120,12 +151,13 @@ async function changes(call: CellCall<{ since: string; limit: number; each?: boo
 async function get(call: CellCall<MomentFlags>): Promise<number> {
   const { args, options, print, note, json } = call;
   const moment = momentOf(options);
-  const { stored, keyspace, prefix } = await openPast(call);
+  const opened = await openPast(call);
+  const { stored, keyspace } = opened;
   const { stateAt } = await import('../../../cell/history/state-at.js');
   const { replicated, isExact, ...point } = await stateAt(stored, moment);
-  const items: Item[] = [...keyspace.items(replicated.state, prefix, Date.now())].filter(({ key }) =>
-    keyspace.covers(prefix, key),
-  );
+  const under = async (prefix: string): Promise<Item[]> =>
+    [...keyspace.items(replicated.state, prefix, Date.now())].filter(({ key }) => keyspace.covers(prefix, key));
+  const items = await lookUnder(call, opened, under, ({ length }) => length === 0);
   if (!isExact) call.warn(inexact(point));
   if (options.json) {
     const entries = items.map(({ key, value, details }) => ({ key: keyspace.textOf(key), value, ...details }));
@@ -135,6 +167,7 @@ async function get(call: CellCall<MomentFlags>): Promise<number> {
     for (const item of items)
       print(`${keyspace.textOf(item.key)}  ${valueText(item, 200)}${item.held ? `  (${item.held})` : ''}`);
   }
+  if (items.length === 0 && args[0]) note(spellingAdvice(keyspace, args[0]));
   return items.length > 0 ? EXIT.done : EXIT.nobody;
 }
 

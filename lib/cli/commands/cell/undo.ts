@@ -2,7 +2,8 @@
 import type { Command } from 'commander';
 import { show } from '../../../base/errors.js';
 import type { AnyKeyspace, Step } from '../../../cell/history/keyspace.js';
-import { differs, type Left, type Past, type Plan, planUndo } from '../../../cell/history/plan.js';
+import { differs, type Left, type Plan, planUndo } from '../../../cell/history/plan.js';
+import type { Moment } from '../../../cell/history/state-at.js';
 import type { ToAction } from '../../command.js';
 import { EXIT, Failure, usage } from '../../failure.js';
 import { shortened } from '../../output/style.js';
@@ -13,14 +14,19 @@ import {
   counted,
   describePoint,
   inexact,
+  lookUnder,
+  type Opened,
   openPast,
   PREFIX_HELP,
+  spellingAdvice,
   valueText,
 } from './history.js';
 import { addMomentOptions, type MomentFlags, momentOf } from './moment.js';
+import { type BudgetFlags, budgetOption, writeBudgetOf } from './write-budget.js';
 
-type Call = CellCall<MomentFlags & { readonly write?: boolean; readonly deleteNew?: boolean; readonly all?: boolean }>;
-type Opened = Awaited<ReturnType<typeof openPast>>;
+type Call = CellCall<
+  MomentFlags & BudgetFlags & { readonly write?: boolean; readonly deleteNew?: boolean; readonly all?: boolean }
+>;
 
 interface Outcome {
   readonly plan: Plan;
@@ -45,6 +51,7 @@ export function addUndoCommand(cell: Command, toAction: ToAction): void {
     .option('--write', 'make the changes (default: only show them)')
     .option('--delete-new', 'also delete what was created since the moment')
     .option('--all', `list every difference (default: ${LISTED} of each kind)`)
+    .addOption(budgetOption())
     .addHelpText(
       'after',
       '\nExamples:\n  $ tenure cell undo /app --cell shop --at 10m\n  $ tenure cell undo /app --cell shop --before 4711 --write',
@@ -60,32 +67,33 @@ async function undo(call: Call): Promise<number> {
       'Say which moment to return to: --before with an index from `tenure cell changes`, or --at, as in --at 10m.',
     );
   const opened = await openPast(call);
-  const { stored, keyspace, prefix } = opened;
-  const { readPast } = await import('../../../cell/history/undo.js');
-  const past = await readPast(stored, keyspace, prefix, moment);
-  const before = `--before ${past.index + 1}`;
-  if (!past.isExact && options.write)
-    throw usage(`${inexact(past)} Nothing was written. To return to that state, use ${before}.`);
-  if (!past.isExact) call.warn(inexact(past));
-  if (!options.deleteNew && !past.items.some(({ key }) => keyspace.covers(prefix, key))) {
-    const message = `There was no ${keyspace.noun} under ${show(args[0])} as of ${describePoint(past)}.`;
-    throw new Failure(`${message} Check the prefix, or choose an earlier moment.`, EXIT.nobody);
+  const { stored, keyspace } = opened;
+  const { lastSlot } = await import('../../../cell/history/log-end.js');
+  // Reading a large cell takes a while, and what clients write from now on must stay.
+  const start = await lastSlot(stored);
+  const look = (prefix: string) => compare(call, { ...opened, prefix }, moment, start);
+  const { point, found } = await lookUnder(call, opened, look, ({ found }) => found === undefined);
+  if (!point.isExact) call.warn(inexact(point));
+  if (found === undefined) {
+    const message = `There was no ${keyspace.noun} under ${show(args[0])} as of ${describePoint(point)}.`;
+    const advice = `Check the prefix, or choose an earlier moment. ${spellingAdvice(keyspace, args[0]!)}`;
+    throw new Failure(`${message} ${advice}`, EXIT.nobody);
   }
-  note(`${options.write ? 'Returning to' : 'Comparing with'} the state of ${describePoint(past)}.`);
-  const outcome = await (options.write ? write : compare)(call, opened, past);
-  const { plan, refused } = outcome;
-  if (options.json) {
-    const { index, at, isExact } = past;
-    json({ index, at, isExact, isWritten: options.write === true, ...resultOf(outcome, keyspace) });
-  } else printOutcome(call, outcome, keyspace);
+  note(`${options.write ? 'Returning to' : 'Comparing with'} the state of ${describePoint(point)}.`);
+  const { plan, room } = found;
+  const problem = shortfall(plan, room);
+  if (problem !== undefined && options.write) throw new Failure(`${problem} Nothing was written.`);
+  if (problem !== undefined) call.warn(problem);
+  const refused = options.write ? await write(call, opened, plan) : [];
+  const outcome = { plan, refused };
+  if (options.json) json({ ...point, isWritten: options.write === true, ...resultOf(outcome, keyspace) });
+  else printOutcome(call, outcome, keyspace);
+  const before = `--before ${point.index + 1}`;
   if (plan.kept.length > 0) note('What was created since is kept. --delete-new deletes it.');
   if (!options.write && plan.steps.length > 0) note(`Nothing was written. To write, run it with ${before} --write.`);
   if (refused.length > 0) note(`Not everything was put back. Run it again with ${before} to see what still differs.`);
   return refused.length > 0 ? EXIT.failed : EXIT.done;
 }
-
-const planFor = ({ options }: Call, { keyspace, prefix }: Opened, past: Past, state: unknown): Plan =>
-  planUndo(past, keyspace.items(state, prefix, Date.now()), options.deleteNew === true);
 
 function shortfall({ growth }: Plan, room: number): string | undefined {
   if (growth <= Math.max(0, room)) return undefined;
@@ -93,37 +101,53 @@ function shortfall({ growth }: Plan, room: number): string | undefined {
   return `This adds ${needed} bytes, but the quota has room for ${left}. Raise it with \`tenure cell quota\`, or name a longer prefix.`;
 }
 
-async function compare(call: Call, opened: Opened, past: Past): Promise<Outcome> {
-  const { stateAt } = await import('../../../cell/history/state-at.js');
-  const now = await stateAt(opened.stored);
-  if (!now.isExact)
-    throw new Failure(
-      `The log has a gap after ${describePoint(now)}, so the present state cannot be read. Repair the cell first.`,
-    );
-  const plan = planFor(call, opened, past, now.replicated.state);
-  const problem = shortfall(plan, opened.keyspace.room(now.replicated));
-  if (problem !== undefined) call.warn(problem);
-  return { plan, refused: [] };
+/**
+ * Plans without joining the cell, because that can take longer than a lease.
+ * @param start the slot whose state counts as the present one
+ * @returns no `found` if the prefix matches nothing
+ */
+async function compare({ options }: Call, { stored, keyspace, prefix }: Opened, moment: Moment, start: number) {
+  const { readPast } = await import('../../../cell/history/undo.js');
+  const { stateAfter } = await import('../../../cell/history/state-at.js');
+  const { recentChanges } = await import('../../../cell/history/changes.js');
+  const past = await readPast(stored, keyspace, prefix, moment);
+  const point = { index: past.index, at: past.at, isExact: past.isExact };
+  if (!past.isExact && options.write)
+    throw usage(`${inexact(past)} Nothing was written. To return to that state, use --before ${past.index + 1}.`);
+  const existed = past.items.some(({ key }) => keyspace.covers(prefix, key));
+  if (!existed && !options.deleteNew) return { point };
+  const now = await stateAfter(stored, start);
+  if (now === undefined)
+    throw new Failure('The log has a gap, so the present state cannot be read. Run `tenure cell repair` first.');
+  const plan = planUndo(past, keyspace.items(now.state, prefix, Date.now()), options.deleteNew === true);
+  const found = { plan, room: keyspace.room(now) };
+  if (existed || [...plan.steps, ...plan.skipped].some(({ key }) => keyspace.covers(prefix, key)))
+    return { point, found };
+  // An earlier run may have deleted all that was new.
+  const { changes } = await recentChanges(stored, keyspace, { prefix, since: past.at ?? 0, limit: 1, isEach: true });
+  return changes.length > 0 ? { point, found } : { point };
 }
 
-async function write(call: Call, opened: Opened, past: Past): Promise<Outcome> {
-  const { withCell } = await import('../../../gateway/maintenance.js');
+async function write(call: Call, { keyspace, stored }: Opened, { steps }: Plan): Promise<Left[]> {
+  const { openCell } = await import('../../../cell/options.js');
   const { writeSteps } = await import('../../../cell/history/undo.js');
-  const [{ keyspace }, { client, tableName }] = [opened, call.connection];
-  const report = ({ message }: Error) => call.note(`tenure: ${message}`);
+  const { ConditionalWriter } = await import('../../../cell/history/writer.js');
+  const { client, tableName } = call.connection;
+  const place = { name: call.options.cell, client, tableName };
+  const writeBudget = await writeBudgetOf(call, place);
+  const writer = await ConditionalWriter.join(
+    (bindings) => openCell({ ...place, writeBudget }, { ...bindings, machine: keyspace.machine }),
+    stored.clock,
+    ({ message }) => call.note(`tenure: ${message}`),
+  );
   const progress = new ProgressLine();
-  return withCell(keyspace.machine, { name: call.options.cell, client, tableName, report }, async (cell, submit) => {
-    const plan = planFor(call, opened, past, cell.state);
-    const problem = shortfall(plan, keyspace.room(cell.replicated));
-    if (problem !== undefined) throw new Failure(`${problem} Nothing was written.`);
-    const refused = await writeSteps(keyspace, plan.steps, {
-      state: () => cell.state,
-      run: (command) => submit({ do: 'run', session: 0, command }),
-      now: Date.now,
-      onProgress: (done) => progress.show(done, plan.steps.length, `${keyspace.noun}s`),
-    });
-    return { plan, refused };
-  }).finally(() => progress.clear());
+  const onProgress = (done: number) => progress.show(done, steps.length, `${keyspace.noun}s`);
+  try {
+    return await writeSteps(keyspace, steps, writer, { now: Date.now, onProgress });
+  } finally {
+    progress.clear();
+    await writer.close();
+  }
 }
 
 /** The steps that were written, or would be. */

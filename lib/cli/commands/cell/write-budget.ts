@@ -1,0 +1,31 @@
+/** The write budget of a command that writes much to a cell. */
+import { Option } from 'commander';
+import { WRITE_BUDGET_RANGE } from '../../../names/limits.js';
+import type { CommandCall } from '../../command.js';
+import { parseCount } from '../../option-values.js';
+import { PROTOCOL_CLIS, storedProtocol } from './protocols.js';
+import type { Store } from './store.js';
+
+export interface BudgetFlags {
+  readonly writeBudget?: number;
+}
+
+export const budgetOption = (): Option =>
+  new Option(
+    '--write-budget <units>',
+    'keep the whole cell to this many write units a second (default: the budget of its gateways, if they run 0.5 or later)',
+  )
+    .argParser(parseCount(...WRITE_BUDGET_RANGE))
+    .env('TENURE_WRITE_BUDGET');
+
+/** Gateways count every member's writes against their budget, so a command that exceeded it would starve their clients. */
+export async function writeBudgetOf({ options, note }: CommandCall<BudgetFlags>, place: Store) {
+  if (options.writeBudget !== undefined) return options.writeBudget;
+  const protocol = await storedProtocol(place, place.name);
+  if (protocol === undefined) return undefined;
+  const { storedCell } = await import('../../../cell/history/stored.js');
+  const { announcedBudget } = await import('../../../cell/history/log-end.js');
+  const budget = await announcedBudget(await storedCell(place, (await PROTOCOL_CLIS[protocol].load()).machine));
+  if (budget !== undefined) note(`Keeping to the gateways' write budget of ${budget} units a second.`);
+  return budget;
+}
