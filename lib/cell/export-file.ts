@@ -15,9 +15,17 @@ const FORMAT = 1;
 /** Every format starts with this text, and ends with the checksum. */
 const MAGIC = '{"tenure":"cell export",';
 const CHECKSUM_BYTES = 32;
-const MAX_HEADER_BYTES = 4_096;
+export const MAX_HEADER_BYTES = 4_096;
 
-const HEADER = z.object({ format: z.literal(FORMAT), machine: z.string(), cell: z.string(), at: z.number() });
+const HEADER = z.object({
+  format: z.literal(FORMAT),
+  machine: z.string(),
+  cell: z.string(),
+  at: z.number(),
+  // Release 0.4 writes neither.
+  incarnation: z.optional(z.string()),
+  isEmpty: z.optional(z.boolean()),
+});
 
 /** `at` is the time of the state, in epoch ms. */
 export type ExportHeader = Omit<z.infer<typeof HEADER>, 'format'>;
@@ -62,7 +70,7 @@ export async function checkExport(file: StoredFile): Promise<CheckedExport> {
     Buffer.concat(await Readable.from(file.read(start, end)).toArray());
   if (file.size === 0) throw refusal('is empty. Export the cell again.');
   const start = await bytes(0, Math.min(file.size, MAX_HEADER_BYTES));
-  if (!MAGIC.startsWith(start.toString('latin1', 0, MAGIC.length))) {
+  if (!startsAsExport(start)) {
     throw refusal(
       `does not start as an export of a cell does, with ${MAGIC} but with ${show(start.toString('latin1', 0, MAGIC.length))}. ` +
         'Name an unchanged file that `tenure cell export` wrote without --format.',
@@ -101,6 +109,17 @@ export async function checkExport(file: StoredFile): Promise<CheckedExport> {
       return replicated;
     },
   };
+}
+
+export const startsAsExport = (start: Buffer): boolean => MAGIC.startsWith(start.toString('latin1', 0, MAGIC.length));
+
+/** The header at the start of a file, without verifying it. Undefined if there is none that this release can read. */
+export function peekHeader(start: Buffer): ExportHeader | undefined {
+  try {
+    return headerIn('file', start.toString('utf8', 0, start.indexOf('\n')));
+  } catch {
+    return undefined;
+  }
 }
 
 function headerIn(title: string, line: string): ExportHeader {

@@ -5,6 +5,7 @@
 import { createHash } from 'node:crypto';
 import { eachInSlices, runAtOnce, type Sliced, sortInSlices } from '../../gateway/slices.js';
 import { type Auth, compareNames } from '../machine/auth.js';
+import { DEFAULT_LIMITS } from '../machine/request-limits.js';
 import { countUpTo, isDeletion, type Store, type View } from '../machine/store.js';
 import type { KeyValue } from '../machine/types.js';
 import { keyBytes, keyValue, permission } from '../server/responses.js';
@@ -22,6 +23,8 @@ export interface SnapshotFile {
 type Leases = readonly (readonly [id: string, lease: { readonly ttlMs: number }])[];
 
 const CHUNK_BYTES = 32 << 10;
+/** etcd's default `--quota-backend-bytes`. */
+const BACKEND_BYTES = 2 ** 31;
 const EMPTY_BUCKETS = ['alarm', 'cluster', 'members', 'members_removed'];
 
 /** The file shows the store as it is during this call, whatever is written between the slices. */
@@ -35,6 +38,18 @@ export function lossOf({ auth }: Store): string | undefined {
     ? 'Authentication stays on, so log in to the restored etcd with a client certificate for the name root, and set them again.'
     : 'Set them again in the restored etcd.';
   return `etcd's snapshot file has the users and roles but not their passwords, because etcd reads only bcrypt hashes. ${next}`;
+}
+
+/** Names the flags that etcd needs to take what the cell takes, if any. The file cannot hold them. */
+export function flagsFor({ limits, quota }: Pick<Store, 'limits' | 'quota'>): string | undefined {
+  const flags = [
+    limits.maxRequestBytes > DEFAULT_LIMITS.maxRequestBytes && `--max-request-bytes ${limits.maxRequestBytes}`,
+    limits.maxTxnOps > DEFAULT_LIMITS.maxTxnOps && `--max-txn-ops ${limits.maxTxnOps}`,
+    // The pages of etcd's database may be half empty.
+    2 * quota > BACKEND_BYTES && `--quota-backend-bytes ${2 * quota}`,
+  ].filter(Boolean);
+  if (flags.length === 0) return undefined;
+  return `The cell's limits are above etcd's defaults. Start each member with ${flags.join(' ')}, or it refuses writes that the cell takes.`;
 }
 
 /** The whole file, for a caller that serves no clients. */

@@ -1,6 +1,6 @@
 /** The tree as a snapshot file of ZooKeeper. It has no digest, which is optional. */
 import { ROOT } from '../machine/paths.js';
-import type { Node, Tree } from '../machine/tree.js';
+import { byteLength, type Node, type Tree } from '../machine/tree.js';
 import type { AclEntry } from '../machine/types.js';
 import { JuteWriter } from '../wire/jute.js';
 import { bytesOf, writeAcl } from '../wire/records.js';
@@ -12,6 +12,9 @@ const DATABASE_ID = -1;
 /** A zxid has its epoch in the upper 32 bits. */
 const EPOCH = 2 ** 32;
 const CHUNK_BYTES = 64 << 10;
+/** ZooKeeper's default `jute.maxbuffer`, and the room that a request needs beside the path and the data. */
+const MAX_BUFFER = 1_048_575;
+const REQUEST_BYTES = 1_024;
 const ADLER_MODULUS = 65_521;
 
 /**
@@ -26,6 +29,11 @@ export function* instructionsFor(tree: Tree, index: number): Generator<string> {
   yield `Copy the file to version-2/${snapshotName(index)} in each server's dataDir. ZooKeeper takes its zxid from that name.`;
   if ([...tree.expirable].some((path) => tree.at(path)!.kind === 'ttl'))
     yield 'The tree has TTL nodes. Start ZooKeeper with -Dzookeeper.extendedTypesEnabled=true, or it takes them for ephemeral nodes and deletes them.';
+  let largest = 0;
+  for (const [path, { data }] of tree.entries())
+    largest = Math.max(largest, Buffer.byteLength(path) + byteLength(data));
+  if (largest > MAX_BUFFER)
+    yield `The tree has a node above ZooKeeper's default limit. Start it and its clients with -Djute.maxbuffer=${largest + REQUEST_BYTES} or more.`;
 }
 
 /**

@@ -38,9 +38,8 @@ export const etcdCli: ProtocolCli = {
   },
   exportFormats: {
     async etcd({ state }, warn) {
-      const { lossOf, snapshotChunks } = await import('../../../etcd/export/snapshot-file.js');
-      const loss = lossOf(state);
-      if (loss !== undefined) warn(loss);
+      const { flagsFor, lossOf, snapshotChunks } = await import('../../../etcd/export/snapshot-file.js');
+      for (const warning of [lossOf(state), flagsFor(state)]) if (warning !== undefined) warn(warning);
       return snapshotChunks(state);
     },
   },

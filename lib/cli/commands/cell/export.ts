@@ -1,14 +1,14 @@
 /** `tenure cell export`: writes the state of a cell to a file, without joining the cell. */
 import { existsSync } from 'node:fs';
-import { resolve } from 'node:path';
 import { type Command, Option } from 'commander';
 import { show } from '../../../base/errors.js';
-
+import type { ExportHeader } from '../../../cell/export-file.js';
 import type { Moment } from '../../../cell/history/state-at.js';
 import type { AnyProtocol } from '../../../gateway/protocol.js';
 import type { CommandCall, ToAction } from '../../command.js';
 import { EXIT, Failure, usage } from '../../failure.js';
-import { checkTarget, writePrivateFile } from '../../output/private-file.js';
+import { checkBinaryOutput, PIPE, writeBinaryOutput } from '../../output/binary-output.js';
+import { checkTarget, targetOf, writePrivateFile } from '../../output/private-file.js';
 import { megabytes, withProgress } from '../../output/progress.js';
 import { onShutdown } from '../../process/termination.js';
 import { addMomentOptions, type MomentFlags, momentOf } from './moment.js';
@@ -26,7 +26,7 @@ export function addExportCommand(cell: Command, toAction: ToAction): void {
     .summary('write the data of a cell to a file')
     .description(
       'Writes one consistent state of a cell to a file, while the cell serves. It only reads the table. `tenure cell import` loads ' +
-        'the file into a new cell. The file holds all data unencrypted, so only its owner can read it.',
+        'the file into a new cell. The file holds all data unencrypted, so only its owner can read it. With - as the output, it goes to standard output.',
     )
     .requiredOption('--cell <name>', 'the name of the cell')
     .addOption(fileOption('instead of --cell: the file of a stopped `tenure serve --file`'))
@@ -35,25 +35,37 @@ export function addExportCommand(cell: Command, toAction: ToAction): void {
         .choices([OWN_FORMAT, ...formats])
         .default(OWN_FORMAT),
     )
-    .option('--overwrite', 'replace the output file if it exists')
+    .option(
+      '--overwrite',
+      'replace the output file if it exists; a copy is kept if it had another cell, or if this one is empty',
+    )
     .addHelpText(
       'after',
-      '\nExamples:\n  $ tenure cell export shop.tenure --cell shop\n  $ tenure cell export shop.tenure --cell shop --at 10m',
+      '\nExamples:\n  $ tenure cell export shop.tenure --cell shop\n  $ tenure cell export shop.tenure --cell shop --at 10m\n' +
+        '  $ tenure cell export - --cell shop | aws s3 cp - s3://backups/shop.tenure',
     );
   addMomentOptions(command).action(toAction(runExport));
 }
 
 async function runExport(call: ExportCall): Promise<number> {
-  const { args, options, print, json } = call;
+  const { args, options, print, note, json } = call;
   const { cell, file, format, overwrite = false } = options;
   const output = args[0]!;
   if (file !== undefined && !existsSync(file)) throw usage(`There is no file ${show(file)}.`);
-  if (file !== undefined && resolve(file) === resolve(output)) throw usage('The output must not be the --file itself.');
-  await checkTarget(output, overwrite);
-  const { protocol, at, pieces } = await withStore(call, (place) => readCell(call, place));
-  const bytes = await write(output, pieces);
-  if (options.json) json({ file: output, cell, protocol, format, at, bytes });
-  else print(`Wrote cell ${show(cell)} as of ${new Date(at).toISOString()} to ${output} (${megabytes(bytes)}).`);
+  if (output === PIPE) {
+    if (options.json) throw usage('--json and the output - exclude each other, because both use standard output.');
+    checkBinaryOutput();
+  } else {
+    if (file !== undefined && (await targetOf(file)) === (await targetOf(output)))
+      throw usage('The output must not be the --file itself.');
+    await checkTarget(output, overwrite);
+  }
+  const { protocol, header, pieces } = await withStore(call, (place) => readCell(call, place));
+  const bytes = await write(call, header, pieces);
+  const wrote = `Wrote cell ${show(cell)} as of ${new Date(header.at).toISOString()}`;
+  if (options.json) json({ file: output, cell, protocol, format, at: header.at, bytes });
+  else if (output === PIPE) note(`${wrote} to standard output (${megabytes(bytes)}).`);
+  else print(`${wrote} to ${output} (${megabytes(bytes)}).`);
   return EXIT.done;
 }
 
@@ -65,17 +77,18 @@ async function readCell(call: ExportCall, place: Store) {
   const formats = [OWN_FORMAT, ...Object.keys(exportFormats)];
   if (!formats.includes(format))
     throw usage(`Cell ${show(cell)} runs ${protocol}, so --format must be ${formats.join(' or ')}, but is ${format}.`);
-  const { machine } = await load();
+  const { machine, inspector } = await load();
   const { writeExport } = await import('../../../cell/export-file.js');
   const [startedAt, moment] = [Date.now(), momentOf(call.options)];
   const { replicated, at } = await withProgress(
     () => `Reading the cell: ${Math.round((Date.now() - startedAt) / 1_000)} s`,
     () => (moment === undefined ? currentState(place, machine) : pastState(place, machine, moment)),
   );
-  const pieces =
-    (await exportFormats[format]?.(replicated, call.warn)) ??
-    writeExport({ machine: machine.name, cell, at }, replicated.save());
-  return { protocol, at, pieces };
+  const { incarnation } = (await (await import('../../../cell/dynamodb.js')).findHead(place))!;
+  const isEmpty = inspector.size(replicated.state).usedBytes <= inspector.size(machine.create()).usedBytes;
+  const header = { machine: machine.name, cell, at, incarnation, isEmpty };
+  const pieces = (await exportFormats[format]?.(replicated, call.warn)) ?? writeExport(header, replicated.save());
+  return { protocol, header, pieces };
 }
 
 async function currentState(place: Store, machine: AnyProtocol['machine']) {
@@ -98,11 +111,12 @@ async function pastState(place: Store, machine: AnyProtocol['machine'], moment: 
 }
 
 /** Returns the size of the file. */
-async function write(output: string, pieces: AsyncIterable<Uint8Array> | Iterable<Uint8Array>): Promise<number> {
+async function write(
+  { args, warn }: ExportCall,
+  header: ExportHeader,
+  pieces: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
+): Promise<number> {
   let [bytes, isInterrupted] = [0, false];
-  const stopListening = onShutdown(() => {
-    isInterrupted = true;
-  });
   async function* counted() {
     for await (const piece of pieces) {
       if (isInterrupted) throw new Failure('The export was interrupted, and has left no file.');
@@ -110,9 +124,19 @@ async function write(output: string, pieces: AsyncIterable<Uint8Array> | Iterabl
       yield piece;
     }
   }
+  async function toFile(output: string) {
+    const { keepIfNeeded } = await import('./replaced-export.js');
+    const stopListening = onShutdown(() => {
+      isInterrupted = true;
+    });
+    await writePrivateFile(output, counted(), async (old, fresh) => {
+      const warning = await keepIfNeeded(old, fresh, header);
+      if (warning !== undefined) warn(warning);
+    }).finally(stopListening);
+  }
   await withProgress(
     () => `Writing the file: ${megabytes(bytes)}`,
-    () => writePrivateFile(output, counted()).finally(stopListening),
+    () => (args[0] === PIPE ? writeBinaryOutput(counted()) : toFile(args[0]!)),
   );
   return bytes;
 }

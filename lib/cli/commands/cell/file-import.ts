@@ -1,41 +1,32 @@
 /** A file of `tenure cell export` as the source of `tenure cell import`. */
-import { createReadStream } from 'node:fs';
-import { access, constants, stat } from 'node:fs/promises';
 import { realClock } from '../../../base/clock.js';
-import { isTenureError, show, TenureError } from '../../../base/errors.js';
-import { systemRandom } from '../../../base/random.js';
-import { retry } from '../../../base/retry.js';
+import { show, TenureError } from '../../../base/errors.js';
+import { commandPace } from '../../../cell/command-pace.js';
 import { checkExport } from '../../../cell/export-file.js';
-import { type Pace, UNPACED } from '../../../cell/pace.js';
+import type { Pace } from '../../../cell/pace.js';
 import { restoreState, seedCell } from '../../../cell/seed.js';
 import { UNIT_BYTES } from '../../../log/store.js';
-import { EXIT, usage } from '../../failure.js';
+import { EXIT } from '../../failure.js';
 import { megabytes, withProgress } from '../../output/progress.js';
+import { openInput } from './import-input.js';
 import type { ImportCall } from './import-source.js';
 import { protocolOfMachine } from './protocols.js';
 import { storeTitle, withStore } from './store.js';
 
-/** A request that the table throttles is repeated for about a minute. */
-const [MAX_FAILURES, MAX_DELAY_MS] = [20, 5_000];
-
 export async function importFile(call: ImportCall): Promise<number> {
   const { args, options, print, json } = call;
-  const { cell, skip } = options;
+  const { cell, skip, writeBudget } = options;
   const { header, protocol, replicated } = await readFile(args[0]!);
   restoreState(replicated, skip, realClock);
   let units = 0;
+  const paced = commandPace(realClock, writeBudget);
   const pace: Pace = {
-    ...UNPACED,
+    stepUnits: paced.stepUnits,
     async run(request, writeUnits = 0) {
-      const result = await retry({ clock: realClock, chance: systemRandom }, request, {
-        maxDelayMs: MAX_DELAY_MS,
-        shouldRetry(error, failures) {
-          if (isTenureError(error, 'RequestFailed') && units > 0 && failures < MAX_FAILURES) return true;
-          throw error;
-        },
-      });
+      // A table that cannot be reached at all is reported at once.
+      const result = await (units === 0 ? request() : paced.run(request, writeUnits));
       units += writeUnits;
-      return result!;
+      return result;
     },
   };
   await withStore(call, (place) =>
@@ -52,21 +43,12 @@ export async function importFile(call: ImportCall): Promise<number> {
 }
 
 async function readFile(name: string) {
-  const found = await access(name, constants.R_OK)
-    .then(() => stat(name))
-    .catch(({ code }: NodeJS.ErrnoException) => {
-      throw usage(
-        code === 'ENOENT'
-          ? `Expected a host and a port, such as zk1:2181, a URL, such as http://etcd1:2379, or an exported file, but found ${name}, and there is no such file.`
-          : `The file ${show(name)} cannot be read (${code}). Only the user who exported it can, unless you change its mode.`,
-      );
-    });
-  if (!found.isFile()) throw usage(`Expected a regular file, which can be read twice, but ${show(name)} is none.`);
-  const { size } = found;
+  const input = await openInput(name);
+  const { size } = input;
   let position = 0;
   async function* read(start: number, end: number) {
     position = start;
-    for await (const piece of createReadStream(name, { start, end: end - 1 })) {
+    for await (const piece of input.read(start, end)) {
       position += piece.length;
       yield piece;
     }

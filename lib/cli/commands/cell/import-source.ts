@@ -1,5 +1,6 @@
 /** The interface between `tenure cell import` and each kind of source. */
 import { existsSync } from 'node:fs';
+import type { TenureError } from '../../../base/errors.js';
 import type { JoinCellOptions } from '../../../gateway/join.js';
 import type { Migration } from '../../../gateway/migration.js';
 import type { CommandCall } from '../../command.js';
@@ -15,6 +16,7 @@ export type ImportCall = CommandCall<{
   readonly cert?: string;
   readonly key?: string;
   readonly lease?: string;
+  readonly writeBudget?: number;
   readonly cutOver?: boolean;
   readonly block: boolean;
   readonly auth: boolean;
@@ -29,6 +31,13 @@ export interface ImportSource {
   /** Makes it writable again, and prints the result. */
   undo(to: JoinCellOptions): Promise<void>;
 }
+
+/** Shows what the operator must act on, such as an unsafe table, but not the requests that are retried. */
+export const reportTo =
+  ({ warn }: ImportCall) =>
+  ({ code, permanent, message }: TenureError): void => {
+    if (permanent || code === 'BadOption') warn(message);
+  };
 
 export const SOURCE_KINDS = ['zookeeper', 'etcd', 'consul', 'eureka', 'file'] as const;
 export type SourceKind = (typeof SOURCE_KINDS)[number];

@@ -6,10 +6,11 @@ import type { ToAction } from '../../command.js';
 import { EXIT, Failure, usage } from '../../failure.js';
 import { parseDurationMs } from '../../option-values.js';
 import { terminationSignal } from '../../process/termination.js';
-import { type ImportCall, SOURCE_KINDS, sourceKindOf } from './import-source.js';
+import { type ImportCall, reportTo, SOURCE_KINDS, sourceKindOf } from './import-source.js';
 import { checkCellTable } from './misplaced-cell.js';
 import { skipOption } from './protocol-cli.js';
 import { fileOption } from './store.js';
+import { budgetOption, writeBudgetOf } from './write-budget.js';
 
 /** The phases of an import. `state` is part of the `--json` output, so its values never change. */
 const PHASES = {
@@ -41,7 +42,7 @@ export function addImportCommand(cell: Command, toAction: ToAction): void {
         '--undo makes the source writable again.\n\nAn etcd is blocked by its alarm CORRUPT. The cut-over then keeps leases alive in ' +
         'the cell for as long as they are at the source.\n\nNothing else may write to the cell before the cut-over.\n\n' +
         'The keys of a Consul (--from consul, with the token in CONSUL_HTTP_TOKEN) and the instances of a Eureka (a URL with /eureka) ' +
-        'are copied once, and the source is left as it is.\n\nA file of `tenure cell export` is verified, and becomes a new cell. As ' +
+        'are copied once, and the source is left as it is.\n\nA file of `tenure cell export` is verified, and becomes a new cell. With - it is read from standard input. As ' +
         'after `tenure cell restore`, its sessions or leases have ended, and its counters skip ahead.',
     )
     .requiredOption('--cell <name>', 'the target cell; created if it does not exist')
@@ -51,6 +52,7 @@ export function addImportCommand(cell: Command, toAction: ToAction): void {
     .option('--cut-over', 'block writes at the source, copy the rest, and exit')
     .option('--undo', 'make the source writable again after a cut-over')
     .option('--lease <duration>', 'the lease that the gateways of the cell use (default: 3s)')
+    .addOption(budgetOption())
     .addOption(
       new Option(
         '--user <name:password>',
@@ -92,13 +94,13 @@ async function runImport(call: ImportCall): Promise<number> {
       : (await import('./zookeeper-import.js')).zookeeperSource(call);
   const { client, tableName } = connection;
   const leaseMs = lease === undefined ? undefined : parseDurationMs('--lease', lease);
-  const to = { name, leaseMs, table: { tableName, client } };
+  const to = { name, leaseMs, table: { tableName, client }, report: reportTo(call) };
   if (undo) {
     await source.undo(to);
     return EXIT.done;
   }
   await checkCellTable(call, name, 'refuse'); // an import deletes what the source lacks
-  const migration = await source.open(to);
+  const migration = await source.open({ ...to, writeBudget: await writeBudgetOf(call, { name, client, tableName }) });
   const report: Report = (imported, phase) => {
     const { state, text } = PHASES[phase];
     const { nodes, copied, removed } = imported;

@@ -4,9 +4,10 @@ import { readConsul, readEureka, type SourceAddress } from '../../../registry/im
 import { EXIT, usage } from '../../failure.js';
 import { parseDurationMs } from '../../option-values.js';
 import { withProgress } from '../../output/progress.js';
-import type { ImportCall } from './import-source.js';
+import { type ImportCall, reportTo } from './import-source.js';
 import { withStore } from './store.js';
 import { readPem } from './tls-files.js';
+import { writeBudgetOf } from './write-budget.js';
 
 export async function importRegistry(call: ImportCall, kind: 'consul' | 'eureka'): Promise<number> {
   const { options, print, json, warn } = call;
@@ -20,12 +21,13 @@ export async function importRegistry(call: ImportCall, kind: 'consul' | 'eureka'
   const onCopied = (count: number) => {
     copied += count;
   };
-  await withStore(call, ({ name, ...table }) =>
-    withProgress(
+  await withStore(call, async ({ name, ...table }) => {
+    const writeBudget = await writeBudgetOf(call, { name, ...table });
+    await withProgress(
       () => `Copying: ${copied} of ${nodes} ${items}`,
-      () => copyInto({ name, leaseMs, table }, content, { overwrite, onCopied }),
-    ),
-  );
+      () => copyInto({ name, leaseMs, writeBudget, table, report: reportTo(call) }, content, { overwrite, onCopied }),
+    );
+  });
   if (options.json) json({ nodes, copied, removed: 0 });
   else print(`${nodes} ${items}, ${copied} copied. Later changes at ${from.url.origin} are not followed.`);
   return EXIT.done;
