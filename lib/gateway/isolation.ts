@@ -31,9 +31,12 @@ export class Isolation {
     this.close = every(clock, Math.ceil(leaseMs / QUESTIONS_PER_LEASE), () => this.#ask());
   }
 
-  /** Whether another gateway has served within the last lease, while this one could not. */
+  /** Whether another gateway has served within the last lease, while the table answered none of this one's requests. */
   get isAlone(): boolean {
-    return !this.cell.isServing && this.clock.now().mono - this.#answeredAt < this.leaseMs;
+    const { isServing, disruptions } = this.cell;
+    // If some get through, the other gateway may only have been luckier in an outage that hits both.
+    if (isServing || disruptions?.reachesTable) return false;
+    return this.clock.now().mono - this.#answeredAt < this.leaseMs;
   }
 
   /** Takes a datagram, which anyone can send. An answer is shorter than its question. */

@@ -104,11 +104,10 @@ export class RegistryContext {
     return this.cell.state;
   }
 
-  /** A gateway that is cut off alone gives no stale answers, so that its clients go to the others. One that still reaches the table does. */
+  /** A gateway that is cut off alone gives no stale answers, so that its clients go to the others. */
   mayBeStale(maxStaleMs: number): boolean {
-    const { stateAgeMs = Number.POSITIVE_INFINITY, disruptions } = this.cell;
-    const isCutOffAlone = this.host.isCutOffAlone?.() && !disruptions?.reachesTable;
-    return maxStaleMs > 0 && stateAgeMs <= maxStaleMs && !isCutOffAlone;
+    const { stateAgeMs = Number.POSITIVE_INFINITY } = this.cell;
+    return maxStaleMs > 0 && stateAgeMs <= maxStaleMs && !this.host.isCutOffAlone?.();
   }
 
   /** Consul's marks of a stale response, if the gateway has no lease. A new connection may reach a gateway that has one. */

@@ -44,7 +44,7 @@ export const PARTIAL_OUTAGE_MUTANTS: readonly Mutant[] = [
     number: 935,
     name: 'a gateway that still reaches the table refuses stale reads',
     breaks: 'stale reads are answered',
-    patches: [at('lib/registry/server/context.ts')(' && !disruptions?.reachesTable', '')],
+    patches: [at('lib/gateway/isolation.ts')(' || disruptions?.reachesTable', '')],
     by: { scenario: 'the registry: 10, 50 and 90 % of slow answers, for one gateway and for all' },
   },
 ];

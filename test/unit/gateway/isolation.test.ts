@@ -49,6 +49,17 @@ test('a gateway that has just lost its own lease tells no other that it is alone
   expect(isolation.isAlone).toBe(true);
 });
 
+test('a gateway that gets some answers from the table is not alone, so that no health check ends it', async () => {
+  const { pass, me, other, isolation } = pair();
+  me.isServing = false;
+  other.gateways.delete(1);
+  me.disruptions.onAnswer();
+  await pass(4_000);
+  expect(isolation.isAlone).toBe(false);
+  await pass(1_000);
+  expect(isolation.isAlone).toBe(true);
+});
+
 test('an answer to no question is ignored', () => {
   const { me, isolation } = pair();
   me.isServing = false;
