@@ -385,7 +385,9 @@ async function serveRegistry(entryPoint: readonly string[]): Promise<void> {
   expect(await (await fetch(urls[0]!, { headers })).json()).toEqual(['west']);
   for (let n = 0; n < ring; n += 1) await fetch(`http://${consul}/v1/kv/${n}`, { method: 'PUT', headers });
   expect(await gateway.end('SIGTERM')).toMatchObject({ code: 0 });
-  await expectSnapshotByThread({ client, tableName, name: 'shop' }, gateway.err);
+  const denial = /^.*Refused a request to .* it has no token\.\n|^.*Further denials .*: 1\.\n/gm;
+  expect(gateway.err.match(denial)).toHaveLength(2);
+  await expectSnapshotByThread({ client, tableName, name: 'shop' }, gateway.err.replace(denial, ''));
 }
 
 test.each<[Partial<CellProps>, string]>([
