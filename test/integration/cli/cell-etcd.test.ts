@@ -44,8 +44,12 @@ test('restore ends all leases, repeats no revision or lease id, and tells watche
   const seen = await before.put('late');
 
   const { code, out } = await cell('restore --cell shop --json', backup);
-  const { revision } = JSON.parse(out);
-  expect([code, revision]).toEqual([0, saved + 1 + 1_000_000_000]);
+  const first = JSON.parse(out).revision;
+  expect([code, first]).toEqual([0, saved + 1 + 1_000_000_000]);
+  const revision = first + 6;
+  expect((await cell('restore --cell shop --skip 5', backup)).out).toBe(
+    `All leases have ended, and revisions go on from ${revision}. Watchers must list again. Start the gateways.\n`,
+  );
   const after = await serveEtcd('shop', backup);
   expect(await after.all()).toMatchObject([{ key: btoa('kept'), mod_revision: `${saved}` }]);
   expect(await after.ttlOf(lease)).toBeUndefined();
@@ -55,9 +59,6 @@ test('restore ends all leases, repeats no revision or lease id, and tells watche
   onTestFinished(watch.close);
   await until('the cancellation', () => watch.responses.length === 2);
   expect(watch.responses).toMatchObject([{ created: true }, { canceled: true, compact_revision: `${revision}` }]);
-  expect((await cell('restore --cell shop --skip 5', backup)).out).toBe(
-    `All leases have ended, and revisions go on from ${revision + 6}. Watchers must list again. Start the gateways.\n`,
-  );
 });
 
 test('users, passwords and tokens outlast undo, export, import and restore', async () => {
