@@ -9,8 +9,9 @@ import { describeExit, Subprocess } from '../../../lib/local/process/subprocess.
 import type { ProtocolName } from '../../../lib/names/protocols.js';
 import { run } from '../../e2e/package/checks.js';
 import { nodeRelease } from '../../e2e/package/nodes.js';
+import { sleep } from '../../support/until.js';
+import { ensureProgram } from '../registry/install.js';
 import { HOST, holdersOf, LABEL, NAMESPACE } from './cloud-map/holders.js';
-import { REAL_SERVERS } from './cloud-map/real-servers.js';
 import { buildImage, permitAs } from './fargate/dockerfile.js';
 import { HUB, ISOLATED } from './fargate/namespaces.js';
 import { deploymentOf } from './fargate/template.js';
@@ -25,6 +26,9 @@ const CLOUD_MAP_PROPS = { loadBalancer: false, cloudMap: { name: LABEL, namespac
 
 /** These forms mostly wait, so their protocols run at the same time. */
 const runsSideBySide = ({ isShort, isCloudMap, isPartial }: Options) => isShort || isCloudMap || isPartial;
+
+/** Starting the gateways and clients of one protocol keeps two cores busy, which would stall the others' tables. */
+const STAGGER_MS = 45_000;
 
 async function main(options: Options, folder: string): Promise<boolean> {
   const { code, err } = await run('unshare', [...ISOLATED, 'true'], folder);
@@ -44,7 +48,9 @@ async function main(options: Options, folder: string): Promise<boolean> {
 
   const problems: string[] = [];
   const rehearseOne = async (plan: Plan) => problems.push(...(await rehearse(plan, folder, runsSideBySide(options))));
-  if (runsSideBySide(options)) await Promise.all(plans.map(rehearseOne));
+  const staggerMs = options.isShort ? 0 : STAGGER_MS;
+  if (runsSideBySide(options))
+    await Promise.all(plans.map((plan, n) => sleep(n * staggerMs).then(() => rehearseOne(plan))));
   else for (const plan of plans) await rehearseOne(plan);
   console.log(
     problems.length === 0 ? '\nThe rehearsal passed.' : `\nThe rehearsal failed:\n- ${problems.join('\n- ')}`,
@@ -72,7 +78,7 @@ async function planOf(
   permitAs(deployment.user ?? image.user, image);
   const { file: node } = await nodeRelease(image.nodeVersion, console.log);
   const holders = isCloudMap ? await holdersOf(protocol) : undefined;
-  const realServer = hasRealServers ? await REAL_SERVERS[protocol as keyof typeof REAL_SERVERS].install() : undefined;
+  const realServer = hasRealServers ? await ensureProgram('consul') : undefined;
   return { ...options, protocol, image, node, deployment, holders, realServer };
 }
 

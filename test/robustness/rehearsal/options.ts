@@ -23,7 +23,7 @@ npm run rehearse -- [OPTION ...]
   --partial          the table fails 10, 50 and 90 % of the requests, of one gateway and of all
   --cloud-map        stock clients find the gateways by a name whose addresses change; with
                      --props '{"loadBalancer":true}', by that of a load balancer
-  --real-servers     the same clients and crashes on real servers of etcd or Consul, behind the load balancer
+  --real-servers     the same clients and crashes on real Consul servers, behind the load balancer
   --seed N           the seed of the data and of the table's latencies
   --write-units N    a provisioned table with this many write units a second (default: a new table, on demand)
   --props JSON       further properties of the Cell construct, such as '{"cpu":512}'
@@ -59,8 +59,7 @@ export function parseOptions(argv: readonly string[]) {
   const plant = oneOf('--plant', given.plant, Object.keys(PLANTS) as PlantName[]);
   const protocol = oneOf('--protocol', given.protocol, ALL) ?? (plant && PLANTS[plant].protocol);
   const hasRealServers = given['real-servers'];
-  if (hasRealServers && protocol !== 'etcd' && protocol !== 'registry')
-    throw new BadArguments('--real-servers needs --protocol etcd or --protocol registry.');
+  if (hasRealServers && protocol !== 'registry') throw new BadArguments('--real-servers needs --protocol registry.');
   return {
     protocols: protocol === undefined ? ALL : [protocol],
     isShort: given.short,
