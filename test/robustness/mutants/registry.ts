@@ -28,7 +28,7 @@ export const REGISTRY_MUTANTS: readonly Mutant[] = [
   {
     number: 701,
     name: 'a renewal is answered before it is in the log',
-    breaks: 'D2',
+    breaks: 'there is no answer',
     patches: [context('(ms) => resolve(ms !== undefined), flow)', '() => {}) ?? resolve(true)')],
     by: { scenario: 'a renewal of a session that cannot reach the log is not answered' },
   },

@@ -111,12 +111,15 @@ const SCENARIOS = [
   }),
 
   scenario('a write whose request is lost is sent again before it is acknowledged', async () => {
-    const on = new CellSimulation(1);
-    let lost = 0;
-    const gateway = await served(on, (what) => (what === 'put' && lost-- > 0 ? 'hangs' : undefined));
-    lost = 1;
-    await session(on, gateway);
-    must('C3: the acknowledged session is in the log', on.checker.replicated.sessions.size === 1);
+    // A hedge overtakes the request that hangs, and the appender repeats the one that fails.
+    for (const fault of ['hangs', { answers: false, breaksAfterMs: 1 }] as const) {
+      const on = new CellSimulation(1);
+      let lost = 0;
+      const gateway = await served(on, (what) => (what === 'put' && lost-- > 0 ? fault : undefined));
+      lost = 1;
+      await session(on, gateway);
+      must('C3: the acknowledged session is in the log', on.checker.replicated.sessions.size === 1);
+    }
   }),
 
   // Gateways of earlier releases could write a batch again after it had been accepted.

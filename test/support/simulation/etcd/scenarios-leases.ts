@@ -128,7 +128,7 @@ export const LEASE_SCENARIOS = [
       const { on, first, second } = await withLease(20);
       if (isPause) for (const { machine } of [first, second]) machine.freeze(false);
       else on.outage = true;
-      await on.pass(25_000);
+      await on.pass(150_000); // longer than an interruption can extend a lease
       on.cease();
       await on.pass(14_000);
       must('the lease outlives the interruption', exists(on));

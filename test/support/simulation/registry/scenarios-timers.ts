@@ -33,6 +33,7 @@ export const TIMER_SCENARIOS = [
   scenario('a session lasts twice its TTL, whatever the wall clocks show', async () => {
     const { on, first, second, id, isAlive } = await withLock();
     first.machine.stepWall(60_000);
+    await on.pass(SESSION_LASTS_MS / 2); // the step costs that gateway its lease, which restarts the session too
     await on.ask(second, consul.renewSession(id));
     await on.until('D7: the session ends', () => !isAlive(), 1.01 * SESSION_LASTS_MS + 1_000);
   }),
@@ -50,7 +51,7 @@ export const TIMER_SCENARIOS = [
       const { on, isAlive } = await withLock();
       if (isPause) for (const { machine } of on.gateways) machine.freeze(false);
       else on.outage = true;
-      await on.pass(25_000);
+      await on.pass(150_000); // longer than an interruption can extend a session
       on.cease();
       await on.pass(14_000);
       must('D2: the session outlives the interruption', isAlive());
