@@ -76,7 +76,7 @@ export const SESSION_MUTANTS: readonly Mutant[] = [
     patches: [
       replicatedState('if (isTheirs || session.epoch !== entry.epoch) return refused(MOVED);', 'void isTheirs;'),
     ],
-    by: CHAOS,
+    by: { scenario: 'a late expiry does not end a session that has moved' },
   },
   {
     number: 320,

@@ -127,14 +127,15 @@ export const SESSION_SCENARIOS = [
 
   scenario("a moved session has its full timeout after the previous gateway's last response", async () => {
     const on = new CellSimulation(1);
+    const ttlMs = 4 * LEASE_MS; // it outlasts the time for which the other gateway's silence delays expiries
     let isDeaf = false;
     const before = await served(on, () => (isDeaf ? 'hangs' : undefined));
     const after = await served(on);
-    const id = await session(on, before, LEASE_MS);
+    const id = await session(on, before, ttlMs);
     isDeaf = true;
     // A delayed request that the client abandoned long ago.
     await answer(on, (callback: OutcomeCallback<SessionHandle>) =>
-      after.cell!.attachSession(id, LEASE_MS, SECRET, callback),
+      after.cell!.attachSession(id, ttlMs, SECRET, callback),
     );
     let answeredAt = on.world.now;
     await on.until('it is answered no more', () => {
@@ -142,9 +143,23 @@ export const SESSION_SCENARIOS = [
       if (isAnswered) answeredAt = on.world.now;
       return !isAnswered;
     });
-    await on.pass(answeredAt + LEASE_MS - on.world.now);
+    await on.pass(answeredAt + ttlMs - on.world.now);
     must('its session lives', on.checker.replicated.sessions.has(id));
     await on.until('it ends', () => !on.checker.replicated.sessions.has(id), LEASE_MS);
+  }),
+
+  scenario('a late expiry does not end a session that has moved', async () => {
+    const on = new CellSimulation(1);
+    const before = await served(on);
+    const after = await served(on);
+    const id = await session(on, before, TTL_MS);
+    const { epoch } = on.checker.replicated.sessions.get(id)!;
+    await answer(on, (callback: OutcomeCallback<SessionHandle>) =>
+      after.cell!.attachSession(id, TTL_MS, SECRET, callback),
+    );
+    // The previous gateway proposed this before it knew of the move.
+    await answer(on, (callback) => before.cell!.submit({ do: 'expire', session: id, epoch }, callback));
+    must('C13: its session lives', on.checker.replicated.sessions.has(id));
   }),
 
   scenario('a paused gateway opens no session after its lease has lapsed', async () => {
