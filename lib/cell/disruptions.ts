@@ -19,7 +19,8 @@ const MAX_DELAY_LEASES = 2;
 /** A gateway is steady once it has served for this many leases without an interruption. */
 const STEADY_LEASES = 3;
 /** For how many leases an answer shows that the table can be reached. Answers are rare while most requests fail. */
-const [REACH_LEASES, DISRUPTED_REACH_LEASES] = [1.5, 5];
+const REACH_LEASES = 1.5;
+const DISRUPTED_REACH_LEASES = 5;
 
 export const maxExtensionMs = (ttlMs: number): number => Math.max(MAX_EXTENSION_MS, 2 * ttlMs);
 

@@ -11,13 +11,17 @@ import type { CellContext } from './context.js';
 import type { Disruptions } from './disruptions.js';
 
 /** In leases: the wait for an answer beyond twice the usual latency, the wait between further hedges, and their end. */
-const [FIRST_HEDGE, NEXT_HEDGE, LAST_HEDGE] = [1 / 12, 1 / 24, 3 / 2];
+const FIRST_HEDGE = 1 / 12;
+const NEXT_HEDGE = 1 / 24;
+const LAST_HEDGE = 3 / 2;
 /** That wait doubles, so that a table which stalls gets few hedges, unless one has overtaken a try within this many leases. */
 const OVERTAKEN_LEASES = 5;
 /** In leases: the pause after a failure, and for how long a read is repeated. */
-const [RETRY, LAST_RETRY] = [1 / 60, 1 / 2];
+const RETRY = 1 / 60;
+const LAST_RETRY = 1 / 2;
 /** Larger requests are not hedged, because their size may be why they are slow, and each try is billed. */
-const [MAX_HEDGED_BYTES, MAX_HEDGED_SLOTS] = [4_096, 16];
+const MAX_HEDGED_BYTES = 4_096;
+const MAX_HEDGED_SLOTS = 16;
 /** The usual latency is the lowest of this many, so that a table which is slow for every request gets no hedges. */
 const LATENCIES = 8;
 

@@ -7,7 +7,8 @@ import type { Cell } from '../cell/cell.js';
 import type { Disruption } from '../cell/disruptions.js';
 
 const MESSAGE = /^tenure-(delay|interruption) (\S+)$/;
-const [CHECKS_PER_LEASE, NOTICES_PER_LEASE] = [30, 6];
+const CHECKS_PER_LEASE = 30;
+const NOTICES_PER_LEASE = 6;
 /** A sender may not have read this gateway's latest joins. */
 const KEPT_NONCES = 16;
 
