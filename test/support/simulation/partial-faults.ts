@@ -2,7 +2,7 @@
 import { SeededRandom } from '../../../lib/base/seeded-random.js';
 import type { ScriptedFault } from '../../../lib/simulation/kernel/network.js';
 
-const FAULTS = {
+export const PARTIAL_FAULTS = {
   // Half of the failed writes take effect.
   errors: (random) => ({ answers: false, breaksAfterMs: 20, ...(random.withProbability(0.5) && { landsAfterMs: 5 }) }),
   throttling: () => ({ answers: false, breaksAfterMs: 10 }),
@@ -12,7 +12,7 @@ const FAULTS = {
 const SEED = 1;
 
 /** Each fault at 10, 50 and 90 %, for one process and for all. */
-export const PARTIAL_OUTAGES = Object.entries(FAULTS).flatMap(([name, fault]) =>
+export const PARTIAL_OUTAGES = Object.entries(PARTIAL_FAULTS).flatMap(([name, fault]) =>
   [0.1, 0.5, 0.9].flatMap((share) =>
     [false, true].map((hitsAll) => ({
       title: `${name} in ${100 * share} % of the requests of ${hitsAll ? 'all' : 'one'} (seed ${SEED})`,

@@ -1,6 +1,7 @@
 /** A table that fails a share of the requests of one gateway or of all, for any protocol. It checks C18 and C19. */
 import { SeededRandom } from '../../../../lib/base/seeded-random.js';
 import { must, scenario } from '../cluster/directed.js';
+import { PARTIAL_FAULTS } from '../partial-faults.js';
 import type { GatewayProcess } from './gateway-process.js';
 import { type FaultScript, type GatewaySimulation, LEASE_MS } from './gateway-simulation.js';
 
@@ -34,10 +35,8 @@ export interface Protocol<On extends Simulation> {
 export const extensionOf = (lastsMs: number): number => Math.max(120_000, 2 * lastsMs);
 
 const FAULTS = {
-  // Half of the failed writes take effect.
-  errors: (random) => ({ answers: false, breaksAfterMs: 20, ...(random.withProbability(0.5) && { landsAfterMs: 5 }) }),
+  ...PARTIAL_FAULTS,
   throttling: () => 'throttled',
-  'slow answers': (random) => ({ landsAfterMs: random.between(5, 2_000), answers: true, answersAfterMs: 2_000 }),
 } satisfies Record<string, (random: SeededRandom) => ReturnType<FaultScript>>;
 
 interface Outage {
@@ -79,7 +78,7 @@ export interface Figures {
 }
 
 /** Each gateway has live holders. Those of one more set die when the outage begins. */
-export async function partialOutage<On extends Simulation>(
+async function partialOutage<On extends Simulation>(
   protocol: Protocol<On>,
   seed: number,
   { fault, share, hits, ms, flaps, isForwarding }: Outage,
