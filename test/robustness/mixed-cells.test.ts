@@ -3,6 +3,9 @@
  * `mixed-builds.test.ts` says how the release is built.
  */
 import { randomBytes } from 'node:crypto';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { effectsOf, findHead, headOf } from '../../lib/cell/dynamodb.js';
 import { observeCell } from '../../lib/cell/options.js';
@@ -237,3 +240,48 @@ test.each(['ed588e9c', 'ca12654a'])(
   },
   600_000,
 );
+
+test('a gateway of ca12654a shares limited tokens, a budget and an interruption with a current one, and reads its export', async () => {
+  const [old, current] = [(await buildRelease('ca12654a')).cli, built('bin/tenure.ts')];
+  const { tableName, endpoint } = await freshTable();
+  const folder = mkdtempSync(join(tmpdir(), 'tenure-mixed-'));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const token = 'the-token-of-the-shop';
+  const tokens = `#tenure:begin\n${token} write:key:shop/ write:service:shop\n#tenure:end\n`;
+  const env = { ...process.env, ...engineEnv(endpoint), TENURE_REGISTRY_TOKEN: tokens };
+  const start = (cli: string, line: string) => {
+    const child = new Subprocess(process.execPath, [cli, ...line.split(' '), '--table', tableName], { env });
+    onTestFinished(() => child.kill('SIGKILL'));
+    return child;
+  };
+  const serve = async (cli: string, cell: string) => {
+    const child = start(cli, `serve --consul 0 --lease 8s --write-budget 50 --json --cell ${cell}`);
+    const api = `http://${(await child.waitFor(/"consul":"([\d.:]+)"/, 'out'))[1]}/v1`;
+    const call = async (method: string, path: string, body?: object) => {
+      const headers = { 'x-consul-token': token };
+      return (await fetch(`${api}/${path}`, { method, headers, body: JSON.stringify(body) })).json();
+    };
+    return { child, call };
+  };
+  const [before, after] = [await serve(old, 'shop'), await serve(current, 'shop')];
+  const { ID } = await after.call('PUT', 'session/create', { TTL: '600s' });
+  expect(await after.call('PUT', `kv/shop/lock?acquire=${ID}`)).toBe(true);
+  const instance = { Node: 'own', Address: '10.0.0.1', SkipNodeUpdate: true, Service: { Service: 'shop' } };
+  expect(await after.call('PUT', 'catalog/register', instance)).toBe(true);
+  after.child.kill('SIGSTOP');
+  await sleep(8_000); // its lease
+  after.child.kill('SIGCONT');
+  await until('it serves again', () => after.call('PUT', 'kv/shop/after'));
+
+  expect(await before.call('PUT', `session/renew/${ID}`)).toMatchObject([{ ID }]);
+  expect(await before.call('PUT', 'kv/shop/before')).toBe(true);
+  for (const { call, child } of [before, after]) {
+    expect(await call('GET', 'kv/shop/lock?consistent')).toMatchObject([{ Session: ID }]);
+    expect(await call('GET', 'catalog/service/shop')).toMatchObject([{ Address: '10.0.0.1' }]);
+    expect(child.err).not.toMatch(/state than this one|does not know|newer one/);
+  }
+  const file = join(folder, 'shop.tenure');
+  expect(await start(current, `cell export ${file} --cell shop`).closed).toMatchObject({ code: 0 });
+  expect(await start(old, `cell import ${file} --cell copy`).closed).toMatchObject({ code: 0 });
+  expect(await (await serve(old, 'copy')).call('GET', 'kv/shop/after')).toHaveLength(1);
+}, 600_000);
