@@ -129,7 +129,8 @@ export async function chaos(seed: number): Promise<RegistrySimulation> {
 async function checkRecovery(on: RegistrySimulation, { readers }: Clients): Promise<void> {
   const { checker } = on;
   const isEmpty = (part: object) => Object.keys(part).length === 0;
-  const limitOf = (ms: number) => ms * DRIFTS + 2 * LEASE_MS;
+  // D7's two leases, and the two for which a late write postpones an expiry (C19): a ring of 16 slots has those without faults.
+  const limitOf = (ms: number) => ms * DRIFTS + 4 * LEASE_MS;
   const startedAt = on.world.now;
   const by = (what: string, holds: () => boolean, ms: number) => on.until(what, holds, startedAt + ms - on.world.now);
   const areCritical = () => Object.values(checker.model.services).every(({ status }) => status === 'critical');
