@@ -1,5 +1,6 @@
 /** The part of an import that every protocol shares: its phases, and its membership in the target cell. */
 import { randomBytes } from 'node:crypto';
+import { setMaxListeners } from 'node:events';
 import { every, realClock } from '../base/clock.js';
 import { TenureError } from '../base/errors.js';
 import { onceSet } from '../base/latch.js';
@@ -56,6 +57,7 @@ export class MigrationTarget<State, Command, Result, Event> {
     options: JoinCellOptions,
   ): Promise<MigrationTarget<S, C, R, E>> {
     const failure = new AbortController();
+    setMaxListeners(0, failure.signal); // each write in flight adds one
     let isOpen = false;
     const lost = () => {
       const message = 'The import was cut off from the cell. Run it again: it resumes where it stopped.';
