@@ -57,7 +57,7 @@ export interface Transport {
   send(frame: Buffer, to: string): void;
 }
 
-/** What the components of a gateway need to know when it sends its requests to the table through another. */
+/** The state of relaying, in which a gateway sends its requests to the table through another. */
 export interface Relaying extends Pick<SnapshotStore, 'pointer'> {
   /** Whether this gateway reaches the table only through another. */
   readonly isRelaying: boolean;

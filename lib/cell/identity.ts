@@ -145,7 +145,7 @@ export async function readOwnItems(place: CellPlace): Promise<OwnItems> {
   return { items, head: head instanceof TenureError ? undefined : head, stored: identityIn(items.identity) };
 }
 
-/** What has taken the place of a gateway's cell, if anything. One of the two items may be damaged, but not both. */
+/** Describes the replacement of a gateway's cell, if there is one. One of the two items may be damaged, but not both. */
 export function replacementOf({ head, stored }: OwnItems, own: Identity): string | undefined {
   const found = stored?.head ?? head;
   if (found === undefined || stored?.isDeleting) return 'no cell';

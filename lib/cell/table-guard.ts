@@ -46,7 +46,7 @@ export class TableGuard {
   #inspecting: Promise<void> | undefined;
   #confirming: Promise<void> | undefined;
   #isMissing = false;
-  /** What has taken the cell's place, once something has. */
+  /** A description of the cell's replacement, once there is one. */
   #replacement: string | undefined;
   /** The state of an earlier log, which the gateway keeps until it has loaded the repaired cell. */
   readonly #superseded = new WeakSet<object>();

@@ -11,7 +11,7 @@ const ATTRIBUTES: Readonly<Record<string, readonly string[]>> = {
   B: ['body'],
 };
 
-/** What makes a table unsafe, and the remedy. */
+/** Describes the table's hazard and its remedy, if it has one. */
 function hazardOf(table: TableDescription, ttlAttribute: string | undefined): string | undefined {
   if (isEventuallyConsistent(table)) {
     return (

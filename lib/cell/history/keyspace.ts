@@ -42,7 +42,7 @@ export interface Step<I extends Item = Item> {
 export interface Write<State, Command, I extends Item> {
   readonly steps: readonly Step<I>[];
   readonly commands: readonly Command[];
-  /** What the commands require of the state, besides that the keys are unchanged. */
+  /** The commands' precondition on the state, besides that the keys are unchanged. */
   readonly holds?: (state: State) => boolean;
 }
 
@@ -59,7 +59,7 @@ export interface Keyspace<S, C, R, E, I extends Item = Item> {
    * @throws TenureError `BadOption`
    */
   prefixOf(text: string): string;
-  /** What the protocol's users mean by a prefix if it matches nothing as it is. */
+  /** The likely meaning of a prefix that matches nothing as it is typed. */
   synonymOf?(prefix: string): string;
   /** Converts a key to text. */
   textOf(key: string): string;

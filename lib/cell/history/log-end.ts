@@ -1,4 +1,4 @@
-/** What the end of a cell's log tells, without loading the state. */
+/** Reads the end of a cell's log, without loading the state. */
 import { bodyOf } from '../batch.js';
 import type { Stored } from '../snapshot/load.js';
 import { unlessDamaged } from './sources.js';

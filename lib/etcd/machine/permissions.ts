@@ -16,7 +16,7 @@ type Use = 'read' | 'write';
 /** Tells whether a caller's roles suffice. It is not asked for the role root, or while authentication is off. */
 export interface Need {
   (roles: readonly Role[], store: Store): boolean;
-  /** What the caller asks for, to name it in the log. */
+  /** The caller's request, for the log of denials. */
   readonly subject?: Subject;
 }
 
