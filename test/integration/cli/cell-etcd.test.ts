@@ -46,7 +46,7 @@ test('restore ends all leases, repeats no revision or lease id, and tells watche
   const { code, out } = await cell('restore --cell shop --json', backup);
   const first = JSON.parse(out).revision;
   expect([code, first]).toEqual([0, saved + 1 + 1_000_000_000]);
-  const revision = first + 6;
+  const revision = first + 5;
   expect((await cell('restore --cell shop --skip 5', backup)).out).toBe(
     `All leases have ended, and revisions go on from ${revision}. Watchers must list again. Start the gateways.\n`,
   );
