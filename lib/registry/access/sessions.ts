@@ -6,7 +6,7 @@ import type { State } from '../machine/state.js';
 import type { Session, SessionDefinition } from '../machine/types.js';
 import type { Access, Level } from './access.js';
 
-/** What a new session remembers of its creator. */
+/** The fields in which a new session records its creator. */
 export const ownershipBy = (access: Access): Pick<SessionDefinition, 'prefixes' | 'creator'> => ({
   prefixes: access.hasKey('write', '') ? undefined : access.prefixes('write'),
   creator: access.origin?.fingerprint,

@@ -17,9 +17,9 @@ interface Case {
   readonly keys: readonly string[];
   add(key: string): unknown;
   drop(key: string): unknown;
-  /** What is typed, and the keys that it selects. */
+  /** Each typed prefix, and the keys that it selects. */
   readonly found: Readonly<Record<string, readonly string[]>>;
-  /** What is typed, and words of the advice. */
+  /** Each typed prefix, and words of the advice. */
   readonly refused: Readonly<Record<string, string>>;
 }
 

@@ -90,7 +90,7 @@ interface Situation {
   /** Returns the table, and what to close afterwards. */
   prepare(): Promise<TestTable & { close?(): Promise<void> }>;
   readonly works?: readonly string[];
-  /** What each of the commands that work prints on standard error at least once. */
+  /** The warning that each working command prints at least once. */
   readonly warns?: RegExp;
   readonly refused?: readonly (readonly [lines: readonly string[], why: RegExp])[];
 }

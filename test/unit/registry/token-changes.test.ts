@@ -1,4 +1,4 @@
-/** What clients keep and lose when the token file changes under them. */
+/** The locks and rights of clients while the token file changes. */
 import { describe, expect, test } from 'vitest';
 import { parseTokens } from '../../../lib/registry/access/token-file.js';
 import { HOLD_MS, TokenStore } from '../../../lib/registry/access/token-store.js';
