@@ -192,7 +192,7 @@ export const CLUSTER_ROUTES = {
     inPath: schemas.CLUSTER_PATH,
     summary: 'Pause a pool',
     description:
-      'From about a poll later, workers start no task. Running tries finish, and tasks can still be submitted. Idempotent.',
+      'Workers learn of it within two polls, and then start no task. Running tries finish, and tasks can still be submitted. Idempotent.',
     body: schemas.Pause,
     answer: schemas.PauseState,
     agent: true,

@@ -86,7 +86,7 @@ export const Submit = z.strictObject({
     .boolean({ error: 'true or false' })
     .optional()
     .describe('Replace a waiting or finished task that has the key. A running task stays. Default false'),
-  group: textOf(256, 'Tasks of one group share a lane, and run concurrently unless they are ordered').optional(),
+  group: textOf(256, 'Tasks of one group run concurrently, on any worker, unless they are ordered').optional(),
   ordered: z.boolean().optional().describe('Start only after the earlier ordered tasks of the group have finished'),
   priority: whole(1, 3).optional().describe('Lower runs first. Default 2'),
   delayMs: whole(0).optional().describe('Delay the start by this long'),

@@ -16,8 +16,8 @@ export function registerPause(program: Command, toAction: ToAction): void {
     .command('pause')
     .summary('stop starting tasks')
     .description(
-      'Pauses a pool until it is resumed, so that an outage does not use up the tries of its tasks. From about a ' +
-        'poll later, workers start no task. Running tries finish, and tasks can still be submitted. Workers of ' +
+      'Pauses a pool until it is resumed, so that an outage does not use up the tries of its tasks. Within two ' +
+        'polls, workers stop starting tasks. Running tries finish, and tasks can still be submitted. Workers of ' +
         'releases 0.2 and 0.3 ignore a pause; the command warns if there are any.',
     )
     .argument('<pool>', POOL_HELP)

@@ -66,7 +66,7 @@ export function registerSubmit(program: Command, toAction: ToAction): void {
       'take each key from this field of the payload, such as id or order.id; --key is then a prefix',
     )
     .option('--replace', 'replace a waiting or finished task that has the key')
-    .option('--group <text>', 'tasks of one group share a lane, and run concurrently unless --ordered')
+    .option('--group <text>', 'the group of the tasks; they run concurrently, on any worker, unless --ordered')
     .option('--ordered', 'with --group: run the tasks one by one, in submission order')
     .option('--priority <number>', '1 to 3; lower runs first (default: 2)', parseCount(1, 3))
     .option('--delay <duration>', 'delay the start by this long')

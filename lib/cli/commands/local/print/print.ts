@@ -22,7 +22,8 @@ export function registerPrint(table: Command, toAction: ToAction): void {
     .summary('print a table and its IAM policies as CloudFormation or Terraform')
     .description(
       'Prints the table that the CDK constructs create, with backups and deletion protection, and a least-privilege ' +
-        'managed policy for each --grant. CloudFormation is YAML, or JSON with --json, and also works in SAM. Needs ' +
+        'managed policy for each --grant. The elections table has the TTL for unused locks, as with `expireLocks` of ' +
+        '`LeaseTable`. CloudFormation is YAML, or JSON with --json, and also works in SAM. Needs ' +
         `no credentials. The roles: ${ROLES_TEXT}.`,
     )
     .addOption(
