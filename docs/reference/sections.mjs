@@ -7,7 +7,7 @@ export const ENTRIES = [
     file: 'lib/index.ts',
     module: 'index',
     page: 'tenure.md',
-    about: "Leader election: `import { Election } from 'tenure'`. See the [guide](../../guides/election.md).",
+    about: "Leader election: `import { Election } from 'tenure'`. See the [guide](../../elections/guide.md).",
     sections: {
       Campaigning: [
         'Election',
@@ -63,7 +63,7 @@ export const ENTRIES = [
     file: 'lib/serverless/index.ts',
     module: 'serverless',
     page: 'lambda.md',
-    about: "Lambda handlers: `import { leaderOnly } from 'tenure/lambda'`. See the [guide](../../guides/lambda.md).",
+    about: "Lambda handlers: `import { leaderOnly } from 'tenure/lambda'`. See the [guide](../../elections/lambda.md).",
     sections: {
       Handlers: [
         'leaderOnly',
@@ -236,7 +236,7 @@ export const ENTRIES = [
     module: 'recipes',
     page: 'recipes.md',
     about:
-      "Locks, barriers and shared values: `import { Mutex } from 'tenure/recipes'`. See the [guide](../../guides/recipes.md).",
+      "Locks, barriers and shared values: `import { Mutex } from 'tenure/recipes'`. See the [guide](../../elections/recipes.md).",
     sections: {
       Locks: ['Mutex', 'Semaphore', 'SemaphoreOptions', 'ReadWriteLock', 'LockOptions', 'Lock'],
       Leases: ['AcquireOptions', 'TryAcquireOptions', 'Lease', 'FencedLease'],
@@ -278,7 +278,7 @@ export const ENTRIES = [
     module: 'testing',
     page: 'testing.md',
     about:
-      "In-memory elections for unit tests: `import { TestWorld } from 'tenure/testing'`. See the [guide](../../guides/testing.md).",
+      "In-memory elections for unit tests: `import { TestWorld } from 'tenure/testing'`. See the [guide](../../elections/testing.md).",
     sections: {
       Simulation: ['TestWorld', 'TestWorldOptions', 'TestCandidate', 'TestOptions'],
     },

@@ -1,4 +1,4 @@
-/** The snippets of docs/guides/recipes.md: each function uses one recipe. */
+/** The snippets of docs/elections/recipes.md: each function uses one recipe. */
 import { type DynamoDBDocumentClient, PutCommand } from '@aws-sdk/lib-dynamodb';
 import { Agreement, Barrier, Configuration, Mutex, ReadWriteLock, Semaphore } from 'tenure/recipes';
 

@@ -1,8 +1,9 @@
-/** Compares counted figures with the rows of docs/operating/costs.md. */
+/** Compares counted figures with the rows of the pages on costs. */
 import { expect } from 'vitest';
 import { read } from './markdown.js';
 
-export const page = read('docs/operating/costs.md');
+/** The overview, followed by the page of each product. */
+export const page = ['docs/operating/costs.md', 'docs/elections/costs.md'].map(read).join('\n');
 
 const numbersIn = (cells: readonly string[]): number[] =>
   cells

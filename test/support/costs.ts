@@ -1,4 +1,4 @@
-/** The cost model behind docs/operating/costs.md. Amounts are dollars per month, unless stated otherwise. */
+/** The cost model behind the pages on costs. Amounts are dollars per month, unless stated otherwise. */
 import { readUnitsOfBytes } from './capacity-units.js';
 
 /** On-demand list prices in us-east-1 in 2026, without the free tier. */

@@ -87,7 +87,7 @@ export default defineConfig({
     search: { provider: 'local' },
     outline: [2, 3],
     nav: [
-      { text: 'Tutorial', link: '/docs/start/election' },
+      { text: 'Tutorial', link: '/docs/elections/tutorial' },
       { text: 'Try it', link: '/try' },
       { text: 'API', link: '/docs/reference/api/' },
     ],

@@ -6,7 +6,7 @@ import { type AlarmSpec, type AlarmsSettings, above, minutes } from '../monitori
 import { tenureMetric } from '../monitoring/metrics.js';
 import { type DashboardContent, Monitor, type MonitorOptions } from '../monitoring/monitor.js';
 
-/** The name of a job's alarm. The [runbook](../../../docs/operating/runbook.md#job-alarms) explains each. */
+/** The name of a job's alarm. The [runbook](../../../docs/elections/alarms.md#job-alarms) explains each. */
 export type JobAlarmName = 'failed' | 'didNotRun';
 
 /** Settings of the alarms of a {@link ScheduledJob}. */

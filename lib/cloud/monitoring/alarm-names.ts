@@ -1,4 +1,4 @@
-/** The name of an election's alarm. The [runbook](../../../docs/operating/runbook.md) explains each. */
+/** The name of an election's alarm. The [runbook](../../../docs/elections/alarms.md) explains each. */
 export type AlarmName =
   | 'noLeader'
   | 'flapping'

@@ -12,7 +12,7 @@ import { engineOfAUser } from './elections.js';
 import type { NodeRelease } from './nodes.js';
 import { MANIFEST, ROOT } from './packed.js';
 
-const PAGES = ['README.md', 'docs/start/election.md'];
+const PAGES = ['README.md', 'docs/elections/tutorial.md'];
 const JEST = '30.5.2';
 /** The pages' placeholder for the package: the tarball in the reader's clone. */
 const PACKAGE = new RegExp(`/path/to/tenure/tenure-${MANIFEST.version}\\.tgz`);
@@ -107,7 +107,7 @@ export async function checkExamples(
   }
 }
 
-/** The test that docs/guides/testing.md shows for vitest, as that page says that jest runs it. */
+/** The test that docs/elections/testing.md shows for vitest, as that page says that jest runs it. */
 export async function checkJest(checks: Checks, folder: string, tarball: string): Promise<void> {
   const project = join(folder, 'with-jest');
   mkdirSync(project);
@@ -122,5 +122,9 @@ export async function checkJest(checks: Checks, folder: string, tarball: string)
     writeFileSync(join(project, name), transformSync(code, { loader: 'ts' }).code);
   }
   const command = 'NODE_OPTIONS=--experimental-vm-modules npx jest 2>&1';
-  checks.ended('docs/guides/testing.md: jest runs the test too', await run('sh', ['-c', command], project), /1 passed/);
+  checks.ended(
+    'docs/elections/testing.md: jest runs the test too',
+    await run('sh', ['-c', command], project),
+    /1 passed/,
+  );
 }

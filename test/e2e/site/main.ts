@@ -93,7 +93,7 @@ if (program !== undefined) {
       await page.keyboard.press('Escape');
     });
     await check('diagrams are drawn', async () => {
-      await page.goto(`${site.url}/docs/concepts/elections.html`);
+      await page.goto(`${site.url}/docs/elections/concepts.html`);
       await page.locator('.diagram svg').first().waitFor();
     });
     await check('elections run in the browser: a kill, a pause, a refused write', () => electionsRun(page, site.url));

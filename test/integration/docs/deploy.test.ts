@@ -7,7 +7,7 @@ import { makeDemo, makeStack, Synthesised } from '../cloud/template.js';
 
 test('the stack outputs that commands use exist', () => {
   const outputs = Object.keys(new Synthesised(makeDemo()).json.Outputs ?? {});
-  for (const name of read('docs/operating/deploy.md').match(/(?<=<)[A-Z]\w+(?=>)/g)!) expect(outputs).toContain(name);
+  for (const name of read('docs/elections/deploy.md').match(/(?<=<)[A-Z]\w+(?=>)/g)!) expect(outputs).toContain(name);
 }, 600_000); // the first synthesis can take minutes on a busy machine
 
 test("every name in the runbook's commands can be found in a stack of the user's own", () => {
@@ -15,7 +15,7 @@ test("every name in the runbook's commands can be found in a stack of the user's
   const work = { entry: 'examples/heartbeater-work.ts' };
   new ServerlessElection(stack, 'Job', { election: 'job', candidates: 1, crashRelease: true, work });
   const resources = Object.entries(new Synthesised(stack).json.Resources);
-  const runbook = read('docs/operating/runbook.md');
+  const runbook = read('docs/elections/alarms.md');
   const listed = new RegExp(/grep -E '(.*)'/.exec(runbook)![1]!);
   const rows = [...runbook.matchAll(/^\| `([A-Z_]+)` \| `(AWS::.*)` \| `(\w+)` \|$/gm)];
   for (const [, variable, type, part] of rows) {
@@ -25,17 +25,18 @@ test("every name in the runbook's commands can be found in a stack of the user's
       variable,
     ).toHaveLength(1);
   }
-  // The variables of other servers are no resources, and their section defines them.
-  const ofServers = sectionOf('docs/operating/runbook.md', 'Leave Tenure')
-    .split('###')[0]!
-    .match(/(?<=`)[A-Z_]+(?=`)/g)!;
-  const defined = [...rows.map(([, variable]) => variable), ...ofServers];
-  expect(new Set(runbook.match(/(?<=\$)[A-Z_]+/g))).toEqual(new Set(defined));
+  expect(new Set(runbook.match(/(?<=\$)[A-Z_]+/g))).toEqual(new Set(rows.map(([, variable]) => variable)));
   expect(runbook, 'an output, which only the demo has').not.toMatch(/<[A-Z]\w+>/);
 });
 
+test('the way back from a cell defines the variables of its commands', () => {
+  const section = sectionOf('docs/operating/runbook.md', 'Leave Tenure');
+  const defined = section.split('###')[0]!.match(/(?<=`)[A-Z_]+(?=`)/g);
+  expect(new Set(section.match(/(?<=\$)[A-Z_]+/g))).toEqual(new Set(defined));
+});
+
 test('the table of settings lists exactly the settings of the app', () => {
-  const documented = firstColumn(sectionOf('docs/operating/deploy.md', 'The demo app'));
+  const documented = firstColumn(sectionOf('docs/elections/deploy.md', 'The demo app'));
   // The error for an unknown setting ends with the list of known ones.
   expect(() => readConfig({ nonsense: 1 })).toThrow(new RegExp(`: ${documented.join(', ')}\\.?$`, 'm'));
 });

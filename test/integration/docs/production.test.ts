@@ -14,7 +14,7 @@ import { until } from '../../support/until.js';
 import { checkedTemplate } from '../cloud/template.js';
 import { TutorialReader } from './tutorial-reader.js';
 
-const PAGE = 'docs/guides/production.md';
+const PAGE = 'docs/elections/production.md';
 const GRANTS = [...read(PAGE).matchAll(/--grant (\S+)/g)].map(([, grant]) => grant!);
 
 test.skipIf(POSTGRES_PROGRAMS === undefined)(PAGE, async () => {

@@ -1,4 +1,4 @@
-/** The commands of docs/operating/runbook.md work as printed. */
+/** The commands of docs/elections/alarms.md work as printed. */
 import { UpdateItemCommand } from '@aws-sdk/client-dynamodb';
 import { describe, expect, test } from 'vitest';
 import { Election } from '../../../lib/index.js';
@@ -9,7 +9,7 @@ import { until } from '../../support/until.js';
 
 ignoreStalls();
 
-const text = read('docs/operating/runbook.md');
+const text = read('docs/elections/alarms.md');
 
 /** The `aws dynamodb update-item` command under a heading, as a request. */
 function command(heading: string, tableName: string, election: string): UpdateItemCommand {

@@ -16,8 +16,8 @@ async function startDynamoDb(reader: TutorialReader): Promise<Terminal> {
   return dev;
 }
 
-test.concurrent('docs/start/election.md', () =>
-  TutorialReader.follow('docs/start/election.md', async (reader) => {
+test.concurrent('docs/elections/tutorial.md', () =>
+  TutorialReader.follow('docs/elections/tutorial.md', async (reader) => {
     await reader.install();
     const dev = await startDynamoDb(reader);
     reader.save('leader.mjs');

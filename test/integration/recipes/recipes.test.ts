@@ -69,7 +69,7 @@ onEachEngine('recipes', (endpoint) => {
   });
 
   test('the documented costs are correct', async () => {
-    const page = readFileSync(new URL('../../../docs/operating/costs.md', import.meta.url), 'utf8').replace(/ +/g, ' ');
+    const page = readFileSync(new URL('../../../docs/elections/costs.md', import.meta.url), 'utf8').replace(/ +/g, ' ');
     const mutex = new Mutex(faulty());
     const barrier = new Barrier({ ...faulty(), parties: 2 });
     const uses: [string, () => Promise<unknown>][] = [

@@ -18,19 +18,21 @@ import { CLUSTER_METRICS, POOL_METRICS } from '../../../lib/names/cluster-metric
 import { METRICS, WORK_METRICS } from '../../../lib/names/metrics.js';
 import { sectionOf } from '../../support/markdown.js';
 
-const section = (heading: string) => sectionOf('docs/operating/runbook.md', heading);
-
 // The `runbook` option links each alarm to the heading of its name, so a name that two constructs use has one heading.
 const ownClusterAlarms = Object.entries({ ...CLUSTER_ALARMS, ...POOL_ALARMS }).filter(([name]) => !(name in ALARMS));
 
 test.each([
-  ['Election alarms', { ...ALARMS, ...CANDIDATE_ALARMS }],
-  ['Job alarms', JOB_ALARMS],
-  ['Cluster alarms', Object.fromEntries(ownClusterAlarms)],
-  ['Cell alarms', { ...CELL_ALARMS, ...GATEWAY_ALARMS, notServing, fewServing, quota, snapshotOverdue, massExpiry }],
-])('%s: each has a heading', (heading, alarms) => {
+  ['Election alarms', 'docs/elections/alarms.md', { ...ALARMS, ...CANDIDATE_ALARMS }],
+  ['Job alarms', 'docs/elections/alarms.md', JOB_ALARMS],
+  ['Cluster alarms', 'docs/operating/runbook.md', Object.fromEntries(ownClusterAlarms)],
+  [
+    'Cell alarms',
+    'docs/operating/runbook.md',
+    { ...CELL_ALARMS, ...GATEWAY_ALARMS, notServing, fewServing, quota, snapshotOverdue, massExpiry },
+  ],
+])('%s: each has a heading', (heading, page, alarms) => {
   expect(
-    section(heading)
+    sectionOf(page, heading)
       .match(/(?<=^### ).*/gm)
       ?.sort(),
   ).toEqual(Object.keys(alarms).sort());
@@ -44,6 +46,6 @@ test('every metric is listed', () => {
     ...POOL_METRICS,
     ...ALL_CELL_METRICS,
   })) {
-    expect(section('Metrics')).toContain(`\`${name}\``);
+    expect(sectionOf('docs/operating/runbook.md', 'Metrics')).toContain(`\`${name}\``);
   }
 });
