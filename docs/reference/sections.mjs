@@ -164,7 +164,7 @@ export const ENTRIES = [
     module: 'cluster',
     page: 'cluster.md',
     about:
-      "Membership and discovery: `import { Cluster } from 'tenure/cluster'`. See the [guide](../../guides/cluster.md).",
+      "Membership and discovery: `import { Cluster } from 'tenure/cluster'`. See the [guide](../../tasks/clusters.md).",
     sections: {
       Cluster: ['Cluster', 'ClusterOptions', 'ClusterEvents', 'ClusterEventName'],
       Joining: ['JoinOptions', 'MemberDetails', 'MemberDetailsInput', 'MemberStatus', 'Membership'],
@@ -186,7 +186,7 @@ export const ENTRIES = [
     file: 'lib/workforce/index.ts',
     module: 'workforce',
     page: 'workforce.md',
-    about: "Worker pools: `import { Workforce } from 'tenure/workforce'`. See the [guide](../../guides/tasks.md).",
+    about: "Worker pools: `import { Workforce } from 'tenure/workforce'`. See the [guide](../../tasks/guide.md).",
     sections: {
       Workforce: ['Workforce', 'WorkforceOptions', 'createWorkTable', 'listPools', 'LanesOptions', 'LaneView'],
       Tasks: [

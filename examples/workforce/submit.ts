@@ -1,4 +1,4 @@
-/** The snippets of docs/guides/tasks.md, except the worker. */
+/** The snippets of docs/tasks/guide.md, except the worker. */
 import { type DynamoDBDocumentClient, TransactWriteCommand } from '@aws-sdk/lib-dynamodb';
 import type { Membership } from 'tenure/cluster';
 import { NonRetryableError, RetryAfterError, type Workforce } from 'tenure/workforce';

@@ -118,5 +118,5 @@ export const POOL_ALARMS = {
   }),
 } as const satisfies Record<string, (monitored: MonitoredCluster, pool: string) => AlarmSpec>;
 
-/** The name of a cluster's alarm. The [runbook](../../../docs/operating/runbook.md) explains each. */
+/** The name of a cluster's alarm. The [runbook](../../../docs/tasks/alarms.md) explains each. */
 export type ClusterAlarmName = keyof typeof CLUSTER_ALARMS | keyof typeof POOL_ALARMS;

@@ -32,7 +32,7 @@ export interface TenureClusterProps extends Pick<Timings, 'leaseMs' | 'renewMs' 
   /** The lease table for the members, which your elections may share. Default: a new table. */
   readonly table?: ILeaseTable;
   /**
-   * The task table, with the key and the index described in [tasks](../../../docs/guides/tasks.md). Default: a new
+   * The task table, with the key and the index described in [tasks](../../../docs/tasks/guide.md). Default: a new
    * table, created with the first pool.
    */
   readonly workTable?: ITable | ITableV2;

@@ -10,7 +10,7 @@ import { TABLES } from '../../names/tables.js';
 
 /**
  * Creates a work table and its index for development and tests, and resolves when it is ready. An existing table is
- * checked, and its TTL is enabled if it is off. docs/guides/tasks.md has the schema for production.
+ * checked, and its TTL is enabled if it is off. docs/tasks/guide.md has the schema for production.
  *
  * @param options.client determines the endpoint and Region
  * @param options.tableName the table's name, which must differ from the lease table's

@@ -50,8 +50,8 @@ test.concurrent('docs/elections/tutorial.md', () =>
     reader.matchesNext(story);
   }));
 
-test.concurrent('docs/start/tasks.md', () =>
-  TutorialReader.follow('docs/start/tasks.md', async (reader) => {
+test.concurrent('docs/tasks/tutorial.md', () =>
+  TutorialReader.follow('docs/tasks/tutorial.md', async (reader) => {
     await reader.install();
     await startDynamoDb(reader);
     const work = reader.next('sh', 'tenure work');

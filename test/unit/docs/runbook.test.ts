@@ -18,13 +18,11 @@ import { CLUSTER_METRICS, POOL_METRICS } from '../../../lib/names/cluster-metric
 import { METRICS, WORK_METRICS } from '../../../lib/names/metrics.js';
 import { sectionOf } from '../../support/markdown.js';
 
-// The `runbook` option links each alarm to the heading of its name, so a name that two constructs use has one heading.
-const ownClusterAlarms = Object.entries({ ...CLUSTER_ALARMS, ...POOL_ALARMS }).filter(([name]) => !(name in ALARMS));
-
+// The `runbook` option links each alarm of a construct to the heading of its name on one page.
 test.each([
   ['Election alarms', 'docs/elections/alarms.md', { ...ALARMS, ...CANDIDATE_ALARMS }],
   ['Job alarms', 'docs/elections/alarms.md', JOB_ALARMS],
-  ['Cluster alarms', 'docs/operating/runbook.md', Object.fromEntries(ownClusterAlarms)],
+  ['Cluster alarms', 'docs/tasks/alarms.md', { ...CLUSTER_ALARMS, ...POOL_ALARMS }],
   [
     'Cell alarms',
     'docs/operating/runbook.md',
