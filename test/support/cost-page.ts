@@ -3,7 +3,9 @@ import { expect } from 'vitest';
 import { read } from './markdown.js';
 
 /** The overview, followed by the page of each product. */
-export const page = ['docs/operating/costs.md', 'docs/elections/costs.md', 'docs/tasks/costs.md'].map(read).join('\n');
+export const page = ['docs/operating/costs.md', 'docs/elections/costs.md', 'docs/tasks/costs.md', 'docs/cells/costs.md']
+  .map(read)
+  .join('\n');
 
 const numbersIn = (cells: readonly string[]): number[] =>
   cells

@@ -6,7 +6,7 @@ import { sectionOf } from './markdown.js';
 
 /** The shell blocks under a heading such as `To etcd`. */
 export function commandsOf(heading: string): string[] {
-  const text = sectionOf('docs/operating/runbook.md', 'Leave Tenure').split(`### ${heading}\n`)[1]!.split('\n### ')[0]!;
+  const text = sectionOf('docs/cells/migration.md', 'Leave Tenure').split(`### ${heading}\n`)[1]!.split('\n### ')[0]!;
   return [...text.matchAll(/```sh\n([\s\S]*?)```/g)].map(([, block]) => block!);
 }
 

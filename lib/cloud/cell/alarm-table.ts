@@ -152,7 +152,7 @@ export const massExpiry = (brakeOn: Metric): AlarmSpec => ({
     'THEN, if they are gone for good, wait: a fifth of the instances expires every 30 s.',
 });
 
-/** The name of a cell's alarm. The [runbook](../../../docs/operating/runbook.md) explains each. */
+/** The name of a cell's alarm. The [runbook](../../../docs/cells/alarms.md) explains each. */
 export type CellAlarmName =
   | keyof typeof CELL_ALARMS
   | keyof typeof GATEWAY_ALARMS

@@ -51,7 +51,7 @@ export interface CellProps {
   /**
    * Puts the gateways behind an internal network load balancer. With `false`, clients find them by a Cloud Map name, and a
    * new cluster has no Container Insights. That costs less, but a client must resolve the name again when it reconnects:
-   * see [the clients](../../../docs/operating/deploy.md#without-a-load-balancer). Default `true`.
+   * see [the clients](../../../docs/cells/deploy.md#without-a-load-balancer). Default `true`.
    */
   readonly loadBalancer?: boolean;
   /**

@@ -1,5 +1,5 @@
 /**
- * Checks the election's guarantees (docs/concepts/guarantees.md) against the candidates' reports. Reports from
+ * Checks the election's guarantees (docs/elections/guarantees.md) against the candidates' reports. Reports from
  * different processes arrive late and in any order, so the checks rely only on the timestamps and numbers inside them.
  */
 import type { Timings } from '../../lease/timing.js';

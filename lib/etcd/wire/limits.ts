@@ -1,4 +1,4 @@
-/** The limits of the transports. docs/reference/errors-and-limits.md lists them. */
+/** The limits of the transports. docs/cells/limits.md lists them. */
 import { DEFAULT_LIMITS, maxTotalOperations, type RequestLimits } from '../machine/request-limits.js';
 import { Code, type Status } from './errors.js';
 

@@ -98,7 +98,7 @@ test('the runbook recovers a registry from a lost table', async ({ cli }) => {
       ],
       { cwd: cli.file(''), env: { ...cli.env, ...stallFreeEnv(lost.endpoint), TENURE_TABLE: tableName } },
     );
-  const [backUp, recover] = commandsIn(sectionOf('docs/operating/runbook.md', 'A lost table')).slice(-2);
+  const [backUp, recover] = commandsIn(sectionOf('docs/cells/recovery.md', 'A lost table')).slice(-2);
   await run('tenure table create --cells');
   const before = await RegistryApis.start({ client, tableName: `${tableName}-cells` });
   onTestFinished(() => before.close());

@@ -71,7 +71,7 @@ test.skipIf(missingProgram('consul') !== undefined)(
     expect((await copy(' --overwrite')).out).toContain('6 keys, 2 copied');
     expect(await apis.get('kv/own')).toMatchObject([{ Session: session }]);
 
-    const [commands] = commandsIn(sectionOf('docs/operating/runbook.md', 'Leave Tenure').split('### To Consul')[1]!);
+    const [commands] = commandsIn(sectionOf('docs/cells/migration.md', 'Leave Tenure').split('### To Consul')[1]!);
     const script = commands!.replace('http://GATEWAY:8500', gateway).replace('http://CONSUL:8500', back.url);
     const PATH = `${dirname(await ensureProgram('consul'))}:${process.env.PATH}`;
     await promisify(execFile)('sh', ['-ec', script], { env: { PATH, CHECKPOINT_DISABLE: '1' } });

@@ -14,7 +14,7 @@ import { tenure } from './in-process.js';
 ignoreStalls();
 
 const RING = 64;
-const runbook = readFileSync(new URL('../../../docs/operating/runbook.md', import.meta.url), 'utf8');
+const runbook = readFileSync(new URL('../../../docs/cells/recovery.md', import.meta.url), 'utf8');
 const procedure = runbook.split('## Repair a damaged cell')[1]!.split('\n## ')[0]!;
 const [LS, REPAIR, RESTORE] = [...procedure.matchAll(/^ *(tenure cell .+)$/gm)].map(([, line]) => line!);
 

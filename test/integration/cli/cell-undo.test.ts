@@ -51,7 +51,7 @@ test("the runbook's commands bring back a ZooKeeper subtree, and its watchers se
   const events: string[] = [];
   await call('exists', '/app/config', (event: zk.Event) => events.push(event.name));
 
-  const lines = sectionOf('docs/operating/runbook.md', 'Undo a wrong delete').match(/(?<=^tenure ).*?(?= *(#|$))/gm)!;
+  const lines = sectionOf('docs/cells/recovery.md', 'Undo a wrong delete').match(/(?<=^tenure ).*?(?= *(#|$))/gm)!;
   const [changes, get, compare, write, history] = lines as [string, string, string, string, string];
   const listed = (await run(changes, table)).out;
   const [, index] = /^(\d+) .*Z {2}session 0x\w+, 127\.0\.0\.1, ada +deleted /m.exec(listed)!;

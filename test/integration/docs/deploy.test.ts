@@ -30,7 +30,7 @@ test("every name in the runbook's commands can be found in a stack of the user's
 });
 
 test('the way back from a cell defines the variables of its commands', () => {
-  const section = sectionOf('docs/operating/runbook.md', 'Leave Tenure');
+  const section = sectionOf('docs/cells/migration.md', 'Leave Tenure');
   const defined = section.split('###')[0]!.match(/(?<=`)[A-Z_]+(?=`)/g);
   expect(new Set(section.match(/(?<=\$)[A-Z_]+/g))).toEqual(new Set(defined));
 });

@@ -81,8 +81,8 @@ test.concurrent('docs/tasks/tutorial.md', () =>
     reader.matchesNext(edited.output);
   }));
 
-test.concurrent('docs/start/zookeeper.md', () =>
-  TutorialReader.follow('docs/start/zookeeper.md', async (reader) => {
+test.concurrent('docs/cells/zookeeper-tutorial.md', () =>
+  TutorialReader.follow('docs/cells/zookeeper-tutorial.md', async (reader) => {
     const startCandidates = async () => {
       const ada = await reader.startNext(' ada').prints('ada leads');
       return { ada, ben: await reader.startNext(' ben').prints('ben created') };
@@ -117,8 +117,8 @@ test.concurrent('docs/start/zookeeper.md', () =>
   }));
 
 // The page uses etcdctl, which `.ci/run` installs.
-test.skipIf(!hasEtcdctl).concurrent('docs/start/etcd.md', () =>
-  TutorialReader.follow('docs/start/etcd.md', async (reader) => {
+test.skipIf(!hasEtcdctl).concurrent('docs/cells/etcd-tutorial.md', () =>
+  TutorialReader.follow('docs/cells/etcd-tutorial.md', async (reader) => {
     await reader.install();
     const inMemory = await reader.startNext('tenure serve').prints('127.0.0.1:');
     reader.matchesNext(await reader.runNext('put greeting'));
@@ -145,8 +145,8 @@ test.skipIf(!hasEtcdctl).concurrent('docs/start/etcd.md', () =>
 );
 
 // The page uses `consul`, which comes from conda-forge.
-test.skipIf(missingProgram('consul') !== undefined).concurrent('docs/start/consul.md', () =>
-  TutorialReader.follow('docs/start/consul.md', async (reader) => {
+test.skipIf(missingProgram('consul') !== undefined).concurrent('docs/cells/consul-tutorial.md', () =>
+  TutorialReader.follow('docs/cells/consul-tutorial.md', async (reader) => {
     reader.addProgram(await ensureProgram('consul'));
     await reader.install();
     await startDynamoDb(reader);
@@ -170,8 +170,8 @@ test.skipIf(missingProgram('consul') !== undefined).concurrent('docs/start/consu
   }),
 );
 
-test.concurrent('docs/start/eureka.md', () =>
-  TutorialReader.follow('docs/start/eureka.md', async (reader) => {
+test.concurrent('docs/cells/eureka-tutorial.md', () =>
+  TutorialReader.follow('docs/cells/eureka-tutorial.md', async (reader) => {
     await reader.install();
     await startDynamoDb(reader);
     const first = await reader.startNext('--eureka 8761').prints('127.0.0.1:');

@@ -1,4 +1,4 @@
-/** Checks the supported and unsupported requests in docs/guides/zookeeper.md against a gateway. */
+/** Checks the supported and unsupported requests in docs/cells/zookeeper.md against a gateway. */
 import { readFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import { afterAll, beforeAll, expect, test } from 'vitest';
@@ -10,7 +10,7 @@ import { ignoreStalls } from '../../support/ignore-stalls.js';
 
 ignoreStalls();
 
-const PAGE = readFileSync('docs/guides/zookeeper.md', 'utf8');
+const PAGE = readFileSync('docs/cells/zookeeper.md', 'utf8');
 const TABLE = PAGE.split('## Requests')[1]!.split('\n## ')[0]!;
 const REQUESTS = [...TABLE.matchAll(/^\| (`.*`) \| (.*) \|$/gm)].flatMap(([, names, answered]) =>
   names!.split(', ').map((name) => ({ name: name.slice(1, -1) as keyof typeof OPERATION, answered: answered! })),

@@ -16,7 +16,7 @@ const WATCHED_LEASES = 3;
 const POLL_MS = 250;
 const PAGE = 64;
 
-const RESTORE = 'Keep the running gateways, and run `tenure cell repair`: see docs/operating/runbook.md.';
+const RESTORE = 'Keep the running gateways, and run `tenure cell repair`: see docs/cells/recovery.md.';
 const NO_CELL = unchecked('the table has no such cell', 'Check the name, or start its first gateway.');
 const NO_STATE = unchecked('the state cannot be loaded', 'Fix the findings above first.');
 

@@ -57,7 +57,7 @@ const REMEDIES: Partial<Record<TenureErrorCode, string>> = {
   WrongKey: 'Its keys must be the strings pk and sk. Choose another table.',
   AccessDenied: "Enable the table's KMS key, and allow the role to use it.",
   NoRegion: 'Pass --region, or set AWS_REGION.',
-  MalformedRecord: 'An item is damaged: see docs/operating/runbook.md.',
+  MalformedRecord: 'An item is damaged: see docs/cells/recovery.md.',
   NewerFormat: 'A newer release wrote this. Update Tenure.',
   RequestFailed: 'Check the network, --endpoint and --region, and run this again.',
 };

@@ -52,7 +52,7 @@ test.skipIf(missingSpring('eureka-server') !== undefined)('instances survive the
 
   for (const [app, id] of all) await send('DELETE', `${app}/${id}`);
   await until('Eureka to be empty', async () => (await instancesAt(eureka.url)).length === 0);
-  const [commands] = commandsIn(sectionOf('docs/operating/runbook.md', 'Leave Tenure').split('### To Eureka')[1]!);
+  const [commands] = commandsIn(sectionOf('docs/cells/migration.md', 'Leave Tenure').split('### To Eureka')[1]!);
   const script = commands!.replace('http://GATEWAY:8761', apis.eureka).replace('http://EUREKA:8761', eureka.url);
   await promisify(execFile)('sh', ['-ec', script], { env: { PATH: process.env.PATH } });
   expect(await instancesAt(eureka.url)).toEqual(original);

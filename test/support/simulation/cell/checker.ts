@@ -1,6 +1,6 @@
 /**
  * The checker of a simulated cell with sessions. It checks the guarantees against every slot, response and event. The
- * ids are those of docs/concepts/guarantees.md.
+ * ids are those of docs/cells/guarantees.md.
  */
 import type { AppliedEntry } from '../../../../lib/cell/replicated-state.js';
 import type { Outcome } from '../../../../lib/cell/types.js';
