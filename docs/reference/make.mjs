@@ -14,7 +14,7 @@ import { firstSentence, nameWords } from './text.mjs';
 const INTRODUCTION = `# API reference
 
 Generated from the doc comments by \`npm run reference\`. Names that end in \`Ms\` are durations in milliseconds, and names that end in \`At\`
-are wall-clock times in epoch milliseconds. The [glossary](../../concepts/glossary.md) defines the terms.`;
+are wall-clock times in epoch milliseconds. The [glossary](../../reference/glossary.md) defines the terms.`;
 
 const here = fileURLToPath(new URL('./', import.meta.url));
 const root = resolve(here, '../..');

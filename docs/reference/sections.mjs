@@ -89,7 +89,7 @@ export const ENTRIES = [
     module: 'cloud',
     page: 'cloud.md',
     about:
-      "AWS CDK constructs: `import { ServerlessElection } from 'tenure/cloud'`. See [Deploying](../../operating/deploy.md).",
+      "AWS CDK constructs: `import { ServerlessElection } from 'tenure/cloud'`. See [Deploying](../../reference/deployment.md).",
     sections: {
       Elections: [
         'ServerlessElection',
@@ -250,7 +250,7 @@ export const ENTRIES = [
     module: 'http',
     page: 'http.md',
     about:
-      "The lease API over HTTP: `import { startAgent } from 'tenure/http'`. See the [guide](../../guides/other-languages.md).",
+      "The lease API over HTTP: `import { startAgent } from 'tenure/http'`. See the [guide](../../reference/http.md).",
     sections: {
       'Running an agent': ['startAgent', 'AgentOptions', 'Agent'],
       'Embedding the API': ['leaseApi', 'LeaseApiOptions', 'LeaseApi', 'openApiDocument'],
@@ -262,7 +262,7 @@ export const ENTRIES = [
     module: 'opentelemetry',
     page: 'opentelemetry.md',
     about:
-      "Metrics and traces: `import { instrumentElections } from 'tenure/opentelemetry'`. Needs `@opentelemetry/api`. See [Metrics](../../operating/metrics.md).",
+      "Metrics and traces: `import { instrumentElections } from 'tenure/opentelemetry'`. Needs `@opentelemetry/api`. See [Metrics](../../reference/metrics.md).",
     sections: {
       Instrumentation: [
         'instrumentElections',

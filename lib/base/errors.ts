@@ -7,7 +7,7 @@ import { plainText } from './plain-text.js';
 import { redactSecret, withoutSecrets } from './redaction.js';
 
 /**
- * The kind of error. [Errors and limits](../../docs/reference/errors-and-limits.md) explains how to handle each code.
+ * The kind of error. [Error codes](../../docs/reference/errors.md) explains how to handle each code.
  */
 export type TenureErrorCode =
   /** An option or argument is invalid. */

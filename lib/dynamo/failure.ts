@@ -61,7 +61,7 @@ const KINDS: readonly {
   {
     code: 'AccessDenied',
     matches: (name) => ACCESS_DENIED_NAMES.includes(name),
-    remedy: 'Grant the role the actions in docs/operating/iam.md, or check which credentials the process uses.',
+    remedy: 'Grant the role the actions in docs/reference/iam.md, or check which credentials the process uses.',
   },
   {
     code: 'NoRegion',

@@ -1,6 +1,6 @@
 /**
  * The metrics of elections, for OpenTelemetry and for `/metrics`. They follow OpenTelemetry's naming conventions, and
- * are documented in docs/operating/metrics.md.
+ * are documented in docs/reference/metrics.md.
  */
 import { LOST_REASONS } from '../names/reasons.js';
 import { type Campaign, campaignListeners } from './campaign/campaign-listeners.js';

@@ -17,7 +17,7 @@ export interface InstrumentationOptions {
 }
 
 /**
- * Records the [metrics](../../docs/operating/metrics.md) of every election that starts to campaign in this process from
+ * Records the [metrics](../../docs/reference/metrics.md) of every election that starts to campaign in this process from
  * now on, including those of clusters, pools and agents. Call it after the OpenTelemetry SDK has started, and before
  * the first campaign. A second call with the same provider has no further effect.
  *
@@ -49,7 +49,7 @@ export interface TaskInstrumentationOptions extends InstrumentationOptions {
 
 /**
  * Traces tasks: a submission carries the active span's context, and each try runs in a child span of it. Also records the
- * [metrics](../../docs/operating/metrics.md) of every worker that starts from now on. Call it in submitters and workers,
+ * [metrics](../../docs/reference/metrics.md) of every worker that starts from now on. Call it in submitters and workers,
  * after the OpenTelemetry SDK has started. A second call with the same providers has no further effect.
  *
  * @param options see {@link TaskInstrumentationOptions}

@@ -3,7 +3,7 @@ import { expect } from 'vitest';
 import { read } from './markdown.js';
 
 /** The overview, followed by the page of each product. */
-export const page = ['docs/operating/costs.md', 'docs/elections/costs.md', 'docs/tasks/costs.md', 'docs/cells/costs.md']
+export const page = ['docs/reference/costs.md', 'docs/elections/costs.md', 'docs/tasks/costs.md', 'docs/cells/costs.md']
   .map(read)
   .join('\n');
 

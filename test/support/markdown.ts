@@ -18,6 +18,9 @@ export const PAGES = [...readdirSync(ROOT), ...filesIn('docs'), ...filesIn('exam
   (path) => path.endsWith('.md') && !path.startsWith('docs/site/'),
 );
 
+/** Whether a page only keeps an address alive that an earlier release prints. */
+export const isPointer = (page: string): boolean => /^# .*\n\nThis page has moved /.test(read(page));
+
 const withoutCodeBlocks = (markdown: string) => markdown.replace(/^ *```[\s\S]*?^ *```$/gm, '');
 
 /** A page's relative links and images. `target` is a path from the repository's root. */

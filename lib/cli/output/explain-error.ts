@@ -91,7 +91,7 @@ const KNOWN_ERRORS: readonly KnownError[] = [
   {
     matches: named('AccessDeniedException', 'AccessDenied'),
     explain: ({ message }) =>
-      `Access was denied: ${message} See docs/operating/iam.md for the permissions that each command needs.`,
+      `Access was denied: ${message} See docs/reference/iam.md for the permissions that each command needs.`,
     permanent: true,
   },
   {

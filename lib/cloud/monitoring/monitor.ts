@@ -44,7 +44,7 @@ export interface MonitorOptions {
    * The series to emit and read. Those by `'name'` mix all stacks that use the name in an account and Region. Those by
    * `'table'` have the additional dimension `Table`. `'both'` emits both, and reads those by table. Default: like `'both'`,
    * but a metric is read by name if it may come from an emitter that does not know `Table`: see the
-   * [runbook](../../../docs/operating/runbook.md#several-stacks-with-one-name).
+   * [runbook](../../../docs/reference/monitoring.md#several-stacks-with-one-name).
    */
   readonly series?: MetricSeries;
 }

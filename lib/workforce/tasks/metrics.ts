@@ -1,4 +1,4 @@
-/** The metrics of tasks. They are documented in docs/operating/metrics.md. */
+/** The metrics of tasks. They are documented in docs/reference/metrics.md. */
 import type { Meter } from '../../election/metrics.js';
 import { nextTryOf } from './handler-errors.js';
 import { instrument, type TaskInstrumentation } from './instrumentation.js';

@@ -1,5 +1,5 @@
 /**
- * Takes the screenshots of docs/operating/console.md from a real run: `npx tsx test/integration/console/pictures.ts
+ * Takes the screenshots of docs/reference/console.md from a real run: `npx tsx test/integration/console/pictures.ts
  * [FOLDER] [cell]`. With `cell` it takes only that page. It injects the faults with the page's own buttons.
  */
 import '../../support/no-aws.js';

@@ -44,6 +44,6 @@ test('the table of settings lists exactly the settings of the app', () => {
 test('every action of every role is documented', () => {
   const permissions = Object.values(new Synthesised(makeDemo()).permissions()).flat();
   const actions = new Set(permissions.flatMap((line) => line.split(' on ')[0]!.split(', ')));
-  const page = read('docs/operating/iam.md');
+  const page = read('docs/reference/iam.md');
   for (const action of actions) expect(page).toContain(action.split(':')[1]);
 });

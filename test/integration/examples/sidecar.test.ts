@@ -62,7 +62,7 @@ async function deployment({ onTestFinished }: TestContext, ...otherGrants: strin
 test('ECS runs the same commands as Kubernetes, and the guide shows the program', () => {
   const { containerDefinitions } = JSON.parse(read('ecs-task-definition.json'));
   expect(containerDefinitions).toMatchObject([{ command: AGENT }, { command: REPORTER }]);
-  expect(read('../../docs/guides/other-languages.md')).toContain(read('reporter.py'));
+  expect(read('../../docs/reference/http.md')).toContain(read('reporter.py'));
 });
 
 test.concurrent('it starts before the agent and its token, and releases the lease on SIGTERM', async (context) => {

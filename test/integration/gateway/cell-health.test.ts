@@ -71,7 +71,7 @@ test.each<[string, AnyProtocol, object, typeof admin]>([
       cell_relaying: 0,
       cell_unreachable_writers: 0,
     });
-    for (const name of Object.keys(samples)) expect(read('docs/operating/metrics.md')).toContain(`\`${name}\``);
+    for (const name of Object.keys(samples)) expect(read('docs/reference/metrics.md')).toContain(`\`${name}\``);
   }
   const RingUsage = expect.toSatisfy((percent) => percent > 0 && percent < 1);
   expect(gateway.meter()).toMatchObject({ TableErrors: 2, TableThrottles: 2, WriteUnits: positive, RingUsage });

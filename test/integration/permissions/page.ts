@@ -1,4 +1,4 @@
-/** Reads the tables of docs/operating/iam.md as IAM policies. */
+/** Reads the tables of docs/reference/iam.md as IAM policies. */
 import { onItemsOf } from '../../../lib/names/access.js';
 import { type PolicyStatement, tableArn } from '../../support/dynamo-rules/policy.js';
 import { sectionOf } from '../../support/markdown.js';
@@ -10,7 +10,7 @@ export const TABLES = { elections: 'tenure', tasks: 'tenure-work', cells: 'tenur
 type Row = readonly [subjects: string[], second: string[], third: string[]];
 
 const rowsOf = (heading: string): Row[] =>
-  sectionOf('docs/operating/iam.md', heading)
+  sectionOf('docs/reference/iam.md', heading)
     .split('\n')
     .filter((line) => /^\| (`|\|)/.test(line))
     .map((line) => line.split('|').map((cell) => [...cell.matchAll(/`(.+?)`/g)].map(([, code]) => code!)))

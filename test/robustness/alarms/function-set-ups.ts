@@ -77,7 +77,7 @@ export const jobStack = (name: string, schedule: string, timeZone?: string): (()
 
 /** The template is the manual's own, around the output of `tenure table print`. */
 function samExample(): Assembly {
-  const [, yaml] = /```yaml\n(Transform:[^`]*)```/.exec(sectionOf('docs/operating/deploy.md', 'Without the CDK'))!;
+  const [, yaml] = /```yaml\n(Transform:[^`]*)```/.exec(sectionOf('docs/reference/deployment.md', 'Without the CDK'))!;
   const print = ['--import', 'tsx', 'bin/tenure.ts', 'table', 'print', '--json', '--grant', 'candidate=billing'];
   const printed = execFileSync(process.execPath, print, { cwd: ROOT, encoding: 'utf8' });
   const folder = scratchFolder();

@@ -1,10 +1,10 @@
-/** The runbook's table of faults, alarms and times, which is made from the scenarios' expectations. */
+/** The manual's table of faults, alarms and times, which is made from the scenarios' expectations. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { ROOT, read } from '../../support/markdown.js';
 import type { Scenario } from './scenario.js';
 
-const PAGE = 'docs/operating/runbook.md';
+const PAGE = 'docs/reference/monitoring.md';
 const HEAD = '| set-up | fault | alarm | within |\n| --- | --- | --- | --- |\n';
 
 /** Set-ups share a row if the same fault has the same outcome in them. */

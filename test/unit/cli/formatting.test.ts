@@ -171,7 +171,7 @@ describe('error messages', () => {
     Object.assign(new Error(message), { name, ...more });
   test.each([
     [named('ResourceNotFoundException'), 'tenure table create --table elections', true],
-    [named('AccessDeniedException', 'not authorized to perform dynamodb:Scan'), 'docs/operating/iam.md', true],
+    [named('AccessDeniedException', 'not authorized to perform dynamodb:Scan'), 'docs/reference/iam.md', true],
     [named('ExpiredTokenException'), 'Sign in again', true],
     [named('CredentialsProviderError'), 'AWS_PROFILE', true],
     [new Error('Region is missing'), '--region', true],

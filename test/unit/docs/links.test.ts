@@ -1,12 +1,13 @@
-/** Links in the docs, and references to the docs from the source, lead to existing files and headings. */
+/** Links in the docs, and references to the docs from the source, lead to existing files and headings, and never to a pointer. */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { anchorsOf, filesIn, linksOf, PAGES, ROOT, read } from '../../support/markdown.js';
+import { anchorsOf, filesIn, isPointer, linksOf, PAGES, ROOT, read } from '../../support/markdown.js';
 
 function resolves(target: string, anchor?: string): boolean {
   if (!existsSync(join(ROOT, target))) return false;
-  return anchor === undefined || !target.endsWith('.md') || anchorsOf(target).includes(anchor);
+  if (!target.endsWith('.md')) return true;
+  return !isPointer(target) && (anchor === undefined || anchorsOf(target).includes(anchor));
 }
 
 test('relative links in Markdown files resolve', () => {
@@ -31,5 +32,5 @@ test('pages that the source cites exist', () => {
 test('the index links to every page of the manual', () => {
   const listed = ['docs/README.md', ...linksOf('docs/README.md').map(({ target }) => target)];
   const manual = PAGES.filter((page) => page.startsWith('docs/') && !page.startsWith('docs/reference/api/'));
-  expect(manual.filter((page) => !listed.includes(page))).toEqual([]);
+  expect(manual.filter((page) => !listed.includes(page) && !isPointer(page))).toEqual([]);
 });

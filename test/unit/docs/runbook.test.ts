@@ -1,4 +1,4 @@
-/** The runbook covers every alarm and metric of the constructs. */
+/** The manual covers every alarm and metric of the constructs. */
 import { expect, test } from 'vitest';
 import {
   CELL_ALARMS,
@@ -44,6 +44,6 @@ test('every metric is listed', () => {
     ...POOL_METRICS,
     ...ALL_CELL_METRICS,
   })) {
-    expect(sectionOf('docs/operating/runbook.md', 'Metrics')).toContain(`\`${name}\``);
+    expect(sectionOf('docs/reference/metrics.md', 'CloudWatch')).toContain(`\`${name}\``);
   }
 });

@@ -213,7 +213,7 @@ plain('the documentation lists every metric, and its alerts use no other', async
   measureElections(meter)();
   measureTasks(meter)();
   const names = meter.families().map(({ name }) => name);
-  const page = read('docs/operating/metrics.md');
+  const page = read('docs/reference/metrics.md');
   expect([...page.matchAll(/^\| `tenure\.[\w.]+` \| `(\w+)`/gm)].map(([, name]) => name)).toEqual(names);
   const used = /```yaml([\s\S]*?)```/.exec(page)![1]!.match(/\btenure_\w+/g)!;
   const unknown = used.filter((name) => !names.includes(name.replace(/_(bucket|count)$/, '')));

@@ -21,7 +21,7 @@ export function registerDoctor(program: Command, toAction: ToAction): void {
       "Checks the table's settings, the behaviour of DynamoDB that safety rests on, the caller's permissions, the " +
         'latency and the clock, and for a cell its log, snapshot and gateways. Run it where your service runs, with its ' +
         'role. It writes only items of its own, and lists them. Its output is safe to paste into a bug report. Exits ' +
-        'with 1 if a check fails (see docs/operating/doctor.md).',
+        'with 1 if a check fails (see docs/reference/doctor.md).',
     )
     .option('--election <name>', 'check for this election')
     .option('--cluster <name>', 'check for this cluster')

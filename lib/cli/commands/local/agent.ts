@@ -26,7 +26,7 @@ export function registerAgent(program: Command, toAction: ToAction): void {
     .summary('serve the HTTP API for programs in any language')
     .description(
       'Serves the HTTP API for elections, clusters and tasks until SIGTERM or Ctrl-C (see ' +
-        'docs/guides/other-languages.md). On shutdown it releases each lease once its client has stopped working.',
+        'docs/reference/http.md). On shutdown it releases each lease once its client has stopped working.',
     )
     .argument('[election...]', 'the elections to serve (default: all)')
     .option(

@@ -25,7 +25,7 @@ export function registerTable(program: Command, toAction: ToAction): void {
     .description(
       'Creates the elections table (keys pk and sk, on-demand billing, with a stream) and waits until it is ' +
         'active. An existing table is checked, and an eventually consistent global table is refused. For production, use `tenure table print` or the CDK ' +
-        'constructs, which add backups and deletion protection (see docs/operating/deploy.md).',
+        'constructs, which add backups and deletion protection (see docs/reference/deployment.md).',
     )
     .option('--stream', 'enable the stream of an existing table, for `tenure history`')
     .option('--tasks', 'create the tasks table instead, without a stream')
