@@ -25,7 +25,7 @@ test.each([
   ['Cluster alarms', 'docs/tasks/alarms.md', { ...CLUSTER_ALARMS, ...POOL_ALARMS }],
   [
     'Cell alarms',
-    'docs/operating/runbook.md',
+    'docs/cells/alarms.md',
     { ...CELL_ALARMS, ...GATEWAY_ALARMS, notServing, fewServing, quota, snapshotOverdue, massExpiry },
   ],
 ])('%s: each has a heading', (heading, page, alarms) => {
