@@ -7,14 +7,38 @@ import { isTenureError } from '../base/errors.js';
 import type { ReadonlyLatch } from '../base/latch.js';
 import { backoffMs } from '../base/retry.js';
 import { isThrottled } from '../dynamo/failure.js';
+import { UNIT_BYTES } from '../log/store.js';
 import type { CellContext } from './context.js';
 import { MAX_STEP_UNITS, type Pace, Stopped } from './pace.js';
 import type { Pacer } from './pacing.js';
 import { reportRecoverable } from './replica.js';
 import { PRIORITY } from './write-queue.js';
 
-/** A step is this share of a second of the pacer's limit, but no smaller than this. */
-const [STEP_SHARE, MIN_STEP_UNITS] = [0.1, 8];
+/** A request takes this share of a second of the pacer's limit, but no fewer units than this. */
+const REQUEST_SHARE = 0.1;
+const MIN_REQUEST_UNITS = 8;
+/** It is paid for in steps of this share, because clients wait behind each. */
+const STEP_SHARE = 0.05;
+/** The share of the limit that a job takes while clients keep the bucket full. Its lag adds to that, up to the second. */
+const BUSY_SHARE = 0.15;
+const MAX_BUSY_SHARE = 0.5;
+/** A snapshot should be done when the log since the last one fills this share of the ring, a little before it is overdue. */
+const DONE_AT = 13 / 16;
+
+/**
+ * The schedule of a snapshot that starts now: its writes keep step with the slots that are left until it should be done.
+ * @param uncovered returns the number of slots since the last snapshot
+ * @param expectedBytes its stored size, as far as that is known. A larger one lags only once those slots are used up
+ * @returns its lag as a share of the whole schedule, given the units that it has paid
+ */
+export function snapshotSchedule(ring: number, uncovered: () => number, expectedBytes = 0): (paid: number) => number {
+  const start = uncovered();
+  const room = Math.max(1, DONE_AT * ring - start);
+  return (paid) => {
+    const progress = paid * UNIT_BYTES < expectedBytes ? (paid * UNIT_BYTES) / expectedBytes : 1;
+    return Math.max(0, (uncovered() - start) / room - progress);
+  };
+}
 
 /** Runs a job that only saves money, and whose failure must not stop the gateway. */
 export async function reportingFailure(
@@ -30,16 +54,22 @@ export async function reportingFailure(
 }
 
 export class Background implements Pace {
-  /** @param isOverdue whether the job must not wait for clients that write much */
+  #paid = 0;
+
+  /**
+   * @param isOverdue whether the job must not wait for clients that write much
+   * @param lag see {@link snapshotSchedule}
+   */
   constructor(
     private readonly context: Pick<CellContext<never, never, never, never>, 'clock' | 'chance' | 'timings' | 'report'>,
     private readonly pacer: Pacer,
     private readonly stop: ReadonlyLatch,
     private readonly isOverdue: () => boolean = () => false,
+    private readonly lag: (paid: number) => number = () => 0,
   ) {}
 
   get stepUnits(): number {
-    return Math.min(MAX_STEP_UNITS, Math.max(MIN_STEP_UNITS, Math.floor(STEP_SHARE * this.pacer.limit)));
+    return Math.min(MAX_STEP_UNITS, Math.max(MIN_REQUEST_UNITS, Math.floor(REQUEST_SHARE * this.pacer.limit)));
   }
 
   /** @throws Stopped, or an error that no retry can help */
@@ -59,14 +89,33 @@ export class Background implements Pace {
     throw new Stopped();
   }
 
-  /** Charges the units in advance, step by step. A step waits only once, so that clients cannot starve the job. */
+  /** Charges the units in advance, step by step, so that no client waits behind more than one step. */
   async #pay(units: number): Promise<void> {
     for (let rest = units; rest > 0 && !this.stop.isSet; ) {
-      const waitMs = this.pacer.drainMs(this.isOverdue() ? PRIORITY.light : PRIORITY.heavy);
-      if (waitMs > 0) await sleep(this.context.clock, waitMs, this.stop);
-      const step = Math.min(rest, this.stepUnits);
+      const isOverdue = this.isOverdue();
+      const step = Math.min(rest, isOverdue ? this.stepUnits : Math.ceil(STEP_SHARE * this.pacer.limit));
+      await (isOverdue ? this.#awaitLightRoom() : this.#awaitTurn(step));
       this.pacer.chargeUnseen(step);
+      this.#paid += step;
       rest -= step;
+    }
+  }
+
+  /** Waits only once, so an overdue job goes before the clients. */
+  async #awaitLightRoom(): Promise<void> {
+    const waitMs = this.pacer.drainMs(PRIORITY.light);
+    if (waitMs > 0) await sleep(this.context.clock, waitMs, this.stop);
+  }
+
+  /** Waits until clients leave room, but no longer than the job's share allows, so that they cannot starve it. */
+  async #awaitTurn(step: number): Promise<void> {
+    const { clock } = this.context;
+    const share = Math.min(MAX_BUSY_SHARE, BUSY_SHARE + this.lag(this.#paid));
+    const turnAt = clock.now().mono + (1_000 * step) / (share * this.pacer.limit);
+    while (!this.stop.isSet) {
+      const waitMs = Math.min(this.pacer.drainMs(PRIORITY.heavy), Math.floor(turnAt - clock.now().mono));
+      if (waitMs <= 0) return;
+      await sleep(clock, waitMs, this.stop);
     }
   }
 }

@@ -6,7 +6,7 @@ import { sleep } from '../../base/clock.js';
 import type { TenureError } from '../../base/errors.js';
 import { Latch, type ReadonlyLatch } from '../../base/latch.js';
 import { PARTITION_WRITE_UNITS } from '../../log/store.js';
-import { Background, reportingFailure } from '../background.js';
+import { Background, reportingFailure, snapshotSchedule } from '../background.js';
 import type { CellContext } from '../context.js';
 import { type Pace, UNPACED } from '../pace.js';
 import type { Pacer } from '../pacing.js';
@@ -114,7 +114,11 @@ export class Snapshotter<State, Command, Result, Event> {
       this.#failures += 1;
       this.context.report(error);
     };
-    const pace = new Background({ ...this.context, report }, this.pacer, stop, () => this.#isOverdue());
+    const newPace = () => {
+      const uncovered = () => this.replica.replicated.slot - this.covered;
+      const lag = snapshotSchedule(this.context.log.ring, uncovered, this.#last?.storedBytes);
+      return new Background({ ...this.context, report }, this.pacer, stop, () => this.#isOverdue(), lag);
+    };
     let dueAfter: number | undefined;
     for (let round = 0; !stop.isSet; round += 1) {
       await sleep(clock, timings.leaseMs, stop, this.#needed);
@@ -128,7 +132,7 @@ export class Snapshotter<State, Command, Result, Event> {
         // The others step in only if the same snapshot is due at two checks in a row, and nobody is taking it.
         const isMine = isFirst() || dueAfter === this.covered;
         dueAfter = this.#isAnotherSaving() ? undefined : this.covered;
-        if (isMine && dueAfter !== undefined) await this.#take(base, pace, stop);
+        if (isMine && dueAfter !== undefined) await this.#take(base, newPace(), stop);
       } catch (error) {
         reportRecoverable(this.context, error);
       }

@@ -181,6 +181,38 @@ describe('a write budget', () => {
     expect([...clients.map(({ writes }) => writes > 1), hangUps(on)]).toEqual([true, true, 0]);
   });
 
+  /** Sends 100 small writes a second until another snapshot is done, and returns their latencies in order. */
+  async function throughSnapshot(on: VirtualCell) {
+    const { snapshots } = on.bill;
+    const latencies: number[] = [];
+    for (let second = 0; second < 600 && on.bill.snapshots === snapshots; second += 1) {
+      for (let n = 0; n < 100; n += 1) {
+        const { cell } = on.world.random.pick(on.gateways);
+        const sentAt = on.world.now + 10 * n;
+        on.world.after(10 * n, () => cell.write(0, small(on)(), () => latencies.push(on.world.now - sentAt)));
+      }
+      await on.pass(1_000);
+    }
+    expect(on.bill.snapshots).toBe(snapshots + 1);
+    return latencies.sort((a, b) => a - b);
+  }
+
+  test('that carries the load also carries it during a snapshot', async () => {
+    const on = await start({ gateways: 2, writeBudget: 20 });
+    await fill(on, 1, 60_000);
+    const latencies = await throughSnapshot(on);
+    expect(latencies[Math.floor(0.99 * latencies.length)]).toBeLessThan(1_000);
+  });
+
+  test('gives a snapshot a larger share if it would otherwise be overdue', async () => {
+    const on = await start({ gateways: 1, writeBudget: 20, ring: 1_000 });
+    await fill(on, 1, 60_000);
+    on.client(on.gateways[0]!, small(on));
+    await passUntil(on, 200_000, () => on.bill.snapshots === 1);
+    await passUntil(on, 200_000, () => on.bill.snapshots === 2 || on.gateways[0]!.cell.health.ringRoom <= 125);
+    expect(on.bill.snapshots).toBe(2);
+  });
+
   test('lets a snapshot that needs more units than the ring has slots finish before the ring is full', async () => {
     const on = await start({ gateways: 2, writeBudget: 20, ring: 1_000 });
     await fill(on, 10, 200_000);
