@@ -16,10 +16,10 @@ import type { Construct } from 'constructs';
 import { type ILeaseTable, LeaseTable, ServerlessElection, TenureRules } from 'tenure/cloud';
 
 /** Lambda candidates, an ECS task as another candidate, and a function that is invoked when the leader changes. */
-// #region cdk-app
 export class BillingStack extends Stack {
   constructor(scope: Construct, id: string, props?: StackProps) {
     super(scope, id, props);
+    // #region cdk-app
     const work = new TableV2(this, 'Work', { partitionKey: { name: 'id', type: AttributeType.STRING } });
 
     const billing = new ServerlessElection(this, 'Billing', {
@@ -41,6 +41,7 @@ export class BillingStack extends Stack {
     for (const grantee of [...billing.heartbeaters, task.taskRole]) {
       Grant.addToPrincipal({ grantee, actions: ['dynamodb:UpdateItem'], resourceArns: [work.tableArn] });
     }
+    // #endregion
 
     // A function that is called at every change of leader.
     const leaders = new TableV2(this, 'Leaders', { partitionKey: { name: 'id', type: AttributeType.STRING } });
@@ -57,7 +58,6 @@ export class BillingStack extends Stack {
     });
   }
 }
-// #endregion
 
 /** Your own function with its own trigger, and no heartbeaters. */
 export function reminders(scope: Construct, work: TableV2): ServerlessElection {

@@ -6,7 +6,6 @@ import { CreateMode, createClient, State } from 'node-zookeeper-client';
 
 const [servers = '127.0.0.1:2181', name = `candidate-${process.pid}`] = process.argv.slice(2);
 
-// #region candidate
 const ROOT = '/election';
 const client = createClient(servers, { sessionTimeout: 4_000, spinDelay: 100 });
 
@@ -42,4 +41,3 @@ client.on('state', (state) => {
   if (state === State.EXPIRED) process.exit(1); // another candidate may lead by now
 });
 client.connect();
-// #endregion

@@ -89,8 +89,6 @@ test.concurrent('docs/cells/zookeeper-tutorial.md', () =>
     };
     await reader.install();
     const inMemory = await reader.startNext('tenure serve').prints('127.0.0.1:');
-    // snippets.test.ts checks that this block is part of candidate.ts, which the next block copies and runs.
-    reader.next('ts', 'createClient');
     const before = await startCandidates();
     expect(before.ben.output).not.toContain('leads');
     await before.ada.stop();

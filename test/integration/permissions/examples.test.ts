@@ -1,4 +1,4 @@
-/** Every example works with exactly the permissions that docs/reference/iam.md lists for it. */
+/** Every example works with exactly the permissions that examples/README.md lists for it. */
 import { DynamoDBDocumentClient, PutCommand } from '@aws-sdk/lib-dynamodb';
 import { expect, test } from 'vitest';
 import { ignoreStalls } from '../../support/ignore-stalls.js';

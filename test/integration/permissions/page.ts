@@ -1,4 +1,4 @@
-/** Reads the tables of docs/reference/iam.md as IAM policies. */
+/** Reads the tables of docs/reference/iam.md and examples/README.md as IAM policies. */
 import { onItemsOf } from '../../../lib/names/access.js';
 import { type PolicyStatement, tableArn } from '../../support/dynamo-rules/policy.js';
 import { sectionOf } from '../../support/markdown.js';
@@ -9,8 +9,8 @@ export const TABLES = { elections: 'tenure', tasks: 'tenure-work', cells: 'tenur
 /** The code spans of the first three columns. */
 type Row = readonly [subjects: string[], second: string[], third: string[]];
 
-const rowsOf = (heading: string): Row[] =>
-  sectionOf('docs/reference/iam.md', heading)
+const rowsOf = (heading: string, page = 'docs/reference/iam.md'): Row[] =>
+  sectionOf(page, heading)
     .split('\n')
     .filter((line) => /^\| (`|\|)/.test(line))
     .map((line) => line.split('|').map((cell) => [...cell.matchAll(/`(.+?)`/g)].map(([, code]) => code!)))
@@ -72,7 +72,7 @@ function ownData(codes: readonly string[]): PolicyStatement[] {
 
 /** The policy of each documented example, by its path below `examples`. */
 export const EXAMPLES: ReadonlyMap<string, PolicyStatement[]> = new Map(
-  rowsOf('Examples').flatMap(([files, grants, own]) =>
+  rowsOf('Permissions', 'examples/README.md').flatMap(([files, grants, own]) =>
     files.map((file) => [file, [...grants.flatMap(policyOfGrant), ...ownData(own)]] as const),
   ),
 );
