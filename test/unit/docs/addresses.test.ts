@@ -3,15 +3,15 @@
  * option of their alarms. `addresses.json` has each such page, with the anchors that must keep working.
  */
 import { expect, test } from 'vitest';
-import { anchorsOf, isPointer, linksOf, read } from '../support/markdown.js';
+import { anchorsOf, isPointer, linksOf, read } from '../../support/markdown.js';
 
-const ADDRESSES: Record<string, string[]> = JSON.parse(read('test/compat/addresses.json'));
+const ADDRESSES: Record<string, string[]> = JSON.parse(read('test/unit/docs/addresses.json'));
 
 test.each(Object.entries(ADDRESSES))('%s keeps its anchors', (page, anchors) => {
   expect(anchorsOf(page)).toEqual(expect.arrayContaining(anchors));
 });
 
-// test/unit/docs/links.test.ts checks that these links lead to real pages and headings.
+// links.test.ts checks that these links lead to real pages and headings.
 test.each(Object.keys(ADDRESSES).filter(isPointer))('each heading of the pointer %s has a link', (page) => {
   const sections = read(page).split(/^(?=#)/m);
   expect(sections.filter((section) => !section.includes(']('))).toEqual([]);
