@@ -12,10 +12,12 @@ import type { DynamoDBDocumentClient } from '@aws-sdk/lib-dynamodb';
 import { TenureError } from '../base/errors.js';
 import { Limiter } from '../base/limiter.js';
 import { checkMs } from '../base/option-checks.js';
-import { withCachedMiddleware } from './cached-middleware.js';
+import { agentsOf, isCustomAgent } from './agents.js';
 import { canView, viewOf } from './client-view.js';
-import { Connections } from './connections.js';
+import { BROKEN_CONNECTION, Connections } from './connections.js';
 import { credentialRefresher } from './credentials.js';
+import { DirectRequests } from './direct/sender.js';
+import { areDirectRequestsOn } from './direct/setting.js';
 import { DEFAULT_TIMEOUT_MS, type Sender, withPolicy } from './send.js';
 
 /** As long as the longest lease. */
@@ -83,11 +85,11 @@ export interface ClientRequest {
 
 /** A reference-counted client. */
 interface SharedClient {
-  /** Creates the sender for one table. */
-  readonly newSender: () => Sender;
+  readonly sender: Sender;
   readonly sdk: DynamoDBClient | undefined;
   readonly connections: Connections | undefined;
-  readonly tables: Map<string, { readonly sender: Sender; readonly limiter: Limiter }>;
+  /** By table. */
+  readonly limiters: Map<string, Limiter>;
   readonly close: () => void;
   users: number;
 }
@@ -104,22 +106,19 @@ export function acquireClient({ tableName, requestTimeoutMs, client, asGiven = f
   const entry = byKind.get(kind) ?? createShared(client, requestTimeoutMs, asGiven);
   byKind.set(kind, entry);
   entry.users += 1;
-  const table = entry.tables.get(tableName) ?? {
-    sender: entry.newSender(),
-    limiter: new Limiter(IN_FLIGHT.max, IN_FLIGHT.others),
-  };
-  entry.tables.set(tableName, table);
+  const limiter = entry.limiters.get(tableName) ?? new Limiter(IN_FLIGHT.max, IN_FLIGHT.others);
+  entry.limiters.set(tableName, limiter);
   let isHeld = true;
-  const configError = entry.connections === undefined ? findConfigError(table.sender) : Promise.resolve(undefined);
+  const configError = entry.connections === undefined ? findConfigError(entry.sender) : Promise.resolve(undefined);
   return {
-    client: withPolicy(table.sender, {
+    client: withPolicy(entry.sender, {
       hedgeAfterMs: attemptTimeoutMs(requestTimeoutMs),
       timeoutMs: Math.max(DEFAULT_TIMEOUT_MS, requestTimeoutMs),
     }),
     sdk: entry.sdk,
-    limiter: table.limiter,
+    limiter,
     configError,
-    gate: table.limiter,
+    gate: limiter,
     unfit: configError,
     dropIdle: () => entry.connections?.dropIdle(),
     release() {
@@ -137,8 +136,9 @@ function createShared(client: AnyDynamoDBClient | undefined, requestTimeoutMs: n
   if (client !== undefined && (asGiven || !isSdkClient(client) || !canView(client as DynamoDBClient))) {
     const given = client as DynamoDBClient;
     const sdk = isSdkClient(client) ? given : undefined;
-    return { newSender: () => given, sdk, connections: undefined, tables: new Map(), close: () => {}, users: 0 };
+    return { sender: given, sdk, connections: undefined, limiters: new Map(), close: () => {}, users: 0 };
   }
+  const isDirect = areDirectRequestsOn();
   const connections = new Connections();
   // The handler has no timeouts: each request has its own deadline.
   const sdk =
@@ -147,8 +147,9 @@ function createShared(client: AnyDynamoDBClient | undefined, requestTimeoutMs: n
       : deriveClient(client as DynamoDBClient, connections);
   const close = () => (client === undefined ? sdk.destroy() : connections.close());
   const slowMs = attemptTimeoutMs(requestTimeoutMs) / 2;
-  const newSender = () => keepReady(sdk, connections, slowMs);
-  return { newSender, sdk, connections, tables: new Map(), close, users: 0 };
+  const origin = (client ?? sdk) as DynamoDBClient;
+  const sender = keepReady(isDirect ? new DirectRequests(origin, sdk) : sdk, sdk, connections, slowMs);
+  return { sender, sdk, connections, limiters: new Map(), close, users: 0 };
 }
 
 /**
@@ -212,27 +213,12 @@ function deriveHandler(appHandler: RequestHandler, connections: Connections): Re
 const isSdkHandler = (handler: object): boolean =>
   'configProvider' in handler && Object.getPrototypeOf(handler.constructor.prototype) === Object.prototype;
 
-/** The HTTP agents of a request handler, if it exposes them. */
-export async function agentsOf(handler: object): Promise<{ httpAgent?: unknown; httpsAgent?: unknown }> {
-  const { configProvider } = handler as { configProvider?: Promise<unknown> };
-  const config = ((await configProvider) ?? {}) as {
-    httpAgent?: unknown;
-    httpsAgent?: unknown;
-    httpAgentProvider?: () => Promise<unknown>;
-  };
-  return { httpAgent: config.httpAgent ?? (await config.httpAgentProvider?.()), httpsAgent: config.httpsAgent };
-}
-
-export const isCustomAgent = (agent: unknown, standard: unknown): boolean =>
-  typeof agent === 'object' && agent !== null && agent.constructor !== standard && agent.constructor !== Object;
-
 /**
  * Keeps a dedicated client ready for its next request. It refreshes credentials early. When a request is slow or its
  * connection breaks, it closes the connections that have been idle since before that was sent: they may be dead too, and
  * the next attempt should not pick one. Aborting a request closes only its own connection.
  */
-function keepReady(client: DynamoDBClient, connections: Connections, slowMs: number): Sender {
-  const sender = withCachedMiddleware(client);
+function keepReady(sender: Sender, client: DynamoDBClient, connections: Connections, slowMs: number): Sender {
   const refreshCredentials = credentialRefresher(client.config);
   const send = async (command: never, options: never) => {
     const sentAt = performance.now();
@@ -250,8 +236,6 @@ function keepReady(client: DynamoDBClient, connections: Connections, slowMs: num
   };
   return { send } as Sender;
 }
-
-const BROKEN_CONNECTION = new Set<unknown>(['ECONNRESET', 'EPIPE', 'ETIMEDOUT']);
 
 /** Detects settings of an unchanged client that could lose a lease. */
 async function findConfigError(client: Sender): Promise<TenureError | undefined> {

@@ -9,6 +9,9 @@ import { Lookups } from './lookup.js';
  */
 const POOL_OPTIONS = { keepAlive: true, maxFreeSockets: Number.POSITIVE_INFINITY, scheduling: 'lifo' } as const;
 
+/** The codes of errors that mean a connection has broken. */
+export const BROKEN_CONNECTION: ReadonlySet<unknown> = new Set(['ECONNRESET', 'EPIPE', 'ETIMEDOUT']);
+
 /** An agent's options, without its pool limits and timeout. */
 function connectOptionsOf(agent: HttpAgent): AgentOptions {
   const { maxSockets, maxTotalSockets, timeout, ...connectOptions } = (agent as unknown as { options: AgentOptions })

@@ -6,7 +6,7 @@ import { Agent as HttpAgent } from 'node:http';
 import { Agent as HttpsAgent } from 'node:https';
 import type { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { TenureError } from '../base/errors.js';
-import { agentsOf, isCustomAgent } from './client.js';
+import { agentsOf, isCustomAgent } from './agents.js';
 import type { Sender } from './send.js';
 
 /** An HTTP request with its connection settings. Serialisable as JSON. */

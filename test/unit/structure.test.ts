@@ -120,8 +120,8 @@ test('only lib/dynamo sends commands to AWS, so that every request has a deadlin
   // The tours play the part of an application, which sends its own writes.
   const files = [...imports.keys(), ...functions].filter((file) => entryOf(file) !== 'demo');
   expect(files.filter(sendsDirectly).sort()).toEqual([
-    'dynamo/cached-middleware.ts', // below send.ts
     'dynamo/client.ts', // below send.ts
+    'dynamo/direct/sender.ts', // below send.ts
     'dynamo/send.ts',
     'dynamo/signed-request.ts', // only signs
     'dynamo/table-meter.ts', // below send.ts

@@ -372,23 +372,6 @@ describe('the hidden state of the SDK', () => {
     expect(await sent(handle)).toBe('answered');
   });
 
-  test('middleware: it is resolved once, unless the application has added its own', async () => {
-    const resolved = vi.spyOn(GetItemCommand.prototype, 'resolveMiddleware');
-    const custom = theirs();
-    custom.middlewareStack.add((next) => next, { step: 'build' });
-    const counts: number[] = [];
-    for (const handle of [handleOf(theirs()), handleOf(custom)]) {
-      expect([await sent(handle), await sent(handle), await sent(handle)]).toEqual([
-        'answered',
-        'answered',
-        'answered',
-      ]);
-      counts.push(resolved.mock.calls.length);
-      resolved.mockClear();
-    }
-    expect(counts).toEqual([1, 3]);
-  });
-
   test("user agent: it is built once, and every request has the application's", async () => {
     const defaultUserAgentProvider = vi.fn(async (): Promise<[string, string][]> => [['aws-sdk-js', '3']]);
     const handle = handleOf(theirs({ defaultUserAgentProvider, customUserAgent: 'shop' }));
