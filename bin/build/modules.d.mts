@@ -1,4 +1,3 @@
 /** The types of `modules.mjs`. */
 export const ENTRIES: readonly string[];
-export function completeEsModules(dist: string): Promise<void>;
-export function writeCommonJs(dist: string): Promise<void>;
+export function writeModules(dist: string, options?: { readonly commonJs?: boolean }): Promise<void>;

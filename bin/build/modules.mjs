@@ -1,9 +1,12 @@
-/** Completes the compiler's ES modules, and writes their CommonJS copy. Each module keeps the path of its source. */
-import { readFileSync, writeFileSync } from 'node:fs';
-import { join, posix, relative, sep } from 'node:path';
+/** Bundles the entry points, the programs and the Lambda functions. They share chunks, so each module exists once in each format. */
+import { chmodSync, mkdtempSync, readdirSync, readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, isAbsolute, join, posix, relative, resolve, sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
 import { rollup } from 'rollup';
+import { assignChunks } from './chunks.mjs';
+import { compile } from './compile.mjs';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 const { exports } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8'));
@@ -13,64 +16,153 @@ export const ENTRIES = Object.values(exports).flatMap(
   ({ types }) => types?.replace(/^\.\/dist\/(.*)\.d\.ts$/, '$1.js') ?? [],
 );
 
+const COMMAND = 'bin/tenure.js';
+
 /** The files in `entries` load this empty module. Node reports a missing import before any code runs, and only by its name. */
 const MARKER = 'if-this-is-missing-run-npm-pack-in-the-clone-and-install-the-tarball.js';
 
 /** Rollup's warnings about modules of types alone, and about the compiler's helpers for `using`. */
 const HARMLESS = ['EMPTY_BUNDLE', 'THIS_IS_UNDEFINED'];
 
-/** @param {string} dist holds the compiled modules */
-export async function completeEsModules(dist) {
-  const bundle = (path, contents, options) =>
+const pathIn = (folder, file) => relative(folder, file).replaceAll(sep, '/');
+
+/**
+ * Writes the ES modules to `dist`, and the library as CommonJS to `dist/cjs`.
+ * @param {string} dist
+ */
+export async function writeModules(dist, { commonJs = true } = {}) {
+  const compiled = realpathSync(mkdtempSync(join(tmpdir(), 'tenure-modules-')));
+  try {
+    // Each file compiles by itself, and not reading the types of the packages saves most of the time.
+    await compile('--outDir', compiled, '--noResolve', '--removeComments', '--sourceMap', '--inlineSources');
+    await inlinePackages(compiled);
+    await writeEsModules(compiled, dist);
+    if (commonJs) await writeCommonJs(compiled, dist);
+  } finally {
+    rmSync(compiled, { recursive: true, force: true });
+  }
+}
+
+/** Replaces two compiled modules by ones that contain the package which they import. */
+async function inlinePackages(compiled) {
+  const bundle = (path, options) =>
     build({
-      stdin: { contents, sourcefile: path, resolveDir: ROOT },
       ...{ bundle: true, format: 'esm', platform: 'node', mainFields: ['module'], logLevel: 'warning' },
       absWorkingDir: ROOT,
       preserveSymlinks: true,
-      outfile: join(dist, path),
+      sourcemap: true,
+      outfile: join(compiled, path),
       ...options,
     });
   // This module patches a class of `@aws-sdk/util-dynamodb`, so it gets a copy that the application does not share.
-  await bundle('lib/dynamo/item.js', readFileSync(join(dist, 'lib/dynamo/item.js'), 'utf8'));
+  await bundle('lib/dynamo/item.js', { entryPoints: ['lib/dynamo/item.ts'] });
   // Programs without a cron expression should not pay for loading croner, and the others need it synchronously. An ES
   // module cannot import it that way in a form that users' bundlers follow.
   const licence = readFileSync(join(ROOT, 'node_modules/croner/LICENSE'), 'utf8');
-  await bundle('lib/election/periodic/croner.js', "export const loadCroner = () => require('croner');", {
+  await bundle('lib/election/periodic/croner.js', {
+    stdin: { contents: "export const loadCroner = () => require('croner');", resolveDir: ROOT },
     banner: { js: `/*! croner\n\n${licence}*/` },
   });
+}
+
+async function writeEsModules(compiled, dist) {
+  const functions = readdirSync(join(compiled, 'lambda')).flatMap((file) =>
+    file.endsWith('.js') ? `lambda/${file}` : [],
+  );
+  const paths = [...ENTRIES, COMMAND, ...programsIn(compiled), ...functions];
+  await bundle(compiled, dist, paths, { dir: dist, format: 'es' }, (property, path, chunk) => {
+    if (property !== 'url' || path === chunk) return null;
+    return `new URL('${posix.relative(posix.dirname(chunk), path)}', import.meta.url).href`;
+  });
+  chmodSync(join(dist, COMMAND), 0o755);
   writeFileSync(join(dist, MARKER), 'export {};\n');
 }
 
-/**
- * Writes what the library's entry points reach as CommonJS to `dist/cjs`. Programs, worker threads and Lambda functions
- * exist only as ES modules: here, `import.meta.url` is the URL of the module's ES counterpart.
- * @param {string} dist
- */
-export async function writeCommonJs(dist) {
-  const resolveImportMeta = (property, { moduleId }) => {
-    const path = relative(dist, moduleId).replaceAll(sep, '/');
+/** Programs, worker threads and Lambda functions exist only as ES modules, so `import.meta.url` leads among those. */
+async function writeCommonJs(compiled, dist) {
+  // jest supports import() only behind a flag.
+  const output = { dir: join(dist, 'cjs'), format: 'cjs', dynamicImportInCjs: false };
+  await bundle(compiled, dist, ENTRIES, output, (property, path, chunk) => {
     if (property !== 'url') throw new Error(`${path} uses import.meta.${property}, which CommonJS does not have.`);
-    const counterpart = posix.relative(posix.dirname(`cjs/${path}`), path);
+    const counterpart = posix.relative(posix.dirname(`cjs/${chunk}`), path);
     return `require('node:url').pathToFileURL(require('node:path').join(__dirname, '${counterpart}')).href`;
+  });
+  writeFileSync(join(dist, 'cjs/package.json'), '{ "type": "commonjs" }\n');
+}
+
+/** The programs and threads that are started by their path, so that no import leads to them. */
+function programsIn(compiled) {
+  const files = readdirSync(compiled, { recursive: true }).filter((file) => file.endsWith('.js'));
+  const programs = files.sort().flatMap((file) => {
+    const calls = readFileSync(join(compiled, file), 'utf8').matchAll(/programBeside\(import\.meta\.url, '(.+?)'\)/g);
+    return [...calls].map(([, name]) => pathIn(compiled, join(compiled, dirname(file), `${name}.js`)));
+  });
+  return [...new Set(programs)];
+}
+
+/**
+ * Writes each of `paths` at its own path, and what they import to `lib/chunks`.
+ * @param importMeta gives the code for a property of `import.meta`. Modules find files relative to the path of their source
+ */
+async function bundle(compiled, dist, paths, output, importMeta) {
+  const inputs = paths.map((path) => join(compiled, path));
+  let chunks;
+  const plugin = {
+    name: 'tenure',
+    load: (id) => loadModule(compiled, id),
+    buildEnd(error) {
+      if (!error) chunks = assignChunks(compiled, inputs, join(compiled, 'lib/index.js'), this.getModuleInfo);
+    },
+    renderChunk(code, { isEntry }) {
+      if (isEntry || output.format !== 'es') return null;
+      return { code: markConstantsAsPure(code, this.parse(code)), map: null };
+    },
+    resolveImportMeta: (property, { moduleId, chunkId }) => importMeta(property, pathIn(compiled, moduleId), chunkId),
   };
-  const bundle = await rollup({
-    input: ENTRIES.map((path) => join(dist, path)),
-    external: (id) => !id.startsWith('.') && !id.startsWith(dist),
+  const modules = await rollup({
+    input: Object.fromEntries(paths.map((path) => [path.replace(/\.js$/, ''), join(compiled, path)])),
+    external: (id) => !id.startsWith('.') && !isAbsolute(id),
     treeshake: false,
-    preserveSymlinks: true,
-    plugins: [{ name: 'tenure', resolveImportMeta }],
+    plugins: [plugin],
     onwarn({ code, message }) {
       // Any other warning, such as an import cycle, means a broken package.
       if (!HARMLESS.includes(code)) throw new Error(message);
     },
   });
-  await bundle.write({
-    dir: join(dist, 'cjs'),
-    format: 'cjs',
+  await modules.write({
+    ...output,
     generatedCode: 'es2015',
-    preserveModules: true,
-    preserveModulesRoot: dist,
-    dynamicImportInCjs: false, // jest supports import() only behind a flag
+    chunkFileNames: 'lib/chunks/[name].js',
+    manualChunks: (id) => chunks.get(id),
+    onlyExplicitManualChunks: true,
+    hoistTransitiveImports: false,
+    minifyInternalExports: false,
+    sourcemap: true,
+    // The maps contain the sources, and name them by their path in the package, wherever that is built.
+    sourcemapPathTransform(source, map) {
+      const path = relative(ROOT, resolve(dirname(map), source));
+      return pathIn(dirname(map), join(dist, '..', path));
+    },
   });
-  writeFileSync(join(dist, 'cjs/package.json'), '{ "type": "commonjs" }\n');
+}
+
+/** A compiled module and its source map. A first line names the source, for those who follow a stack trace without the map. */
+function loadModule(compiled, id) {
+  const code = readFileSync(id, 'utf8').replace(/^\/\/# sourceMappingURL=.*/m, '');
+  const map = JSON.parse(readFileSync(`${id}.map`, 'utf8'));
+  const source = pathIn(compiled, id).replace(/\.js$/, '.ts');
+  if (!source.startsWith('lib/')) return { code, map };
+  return { code: `// ${source}\n${code}`, map: { ...map, mappings: `;${map.mappings}` } };
+}
+
+/**
+ * Users' bundlers drop a file that is unused, but a constant that is made by a call only if the call is marked as pure.
+ * No line moves, so the source map stays valid.
+ */
+function markConstantsAsPure(code, { body }) {
+  const starts = body
+    .flatMap(({ declarations = [] }) => declarations)
+    .filter(({ init }) => init?.type === 'CallExpression' || init?.type === 'NewExpression')
+    .map(({ init }) => init.start);
+  return [0, ...starts].map((start, index) => code.slice(start, starts[index])).join('/* @__PURE__ */ ');
 }

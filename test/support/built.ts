@@ -1,22 +1,42 @@
 /**
- * The package as it ships, built once for all tests together with the test programs and the examples. Node starts built
- * code in a third of the time that tsx takes.
+ * The package as it ships, without its CommonJS copy, built once for all tests together with the test programs and the examples.
+ * Node starts built code in a third of the time that tsx takes.
  */
-import { cpSync, existsSync, mkdirSync, mkdtempSync, renameSync, symlinkSync } from 'node:fs';
+import { createHash } from 'node:crypto';
+import {
+  cpSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  symlinkSync,
+} from 'node:fs';
+import { rename } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { build } from 'esbuild';
 import { inject } from 'vitest';
 import { writeCharts } from '../../bin/build/charts.mjs';
-import { completeEsModules } from '../../bin/build/modules.mjs';
+import { writeModules } from '../../bin/build/modules.mjs';
 import { until } from './until.js';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 const PACKAGE = inject('builtPackage');
 const UNFINISHED = `${PACKAGE}-unfinished`;
 
-/** The built counterpart of a source file. @param source a path from the root, such as `examples/leader.ts` */
-export const built = (source: string): string => join(PACKAGE, 'dist', source.replace(/\.ts$/, '.js'));
+/**
+ * The built counterpart of a source file. That of an entry point, the command or another shipped program is in the package's `dist`.
+ * Any other has a file of its own, which reaches the package by importing `tenure`, and a separate copy of `lib` by relative paths.
+ * @param source a path from the root, such as `examples/leader.ts`
+ */
+export function built(source: string): string {
+  const path = source.replace(/\.ts$/, '.js');
+  const shipped = join(PACKAGE, 'dist', path);
+  return existsSync(shipped) ? shipped : join(PACKAGE, 'unbundled', path);
+}
 
 /**
  * The environment that runs a Node program on the clock of `stall-free-clock.ts`, starting from this process's time. For programs
@@ -36,17 +56,44 @@ async function buildInto(folder: string): Promise<void> {
     cpSync(join(ROOT, path), join(folder, path), { recursive: true });
   for (const path of ['node_modules', '.engines'])
     if (existsSync(join(ROOT, path))) symlinkSync(join(ROOT, path), join(folder, path));
-  const dist = join(folder, 'dist');
-  await build({
+  const unbundled = build({
     entryPoints: ['bin', 'examples', 'lambda', 'lib', 'test'].map((topLevel) => join(ROOT, topLevel, '**/*.ts')),
     outbase: ROOT,
-    outdir: dist,
+    outdir: join(folder, 'unbundled'),
     format: 'esm',
     platform: 'node',
     target: 'node20',
     logLevel: 'error',
   });
-  await Promise.all([completeEsModules(dist), writeCharts(dist)]);
+  const [dist] = await Promise.all([cachedDist(), unbundled]);
+  cpSync(dist, join(folder, 'dist'), { recursive: true });
+}
+
+/** Bundling takes several seconds, so the result is kept until a file that it depends on changes. */
+async function cachedDist(): Promise<string> {
+  const sources = ['bin', 'lambda', 'lib'].flatMap((folder) =>
+    readdirSync(join(ROOT, folder), { recursive: true, withFileTypes: true })
+      .filter((entry) => entry.isFile())
+      .map(({ parentPath, name }) => join(parentPath, name)),
+  );
+  const settings = ['package.json', 'package-lock.json', 'tsconfig.json', 'tsconfig.build.json'];
+  const hash = createHash('sha256');
+  for (const file of [...sources.sort(), ...settings.map((name) => join(ROOT, name))])
+    hash.update(file).update(readFileSync(file));
+  const key = hash.digest('hex');
+  const cache = join(ROOT, 'node_modules/.cache/tenure-dist');
+  const kept = join(cache, key);
+  if (existsSync(kept)) return kept;
+  const dist = join(mkdtempSync(join(UNFINISHED, 'bundle-')), 'dist');
+  await Promise.all([writeModules(dist, { commonJs: false }), writeCharts(dist)]);
+  mkdirSync(cache, { recursive: true });
+  for (const old of readdirSync(cache).filter((name) => !name.startsWith(key)))
+    rmSync(join(cache, old), { recursive: true, force: true });
+  // Another run may be doing the same, and must never see half of the files.
+  const copy = mkdtempSync(`${kept}-`);
+  cpSync(dist, copy, { recursive: true });
+  await rename(copy, kept).catch(() => rmSync(copy, { recursive: true }));
+  return dist;
 }
 
 // The first test file that needs it builds it, and the others wait for that.
@@ -56,4 +103,4 @@ if (isFirst) {
   await buildInto(folder);
   renameSync(folder, PACKAGE);
 }
-await until('another test file to build the package', () => existsSync(PACKAGE));
+await until('another test file to build the package', () => existsSync(PACKAGE), { limitMs: 600_000 });

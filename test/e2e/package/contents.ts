@@ -5,11 +5,12 @@ import { buildSync } from 'esbuild';
 import { type Checks, run } from './checks.js';
 import { type Packed, ROOT } from './packed.js';
 
-/** The allowed files, apart from modules. Each module must have a source at its path, so a stack trace leads there. */
+/** The allowed files, apart from entry points, programs and declarations, which must have a source at their path. */
 const EXPECTED: readonly RegExp[] = [
   /^entries\/[\w-]+\.c?js$/,
   /^dist\/if-this-is-missing-[\w-]+\.js$/,
   /^dist\/cjs\/package\.json$/,
+  /^dist\/(cjs\/)?lib\/chunks\/[\w-]+\.js(\.map)?$/,
   /^(package\.json|README\.md|LICENSE|CHANGELOG\.md|CONTRIBUTING\.md|SECURITY\.md)$/,
   /^dist\/lib\/console\/vendor\/(d3\.min\.js|plot\.umd\.min\.js|d3\.LICENSE|plot\.LICENSE)$/,
   /^lib\/console\/public\/[\w-]+\.(js|css|html|svg)$/,
@@ -23,7 +24,7 @@ const EXPECTED: readonly RegExp[] = [
 const CLIENT = '@aws-sdk/client-dynamodb';
 
 const isBuilt = (path: string): boolean => {
-  const [, source] = /^dist\/(?:cjs\/)?((?:lib|lambda|bin)\/.+?)(?:\.d\.ts|\.js)$/.exec(path) ?? [];
+  const [, source] = /^dist\/(?:cjs\/)?((?:lib|lambda|bin)\/.+?)(?:\.d\.ts|\.js|\.js\.map)$/.exec(path) ?? [];
   return source !== undefined && existsSync(join(ROOT, `${source}.ts`));
 };
 

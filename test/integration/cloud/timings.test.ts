@@ -4,6 +4,7 @@
 import { Duration, Lazy, Stack } from 'aws-cdk-lib';
 import { build } from 'esbuild';
 import { expect, test } from 'vitest';
+import { packageRoot } from '../../../lib/base/package-root.js';
 import {
   checkDrift,
   checkTimeout,
@@ -11,7 +12,6 @@ import {
   resolveTimings,
   type Timings,
 } from '../../../lib/cloud/shared/timings.js';
-import { built } from '../../support/built.js';
 
 const stack = new Stack();
 
@@ -92,8 +92,8 @@ test('expiry timers are on unless the lease is too long, in which case forcing t
 
 test('the constructs import only the CDK and runtime modules without dependencies', async () => {
   const { metafile } = await build({
-    absWorkingDir: built('.'),
-    entryPoints: ['lib/cloud/index.js'],
+    absWorkingDir: packageRoot(),
+    entryPoints: ['lib/cloud/index.ts'],
     bundle: true,
     write: false,
     metafile: true,
@@ -102,18 +102,19 @@ test('the constructs import only the CDK and runtime modules without dependencie
     format: 'esm',
   });
   const packages = Object.values(metafile.outputs).flatMap(({ imports }) => imports.map(({ path }) => path));
-  expect(packages.filter((path) => !/^(node:|aws-cdk-lib(\/|$)|constructs$)/.test(path))).toEqual([]);
+  // The build puts croner into the package.
+  expect(packages.filter((path) => !/^(node:|aws-cdk-lib(\/|$)|constructs$|croner$)/.test(path))).toEqual([]);
   const others = Object.keys(metafile.inputs).filter((path) => !/^lib\/(cloud|names)\//.test(path));
   expect(others.sort()).toEqual([
-    'lib/base/errors.js',
-    'lib/base/option-checks.js',
-    'lib/base/plain-text.js',
-    'lib/base/process-wide.js',
-    'lib/base/redaction.js',
-    'lib/base/warnings.js',
-    'lib/election/periodic/calendar.js',
-    'lib/election/periodic/croner.js',
-    'lib/election/periodic/local-time.js',
-    'lib/lease/timing.js',
+    'lib/base/errors.ts',
+    'lib/base/option-checks.ts',
+    'lib/base/plain-text.ts',
+    'lib/base/process-wide.ts',
+    'lib/base/redaction.ts',
+    'lib/base/warnings.ts',
+    'lib/election/periodic/calendar.ts',
+    'lib/election/periodic/croner.ts',
+    'lib/election/periodic/local-time.ts',
+    'lib/lease/timing.ts',
   ]);
 });
