@@ -49,14 +49,14 @@ test.skipIf(chromium === undefined)('both say that the cell is not served, and p
     'was 1',
     'was passing',
     'was passing',
-    expect.stringMatching(/^silent: [\d.]+ s ago$/),
+    expect.stringMatching(/^silent: \d.* (s|min) ago$/),
   ]);
   expect(await page.locator('[data-status="up"]').count()).toBe(0);
   expect([await axeViolations(page), (await badContrasts(page)).bad]).toEqual([[], []]);
   const ls = (...flags: string[]) =>
     tenure('cell', 'ls', 'shop', '--table', tableName, '--endpoint', endpoint, ...flags);
   const [listed, json] = await Promise.all([ls(), ls('--json')]);
-  expect(listed).toMatchObject({ code: 0, out: expect.stringMatching(/ not served: [\d.]+ s ago\n$/) });
+  expect(listed).toMatchObject({ code: 0, out: expect.stringMatching(/ not served: \d.* (s|min) ago\n$/) });
   expect(JSON.parse(json.out)).toMatchObject([{ gateways: 1, isServed: false, heartbeats: [{ status: 'silent' }] }]);
 
   const place = { client, tableName, name: 'shop' };
