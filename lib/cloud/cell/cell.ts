@@ -49,8 +49,8 @@ export interface CellProps {
    */
   readonly vpc?: IVpc;
   /**
-   * Puts the gateways behind an internal network load balancer. With `false`, clients find them by a Cloud Map name, and a
-   * new cluster has no Container Insights. That costs less, but a client must resolve the name again when it reconnects:
+   * Puts the gateways behind an internal network load balancer. With `false`, clients find them by a Cloud Map name.
+   * That costs less, but a client must resolve the name again when it reconnects:
    * see [the clients](../../../docs/cells/deploy.md#without-a-load-balancer). Default `true`.
    */
   readonly loadBalancer?: boolean;
@@ -70,6 +70,11 @@ export interface CellProps {
   readonly gateways?: number;
   /** The ECS cluster for the gateways. Default: a new cluster. */
   readonly cluster?: ICluster;
+  /**
+   * Turns on Container Insights in the new cluster. It costs about $11 a month, and neither the alarms nor the dashboard read it.
+   * Default `true` with a load balancer, and otherwise `false`.
+   */
+  readonly containerInsights?: boolean;
   /**
    * The CPU of each gateway, in units of 1/1024 vCPU. Default 512, or 256 with less than 1 024 MiB. With 256, a gateway can lose
    * its lease while a cell near the default quota is under heavy load.
@@ -154,6 +159,7 @@ export class Cell extends Construct implements IConnectable {
     checkInteger(this, 'gateways', count, 1, 100);
     if (props.writeBudget !== undefined) checkInteger(this, 'writeBudget', props.writeBudget, ...WRITE_BUDGET_RANGE);
     checkAccess(this, props);
+    checkContainerInsights(this, props);
     this.table = props.table ?? makeCellTable(this, props);
     const { flags, ...settings } = SETTINGS[protocol](this, leaseMs, props);
     const { ports = description.ports } = settings;
@@ -164,11 +170,12 @@ export class Cell extends Construct implements IConnectable {
       const { vpcSubnets, assignPublicIp, cluster, memoryLimitMiB = DEFAULT_MEMORY_MIB } = props;
       const { cpu = defaultCpu(memoryLimitMiB) } = props;
       const { loadBalancer: hasLoadBalancer = true, cloudMap = hasLoadBalancer ? undefined : {} } = props;
+      const { containerInsights = hasLoadBalancer } = props;
       const network = { vpc, vpcSubnets, assignPublicIp, ports, dnsPort: settings.dnsPort, hasLoadBalancer, cloudMap };
       const size = { count, cpu, memoryLimitMiB };
       const addGateway = (task: TaskDefinition, placement: Placement) =>
         this.#addGateway(task, placement, () => 'ARM64');
-      this.gateways = new Gateways(this, 'Gateways', { cell, cluster, ...network, ...size, addGateway });
+      this.gateways = new Gateways(this, 'Gateways', { cell, cluster, containerInsights, ...network, ...size, addGateway });
       this.allowPeers(this.gateways.service);
     }
     const securityGroups = this.#entrances().flatMap(({ connections }) => connections.securityGroups);
@@ -335,6 +342,18 @@ function checkAccess(scope: Construct, { vpc, loadBalancer, cloudMap }: CellProp
   if (vpc !== undefined || (loadBalancer === undefined && cloudMap === undefined)) return;
   const name = cloudMap === undefined ? 'loadBalancer' : 'cloudMap';
   throw synthesisError(scope, `\`${name}\` is for standalone gateways. Set \`vpc\`, or remove it.`);
+}
+
+function checkContainerInsights(scope: Construct, { vpc, cluster, containerInsights }: CellProps): void {
+  if (containerInsights === undefined) return;
+  if (typeof containerInsights !== 'boolean')
+    throw synthesisError(scope, `\`containerInsights\` must be \`true\` or \`false\`, but is ${show(containerInsights)}.`);
+  if (vpc !== undefined && cluster === undefined) return;
+  throw synthesisError(
+    scope,
+    '`containerInsights` is for the cluster that a cell creates, which it does only with `vpc` and without `cluster`. ' +
+      'Remove it, and set `containerInsightsV2` on your own cluster.',
+  );
 }
 
 function checkProtocol(scope: Construct, name: ProtocolName, props: CellProps): ProtocolDescription {

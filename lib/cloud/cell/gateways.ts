@@ -62,6 +62,7 @@ interface GatewaysProps {
   readonly vpcSubnets?: SubnetSelection;
   readonly assignPublicIp?: boolean;
   readonly cluster?: ICluster;
+  readonly containerInsights: boolean;
   readonly ports: ProtocolDescription['ports'];
   readonly dnsPort?: ProtocolPort | undefined;
   readonly hasLoadBalancer: boolean;
@@ -118,7 +119,7 @@ export class Gateways extends Construct {
       shutdownDelay: cloudMap && SHUTDOWN_DELAY,
     });
     this.service = new FargateService(this, 'Service', {
-      cluster: props.cluster ?? this.#makeCluster(vpc),
+      cluster: props.cluster ?? this.#makeCluster(props),
       taskDefinition: this.taskDefinition,
       desiredCount: count,
       minHealthyPercent: 100,
@@ -161,11 +162,11 @@ export class Gateways extends Construct {
     throw synthesisError(this, problem);
   }
 
-  /** Container Insights is switched off explicitly, because an account can make it the default. */
-  #makeCluster(vpc: IVpc): Cluster {
-    const containerInsightsV2 = this.hasLoadBalancer ? ContainerInsights.ENABLED : ContainerInsights.DISABLED;
+  /** Container Insights is switched off explicitly: an account can make it the default, and an update keeps a setting that it omits. */
+  #makeCluster({ vpc, containerInsights }: GatewaysProps): Cluster {
+    const containerInsightsV2 = containerInsights ? ContainerInsights.ENABLED : ContainerInsights.DISABLED;
     const cluster = new Cluster(this, 'Cluster', { vpc, containerInsightsV2 });
-    if (!this.hasLoadBalancer) {
+    if (!containerInsights) {
       const reason = "The alarms and the dashboard use only ECS's free metrics and the gateways' own.";
       Validations.of(cluster).acknowledge({ id: 'AwsSolutions-ECS4', reason });
     }
