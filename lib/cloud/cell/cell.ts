@@ -175,7 +175,14 @@ export class Cell extends Construct implements IConnectable {
       const size = { count, cpu, memoryLimitMiB };
       const addGateway = (task: TaskDefinition, placement: Placement) =>
         this.#addGateway(task, placement, () => 'ARM64');
-      this.gateways = new Gateways(this, 'Gateways', { cell, cluster, containerInsights, ...network, ...size, addGateway });
+      this.gateways = new Gateways(this, 'Gateways', {
+        cell,
+        cluster,
+        containerInsights,
+        ...network,
+        ...size,
+        addGateway,
+      });
       this.allowPeers(this.gateways.service);
     }
     const securityGroups = this.#entrances().flatMap(({ connections }) => connections.securityGroups);
@@ -347,7 +354,10 @@ function checkAccess(scope: Construct, { vpc, loadBalancer, cloudMap }: CellProp
 function checkContainerInsights(scope: Construct, { vpc, cluster, containerInsights }: CellProps): void {
   if (containerInsights === undefined) return;
   if (typeof containerInsights !== 'boolean')
-    throw synthesisError(scope, `\`containerInsights\` must be \`true\` or \`false\`, but is ${show(containerInsights)}.`);
+    throw synthesisError(
+      scope,
+      `\`containerInsights\` must be \`true\` or \`false\`, but is ${show(containerInsights)}.`,
+    );
   if (vpc !== undefined && cluster === undefined) return;
   throw synthesisError(
     scope,

@@ -48,7 +48,7 @@ export class Bystander {
       );
       await attempt();
       clearTimeout(timer);
-      this.report.peak('latencyMs', performance.now() - beganMs);
+      this.report.latency(performance.now() - beganMs);
       await due;
     }
   }
