@@ -180,8 +180,6 @@ const cloudMap = (gateways: number) => PRICES.hostedZone + gateways * PRICES.clo
 export const GATEWAY_FORMS = {
   'the defaults': GATEWAY_SERVICE,
   '`loadBalancer: false`': 2 * FARGATE_GATEWAY + cloudMap(2),
-  'and `cpu: 256`': 2 * fargateTask(0.25, 1) + cloudMap(2),
-  'and `memoryLimitMiB: 512`': 2 * fargateTask(0.25, 0.5) + cloudMap(2),
 };
 
 /** A cell's costs besides its requests. */
@@ -189,19 +187,19 @@ export function cellFixedCosts(cell: {
   gateways: number;
   isStandalone: boolean;
   hasLoadBalancer: boolean;
+  hasContainerInsights: boolean;
   metrics: number;
   alarms: number;
 }) {
   const logs = (kbPerMinute: number) => ((cell.gateways * MINUTES * kbPerMinute) / 1e6) * PRICES.logGb;
   const ifStandalone = (amount: number) => (cell.isStandalone ? amount : 0);
-  const ifBalanced = (amount: number) => (cell.hasLoadBalancer ? amount : 0);
   return {
     Fargate: ifStandalone(cell.gateways * FARGATE_GATEWAY),
-    'load balancer': ifBalanced(LOAD_BALANCER),
+    'load balancer': cell.hasLoadBalancer ? LOAD_BALANCER : 0,
     'Cloud Map': cell.hasLoadBalancer ? 0 : ifStandalone(cloudMap(cell.gateways)),
-    'Container Insights': ifBalanced(
-      CONTAINER_INSIGHTS.metrics * PRICES.metric + logs(CONTAINER_INSIGHTS.logKbPerMinute),
-    ),
+    'Container Insights': cell.hasContainerInsights
+      ? CONTAINER_INSIGHTS.metrics * PRICES.metric + logs(CONTAINER_INSIGHTS.logKbPerMinute)
+      : 0,
     metrics: SERIES * cell.metrics * PRICES.metric,
     alarms: cell.alarms * PRICES.alarm,
     logs: logs(GATEWAY.logKbPerMinute),

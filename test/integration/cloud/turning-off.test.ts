@@ -27,11 +27,13 @@ function network(stack: Stack) {
   return Vpc.fromVpcAttributes(stack, 'Vpc', { vpcId: 'vpc-01234567', ...subnets });
 }
 
-function serviceOf(props: Partial<CellProps>, adjust = (_: Cell) => {}) {
+function templateOf(props: Partial<CellProps>, adjust = (_: Cell) => {}): Synthesised {
   const stack = makeStack({ region: 'eu-west-1' });
   adjust(new Cell(stack, 'Cell', { cell: 'shop', vpc: network(stack), image, ...props }));
-  return new Synthesised(stack).only('AWS::ECS::Service');
+  return new Synthesised(stack);
 }
+
+const serviceOf = (...given: Parameters<typeof templateOf>) => templateOf(...given).only('AWS::ECS::Service');
 
 test('a service without a load balancer or a Cloud Map name has an empty list, which detaches an earlier one', () => {
   expect(serviceOf({ loadBalancer: false })).toMatchObject({ LoadBalancers: [], ServiceRegistries: [{}] });
@@ -44,6 +46,30 @@ test('a name that the app adds to the service itself is kept', () => {
     gateways!.service.enableCloudMap({ name: 'cell' });
   });
   expect(ServiceRegistries).toHaveLength(1);
+});
+
+test.each([
+  [{}, 'enabled'],
+  [{ containerInsights: false }, 'disabled'],
+  [{ loadBalancer: false }, 'disabled'],
+  [{ loadBalancer: false, containerInsights: true }, 'enabled'],
+])('with %j, Container Insights is explicitly %s, and no resource is replaced for it', (props, Value) => {
+  const template = templateOf(props);
+  expect(template.only('AWS::ECS::Cluster').ClusterSettings).toEqual([{ Name: 'containerInsights', Value }]);
+  expect(JSON.stringify(template.json)).not.toContain('ECS/ContainerInsights');
+  const others = ({ resources }: Synthesised) =>
+    Object.entries(resources).map(([id, resource]) => (resource.Type === 'AWS::ECS::Cluster' ? id : [id, resource]));
+  expect(others(template)).toEqual(others(templateOf({ ...props, containerInsights: undefined })));
+});
+
+test('`containerInsights` is refused where it would have no effect, and if it is not a boolean', () => {
+  const stack = makeStack();
+  const vpc = network(stack);
+  const cluster = new ecs.Cluster(stack, 'Own', { vpc });
+  const make = (id: string, props: Partial<CellProps>) => () => new Cell(stack, id, { cell: 'shop', image, ...props });
+  expect(make('Given', { vpc, cluster, containerInsights: false })).toThrow('is for the cluster that a cell creates');
+  expect(make('Sidecars', { containerInsights: false })).toThrow('is for the cluster that a cell creates');
+  expect(make('Text', { vpc, containerInsights: 'false' as never })).toThrow('must be `true` or `false`');
 });
 
 /** Every construct, with its optional parts on or off. */
@@ -81,7 +107,7 @@ function everything(isOn: boolean): Synthesised {
     registry,
     ...when({ encryptionKey, monitoring, writeBudget: 20, assignPublicIp: true }),
   } as const;
-  new Cell(stack, 'Balanced', { ...cell, cell: 'balanced', cloudMap: when({}) });
+  new Cell(stack, 'Balanced', { ...cell, cell: 'balanced', containerInsights: isOn, cloudMap: when({}) });
   new Cell(stack, 'Named', { ...cell, cell: 'named', cloudMap: {}, loadBalancer: isOn });
   return new Synthesised(stack);
 }

@@ -1,7 +1,7 @@
 /** The costs of a cell in the docs match its requests, counted in virtual time, and the resources that the construct creates. */
 import { App, Stack } from 'aws-cdk-lib';
 import { Vpc } from 'aws-cdk-lib/aws-ec2';
-import { ContainerImage } from 'aws-cdk-lib/aws-ecs';
+import { CfnCluster, ContainerImage } from 'aws-cdk-lib/aws-ecs';
 import { beforeEach, expect, test } from 'vitest';
 import { LeaseKeeper } from '../../../lib/cell/leases/keeper.js';
 import { Cell } from '../../../lib/cloud/cell/cell.js';
@@ -28,7 +28,7 @@ beforeEach(({ onTestFailed }) => onTestFailed(() => console.error(`Seed of the f
 function fixedCosts(
   gateways: number,
   isStandalone: boolean,
-  { isRegistry = false, hasLoadBalancer = isStandalone } = {},
+  { isRegistry = false, hasLoadBalancer = isStandalone, containerInsights = undefined as boolean | undefined } = {},
 ) {
   const stack = new Stack(new App(), 'Stack');
   const vpc = isStandalone ? new Vpc(stack, 'Vpc') : undefined;
@@ -36,14 +36,16 @@ function fixedCosts(
   const { monitoring } = new Cell(stack, 'Cell', {
     cell: 'shop',
     vpc,
-    ...(vpc && { loadBalancer: hasLoadBalancer }),
+    ...(vpc && { loadBalancer: hasLoadBalancer, containerInsights }),
     image: ContainerImage.fromRegistry('tenure'),
     ...own,
   });
+  const cluster = stack.node.findAll().find((node) => node instanceof CfnCluster);
   return cellFixedCosts({
     gateways,
     isStandalone,
     hasLoadBalancer,
+    hasContainerInsights: stack.resolve(cluster?.clusterSettings)?.[0].value === 'enabled',
     metrics: Object.keys(isRegistry ? ALL_CELL_METRICS : CELL_METRICS).length,
     alarms: monitoring!.alarms.length,
   });
@@ -79,6 +81,7 @@ async function count(gateways: number, isConnected: boolean, writesPerSecond: nu
 test('the fixed costs', () => {
   const columns = {
     'two gateways': fixedCosts(2, true),
+    'with `containerInsights: false`': fixedCosts(2, true, { containerInsights: false }),
     'with `loadBalancer: false`': fixedCosts(2, true, { hasLoadBalancer: false }),
     'ten sidecars': fixedCosts(10, false),
   };
