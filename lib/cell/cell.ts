@@ -309,7 +309,7 @@ export class Cell<State, Command, Result, Event> implements CellView<State, Comm
     if (this.#isOpen.isSet) this.#hangUp();
     const loops = [
       appender.run(end),
-      replica.follow(end),
+      replica.follow(end, () => peers.pollPauseMs),
       peers.run(end),
       snapshotter.run(end, isFirst),
       snapshotter.followWhileRelaying(end),

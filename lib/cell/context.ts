@@ -16,6 +16,8 @@ export interface CellTimings {
   readonly drift: number;
   /** How often a gateway polls the log. A notification triggers an immediate read. */
   readonly pollMs: number;
+  /** Whether it leaves out polls while one writer puts every member's batches. Default: false. */
+  readonly skipsPolls?: boolean | undefined;
   /** The write units per second that the cell may use on average. Default: as much as the table takes. */
   readonly writeBudget?: number | undefined;
 }

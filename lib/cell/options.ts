@@ -27,6 +27,7 @@ import type { CellListener } from './types.js';
 const KEPT_SLOTS = 16;
 
 export const DEFAULT_LEASE_MS = 3_000;
+const DEFAULT_POLL_MS = 250;
 
 export interface CellOptions {
   /** The name of the cell: 1 to 64 letters, digits, `.`, `_`, `-`. */
@@ -36,7 +37,10 @@ export interface CellOptions {
    * shorter. **Use the same value for all gateways.**
    */
   readonly leaseMs?: number | undefined;
-  /** How often a gateway polls the log: 5 to 60,000 ms, default 250. A notification triggers an immediate read. */
+  /**
+   * How often a gateway polls the log: 5 to 60,000 ms. A notification triggers an immediate read. Default: every 250 ms, but
+   * only every few seconds while all gateways reach each other.
+   */
   readonly pollMs?: number | undefined;
   /**
    * The write units per second that the whole cell may use on average, snapshots included: at least 10. The cell keeps to
@@ -212,13 +216,15 @@ function contextOf<S, C, R, E>(
   return { ...effects, title: titleOf(name), machine, timings, report, notifier, transport, mayAppend };
 }
 
-function checked({ name, leaseMs = DEFAULT_LEASE_MS, pollMs = 250, writeBudget }: CellOptions) {
+function checked({ name, leaseMs = DEFAULT_LEASE_MS, pollMs: givenPollMs, writeBudget }: CellOptions) {
+  const skipsPolls = givenPollMs === undefined;
+  const pollMs = skipsPolls ? DEFAULT_POLL_MS : givenPollMs;
   checkName(name);
   checkMs('leaseMs', leaseMs, 500, 60_000);
   checkMs('pollMs', pollMs, 5, 60_000);
   if (writeBudget !== undefined)
     checkInteger('writeBudget', writeBudget, ...WRITE_BUDGET_RANGE, 'write units a second');
-  return { name, timings: { leaseMs, drift: 0.01, pollMs, writeBudget } };
+  return { name, timings: { leaseMs, drift: 0.01, pollMs, skipsPolls, writeBudget } };
 }
 
 const bad = (option: string, expected: string, found: unknown) =>

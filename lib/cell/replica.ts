@@ -25,6 +25,8 @@ export class Replica<State, Command, Result, Event> {
   #expected = 1;
   /** Since when every poll has failed. */
   #failingSince: number | undefined;
+  /** When a read last reached the end of the log, unless one has failed since. */
+  #readAt = Number.NEGATIVE_INFINITY;
 
   /**
    * @param onApplied called for each entry right after it is applied
@@ -102,8 +104,11 @@ export class Replica<State, Command, Result, Event> {
     this.#notified.set();
   }
 
-  /** Polls the log until `stop` is set. */
-  async follow(stop: ReadonlyLatch): Promise<void> {
+  /**
+   * Polls the log until `stop` is set.
+   * @param pauseMs returns for how long after a read no poll is needed
+   */
+  async follow(stop: ReadonlyLatch, pauseMs: () => number): Promise<void> {
     const { clock, timings } = this.context;
     for (let failures = 0; !stop.isSet; ) {
       await sleep(clock, timings.pollMs * 2 ** Math.min(failures, 5), stop, this.#notified);
@@ -111,6 +116,7 @@ export class Replica<State, Command, Result, Event> {
       if (isNotified) this.#notified = new Latch();
       if (stop.isSet) return;
       const startedAt = clock.now().mono;
+      if (!isNotified && startedAt + timings.pollMs < this.#readAt + pauseMs()) continue;
       try {
         // After a notification the read is strongly consistent: an eventually consistent one could miss the new slot.
         await this.#readOn(!isNotified);
@@ -126,6 +132,7 @@ export class Replica<State, Command, Result, Event> {
 
   /** Rethrows the error of a read, unless it is about an item that is no longer in the way. */
   async #retryIfRepaired(slot: number, error: unknown): Promise<undefined> {
+    this.#readAt = Number.NEGATIVE_INFINITY;
     if (!isTenureError(error, 'MalformedRecord')) throw error;
     if (this.replicated.slot >= slot || (await this.unblock())) return;
     await this.context.log.readOn(slot, 1); // another gateway may have repaired it
@@ -148,6 +155,7 @@ export class Replica<State, Command, Result, Event> {
       if (isEnd || (slots.length === 0 && !lapped)) break;
     }
     this.#failingSince = undefined;
+    this.#readAt = this.context.clock.now().mono;
     this.#expected = Math.min(MAX_SLOTS_PER_READ, found + 1);
   }
 }

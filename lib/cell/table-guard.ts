@@ -28,8 +28,10 @@ import { continues, removeRescue, rescuesIn, saveRescue } from './rescue.js';
  * answers come closer together is the same one.
  */
 const MIN_SILENCE_MS = 2_000;
+/** After a longer silence, the table is inspected. */
+export const maxSilenceMs = (leaseMs: number): number => Math.max(MIN_SILENCE_MS, leaseMs / 2);
 /** A cell's items can be deleted at any moment, so a command is acknowledged only this soon after a read has found them. */
-const CONFIRMED_MS = 500;
+export const CONFIRMED_MS = 500;
 
 // biome-ignore lint/suspicious/noExplicitAny: the type parameters are invariant
 type Member = Pick<Cell<any, any, any, any>, 'replicated' | 'gateway'>;
@@ -146,7 +148,7 @@ export class TableGuard {
   /** Resolves if the table is known to be the same. */
   async #vouch(): Promise<void> {
     this.#stopIf(undefined);
-    const silenceMs = Math.max(MIN_SILENCE_MS, this.timings.leaseMs / 2);
+    const silenceMs = maxSilenceMs(this.timings.leaseMs);
     if (!this.#isMissing && elapsedForHolder(this.#answeredAt, this.clock.now()) <= silenceMs) return;
     this.#inspecting ??= this.#inspect().finally(() => {
       this.#inspecting = undefined;

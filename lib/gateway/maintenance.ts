@@ -7,6 +7,7 @@ import { type CellPlace, findHead, titleOf } from '../cell/dynamodb.js';
 import { checkedHead, identityOf, writeIdentity } from '../cell/identity.js';
 import type { Machine } from '../cell/machine.js';
 import { type CellOptions, type CellTable, type OpenCell, observeCell, openCell } from '../cell/options.js';
+import { untilNoticed } from '../cell/peers/polling.js';
 import { isDamage } from '../cell/recovery.js';
 import { acquireClient } from '../dynamo/client.js';
 import { DEFAULT_TIMEOUT_MS } from '../dynamo/send.js';
@@ -122,6 +123,7 @@ export async function withCell<S, C, R, E, T>(
   let onLost = () => {};
   const listener = { events: () => {}, sessionLost: () => {}, hangUp: () => onLost() };
   const { cell, close } = await openCell(options, { machine, listener, report, isRestoring });
+  if (!isRestoring) await untilNoticed(cell, realClock);
   const submit: Submit<C> = (entry) =>
     new Promise((resolve, reject) => {
       const message = 'The command was cut off from the cell, and may have taken effect. Run it again.';

@@ -6,6 +6,7 @@ import { TenureError } from '../base/errors.js';
 import { onceSet } from '../base/latch.js';
 import type { Entry } from '../cell/batch.js';
 import type { OpenCell } from '../cell/options.js';
+import { untilNoticed } from '../cell/peers/polling.js';
 import type { OutcomeCallback, SessionHandle, WriteOptions } from '../cell/types.js';
 import { type JoinCellOptions, joinCell } from './join.js';
 import type { Protocol } from './protocol.js';
@@ -64,6 +65,7 @@ export class MigrationTarget<State, Command, Result, Event> {
       if (isOpen) failure.abort(new TenureError('RequestFailed', message));
     };
     const opened = await joinCell(protocol, options, { events: () => {}, sessionLost: lost, hangUp: lost });
+    if (options.table !== undefined) await untilNoticed(opened.cell, realClock);
     isOpen = true;
     return new MigrationTarget(opened, failure);
   }

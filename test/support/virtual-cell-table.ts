@@ -1,10 +1,12 @@
 /** A model of a cell's table in virtual time, with DynamoDB's billing and throughput limits. */
 import { deflateRawSync } from 'node:zlib';
 import { TenureError } from '../../lib/base/errors.js';
-import { type SlotBody, storedBytesOf } from '../../lib/cell/batch.js';
+import { isHeartbeat, type SlotBody, storedBytesOf } from '../../lib/cell/batch.js';
 import type { CellEffects } from '../../lib/cell/context.js';
+import { DEFAULT_LEASE_MS } from '../../lib/cell/options.js';
 import { UNPACED } from '../../lib/cell/pace.js';
 import { MemorySnapshots, type SnapshotStore } from '../../lib/cell/snapshot/store.js';
+import { CONFIRMED_MS, maxSilenceMs } from '../../lib/cell/table-guard.js';
 import { classifyError } from '../../lib/dynamo/failure.js';
 import { MemoryLogStore } from '../../lib/log/memory.js';
 import { type LogStore, type Slot, UNIT_BYTES } from '../../lib/log/store.js';
@@ -23,9 +25,10 @@ export interface VirtualTableOptions {
   readonly ring?: number;
   /** The write units a second of a provisioned table. Default: the table is billed on demand. */
   readonly provisioned?: number;
+  readonly leaseMs?: number;
 }
 
-/** `writeUnits` includes `snapshotUnits`. Of the reads, only those of the log are counted. */
+/** `writeUnits` includes `snapshotUnits`. The reads are those of the log and of the cell's single items, but not of snapshots. */
 export const emptyBill = () => ({
   slots: 0,
   /** The size of those slots' entries, and of their items. */
@@ -34,6 +37,8 @@ export const emptyBill = () => ({
   rejected: 0,
   throttled: 0,
   reads: 0,
+  /** The table guard's reads after a silence, for which a request has waited. */
+  inspections: 0,
   snapshots: 0,
   writeUnits: 0,
   snapshotUnits: 0,
@@ -51,6 +56,7 @@ export class VirtualCellTable {
   /** The units of each chunk, by the slot of its snapshot. */
   readonly #chunks = new Map<number, number[]>();
   readonly #throughput: Throughput;
+  readonly #answeredAt = new Map<SimulatedHost, number>();
 
   constructor(
     private readonly world: Scheduler,
@@ -60,8 +66,18 @@ export class VirtualCellTable {
     this.#throughput = new Throughput(() => world.now, { writes: options.provisioned });
   }
 
-  storesOf(host: SimulatedHost): Pick<CellEffects, 'log' | 'snapshots'> {
-    return { log: this.#logOf(host), snapshots: this.#snapshotsOf(host) };
+  storesOf(host: SimulatedHost): Pick<CellEffects, 'log' | 'snapshots' | 'audit'> {
+    const snapshots = this.#snapshotsOf(host);
+    const audit = async () => {
+      await this.#request(host, () => this.#readOwnItems());
+      return { pointer: await snapshots.pointer(), damage: undefined };
+    };
+    return { log: this.#logOf(host), snapshots, audit };
+  }
+
+  #readOwnItems(): void {
+    this.bill.reads += 1;
+    this.bill.readUnits += 1;
   }
 
   #logOf(host: SimulatedHost): LogStore {
@@ -78,7 +94,15 @@ export class VirtualCellTable {
       this.#charge('log', writeUnitsOfBytes(before, sizeAt(slot)));
       return result;
     };
+    let confirmedAt = Number.NEGATIVE_INFINITY;
+    /** The table guard's read beside a write of commands. */
+    const confirm = (body: SlotBody) => {
+      if ([body, ...(body.forwarded ?? [])].every(isHeartbeat) || this.world.now - confirmedAt <= CONFIRMED_MS) return;
+      confirmedAt = this.world.now;
+      this.#readOwnItems();
+    };
     const put = (slot: Slot) => {
+      confirm(slot.body as SlotBody);
       const isTaken = log.at(slot.slot)?.slot === slot.slot;
       const bytes = isTaken ? 0 : deflateRawSync(JSON.stringify(slot.body)).length;
       const result = log.append({ ...slot, bytes });
@@ -154,6 +178,7 @@ export class VirtualCellTable {
         const answer = (run: () => void) => world.after(halfWay(), () => host.run(run));
         try {
           if (this.isDown) throw new TenureError('RequestFailed', 'The table is down.');
+          this.#inspectAfterSilence(host);
           const result = serve();
           answer(() => resolve(result));
         } catch (error) {
@@ -161,6 +186,15 @@ export class VirtualCellTable {
         }
       }),
     );
+  }
+
+  #inspectAfterSilence(host: SimulatedHost): void {
+    const { now } = this.world;
+    const silentMs = now - (this.#answeredAt.get(host) ?? now);
+    this.#answeredAt.set(host, now);
+    if (silentMs <= maxSilenceMs(this.options.leaseMs ?? DEFAULT_LEASE_MS)) return;
+    this.bill.inspections += 1;
+    this.#readOwnItems();
   }
 
   #admit(of: 'log' | 'snapshot'): void {

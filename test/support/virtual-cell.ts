@@ -18,7 +18,7 @@ export interface VirtualCellOptions extends VirtualTableOptions {
   readonly isConnected?: boolean;
   /** The latency of one message between gateways. Default 0.4. */
   readonly networkMs?: number;
-  readonly leaseMs?: number;
+  readonly pollMs?: number;
   readonly writeBudget?: number;
   readonly seed?: number;
   /** Default: ZooKeeper's. */
@@ -69,28 +69,35 @@ export class VirtualCell {
     return this.world.runUntil(this.world.now + ms, () => {});
   }
 
-  async add(): Promise<VirtualGateway> {
-    const gateway = this.launch();
+  async add(own?: Pick<VirtualCellOptions, 'isConnected'>): Promise<VirtualGateway> {
+    const gateway = this.launch(own);
     while (gateway.cell === undefined) await this.pass(20);
     return gateway;
   }
 
   /** Starts a gateway without waiting for it. Its `cell` is undefined until it serves. */
-  launch(): VirtualGateway {
-    const { isConnected = true, networkMs = 0.4, leaseMs, writeBudget, machine = zookeeper } = this.options;
+  launch(own?: Pick<VirtualCellOptions, 'isConnected'>): VirtualGateway {
+    const {
+      isConnected = true,
+      networkMs = 0.4,
+      leaseMs,
+      pollMs,
+      writeBudget,
+      machine = zookeeper,
+    } = { ...this.options, ...own };
     const host = new SimulatedHost(this.world, 1, 0);
     const gateway = { host, hangUps: 0, errors: [] } as unknown as VirtualGateway;
     const address = `${this.gateways.push(gateway) - 1}`;
     const deliver = (to: string, run: (cell: VirtualGateway['cell']) => void) => {
-      const other = this.gateways[Number(to)]!;
-      if (isConnected) this.world.after(networkMs, () => other.host.run(() => other.cell && run(other.cell)));
+      const other = this.gateways[Number(to)];
+      if (isConnected && other) this.world.after(networkMs, () => other.host.run(() => other.cell && run(other.cell)));
     };
     const effects: CellEffects = {
       ...this.table.storesOf(host),
       clock: host.clock,
       chance: host.chance,
     };
-    void openCellInMemory({ name: 'model', leaseMs, writeBudget }, effects, {
+    void openCellInMemory({ name: 'model', leaseMs, pollMs, writeBudget }, effects, {
       machine,
       listener: {
         events: (events, index) => gateway.listener?.events(events as never[], index),

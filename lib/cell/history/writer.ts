@@ -3,6 +3,7 @@ import { type Clock, sleep } from '../../base/clock.js';
 import { TenureError } from '../../base/errors.js';
 import { Latch } from '../../base/latch.js';
 import type { CellBindings, OpenCell } from '../options.js';
+import { untilNoticed } from '../peers/polling.js';
 
 export interface Writer<S, C, R> {
   state(): S;
@@ -52,6 +53,7 @@ export class ConditionalWriter<S, C, R, E> implements Writer<S, C, R> {
         report(error);
       },
     });
+    await untilNoticed(writer.#opened.cell, clock);
     return writer;
   }
 

@@ -32,8 +32,6 @@ export class Followers<Command> {
   readonly #waiting = new Set<Follower<Command>>();
   readonly #recent: { readonly slot: Slot; readonly bytes: number; json?: string }[] = [];
   #recentBytes = 0;
-  /** The index after the previous slot. */
-  #index = 0;
   #updatedAt = Number.NEGATIVE_INFINITY;
   #cancelUpdate: (() => void) | undefined;
   /** False while this gateway's writes to the table fail. */
@@ -42,10 +40,7 @@ export class Followers<Command> {
   constructor(
     private readonly clock: Clock,
     private readonly leaseMs: number,
-    private readonly replicated: Pick<
-      ReplicatedState<unknown, unknown, unknown, unknown>,
-      'slot' | 'index' | 'gateways'
-    >,
+    private readonly replicated: Pick<ReplicatedState<unknown, unknown, unknown, unknown>, 'slot' | 'gateways'>,
     private readonly links: Links,
   ) {}
 
@@ -99,9 +94,6 @@ export class Followers<Command> {
 
   /** Called after every slot. */
   onSlot(slot: Slot, body: SlotBody<Command>): void {
-    // The batch that completes an entry in fragments looks like a heartbeat, so the index decides.
-    const isNews = this.replicated.index > this.#index || [body, ...(body.forwarded ?? [])].some(({ piece }) => piece);
-    this.#index = this.replicated.index;
     if (this.#followers.size === 0) return;
     this.#remember(slot, body);
     const { gateways } = this.replicated;
@@ -113,7 +105,8 @@ export class Followers<Command> {
       this.#release(follower);
       this.#update(gateway, follower);
     }
-    if (body.gateway === this.links.me && isNews) this.#updateAll();
+    // Heartbeats are sent too, because followers hardly poll, and time the other members by them.
+    if (body.gateway === this.links.me) this.#updateAll();
   }
 
   /** Forgets the followers that have been silent for a lease. */

@@ -12,6 +12,7 @@ import type { Replica } from '../replica.js';
 import { Followers } from './followers.js';
 import { Forwarder } from './forwarder.js';
 import { Links } from './links.js';
+import { Polling } from './polling.js';
 import type { Relay } from './relay.js';
 
 const CHECKS_PER_LEASE = 30;
@@ -32,13 +33,24 @@ export class Peers<State, Command, Result, Event> {
   /** Slots from a writer. They are applied in the loop, where a failure reloads the state. */
   readonly #inbox: Slot[] = [];
   #received = new Latch();
+  readonly #polling: Polling;
 
   constructor(
     private readonly context: CellContext<State, Command, Result, Event>,
     private readonly replica: Replica<State, Command, Result, Event>,
     private readonly writer: () => Writer,
     private readonly relay?: Relay,
-  ) {}
+  ) {
+    this.#polling = new Polling(context.clock, context.timings.leaseMs, replica.replicated);
+  }
+
+  /** For how long after a read of the log this gateway needs no poll. */
+  get pollPauseMs(): number {
+    // A gateway that relays tries the table, and shows that it still relays, only with its requests.
+    if (!this.context.timings.skipsPolls || !this.replica.hasLease() || this.relay?.isDirect === false) return 0;
+    const { gateway } = this.writer();
+    return this.#polling.pauseMs(gateway, this.forwarder?.writer ?? gateway);
+  }
 
   /** Handles a frame from the network. Returns false, and ignores it, unless a member sent it and it is new. */
   receive(frame: Buffer): boolean {
@@ -69,6 +81,7 @@ export class Peers<State, Command, Result, Event> {
 
   /** Called after every applied slot. */
   onSlot(slot: Slot, body: SlotBody<Command>): void {
+    this.#polling.onSlot(body);
     this.followers?.onSlot(slot, body);
     if (this.#links !== undefined && this.#links.me !== this.writer().gateway) this.reset();
     // Without delay, so that a new gateway announces its key before its clients' first writes.

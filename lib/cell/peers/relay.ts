@@ -67,6 +67,11 @@ export class Relay implements Relaying {
     return this.#via !== undefined && this.#isCutOff;
   }
 
+  /** Whether requests go to the table itself. */
+  get isDirect(): boolean {
+    return this.#via === undefined;
+  }
+
   pointer(): Promise<SnapshotPointer | undefined> {
     return this.#send({ do: 'pointer' }, () => this.context.snapshots.pointer());
   }

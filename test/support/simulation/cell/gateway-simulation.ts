@@ -18,7 +18,7 @@ import { PeerNetwork } from './peer-network.js';
 import { CellTable, type Send, storesOf } from './stores.js';
 
 export const LEASE_MS = 3_000;
-const TIMINGS: CellTimings = { leaseMs: LEASE_MS, drift: 0.01, pollMs: 250 };
+const TIMINGS: CellTimings = { leaseMs: LEASE_MS, drift: 0.01, pollMs: 250, skipsPolls: true };
 
 /**
  * Scripts a request by its name (`put`, `follow`, `read on`, `pointer`, `save`). It takes precedence over random
