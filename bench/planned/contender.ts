@@ -7,6 +7,8 @@ export interface Task {
   readonly name: string;
   /** Of etcd or ZooKeeper, on loopback. */
   readonly port: number;
+  /** The file of the entry `tenure` of a build. Default: the sources. */
+  readonly entry?: string | undefined;
 }
 
 export const TABLE = 'planned';

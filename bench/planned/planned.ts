@@ -24,17 +24,19 @@ import { post } from './etcd.js';
 type Found = NonNullable<Results['planned']>;
 type Row = Found['rows'][number];
 
-/** A running server. `endpoint` is DynamoDB's, and `port` that of etcd or ZooKeeper. */
-interface Server {
+/** `endpoint` is DynamoDB's, `port` is that of etcd or ZooKeeper, and `entry` is passed to the candidates. */
+export interface Server {
   readonly system: Task['system'];
   readonly title: string;
   readonly endpoint?: string;
   readonly port?: number;
-  stop(): Promise<unknown>;
+  readonly entry?: string;
 }
 
+type Running = Server & { stop(): Promise<unknown> };
+
 /** The hand-overs between a group's first one and those that count as later ones: two for each process. */
-const WARM_UP = 2 * CANDIDATES;
+export const WARM_UP = 2 * CANDIDATES;
 const HOST = '127.0.0.1';
 
 export async function planned(
@@ -85,17 +87,17 @@ async function measure(server: Server, program: string, count: number): Promise<
 }
 
 /** Starts the candidates of a new election, and calls `use` once one leads and the others are in line. */
-async function withGroup<T>(
+export async function withGroup<T>(
   server: Server,
   program: string,
   name: string,
   use: (round: Round) => Promise<T>,
 ): Promise<T> {
-  const { system, title, endpoint = `http://${HOST}:1`, port = 0 } = server;
+  const { system, title, endpoint = `http://${HOST}:1`, port = 0, entry } = server;
   const reports: Report[] = [];
   const onReport = (report: Report) => reports.push(report);
   const members = Array.from({ length: CANDIDATES }, (_, n) => {
-    const task: Task = { system, id: `c${n}`, name, port };
+    const task: Task = { system, id: `c${n}`, name, port, entry };
     const options = { program, task, endpoint, output: 'show errors', onReport } as const;
     return { id: task.id, process: new SupervisedProcess<Report, Order>(options) };
   });
@@ -125,14 +127,14 @@ async function withGroup<T>(
   }
 }
 
-async function engine(name: 'dynoxide' | 'dynamodb-local'): Promise<Server> {
+async function engine(name: 'dynoxide' | 'dynamodb-local'): Promise<Running> {
   const { endpoint, stop } = await startEngine({ engine: name });
   await createTable({ client: engineClient(endpoint), tableName: TABLE, stream: false });
   return { system: 'tenure', title: `Tenure on ${name === 'dynoxide' ? name : 'DynamoDB Local'}`, endpoint, stop };
 }
 
 /** One member on loopback, or why there is none. */
-async function etcd(): Promise<Server | string> {
+async function etcd(): Promise<Running | string> {
   const folder = await mkdtemp(join(tmpdir(), 'tenure-etcd-'));
   const port = await freePort(HOST);
   const [clients, peers] = [port, await freePort(HOST)].map((one) => `http://${HOST}:${one}`);
@@ -154,7 +156,7 @@ async function etcd(): Promise<Server | string> {
 }
 
 /** With ZooKeeper's own JVM settings and fsync, or why there is none. */
-async function zookeeper(): Promise<Server | string> {
+async function zookeeper(): Promise<Running | string> {
   const missing = await missingHere();
   if (missing !== undefined) return `ZooKeeper is left out: ${missing}`;
   const { port, stop } = await startZooKeeper({ java: [], properties: { forceSync: 'yes' } });
