@@ -1,7 +1,7 @@
 /** The doctor's client. It never retries a throttled request, which would take capacity from live heartbeats. */
 import { setTimeout as wait } from 'node:timers/promises';
 import { classifyError, isConditionFailure, isThrottled } from '../../../dynamo/failure.js';
-import { type Sender, withPolicy } from '../../../dynamo/send.js';
+import type { Sender } from '../../../dynamo/send.js';
 import { COMMAND_POLICY, type Connection } from '../../connection.js';
 
 const ATTEMPTS = 3;
@@ -33,10 +33,10 @@ export function doctorClient(connection: Connection): DoctorClient {
     },
     { step: 'deserialize', priority: 'low' },
   );
-  return { client: withPolicy(retrying(sdk), { timeoutMs: COMMAND_POLICY.timeoutMs }), clockOffsetsMs };
+  return { client: retrying(sdk), clockOffsetsMs };
 }
 
-/** A view of `sender` that repeats a request after a transient failure. */
+/** A view of `sender` that repeats a request after a transient failure, within the deadline of a command. */
 export function retrying(sender: Sender): Sender {
   async function send(command: never, options: { abortSignal?: AbortSignal }): Promise<unknown> {
     for (let attempt = 1; ; attempt += 1) {
@@ -48,7 +48,7 @@ export function retrying(sender: Sender): Sender {
       }
     }
   }
-  return { send } as Sender;
+  return { send, sendPolicy: { timeoutMs: COMMAND_POLICY.timeoutMs } } as Sender;
 }
 
 function isTransient(error: unknown): boolean {
