@@ -109,9 +109,10 @@ done
 [ "$hold_ms" != 0 ] && [ -z "$why" ] || { echo "lease.sh: term $term had no lease (${why:-no answer})" >&2; resign; exit 75; }
 
 echo "lease.sh: $id leads term $term" >&2
+# Before the command starts, or a signal in between would leave it running without a lease.
+trap 'why=${why:-stopped}' TERM INT
 TENURE_TERM=$term TENURE_ATTEMPT=$attempt "$@" &
 command=$!
-trap 'why=${why:-stopped}' TERM INT
 next_mono=$((stamp_mono + renew_ms))
 asked=
 while kill -0 "$command" 2>/dev/null; do

@@ -102,7 +102,7 @@ with Lease(*sys.argv[1:]).acquire() as term:
 describe.concurrent('lease.sh', () => {
   const lease = (scene: Scene, url: string, id: string, script: string) =>
     run(scene, file('lease.sh'), [url, scene.name, id, 'sh', '-c', script]);
-  const LOOP = 'echo "began $TENURE_TERM"; trap "echo stopped; exit 0" TERM; while :; do sleep 0.1; done';
+  const LOOP = 'trap "echo stopped; exit 0" TERM; echo "began $TENURE_TERM"; while :; do sleep 0.1; done';
 
   test('runs its command only while leading, and resigns when it exits', async ({ scene }) => {
     const { url } = await agentHost(scene);
