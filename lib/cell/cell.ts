@@ -311,7 +311,7 @@ export class Cell<State, Command, Result, Event> implements CellView<State, Comm
       appender.run(end),
       replica.follow(end, () => peers.pollPauseMs),
       peers.run(end),
-      snapshotter.run(end, isFirst),
+      snapshotter.run(end, isFirst, () => appender.gateway),
       snapshotter.followWhileRelaying(end),
       snapshotter.sweep(end, pace),
       trimmer.run(end, pace, isFirst),

@@ -67,16 +67,29 @@ export interface Relaying extends Pick<SnapshotStore, 'pointer'> {
   serves(peer: number): boolean;
 }
 
+/** A gateway's state after slot `end`. */
+export interface StateHash {
+  readonly end: number;
+  readonly hash: string;
+}
+
 /**
- * Saves the state as of slot `end`, which a worker thread builds.
+ * - `same`: the table leads to that state.
+ * - `different`: it leads to another, which has been saved unless it read back wrong.
+ * - `unreachable`: the log does not continue the current snapshot up to that slot.
+ */
+export type Verdict = 'same' | 'different' | 'unreachable';
+
+/**
+ * Checks a state against the table in a worker thread.
  * @param inProcess the fallback, which does the same on the calling thread
  */
 export type SnapshotThread = (
-  end: number,
+  state: StateHash,
   pace: Pace,
   stop: ReadonlyLatch,
-  inProcess: () => Promise<void>,
-) => Promise<void>;
+  inProcess: () => Promise<Verdict>,
+) => Promise<Verdict>;
 
 export interface CellContext<State, Command, Result, Event> extends CellEffects {
   /** The cell's name in messages: `cell "shop"`. */

@@ -47,7 +47,7 @@ export async function deleteCell(place: CellPlace, strays: () => AsyncIterable<I
 export async function deleteSnapshots(place: CellPlace, pace: Pace): Promise<void> {
   const snapshots = snapshotsOf(place, RING);
   const current = (await pace.run(() => readOwnItems(place))).items.snapshot?.id?.S;
-  for (const snapshot of await pace.run(() => snapshots.retained())) await snapshots.remove(snapshot, pace);
+  for (const snapshot of await pace.run(() => snapshots.attempts())) await snapshots.remove(snapshot, pace);
   if (current !== undefined) await snapshots.remove({ id: current }, pace); // its attempt item may be missing
   await pace.run(() => deleteItem(place, keyIn(place, 'snapshot')), 1);
 }

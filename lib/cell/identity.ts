@@ -15,7 +15,7 @@ import type { Audit } from './context.js';
 import { findHead, type Head, headDamaged, headIn, headOf } from './dynamodb.js';
 import { type CellPlace, commandFor, FORMAT, getItem, keyIn, partitionOf, putItem, sent, titleOf } from './place.js';
 import { isDamage, repaired } from './recovery.js';
-import { pointerIn } from './snapshot/dynamodb.js';
+import { pointerIn } from './snapshot/items.js';
 import { checkTableKind } from './table-kind.js';
 
 export interface Identity {

@@ -26,6 +26,14 @@ export interface Applied<Result, Event> {
   readonly events: readonly Event[];
 }
 
+/** A state as it was at one moment, whatever commands are applied afterwards. */
+export interface Frozen {
+  /** The parts that {@link Machine.save} would have given, at every call. It yields undefined after a step without a part. */
+  parts(): Iterable<unknown>;
+  /** Called when the parts are no longer needed. */
+  release?(): void;
+}
+
 /** A state machine. Commands, results and events are JSON. The state can be any value, and `apply` may mutate it. */
 export interface Machine<State, Command, Result, Event> {
   /** Stored with the cell, which a machine with a different name cannot open. */
@@ -39,6 +47,8 @@ export interface Machine<State, Command, Result, Event> {
    * needs it.
    */
   readonly sharesSlotsSince?: number;
+  /** The version from which a snapshot may be a delta. Default 1. Only a machine that was released before deltas needs it. */
+  readonly deltasSince?: number;
   create(): State;
   /** Applies one command, and never throws. A rejected command changes nothing and returns an error result. */
   apply(state: State, command: Command, meta: CommandMeta): Applied<Result, Event>;
@@ -51,9 +61,12 @@ export interface Machine<State, Command, Result, Event> {
   skip?(state: State, count: number): boolean;
   /**
    * Serializes the state as JSON parts of up to about 100 KB, between which the gateway serves clients. Equal states
-   * must yield equal parts in the same order.
+   * must yield equal parts in the same order. A delta leaves out the unchanged rows of a part that is a list, or an
+   * object with one list.
    */
   save(state: State): Iterable<unknown>;
+  /** Must be quick, because clients wait for it. Default: the whole state is serialized in one step. */
+  freeze?(state: State): Frozen;
   /** Loads one part into a newly created state. Parts arrive in the order in which they were saved. */
   restore(state: State, part: unknown): void;
 }

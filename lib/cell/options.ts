@@ -67,7 +67,7 @@ export interface CellBindings<State, Command, Result, Event> {
   /** Default: none, so this gateway writes every batch to the table itself. */
   readonly transport?: Transport | undefined;
   /**
-   * The program of the snapshot thread, for a cell on a table. Default: the serving thread takes snapshots
+   * The program of the snapshot thread, for a cell on a table. Default: the serving thread checks its state
    * incrementally.
    */
   readonly snapshotProgram?: string | undefined;

@@ -30,6 +30,16 @@ export interface RecoveryOptions<S, C, R, E> {
 export const isDamage = (error: unknown): error is TenureError =>
   isTenureError(error, 'MalformedRecord') || isTenureError(error, 'SnapshotGone');
 
+/** Resolves with undefined if what `read` needs is damaged or gone. */
+export async function unlessDamaged<T>(read: () => Promise<T>): Promise<T | undefined> {
+  try {
+    return await read();
+  } catch (error) {
+    if (isDamage(error)) return undefined;
+    throw error;
+  }
+}
+
 /** @throws TenureError if a request fails, or `NewerFormat` */
 export async function recover<S, C, R, E>(
   context: Stored<S, C, R, E>,

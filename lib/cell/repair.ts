@@ -14,7 +14,7 @@ import { isDamage, type Recovered, recover } from './recovery.js';
 import { loadRescue, pendingRescues, type Rescue, removeRescue } from './rescue.js';
 import { seedCell } from './seed.js';
 import type { Stored } from './snapshot/load.js';
-import { saveState } from './snapshot/snapshotter.js';
+import { saveState } from './snapshot/writer.js';
 
 /** For how long a repair waits for running gateways to write a snapshot. */
 const MAX_WAIT_MS = 600_000;

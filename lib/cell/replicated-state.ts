@@ -7,7 +7,8 @@ import { TenureError } from '../base/errors.js';
 import type { Slot } from '../log/store.js';
 import { type Batch, bodyOf, type Entry, reassemble, type SlotBody } from './batch.js';
 import { Digest } from './digest.js';
-import type { CommandMeta, Machine } from './machine.js';
+import type { CommandMeta, Frozen, Machine } from './machine.js';
+import type { SnapshotPosition } from './snapshot/store.js';
 import type { Outcome } from './types.js';
 
 /** A member of the cell. The field names are stored in snapshots. */
@@ -53,6 +54,12 @@ export interface AppliedEntry<Command, Event> {
   readonly events: readonly Event[];
 }
 
+export interface FrozenState extends Required<Frozen> {
+  readonly position: SnapshotPosition;
+  /** Whether the cell's version allows a delta, which earlier releases cannot read. */
+  readonly mayBeDelta: boolean;
+}
+
 const EXPIRED = { ok: false, why: 'expired' } as const;
 const MOVED = { ok: false, why: 'moved' } as const;
 const NO_EVENTS: readonly never[] = [];
@@ -75,6 +82,8 @@ export class ReplicatedState<State, Command, Result, Event> {
    * from starting.
    */
   verifyDigests = false;
+  /** False once a slot has been applied only in part. */
+  isIntact = true;
   readonly gateways = new Map<number, GatewayMember>();
   readonly sessions = new Map<number, Session>();
   readonly state: State;
@@ -98,6 +107,8 @@ export class ReplicatedState<State, Command, Result, Event> {
     const body = bodyOf<Command>(this.title, slot);
     if (this.verifyDigests && body.digest !== this.digest) throw diverged(this.title, slot.slot);
     const digest = new Digest(this.digest);
+    const wasIntact = this.isIntact;
+    this.isIntact = false;
     this.at = body.at;
     for (const batch of [body, ...(body.forwarded ?? [])]) {
       const { gateway, seq } = batch;
@@ -116,6 +127,7 @@ export class ReplicatedState<State, Command, Result, Event> {
       }
     }
     this.digest = digest.finish();
+    this.isIntact = wasIntact;
     return body;
   }
 
@@ -261,16 +273,38 @@ export class ReplicatedState<State, Command, Result, Event> {
     return { index: this.index, at, session, version: this.version };
   }
 
-  /** Serializes the state lazily, as JSON parts. */
+  get position(): SnapshotPosition {
+    return { slot: this.slot, logBytes: this.bytes, at: this.at };
+  }
+
+  /** Serializes the state lazily, as JSON parts. It must not change meanwhile. */
   *save(): Generator<unknown> {
+    yield* this.#ownParts();
+    for (const machine of this.machine.save(this.state)) yield { machine };
+  }
+
+  /** The present state, to be serialized while later slots are applied. */
+  freeze(): FrozenState {
+    const ownParts = [...this.#ownParts()];
+    const frozen = this.machine.freeze?.(this.state) ?? serialized(this.machine.save(this.state));
+    return {
+      position: this.position,
+      mayBeDelta: this.version >= (this.machine.deltasSince ?? 1),
+      parts: () => allParts(ownParts, frozen),
+      release: () => frozen.release?.(),
+    };
+  }
+
+  /** They share nothing with the state. */
+  *#ownParts(): Generator<unknown> {
     const { slot, index, bytes, digest } = this;
-    yield { slot, index, bytes, digest, gateways: [...this.gateways] };
+    const gateways = Array.from(this.gateways, ([id, member]) => [id, { ...member, pieces: [...member.pieces] }]);
+    yield { slot, index, bytes, digest, gateways };
     if (this.version > 1) yield { version: this.version };
-    const sessions = [...this.sessions];
+    const sessions = Array.from(this.sessions, ([id, session]) => [id, { ...session }]);
     for (let from = 0; from < sessions.length; from += 1_000) {
       yield { sessions: sessions.slice(from, from + 1_000) };
     }
-    for (const machine of this.machine.save(this.state)) yield { machine };
   }
 
   /** A copy that shares nothing with this state. It is made in one step. */
@@ -306,6 +340,16 @@ type SnapshotPart =
   | { readonly sessions: [number, Session][] }
   | { readonly version: number }
   | { readonly machine: unknown };
+
+function serialized(parts: Iterable<unknown>): Frozen {
+  const texts = Array.from(parts, (part) => JSON.stringify(part));
+  return { parts: () => texts.map((text) => JSON.parse(text)) };
+}
+
+function* allParts(ownParts: readonly unknown[], frozen: Frozen): Generator<unknown> {
+  yield* ownParts;
+  for (const machine of frozen.parts()) yield machine === undefined ? undefined : { machine };
+}
 
 const diverged = (title: string, slot: number) =>
   new TenureError(

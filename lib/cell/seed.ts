@@ -65,7 +65,7 @@ export async function seedCell<S, C, R, E>(
     await checkTableKind(place);
   }
   const snapshots = snapshotsOf(place, head.ring, clock);
-  for (const unfinished of await pace.run(() => snapshots.retained())) await snapshots.remove(unfinished, pace);
+  for (const unfinished of await pace.run(() => snapshots.attempts())) await snapshots.remove(unfinished, pace);
   replicated.slot = 1;
   replicated.gateways.clear();
   for (const session of replicated.sessions.values()) Object.assign(session, { gateway: 0, epoch: session.epoch + 1 });

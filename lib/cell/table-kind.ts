@@ -6,8 +6,20 @@ import type { CellPlace } from './place.js';
 
 /** The attributes of a cell's items, by their type. */
 const ATTRIBUTES: Readonly<Record<string, readonly string[]>> = {
-  N: ['format', 'ring', 'slot', 'chunks', 'logBytes', 'bytes', 'storedBytes', 'at', 'gateways'],
-  S: ['machine', 'incarnation', 'identity', 'checksum', 'by', 'id'],
+  N: [
+    'format',
+    'ring',
+    'slot',
+    'chunks',
+    'logBytes',
+    'bytes',
+    'storedBytes',
+    'at',
+    'gateways',
+    'unchecked',
+    'checkedSlot',
+  ],
+  S: ['machine', 'incarnation', 'identity', 'checksum', 'by', 'id', 'sources'],
   B: ['body'],
 };
 

@@ -9,7 +9,7 @@ import type { LogDenial } from './denial-log.js';
 
 export interface Protocol<State, Command, Result, Event, Options = unknown> {
   readonly machine: Machine<State, Command, Result, Event>;
-  /** The path of a program that calls `runSnapshotThread(machine)`. Default: the serving thread takes snapshots. */
+  /** The path of a program that calls `runSnapshotThread(machine)`. Default: the serving thread checks its state. */
   readonly snapshotProgram?: string;
   readonly inspector: Inspector<State>;
   /**

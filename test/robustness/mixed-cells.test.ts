@@ -285,3 +285,45 @@ test('a gateway of ca12654a shares limited tokens, a budget and an interruption 
   expect(await start(old, `cell import ${file} --cell copy`).closed).toMatchObject({ code: 0 });
   expect(await (await serve(old, 'copy')).call('GET', 'kv/shop/after')).toHaveLength(1);
 }, 600_000);
+
+test('a cell can be rolled back to ca12654a until its upgrade, and only then gets deltas, at which that release stops', async () => {
+  const RING = 64;
+  const [old, current] = [(await buildRelease('ca12654a')).cli, built('bin/tenure.ts')];
+  const { tableName, endpoint, client } = await freshTable();
+  const place = { client, tableName, name: 'shop' };
+  const head = await headOf(place, { machine: registry.name, incarnation: 'a', ring: RING });
+  const { snapshots, log } = effectsOf(place, head, registry);
+  const start = (cli: string, line: string) => {
+    const args = [cli, ...line.split(' '), '--cell', 'shop', '--table', tableName];
+    const child = new Subprocess(process.execPath, args, { env: { ...process.env, ...engineEnv(endpoint) } });
+    onTestFinished(() => child.kill('SIGKILL'));
+    return child;
+  };
+  const cold = randomBytes(30_000).toString('base64');
+  /** Serves the cell until it has two more snapshots, and returns the number of sources of the last. */
+  const sourcesAfterServing = async (cli: string) => {
+    const child = start(cli, 'serve --consul 0 --lease 8s --json');
+    const keys = `http://${(await child.waitFor(/"consul":"([\d.:]+)"/, 'out'))[1]}/v1/kv`;
+    const put = async (key: string, body: string) => (await fetch(`${keys}/${key}`, { method: 'PUT', body })).json();
+    if ((await snapshots.pointer()) === undefined) await put('cold', cold);
+    for (let n = 0; n < 2 * RING + 2; n += 1) await put('hot', `${n}`);
+    expect(await (await fetch(`${keys}/cold?raw`)).text()).toBe(cold);
+    await child.end('SIGTERM');
+    expect(child.err).not.toMatch(/state than this one|differs from|is damaged/);
+    return (await snapshots.pointer())!.sources?.length ?? 0;
+  };
+  for (const cli of [old, current, old, current]) expect(await sourcesAfterServing(cli)).toBe(0);
+  expect(await start(current, 'cell upgrade').closed).toMatchObject({ code: 0 });
+  for (let n = 0; n < 2; n += 1) expect(await sourcesAfterServing(current)).toBe(1);
+
+  const lastSlot = async () => (await log.readOn((await snapshots.pointer())!.slot, RING)).slots.at(-1)!.slot;
+  const before = [await snapshots.pointer(), await lastSlot()];
+  for (const line of ['serve --consul 0', 'cell repair', 'cell restore --accept-loss', 'cell get cold']) {
+    const late = start(old, line);
+    expect([(await late.closed).code, late.err], line).toEqual([
+      1,
+      expect.stringMatching(/or a newer one|Run a newer one/),
+    ]);
+  }
+  expect([await snapshots.pointer(), await lastSlot()]).toEqual(before);
+}, 600_000);

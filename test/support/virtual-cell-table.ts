@@ -158,7 +158,7 @@ export class VirtualCellTable {
         }
         this.#chunks.set(at.slot, chunks);
         this.bill.snapshots += 1;
-        await this.#snapshots.save(at, parsed(texts));
+        return this.#snapshots.save(at, parsed(texts));
       },
       sweep: async (pace = UNPACED) => {
         const oldest = ((await pointer())?.slot ?? 0) - this.log.ring;

@@ -3,7 +3,7 @@ import { sleep } from '../../base/clock.js';
 import { isTenureError } from '../../base/errors.js';
 import type { Slot } from '../../log/store.js';
 import { bodyOf } from '../batch.js';
-import { isDamage } from '../recovery.js';
+import { unlessDamaged } from '../recovery.js';
 import type { ReplicatedState } from '../replicated-state.js';
 import { loadRetained, type Stored } from '../snapshot/load.js';
 import type { RetainedSnapshot } from '../snapshot/store.js';
@@ -19,16 +19,6 @@ export interface Base {
 const PAGE_SLOTS = 256;
 /** A quarter of the 3,000 read units a second of the log's partition, which the gateways share. */
 const READ_BYTES_PER_MS = 3_072;
-
-/** Resolves with undefined if what `read` needs is damaged or gone. */
-export async function unlessDamaged<T>(read: () => Promise<T>): Promise<T | undefined> {
-  try {
-    return await read();
-  } catch (error) {
-    if (isDamage(error)) return undefined;
-    throw error;
-  }
-}
 
 /** The bases, newest first. A snapshot among them may still turn out to be damaged. */
 export async function basesOf<S, C, R, E>(stored: Stored<S, C, R, E>): Promise<Base[]> {

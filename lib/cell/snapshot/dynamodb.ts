@@ -5,44 +5,22 @@ import { pipeline, Readable } from 'node:stream';
 import { isDeepStrictEqual } from 'node:util';
 import { createDeflateRaw, createInflateRaw } from 'node:zlib';
 import { type Clock, realClock } from '../../base/clock.js';
-import { isTenureError, show, TenureError } from '../../base/errors.js';
+import { show, TenureError } from '../../base/errors.js';
 import { splitLines } from '../../base/lines.js';
 import { systemRandom } from '../../base/random.js';
 import { sendUpdate } from '../../dynamo/conditional-update.js';
-import { absent, below, either } from '../../dynamo/expression.js';
+import { absent, below, either, is } from '../../dynamo/expression.js';
 import { type Item, itemBytes, keyOf, toItem } from '../../dynamo/item.js';
 import { itemsWithPrefix } from '../../dynamo/paging.js';
-import { type Attributes, integer, optional, parse, required, text } from '../../dynamo/schema.js';
 import { UNIT_BYTES } from '../../log/store.js';
 import { type Pace, UNPACED } from '../pace.js';
 import { type CellPlace, deleteItem, FORMAT, getItem, keyIn, partitionOf, putItem, sent, titleOf } from '../place.js';
-import { expiredSnapshots } from './schedule.js';
-import type { RetainedSnapshot, SnapshotPointer, SnapshotPosition, SnapshotStore } from './store.js';
+import { attemptIn, DELTA_FORMAT, pointerIn, type StoredSnapshot } from './items.js';
+import { expiredSnapshots, withSourcesStored } from './schedule.js';
+import type { NewSnapshot, RetainedSnapshot, SnapshotPointer, SnapshotStore } from './store.js';
 
-/** The size of the chunks of earlier releases, whose pointers lack `storedBytes`. */
-const OLD_CHUNK_BYTES = 350_000;
 /** The chunks that are read at the same time. */
 const READ_AHEAD = 4;
-
-const POINTER: Attributes = {
-  format: required(integer(1, FORMAT)),
-  slot: required(integer(1)),
-  id: required(text(1, 64)),
-  chunks: required(integer(1)),
-  logBytes: required(integer(0)),
-  bytes: required(integer(0)),
-  storedBytes: optional(integer(0)),
-  at: optional(integer(0)),
-  checksum: optional(text(1, 200)),
-};
-/** A finished attempt also has its `chunks`, unless release 0.2 or 0.3 made it. */
-const ATTEMPT: Attributes = {
-  slot: required(integer(1)),
-  id: required(text(1, 64)),
-  at: optional(integer(0)),
-  chunks: optional(integer(1)),
-  checksum: optional(text(1, 200)),
-};
 
 /** A snapshot as it is stored: its parts as lines of JSON, compressed. */
 export interface Packed {
@@ -67,9 +45,11 @@ export function pack(parts: AsyncIterable<unknown>): Packed {
   return packed;
 }
 
-/** The checksum starts with the id, because releases 0.2 and 0.3 leave it and `at` when they replace the pointer. */
-type StoredSnapshot = RetainedSnapshot & { readonly chunks?: number; readonly checksum?: string };
-type StoredPointer = SnapshotPointer & StoredSnapshot & { readonly chunks: number };
+interface SavedChunks {
+  readonly chunks: number;
+  readonly storedBytes: number;
+  readonly checksum: string;
+}
 
 const unitsOf = (item: Item): number => Math.ceil(itemBytes(item) / UNIT_BYTES);
 
@@ -82,75 +62,84 @@ export class DynamoSnapshots implements SnapshotStore {
     private readonly clock: Clock = realClock,
   ) {}
 
-  async pointer(): Promise<StoredPointer | undefined> {
+  async pointer(): Promise<SnapshotPointer | undefined> {
     const item = await getItem(this.place, keyIn(this.place, 'snapshot'));
     return item && pointerIn(this.place.name, item);
   }
 
   async retained(): Promise<StoredSnapshot[]> {
+    return withSourcesStored(await this.attempts());
+  }
+
+  /** All that is stored, newest first, whether or not it loads. */
+  async attempts(): Promise<StoredSnapshot[]> {
     const { client, tableName, name } = this.place;
     const items = await sent(this.place, () =>
       itemsWithPrefix(client, tableName, { pk: partitionOf(name), prefix: 'attempt#' }),
     );
-    const attempts = items.flatMap((item) => {
-      try {
-        return parse('attempt', ATTEMPT, item) as unknown as StoredSnapshot;
-      } catch (error) {
-        if (!isTenureError(error)) throw error;
-        return { slot: 0, id: item.sk!.S!.slice('attempt#'.length) }; // it does not load, and the next sweep deletes it
-      }
-    });
-    return attempts.sort((a, b) => b.slot - a.slot);
+    return items.map(attemptIn).sort((a, b) => b.slot - a.slot);
   }
 
   async *load(snapshot: RetainedSnapshot, pace: Pace = UNPACED): AsyncGenerator<unknown> {
-    const { id, checksum, chunks = (await this.#chunkUnits(id, pace)).length || 1 } = snapshot as StoredSnapshot;
-    const read = async (i: number) => {
-      const key = this.#chunkKey(id, i);
-      const body = (await pace.run(() => getItem(this.place, key)))?.body?.B;
-      if (body !== undefined) return body;
-      const message = `Chunk ${show(key.pk!.S)} of the snapshot of ${titleOf(this.place.name)} is missing.`;
-      throw new TenureError('SnapshotGone', message);
-    };
-    const hash = createHash('sha256');
-    const packed = Readable.from(Array(chunks).keys())
-      .map(read, { concurrency: READ_AHEAD })
-      .map((body: Uint8Array) => hash.update(body) && body);
+    const { chunks, isIntact } = await this.#read(snapshot, pace);
     // `compose()` leaves the error of a truncated stream uncaught. Here the reader gets it.
-    for await (const line of splitLines(pipeline(packed, createInflateRaw(), () => {}))) yield JSON.parse(line);
-    if (checksum?.startsWith(`${id} `) && checksum !== `${id} ${hash.digest('base64url')}`)
-      throw new Error('its checksum is wrong');
+    for await (const line of splitLines(pipeline(chunks, createInflateRaw(), () => {}))) yield JSON.parse(line);
+    if (!isIntact()) throw new Error('its checksum is wrong');
   }
 
-  save(at: SnapshotPosition, parts: AsyncIterable<unknown>, pace: Pace = UNPACED, isRepair = false): Promise<void> {
+  async verify(snapshot: StoredSnapshot, pace: Pace = UNPACED): Promise<void> {
+    const { chunks, isIntact } = await this.#read(snapshot, pace);
+    await chunks.forEach(() => {});
+    if (isIntact()) return;
+    const what = `Snapshot ${show(snapshot.id)} of slot ${snapshot.slot} of ${titleOf(this.place.name)}`;
+    throw new TenureError('SnapshotGone', `${what} is damaged: its checksum is wrong.`);
+  }
+
+  save(at: NewSnapshot, parts: AsyncIterable<unknown>, pace: Pace = UNPACED, isRepair = false): Promise<string> {
     return this.store(at, pack(parts), pace, isRepair);
   }
 
   /** Saves parts that are packed already. */
-  async store({ at, ...position }: SnapshotPosition, packed: Packed, pace: Pace, isRepair = false): Promise<void> {
+  async store(snapshot: NewSnapshot, packed: Packed, pace: Pace, isRepair = false): Promise<string> {
     const { place } = this;
+    const { slot, logBytes, at, unchecked, checkedSlot, replaces } = snapshot;
     const id = this.newId();
-    const [attempt, pointer] = [keyIn(place, `attempt#${id}`), keyIn(place, 'snapshot')];
+    const attempt = keyIn(place, `attempt#${id}`);
+    const pointer = keyIn(place, 'snapshot');
     const before = isRepair ? await pace.run(() => getItem(place, pointer)) : undefined;
     // Written first, so that a sweep finds the chunks of a gateway that died.
-    await this.#put(attempt, { slot: position.slot, id }, pace);
-    const { storedBytes, ...content } = await this.#saveChunks(id, packed.pieces, pace).catch(
-      async (error: unknown) => {
-        await this.remove({ id }, pace).catch(() => {}); // or else a later sweep does
-        throw error;
-      },
-    );
-    await this.#put(attempt, { slot: position.slot, id, ...(at !== undefined && { at }), ...content }, pace);
-    const savedAt = at ?? Math.floor(this.clock.now().wall);
-    const set = { format: FORMAT, ...position, at: savedAt, id, bytes: packed.bytes, storedBytes, ...content };
-    const write = { when: [either(absent('pk'), below('slot', position.slot))], set, remove: [] };
+    await this.#put(attempt, { slot, id }, pace);
+    const { storedBytes, ...content } = await this.#saveVerified({ slot, id }, packed.pieces, pace);
+    const sources = snapshot.sources && JSON.stringify(snapshot.sources);
+    await this.#put(attempt, { slot, id, at, ...content, sources }, pace);
+    const optional = { sources, unchecked, checkedSlot };
+    const set = {
+      format: sources === undefined ? FORMAT : DELTA_FORMAT,
+      slot,
+      logBytes,
+      at: at ?? Math.floor(this.clock.now().wall),
+      id,
+      bytes: packed.bytes,
+      storedBytes,
+      ...content,
+      ...optional,
+    };
+    const isNewest = either(absent('pk'), below('slot', slot));
+    const write = {
+      when: replaces === undefined ? [isNewest] : [isNewest, is('id', replaces)],
+      set,
+      remove: Object.entries(optional).flatMap(([name, value]) => (value === undefined ? name : [])),
+    };
     const point = () => sent(place, () => sendUpdate(place.client, place.tableName, pointer, write));
     const { item } = await pace.run(point, 1);
-    if (item?.id?.S !== id) {
-      if (!isRepair || !isDeepStrictEqual(item, before)) return this.remove({ id }, pace); // a newer snapshot won
+    // If the answer was lost, another gateway's delta may use this snapshot before the request is repeated.
+    const hasWon = item?.id?.S === id || item?.sources?.S?.includes(`"id":${JSON.stringify(id)}`);
+    if (!hasWon) {
+      if (!isRepair || !isDeepStrictEqual(item, before)) return this.remove({ id, ...content }, pace).then(() => id); // another one won
       await this.#put(pointer, set, pace);
     }
     if (isRepair) await pace.run(() => deleteItem(place, keyIn(place, 'repair')), 1);
+    return id;
   }
 
   /** Saves parts that the pointer does not name. The item is written before the chunks, and again with their number. */
@@ -162,10 +151,10 @@ export class DynamoSnapshots implements SnapshotStore {
 
   async sweep(pace: Pace = UNPACED): Promise<void> {
     const current = await pace.run(() => this.pointer());
-    const others = (await pace.run(() => this.retained())).filter(
+    const others = (await pace.run(() => this.attempts())).filter(
       ({ id, slot }) => id !== current?.id || slot === current.slot,
     );
-    for (const snapshot of expiredSnapshots(others, (current?.slot ?? 0) - this.ring))
+    for (const snapshot of expiredSnapshots(others, (current?.slot ?? 0) - this.ring, current))
       await this.remove(snapshot, pace);
   }
 
@@ -181,12 +170,39 @@ export class DynamoSnapshots implements SnapshotStore {
     await pace.run(() => deleteItem(this.place, keyIn(this.place, `attempt#${id}`)), 1);
   }
 
+  /** `isIntact` answers once all chunks have been read. A snapshot of release 0.2 or 0.3 has no checksum. */
+  async #read(snapshot: StoredSnapshot, pace: Pace): Promise<{ chunks: Readable; isIntact(): boolean }> {
+    const { id, checksum, chunks: count = (await this.#chunkUnits(id, pace)).length || 1 } = snapshot;
+    const read = async (i: number) => {
+      const key = this.#chunkKey(id, i);
+      const body = (await pace.run(() => getItem(this.place, key)))?.body?.B;
+      if (body !== undefined) return body;
+      const message = `Chunk ${show(key.pk!.S)} of the snapshot of ${titleOf(this.place.name)} is missing.`;
+      throw new TenureError('SnapshotGone', message);
+    };
+    const hash = createHash('sha256');
+    const chunks = Readable.from(Array(count).keys())
+      .map(read, { concurrency: READ_AHEAD })
+      .map((body: Uint8Array) => hash.update(body) && body);
+    const isIntact = () => !checksum?.startsWith(`${id} `) || checksum === `${id} ${hash.digest('base64url')}`;
+    return { chunks, isIntact };
+  }
+
+  /** Saves the chunks and reads them back. */
+  async #saveVerified(snapshot: StoredSnapshot, pieces: Packed['pieces'], pace: Pace): Promise<SavedChunks> {
+    let saved: SavedChunks | undefined;
+    try {
+      saved = await this.#saveChunks(snapshot.id, pieces, pace);
+      await this.verify({ ...snapshot, ...saved }, pace);
+      return saved;
+    } catch (error) {
+      await this.remove({ ...snapshot, ...saved }, pace).catch(() => {}); // or else a later sweep does
+      throw error;
+    }
+  }
+
   /** Each chunk fills the units of one step of `pace`. */
-  async #saveChunks(
-    id: string,
-    pieces: Packed['pieces'],
-    pace: Pace,
-  ): Promise<{ chunks: number; storedBytes: number; checksum: string }> {
+  async #saveChunks(id: string, pieces: Packed['pieces'], pace: Pace): Promise<SavedChunks> {
     const hash = createHash('sha256');
     const sizes = { chunks: 0, storedBytes: 0 };
     let rest = Buffer.alloc(0);
@@ -229,10 +245,3 @@ export class DynamoSnapshots implements SnapshotStore {
 
 export const snapshotsOf = (place: CellPlace, ring: number, clock?: Clock): DynamoSnapshots =>
   new DynamoSnapshots(place, ring, () => systemRandom.id(), clock);
-
-/** @throws TenureError `MalformedRecord` or `NewerFormat` */
-export function pointerIn(name: string, item: Item): StoredPointer {
-  const pointer = parse(`snapshot of ${titleOf(name)}`, POINTER, item) as unknown as StoredPointer;
-  const at = pointer.checksum?.startsWith(`${pointer.id} `) ? pointer.at : undefined;
-  return { storedBytes: Math.min(pointer.bytes, pointer.chunks * OLD_CHUNK_BYTES), ...pointer, at };
-}

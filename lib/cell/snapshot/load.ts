@@ -1,10 +1,11 @@
 /** Builds a cell's state from the table: from the latest snapshot, and then from the log. */
-import { sleep } from '../../base/clock.js';
+import { type Clock, sleep } from '../../base/clock.js';
 import { show, TenureError } from '../../base/errors.js';
 import type { CellContext } from '../context.js';
 import { type Pace, Stopped, UNPACED } from '../pace.js';
 import { type AppliedEntry, ReplicatedState } from '../replicated-state.js';
-import type { RetainedSnapshot } from './store.js';
+import { expand } from './delta.js';
+import type { RetainedSnapshot, SnapshotStore } from './store.js';
 
 export type Stored<S, C, R, E> = Pick<CellContext<S, C, R, E>, 'title' | 'machine' | 'log' | 'snapshots' | 'clock'>;
 
@@ -36,17 +37,42 @@ export async function loadRetained<S, C, R, E>(
   const replicated = new ReplicatedState(title, machine);
   if (snapshot === undefined) return replicated;
   try {
-    for await (const part of snapshots.load(snapshot, pace)) {
+    for await (const part of fullPartsOf(snapshots, snapshot, pace)) {
       replicated.restore(part);
       await sleep(clock, 0);
     }
     if (replicated.slot !== snapshot.slot) throw new Error(`it has the state of slot ${replicated.slot}`);
   } catch (error) {
-    if (error instanceof TenureError || error instanceof Stopped) throw error;
-    const message = `Snapshot ${show(snapshot.id)} of slot ${snapshot.slot} of ${title} is damaged: ${(error as Error).message}.`;
-    throw new TenureError('MalformedRecord', message, { details: { snapshot: snapshot.id } });
+    throw asDamage(title, snapshot, error);
   }
   return replicated;
+}
+
+function fullPartsOf(snapshots: SnapshotStore, snapshot: RetainedSnapshot, pace: Pace): AsyncIterable<unknown> {
+  const load = (stored: RetainedSnapshot) => snapshots.load(stored, pace);
+  return snapshot.sources === undefined ? load(snapshot) : expand(load(snapshot), snapshot.sources.map(load));
+}
+
+/** Any error of reading a snapshot that is not about a request means that its content is wrong. */
+export function asDamage(title: string, { id, slot }: RetainedSnapshot, error: unknown): unknown {
+  if (error instanceof TenureError || error instanceof Stopped) return error;
+  const message = `Snapshot ${show(id)} of slot ${slot} of ${title} is damaged: ${(error as Error).message}.`;
+  return new TenureError('MalformedRecord', message, { details: { snapshot: id } });
+}
+
+/**
+ * Gives the event loop a turn after each part, and after each step without one.
+ * @throws Stopped
+ */
+export async function* inTurns(
+  parts: Iterable<unknown> | AsyncIterable<unknown>,
+  clock: Clock,
+  pace: Pace,
+): AsyncGenerator<unknown> {
+  for await (const part of parts) {
+    if (part !== undefined) yield part;
+    await pace.run(() => sleep(clock, 0));
+  }
 }
 
 /**

@@ -1,9 +1,9 @@
 /**
- * Takes snapshots, and deletes old ones. Any gateway can take one: it loads the previous snapshot into a separate state,
- * applies the log to it, and saves the result. If either is damaged, it saves the state that it serves from instead.
+ * Takes snapshots, and deletes old ones. Any gateway can take one: it freezes the state that it serves from, makes sure of it,
+ * and saves it. If it finds damage in the table, it saves a full snapshot that depends on nothing there.
  */
 import { sleep } from '../../base/clock.js';
-import type { TenureError } from '../../base/errors.js';
+import { TenureError } from '../../base/errors.js';
 import { Latch, type ReadonlyLatch } from '../../base/latch.js';
 import { PARTITION_WRITE_UNITS } from '../../log/store.js';
 import { Background, reportingFailure, snapshotSchedule } from '../background.js';
@@ -12,10 +12,11 @@ import { type Pace, UNPACED } from '../pace.js';
 import type { Pacer } from '../pacing.js';
 import { isDamage, repaired } from '../recovery.js';
 import { type Replica, reportRecoverable } from '../replica.js';
-import type { ReplicatedState } from '../replicated-state.js';
-import { loadSnapshot, replay, type Stored } from './load.js';
-import { isSnapshotDue } from './schedule.js';
+import { checkState, hashOfParts, isCheckDue, isConfirmed, uncheckedAfter } from './check.js';
+import { inTurns } from './load.js';
+import { isSnapshotDue, sizesOf } from './schedule.js';
 import type { SnapshotPointer } from './store.js';
+import { SnapshotWriter, saveState } from './writer.js';
 
 /** When the log since the last snapshot fills this share of the ring, the next one goes before the clients' large writes. */
 const OVERDUE = 7 / 8;
@@ -33,7 +34,7 @@ export interface SnapshotHealth {
   readonly snapshotSlot: number;
   /** Undefined without a snapshot. For one of release 0.2 or 0.3, it counts from when this gateway learned of it. */
   readonly snapshotAgeMs: number | undefined;
-  /** The number of this gateway's snapshots that have failed, or had to be taken from memory, and of their failed requests, since it last loaded. */
+  /** The number of this gateway's snapshots that have failed, or had to repair damage, and of their failed requests, since it last loaded. */
   readonly snapshotFailures: number;
   /** The number of slots that can be written before writes wait for a snapshot. */
   readonly ringRoom: number;
@@ -48,10 +49,11 @@ export class Snapshotter<State, Command, Result, Event> {
   /** Set, and replaced, whenever this gateway has taken one. */
   #taken = new Latch();
   #isSweepDue = false;
-  /** Why the next snapshot must be taken from memory, if it must. */
+  /** Why the next snapshot must repair the cell, if it must. */
   #damage: string | undefined;
   #failures = 0;
   #overdueAfter: number | undefined;
+  readonly #writer: SnapshotWriter;
 
   constructor(
     private readonly context: CellContext<State, Command, Result, Event>,
@@ -59,6 +61,7 @@ export class Snapshotter<State, Command, Result, Event> {
     private readonly pacer: Pacer,
     loaded?: SnapshotPointer,
   ) {
+    this.#writer = new SnapshotWriter(context);
     this.#learn(loaded);
   }
 
@@ -106,8 +109,10 @@ export class Snapshotter<State, Command, Result, Event> {
   /**
    * Checks once per lease whether a snapshot is due.
    * @param isFirst whether this is the gateway with the lowest id, which normally takes the snapshots
+   * @param ownId returns this gateway's id
+   * @throws TenureError `StateDiverged`, after which the state must be reloaded
    */
-  async run(stop: ReadonlyLatch, isFirst: () => boolean): Promise<void> {
+  async run(stop: ReadonlyLatch, isFirst: () => boolean, ownId: () => number): Promise<void> {
     const { clock, timings } = this.context;
     // A request that fails is retried without end, so the snapshot itself would never count as failed.
     const report = (error: TenureError) => {
@@ -116,7 +121,7 @@ export class Snapshotter<State, Command, Result, Event> {
     };
     const newPace = () => {
       const uncovered = () => this.replica.replicated.slot - this.covered;
-      const lag = snapshotSchedule(this.context.log.ring, uncovered, this.#last?.storedBytes);
+      const lag = snapshotSchedule(this.context.log.ring, uncovered, sizesOf(this.#last).storedBytes);
       return new Background({ ...this.context, report }, this.pacer, stop, () => this.#isOverdue(), lag);
     };
     let dueAfter: number | undefined;
@@ -132,7 +137,7 @@ export class Snapshotter<State, Command, Result, Event> {
         // The others step in only if the same snapshot is due at two checks in a row, and nobody is taking it.
         const isMine = isFirst() || dueAfter === this.covered;
         dueAfter = this.#isAnotherSaving() ? undefined : this.covered;
-        if (isMine && dueAfter !== undefined) await this.#take(base, newPace(), stop);
+        if (isMine && dueAfter !== undefined) await this.#take(base, ownId(), newPace(), stop);
       } catch (error) {
         reportRecoverable(this.context, error);
       }
@@ -208,16 +213,15 @@ export class Snapshotter<State, Command, Result, Event> {
       damage ?? (isWrong ? `The item "snapshot" of ${title} is missing, or names the wrong snapshot.` : undefined);
   }
 
-  async #take(base: SnapshotPointer | undefined, pace: Pace, stop: ReadonlyLatch): Promise<void> {
-    const { snapshotThread, report, title } = this.context;
+  async #take(base: SnapshotPointer | undefined, ownId: number, pace: Pace, stop: ReadonlyLatch): Promise<void> {
+    const { report, title } = this.context;
     const { replicated } = this.replica;
     const { slot } = replicated;
-    const inProcess = () => makeSnapshot(this.context, slot, pace);
     this.pacer.isSaving = true;
     let damage = this.#damage;
     try {
       if (damage === undefined) {
-        await (snapshotThread?.(slot, pace, stop, inProcess) ?? inProcess()).catch((error) => {
+        await this.#saveIfSound(base, ownId, pace, stop).catch((error) => {
           if (!isDamage(error)) throw error;
           damage = error.message;
         });
@@ -228,7 +232,8 @@ export class Snapshotter<State, Command, Result, Event> {
       if (damage !== undefined) {
         this.#failures += 1;
         report(repaired(`${damage} This gateway is writing a new snapshot from memory.`));
-        await saveState(this.context, replicated, pace, this.replica.hasLease() || this.#damage !== undefined);
+        const isRepair = this.replica.hasLease() || this.#damage !== undefined;
+        await saveState(this.context, replicated, pace, isRepair, uncheckedAfter(this.#last));
         this.#damage = undefined;
         await this.#readPointer(pace);
       }
@@ -242,49 +247,35 @@ export class Snapshotter<State, Command, Result, Event> {
     this.#taken.set();
     this.#taken = new Latch();
   }
-}
 
-/**
- * Saves a state that may change meanwhile. It is serialized in one step, which holds up the event loop.
- * @param isRepair see {@link SnapshotStore.save}
- */
-export function saveState<S, C, R, E>(
-  { snapshots, clock }: Pick<Stored<S, C, R, E>, 'snapshots' | 'clock'>,
-  replicated: ReplicatedState<S, C, R, E>,
-  pace: Pace,
-  isRepair: boolean,
-): Promise<void> {
-  const texts = Array.from(replicated.save(), (part) => JSON.stringify(part)).reverse();
-  async function* parts() {
-    while (texts.length > 0) {
-      yield JSON.parse(texts.pop()!);
-      await sleep(clock, 0);
+  /** Saves nothing if the state needs a check, and the log does not lead to it. */
+  async #saveIfSound(base: SnapshotPointer | undefined, ownId: number, pace: Pace, stop: ReadonlyLatch): Promise<void> {
+    const { snapshotThread, clock, timings, title } = this.context;
+    const { replicated } = this.replica;
+    const end = replicated.slot;
+    if (end <= (base?.slot ?? 0)) return;
+    const frozen = replicated.freeze();
+    try {
+      const mustGiveUp = () => stop.isSet || !this.hasRoom(replicated.slot + 1);
+      const mayTrust = replicated.isIntact && !isCheckDue(base);
+      if (mayTrust && (await isConfirmed(replicated.gateways, ownId, { clock, ...timings }, mustGiveUp)))
+        return await this.#writer.save(frozen, base, uncheckedAfter(base), pace);
+      const state = { end, hash: await hashOfParts(inTurns(frozen.parts(), clock, pace)) };
+      const inProcess = () => checkState(this.context, state, pace);
+      const verdict = await (snapshotThread?.(state, pace, stop, inProcess) ?? inProcess());
+      if (verdict === 'different') throw differs(title, end);
+      if (verdict === 'same') await this.#writer.save(frozen, base, {}, pace);
+    } finally {
+      frozen.release();
     }
   }
-  return snapshots.save(
-    { slot: replicated.slot, logBytes: replicated.bytes, at: replicated.at },
-    parts(),
-    pace,
-    isRepair,
+}
+
+const differs = (title: string, slot: number): TenureError =>
+  new TenureError(
+    'StateDiverged',
+    `This gateway's state after slot ${slot} of ${title} differs from the one that the snapshot and the log lead to, so it is ` +
+      'loading that one. This is a bug, or faulty memory here or at the gateway that took the snapshot: please report it. The last ' +
+      'snapshot that passed this check is kept, and `tenure cell history` lists it.',
+    { details: { slot } },
   );
-}
-
-/**
- * Saves the state as of slot `end`, unless a newer snapshot has let the ring wrap.
- * @param end a written slot. It is fixed, because the end of a busy log would never be reached
- */
-export async function makeSnapshot<S, C, R, E>(context: Stored<S, C, R, E>, end: number, pace: Pace): Promise<void> {
-  const { snapshots, clock } = context;
-  const replicated = await loadSnapshot(context, pace);
-  const from = replicated.slot;
-  if (!(await replay(context, replicated, pace, end))) return;
-  const at = { slot: replicated.slot, logBytes: replicated.bytes, at: replicated.at };
-  if (replicated.slot > from) await snapshots.save(at, yielding(replicated.save()), pace);
-
-  async function* yielding(parts: Iterable<unknown>) {
-    for (const part of parts) {
-      yield part;
-      await sleep(clock, 0);
-    }
-  }
-}

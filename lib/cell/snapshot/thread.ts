@@ -1,6 +1,6 @@
 /**
- * Builds snapshots in a worker thread, which decompresses the log, applies it to its own state and compresses the
- * result. The worker has no DynamoDB client. The serving thread sends its reads and stores the result, so the user's
+ * Checks a gateway's state in a worker thread, which decompresses the snapshot and the log, and builds its own state.
+ * The worker has no DynamoDB client. The serving thread sends its reads and stores its snapshot, so the user's
  * credentials, proxy and middleware apply, and only compressed bytes cross between the threads.
  */
 import { once } from 'node:events';
@@ -10,32 +10,32 @@ import { GetItemCommand, QueryCommand } from '@aws-sdk/client-dynamodb';
 import { type Clock, realClock } from '../../base/clock.js';
 import { isBug, show, TenureError, type TenureErrorCode } from '../../base/errors.js';
 import type { ReadonlyLatch } from '../../base/latch.js';
-import { systemRandom } from '../../base/random.js';
 import { startThread } from '../../base/thread.js';
 import { type Sender, sendCommand } from '../../dynamo/send.js';
-import type { SnapshotThread } from '../context.js';
+import type { SnapshotThread, StateHash, Verdict } from '../context.js';
 import { effectsOf, type Head } from '../dynamodb.js';
 import type { Machine } from '../machine.js';
 import { type Pace, Stopped, UNPACED } from '../pace.js';
 import { type CellPlace, sent, titleOf } from '../place.js';
-import { DynamoSnapshots, pack } from './dynamodb.js';
-import { makeSnapshot } from './snapshotter.js';
-import type { SnapshotPosition, SnapshotStore } from './store.js';
+import { unlessDamaged } from '../recovery.js';
+import { checkState } from './check.js';
+import { pack, snapshotsOf } from './dynamodb.js';
+import type { NewSnapshot, SnapshotStore } from './store.js';
 
-/** The worker's input: save the state as of slot `end`. */
+/** The worker's input. */
 interface SnapshotJob extends Omit<CellPlace, 'client'> {
   readonly head: Head;
-  readonly end: number;
+  readonly state: StateHash;
 }
 
 /** A message from the worker, which waits for the answer. */
 type Message =
   | { readonly is: 'read'; readonly isQuery: boolean; readonly input: never }
   /** The next compressed bytes of the snapshot, and the size of all parts so far. */
-  | { readonly is: 'piece'; readonly at: SnapshotPosition; readonly piece: Uint8Array; readonly bytes: number }
+  | { readonly is: 'piece'; readonly at: NewSnapshot; readonly piece: Uint8Array; readonly bytes: number }
   /** Asks to go on. */
   | { readonly is: 'turn' }
-  | { readonly is: 'done' }
+  | { readonly is: 'done'; readonly verdict: Verdict }
   /** The table's content is the cause, and not the thread. */
   | { readonly is: 'unreadable'; readonly code: TenureErrorCode; readonly message: string };
 
@@ -43,9 +43,9 @@ type Message =
 class WorkerFailure extends Error {}
 
 /**
- * Starts a new worker for each snapshot, so that the second copy of the state uses no memory in between.
+ * Starts a new worker for each check, so that the second copy of the state uses no memory in between.
  * @param program calls {@link runSnapshotThread} with the cell's machine
- * @param report called when a worker fails. The calling thread then takes over until one snapshot succeeds, because a
+ * @param report called when a worker fails. The calling thread then takes over until one check succeeds, because a
  * new worker per retry would use all the CPU of a small gateway
  */
 export function inThread(
@@ -56,9 +56,9 @@ export function inThread(
 ): SnapshotThread {
   const { tableName, name } = place;
   let hasFailed = false;
-  return async (end, pace, stop, inProcess) => {
+  return async (state, pace, stop, inProcess) => {
     try {
-      if (!hasFailed) return await supervise(program, { tableName, name, head: head(), end }, place, pace, stop);
+      if (!hasFailed) return await supervise(program, { tableName, name, head: head(), state }, place, pace, stop);
     } catch (error) {
       if (!(error instanceof WorkerFailure)) throw error;
       hasFailed = true;
@@ -71,8 +71,9 @@ export function inThread(
         isBug(cause) ? new TenureError('InternalError', message, { cause }) : new TenureError('RequestFailed', message),
       );
     }
-    await inProcess();
+    const verdict = await inProcess();
     hasFailed = false;
+    return verdict;
   };
 }
 
@@ -83,24 +84,25 @@ async function supervise(
   place: CellPlace,
   pace: Pace,
   stop: ReadonlyLatch,
-): Promise<void> {
+): Promise<Verdict> {
   const thread = startThread(program, { workerData: job });
   const pieces = new PassThrough().on('error', () => {}); // its reader gets the error
   const packed = { pieces, bytes: 0 };
-  let stored: Promise<void> | undefined;
+  let stored: Promise<unknown> | undefined;
+  let verdict: Verdict;
   let unsubscribe = () => {};
   try {
-    await new Promise<void>((resolve, reject) => {
+    verdict = await new Promise<Verdict>((resolve, reject) => {
       const answer = async (message: Message): Promise<unknown> => {
         if (message.is === 'turn') return undefined;
-        if (message.is === 'done') return resolve();
+        if (message.is === 'done') return resolve(message.verdict);
         if (message.is === 'unreadable') throw new TenureError(message.code, message.message);
         if (message.is === 'read') {
           const command = message.isQuery ? new QueryCommand(message.input) : new GetItemCommand(message.input);
           return pace.run(() => sent(place, () => sendCommand(place.client, command as never)));
         }
         packed.bytes = message.bytes;
-        stored ??= new DynamoSnapshots(place, job.head.ring, () => systemRandom.id()).store(message.at, packed, pace);
+        stored ??= unlessDamaged(() => snapshotsOf(place, job.head.ring).store(message.at, packed, pace));
         stored.catch(reject);
         if (!pieces.write(message.piece)) await once(pieces, 'drain');
         return undefined;
@@ -121,11 +123,12 @@ async function supervise(
     await thread.terminate();
   }
   await stored;
+  return verdict;
 }
 
 /** The main function of a snapshot worker. */
 export async function runSnapshotThread<S, C, R, E>(machine: Machine<S, C, R, E>): Promise<void> {
-  const { head, end, ...place }: SnapshotJob = workerData;
+  const { head, state, ...place }: SnapshotJob = workerData;
   const send = (command: { readonly input: object }) =>
     ask({ is: 'read', isQuery: command instanceof QueryCommand, input: command.input as never });
   const effects = effectsOf({ ...place, client: { send } as Sender }, head, machine);
@@ -135,19 +138,16 @@ export async function runSnapshotThread<S, C, R, E>(machine: Machine<S, C, R, E>
     async save(at, parts) {
       const packed = pack(parts);
       for await (const piece of packed.pieces) await ask({ is: 'piece', at, piece, bytes: packed.bytes });
+      return ''; // the serving thread chooses the id
     },
   };
+  const context = { ...effects, snapshots, clock: yieldingClock, title: titleOf(place.name), machine };
   try {
-    await makeSnapshot(
-      { ...effects, snapshots, clock: yieldingClock, title: titleOf(place.name), machine },
-      end,
-      UNPACED,
-    );
+    await ask({ is: 'done', verdict: await checkState(context, state, UNPACED) });
   } catch (error) {
     if (!(error instanceof TenureError)) throw error;
     await ask({ is: 'unreadable', code: error.code, message: error.message });
   }
-  await ask({ is: 'done' });
 }
 
 /**

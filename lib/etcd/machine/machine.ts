@@ -7,7 +7,7 @@ import { denialOf, needOf, renewable } from './permissions.js';
 import { isFull, plan } from './plan.js';
 import { changesFrom } from './reads.js';
 import { LIMITS_SINCE } from './request-limits.js';
-import { restore, save } from './snapshot.js';
+import { freeze, restore, save } from './snapshot.js';
 import { isDeletion, Store } from './store.js';
 import {
   type Advertise,
@@ -33,7 +33,8 @@ const MAX_RAISED_REVISION = 2 ** 52;
 
 export const etcd: Machine<Store, Command, Result, RevisionEvent> = {
   name: 'etcd/1',
-  version: 2,
+  version: 3,
+  deltasSince: 3,
   create: () => new Store(),
   apply(store, command, meta) {
     trimHistory(store);
@@ -53,6 +54,7 @@ export const etcd: Machine<Store, Command, Result, RevisionEvent> = {
   endSession: () => [],
   skip,
   save,
+  freeze,
   restore,
 };
 

@@ -3,7 +3,7 @@ import type { Machine } from '../../cell/machine.js';
 import { setSerfHealth } from './catalog.js';
 import { createSession, deregister, destroySession, expireTtl, reap, register, updateCheck } from './consul.js';
 import { applyEureka, removeInstance } from './eureka.js';
-import { restore, save } from './snapshot.js';
+import { freeze, restore, save } from './snapshot.js';
 import { instanceKey, State, type Timer } from './state.js';
 import { Transaction } from './transaction.js';
 import type { Change, Command, Result } from './types.js';
@@ -13,7 +13,8 @@ const MAX_RAISED_INDEX = 2 ** 52;
 
 export const registry: Machine<State, Command, Result, Change> = {
   name: 'registry/1',
-  version: 2,
+  version: 3,
+  deltasSince: 3,
   create: () => new State(),
   apply(state, command, { index, at }) {
     state.logIndex = index;
@@ -23,6 +24,7 @@ export const registry: Machine<State, Command, Result, Change> = {
   endSession: () => [],
   skip,
   save,
+  freeze,
   restore,
 };
 

@@ -1,5 +1,7 @@
 /** The snapshot format: the counters, the timers, and then the records as tagged rows, each node before what is on it. */
 import type { LeasePart } from '../../cell/leases/table.js';
+import type { Frozen } from '../../cell/machine.js';
+import type { KeyStore } from './key-store.js';
 import { link, type State } from './state.js';
 import type { Check, Entry, Instance, NodeRecord, Service, Session, Topic } from './types.js';
 
@@ -18,33 +20,52 @@ type Part = Pick<State, 'index' | 'quota'> | LeasePart | Row[];
 /** The approximate size of a part, in characters. A part ends with the row that exceeds it. */
 const PART_LENGTH = 100_000;
 
-export function* save(state: State): Generator<Part> {
-  yield { index: state.index, quota: state.quota };
-  yield* state.timers.save();
+export const save = (state: State): Iterable<unknown> => freeze(state).parts();
+
+/** Records and the key store are replaced, and never changed, so it is enough to list them. */
+export function freeze(state: State): Frozen {
+  const firstParts = [{ index: state.index, quota: state.quota }, ...state.timers.save()];
+  const indexes = [...state.indexes.keys()].sort().map((topic): Row => ['index', topic, state.indexOf(topic)]);
+  const { keys } = state;
+  const records = recordsOf(state);
+  return { parts: () => partsOf(firstParts, [indexes, rowsOf(keys), records]) };
+}
+
+function* partsOf(firstParts: readonly Part[], sections: readonly Iterable<Row>[]): Generator<Part> {
+  yield* firstParts;
   let part: Row[] = [];
   let length = 0;
-  for (const row of rowsOf(state)) {
+  for (const row of concat(sections)) {
     part.push(row);
     length += JSON.stringify(row).length;
     if (length < PART_LENGTH) continue;
     yield part;
-    [part, length] = [[], 0];
+    part = [];
+    length = 0;
   }
   if (part.length > 0) yield part;
 }
 
-function* rowsOf(state: State): Generator<Row> {
-  for (const topic of [...state.indexes.keys()].sort()) yield ['index', topic, state.indexOf(topic)];
-  for (const entry of state.keys.list('')) yield ['key', entry];
-  for (const [prefix, index] of state.keys.deletions.entries()) yield ['deletion', prefix, index];
+function* concat(sections: readonly Iterable<Row>[]): Generator<Row> {
+  for (const rows of sections) yield* rows;
+}
+
+function* rowsOf(keys: KeyStore): Generator<Row> {
+  for (const entry of keys.list('')) yield ['key', entry];
+  for (const [prefix, index] of keys.deletions.entries()) yield ['deletion', prefix, index];
+}
+
+function recordsOf(state: State): Row[] {
+  const rows: Row[] = [];
   for (const { record, services, checks } of state.nodes.values()) {
-    yield ['node', record];
-    for (const service of services.values()) yield ['service', service];
-    for (const check of checks.values()) yield ['check', check];
+    rows.push(['node', record]);
+    for (const service of services.values()) rows.push(['service', service]);
+    for (const check of checks.values()) rows.push(['check', check]);
   }
-  for (const session of state.sessions.values()) yield ['session', session];
+  for (const session of state.sessions.values()) rows.push(['session', session]);
   for (const instances of [state.instances, state.deletedInstances])
-    for (const instance of instances.values()) yield ['instance', instance];
+    for (const instance of instances.values()) rows.push(['instance', instance]);
+  return rows;
 }
 
 export function restore(state: State, saved: unknown): void {

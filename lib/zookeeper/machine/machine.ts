@@ -5,7 +5,7 @@ import { copy } from './copy.js';
 import { drop, newNode, type OperationContext, run } from './operations.js';
 import { BUILT_IN, CONFIG } from './paths.js';
 import { read, reapable } from './reads.js';
-import { restore, save } from './snapshot.js';
+import { freeze, restore, save } from './snapshot.js';
 import { Tree } from './tree.js';
 import {
   type AnyCommand,
@@ -22,8 +22,9 @@ import {
 
 export const zookeeper: ZooKeeperMachine<Tree> = {
   name: 'zookeeper/1',
-  version: 3,
+  version: 4,
   sharesSlotsSince: 3,
+  deltasSince: 4,
   create,
   apply(tree, command, meta) {
     const { result, events } = apply(tree, command, meta);
@@ -36,6 +37,7 @@ export const zookeeper: ZooKeeperMachine<Tree> = {
     ),
   skip,
   save,
+  freeze,
   restore,
   read,
   reapable,

@@ -1,6 +1,8 @@
 /** The snapshot format of the tree: one JSON row per node, sorted by path so that equal trees serialize identically. */
+import type { Frozen } from '../../cell/machine.js';
+import { sortInSlices } from '../../gateway/slices.js';
 import { OPEN, shared } from './acl.js';
-import { type Tree, UNLINKED } from './tree.js';
+import { type FrozenTree, type Tree, UNLINKED } from './tree.js';
 import type { AclEntry, NodeKind } from './types.js';
 import { aclWeight, DEFAULT_QUOTA } from './weight.js';
 
@@ -27,11 +29,46 @@ type Part = Row[] | { readonly quota: number };
 /** The approximate size of a part, in characters. A larger node forms its own part. */
 const PART_LENGTH = 100_000;
 
-export function* save(tree: Tree): Generator<Part> {
-  if (tree.quota !== DEFAULT_QUOTA) yield { quota: tree.quota };
+/** Sorting gives way to clients after this many comparisons. */
+const SORT_SLICE = 8_000;
+
+export function* save(tree: Tree): Generator<unknown> {
+  const { parts, release } = freeze(tree);
+  try {
+    for (const part of parts()) if (part !== undefined) yield part;
+  } finally {
+    release();
+  }
+}
+
+export function freeze(tree: Tree): Required<Frozen> {
+  const frozen = new SortedTree(tree.freeze(), tree.quota);
+  return { parts: () => frozen.parts(), release: frozen.tree.release };
+}
+
+class SortedTree {
+  /** The positions of the nodes, by path. */
+  #order: number[] | undefined;
+
+  constructor(
+    readonly tree: FrozenTree,
+    private readonly quota: number,
+  ) {}
+
+  *parts(): Generator<unknown> {
+    const { paths } = this.tree;
+    this.#order ??= yield* sortInSlices([...paths.keys()], (a, b) => (paths[a]! < paths[b]! ? -1 : 1), SORT_SLICE);
+    if (this.quota !== DEFAULT_QUOTA) yield { quota: this.quota };
+    yield* rowParts(this.tree, this.#order);
+  }
+}
+
+function* rowParts({ paths, nodeAt }: FrozenTree, order: readonly number[]): Generator<Row[]> {
   let part: Row[] = [];
   let length = 0;
-  for (const [path, node] of [...tree.entries()].sort(([a], [b]) => (a < b ? -1 : 1))) {
+  for (const position of order) {
+    const path = paths[position]!;
+    const node = nodeAt(position);
     const { data, czxid, mzxid, pzxid, ctime, mtime, version, aversion, created, kind } = node;
     const acl = node.acl === OPEN ? null : node.acl;
     const of = node.ttlMs ?? node.session;

@@ -64,6 +64,15 @@ function addToAncestors(node: Node, count: number, bytes: number): void {
   }
 }
 
+/** The nodes at one moment. */
+export interface FrozenTree {
+  /** In unspecified order. */
+  readonly paths: readonly string[];
+  /** The node with the path at this position. Its links are not frozen. */
+  nodeAt(position: number): Readonly<Node>;
+  release(): void;
+}
+
 export class Tree {
   readonly #nodes = new Map<string, Node>();
   readonly #ephemerals = new Map<number, Set<string>>();
@@ -79,6 +88,8 @@ export class Tree {
   /** The number of ephemeral nodes. */
   ephemerals = 0;
   #undo: (() => void)[] | undefined;
+  /** For each frozen tree, a copy of every node that has changed since. Nodes that come and go meanwhile are not kept. */
+  readonly #originals = new Set<WeakMap<Node, Node>>();
 
   get size(): number {
     return this.#nodes.size;
@@ -92,6 +103,18 @@ export class Tree {
   /** In unspecified order. */
   entries(): IterableIterator<[string, Node]> {
     return this.#nodes.entries();
+  }
+
+  /** Copies only references. Until it is released, a node is copied before its first change. */
+  freeze(): FrozenTree {
+    const nodes = [...this.#nodes.values()];
+    const originals = new WeakMap<Node, Node>();
+    this.#originals.add(originals);
+    return {
+      paths: [...this.#nodes.keys()],
+      nodeAt: (position) => originals.get(nodes[position]!) ?? nodes[position]!,
+      release: () => void this.#originals.delete(originals),
+    };
   }
 
   /** The paths of the ephemeral nodes of a session. */
@@ -145,6 +168,7 @@ export class Tree {
   }
 
   change(node: Node, to: Partial<Node>): void {
+    for (const originals of this.#originals) if (!originals.has(node)) originals.set(node, { ...node });
     if (this.#undo) {
       const before = { ...node };
       this.#undo.push(() => this.change(node, before));

@@ -1,17 +1,20 @@
 /**
  * Deletes, corrupts and rolls back each kind of item in turn, for each protocol, with a gateway running and with none. The
- * outcome is either full service with every acknowledged write, or a refusal that names the item and the next step.
+ * outcome is either full service with every acknowledged write, or a refusal that names the item and the next step. The items
+ * of snapshots are damaged in both formats.
  */
 import { BatchWriteItemCommand, DeleteItemCommand, PutItemCommand, ScanCommand } from '@aws-sdk/client-dynamodb';
 import { beforeAll, describe, expect, inject, test } from 'vitest';
 import { headOf, logOf } from '../../../lib/cell/dynamodb.js';
 import { openCell } from '../../../lib/cell/options.js';
 import { DynamoSnapshots } from '../../../lib/cell/snapshot/dynamodb.js';
+import type { SnapshotPointer } from '../../../lib/cell/snapshot/store.js';
 import type { Item } from '../../../lib/dynamo/item.js';
 import { etcd } from '../../../lib/etcd/machine/machine.js';
 import { registry } from '../../../lib/registry/machine/machine.js';
 import { zookeeper } from '../../../lib/zookeeper/machine/machine.js';
 import { ignoreStalls } from '../../support/ignore-stalls.js';
+import { FORMATS, machineOf, takeSnapshot } from '../../support/snapshot-formats.js';
 import { freshTable, type TestTable } from '../../support/table.js';
 import { until } from '../../support/until.js';
 
@@ -32,12 +35,13 @@ const PROTOCOLS = {
 
 type Fault = 'delete' | 'corrupt' | 'roll back';
 interface Position {
-  readonly snapshot: { readonly id: string; readonly slot: number };
+  readonly snapshot: SnapshotPointer;
   /** The last slot of the log. */
   readonly end: number;
 }
 
 const slotKey = (slot: number) => ['log#shop#first', `slot#${String((slot - 1) % HEAD.ring).padStart(5, '0')}`];
+const baseOf = ({ id, sources }: SnapshotPointer) => sources?.[0]?.id ?? id;
 const flipped = ({ body }: Item) => ({ body: { B: body!.B!.map((byte, at) => (at === 20 ? byte ^ 1 : byte)) } });
 
 /** Each kind of item: its key, an edit that leaves it plausible, and the words of a refusal if there is no gateway. */
@@ -59,6 +63,16 @@ const ITEMS: Record<
     edit: () => ({ slot: { S: 'x' } }),
     hasNoPast: true,
   },
+  'chunk of the base': {
+    key: ({ snapshot }) => [`snap#shop#${baseOf(snapshot)}#0`, 'chunk'],
+    edit: flipped,
+    hasNoPast: true,
+  },
+  'attempt of the base': {
+    key: ({ snapshot }) => ['cell#shop', `attempt#${baseOf(snapshot)}`],
+    edit: () => ({ slot: { S: 'x' } }),
+    hasNoPast: true,
+  },
   'covered slot': { key: ({ snapshot }) => slotKey(snapshot.slot), edit: flipped },
   'needed slot': { key: ({ end }) => slotKey(end - 2), edit: flipped, refusal: /Slot \d+ .*tenure cell restore/ },
   'slot of the previous lap': {
@@ -71,7 +85,12 @@ const CASES = Object.entries(ITEMS).flatMap(([kind, { hasNoPast }]) =>
   (['delete', 'corrupt', ...(hasNoPast ? [] : ['roll back'])] as Fault[]).map((fault) => ({ kind, fault })),
 );
 
-describe.each(Object.entries(PROTOCOLS))('%s', (_, { machine, put }) => {
+const CELLS = Object.keys(PROTOCOLS).flatMap((protocol) => FORMATS.map((format) => ({ protocol, format })));
+
+describe.each(CELLS)('$protocol, $format', ({ protocol, format }) => {
+  const { put } = PROTOCOLS[protocol];
+  const machine = machineOf(PROTOCOLS[protocol].machine, format);
+  const cases = CASES.filter(({ kind }) => format === 'delta' || ['pointer', 'chunk', 'attempt'].includes(kind));
   const keys = Array.from({ length: 2 * HEAD.ring + 60 }, (_, n) => `key-${n}-`);
   /** The items of a stopped cell that has gone round its ring twice, and its first snapshot pointer. */
   let items: Item[];
@@ -102,16 +121,20 @@ describe.each(Object.entries(PROTOCOLS))('%s', (_, { machine, put }) => {
   beforeAll(async () => {
     const table = await newTable();
     await headOf({ ...table, name: 'shop' }, { ...HEAD, machine: machine.name });
-    const gateway = await open(table);
+    let gateway = await open(table);
     const snapshots = new DynamoSnapshots({ ...table, name: 'shop' }, HEAD.ring, () => 'unused');
     for (const [n, key] of keys.entries()) {
       await gateway.write(key);
       if (n === HEAD.ring) earlier = await scan(table);
-      // The last two snapshots are then close together, and both within the ring.
-      if (n !== keys.length - 40 && n !== keys.length - 10) continue;
-      const { slot } = gateway.cell.replicated;
+      if (n === keys.length - 10) {
+        await gateway.close();
+        await takeSnapshot({ ...table, name: 'shop' }, machine, format);
+        gateway = await open(table);
+      }
+      // The last three snapshots are then close together, and all within the ring.
+      if (n !== keys.length - 50 && n !== keys.length - 30) continue;
       await snapshots.requestRepair();
-      await until('a snapshot', async () => ((await snapshots.pointer())?.slot ?? 0) >= slot);
+      await until('a full snapshot', async () => !(await scan(table)).some(({ sk }) => sk!.S === 'repair'));
     }
     await gateway.close();
     items = (await scan(table)).filter(({ sk }) => !['identity', 'repair'].includes(sk!.S!));
@@ -151,7 +174,7 @@ describe.each(Object.entries(PROTOCOLS))('%s', (_, { machine, put }) => {
     return { table, gateway, damage };
   }
 
-  test.concurrent.for(CASES)('with a gateway running: $fault the $kind', async ({ kind, fault }, { expect }) => {
+  test.concurrent.for(cases)('with a gateway running: $fault the $kind', async ({ kind, fault }, { expect }) => {
     const { table, gateway, damage } = await scene();
     const end = await damage(kind, fault);
     for (let n = 0; gateway.cell.replicated.slot < end + 2; n += 1) await gateway.write(`after-${n}`);
@@ -165,7 +188,7 @@ describe.each(Object.entries(PROTOCOLS))('%s', (_, { machine, put }) => {
     await third.close();
   });
 
-  test.concurrent.for(CASES)('with no gateway: $fault the $kind', async ({ kind, fault }, { expect }) => {
+  test.concurrent.for(cases)('with no gateway: $fault the $kind', async ({ kind, fault }, { expect }) => {
     const { table, gateway, damage } = await scene();
     await gateway.close();
     await damage(kind, fault);

@@ -1,4 +1,4 @@
-/** Snapshots in a worker thread, with a ring so small that writes wait for them. */
+/** Checks of a gateway's state in a worker thread, with a ring so small that writes wait for them. */
 import { Worker } from 'node:worker_threads';
 import { expect, vi } from 'vitest';
 import type { TenureError } from '../../../lib/base/errors.js';
@@ -33,9 +33,9 @@ async function cellOf(scene: Scene, snapshotProgram: string, beforePut: () => un
   await headOf(place, HEAD);
   const reported: TenureError[] = [];
   const report = (error: TenureError) => reported.push(error);
-  const savesHere = vi.fn(ledger.save);
+  const loadsHere = vi.fn(ledger.create);
   const open = async () => {
-    const use = { machine: { ...ledger, save: savesHere }, listener, report, snapshotProgram };
+    const use = { machine: { ...ledger, create: loadsHere }, listener, report, snapshotProgram };
     const { cell, close } = await openCell({ ...place, leaseMs: 20_000 }, use);
     scene.afterwards(close);
     return cell;
@@ -47,21 +47,32 @@ async function cellOf(scene: Scene, snapshotProgram: string, beforePut: () => un
     for (const line of lines) await new Promise((resolve) => cell.write(0, { do: 'write', page: 'a', line }, resolve));
     expect((await open()).state.pages.get('a')).toEqual(lines);
   };
-  const make = (stop: Latch) =>
-    inThread(snapshotProgram, place, () => HEAD, report)(1, UNPACED, stop, () => expect.unreachable());
-  return { keeps, make, reported, savesHere, snapshots: new DynamoSnapshots(place, HEAD.ring, () => 'another') };
+  const check = (stop: Latch, hash = 'of a wrong state', end = 1) =>
+    inThread(snapshotProgram, place, () => HEAD, report)({ end, hash }, UNPACED, stop, () => expect.unreachable());
+  return { keeps, check, reported, loadsHere, snapshots: new DynamoSnapshots(place, HEAD.ring, () => 'another') };
 }
 
-test('the ring wraps, and the serving thread takes no snapshot', async ({ scene }) => {
-  const { keeps, savesHere } = await cellOf(scene, PROGRAM);
+test('the ring wraps, and the serving thread builds no second state', async ({ scene }) => {
+  const { keeps, loadsHere, reported, snapshots } = await cellOf(scene, PROGRAM);
   await keeps(3 * HEAD.ring + 4); // the third snapshot sweeps the first
-  expect(savesHere).not.toHaveBeenCalled();
+  expect(loadsHere, 'once for each gateway').toHaveBeenCalledTimes(2);
+  expect([reported, (await snapshots.pointer())!.checkedSlot! > 0]).toEqual([[], true]);
+});
+
+test('the worker saves its own state if that differs, and nothing if the log does not lead there', async ({
+  scene,
+}) => {
+  const { check, snapshots } = await cellOf(scene, PROGRAM);
+  expect(await check(new Latch(), 'any', 1_000)).toBe('unreachable');
+  expect(await snapshots.pointer()).toBeUndefined();
+  expect(await check(new Latch())).toBe('different');
+  expect(await snapshots.pointer()).toMatchObject({ slot: 1 });
 });
 
 test('the worker waits for the serving thread after each part', async ({ scene }) => {
   const emit = vi.spyOn(Worker.prototype, 'emit');
   scene.afterwards(() => emit.mockRestore());
-  await (await cellOf(scene, PROGRAM)).keeps(HEAD.ring + 4);
+  await (await cellOf(scene, PROGRAM)).check(new Latch());
   const messages = emit.mock.calls.flatMap(([event, message]) => (event === 'message' ? [message.is] : []));
   expect(messages.join(' ')).toMatch(/turn turn (turn )*piece/);
 });
@@ -70,13 +81,13 @@ test('failing snapshot writes are reported as errors of the table, and only they
   const denied = Object.assign(new Error('not authorized'), { name: 'AccessDeniedException' });
   const beforePut = vi.fn().mockResolvedValueOnce(undefined); // the attempt's item
   for (let tries = 0; tries < 3; tries += 1) beforePut.mockRejectedValueOnce(denied);
-  const { keeps, reported, savesHere } = await cellOf(scene, PROGRAM, beforePut);
+  const { keeps, reported, loadsHere } = await cellOf(scene, PROGRAM, beforePut);
   await keeps(HEAD.ring);
   expect(reported.filter(({ message }) => message.includes('not authorized'))).toMatchObject(
     Array(3).fill({ code: 'AccessDenied', cause: denied }),
   );
   expect(reported.join()).not.toContain('snapshot thread');
-  expect([beforePut.mock.calls.length, savesHere.mock.calls.length]).toEqual([6, 0]);
+  expect([beforePut.mock.calls.length, loadsHere.mock.calls.length]).toEqual([6, 2]);
 });
 
 test('a worker that cannot start is reported, and blocks no write', async ({ scene }) => {
@@ -89,22 +100,22 @@ test('a worker that cannot start is reported, and blocks no write', async ({ sce
 
 test("another gateway's newer snapshot is kept", async ({ scene }) => {
   const beforePut = vi.fn();
-  const { make, snapshots } = await cellOf(scene, SOURCES, beforePut);
+  const { check, snapshots } = await cellOf(scene, SOURCES, beforePut);
   async function* parts() {
     yield 'newer';
   }
   beforePut.mockImplementationOnce(() => snapshots.save({ slot: 99, logBytes: 1 }, parts()));
-  await make(new Latch());
+  await check(new Latch());
   expect(await snapshots.pointer()).toMatchObject({ slot: 99, id: 'another' });
 });
 
 test('a closing gateway does not wait for its snapshot', async ({ scene }) => {
   const stop = new Latch();
-  const { make, reported, snapshots } = await cellOf(scene, PROGRAM, () => {
+  const { check, reported, snapshots } = await cellOf(scene, PROGRAM, () => {
     stop.set();
     return latch().release;
   });
-  await expect(make(stop)).rejects.toThrow(Stopped);
+  await expect(check(stop)).rejects.toThrow(Stopped);
   expect(await snapshots.pointer()).toBeUndefined();
   expect(reported.join()).not.toContain('snapshot thread');
 });

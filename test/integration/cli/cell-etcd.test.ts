@@ -94,10 +94,10 @@ test('upgrade and ls take the protocol from the cell', async () => {
   const api = await serveEtcd('k8s', table);
   await api.put('a', 'value', await api.grant(600));
   await api.put('b');
-  expect(await cell('upgrade --cell k8s', table)).toMatchObject({ code: 0, out: 'The cell is at version 2.\n' });
+  expect(await cell('upgrade --cell k8s', table)).toMatchObject({ code: 0, out: 'The cell is at version 3.\n' });
   expect(JSON.parse((await cell('ls --json', table)).out)).toEqual([
     {
-      ...{ cell: 'k8s', protocol: 'etcd', version: 2, latestVersion: 2, gateways: 1, sessions: 0, nodes: 2 },
+      ...{ cell: 'k8s', protocol: 'etcd', version: 3, latestVersion: 3, gateways: 1, sessions: 0, nodes: 2 },
       ...{ leases: 1, revision: 3, usedBytes: expect.any(Number), quotaBytes: 64_000_000 },
       ...{ isServed: true, heartbeats: [expect.objectContaining({ status: 'live' })] },
     },

@@ -82,10 +82,10 @@ test('upgrade and ls take the protocol from the cell', async () => {
   await apis.put('kv/b');
   for (const id of ['ada', 'ben']) await apis.register('shop', id);
   await apis.put('agent/service/register', { Name: 'web' });
-  expect(await cell('upgrade --cell shop', table)).toMatchObject({ code: 0, out: 'The cell is at version 2.\n' });
+  expect(await cell('upgrade --cell shop', table)).toMatchObject({ code: 0, out: 'The cell is at version 3.\n' });
   expect(JSON.parse((await cell('ls --json', table)).out)).toEqual([
     {
-      ...{ cell: 'shop', protocol: 'registry', version: 2, latestVersion: 2, gateways: 1, sessions: 1, nodes: 2 },
+      ...{ cell: 'shop', protocol: 'registry', version: 3, latestVersion: 3, gateways: 1, sessions: 1, nodes: 2 },
       ...{ instances: 3, usedBytes: expect.any(Number), quotaBytes: 64_000_000 },
       ...{ isServed: true, heartbeats: [expect.objectContaining({ status: 'live' })] },
     },

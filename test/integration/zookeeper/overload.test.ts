@@ -179,7 +179,7 @@ test('a gateway beyond the limit of a cell fails to start, and leaves', async ()
   const { cell, close } = await joinCell(zookeeperProtocol, { memory, leaseMs }, QUIET);
   onTestFinished(close);
   const join = (n: number) =>
-    new Promise((done) => cell.submit({ do: 'join', nonce: `${n}`, leaseMs, knows: 3 }, done));
+    new Promise((done) => cell.submit({ do: 'join', nonce: `${n}`, leaseMs, knows: cell.version }, done));
   await Promise.all(range(MAX_GATEWAYS - 1).map(join));
   await expect(serve({}, memory)).rejects.toMatchObject({ code: 'LimitReached', details: { limit: 'gateways' } });
   await new Promise<void>((done) => cell.sync(done));

@@ -71,7 +71,7 @@ export const MAINTENANCE_MUTANTS: readonly Mutant[] = [
     number: 359,
     name: 'a snapshot omits the quota',
     breaks: 'a restored snapshot gives the same result',
-    patches: [at('lib/zookeeper/machine/snapshot.ts')('yield { quota: tree.quota };', ';')],
+    patches: [at('lib/zookeeper/machine/snapshot.ts')('yield { quota: this.quota };', ';')],
     by: FULL,
   },
   {

@@ -175,12 +175,7 @@ export const CELL_MUTANTS: readonly Mutant[] = [
     number: 329,
     name: 'a snapshot omits which batches were accepted',
     breaks: 'C10',
-    patches: [
-      replicatedState(
-        'gateways: [...this.gateways] };',
-        'gateways: [...this.gateways].map(([id, one]) => [id, { ...one, accepted: 0 }]) };',
-      ),
-    ],
+    patches: [replicatedState('pieces: [...member.pieces] }', 'pieces: [...member.pieces], accepted: 0 }')],
     by: CHAOS,
   },
   {
@@ -262,8 +257,8 @@ export const CELL_MUTANTS: readonly Mutant[] = [
     breaks: 'C10',
     patches: [
       at('test/support/simulation/cell/stores.ts')(
-        "await pace.run(() => send('save', () => table.putPart(at.slot, id, place, text)), 1);",
-        "void send('save', () => table.putPart(at.slot, id, place, text)).catch(() => {});",
+        "await pace.run(() => send('save', () => table.putPart(at, id, place, text)), 1);",
+        "void send('save', () => table.putPart(at, id, place, text)).catch(() => {});",
       ),
     ],
     by: CHAOS,
@@ -272,16 +267,14 @@ export const CELL_MUTANTS: readonly Mutant[] = [
     number: 343,
     name: 'a snapshot is deleted as soon as a newer one exists',
     breaks: 'it serves',
-    patches: [
-      at('test/support/simulation/cell/stores.ts')('slot < pointer.slot - this.log.ring', 'slot < pointer.slot'),
-    ],
+    patches: [at('test/support/simulation/cell/stores.ts')('pointer.slot - this.log.ring, pointer)', 'pointer.slot)')],
     by: { scenario: 'a gateway that loads slowly is not overtaken by newer snapshots' },
   },
   {
     number: 345,
     name: 'a snapshot claims a slot that it does not cover',
     breaks: 'C10',
-    patches: [snapshotter('const at = { slot: replicated.slot,', 'const at = { slot: replicated.slot + 1,')],
+    patches: [replicatedState('return { slot: this.slot, logBytes', 'return { slot: this.slot + 1, logBytes')],
     by: CHAOS,
   },
   {

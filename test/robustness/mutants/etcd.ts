@@ -300,9 +300,7 @@ export const ETCD_MUTANTS: readonly Mutant[] = [
     number: 630,
     name: 'a snapshot lacks the history',
     breaks: 'E3',
-    patches: [
-      snapshot('yield* store.history;', 'yield* store.history.filter((kv) => store.index.get(kv.key).at(-1) === kv);'),
-    ],
+    patches: [snapshot('.slice(0, changes);', '.slice(0, changes).filter((kv) => view.get(kv.key) === kv);')],
     by: { scenario: 'a gateway that loads a snapshot has the history' },
   },
   {

@@ -20,6 +20,7 @@ import { REGISTRY_MUTANTS } from './registry.js';
 import { RELAY_MUTANTS } from './relay.js';
 import { SESSION_MUTANTS } from './sessions.js';
 import { SLOW_MUTANTS } from './slow.js';
+import { SNAPSHOT_MUTANTS } from './snapshots.js';
 import { TABLE_MUTANTS } from './table.js';
 import { TASK_FAILURE_MUTANTS } from './task-failures.js';
 import { TASK_ORDER_MUTANTS } from './task-order.js';
@@ -45,6 +46,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...CELL_MUTANTS,
   ...FORWARDING_MUTANTS,
   ...RELAY_MUTANTS,
+  ...SNAPSHOT_MUTANTS,
   ...SESSION_MUTANTS,
   ...MAINTENANCE_MUTANTS,
   ...ETCD_MUTANTS,

@@ -257,7 +257,7 @@ export const REGISTRY_MUTANTS: readonly Mutant[] = [
     number: 726,
     name: 'snapshots lack the timers',
     breaks: 'D7',
-    patches: [snapshot('yield* state.timers.save();', '')],
+    patches: [snapshot(', ...state.timers.save()', '')],
     by: { scenario: 'a gateway that starts from a snapshot times what is in it' },
   },
 ];

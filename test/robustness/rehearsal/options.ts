@@ -18,7 +18,7 @@ export const USAGE = `Runs the gateways as they ship: the image, on the synthesi
 npm run rehearse -- [OPTION ...]
 
   --protocol NAME    only ${ALL.join(' or ')}
-  --short            only start each protocol, and take a snapshot in its thread
+  --short            only start each protocol, and take a snapshot that its thread checks
   --light            a state of 3 MB and 100 small writes a second, instead of a full cell and heavy clients
   --partial          the table fails 10, 50 and 90 % of the requests, of one gateway and of all
   --cloud-map        stock clients find the gateways by a name whose addresses change; with

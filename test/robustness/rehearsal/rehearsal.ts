@@ -35,6 +35,7 @@ export class Rehearsal {
   readonly #form: typeof FULL;
   readonly #taskFailed = new Latch();
   readonly #proof = new ThreadProof();
+  #endpoint = '';
 
   constructor(private readonly plan: Plan) {
     this.#report = new Report(plan.deployment);
@@ -67,7 +68,9 @@ export class Rehearsal {
       await bystander.start(clients, through(own));
     });
     if (isShort)
-      return this.#phase('snapshot', () => until('a snapshot from the worker thread', () => this.#proof.holds));
+      return this.#phase('snapshot', () =>
+        until('a snapshot that the worker thread has checked', () => this.#proof.holds),
+      );
 
     const load = this.#startLoad({ protocol, connection: through(shared), seed });
     const replace = (task: Task) => {
@@ -94,11 +97,11 @@ export class Rehearsal {
         await load('notify');
       });
     }
-    // It ends when the large slots that filled the cell have been overwritten.
+    // It ends when the large slots that filled the cell have been overwritten, and a gateway has held the full state twice.
     await this.#phase('lap', async () => {
-      do await load('trickle');
-      while (this.#report.totals.slots <= ring + filled);
-      if (!this.#proof.holds) throw new Error("no snapshot came from a gateway's worker thread");
+      this.#proof.reset();
+      do await Promise.all([this.#proof.request(this.#endpoint), load('trickle')]);
+      while (this.#report.totals.slots <= ring + filled || !this.#proof.holds);
     });
   }
 
@@ -107,7 +110,7 @@ export class Rehearsal {
     const own = deployment.env.NODE_OPTIONS ?? image.env.NODE_OPTIONS ?? '';
     const NODE_OPTIONS = `${own} ${addObserver(image.root)}`;
     await Promise.all([openNetwork(), mountRoot(image, node, deployment)]);
-    const endpoint = await startTable(this.plan, this.#form.ring, (request) => {
+    this.#endpoint = await startTable(this.plan, this.#form.ring, (request) => {
       this.#onRequest(request);
       this.#proof.onRequest(request);
     });
@@ -116,7 +119,7 @@ export class Rehearsal {
     return new Service({
       image,
       deployment: { ...deployment, env: { ...deployment.env, NODE_OPTIONS } },
-      env: platformEnv(endpoint),
+      env: platformEnv(this.#endpoint),
       onOutput: (line) => this.#proof.onOutput(line),
       onLog: ({ title }, message) => isExpected(message) || this.#report.problem(`${title} logged: ${message}`),
       onFailure: ({ title }, why) => {

@@ -1,19 +1,19 @@
 /**
- * Proves that a worker thread made a snapshot: its first chunk begins with bytes that a worker sent to the serving
- * thread. Seeing those messages takes a preloaded script, the only addition to the image.
+ * Proves that a worker thread has checked a gateway's state, found it right, and that the gateway has then saved it. Seeing the
+ * worker's messages takes a preloaded script, the only addition to the image.
  */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { UpdateItemCommand } from '@aws-sdk/client-dynamodb';
+import { CHECK_EVERY } from '../../../lib/cell/snapshot/check.js';
+import { toItem } from '../../../lib/dynamo/item.js';
+import { engineClient } from '../../../lib/local/engine/engine.js';
 import type { RuledRequest } from '../../support/dynamo-rules/proxy.js';
+import { CELL, TABLE } from './fargate/template.js';
 
-const HEAD_BYTES = 16;
 const FILE = '/thread-observer.cjs';
 const OBSERVER = `
-const show = (value) => {
-  if (value instanceof Uint8Array) console.log('worker sent', Buffer.from(value.subarray(0, ${HEAD_BYTES})).toString('hex'));
-  else if (value?.constructor === Object) Object.values(value).forEach(show);
-};
-process.on('worker', (worker) => worker.on('message', show));
+process.on('worker', (worker) => worker.on('message', (message) => message?.verdict && console.log('worker found', message.verdict)));
 `;
 
 /** Writes the script into an image's root, and returns the option of Node that loads it. */
@@ -23,26 +23,36 @@ export function addObserver(root: string): string {
 }
 
 export class ThreadProof {
-  readonly #sentByWorkers = new Set<string>();
-  /** The first bytes of the snapshot that each gateway is writing, and of those that are complete. */
-  readonly #writing = new Map<string | undefined, string>();
-  readonly #complete: string[] = [];
+  holds = false;
+  #hasPassed = false;
 
-  get holds(): boolean {
-    return this.#complete.some((head) => this.#sentByWorkers.has(head));
+  /** Forgets the proof so far. */
+  reset(): void {
+    this.holds = false;
+    this.#hasPassed = false;
+  }
+
+  /** Makes the next snapshot a checked one, unless one has passed. A snapshot in progress undoes that, so call it again. */
+  async request(endpoint: string): Promise<void> {
+    if (this.#hasPassed) return;
+    const client = engineClient(endpoint);
+    const update = new UpdateItemCommand({
+      TableName: TABLE,
+      Key: toItem({ pk: `cell#${CELL}`, sk: 'snapshot' }),
+      UpdateExpression: 'SET unchecked = :count',
+      ConditionExpression: 'attribute_exists(pk)',
+      ExpressionAttributeValues: toItem({ ':count': CHECK_EVERY }),
+    });
+    await client.send(update).finally(() => client.destroy());
   }
 
   /** Takes each line of a gateway's standard output. */
   onOutput(line: string): void {
-    const [, head] = /^worker sent (\w+)$/.exec(line) ?? [];
-    if (head !== undefined) this.#sentByWorkers.add(head);
+    this.#hasPassed ||= line === 'worker found same';
   }
 
-  onRequest({ accesses, from, outcome, writes }: RuledRequest): void {
-    if (outcome !== 'done' || writes === 0) return;
-    const { pk, sk, body } = accesses[0]!.item;
-    if (body?.B && /^snap#.*#0$/.test(pk!.S!))
-      this.#writing.set(from, Buffer.from(body.B.subarray(0, HEAD_BYTES)).toString('hex'));
-    if (sk?.S === 'snapshot' && this.#writing.has(from)) this.#complete.push(this.#writing.get(from)!);
+  onRequest({ accesses, outcome, writes }: RuledRequest): void {
+    const isPointer = outcome === 'done' && writes > 0 && accesses[0]!.item.sk?.S === 'snapshot';
+    this.holds ||= this.#hasPassed && isPointer;
   }
 }

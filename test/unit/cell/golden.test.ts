@@ -5,10 +5,12 @@
  */
 import { hash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
+import { Readable } from 'node:stream';
 import { describe, expect, test } from 'vitest';
 import type { Entry } from '../../../lib/cell/batch.js';
 import type { Machine } from '../../../lib/cell/machine.js';
 import { ReplicatedState } from '../../../lib/cell/replicated-state.js';
+import { hashOfParts } from '../../../lib/cell/snapshot/check.js';
 import type { Outcome } from '../../../lib/cell/types.js';
 import { etcd } from '../../../lib/etcd/machine/machine.js';
 import type { Slot } from '../../../lib/log/store.js';
@@ -109,6 +111,27 @@ describe.each(GOLDEN)('the golden log $name', ({ machine, file, ran, all }) => {
       next.verifyDigests = true;
       for (const slot of golden.slots.slice(at)) next.apply(slot, () => {});
       expect(saved(next)).toEqual(golden.state);
+    }
+  });
+
+  test('a state that was frozen at any slot stays as it was', () => {
+    const replicated = newFold();
+    const states = golden.slots.map((slot) => {
+      replicated.apply(slot, () => {});
+      return { frozen: replicated.freeze(), expected: JSON.stringify([...replicated.save()]) };
+    });
+    for (const { frozen, expected } of [...states, ...states])
+      expect(JSON.stringify([...frozen.parts()].filter((part) => part !== undefined))).toBe(expected);
+  });
+
+  test('a state that was loaded at any slot passes a check against one that was not', async () => {
+    const hashOf = (replicated: ReturnType<typeof newFold>) => hashOfParts(Readable.from(replicated.save()));
+    const live = newFold();
+    let loaded = newFold();
+    for (const slot of golden.slots) {
+      for (const replicated of [live, loaded]) replicated.apply(slot, () => {});
+      expect(await hashOf(loaded), `after slot ${slot.slot}`).toBe(await hashOf(live));
+      loaded = loaded.copy();
     }
   });
 

@@ -1,5 +1,6 @@
 /** Cells whose stored items are deleted, corrupted or rolled back. The checker still compares every slot and snapshot. */
 import { SeededRandom } from '../../../../lib/base/seeded-random.js';
+import { CHECK_EVERY } from '../../../../lib/cell/snapshot/check.js';
 import { must, runFirstSeeds, scenario } from '../cluster/scenarios.js';
 import { RATES, settled } from './chaos.js';
 import { answer, served, write } from './directed.js';
@@ -28,8 +29,10 @@ function damage({ table, gateways }: CellSimulation, random: SeededRandom): void
   const slot = Math.max(1, read - 1 - Math.floor(random.between(0, 8)));
   const setPointer = (pointer: typeof table.pointer) => Object.assign(table, { pointer, isDamaged: true });
   const older = table.retained().find(({ id, slot }) => table.wasPresented(id) && slot < (table.pointer?.slot ?? 0));
+  const [base] = table.pointer?.sources ?? [];
   random.pick([
     () => table.pointer && table.damageSnapshot(table.pointer.id, random.pick(['delete', 'corrupt'] as const)),
+    () => base && table.damageSnapshot(base.id, random.pick(['delete', 'corrupt'] as const)),
     () => table.log.at(slot)?.slot === slot && table.damageSlot(slot, random.pick(['delete', 'roll back'] as const)),
     () => setPointer(undefined),
     () => older && setPointer({ ...table.pointer!, ...older }),
@@ -75,6 +78,7 @@ export const DAMAGE_SCENARIOS = [
     const { id } = on.table.pointer!;
     const member = gateway.cell!.gateway;
     on.table.damageSnapshot(id, 'corrupt');
+    on.table.pointer = { ...on.table.pointer!, unchecked: CHECK_EVERY }; // so that the next one reads it
     await on.until('the snapshot is replaced', () => on.table.pointer!.id !== id, 40 * LEASE_MS);
     must('it has served all along', gateway.cell!.gateway === member && on.reported.MembershipLost === undefined);
   }),

@@ -14,6 +14,7 @@ import { FORWARDING_SCENARIOS } from './scenarios-forwarding.js';
 import { MAINTENANCE_SCENARIOS } from './scenarios-maintenance.js';
 import { RELAY_SCENARIOS } from './scenarios-relay.js';
 import { SESSION_SCENARIOS } from './scenarios-sessions.js';
+import { SNAPSHOT_SCENARIOS } from './scenarios-snapshots.js';
 import { TABLE_SCENARIOS } from './scenarios-tables.js';
 import { TREE_SCENARIOS } from './scenarios-tree.js';
 import { CellSimulation, LEASE_MS } from './simulation.js';
@@ -262,6 +263,7 @@ export const CELL_SCENARIOS: Readonly<Record<string, Scenario>> = Object.fromEnt
   ...MAINTENANCE_SCENARIOS,
   ...TREE_SCENARIOS,
   ...DAMAGE_SCENARIOS,
+  ...SNAPSHOT_SCENARIOS,
   ...TABLE_SCENARIOS,
   ...partialOutageScenarios('sessions', SESSIONS),
 ]);

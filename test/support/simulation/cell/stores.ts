@@ -1,9 +1,11 @@
-/** The table of a simulated cell: its log, and snapshots that are written and read one part at a time. */
+/** The table of a simulated cell: its log, and snapshots that are written one part at a time. */
 
 import { TenureError } from '../../../../lib/base/errors.js';
 import type { CellEffects } from '../../../../lib/cell/context.js';
 import { UNPACED } from '../../../../lib/cell/pace.js';
-import type { RetainedSnapshot, SnapshotPointer } from '../../../../lib/cell/snapshot/store.js';
+import { ownRowsOf } from '../../../../lib/cell/snapshot/delta.js';
+import { expiredSnapshots, withSourcesStored } from '../../../../lib/cell/snapshot/schedule.js';
+import type { NewSnapshot, RetainedSnapshot, SnapshotPointer } from '../../../../lib/cell/snapshot/store.js';
 import { MemoryLogStore } from '../../../../lib/log/memory.js';
 import { slotBefore } from '../../../../lib/log/ring.js';
 import { type AppendResult, type Slot, type SlotRange, TRIMMED } from '../../../../lib/log/store.js';
@@ -13,6 +15,10 @@ const STALE_MS = 200;
 /** Small slots make oversized writes cheap to simulate. */
 export const SLOT_BYTES = 2_500;
 
+/** As many chunks as the real store reads at the same time. */
+const READ_AHEAD = 4;
+const DAMAGED = '{"damaged';
+
 export class CellTable {
   readonly log: MemoryLogStore;
   pointer: SnapshotPointer | undefined;
@@ -21,7 +27,9 @@ export class CellTable {
   isRepairRequested = false;
   /** Whether a fault has damaged an item. */
   isDamaged = false;
-  readonly #parts = new Map<string, { readonly slot: number; readonly texts: string[] }>();
+  /** The number of deltas that have become current. */
+  deltas = 0;
+  readonly #parts = new Map<string, Omit<RetainedSnapshot, 'id'> & { readonly texts: string[] }>();
   readonly #presented = new Set<string>();
   readonly #writtenAt = new Map<number, number>();
 
@@ -60,10 +68,10 @@ export class CellTable {
     return { slots: end < 0 ? slots : slots.slice(0, end), lapped: false, isEnd: true };
   }
 
-  putPart(slot: number, id: string, place: number, text: string): void {
+  putPart({ slot, sources }: NewSnapshot, id: string, place: number, text: string): void {
     const { texts } = this.#parts.get(id) ?? { texts: [] };
     texts[place] = text;
-    this.#parts.set(id, { slot, texts });
+    this.#parts.set(id, { slot, sources, texts });
   }
 
   parts(id: string): readonly string[] | undefined {
@@ -76,14 +84,14 @@ export class CellTable {
   }
 
   retained(): RetainedSnapshot[] {
-    return [...this.#parts].map(([id, { slot }]) => ({ id, slot })).sort((a, b) => b.slot - a.slot);
+    return [...this.#parts].map(([id, { slot, sources }]) => ({ id, slot, sources })).sort((a, b) => b.slot - a.slot);
   }
 
   /** Deletes a snapshot's parts, or corrupts the last. */
   damageSnapshot(id: string, how: 'delete' | 'corrupt'): void {
     this.isDamaged = true;
     if (how === 'delete') this.#parts.delete(id);
-    else this.#parts.get(id)?.texts.push('{"damaged');
+    else this.#parts.get(id)?.texts.push(DAMAGED);
   }
 
   /** Deletes the item at a slot's position, or rolls it back by a lap. */
@@ -115,14 +123,32 @@ export class CellTable {
   }
 
   /** Makes the snapshot current unless a newer one is, and deletes those that are older than the log. */
-  present(pointer: SnapshotPointer, isRepair = false): void {
+  present({ replaces, ...pointer }: SnapshotPointer & NewSnapshot, isRepair = false): void {
     if (pointer.slot <= (this.pointer?.slot ?? 0) - Number(isRepair)) return;
+    if (replaces !== undefined && replaces !== this.pointer?.id) return;
     this.pointer = pointer;
     this.coveredSlot = Math.max(this.coveredSlot, pointer.slot);
     this.isRepairRequested &&= !isRepair;
-    if (!this.#presented.has(pointer.id)) this.covered(pointer.slot, this.parts(pointer.id) ?? []);
+    this.deltas += Number(pointer.sources !== undefined);
+    for (const { id } of expiredSnapshots(this.retained(), pointer.slot - this.log.ring, pointer))
+      this.#parts.delete(id);
+    // A fault may have damaged a source after the gateway verified it.
+    if (!this.#presented.has(pointer.id) && !(this.isDamaged && pointer.sources))
+      this.covered(pointer.slot, this.#fullParts(pointer));
     this.#presented.add(pointer.id);
-    for (const [id, { slot }] of this.#parts) if (slot < pointer.slot - this.log.ring) this.#parts.delete(id);
+  }
+
+  /** A row of a source that is gone is left out. */
+  #fullParts({ id, sources }: SnapshotPointer): readonly string[] {
+    const texts = this.parts(id) ?? [];
+    if (sources === undefined) return texts;
+    const rows = sources.map((source) => (this.parts(source.id) ?? []).flatMap((text) => ownRowsOf(JSON.parse(text))));
+    return texts.map((text) => {
+      const { delta, pieces } = JSON.parse(text);
+      if (delta === undefined) return text;
+      const list = pieces.flatMap((piece) => piece.rows ?? rows[piece[0]]!.slice(piece[1], piece[1] + piece[2]));
+      return JSON.stringify(delta.reduceRight((inner, name) => ({ [name]: inner }), list));
+    });
   }
 }
 
@@ -161,15 +187,21 @@ export function storesOf(
     },
     snapshots: {
       pointer: () => send('pointer', () => table.pointer),
-      retained: () => send('retained', () => table.retained().filter(({ id }) => table.wasPresented(id))),
+      retained: () =>
+        send('retained', () => withSourcesStored(table.retained()).filter(({ id }) => table.wasPresented(id))),
       requestRepair: () => send('request repair', () => void Object.assign(table, { isRepairRequested: true })),
       async *load({ id }, pace = UNPACED) {
-        for (let place = 0; ; place += 1) {
+        for (let place = 0; ; place += READ_AHEAD) {
           const parts = await pace.run(() => send('load', () => table.parts(id)));
           if (parts === undefined) throw new TenureError('SnapshotGone', 'A newer snapshot has replaced it.');
-          if (place === parts.length) return;
-          yield JSON.parse(parts[place]!);
+          for (const text of parts.slice(place, place + READ_AHEAD)) yield JSON.parse(text);
+          if (place + READ_AHEAD > parts.length) return;
         }
+      },
+      async verify({ id }, pace = UNPACED) {
+        const parts = await pace.run(() => send('verify', () => table.parts(id)));
+        if (parts === undefined) throw new TenureError('SnapshotGone', 'A newer snapshot has replaced it.');
+        if (parts.includes(DAMAGED)) throw new TenureError('MalformedRecord', 'Its checksum is wrong.');
       },
       async save(at, parts, pace = UNPACED, isRepair = false) {
         const id = newId();
@@ -178,9 +210,11 @@ export function storesOf(
           const [text, place] = [JSON.stringify(part), places];
           places += 1;
           bytes += text.length;
-          await pace.run(() => send('save', () => table.putPart(at.slot, id, place, text)), 1);
+          await pace.run(() => send('save', () => table.putPart(at, id, place, text)), 1);
         }
-        await pace.run(() => send('present', () => table.present({ ...at, id, bytes }, isRepair)), 1);
+        const pointer = { ...at, id, bytes, storedBytes: bytes, checksum: id };
+        await pace.run(() => send('present', () => table.present(pointer, isRepair)), 1);
+        return id;
       },
     },
   };
