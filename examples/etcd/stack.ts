@@ -6,7 +6,7 @@ import { Cell } from 'tenure/cloud';
 
 export function withEtcd(scope: Construct, vpc: IVpc, service: FargateService, app: ContainerDefinition) {
   // #region cdk-etcd
-  const etcd = new Cell(scope, 'Etcd', { cell: 'shop', protocol: 'etcd', vpc });
+  const etcd = new Cell(scope, 'Etcd', { cell: 'shop', protocol: 'etcd', vpc, containerInsights: false });
   etcd.connections.allowDefaultPortFrom(service);
   app.addEnvironment('ETCD_ENDPOINTS', etcd.endpoint!);
   // #endregion

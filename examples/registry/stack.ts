@@ -14,7 +14,13 @@ export function withRegistry(
 ) {
   // #region cdk-registry
   const token = Secret.fromSecretsManager(secret);
-  const registry = new Cell(scope, 'Registry', { cell: 'shop', protocol: 'registry', vpc, registry: { token } });
+  const registry = new Cell(scope, 'Registry', {
+    cell: 'shop',
+    protocol: 'registry',
+    vpc,
+    containerInsights: false,
+    registry: { token },
+  });
   registry.connections.allowDefaultPortFrom(service);
   registry.allowChecks(service, Port.tcp(8080));
   app.addEnvironment('CONSUL_HTTP_ADDR', registry.endpoint!);
@@ -53,6 +59,7 @@ export function withDns(scope: Construct, vpc: IVpc, resolver: IConnectable, tok
     cell: 'shop',
     protocol: 'registry',
     vpc,
+    containerInsights: false,
     registry: { token, dns: true },
   });
   registry.allowDnsFrom(resolver);

@@ -6,7 +6,7 @@ import { Cell } from 'tenure/cloud';
 
 export function withGateways(scope: Construct, vpc: IVpc, service: FargateService, app: ContainerDefinition) {
   // #region cdk-cell
-  const zookeeper = new Cell(scope, 'ZooKeeper', { cell: 'shop', vpc });
+  const zookeeper = new Cell(scope, 'ZooKeeper', { cell: 'shop', vpc, containerInsights: false });
   zookeeper.connections.allowDefaultPortFrom(service);
   app.addEnvironment('ZOOKEEPER', zookeeper.connectString!);
   // #endregion
