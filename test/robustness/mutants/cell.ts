@@ -266,7 +266,7 @@ export const CELL_MUTANTS: readonly Mutant[] = [
   {
     number: 343,
     name: 'a snapshot is deleted as soon as a newer one exists',
-    breaks: 'it serves',
+    breaks: 'it has loaded the snapshot that it began with',
     patches: [at('test/support/simulation/cell/stores.ts')('pointer.slot - this.log.ring, pointer)', 'pointer.slot)')],
     by: { scenario: 'a gateway that loads slowly is not overtaken by newer snapshots' },
   },

@@ -203,7 +203,7 @@ const SCENARIOS = [
   }),
 
   scenario('a gateway that loads slowly is not overtaken by newer snapshots', async () => {
-    const on = new CellSimulation(1, {}, 16);
+    const on = new CellSimulation(1, {}, 40);
     const { cell } = await served(on);
     const writeNext = (n: number) => {
       cell!.write(0, { do: 'write', page: `page ${n % 5}`, line: `w.${n}` }, () => {});
@@ -211,8 +211,15 @@ const SCENARIOS = [
     };
     writeNext(1);
     await on.until('there is a snapshot', () => on.table.pointer !== undefined);
-    const slow = { landsAfterMs: 1, answers: true, answersAfterMs: 650 };
-    const late = on.start(1, (what) => (what === 'load' ? slow : undefined));
+    // Its first read of a chunk arrives only when the next snapshot is current.
+    const { id } = on.table.pointer!;
+    const requests: string[] = [];
+    const late = on.start(1, (what) => {
+      requests.push(what);
+      return what === 'load' && on.table.pointer!.id === id ? 'hangs' : undefined;
+    });
+    await on.until('it replays the log', () => requests.includes('read on'), 10 * LEASE_MS);
+    must('it has loaded the snapshot that it began with', requests.filter((what) => what === 'pointer').length === 1);
     await on.until('it serves', () => late.cell?.isServing === true, 10 * LEASE_MS);
   }),
 
