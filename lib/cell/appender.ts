@@ -98,7 +98,7 @@ export class Appender<State, Command, Result, Event> {
     return this.#renewedAt;
   }
 
-  /** For how long this gateway has been trying to write its next batch; 0 if none is due. */
+  /** For how long this gateway has been trying to write its next batch; at most 0 if none is due. */
   get waitingMs(): number {
     const now = this.context.clock.now().mono;
     return this.gateway === 0 ? 0 : now - (this.#dueSince ?? this.#sentAt?.mono ?? now);
@@ -241,6 +241,7 @@ export class Appender<State, Command, Result, Event> {
     const now = clock.now();
     const previous = this.#forwarded;
     this.#forwarded = undefined;
+    if (previous?.mayWait) this.#dueSince = Math.min(this.#dueSince ?? now.mono, now.mono);
     if (previous !== undefined && now.mono >= previous.until) {
       forwarder?.doubt(previous.writer);
       return false;
@@ -253,6 +254,8 @@ export class Appender<State, Command, Result, Event> {
     const share = FORWARD_TIMEOUT + (mayWait ? HEARTBEAT_WAIT : 0);
     const timeoutMs = share * timings.leaseMs + 2 * this.replica.replicated.gateways.get(writer)!.tookMs;
     this.#forwarded = { writer, mayWait, until: now.mono + Math.min(timeoutMs, MAX_FORWARD_TIMEOUT * timings.leaseMs) };
+    // The time for which the writer may hold a heartbeat back is no delay, and with a long lease it would count as one.
+    if (mayWait) this.#dueSince = now.mono + HEARTBEAT_WAIT * timings.leaseMs;
     this.#sentAt ??= now;
     forwarder!.send(writer, { batch, mayWait });
     return true;

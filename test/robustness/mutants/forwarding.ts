@@ -105,4 +105,18 @@ export const FORWARDING_MUTANTS: readonly Mutant[] = [
     patches: [at('lib/cell/liveness.ts')('activity.isDisconnected = true;', 'void activity;')],
     by: { scenario: 'an outage of the table ends no session' },
   },
+  {
+    number: 970,
+    name: 'gateways poll slowly although a member writes to the table itself',
+    breaks: 'the others have the write',
+    patches: [at('lib/cell/peers/polling.ts')('seen?.by !== writer ||', 'seen === undefined ||')],
+    by: { scenario: 'all gateways see the writes of one that reaches nobody at their next poll' },
+  },
+  {
+    number: 971,
+    name: 'a gateway that relays polls slowly, and so hardly tries the table',
+    breaks: 'it returns to the table',
+    patches: [peers(' || this.relay?.isDirect === false', '')],
+    by: { scenario: 'an idle gateway that relays soon returns to the table' },
+  },
 ];

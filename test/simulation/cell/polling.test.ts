@@ -24,6 +24,7 @@ test.each([
   { gateways: 1, most: 0.3 },
   { gateways: 2, most: 1 },
   { gateways: 5, most: 3.2 },
+  { gateways: 2, leaseMs: 60_000, most: 1.2 },
 ])('idle gateways hardly read, and never so rarely that the table is inspected: %o', async ({ most, ...options }) => {
   const on = await VirtualCell.start(options);
   expect(await readsPerSecond(on)).toBeLessThanOrEqual(most);

@@ -99,6 +99,33 @@ export const FORWARDING_SCENARIOS = [
     must('it has not disconnected its clients', gateways[2].hangUps === 0);
   }),
 
+  scenario('all gateways see the writes of one that reaches nobody at their next poll', async () => {
+    const { on, peers, gateways } = await three();
+    peers.mute.add(gateways[2]);
+    peers.deaf.add(gateways[2]);
+    for (let n = 1; n <= 10; n += 1) {
+      await on.pass(LEASE_MS + 130);
+      const { index } = await answer(on, write(gateways[2].cell!, `a.${n}`));
+      await on.pass(300);
+      must(
+        'the others have the write',
+        gateways.every(({ cell }) => cell!.index >= index),
+      );
+    }
+  }),
+
+  scenario('a gateway sees the writes of one that it no longer hears within half a lease', async () => {
+    const { on, peers, gateways } = await three();
+    for (let n = 1; n <= 10; n += 1) {
+      peers.deaf.add(gateways[2]);
+      const { index } = await answer(on, write(gateways[0].cell!, `a.${n}`));
+      await on.pass(LEASE_MS / 2);
+      must('it has the write', gateways[2].cell!.index >= index);
+      peers.heal();
+      await on.pass(3 * LEASE_MS + 130);
+    }
+  }),
+
   scenario('a follower that is cut off from everything serves for no longer than a lease', async () => {
     const { on, peers, cut, gateways } = await three();
     await answer(on, write(gateways[2].cell!, 'a.1'));

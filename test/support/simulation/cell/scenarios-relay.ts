@@ -75,6 +75,18 @@ export const RELAY_SCENARIOS = [
   keepsItsClients('writer', 0),
   keepsItsClients('follower', 1),
 
+  scenario('an idle gateway that relays soon returns to the table', async () => {
+    const { on, scripts, gateways } = await cellOf(2);
+    const relay = relayOf(gateways[1].cell!);
+    for (let n = 0; n < 5; n += 1) {
+      scripts.set(1, HANGS);
+      await on.pass(3 * LEASE_MS + 370 * n);
+      must('it relays', relay.isRelaying);
+      scripts.delete(1);
+      await on.until('it returns to the table', () => relay.isDirect, 1.5 * LEASE_MS);
+    }
+  }),
+
   scenario('a relayed sync shows every write that was acknowledged before it', async () => {
     const { on, peers, scripts, gateways } = await cellOf(3);
     const [cut, , other] = gateways;
