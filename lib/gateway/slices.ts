@@ -1,6 +1,9 @@
 /**
  * Work that grows with the state, as a generator that yields after each slice. The scheduler runs other clients and the
  * cell's heartbeats in between, so the state may change at every `yield`: read from a view that does not.
+ *
+ * Declare such generators in the module, or as methods. Each one that is declared anew for a request gets its own prototype and
+ * hidden class, which only a major garbage collection frees.
  */
 import type { Scheduler } from './scheduler.js';
 
@@ -53,19 +56,13 @@ export function streamInSlices(
   chunks: Iterator<Uint8Array | undefined, void>,
 ): ReadableStream<Uint8Array> {
   let isCancelled = false;
-  function* nextChunk(): Sliced<Uint8Array | undefined> {
-    while (!isCancelled) {
-      const next = chunks.next();
-      if (next.done) break;
-      if (next.value !== undefined) return next.value;
-      yield;
-    }
-    return undefined;
-  }
   return new ReadableStream(
     {
       async pull(controller) {
-        const chunk = await runInSlices(scheduler, nextChunk());
+        const chunk = await runInSlices(
+          scheduler,
+          nextChunk(chunks, () => isCancelled),
+        );
         if (chunk !== undefined) controller.enqueue(chunk);
         else if (!isCancelled) controller.close();
       },
@@ -76,6 +73,19 @@ export function streamInSlices(
     },
     { highWaterMark: 0 },
   );
+}
+
+function* nextChunk(
+  chunks: Iterator<Uint8Array | undefined, void>,
+  isCancelled: () => boolean,
+): Sliced<Uint8Array | undefined> {
+  while (!isCancelled()) {
+    const next = chunks.next();
+    if (next.done) break;
+    if (next.value !== undefined) return next.value;
+    yield;
+  }
+  return undefined;
 }
 
 export function* eachInSlices<T>(items: Iterable<T>, visit: (item: T) => void): Sliced<void> {

@@ -33,51 +33,73 @@ export function* read<T extends Operation>(view: View, operation: T, tally?: Tal
 }
 
 /** Builds the response to an operation from the history. No compaction may have passed what it reads. */
-export function* respond<T extends Operation>(
+export function respond<T extends Operation>(
   view: View,
   operation: T,
   done: Done,
   tally: Tally = { weight: 0 },
 ): Reading<ResponseTo<T>> {
-  const { branches = [], counts = [] } = done;
-  const hasWritten = counts.some((count) => count > 0);
-  const first = hasWritten ? countUpTo(view.history, done.revision - 1) : 0;
+  return new Responder(view, done, tally).answer(operation) as Reading<ResponseTo<T>>;
+}
+
+/** Goes through the steps of one operation in order, and keeps its place among their branches, writes and changes. */
+class Responder {
+  readonly #hasWritten: boolean;
+  /** The position of the operation's first change in the history. */
+  readonly #first: number;
   /** The operation's changes before the current step. Only a Range needs them, so they are added late. */
-  const earlier = new Set<KeyValue>();
-  const isLater = (kv: KeyValue) => hasWritten && kv.modRevision === done.revision && !earlier.has(kv);
-  let [branch, write, place] = [0, 0, 0];
-  const revision = () => (place === 0 && hasWritten ? done.revision - 1 : done.revision);
-  function* answer(next: Operation): Reading<Response> {
+  readonly #earlier = new Set<KeyValue>();
+  #branch = 0;
+  #write = 0;
+  #place = 0;
+
+  constructor(
+    private readonly view: View,
+    private readonly done: Done,
+    private readonly tally: Tally,
+  ) {
+    this.#hasWritten = done.counts?.some((count) => count > 0) ?? false;
+    this.#first = this.#hasWritten ? countUpTo(view.history, done.revision - 1) : 0;
+  }
+
+  *answer(next: Operation): Reading<Response> {
+    const { view, done, tally } = this;
+    const { branches = [], counts = [] } = done;
     if (next.do === 'txn') {
-      const succeeded = branches[branch++]!;
+      const succeeded = branches[this.#branch++]!;
       const responses: Response[] = [];
       for (const nested of succeeded ? next.success : next.failure) {
-        responses.push(yield* answer(nested));
+        responses.push(yield* this.answer(nested));
         if ('end' in nested && nested.end) yield tally.weight;
       }
-      return { do: 'txn', revision: revision(), succeeded, responses };
+      return { do: 'txn', revision: this.#revision, succeeded, responses };
     }
     if (next.do === 'range') {
-      while (earlier.size < place) {
-        if (earlier.add(view.history[first + earlier.size]!).size % SLICE_ITEMS === 0) yield;
+      const earlier = this.#earlier;
+      while (earlier.size < this.#place) {
+        if (earlier.add(view.history[this.#first + earlier.size]!).size % SLICE_ITEMS === 0) yield;
       }
-      return yield* range(view, next, revision(), isLater, tally);
+      const isLater = (kv: KeyValue) => this.#hasWritten && kv.modRevision === done.revision && !earlier.has(kv);
+      return yield* range(view, next, this.#revision, isLater, tally);
     }
-    const count = counts[write++]!;
+    const count = counts[this.#write++]!;
     const prevKvs: KeyValue[] = [];
     for (let at = 0; next.prevKv && at < count; at += 1) {
       if (at > 0 && at % SLICE_ITEMS === 0) yield tally.weight;
-      const previous = view.previous(view.history[first + place + at]!);
+      const previous = view.previous(view.history[this.#first + this.#place + at]!);
       if (previous === undefined) continue;
       prevKvs.push(previous);
       tally.weight += weightOf(previous);
     }
-    place += count;
+    this.#place += count;
     return next.do === 'put'
-      ? { do: 'put', revision: revision(), prevKv: prevKvs[0] }
-      : { do: 'delete', revision: revision(), deleted: count, prevKvs };
+      ? { do: 'put', revision: this.#revision, prevKv: prevKvs[0] }
+      : { do: 'delete', revision: this.#revision, deleted: count, prevKvs };
   }
-  return (yield* answer(operation)) as ResponseTo<T>;
+
+  get #revision(): number {
+    return this.#place === 0 && this.#hasWritten ? this.done.revision - 1 : this.done.revision;
+  }
 }
 
 /** All changes of the first revision from `revision` on, in order, or none if there is no such revision yet. */

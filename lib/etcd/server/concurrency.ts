@@ -147,10 +147,11 @@ function contend(
     check();
   };
   // It scans the whole queue, and one batch can add or wake thousands of contenders, so each waits for its turn.
-  const check = () => context.readLocal(reader, need, () => call.inSlices(search()));
-  function* search(): Work {
-    const predecessor = yield* predecessorOf(context.store.view(), contender);
-    if (predecessor === undefined) return observer === undefined ? finish() : context.readLatest(reader, need, finish);
+  const search = () => predecessorOf(context.store.view(), contender);
+  const check = () => context.readLocal(reader, need, () => call.inSlices(findThen(search, onFound)));
+  function onFound(predecessor: KeyValue | undefined): void {
+    if (predecessor === undefined)
+      return void (observer === undefined ? finish() : context.readLatest(reader, need, finish));
     observer = { key: predecessor.key, end: endOf({ key: predecessor.key }), wake };
     // It may have left during the search.
     if (context.store.get(predecessor.key) === predecessor) observers.add(observer);
@@ -169,12 +170,12 @@ function observe(context: Context, call: StreamCall<m.LeaderResponse>, name: str
     isStepDue = true;
     call.whenWritable(() => {
       isStepDue = false;
-      if (context.admit(call)) call.inSlices(sendNext());
+      if (context.admit(call)) call.inSlices(findThen(search, send));
       else stop();
     });
   };
-  function* sendNext(): Work {
-    const next = yield* nextToObserve(context.store.view(), name, sent);
+  const search = () => nextToObserve(context.store.view(), name, sent);
+  function send(next: KeyValue | undefined): void {
     if (next === undefined) return;
     sent = next;
     call.send({ header: context.header(), kv: keyValue(next) });
@@ -189,6 +190,11 @@ function observe(context: Context, call: StreamCall<m.LeaderResponse>, name: str
   context.observers.add(observer);
   call.onCancel(stop);
   wake();
+}
+
+/** The search starts with the first slice, and so takes its view then. */
+function* findThen<T>(search: () => Reading<T>, then: (found: T) => void): Work {
+  then(yield* search());
 }
 
 function* nextToObserve(view: View, name: string, sent: KeyValue | undefined): Reading<KeyValue | undefined> {

@@ -5,7 +5,7 @@ import { type Reading, read, respond, type Tally } from '../machine/reads.js';
 import type { View } from '../machine/store.js';
 import type { Operation, Range, Refused, ResponseTo } from '../machine/types.js';
 import { isReadOnly } from '../machine/validation.js';
-import type { Call, Services, UnaryCall, Work } from '../wire/calls.js';
+import type { Call, Services, StreamCall, UnaryCall, Work } from '../wire/calls.js';
 import { Code, type Status } from '../wire/errors.js';
 import type * as m from '../wire/messages.js';
 import { mapLazily } from '../wire/messages.js';
@@ -57,15 +57,19 @@ export function kvServices(
       if (parsed.invalid) return call.fail(parsed.invalid);
       const unsupported = unsupportedInStream(parsed.operation);
       if (unsupported) return call.fail(unsupported);
-      readThen(context, call, parsed.operation, request.serializable, function* (response) {
-        const parts = yield* partsOf(response.kvs, STREAM_PART_BYTES, encodedBytes);
-        const last = { ...response, kvs: parts.pop()! };
-        for (const part of parts) call.send({ rangeResponse: { kvs: mapLazily(part, keyValue) } });
-        call.send({ rangeResponse: rangeResponse(last, context.header(response.revision)) });
-        call.end();
-      });
+      readThen(context, call, parsed.operation, request.serializable, (response) =>
+        sendInParts(context, call, response),
+      );
     },
   };
+}
+
+function* sendInParts(context: Context, call: StreamCall<m.RangeStreamResponse>, response: ResponseTo<Range>): Work {
+  const parts = yield* partsOf(response.kvs, STREAM_PART_BYTES, encodedBytes);
+  const last = { ...response, kvs: parts.pop()! };
+  for (const part of parts) call.send({ rangeResponse: { kvs: mapLazily(part, keyValue) } });
+  call.send({ rangeResponse: rangeResponse(last, context.header(response.revision)) });
+  call.end();
 }
 
 function run<T extends Operation, Message>(

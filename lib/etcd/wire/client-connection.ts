@@ -7,6 +7,9 @@ const CAUGHT_UP_BYTES = 64 << 10;
 
 /** A call, as its connection sees it. */
 export interface Task {
+  /** Its index in the connection's calls. Only the connection sets this and `isQueued`. */
+  place: number;
+  isQueued: boolean;
   readonly isReady: boolean;
   /** Whether it overtakes the other calls of its connection. */
   readonly isLight: boolean;
@@ -20,7 +23,8 @@ export interface Task {
 }
 
 export class ClientConnection implements Connection, Job {
-  readonly calls = new Set<Task>();
+  /** In no order. A long-lived `Set` would keep its outgrown tables, and the calls in them, until a major garbage collection. */
+  readonly calls: Task[] = [];
   /** The size of the requests that are incomplete or wait for their turn. */
   receivedBytes = 0;
   /** The number of its calls with a large response in progress. */
@@ -29,7 +33,8 @@ export class ClientConnection implements Connection, Job {
   /** The calls that have work. A keep-alive must not wait behind the same client's lists. */
   readonly #light: Task[] = [];
   readonly #heavy: Task[] = [];
-  readonly #queued = new Set<Task>();
+  /** The number of those, including the one whose step is running. */
+  #queued = 0;
   /** The calls that wait for the client to read. */
   readonly #blocked = new Set<Task>();
   #unsentBytes = 0;
@@ -45,7 +50,7 @@ export class ClientConnection implements Connection, Job {
   }
 
   get isReady(): boolean {
-    return this.#queued.size > 0;
+    return this.#queued > 0;
   }
 
   get isLight(): boolean {
@@ -62,7 +67,8 @@ export class ClientConnection implements Connection, Job {
     try {
       task.step();
     } finally {
-      this.#queued.delete(task);
+      task.isQueued = false;
+      this.#queued -= 1;
       this.#enqueue(task);
     }
   }
@@ -87,21 +93,28 @@ export class ClientConnection implements Connection, Job {
     this.#scheduler.wake(this);
   }
 
+  add(task: Task): void {
+    task.place = this.calls.push(task) - 1;
+  }
+
   remove(task: Task): void {
-    this.calls.delete(task);
+    const last = this.calls.pop()!;
+    if (last !== task) this.calls[task.place] = last;
+    last.place = task.place;
     this.#blocked.delete(task);
-    if (this.calls.size === 0) this.#onIdle?.();
+    if (this.calls.length === 0) this.#onIdle?.();
   }
 
   /** Calls `listener` as soon as no call is open. */
   whenIdle(listener: () => void): void {
     this.#onIdle = listener;
-    if (this.calls.size === 0) listener();
+    if (this.calls.length === 0) listener();
   }
 
   #enqueue(task: Task): boolean {
-    if (this.#queued.has(task) || !task.isReady) return false;
-    this.#queued.add(task);
+    if (task.isQueued || !task.isReady) return false;
+    task.isQueued = true;
+    this.#queued += 1;
     (task.isLight ? this.#light : this.#heavy).push(task);
     return true;
   }

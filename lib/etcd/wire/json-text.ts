@@ -15,11 +15,13 @@ export function* measureJson(schema: DescMessage, message: object, before = '', 
     yield bytes;
   }
   const last = Buffer.from(measured.text + after);
-  function* pieces() {
-    if (bytes > 0) for (const text of write(schema, message, { text: before })) yield Buffer.from(text);
-    yield last;
-  }
-  return { bytes: bytes + last.length, pieces: pieces() };
+  const first = bytes > 0 ? write(schema, message, { text: before }) : [];
+  return { bytes: bytes + last.length, pieces: piecesOf(first, last) };
+}
+
+function* piecesOf(first: Iterable<string>, last: Buffer): Generator<Buffer> {
+  for (const text of first) yield Buffer.from(text);
+  yield last;
 }
 
 /** Yields every piece but the last, which stays in `out`. */

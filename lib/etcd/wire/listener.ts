@@ -44,6 +44,8 @@ const CONNECTION_WINDOW_BYTES = 4 << 20;
 const TCP_KEEP_ALIVE_MS = 30_000;
 /** After a hang-up, clients have this long to read their errors. */
 const GRACE_MS = 1_000;
+/** The events of an HTTP/2 stream to which a call listens. */
+const CALL_EVENTS = ['data', 'end', 'wantTrailers', 'aborted', 'close'];
 
 const text = (status: number, body: string): Page => ({ status, contentType: 'text/plain; charset=utf-8', body });
 const ignore = () => {};
@@ -178,7 +180,7 @@ export class Listener implements Transport {
   }
 
   #onStream(stream: ServerHttp2Stream, headers: IncomingHttpHeaders, connection: ClientConnection): void {
-    stream.on('error', ignore);
+    stream.on('error', ignore).on('close', dropListeners);
     if (headers[':method'] === 'POST' && headers['content-type']?.startsWith('application/grpc')) {
       const route = routeGrpc(headers);
       if ('code' in route) refuseGrpc(stream, route);
@@ -198,7 +200,7 @@ export class Listener implements Transport {
   #onHttp1(request: IncomingMessage, response: ServerResponse): void {
     const client = this.#clients.get(request.socket);
     // HTTP/1.1 has no limit of its own on pipelined requests.
-    if (client === undefined || client.connection.calls.size >= MAX_CALLS_PER_CONNECTION)
+    if (client === undefined || client.connection.calls.length >= MAX_CALLS_PER_CONNECTION)
       return void request.socket.destroy();
     client.greeted();
     const writeHead: Exchange['writeHead'] = (status, fields) => !response.writeHead(status, fields).destroyed;
@@ -226,6 +228,14 @@ export class Listener implements Transport {
       return text(500, 'Internal Server Error\n');
     }
   }
+}
+
+/**
+ * Node's closed streams survive minor garbage collections, so whatever their listeners hold would move to the old generation.
+ * The listener for errors must stay.
+ */
+function dropListeners(this: ServerHttp2Stream): void {
+  for (const event of CALL_EVENTS) this.removeAllListeners(event);
 }
 
 /** That of a client certificate which the CA has signed. Of several, etcd takes the last. */

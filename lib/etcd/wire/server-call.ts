@@ -56,6 +56,8 @@ export interface CallContext {
 export class ServerCall implements UnaryCall<object>, DuplexCall<object>, Task, Holder {
   readonly connection: ClientConnection;
   readonly credentials: Credentials;
+  place = 0;
+  isQueued = false;
   readonly #method: Method;
   readonly #channel: Channel;
   readonly #context: CallContext;
@@ -103,7 +105,7 @@ export class ServerCall implements UnaryCall<object>, DuplexCall<object>, Task, 
 
   start(): void {
     const channel = this.#channel;
-    this.connection.calls.add(this);
+    this.connection.add(this);
     if (this.#method.kind === 'unary') this.#context.traffic.outstanding++;
     channel.onClose(() => this.closed());
     channel.body.on('data', (chunk: Buffer) => this.#receive(chunk));

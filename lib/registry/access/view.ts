@@ -56,9 +56,7 @@ function* keysUnder(access: Access, { keys }: View, prefix: string): Generator<E
 
 /** Its `size` stays that of the whole listing, and so is an upper bound. */
 function only<T>(all: Listing<T>, isVisible: (record: T) => boolean): Listing<T> {
-  function* list(names?: never): Generator<T, void> {
-    for (const record of all.list(names)) if (isVisible(record)) yield record;
-  }
+  const list = (names?: never) => filtered(all, names, isVisible);
   return {
     size: all.size,
     list,
@@ -68,4 +66,8 @@ function only<T>(all: Listing<T>, isVisible: (record: T) => boolean): Listing<T>
       return record && isVisible(record) ? record : undefined;
     },
   };
+}
+
+function* filtered<T>(all: Listing<T>, names: undefined, isVisible: (record: T) => boolean): Generator<T, void> {
+  for (const record of all.list(names)) if (isVisible(record)) yield record;
 }

@@ -140,16 +140,8 @@ async function serviceHealth(request: ConsulRequest, by: 'id' | 'name'): Promise
   const ownChecks = (service: Service) => checksFor(view, service).filter(({ id }) => id !== SERF_HEALTH);
   const healthOf = (service: Service) =>
     worst(ownChecks(service).map(({ type, status }) => (type === 'maintenance' ? type : status)));
-  function* aggregate(): Sliced<AggregatedHealth | undefined> {
-    let state: AggregatedHealth | undefined;
-    let visited = 0;
-    for (const service of candidates()) {
-      if (service[by] === wanted) state = worst([state, healthOf(service)]);
-      if (++visited % (SLICE_ITEMS / 20) === 0) yield;
-    }
-    return state;
-  }
-  const state = await request.context.inSlices(aggregate());
+  const states = mapped(candidates(), (service) => (service[by] === wanted ? healthOf(service) : undefined));
+  const state = await request.context.inSlices(aggregate(states));
   const status = state ? HTTP_STATUS[state] : 404;
   if (request.params.get('format') === 'text') return plain(state ?? `No service has the ${by} ${wanted}`, status);
   const json = (service: Service) => {
@@ -166,6 +158,17 @@ async function serviceHealth(request: ConsulRequest, by: 'id' | 'name'): Promise
 }
 
 type AggregatedHealth = keyof typeof HTTP_STATUS;
+
+/** Undefined stands for a service that does not count. */
+function* aggregate(states: Iterable<AggregatedHealth | undefined>): Sliced<AggregatedHealth | undefined> {
+  let state: AggregatedHealth | undefined;
+  let visited = 0;
+  for (const one of states) {
+    if (one !== undefined) state = worst([state, one]);
+    if (++visited % (SLICE_ITEMS / 20) === 0) yield;
+  }
+  return state;
+}
 
 const worst = (states: readonly (string | undefined)[]): AggregatedHealth =>
   (['maintenance', 'critical', 'warning'] as const).find((state) => states.includes(state)) ?? 'passing';

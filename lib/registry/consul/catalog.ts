@@ -211,26 +211,27 @@ function fullNodeView(request: ConsulRequest, record: NodeRecord): object {
 function* tagsByName(services: Iterable<Service | undefined>) {
   /** Names that differ only in case are listed together. */
   const spellings = new Map<string, Set<string>>();
-  function* flush() {
-    for (const name of [...spellings.keys()].sort()) {
-      const tags = yield* sortInSlices([...spellings.get(name)!], (a, b) => (a < b ? -1 : 1));
-      yield [name, Lazy.list(tags)] as const;
-    }
-    spellings.clear();
-  }
   let topic: Topic | undefined;
   for (const service of services) {
     yield;
     if (service === undefined) continue;
     const { name, tags } = service;
-    if (serviceTopic(name) !== topic) yield* flush();
+    if (serviceTopic(name) !== topic) yield* flush(spellings);
     topic = serviceTopic(name);
     spellings.set(
       name,
       tags.reduce((all, tag) => all.add(tag), spellings.get(name) ?? new Set<string>()),
     );
   }
-  yield* flush();
+  yield* flush(spellings);
+}
+
+function* flush(spellings: Map<string, Set<string>>) {
+  for (const name of [...spellings.keys()].sort()) {
+    const tags = yield* sortInSlices([...spellings.get(name)!], (a, b) => (a < b ? -1 : 1));
+    yield [name, Lazy.list(tags)] as const;
+  }
+  spellings.clear();
 }
 
 function hasTags({ params }: ConsulRequest, { tags }: Service): boolean {
@@ -271,19 +272,19 @@ function readAll(
   );
 }
 
-/** Reads the instances of the service that the path names, on the nodes that `node-meta` selects. */
-function readService(
-  request: ConsulRequest,
-  type: FieldType,
-  itemsOf: (view: View, node: NodeRecord, service: Service) => object[],
-): Promise<Response> {
-  const [name, filter] = [request.name('service name'), filterOf(request, type)];
-  function* items(view: View) {
-    for (const service of view.servicesByName.list({ name })) {
-      const node = view.nodes.get({ name: service.node })!;
-      const found = hasNodeMeta(request, node) ? itemsOf(view, node, service) : [];
-      yield* found.length > 0 ? found : [undefined];
-    }
+type ItemsOf = (view: View, node: NodeRecord, service: Service) => object[];
+
+function* serviceItems(request: ConsulRequest, view: View, name: string, itemsOf: ItemsOf) {
+  for (const service of view.servicesByName.list({ name })) {
+    const node = view.nodes.get({ name: service.node })!;
+    const found = hasNodeMeta(request, node) ? itemsOf(view, node, service) : [];
+    yield* found.length > 0 ? found : [undefined];
   }
+}
+
+/** Reads the instances of the service that the path names, on the nodes that `node-meta` selects. */
+function readService(request: ConsulRequest, type: FieldType, itemsOf: ItemsOf): Promise<Response> {
+  const [name, filter] = [request.name('service name'), filterOf(request, type)];
+  const items = (view: View) => serviceItems(request, view, name, itemsOf);
   return request.read({ topics: [serviceTopic(name)] }, (view) => Lazy.list(mapped(filter(items(view)), inParts)));
 }

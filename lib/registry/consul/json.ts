@@ -35,25 +35,26 @@ export function* mapped<T, U>(items: Iterable<T>, map: (item: T) => U): Generato
  */
 export function jsonParts(root: unknown, indent: string, stringify: (value: unknown) => string): Parts {
   const plain = (value: unknown, line: string) => (indent ? stringify(value).replaceAll('\n', line) : stringify(value));
-  /** @param line starts a line at the value's depth */
-  function* encode(value: unknown, line: string): Parts {
-    if (!(value instanceof Lazy)) return yield plain(value, line);
-    if (value.kind === 'verbatim') return yield* value.members as Iterable<string>;
-    const [open, close] = value.kind === 'list' ? '[]' : '{}';
-    let isEmpty = true;
-    for (const member of value.members) {
-      const [name, item] = value.kind === 'list' ? [undefined, member] : ((member ?? []) as [string?, unknown?]);
-      if (item === undefined) {
-        yield;
-        continue;
-      }
-      const label = name === undefined ? '' : `${JSON.stringify(name)}:${indent && ' '}`;
-      const head = (isEmpty ? open : ',') + line + indent + label;
-      isEmpty = false;
-      yield item instanceof Lazy ? head : head + plain(item, line + indent);
-      if (item instanceof Lazy) yield* encode(item, line + indent);
+  return encode(root, indent && '\n', indent, plain);
+}
+
+/** @param line starts a line at the value's depth */
+function* encode(value: unknown, line: string, indent: string, plain: (value: unknown, line: string) => string): Parts {
+  if (!(value instanceof Lazy)) return yield plain(value, line);
+  if (value.kind === 'verbatim') return yield* value.members as Iterable<string>;
+  const [open, close] = value.kind === 'list' ? '[]' : '{}';
+  let isEmpty = true;
+  for (const member of value.members) {
+    const [name, item] = value.kind === 'list' ? [undefined, member] : ((member ?? []) as [string?, unknown?]);
+    if (item === undefined) {
+      yield;
+      continue;
     }
-    yield (isEmpty ? open! : line) + close;
+    const label = name === undefined ? '' : `${JSON.stringify(name)}:${indent && ' '}`;
+    const head = (isEmpty ? open : ',') + line + indent + label;
+    isEmpty = false;
+    yield item instanceof Lazy ? head : head + plain(item, line + indent);
+    if (item instanceof Lazy) yield* encode(item, line + indent, indent, plain);
   }
-  return encode(root, indent && '\n');
+  yield (isEmpty ? open! : line) + close;
 }

@@ -27,19 +27,7 @@ export class Documents {
   }
 
   vip(view: View, field: 'vipAddress' | 'secureVipAddress', vip: string): Document {
-    const encoder = this.#encoder;
-    function* matches() {
-      for (const one of instancesOf(view))
-        yield (one.fields[field] as string | undefined)?.split(',').includes(vip) ? one : undefined;
-    }
-    return function* (encoding) {
-      const statuses: StatusCounts = {};
-      for (const one of matches()) {
-        if (one !== undefined) statuses[one.status] = (statuses[one.status] ?? 0) + 1;
-        yield;
-      }
-      yield* encoder.applications(headOf(-1, statuses), matches(), encoding);
-    };
+    return (encoding) => this.#matching(() => withVip(view, field, vip), encoding);
   }
 
   application(view: View, app: string): Document | undefined {
@@ -52,6 +40,15 @@ export class Documents {
   instance({ instancesById }: View, app: string | undefined, id: string): Document | undefined {
     const found = app === undefined ? instancesById.first({ id }) : instancesById.get({ id, app });
     return found && ((encoding) => this.#encoder.instance(found, encoding));
+  }
+
+  *#matching(matches: () => Iterable<Instance | undefined>, encoding: Encoding): Parts {
+    const statuses: StatusCounts = {};
+    for (const one of matches()) {
+      if (one !== undefined) statuses[one.status] = (statuses[one.status] ?? 0) + 1;
+      yield;
+    }
+    yield* this.#encoder.applications(headOf(-1, statuses), matches(), encoding);
   }
 
   #record({ app, id, fields, metadata, leaseMs, updatedAt, action, ...instance }: Instance): object {
@@ -77,6 +74,12 @@ export class Documents {
       actionType: action,
     };
   }
+}
+
+/** Undefined stands for an instance that does not have this address. */
+function* withVip(view: View, field: string, vip: string): Generator<Instance | undefined> {
+  for (const one of instancesOf(view))
+    yield (one.fields[field] as string | undefined)?.split(',').includes(vip) ? one : undefined;
 }
 
 /** The hash counts instances by status, as in `DOWN_1_UP_2_`. A client whose own count differs fetches the whole registry. */

@@ -80,11 +80,13 @@ function* writeSorted(to: JuteWriter, names: readonly string[]): Sliced<void> {
 /** Fields of a node, and then its stat if there is one. */
 const restOf = (encoding: Encoding, stat?: Stat): Rest => ({
   size: ITEM_BYTES + (encoding.isDone ? 0 : encoding.size),
-  *write(reply) {
-    reply.encoded(yield* encoding.bytes());
-    if (stat !== undefined) writeStat(reply, stat);
-  },
+  write: (reply) => writeEncoded(reply, encoding, stat),
 });
+
+function* writeEncoded(reply: JuteWriter, encoding: Encoding, stat: Stat | undefined): Sliced<void> {
+  reply.encoded(yield* encoding.bytes());
+  if (stat !== undefined) writeStat(reply, stat);
+}
 
 function data(path: string, isWatched: boolean, client: ReadClient): Rest {
   const found = client.query({ get: 'data', path });
@@ -151,22 +153,26 @@ function multiRead(packet: JuteReader, client: ReadClient): Rest {
     size += sizeOfPart(result);
     return { operation, result };
   });
-  function* write(reply: JuteWriter): Sliced<void> {
-    let inSlice = 0;
-    for (const { operation, result } of parts) {
-      if (result instanceof RequestError) writeRefusedPart(reply, ERROR[result.code]);
-      else {
-        writePartHeader(reply, operation);
-        yield* result.write(reply) ?? [];
-      }
-      inSlice += sizeOfPart(result);
-      if (inSlice < SLICE_BYTES) continue;
-      inSlice = 0;
-      yield;
+  return { size, write: (reply) => writeParts(reply, parts) };
+}
+
+function* writeParts(
+  reply: JuteWriter,
+  parts: readonly { operation: number; result: Rest | RequestError }[],
+): Sliced<void> {
+  let inSlice = 0;
+  for (const { operation, result } of parts) {
+    if (result instanceof RequestError) writeRefusedPart(reply, ERROR[result.code]);
+    else {
+      writePartHeader(reply, operation);
+      yield* result.write(reply) ?? [];
     }
-    writeLastPart(reply);
+    inSlice += sizeOfPart(result);
+    if (inSlice < SLICE_BYTES) continue;
+    inSlice = 0;
+    yield;
   }
-  return { size, write };
+  writeLastPart(reply);
 }
 
 const sizeOfPart = (result: Rest | RequestError): number => (result instanceof RequestError ? ITEM_BYTES : result.size);
@@ -180,12 +186,13 @@ function acl(packet: JuteReader, client: ReadClient, reply: JuteWriter): void {
 function ephemerals(packet: JuteReader, client: ReadClient): Rest {
   const prefix = (packet.textOrNull() ?? '').trim();
   const all = [...client.query({ get: 'ephemerals', session: client.session }).names!];
-  function* write(reply: JuteWriter): Sliced<void> {
-    const paths: string[] = [];
-    yield* eachInSlices(all, (path) => path.startsWith(prefix) && paths.push(path));
-    yield* writeSorted(reply, paths);
-  }
-  return { size: all.length * ITEM_BYTES, write };
+  return { size: all.length * ITEM_BYTES, write: (reply) => writeWithPrefix(reply, all, prefix) };
+}
+
+function* writeWithPrefix(reply: JuteWriter, all: readonly string[], prefix: string): Sliced<void> {
+  const paths: string[] = [];
+  yield* eachInSlices(all, (path) => path.startsWith(prefix) && paths.push(path));
+  yield* writeSorted(reply, paths);
 }
 
 function whoAmI(_packet: JuteReader, client: ReadClient, reply: JuteWriter): void {

@@ -12,9 +12,10 @@ import {
 import { get as httpsGet } from 'node:https';
 import { connect as connectTcp } from 'node:net';
 import { gzipSync } from 'node:zlib';
-import { describe, expect, onTestFinished, test } from 'vitest';
+import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import type { Call, Services, StreamCall, UnaryCall } from '../../../lib/etcd/wire/calls.js';
 import { Code, ERRORS } from '../../../lib/etcd/wire/errors.js';
+import { GrpcChannel } from '../../../lib/etcd/wire/grpc-channel.js';
 import { encodeFrame, FrameReader } from '../../../lib/etcd/wire/grpc-codec.js';
 import { HANDSHAKE_MS } from '../../../lib/etcd/wire/limits.js';
 import { Listener } from '../../../lib/etcd/wire/listener.js';
@@ -182,6 +183,31 @@ describe('gRPC', () => {
     await pass(2_000);
     expect(await late).toMatchObject({ code: 4 });
     expect(new Set(cancelled).size).toBe(3);
+  });
+
+  test('a closed stream does not hold its call, and still takes errors', async () => {
+    const onClose = vi.spyOn(GrpcChannel.prototype, 'onClose');
+    onTestFinished(() => onClose.mockRestore());
+    const { session } = await start();
+    await call(session(), 'range', { key });
+    const { body } = onClose.mock.contexts[0] as GrpcChannel;
+    await until('the close', () => body.listenerCount('close') === 0);
+    const counts = ['data', 'end', 'wantTrailers', 'aborted', 'error'].map((event) => body.listenerCount(event));
+    expect(counts).toEqual([0, 0, 0, 0, 1]);
+  });
+
+  test('a hang-up cancels the calls that are left, in whatever order the others ended', async () => {
+    const { calls, cancelled, services } = waiting();
+    const { session, listener } = await start(services);
+    const client = session();
+    const watches = Array.from({ length: 5 }, () => open(client, 'watch'));
+    await until('five calls', () => calls.length === 5);
+    for (const [count, n] of [0, 4, 2].entries()) {
+      watches[n]!.stream.destroy();
+      await until('its cancellation', () => cancelled.length === count + 1);
+    }
+    listener.hangUp();
+    expect(cancelled.map((one) => calls.indexOf(one)).sort()).toEqual([0, 1, 2, 3, 4]);
   });
 
   test('a service that throws fails only its own call', async () => {

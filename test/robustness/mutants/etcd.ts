@@ -214,8 +214,8 @@ export const ETCD_MUTANTS: readonly Mutant[] = [
     breaks: 'E1',
     patches: [
       reads(
-        'yield* range(view, next, revision(), isLater, tally)',
-        '{ ...(yield* range(view, next, done.revision, () => false, tally)), revision: revision() }',
+        'yield* range(view, next, this.#revision, isLater, tally)',
+        '{ ...(yield* range(view, next, done.revision, () => false, tally)), revision: this.#revision }',
       ),
     ],
     by: RANGE_IN_TXN,

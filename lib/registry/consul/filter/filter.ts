@@ -25,10 +25,12 @@ export function filterOf({ params }: { readonly params: URLSearchParams }, type:
   const text = params.get('filter');
   if (!text) return (items) => items;
   const test = compile(parseFilter(text), type, new Patterns());
-  return function* (items, view = (item) => item) {
-    const meter = new Meter();
-    for (const item of items) yield item !== undefined && (yield* test(view(item), meter)) ? item : undefined;
-  };
+  return (items, view = (item) => item) => passing(items, view, test);
+}
+
+function* passing<T>(items: Iterable<T | undefined>, view: (item: T) => unknown, test: Test): Generator<T | undefined> {
+  const meter = new Meter();
+  for (const item of items) yield item !== undefined && (yield* test(view(item), meter)) ? item : undefined;
 }
 
 class Meter {
@@ -53,16 +55,34 @@ function compile(expression: Expression, type: FieldType, patterns: Patterns): T
   if (expression.kind === 'match') return select(expression, 0, type, patterns);
   if (expression.kind === 'not') {
     const test = compile(expression.operand, type, patterns);
-    return function* (record, meter) {
-      return !(yield* test(record, meter));
-    };
+    return (record, meter) => fails(test, record, meter);
   }
   const tests = expression.operands.map((operand) => compile(operand, type, patterns));
   const decisive = expression.kind === 'or';
-  return function* (record, meter) {
-    for (const test of tests) if ((yield* test(record, meter)) === decisive) return decisive;
-    return !decisive;
-  };
+  return (record, meter) => decide(tests, decisive, record, meter);
+}
+
+function* fails(test: Test, record: unknown, meter: Meter): Evaluation {
+  return !(yield* test(record, meter));
+}
+
+/** @param decisive the result that ends the evaluation: true for `or`, and false for `and` */
+function* decide(tests: readonly Test[], decisive: boolean, record: unknown, meter: Meter): Evaluation {
+  for (const test of tests) if ((yield* test(record, meter)) === decisive) return decisive;
+  return !decisive;
+}
+
+function* anyPasses(test: Test, items: unknown, meter: Meter): Evaluation {
+  meter.spend(STEPS_PER_VALUE);
+  for (const item of (items ?? []) as unknown[]) if (yield* test(item, meter)) return true;
+  return false;
+}
+
+/** Counts a value whose result is known, and takes the pauses that are due. */
+function* counted(result: boolean, meter: Meter): Evaluation {
+  meter.spend(STEPS_PER_VALUE);
+  while (meter.takePause()) yield;
+  return result;
 }
 
 const own = <T>(record: unknown, name: string): T | undefined =>
@@ -73,33 +93,21 @@ function select(match: Match, depth: number, type: FieldType, patterns: Patterns
   const name = match.selector[depth];
   if (name === undefined) {
     const holds = comparison(match, type, patterns);
-    return function* (value, meter) {
-      meter.spend(STEPS_PER_VALUE);
-      const result = holds(value, meter) !== match.isNegated;
-      while (meter.takePause()) yield;
-      return result;
-    };
+    return (value, meter) => counted(holds(value, meter) !== match.isNegated, meter);
   }
   const invalid = () => refuseFilter(`Selector "${match.selector.slice(0, depth + 1).join('.')}" is not valid`);
   if (typeof type === 'string') return invalid();
   if ('list' in type) {
     const test = select(match, depth, type.list, patterns);
-    return function* (items, meter) {
-      meter.spend(STEPS_PER_VALUE);
-      for (const item of (items ?? []) as unknown[]) if (yield* test(item, meter)) return true;
-      return false;
-    };
+    return (items, meter) => anyPasses(test, items, meter);
   }
   const inner = 'map' in type ? type.map : (own<FieldType>(type.fields, name) ?? invalid());
   const test = select(match, depth + 1, inner, patterns);
   // As in Consul, a missing key passes both `matches` and `not matches`.
   const ifMissing = match.operator === 'Matches' || match.isNegated !== (match.operator === 'Empty');
-  return function* (record, meter) {
+  return (record, meter) => {
     const value = own(record, name);
-    if (value !== undefined || !('map' in type)) return yield* test(value, meter);
-    meter.spend(STEPS_PER_VALUE);
-    while (meter.takePause()) yield;
-    return ifMissing;
+    return value !== undefined || !('map' in type) ? test(value, meter) : counted(ifMissing, meter);
   };
 }
 

@@ -1,0 +1,19 @@
+/** A generator function that is declared anew for each request leaves its prototype and hidden class in V8's old generation. */
+import { readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { expect, test } from 'vitest';
+
+const LIB = fileURLToPath(new URL('../../../lib/', import.meta.url));
+/** An indented `function*`, or a generator method of an object that a function returns. */
+const NESTED = /^ .*\bfunction ?\*|(?:=> \(|return )\{\n(?: .*\n)*? +(?:async )?\*[\w[]/m;
+
+test('the servers declare no generator function for each request', () => {
+  const files = readdirSync(LIB, { recursive: true, encoding: 'utf8' }).filter((file) =>
+    /^(gateway|etcd|registry|zookeeper)\/(?!export\/|import\/).*\.ts$/.test(file),
+  );
+  expect(files.filter((file) => NESTED.test(readFileSync(join(LIB, file), 'utf8'))).sort()).toEqual([
+    'etcd/server/snapshots.ts', // once for each gateway
+    'zookeeper/server/four-letter-words.ts', // once for the module
+  ]);
+});
