@@ -6,7 +6,7 @@ import { expect, test } from 'vitest';
 
 const LIB = fileURLToPath(new URL('../../../lib/', import.meta.url));
 /** An indented `function*`, or a generator method of an object that a function returns. */
-const NESTED = /^ .*\bfunction ?\*|(?:=> \(|return )\{\n(?: .*\n)*? +(?:async )?\*[\w[]/m;
+const NESTED = /^ .*\bfunction ?\*|^( *)(?:\S.*=> \(|return )\{\n(?:\1 {2}.*\n)*?\1 {2}(?:async )?\*[\w[]/m;
 
 test('the servers declare no generator function for each request', () => {
   const files = readdirSync(LIB, { recursive: true, encoding: 'utf8' }).filter((file) =>
