@@ -1,5 +1,5 @@
 /** UDP sockets and `host:port` addresses. Delivery is best effort: sending never throws, and socket errors are ignored. */
-import { createSocket, type Socket } from 'node:dgram';
+import { createSocket, type Socket, type SocketOptions } from 'node:dgram';
 import dns from 'node:dns';
 import { isIP, isIPv6 } from 'node:net';
 import { networkInterfaces } from 'node:os';
@@ -57,18 +57,25 @@ export async function openUdp(
   }
 }
 
-/** Sends one datagram from a temporary socket, which keeps the process alive until the datagram has left. */
+/**
+ * Sends one datagram from a temporary socket, which keeps the process alive until the datagram has left. To an IP address
+ * it leaves during the call, so that the caller's next steps do not delay it.
+ */
 export function sendDatagram(text: string, to: string): void {
   const target = parseAddress(to);
   if (target === undefined) return;
-  const socket = socketFor(target.host);
+  const socket = socketFor(target.host, skipLookup);
   const done = () => close(socket);
   socket.on('error', done); // if the implicit bind fails, send() never calls back
   send(socket, text, target, isIPv6(target.host), done);
 }
 
 /** An unbound socket of the host's address family. An error on it concerns one datagram, and is ignored. */
-const socketFor = (host: string): Socket => createSocket(isIPv6(host) ? 'udp6' : 'udp4').on('error', () => {});
+const socketFor = (host: string, lookup?: SocketOptions['lookup']): Socket =>
+  createSocket({ type: isIPv6(host) ? 'udp6' : 'udp4', lookup }).on('error', () => {});
+
+/** For a socket that only gets IP addresses. Node's own lookup answers after all pending promises, even for those. */
+const skipLookup: SocketOptions['lookup'] = (address, _, done) => done(null, address, isIP(address));
 
 /** Never throws, and calls `done` whether or not the datagram has left. */
 function send(socket: Socket, data: Uint8Array | string, to: Endpoint, overIPv6: boolean, done: () => void): void {

@@ -9,6 +9,7 @@ import type { Context } from '../context.js';
 import type { Roster } from '../roster/roster.js';
 import type { WakeTarget } from './datagrams.js';
 import type { Announcement, Hint } from './hint.js';
+import { warmUp } from './warm-up.js';
 
 /** The leader sends the next candidate two datagrams: one when the release starts, and one when it is done. */
 const IMMEDIATE_POLLS = 2;
@@ -48,6 +49,7 @@ export class Waker {
   /** Starts listening. Returns a function that stops. */
   listen(): () => void {
     const { datagrams, emitter, election } = this.context;
+    warmUp();
     datagrams.listen(
       (hint) => this.#onHint(hint),
       () => this.roster.publishAddress(),

@@ -105,6 +105,14 @@ test('a closed socket ignores sends, also one that waits for a lookup, and a sec
   expect(received).toEqual(['last']);
 });
 
+test('a datagram from a temporary socket leaves during the call', async () => {
+  const { address, received, send } = await receiver();
+  send(Buffer.from('after the pending promises'), address);
+  sendDatagram('at once', address);
+  await until('both arrive', () => received.length === 2);
+  expect(received[0]).toBe('at once');
+});
+
 test('an election that closes while its socket is opening leaves the port to the next', async () => {
   const [options] = await freeEndpoints(1);
   const [first, second] = [new UdpDatagrams('a', options!), new UdpDatagrams('b', options!)];
