@@ -109,9 +109,10 @@ class Placeholders {
   readonly values: Record<string, unknown> = {};
 
   name(path: string): string {
-    const parts = path.split('.');
-    for (const part of parts) this.names[`#${part}`] = part;
-    return parts.map((part) => `#${part}`).join('.');
+    if (path.includes('.')) return path.replace(/[^.]+/g, (part) => this.name(part));
+    const placeholder = `#${path}`;
+    this.names[placeholder] = path;
+    return placeholder;
   }
 
   /** Returns `:term`, or `:term2` if that placeholder already has another value. */

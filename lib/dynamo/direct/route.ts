@@ -70,17 +70,16 @@ export async function routeOf(request: SdkRequest, config: Config, handler: obje
   };
 }
 
-/** The current values of the settings that a route depends on. Each may be a function whose result changes. */
+/** The settings that a route depends on. The Region, the account and the endpoint may come from functions whose results change. */
 export async function routeSettings(config: Config): Promise<unknown[]> {
-  const current = (setting: unknown) => (typeof setting === 'function' ? setting() : setting);
   return [
-    await current(config.region),
+    await config.region(),
     config.credentials,
     (await config.credentials()).accountId,
-    JSON.stringify(await current(config.endpoint)),
-    await current(config.useFipsEndpoint),
-    await current(config.useDualstackEndpoint),
-    await current(config.accountIdEndpointMode),
+    JSON.stringify(await config.endpoint?.()),
+    config.useFipsEndpoint,
+    config.useDualstackEndpoint,
+    config.accountIdEndpointMode,
   ];
 }
 
