@@ -119,6 +119,7 @@ describe('the hidden state of the SDK', () => {
       requests.push(request);
       request.resume().on('end', () => answer(request, response));
     });
+    server.keepAliveTimeout = 0; // a stall must not close idle connections
     server.on('connection', (socket) => {
       opened += 1;
       sockets.add(socket);
@@ -322,6 +323,7 @@ describe('the hidden state of the SDK', () => {
 
   test('endpoint: it is fixed when the client is created, and later changes to the environment have no effect', async () => {
     vi.stubEnv('AWS_ENDPOINT_URL', endpoint);
+    vi.stubEnv('AWS_ENDPOINT_URL_DYNAMODB', undefined);
     vi.stubEnv('AWS_ACCESS_KEY_ID', 'x');
     vi.stubEnv('AWS_SECRET_ACCESS_KEY', 'y');
     const handle = acquire(undefined, {}, 1_499);

@@ -16,7 +16,7 @@ import type { Scratch } from './scratch.js';
 /** Resolves with what went wrong, if anything did. */
 type Probe = (client: Sender) => Promise<string | undefined>;
 
-const TURN_OFF = `Set ${DIRECT_REQUESTS}=false wherever Tenure runs (see docs/operating/doctor.md), and report this.`;
+const TURN_OFF = `Set ${DIRECT_REQUESTS}=false wherever Tenure runs (see docs/reference/doctor.md), and report this.`;
 const FIX_SDK = 'Tenure needs both. Look for a proxy, a firewall or instrumentation that treats the SDK differently.';
 
 export function directCheck(scratch: Scratch, connection: Connection): Check {
