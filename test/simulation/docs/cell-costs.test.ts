@@ -11,9 +11,10 @@ import { ALL_CELL_METRICS, CELL_METRICS } from '../../../lib/names/cell-metrics.
 import { registry } from '../../../lib/registry/machine/machine.js';
 import type { Command } from '../../../lib/registry/machine/types.js';
 import type { RegistryCell } from '../../../lib/registry/server/context.js';
+import type { Units } from '../../support/capacity-units.js';
 import { expectRow, page } from '../../support/cost-page.js';
 import { cellFixedCosts, cellFixedTable, dollars, ENSEMBLE, GATEWAY_FORMS, monthly, sum } from '../../support/costs.js';
-import { type CountedSnapshot, countSnapshot, snapshotUnits } from '../../support/snapshot-costs.js';
+import { countState, withAnyKey, withFullSnapshots, withHotKeys } from '../../support/snapshot-costs.js';
 import { setRoot, VirtualCell } from '../../support/virtual-cell.js';
 
 const SEED = Number(process.env.SIMULATION_SEED ?? 1);
@@ -21,7 +22,7 @@ const SEED = Number(process.env.SIMULATION_SEED ?? 1);
 const TOLERANCE = 0.1;
 const WRITES_PER_SECOND = [0, 1, 10, 100];
 /** The state of all totals. */
-const SNAPSHOT = await countSnapshot(3_000_000);
+const STATE = await countState(3_000_000);
 
 beforeEach(({ onTestFailed }) => onTestFailed(() => console.error(`Seed of the failed test: SIMULATION_SEED=${SEED}`)));
 
@@ -55,9 +56,8 @@ function fixedCosts(
 function unitsOf({ bill }: VirtualCell, seconds: number) {
   const log = { writes: (bill.writeUnits - bill.snapshotUnits) / seconds, reads: bill.readUnits / seconds };
   const rate = { slots: bill.slots / seconds, bytes: bill.bytes / seconds, storedBytes: bill.storedBytes / seconds };
-  const snapshots = (of: CountedSnapshot) => snapshotUnits(of, rate);
-  const { writes, reads } = snapshots(SNAPSHOT);
-  return { writes: log.writes + writes, reads: log.reads + reads, log, snapshots };
+  const { writes, reads } = withHotKeys(STATE, rate);
+  return { writes: log.writes + writes, reads: log.reads + reads, log, rate };
 }
 
 /** The units per second while writes of 100 random bytes arrive at random times and gateways. */
@@ -103,22 +103,24 @@ test.each([
   expectRow(label, cells, TOLERANCE);
 });
 
+let busy: ReturnType<typeof count> | undefined;
+
 test.each([
   ['100 KB', 100_000],
   ['3 MB', 3_000_000],
   ['12 MB', 12_000_000],
   ['48 MB', 48_000_000],
 ])('snapshots of %s', async (label, bytes) => {
-  const { log, snapshots } = await count(2, true, 100);
-  // Larger states are scaled up, to keep the test short.
-  const scale = Math.max(1, bytes / 3_000_000);
-  const { pointer, units } = scale > 1 ? SNAPSHOT : await countSnapshot(bytes);
-  const added = snapshots({
-    pointer: { ...pointer, bytes: scale * pointer.bytes, storedBytes: scale * pointer.storedBytes! },
-    units: { writes: scale * units.writes, reads: scale * units.reads },
-  });
-  const share = (100 * added.writes) / (added.writes + log.writes);
-  expectRow(label, [`${share.toFixed(0)}%`, dollars(monthly(added))], TOLERANCE);
+  busy ??= count(2, true, 100);
+  const { log, rate } = await busy;
+  const state = await countState(bytes);
+  const columns = [withHotKeys(state, rate), await withAnyKey(state, rate, 100), withFullSnapshots(state, rate)];
+  const share = ({ writes }: Units) => ((100 * writes) / (writes + log.writes)).toFixed(1);
+  expectRow(
+    label,
+    columns.map((added) => `${dollars(monthly(added))} (${share(added)}%)`),
+    TOLERANCE,
+  );
 });
 
 /** Sends 100 small writes a second for 10 s. The units are the most that the budget allows. */
