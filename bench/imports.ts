@@ -21,7 +21,7 @@ export async function imports(
   const setting = await describeSetting(args, 'the built package');
   const found = MODULES.map((module) => ({ module, cpuMs: [] as number[] }));
   for (let start = 0; start < amount.starts; start += 1) {
-    for (const { module, cpuMs } of found) cpuMs.push(cpuMsOf(module));
+    for (const { module, cpuMs } of found) cpuMs.push(cpuMsToImport(module, ROOT));
   }
   setting.load.after = load();
   log(`${amount.starts} starts with each of ${MODULES.join(', ')}`);
@@ -29,9 +29,9 @@ export async function imports(
 }
 
 /** The CPU time of all threads, from the start of Node until the module is loaded. */
-function cpuMsOf(module: string): number {
+export function cpuMsToImport(module: string, cwd: string): number {
   const code =
     `import('${module}').then(() => { const { user, system } = process.cpuUsage(); ` +
     'console.log((user + system) / 1000); });';
-  return Number(execFileSync(process.execPath, ['-e', code], { cwd: ROOT, encoding: 'utf8' }));
+  return Number(execFileSync(process.execPath, ['-e', code], { cwd, encoding: 'utf8' }));
 }

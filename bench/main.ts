@@ -15,6 +15,7 @@ import { planned } from './planned/planned.js';
 import { queues } from './queues.js';
 import { registryDns } from './registry/dns.js';
 import { registryLifetimes, registryReads } from './registry/registry.js';
+import { besideRelease } from './release/release.js';
 import { tables } from './report.js';
 import { type Results, saveResults } from './results.js';
 import { scale } from './scale.js';
@@ -55,6 +56,7 @@ async function main(args: readonly string[]): Promise<void> {
     ? await registryLifetimes(options, args, log)
     : undefined;
   if (lifetimes !== undefined) found.registryLifetimes = lifetimes;
+  if (options.only.some((part) => part.startsWith('release-'))) found.release = await besideRelease(options, args, log);
   log(`\n${tables(found)}\n`);
   if (!options.save) return;
   // Each table comes from one run. The parts that were not measured keep their results.

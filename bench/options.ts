@@ -23,6 +23,16 @@ export const PARTS = [
   'registry-reads',
   'registry-dns',
   'registry-lifetimes',
+  'release-task',
+  'release-import',
+  'release-command',
+  'release-hand-over',
+  'release-budget',
+  'release-snapshot-share',
+  'release-snapshot-cpu',
+  'release-snapshot-cpu-checked',
+  'release-snapshot-cpu-old',
+  'release-idle',
 ] as const;
 export type Part = (typeof PARTS)[number];
 
@@ -99,7 +109,7 @@ export function readOptions(args: readonly string[]): Options {
   };
 }
 
-/** `registry` names all parts that start with `registry-`. */
+/** A name such as `registry` or `release` also names all parts that start with it and a hyphen. */
 function partsNamed(name: string): Part[] {
   const parts = PARTS.filter((one) => one === name.trim() || one.startsWith(`${name.trim()}-`));
   if (parts.length === 0) throw new Error(`There is no part "${name}". Use: ${USAGE}`);

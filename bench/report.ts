@@ -3,6 +3,7 @@ import { etcdTable } from './etcd/report.js';
 import type { HandOver } from './failovers.js';
 import { manyGatewaysTable } from './many-gateways.js';
 import { dnsTable, lifetimesTable, readsTable } from './registry/report.js';
+import { releaseTable } from './release/report.js';
 import type { Results, Scale } from './results.js';
 import type { Setting } from './setup.js';
 import { spread } from './statistics.js';
@@ -121,6 +122,7 @@ export function tables(results: Results): string {
   if (results.registryReads !== undefined) parts.push(readsTable(results.registryReads));
   if (results.registryDns !== undefined) parts.push(dnsTable(results.registryDns));
   if (results.registryLifetimes !== undefined) parts.push(lifetimesTable(results.registryLifetimes));
+  if (results.release !== undefined) parts.push(releaseTable(results.release));
   const sections = parts.map(([title, ...lines]) => [`### ${title}`, ...lines].join('\n\n'));
   return [describeMachines(results), ...sections].join('\n\n');
 }

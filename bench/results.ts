@@ -6,6 +6,7 @@ import type { ManyGateways } from './many-gateways.js';
 import type { QueueRates } from './queue-program.js';
 import type { QueueName } from './queues/queue.js';
 import type { RegistryDns, RegistryLifetimes, RegistryReads } from './registry/report.js';
+import type { BesideRelease } from './release/report.js';
 import type { Setting } from './setup.js';
 import type { Spread } from './statistics.js';
 import type { SystemName } from './systems/system.js';
@@ -158,6 +159,7 @@ export interface Results {
       readonly gatewayDiedMs: readonly number[];
     };
   };
+  release?: BesideRelease;
   manyGateways?: ManyGateways;
   etcd?: BesideEtcd;
   registryReads?: RegistryReads;

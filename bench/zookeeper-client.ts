@@ -5,13 +5,13 @@ import { OPERATION } from '../lib/zookeeper/wire/codes.js';
 
 const DATA = Buffer.alloc(100, 'x');
 
-export const create = (client: WireClient, path: string, mode = 0): Promise<Packet> =>
+export const create = (client: WireClient, path: string, mode = 0, data: Buffer = DATA): Promise<Packet> =>
   client.request(OPERATION.create, (body) => {
-    body.text(path).bytes(DATA);
+    body.text(path).bytes(data);
     body.list([31], (perms) => body.int(perms).text('world').text('anyone')).int(mode);
   });
-export const set = (client: WireClient, path: string) =>
-  client.request(OPERATION.setData, (body) => body.text(path).bytes(DATA).int(-1));
+export const set = (client: WireClient, path: string, data: Buffer = DATA) =>
+  client.request(OPERATION.setData, (body) => body.text(path).bytes(data).int(-1));
 const get = (client: WireClient, path: string) =>
   client.request(OPERATION.getData, (body) => body.text(path).boolean(false));
 
