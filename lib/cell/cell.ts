@@ -309,7 +309,11 @@ export class Cell<State, Command, Result, Event> implements CellView<State, Comm
     if (this.#isOpen.isSet) this.#hangUp();
     const loops = [
       appender.run(end),
-      replica.follow(end, () => peers.pollPauseMs),
+      replica.follow(
+        end,
+        () => peers.pollPauseMs,
+        () => this.disruptions.onAnswer(),
+      ),
       peers.run(end),
       snapshotter.run(end, isFirst, () => appender.gateway),
       snapshotter.followWhileRelaying(end),

@@ -107,8 +107,10 @@ export class Replica<State, Command, Result, Event> {
   /**
    * Polls the log until `stop` is set.
    * @param pauseMs returns for how long after a read no poll is needed
+   * @param onSkipped called for a poll that is left out. It counts as answered, or else a gateway would give up on the table
+   * sooner in an outage that follows
    */
-  async follow(stop: ReadonlyLatch, pauseMs: () => number): Promise<void> {
+  async follow(stop: ReadonlyLatch, pauseMs: () => number, onSkipped: () => void): Promise<void> {
     const { clock, timings } = this.context;
     for (let failures = 0; !stop.isSet; ) {
       await sleep(clock, timings.pollMs * 2 ** Math.min(failures, 5), stop, this.#notified);
@@ -116,7 +118,10 @@ export class Replica<State, Command, Result, Event> {
       if (isNotified) this.#notified = new Latch();
       if (stop.isSet) return;
       const startedAt = clock.now().mono;
-      if (!isNotified && startedAt + timings.pollMs < this.#readAt + pauseMs()) continue;
+      if (!isNotified && startedAt + timings.pollMs < this.#readAt + pauseMs()) {
+        onSkipped();
+        continue;
+      }
       try {
         // After a notification the read is strongly consistent: an eventually consistent one could miss the new slot.
         await this.#readOn(!isNotified);

@@ -36,6 +36,19 @@ test.each([
   for (const gateway of on.gateways) expect(await lagMs(on, gateway)).toBeLessThan(20);
 });
 
+test('idle gateways try the table for as long in an outage as if they had polled', async () => {
+  const on = await VirtualCell.start({ gateways: 2 });
+  for (let n = 0; n < 3; n += 1) {
+    await on.pass(20_000 + 600 * n);
+    on.table.isDown = true;
+    await on.pass(4_200);
+    expect(on.gateways.map(({ cell }) => cell.disruptions.reachesTable)).toEqual([true, true]);
+    await on.pass(2_200);
+    expect(on.gateways.map(({ cell }) => cell.disruptions.reachesTable)).toEqual([false, false]);
+    on.table.isDown = false;
+  }
+});
+
 test('a `pollMs` that was given is kept', async () => {
   const on = await VirtualCell.start({ gateways: 2, pollMs: 250 });
   expect(await readsPerSecond(on, 9)).toBeGreaterThan(7.5);
