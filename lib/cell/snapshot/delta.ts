@@ -10,7 +10,7 @@ export interface RowList {
 }
 
 /** Rows that a source stores itself. They are numbered from 0 through all of its parts. */
-export type Run = [source: number, from: number, count: number];
+type Run = [source: number, from: number, count: number];
 
 /** A part with rows, as a delta stores it. Any other part is stored unchanged. */
 export interface DeltaPart {
