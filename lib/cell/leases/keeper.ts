@@ -204,7 +204,9 @@ export class LeaseKeeper<State> {
     const graceEndsAt = Math.min((this.#servingSince ?? this.#counted) + graceMs, endsAt + maxExtensionMs(ttlMs));
     if (disruptions === undefined || !this.isRenewable(id)) return Math.max(endsAt, graceEndsAt);
     const now = this.#now();
-    return disruptions.afterDelays(Math.max(disruptions.afterInterruptions(endsAt, now, ttlMs), graceEndsAt), now);
+    const dueAt = Math.max(disruptions.afterInterruptions(endsAt, now, ttlMs), graceEndsAt);
+    // Delays add nothing to a full extension: in so long an outage, the expiry needs that time to reach the log.
+    return Math.min(disruptions.afterDelays(dueAt, now), endsAt + maxExtensionMs(ttlMs));
   }
 
   /** Returns the current table. A reloaded state has a new one, whose leases are timed by their recorded age. */
