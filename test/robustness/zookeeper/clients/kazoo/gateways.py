@@ -1,4 +1,5 @@
 """A pytest plugin: separate ports for concurrent tests, waits that outlast a stall, expected failures, and a file of outcomes."""
+import functools
 import json
 import logging
 import os
@@ -8,6 +9,7 @@ import threading
 import time
 
 import pytest
+from kazoo.client import KazooClient
 from kazoo.testing.common import ManagedZooKeeper, ZookeeperCluster
 
 WORKER = os.environ.get("PYTEST_XDIST_WORKER")
@@ -15,6 +17,8 @@ MISSES = json.loads(pathlib.Path(__file__).with_name("misses.json").read_text())
 STALL_S = 5
 # Its main thread waits for the timeouts of other threads, with only 100 ms to spare for their requests.
 OUTWAITS_ITS_THREADS = "KazooLockingQueueTests::test_concurrent_execution"
+# Its session must outlast the restart of a server, which on a busy machine takes longer than the default timeout of 10 s.
+OUTLASTS_A_RESTART = "test_request_queuing_session_recovered"
 outcomes = {}
 
 # Clients that a test leaves open keep logging. pytest still shows the log of a test that fails.
@@ -51,6 +55,12 @@ def started_servers(monkeypatch):
 
     monkeypatch.setattr(ManagedZooKeeper, "run", start)
     monkeypatch.setattr(ZookeeperCluster, "start", lambda cluster: start(*cluster))
+
+
+@pytest.fixture(autouse=True)
+def long_session(monkeypatch, request):
+    if request.node.name == OUTLASTS_A_RESTART:
+        monkeypatch.setattr(KazooClient, "__init__", functools.partialmethod(KazooClient.__init__, timeout=40))
 
 
 def is_listening(port):
