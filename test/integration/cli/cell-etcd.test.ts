@@ -102,7 +102,7 @@ test('upgrade and ls take the protocol from the cell', async () => {
       ...{ isServed: true, heartbeats: [expect.objectContaining({ status: 'live' })] },
     },
   ]);
-  expect((await cell('ls', table)).out).toMatch(/ LEASES +KEYS .*\nk8s +etcd +2 +1 +1 +2 /);
+  expect((await cell('ls', table)).out).toMatch(/ LEASES +KEYS .*\nk8s +etcd +3 +1 +1 +2 /);
   const { tableName, client } = table;
   await (await startGateway(zookeeperProtocol, { table: { tableName, client }, zookeeper: { port: 0 } })).close();
   expect((await cell('ls', table)).out).toMatch(/ SESSIONS\/LEASES +NODES\/KEYS .*\nk8s .*\nmain +zookeeper /);

@@ -91,6 +91,6 @@ test('upgrade and ls take the protocol from the cell', async () => {
     },
   ]);
   expect((await cell('ls', table)).out).toMatch(
-    / SESSIONS +KEYS +INSTANCES +QUOTA +LAST HEARTBEATS\nshop +registry +2 +1 +1 +2 +3 /,
+    / SESSIONS +KEYS +INSTANCES +QUOTA +LAST HEARTBEATS\nshop +registry +3 +1 +1 +2 +3 /,
   );
 });
