@@ -27,7 +27,7 @@ const unavailable = (what: string) => () => {
 };
 class Unavailable {}
 
-export const [openSync, readSync, closeSync, readlinkSync, randomBytes, hash] = Array(6).fill(
+export const [openSync, readSync, closeSync, readlinkSync, randomBytes, randomUUID, hash] = Array(7).fill(
   unavailable('device'),
 ) as (() => never)[];
 export const [spawn, basename, resolve] = Array(3).fill(unavailable('process')) as (() => never)[];
@@ -48,12 +48,17 @@ export const setMaxListeners = () => {};
 export const isDeepStrictEqual = (a: unknown, b: unknown) => JSON.stringify(a) === JSON.stringify(b);
 export {
   Unavailable as Agent,
+  Unavailable as BatchExecuteStatementCommand,
   Unavailable as BatchGetItemCommand,
+  Unavailable as ConditionalCheckFailedException,
   Unavailable as DeleteItemCommand,
   Unavailable as DynamoDBClient,
   Unavailable as GetItemCommand,
   Unavailable as NumberValueImpl,
+  Unavailable as PutItemCommand,
   Unavailable as QueryCommand,
+  Unavailable as Readable,
   Unavailable as ScanCommand,
+  Unavailable as TransactWriteItemsCommand,
   Unavailable as UpdateItemCommand,
 };
