@@ -32,6 +32,8 @@ const [FORWARD_TIMEOUT, MAX_FORWARD_TIMEOUT] = [1 / 12, 1 / 4];
 const THROTTLED_RETRY = 1 / 24;
 /** After finding slots that it did not know of, a gateway reads before it writes for this many leases. */
 const READ_FIRST_LEASES = 3;
+/** A gateway that has waited for its rivals for as long as this many writes take reads before it writes. */
+const LONG_YIELD_WRITES = 3;
 
 export class Appender<State, Command, Result, Event> {
   /** This gateway's id, or 0 until it has joined. */
@@ -414,5 +416,7 @@ export class Appender<State, Command, Result, Event> {
     const others = [...gateways].flatMap(([id, other]) => (id === this.gateway ? [] : [other]));
     const leftMs = this.#turns.waitMs(others, slot, this.#writeMs, now) - (now - this.#wonAt);
     if (leftMs > 0) await sleep(clock, leftMs, stop);
+    // Learning its rivals' slots from one rejection after another would take so long that they stop waiting for it.
+    if (this.#turns.rivals > 0 && leftMs > LONG_YIELD_WRITES * this.#writeMs) await this.replica.catchUp();
   }
 }
