@@ -1,4 +1,4 @@
-/** What a build's gateways spend on polls and snapshots, measured from outside. */
+/** Measures the cost of a build's polls and snapshots from outside its gateways. */
 import { randomBytes } from 'node:crypto';
 import { RING } from '../../lib/cell/dynamodb.js';
 import type { WireClient } from '../../lib/zookeeper/wire/client.js';

@@ -16,7 +16,7 @@ import type { Build } from '../../test/compat/builds.js';
 import { type RuledRequest, startRulesProxy } from '../../test/support/dynamo-rules/proxy.js';
 import { forward, readAll, send } from '../../test/support/fault-proxy.js';
 
-/** What the cell's gateways have sent to the table. */
+/** Counts of the gateways' requests to the table. */
 export interface Usage {
   readonly reads: number;
   readonly logUnits: number;

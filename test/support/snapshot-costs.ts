@@ -1,4 +1,4 @@
-/** What a cell's snapshots add to the units of its log: the requests of the real writer and store, as often as the real schedule has them. */
+/** The capacity units of a cell's snapshots: the requests of the real writer and store, as often as the real schedule has them. */
 import { createHash } from 'node:crypto';
 import { SeededRandom } from '../../lib/base/seeded-random.js';
 import { UNPACED } from '../../lib/cell/pace.js';

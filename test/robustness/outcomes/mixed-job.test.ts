@@ -1,4 +1,4 @@
-/** What docs/elections/jobs.md promises while hosts of release 0.4 and of the working tree share a periodic job. */
+/** The guarantees of docs/elections/jobs.md while hosts of release 0.4 and of the working tree share a periodic job. */
 import { expect, test } from 'vitest';
 import type { JobStatus } from '../../../lib/index.js';
 import { freshTable } from '../../support/table.js';
