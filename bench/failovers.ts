@@ -16,7 +16,8 @@ export async function crash(team: Team): Promise<number> {
   await leader.ended;
   const next = team.next(count);
   const rest = team.complete(); // the replacement starts at a random time, before or after the election
-  const [landed, { at }] = [await leader.lastLanded(), await next];
+  const landed = await leader.lastLanded();
+  const { at } = await next;
   await rest;
   return at - landed - LEASE_MS;
 }
@@ -106,7 +107,8 @@ export async function countTraffic(team: Team, quietMs: number): Promise<Traffic
     if (team.elections.length !== elections || from.some(({ candidate }) => !candidate.isAlive)) continue;
     const during = (candidate: MeasuredCandidate) =>
       candidate.sent.slice(from.find((one) => one.candidate === candidate)?.at);
-    const [led, stood] = [during(leader), team.candidates.filter((one) => one !== leader).flatMap(during)];
+    const led = during(leader);
+    const stood = team.candidates.filter((one) => one !== leader).flatMap(during);
     return {
       seconds: quietMs / 1000,
       heartbeats: led.filter((one) => isWrite(one) && one.applied).length,

@@ -15,7 +15,8 @@ import { electionKeys } from '../lib/lease/key.js';
 import { renew } from '../lib/lease/writes.js';
 import type { HeartbeatCpu } from './results.js';
 
-const [tableName, rounds] = [process.argv[2]!, Number(process.argv[3])];
+const tableName = process.argv[2]!;
+const rounds = Number(process.argv[3]);
 const TIMINGS = { leaseMs: 60_000, renewMs: 15_000 };
 /** The requests of one sample. */
 const REQUESTS = 200;
@@ -75,7 +76,8 @@ async function heartbeats(): Promise<() => Promise<unknown>> {
 async function bareCalls(): Promise<() => Promise<unknown>> {
   const place = electionKeys('bare');
   const office = { term: 1, attempt: systemRandom.id(), holder: defaultId() };
-  const [mark, at] = [systemRandom.id(), Date.now()];
+  const mark = systemRandom.id();
+  const at = Date.now();
   await new DynamoLeaseStore(client, tableName, place).create({
     office,
     mark,
@@ -107,10 +109,12 @@ async function sample(send: () => Promise<unknown>): Promise<number> {
   return (user + system) / 1000 / REQUESTS;
 }
 
-const [heartbeat, bareCall] = [await heartbeats(), await bareCalls()];
+const heartbeat = await heartbeats();
+const bareCall = await bareCalls();
 const result: HeartbeatCpu = { heartbeatMs: [], bareMs: [] };
 for (let round = -WARM_UP; round < rounds; round += 1) {
-  const [heartbeatMs, bareMs] = [await sample(heartbeat), await sample(bareCall)];
+  const heartbeatMs = await sample(heartbeat);
+  const bareMs = await sample(bareCall);
   if (round < 0) continue;
   result.heartbeatMs.push(heartbeatMs);
   result.bareMs.push(bareMs);

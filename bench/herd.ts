@@ -13,7 +13,8 @@ export interface HerdSize {
   readonly bystanders: number;
 }
 
-const [PARENT, BELL] = ['/herd', '/herd-bell'];
+const PARENT = '/herd';
+const BELL = '/herd-bell';
 
 const read = (client: WireClient, operation: number, path: string, watch = false) =>
   answered(client.request(operation, (body) => body.text(path).boolean(watch)));
@@ -33,11 +34,13 @@ export async function herd(pid: number, port: number, size: HerdSize): Promise<H
   );
 
   await times(size.watchers, () => list(owner)); // warms up the server's JIT
-  const [lists, before] = [2 * size.watchers, cpuMsOf(pid)];
+  const lists = 2 * size.watchers;
+  const before = cpuMsOf(pid);
   await times(lists, () => list(owner));
   const listCpuMs = (cpuMsOf(pid) - before) / lists;
 
-  const [watchers, bystanders] = [await openSessions(port, size.watchers), await openSessions(port, size.bystanders)];
+  const watchers = await openSessions(port, size.watchers);
+  const bystanders = await openSessions(port, size.bystanders);
   await Promise.all(watchers.map((watcher) => read(watcher, OPERATION.getData, BELL, true)));
   const listed = watchers.map(async (watcher) => {
     const event = new Promise((heard) => {
@@ -46,7 +49,9 @@ export async function herd(pid: number, port: number, size: HerdSize): Promise<H
     await Promise.race([event, watcher.closed]);
     await list(watcher);
   });
-  let [isOver, dropped, longestWaitMs] = [false, 0, 0];
+  let isOver = false;
+  let dropped = 0;
+  let longestWaitMs = 0;
   const standBy = async (bystander: WireClient) => {
     while (!isOver) {
       const [tookMs] = await times(1, () => read(bystander, OPERATION.exists, BELL));

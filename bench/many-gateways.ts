@@ -52,7 +52,8 @@ export async function manyGateways(
   let real: Rates;
   try {
     log('one gateway and five ...');
-    const [one, five] = [await cellOf('one', 1), await cellOf('five', 5)];
+    const one = await cellOf('one', 1);
+    const five = await cellOf('five', 5);
     await sleep(1_000); // until they have found their writer
     real = await realRates(one[0]!, five, quick ? 1 : 5);
     setting.load.after = load();

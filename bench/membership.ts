@@ -22,7 +22,9 @@ export async function membership(
   const client = engineClient(engine.endpoint);
   await createTable({ client, tableName: TABLE, stream: false });
   const clusterOf = () => new Cluster({ name: 'bench', tableName: TABLE, client });
-  const [registrar, watcher, others] = [clusterOf(), clusterOf(), clusterOf()];
+  const registrar = clusterOf();
+  const watcher = clusterOf();
+  const others = clusterOf();
   try {
     await registrar.join({ id: 'registrar' });
     const heard = new Map<string, () => void>();
@@ -34,7 +36,8 @@ export async function membership(
       const began = performance.now();
       return new Promise((resolve) => heard.set(change, () => resolve(performance.now() - began)));
     };
-    const [joinedMs, leftMs]: [number[], number[]] = [[], []];
+    const joinedMs: number[] = [];
+    const leftMs: number[] = [];
     for (let n = 0; n < (quick ? 3 : 40); n += 1) {
       const joined = hears(`m${n} joined`);
       const member = await others.join({ id: `m${n}`, registrar: false });
@@ -62,14 +65,16 @@ export async function membership(
 
 /** Cuts a third of the members off from the table at once. */
 async function silence(endpoint: string, members: number, leaseMs: number): Promise<Found['silenced']> {
-  const [client, cutOff] = [engineClient(endpoint), engineClient(endpoint)];
+  const client = engineClient(endpoint);
+  const cutOff = engineClient(endpoint);
   let silentSince: number | undefined;
   cutOff.middlewareStack.add((next) => async (request) => {
     if (silentSince !== undefined) throw new Error('cut off');
     return next(request);
   });
   const clusterOn = (on: typeof client) => new Cluster({ name: 'large', tableName: TABLE, client: on, leaseMs });
-  const [living, silent] = [clusterOn(client), clusterOn(cutOff)];
+  const living = clusterOn(client);
+  const silent = clusterOn(cutOff);
   try {
     const doomed = new Set<string>();
     for (let n = 0; n < members; n += 1) {

@@ -28,7 +28,8 @@ export function picture(results: Results): string | undefined {
   if (failover === undefined || handover === undefined || lostReplies === undefined) return undefined;
   const crashes = perSystem((system) => spread(failover.beyond[system] ?? []));
   const closes = perSystem((system) => spread((handover.closes[system] ?? []).map((one) => one.withoutLeader)));
-  const [crashTop, closeTop] = [niceTop(crashes), niceTop(closes)];
+  const crashTop = niceTop(crashes);
+  const closeTop = niceTop(closes);
   const below = TOP + SYSTEMS.length * ROW;
   const lines: string[] = [];
   lines.push(

@@ -137,7 +137,8 @@ const HAND_OVERS = { first: 'the first resignation', resign: 'a resignation', ch
 
 function plannedTable({ rows, missing }: NonNullable<Results['planned']>): string[] {
   const body = rows.map(({ title, how, gapMs, writeMs }) => {
-    const [gap, write] = [spread(gapMs)!, spread(writeMs)!];
+    const gap = spread(gapMs)!;
+    const write = spread(writeMs)!;
     const figures = [gap.p50, gap.p90, gap.max, write.p50, gap.p50 / write.p50].map((value) => value.toFixed(1));
     return [title, HAND_OVERS[how], `${gap.count}`, ...figures];
   });

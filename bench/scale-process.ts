@@ -32,7 +32,9 @@ const leaseMs = 3 * heartbeatMs;
 /** When each election's last heartbeat was sent: the next is due one period later. */
 const sentAt = new Float64Array(count).fill(Number.NaN);
 let lateness: number[] = [];
-let [lost, unanswered, leading] = [0, 0, 0];
+let lost = 0;
+let unanswered = 0;
+let leading = 0;
 let closing = false;
 
 function heapKilobytes(): number {
@@ -80,9 +82,12 @@ await sleep(2 * heartbeatMs);
 
 const kilobytes = heapKilobytes() - before;
 const delay = monitorEventLoopDelay({ resolution: SAMPLE_MS });
-[lateness, lost, unanswered] = [[], 0, 0];
+lateness = [];
+lost = 0;
+unanswered = 0;
 delay.enable();
-const [cpuBefore, from] = [process.cpuUsage(), performance.now()];
+const cpuBefore = process.cpuUsage();
+const from = performance.now();
 await sleep(measureMs);
 const cpu = process.cpuUsage(cpuBefore);
 const seconds = (performance.now() - from) / 1000;

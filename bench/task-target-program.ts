@@ -58,7 +58,8 @@ const actions = {
   usage(skipped: number, tasks: number): Promise<Usage> {
     setFlagsFromString('--expose-gc');
     const collectGarbage = runInNewContext('gc') as () => void;
-    let [started, before] = [0, process.cpuUsage()];
+    let started = 0;
+    let before = process.cpuUsage();
     return new Promise((resolve, reject) => {
       const onStart = () => {
         started += 1;

@@ -45,12 +45,14 @@ export async function workforce(
     await bench.submitted(4, 100, 'one at a time', 0); // warms up the JIT
     for (const delayMs of [0, DYNAMODB_MS]) {
       for (const callers of quick ? [1] : [1, 2, 4]) {
-        const [ones, manys]: [number[], number[]] = [[], []];
+        const ones: number[] = [];
+        const manys: number[] = [];
         for (let run = 0; run < (quick ? 1 : RUNS); run += 1) {
           ones.push(await bench.submitted(callers, quick ? 50 : 200, 'one at a time', delayMs));
           manys.push(await bench.submitted(callers, quick ? 200 : 2_000, 'scattered', delayMs));
         }
-        const [one, many] = [spread(ones)!.p50, spread(manys)!.p50];
+        const one = spread(ones)!.p50;
+        const many = spread(manys)!.p50;
         submitted.push({ callers, delayMs, one, many });
         log(`${callers} callers submit ${one.toFixed(0)} a second one at a time, ${many.toFixed(0)} by scatter()`);
       }

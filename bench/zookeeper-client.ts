@@ -65,7 +65,8 @@ export async function writesPerSecond(port: number, root: string, outstanding: n
 
 /** Milliseconds from sending a write until a watching client gets its event. */
 export async function eventsAfter(writes: number, watches: number, root: string, count: number): Promise<number[]> {
-  const [writer, watcher] = [await WireClient.connect(writes), await WireClient.connect(watches)];
+  const writer = await WireClient.connect(writes);
+  const watcher = await WireClient.connect(watches);
   await create(writer, root);
   await answered(watcher.request(OPERATION.sync, (body) => body.text(root)));
   await answered(watcher.request(OPERATION.addWatch, (body) => body.text(root).int(0)));
@@ -91,7 +92,8 @@ export async function openSessions(port: number, count: number): Promise<WireCli
 
 /** Milliseconds from a client's death until its ephemeral node is deleted. */
 export async function deathOfClient(port: number, root: string, timeoutMs: number): Promise<number> {
-  const [dying, watcher] = [await WireClient.connect(port, { timeoutMs }), await WireClient.connect(port)];
+  const dying = await WireClient.connect(port, { timeoutMs });
+  const watcher = await WireClient.connect(port);
   await answered(create(dying, root, 1));
   await answered(watcher.request(OPERATION.exists, (body) => body.text(root).boolean(true)));
   const event = new Promise((heard) => {

@@ -182,7 +182,8 @@ async function costsOfWrites(
     const after = await writtenIn(dynamo);
     return { units: (after.units - before.units) / count, bytes: (after.bytes - before.bytes) / count };
   };
-  const [alone, together] = [await per(1, requests), await per(100, writes)];
+  const alone = await per(1, requests);
+  const together = await per(100, writes);
   return {
     units: { alone: alone.units, together: together.units },
     bytes: { alone: alone.bytes, together: together.bytes },

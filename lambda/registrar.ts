@@ -45,7 +45,9 @@ export const handler = async (
 
 async function report({ members, suspects, silent, isBraked, pools }: ClusterCounts): Promise<void> {
   const { name } = cluster;
-  const [Members, Suspects, BrakeOn] = [members, suspects, Number(isBraked)];
+  const Members = members;
+  const Suspects = suspects;
+  const BrakeOn = Number(isBraked);
   writeMetrics({ Cluster: name }, CLUSTER_METRICS, { Members, Suspects, BrakeOn }, series);
   for (const { name: Pool, lanesUnowned, openTasks, oldestMs, failedTasks, deadTasks } of pools) {
     const values = { LanesUnowned: lanesUnowned, OpenTasks: openTasks, OldestTask: oldestMs };

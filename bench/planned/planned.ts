@@ -73,7 +73,8 @@ async function measure(server: Server, program: string, count: number): Promise<
     const samples = how === 'first' ? Math.ceil(count / 2) : count; // each takes several seconds
     const rounds = [];
     while (rounds.length < samples) rounds.push(await sample(rounds.length));
-    const [gapMs, writeMs] = [rounds.map((one) => one.gapMs), rounds.map((one) => one.writeMs)];
+    const gapMs = rounds.map((one) => one.gapMs);
+    const writeMs = rounds.map((one) => one.writeMs);
     return { title: server.title, how, gapMs, writeMs };
   };
   return withGroup(server, program, 'planned', async (round) => {

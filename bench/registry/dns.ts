@@ -18,7 +18,8 @@ const QUICK: typeof FULL = { services: 10, rounds: 3, roundMs: 1_000 };
 const QUICK_LEASE_MS = 30_000;
 const PER_SERVICE = 10;
 const IN_FLIGHT = 50;
-const [NOERROR, NXDOMAIN] = [0, 3];
+const NOERROR = 0;
+const NXDOMAIN = 3;
 
 interface DnsServer {
   readonly port: number;
@@ -37,14 +38,18 @@ async function lookups({ port, pid }: DnsServer, { queries, rcode, answers }: Lo
   const socket = createSocket('udp4');
   socket.bind(0, '127.0.0.1', () => socket.connect(port, '127.0.0.1'));
   await once(socket, 'connect');
-  let [sent, received, wrong, isOver] = [0, 0, 0, false];
+  let sent = 0;
+  let received = 0;
+  let wrong = 0;
+  let isOver = false;
   const send = () => socket.send(queries[sent++ % queries.length]!);
   socket.on('message', (response) => {
     received += 1;
     if ((response[3]! & 15) !== rcode || response.readUInt16BE(6) !== answers) wrong += 1;
     if (!isOver) send();
   });
-  const [cpuMs, beganAt] = [cpuMsOf(pid), performance.now()];
+  const cpuMs = cpuMsOf(pid);
+  const beganAt = performance.now();
   for (let n = 0; n < IN_FLIGHT; n++) send();
   await sleep(ms);
   isOver = true;

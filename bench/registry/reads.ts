@@ -15,7 +15,8 @@ export const healthPath = ({ service }: Instance): string => `/v1/health/service
 /** Requests the paths in turn, for `ms`. */
 export async function lookups({ urls, pid }: Server, paths: readonly string[], ms: number): Promise<Lookups> {
   const connections = await Promise.all(Array.from({ length: CONNECTIONS }, () => Connection.open(urls[0]!)));
-  const [cpuMs, beganAt] = [cpuMsOf(pid), performance.now()];
+  const cpuMs = cpuMsOf(pid);
+  const beganAt = performance.now();
   let count = 0;
   await Promise.all(
     connections.map(async (connection) => {

@@ -54,7 +54,8 @@ export interface RegistryLifetimes {
 }
 
 const row = <T>(what: string, pair: Pair<T>, of: (one: T) => number) => {
-  const [real, tenure] = [of(pair.real), of(pair.tenure)];
+  const real = of(pair.real);
+  const tenure = of(pair.tenure);
   return [what, ms(real), ms(tenure), (tenure / real).toFixed(2)];
 };
 const lookupRows = (what: string, pair: Pair<Lookups>) => [

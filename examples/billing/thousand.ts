@@ -19,7 +19,8 @@ const subscribers = Array.from({ length: Number(process.env.SUBSCRIBERS ?? 1_000
 const engine = await startEngine({ prefer: 'dynoxide', onProgress: console.log });
 const client = engineClient(engine.endpoint);
 const run = Date.now().toString(36); // new tables and ledgers, in case the engine is reused
-const [tableName, workTable] = [`billing-${run}`, `billing-${run}-work`];
+const tableName = `billing-${run}`;
+const workTable = `billing-${run}-work`;
 await createTable({ client, tableName, stream: false });
 await createWorkTable({ client, tableName: workTable });
 
@@ -34,7 +35,8 @@ async function bill(ledger: string, fenced: boolean): Promise<void> {
   await using cluster = new Cluster({ name: ledger, tableName, client, leaseMs: LEASE_MS });
   await using pool = new Workforce({ cluster, name: 'charges', tableName: workTable });
   const ada = start(ledger, fenced, { PAUSE_ONCE: '' });
-  const [ben, cleo] = [start(ledger, fenced), start(ledger, fenced)];
+  const ben = start(ledger, fenced);
+  const cleo = start(ledger, fenced);
   const owners = async () => new Set((await pool.lanes()).flatMap(({ owner }) => owner ?? []));
   while ((await owners()).size < 3) await sleep(200); // each has its share
   const keys = await pool.scatter(subscribers.map((key) => ({ key, payload: AMOUNT })));

@@ -24,7 +24,8 @@ export function jsonLine(json: string, maxBytes = Number.POSITIVE_INFINITY): str
 /** The text of each member of an object. Empty for any other value. As in `JSON.parse`, the last of a repeated name wins. */
 export function jsonMembers(json: string): Map<string, string> {
   const members = new Map<string, string>();
-  let [depth, start] = [0, 0];
+  let depth = 0;
+  let start = 0;
   let name: string | undefined;
   for (const { 0: token, index } of json.matchAll(STRING_OR_PUNCTUATION)) {
     if (depth === 1 && (token === ':' || token === ',' || token === '}')) {

@@ -27,7 +27,8 @@ import type { OutcomeCallback, WriteOptions } from './types.js';
 import { type EntryCallback, WriteQueue } from './write-queue.js';
 
 /** How long a forwarded batch may take, as a share of the lease, in addition to the writer's own latency, and at most. */
-const [FORWARD_TIMEOUT, MAX_FORWARD_TIMEOUT] = [1 / 12, 1 / 4];
+const FORWARD_TIMEOUT = 1 / 12;
+const MAX_FORWARD_TIMEOUT = 1 / 4;
 /** A throttled write costs nothing, so it is sent again after this share of the lease at the latest. */
 const THROTTLED_RETRY = 1 / 24;
 /** After finding slots that it did not know of, a gateway reads before it writes for this many leases. */

@@ -432,7 +432,8 @@ export class Cell<State, Command, Result, Event> implements CellView<State, Comm
     if (this.#isLapseReported || this.#closing.isSet || this.#generation.end.isSet) return;
     this.#isLapseReported = true;
     const { title, timings } = this.context;
-    const [{ gateway }, blockedMs] = [this, this.#blockedMs];
+    const { gateway } = this;
+    const blockedMs = this.#blockedMs;
     const cause = this.#wasBlocked
       ? 'The process was paused or its event loop was blocked: check its CPU and memory'
       : 'Its writes failed or were slow: check the errors before this one, and whether the table throttles';

@@ -8,7 +8,8 @@ import type { GatewayMember, ReplicatedState } from './replicated-state.js';
 
 /** A heartbeat that has appeared between two reads this close together is recent, however short the lease is. */
 const RECENT_MS = 2_500;
-const [WATCH_EVERY_MS, MAX_WATCH_MS] = [250, 10_000];
+const WATCH_EVERY_MS = 250;
+const MAX_WATCH_MS = 10_000;
 
 export interface Heartbeat {
   /** The time since the gateway's last write. It depends on the writer's clock unless the observer saw that write appear. */
@@ -77,7 +78,8 @@ export class HeartbeatWatch<State extends Members> {
       heartbeats.set(id, { heartbeatAgeMs: Math.round(seen.ageMs + mono - seen.mono), status });
     };
     await Promise.all([...replicated.gateways].map(look));
-    [this.#sightings, this.#lastRead] = [sightings, mono];
+    this.#sightings = sightings;
+    this.#lastRead = mono;
     const statuses = new Set([...heartbeats.values()].map(({ status }) => status));
     return { replicated, heartbeats, isServed: statuses.has('live') || (statuses.has('unknown') ? undefined : false) };
   }

@@ -31,8 +31,10 @@ const MOST_SHARES = 32;
 /** Batches are made no smaller than this, because every slot is rounded up to whole units. */
 const LEAST_BATCH_BYTES = 8_192;
 
-/** When the table throttles, the limit falls to this share of the recent rate, at most once in this time. */
-const [DECREASE, DECREASE_MS] = [0.8, 1_000];
+/** When the table throttles, the limit falls to this share of the recent rate. */
+const DECREASE = 0.8;
+/** It falls at most once in this time. */
+const DECREASE_MS = 1_000;
 /** The time constant of the recent rate. */
 const RECENT_MS = 2_000;
 /** The limit then doubles in this time, and ever faster: it stays near the table's at first, and recovers within a minute. */

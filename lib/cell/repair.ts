@@ -131,7 +131,8 @@ export class CellRepair<S, C, R, E> {
       }
       if (clock.now().mono - startedAt > MAX_WAIT_MS) throw notRepaired(damage);
       if (!hasWaited) onWait('A gateway is running. Waiting until it has written a new snapshot.');
-      [hasWaited, stoppedAt] = [true, clock.now().mono + MAX_SILENCE_MS];
+      hasWaited = true;
+      stoppedAt = clock.now().mono + MAX_SILENCE_MS;
       for (last = later; ; ) {
         const { slots, isEnd } = await log.readOn(last + 1, 512);
         last += slots.length;
@@ -171,7 +172,9 @@ export class CellRepair<S, C, R, E> {
   async #survey({ replicated }: Recovered<S, C, R, E>): Promise<{ loss: Loss; present: Set<number> }> {
     const { slot: keptSlot, at: keptAt } = replicated;
     const present = new Set<number>();
-    let [lastSlot, commands, readable] = [keptSlot + 1, 0, 0];
+    let lastSlot = keptSlot + 1;
+    let commands = 0;
+    let readable = 0;
     let lastAt: number | undefined;
     for await (const { number, slot } of this.#stored.log.items()) {
       lastSlot = Math.max(lastSlot, number);

@@ -12,13 +12,16 @@ import type { Pace } from './pace.js';
 
 /** The share of the ring, at its oldest end, in which slots are trimmed. */
 const WINDOW = 1 / 4;
-/** One search covers this many slots at most. Searches are this share of a lease apart, which bounds their read units. */
-const [PAGE, PAUSE] = [256, 1 / 12];
+/** One search covers this many slots at most. */
+const PAGE = 256;
+/** Searches are this share of a lease apart, which bounds their read units. */
+const PAUSE = 1 / 12;
 /**
  * A slot is large if it takes this share of the largest, and this many times the recent average. Trimming one that an
  * equally large slot replaces would double the bill.
  */
-const [LARGE_SHARE, LARGE_FACTOR] = [1 / 32, 4];
+const LARGE_SHARE = 1 / 32;
+const LARGE_FACTOR = 4;
 /** The average is that of about this many slots. */
 const RECENT_SLOTS = 16;
 

@@ -12,7 +12,8 @@ const IDLE_ROUNDS = 4;
  * The bounds of a gap, as divisors of the lease. The upper bound limits every other wait too, so that heartbeats stay
  * on time.
  */
-const [SHORTEST_GAP, LONGEST_GAP] = [100, 30];
+const SHORTEST_GAP = 100;
+const LONGEST_GAP = 30;
 
 interface Rival {
   readonly slot: number;

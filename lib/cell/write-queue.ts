@@ -136,7 +136,8 @@ export class WriteQueue<Command> {
         bytes += this.#takeInTurns(level, limits[level]! - bytes, taken);
     }
     taken.sort((a, b) => a.ticket - b.ticket);
-    const [entries, callbacks] = [taken.map(({ entry }) => entry), taken.map(({ callback }) => callback)];
+    const entries = taken.map(({ entry }) => entry);
+    const callbacks = taken.map(({ callback }) => callback);
     if (isCompleting) {
       callbacks.unshift(this.#split!.callback);
       this.#split = undefined;

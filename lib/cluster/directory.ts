@@ -94,7 +94,8 @@ export class Directory {
   #lessBusy(choice: readonly Member[]): Member {
     const draw = (count: number) => Math.floor(this.context.chance.unit() * count);
     const first = draw(choice.length);
-    const [a, b] = [choice[first]!, choice[(first + 1 + draw(choice.length - 1)) % choice.length]!];
+    const a = choice[first]!;
+    const b = choice[(first + 1 + draw(choice.length - 1)) % choice.length]!;
     return this.#inFlightAt(b) < this.#inFlightAt(a) ? b : a;
   }
 

@@ -43,7 +43,8 @@ class KnownName {
 
   #refresh(): void {
     const lookup = new Latch();
-    [this.#lookup, this.#askedAt] = [lookup, performance.now()];
+    this.#lookup = lookup;
+    this.#askedAt = performance.now();
     try {
       this.ask((error, ...answer) => {
         if (isGood(error, answer)) this.answer = answer;

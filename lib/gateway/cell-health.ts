@@ -48,7 +48,8 @@ export class CellHealth {
   /** For CloudWatch. Each call covers the time since the previous one. */
   figures(): Record<HealthMetricName, number> {
     const { ring, ringRoom, snapshotFailures } = this.cell.health;
-    const [previous, totals] = [this.#previous, { ...this.table.usage, snapshotFailures }];
+    const previous = this.#previous;
+    const totals = { ...this.table.usage, snapshotFailures };
     this.#previous = totals;
     // The failures start at 0 again when the gateway reloads its state.
     const added = (name: keyof typeof totals) => totals[name] - (totals[name] < previous[name] ? 0 : previous[name]);

@@ -16,8 +16,10 @@ const NOTIFICATION = /^tenure-slot ([A-Za-z0-9._-]{1,64}) (\d{1,15})$/;
 const MAX_NOTIFICATION_BYTES = 128;
 /** The largest frame, and the most that may wait for a slow peer. Beyond that it reads the table instead. */
 const MAX_FRAME_BYTES = 4_000_000;
-/** A new connection must deliver a valid frame within this time. Only so many may be trying at once. */
-const [FIRST_FRAME_MS, MAX_UNPROVEN] = [5_000, 64];
+/** A new connection must deliver a valid frame within this time. */
+const FIRST_FRAME_MS = 5_000;
+/** Only so many may be trying at once. */
+const MAX_UNPROVEN = 64;
 /** What those may buffer together. Gateways of earlier releases can begin a connection with a megabyte of slots. */
 const MAX_UNPROVEN_BYTES = 1_500_000;
 /** The sender closes an idle connection, and the receiver does so after twice this time. */

@@ -61,7 +61,8 @@ function containsAny(range: Interval, sorted: readonly string[]): boolean {
 }
 
 function firstFrom(sorted: readonly string[], key: string): string | undefined {
-  let [low, high] = [0, sorted.length];
+  let low = 0;
+  let high = sorted.length;
   while (low < high) {
     const middle = (low + high) >>> 1;
     if (sorted[middle]! < key) low = middle + 1;

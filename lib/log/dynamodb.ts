@@ -198,7 +198,8 @@ export class DynamoLogStore implements LogStore {
   }
 
   async #unblock(slot: number): Promise<boolean> {
-    const [before, item] = [slotBefore(this.ring, slot), await this.#item(slot)];
+    const before = slotBefore(this.ring, slot);
+    const item = await this.#item(slot);
     if (before === undefined || !this.#blocks(item, slot)) return false;
     const condition = {
       ConditionExpression: item?.slot === undefined ? 'attribute_not_exists(#slot)' : '#slot = :slot',

@@ -30,7 +30,8 @@ export async function findNewest(
 ): Promise<number> {
   const first = await slotAt(0);
   if (first === undefined) return 0;
-  let [newest, end] = [0, ring];
+  let newest = 0;
+  let end = ring;
   while (end - newest > 1) {
     const middle = (newest + end) >> 1;
     const slot = await slotAt(middle);

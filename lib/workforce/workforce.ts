@@ -484,7 +484,8 @@ export class Workforce<Payload = unknown, Result = unknown> implements AsyncDisp
    */
   own(member: Membership, work: LaneWork): Worker {
     this.#checkWork(member, work);
-    const [context, bound] = [this.#context, bindContext(work)];
+    const context = this.#context;
+    const bound = bindContext(work);
     const holder = new LaneHolder(context, member, {
       onAssigned: (lane, worker) => void lane.work(() => workOn(context, lane, worker, bound)),
     });

@@ -46,7 +46,8 @@ export async function recentChanges<S, C, R, E>(
     {
       onBase: () => runs.clear(),
       onApplied(replicated, applied) {
-        const [at, { index, gateway, entry }] = [replicated.at!, applied];
+        const at = replicated.at!;
+        const { index, gateway, entry } = applied;
         if (at < since) return;
         if (entry.do === 'end' || entry.do === 'expire') runs.delete(entry.session);
         const session = entry.do === 'run' ? entry.session : 0;

@@ -71,7 +71,9 @@ export async function readLog<S, C, R, E>(
   visit: (slot: Slot, at: number) => boolean,
 ): Promise<Ending> {
   const { title, log, clock } = stored;
-  for (let [last, isKnownToGoOn] = [after, false]; ; ) {
+  let last = after;
+  let isKnownToGoOn = false;
+  for (;;) {
     const startedAt = clock.now().mono;
     const range = await unlessDamaged(() => log.readOn(last + 1, PAGE_SLOTS));
     if (range === undefined) return 'gap';

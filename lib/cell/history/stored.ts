@@ -9,7 +9,8 @@ export async function storedCell<S, C, R, E>(
   place: CellPlace,
   machine: Machine<S, C, R, E>,
 ): Promise<Stored<S, C, R, E>> {
-  const [title, head] = [titleOf(place.name), await findHead(place)];
+  const title = titleOf(place.name);
+  const head = await findHead(place);
   if (head === undefined) throw new TenureError('BadOption', `There is no ${title} in table ${show(place.tableName)}.`);
   return { ...effectsOf(place, head, machine), title, machine };
 }

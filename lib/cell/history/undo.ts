@@ -7,7 +7,8 @@ import { type Point, walk } from './walk.js';
 import type { Writer } from './writer.js';
 
 /** Within every protocol's limit for a transaction, and small enough that clients' writes do not wait long. */
-const [BATCH_STEPS, BATCH_BYTES] = [100, 100_000];
+const BATCH_STEPS = 100;
+const BATCH_BYTES = 100_000;
 
 /** @throws TenureError as `stateAt` does */
 export async function readPast<S, C, R, E, I extends Item>(
@@ -108,12 +109,14 @@ async function send<S, C, R, E, I extends Item>(
 }
 
 function* batchesOf<I extends Item>(steps: readonly Step<I>[]): Generator<Step<I>[]> {
-  let [batch, bytes] = [[] as Step<I>[], 0];
+  let batch: Step<I>[] = [];
+  let bytes = 0;
   for (const step of steps) {
     const size = step.past?.weight ?? step.key.length;
     if (batch.length === BATCH_STEPS || (batch.length > 0 && bytes + size > BATCH_BYTES)) {
       yield batch;
-      [batch, bytes] = [[], 0];
+      batch = [];
+      bytes = 0;
     }
     batch.push(step);
     bytes += size;

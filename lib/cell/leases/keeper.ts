@@ -28,7 +28,8 @@ const RENEW_EVERY_MS = 250;
 /** How often the passing of time is recorded while a lease exists. A tick takes the place of a heartbeat. */
 const TICK_MS = 5_000;
 /** These commands are not paced, so their size is bounded. */
-const [RENEWALS_PER_COMMAND, EXPIRIES_PER_CHECK] = [2_000, 1_000];
+const RENEWALS_PER_COMMAND = 2_000;
+const EXPIRIES_PER_CHECK = 1_000;
 /** One flow, so that a renewal is never overtaken by a later expiry of this gateway. */
 const WRITE_OPTIONS = { flow: 'leases', isUrgent: true } as const;
 

@@ -20,7 +20,10 @@ export class SequentialClient {
 
   /** Records a renewal. Returns whether it continues a loop, and so should be written at once. */
   onRenewal(now: number): boolean {
-    if (this.#unanswered > 0) [this.#overlappedAt, this.#trustedUntil] = [now, Number.NEGATIVE_INFINITY];
+    if (this.#unanswered > 0) {
+      this.#overlappedAt = now;
+      this.#trustedUntil = Number.NEGATIVE_INFINITY;
+    }
     this.#unanswered += 1;
     this.#sentAt = now;
     return now < this.#trustedUntil && now - this.#answeredAt < this.holdMs;

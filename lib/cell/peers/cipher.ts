@@ -12,7 +12,9 @@ import {
 } from 'node:crypto';
 
 /** A frame is the sender's id, a counter that is also the nonce, the ciphertext and its tag. */
-const [ID_BYTES, NONCE_BYTES, TAG_BYTES] = [8, 12, 16];
+const ID_BYTES = 8;
+const NONCE_BYTES = 12;
+const TAG_BYTES = 16;
 const HEAD_BYTES = ID_BYTES + NONCE_BYTES;
 /** A frame that fewer than this many have overtaken is still accepted. */
 const REPLAY_WINDOW = 256;

@@ -11,11 +11,13 @@ import type { Links, Request } from './links.js';
 /** A heartbeat waits this share of a lease for others to share its slot. */
 export const HEARTBEAT_WAIT = 1 / 20;
 /** A follower that lags by more than this reads the table. */
-const [RECENT_SLOTS, RECENT_BYTES] = [256, 1_000_000];
+const RECENT_SLOTS = 256;
+const RECENT_BYTES = 1_000_000;
 /** The size of a batch without its entries. */
 const BATCH_BYTES = 80;
 /** The time between two updates to all followers, per follower and at most. It bounds the writer's CPU. */
-const [UPDATE_MS, MAX_UPDATE_MS] = [1, 50];
+const UPDATE_MS = 1;
+const MAX_UPDATE_MS = 50;
 
 interface Follower<Command> {
   /** The last slot that it has, or was sent. */

@@ -84,7 +84,8 @@ export class Forwarder {
     const { gateways } = this.replicated;
     const now = this.clock.now().mono;
     for (const id of this.#candidates.keys()) if (!gateways.has(id)) this.#candidates.delete(id);
-    let [reachable, probed] = [0, 0];
+    let reachable = 0;
+    let probed = 0;
     for (const [id, { key, accepted }] of gateways) {
       if (id >= this.links.me || reachable === CANDIDATES || probed === PROBES_AT_ONCE) return;
       if (key === undefined) continue;

@@ -10,10 +10,12 @@ import type { RetainedSnapshot, SnapshotStore } from './store.js';
 export type Stored<S, C, R, E> = Pick<CellContext<S, C, R, E>, 'title' | 'machine' | 'log' | 'snapshots' | 'clock'>;
 
 /** The slots of one read. Within these bounds, a page has about as many as decompress to {@link PAGE_BYTES}. */
-const [LEAST_PAGE, MOST_PAGE] = [16, 512];
+const LEAST_PAGE = 16;
+const MOST_PAGE = 512;
 const PAGE_BYTES = 1_000_000;
 /** The event loop gets a turn after this many slots, or after fewer that have this size. */
-const [TURN_SLOTS, TURN_BYTES] = [64, 64_000];
+const TURN_SLOTS = 64;
+const TURN_BYTES = 64_000;
 /** Half of the 3,000 read units a second of the log's partition. The serving gateways need the rest. */
 const READ_BYTES_PER_MS = 6_144;
 
@@ -87,7 +89,8 @@ export async function replay<S, C, R, E>(
   onApplied: (entry: AppliedEntry<C, E>) => void = () => {},
 ): Promise<boolean> {
   for (let page = LEAST_PAGE; replicated.slot < end; ) {
-    const [startedAt, bytesBefore] = [clock.now().mono, replicated.bytes];
+    const startedAt = clock.now().mono;
+    const bytesBefore = replicated.bytes;
     const max = Math.min(page, end - replicated.slot);
     const { slots, lapped, isEnd } = await pace.run(() => log.readOn(replicated.slot + 1, max));
     if (lapped && slots.length === 0) return false;

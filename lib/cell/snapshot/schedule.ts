@@ -16,7 +16,8 @@ const RENEWAL_FACTOR = 128;
 /** It is not put off beyond this much log, whose replay would delay a start. */
 const MOST_BYTES = 64_000_000;
 /** Nor beyond this share of the ring. The rest leaves time to write it. */
-const [RING_SHARE, RING_SHARE_OF_OTHERS] = [5 / 8, 3 / 4];
+const RING_SHARE = 5 / 8;
+const RING_SHARE_OF_OTHERS = 3 / 4;
 
 export interface LogPosition {
   readonly slot: number;
@@ -44,7 +45,8 @@ export function isSnapshotDue(
   const { bytes, storedBytes } = sizesOf(last);
   if (log.slot - slot > ring * (isFirst ? RING_SHARE : RING_SHARE_OF_OTHERS)) return true;
   const slack = isFirst ? 1 : 2;
-  const [newSlots, newBytes] = [(log.slot - slot) / slack, (log.bytes - logBytes) / slack];
+  const newSlots = (log.slot - slot) / slack;
+  const newBytes = (log.bytes - logBytes) / slack;
   const isLarge = newBytes > Math.max(MIN_BYTES, GROWTH * bytes);
   const isLong = newSlots > Math.min(Math.max(MIN_SLOTS, (GROWTH * bytes) / SLOT_BYTES), ring / 4);
   // A slot costs at least a unit, and the log compresses about as well as the state.

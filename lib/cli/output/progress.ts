@@ -1,7 +1,8 @@
 /** The progress of a long step on standard error: in place on a terminal, and otherwise as a line every few seconds. */
 import { CLEAR, terminal, writeErr } from './terminal.js';
 
-const [REDRAW_MS, LOG_MS] = [200, 5_000];
+const REDRAW_MS = 200;
+const LOG_MS = 5_000;
 
 /** @param describe returns the current line */
 export async function withProgress<T>(describe: () => string, work: () => Promise<T>): Promise<T> {

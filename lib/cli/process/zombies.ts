@@ -32,7 +32,9 @@ function memberOf(group: number, pid: string): Member | undefined {
   try {
     const stat = readFileSync(`/proc/${pid}/stat`, 'latin1');
     const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
-    const [state, itsGroup, threads] = [fields[0], fields[2], fields[17]];
+    const state = fields[0];
+    const itsGroup = fields[2];
+    const threads = fields[17];
     // A process whose main thread has ended also shows as a zombie, while its other threads run.
     return Number(itsGroup) === group ? { pid, isZombie: state === 'Z' && threads === '1' } : undefined;
   } catch {

@@ -255,7 +255,8 @@ export class Cell extends Construct implements IConnectable {
         this,
         "`leaveOnTerminate` is for Consul's nodes. Set `protocol: 'registry'`, or remove the option.",
       );
-    const [{ memoryLimitMiB }, { dnsPort }] = [this.#props, this.#settings];
+    const { memoryLimitMiB } = this.#props;
+    const { dnsPort } = this.#settings;
     const placement = placeSidecar(this, task, dnsPort ? [...this.#ports, dnsPort] : this.#ports, {
       ...options,
       memoryLimitMiB,
@@ -311,7 +312,8 @@ export class Cell extends Construct implements IConnectable {
 
   /** Where clients arrive: at the load balancer, and through Cloud Map at the tasks themselves. */
   #entrances(): { readonly connections: Connections; readonly dnsPort: number | undefined }[] {
-    const [{ gateways }, dnsPort] = [this, this.#settings.dnsPort?.port];
+    const { gateways } = this;
+    const dnsPort = this.#settings.dnsPort?.port;
     return [
       ...(gateways?.hasLoadBalancer
         ? [{ connections: gateways.loadBalancer.connections, dnsPort: dnsPort && BALANCER_DNS_PORT }]

@@ -163,7 +163,8 @@ export class Monitoring extends ElectionMetrics {
    */
   watchFunction(fn: IFunction, invokedEvery?: Duration): void {
     if (invokedEvery !== undefined) this.#checkInterval(invokedEvery);
-    const [here, there] = [Stack.of(this), Stack.of(fn)];
+    const here = Stack.of(this);
+    const there = Stack.of(fn);
     const differs = (one: string, other: string) => one !== other && ![one, other].every(Token.isUnresolved);
     if (differs(here.account, there.account) || differs(here.region, there.region)) return;
     // The function's stack usually depends on this one, so an alarm here would make a cycle.

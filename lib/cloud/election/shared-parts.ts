@@ -99,7 +99,8 @@ export class SharedParts extends Construct {
           'Pass it to the table instead: `shared: { bus }`.',
       );
     }
-    const [wanted, own] = [checkDrift(user, drift), checkDrift(this, this.#settings.drift)];
+    const wanted = checkDrift(user, drift);
+    const own = checkDrift(this, this.#settings.drift);
     if (drift === undefined || wanted === own) return;
     throw synthesisError(
       user,

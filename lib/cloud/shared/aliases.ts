@@ -10,7 +10,8 @@ export function aliased<Settings, Name extends keyof Settings & string>(
   name: Name,
   deprecatedName: Name,
 ): Settings[Name] {
-  const [current, deprecated] = [settings[name], settings[deprecatedName]];
+  const current = settings[name];
+  const deprecated = settings[deprecatedName];
   if (current === undefined || deprecated === undefined || isSame(current, deprecated)) return current ?? deprecated;
   throw synthesisError(
     scope,

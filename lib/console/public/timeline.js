@@ -175,7 +175,8 @@ const SLASHES = {
 
 /** The gradient from the last heartbeat to the lease's expiry, even if the term ended sooner. */
 function fading({ term, sureTo, runsOut }, x) {
-  const [x1, x2] = [x(sureTo), x(runsOut)];
+  const x1 = x(sureTo);
+  const x2 = x(runsOut);
   return svg(
     'linearGradient',
     { id: `fading-${term}`, gradientUnits: 'userSpaceOnUse', x1, x2: Math.max(x1 + 1, x2), y1: 0, y2: 0 },

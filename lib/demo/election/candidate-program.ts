@@ -124,7 +124,8 @@ function reportGuardian(): void {
   if (guardian !== undefined) report({ is: 'guarded', by: guardian });
 }
 
-let [reads, writes] = [0, 0];
+let reads = 0;
+let writes = 0;
 election.on('request', ({ kind }) => {
   if (kind === 'read') reads += 1;
   else writes += 1;

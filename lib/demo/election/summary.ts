@@ -46,7 +46,8 @@ export function tourSummary(
   }
   const sum = (count: (candidate: CandidateProcess) => number) =>
     group.all.reduce((total, candidate) => total + count(candidate), 0);
-  const [stamped, checked] = [sum((m) => m.accepted.stamp), sum((m) => m.accepted.check)];
+  const stamped = sum((m) => m.accepted.stamp);
+  const checked = sum((m) => m.accepted.check);
   const refused = sum((m) => m.refusals.length);
   facts.push([
     'fenced writes',

@@ -87,7 +87,8 @@ async function countRequests({ group, measurements, log }: ElectionTourContext):
     await group.until(`${HEARTBEATS_COUNTED} heartbeats`, () => isDone() || !leader.isLeading);
     if (!leader.isLeading) continue; // The machine is busy, and the leader lost its lease. That is already narrated.
     const heartbeats = leader.heartbeats - before.heartbeats;
-    const [reads, writes] = [totalReads() - before.reads, leader.requests.writes - before.writes];
+    const reads = totalReads() - before.reads;
+    const writes = leader.requests.writes - before.writes;
     measurements.traffic = { heartbeats, standbys: standbys.length, reads, writes };
     log(`${heartbeats} heartbeats: ${writes} writes by the leader, ${reads} reads by ${standbys.length} standbys`);
     const rate = reads / heartbeats / standbys.length;

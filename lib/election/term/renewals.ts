@@ -105,7 +105,8 @@ export class Renewals {
     const leftMs = this.term.leftMs();
     const { wanted } = this.proclamation;
     const replies = this.#replies;
-    const [abandon, next] = [new Latch(), new Latch()];
+    const abandon = new Latch();
+    const next = new Latch();
     let failure: unknown;
     this.#inFlight.push(abandon);
     const limits = {

@@ -68,7 +68,9 @@ export function* layOutDatabase(buckets: readonly Bucket[]): Sliced<Database> {
 
 function* layOut(bucket: Bucket, first: number): Sliced<Layout> {
   const leaves: Child[] = [];
-  let [end, slicedAt, longestKey] = [first, first, 0];
+  let end = first;
+  let slicedAt = first;
+  let longestKey = 0;
   for (const entries of leavesOf(bucket)) {
     const firstKey = entries[0]?.[0].toString('latin1') ?? '';
     longestKey = Math.max(longestKey, firstKey.length);
@@ -83,7 +85,8 @@ function* layOut(bucket: Bucket, first: number): Sliced<Layout> {
   let level = leaves;
   while (level.length > 1) {
     // Children are spread evenly, because bbolt panics when it rebalances below a branch that has only one.
-    const [below, count] = [level, Math.ceil(level.length / fanOut)];
+    const below = level;
+    const count = Math.ceil(level.length / fanOut);
     const startOf = (branch: number) => Math.floor((branch * below.length) / count);
     level = [];
     for (let branch = 0; branch < count; branch += 1) {
@@ -135,7 +138,8 @@ function newPage(id: number, type: number, count: number, pages = 1): Buffer {
 /** Each element holds the distance from itself to its key, which the value follows. */
 function leafPage(id: number, entries: readonly Entry[], flags = 0): Buffer {
   const page = newPage(id, PAGE_TYPE.leaf, entries.length, pagesFor(leafBytes(entries)));
-  let [element, data] = [HEADER_BYTES, HEADER_BYTES + entries.length * ELEMENT_BYTES];
+  let element = HEADER_BYTES;
+  let data = HEADER_BYTES + entries.length * ELEMENT_BYTES;
   for (const [key, value] of entries) {
     page.writeUInt32LE(flags, element);
     page.writeUInt32LE(data - element, element + 4);
@@ -150,7 +154,8 @@ function leafPage(id: number, entries: readonly Entry[], flags = 0): Buffer {
 
 function branchPage(id: number, children: readonly Child[]): Buffer {
   const page = newPage(id, PAGE_TYPE.branch, children.length);
-  let [element, data] = [HEADER_BYTES, HEADER_BYTES + children.length * ELEMENT_BYTES];
+  let element = HEADER_BYTES;
+  let data = HEADER_BYTES + children.length * ELEMENT_BYTES;
   for (const child of children) {
     page.writeUInt32LE(data - element, element);
     page.writeUInt32LE(child.firstKey.length, element + 4);

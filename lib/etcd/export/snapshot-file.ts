@@ -76,7 +76,8 @@ function* keyBucket({ index, history, compacted, revision }: View): Sliced<Bucke
   const sorted = yield* sortInSlices(survivors, (a, b) => a.modRevision - b.modRevision);
   const versions = sorted.concat(history.slice(0, countUpTo(history, revision)));
   function* entries(): Generator<Entry> {
-    let [main, sub] = [0, 0];
+    let main = 0;
+    let sub = 0;
     for (const kv of versions) {
       sub = kv.modRevision === main ? sub + 1 : 0;
       main = kv.modRevision;
@@ -104,7 +105,8 @@ function* leaseBucket(leases: Leases): Sliced<Bucket> {
 
 function authBuckets({ isEnabled, revision, ...auth }: Auth): Bucket[] {
   const sorted = <T>(table: ReadonlyMap<string, T>) => [...table].sort(([a], [b]) => compareNames(a, b));
-  const [users, roles] = [sorted(auth.users), sorted(auth.roles)];
+  const users = sorted(auth.users);
+  const roles = sorted(auth.roles);
   function* settings(): Generator<Entry> {
     if (revision === 1) return;
     const value = Buffer.alloc(8);

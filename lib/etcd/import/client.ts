@@ -177,7 +177,9 @@ export class Client {
 
 /** Unlike a gateway's reader of requests, it takes messages of any size. */
 async function* messagesOf(chunks: AsyncIterable<Buffer>, schema: DescMessage): AsyncGenerator<unknown[]> {
-  let [pending, length, wanted] = [[] as Buffer[], 0, PREFIX_BYTES];
+  let pending: Buffer[] = [];
+  let length = 0;
+  let wanted = PREFIX_BYTES;
   for await (const chunk of chunks) {
     pending.push(chunk);
     length += chunk.length;
@@ -190,7 +192,8 @@ async function* messagesOf(chunks: AsyncIterable<Buffer>, schema: DescMessage): 
       messages.push(fromBinary(schema, rest.subarray(PREFIX_BYTES, wanted)));
       rest = rest.subarray(wanted);
     }
-    [pending, length] = [[rest], rest.length];
+    pending = [rest];
+    length = rest.length;
     yield messages;
   }
 }

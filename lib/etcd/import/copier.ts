@@ -119,7 +119,8 @@ function* partsOf<T>(items: readonly T[], weigh: (item: T) => number): Generator
   for (const item of items) {
     if (part.length > 0 && weight + weigh(item) > PART_WEIGHT) {
       yield part;
-      [part, weight] = [[], 0];
+      part = [];
+      weight = 0;
     }
     part.push(item);
     weight += weigh(item);

@@ -16,14 +16,16 @@ export class LargeWrites {
   /** Keys with the same revision were written by one request. Overwritten keys are gone, so this is a lower bound. */
   check(keys: Iterable<KeyValue | undefined>, limits: RequestLimits): void {
     const requests = new Map<number, { puts: number; bytes: number }>();
-    let [puts, bytes] = [0, 0];
+    let puts = 0;
+    let bytes = 0;
     for (const kv of keys) {
       if (kv === undefined) continue;
       const request = requests.get(kv.modRevision) ?? { puts: 0, bytes: 0 };
       requests.set(kv.modRevision, request);
       request.puts += 1;
       request.bytes += kv.key.length + byteLength(kv.value);
-      [puts, bytes] = [Math.max(puts, request.puts), Math.max(bytes, request.bytes)];
+      puts = Math.max(puts, request.puts);
+      bytes = Math.max(bytes, request.bytes);
     }
     if (puts > Math.max(limits.maxTxnOps, this.#puts)) {
       this.#puts = 2 * puts;

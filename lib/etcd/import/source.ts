@@ -64,7 +64,8 @@ export class Source {
     const list = await client.call('userList', {}).catch((error: unknown) => {
       if (!(error instanceof CallError) || error.status !== Code.Unimplemented) throw error;
     });
-    const [users, roles]: [Replacement['users'][number][], Replacement['roles'][number][]] = [[], []];
+    const users: Replacement['users'][number][] = [];
+    const roles: Replacement['roles'][number][] = [];
     if (list === undefined) return { users, roles };
     for (const name of list.users) users.push([name, { roles: (await client.call('userGet', { name })).roles }]);
     for (const role of (await client.call('roleList', {})).roles) {
@@ -80,7 +81,8 @@ export class Source {
    */
   async read(begin: () => (kv: KeyValue) => void): Promise<number> {
     for (let attempt = 1; ; attempt += 1) {
-      const [revision, visit] = [await this.revision(), begin()];
+      const revision = await this.revision();
+      const visit = begin();
       try {
         for (let key: Uint8Array | undefined = ZERO; key !== undefined; ) {
           const request: m.Init<m.RangeRequest> = { ...ALL_KEYS, key, limit: PAGE_KEYS, revision: BigInt(revision) };

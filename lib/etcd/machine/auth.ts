@@ -156,12 +156,14 @@ export class Auth {
     for (const [name, { roles, noPassword, verifier, epoch }] of this.users)
       rows.push(['user', name, { roles, noPassword, verifier, epoch }]);
     for (const [name, role] of this.roles) rows.push(['role', name, role]);
-    let [from, weight] = [0, 0];
+    let from = 0;
+    let weight = 0;
     for (const [at, row] of rows.entries()) {
       weight += row[0] === 'user' ? weightOfUser(row[1], row[2]) : weightOfRole(row[1], row[2]);
       if (weight < PART_WEIGHT && at + 1 < rows.length) continue;
       yield { authRows: rows.slice(from, at + 1) };
-      [from, weight] = [at + 1, 0];
+      from = at + 1;
+      weight = 0;
     }
   }
 

@@ -25,7 +25,8 @@ import {
 } from './types.js';
 import { LEASE_WEIGHT, weightOf } from './weight.js';
 
-const [MIN_TTL, MAX_TTL] = [2, 9_000_000_000];
+const MIN_TTL = 2;
+const MAX_TTL = 9_000_000_000;
 /** Ids that count up from here compress well in the log, and are unlikely to be chosen by a client. */
 const FIRST_LEASE = 2n ** 52n;
 /** Leaves room for more writes than a cell can take in a thousand years. */

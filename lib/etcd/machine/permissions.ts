@@ -128,7 +128,8 @@ type Intervals = readonly (readonly [key: string, end: string])[];
 
 /** The first key from `from` on that the intervals lack. */
 function reachOf(intervals: Intervals, from: string): string {
-  let [low, high] = [0, intervals.length];
+  let low = 0;
+  let high = intervals.length;
   while (low < high) {
     const middle = (low + high) >>> 1;
     if (intervals[middle]![0] <= from) low = middle + 1;
@@ -149,7 +150,8 @@ function merge(role: Role, use: Use): Intervals {
   const intervals: [string, string][] = [];
   const granted = role.filter(({ type }) => type === use || type === 'readwrite');
   for (const permission of granted.sort((a, b) => compareKeys(a.key, b.key))) {
-    const [last, end] = [intervals.at(-1), endOf(permission)];
+    const last = intervals.at(-1);
+    const end = endOf(permission);
     if (last === undefined || last[1] < permission.key) intervals.push([permission.key, end]);
     else if (last[1] < end) last[1] = end;
   }

@@ -141,7 +141,8 @@ function* range(
   const needsAll = !isInKeyOrder && (sortOrder !== undefined || isFiltered);
   const wanted = countOnly ? 0 : needsAll ? Number.POSITIVE_INFINITY : limit + 1;
   let found: KeyValue[] = [];
-  let [count, weight] = [0, 0];
+  let count = 0;
+  let weight = 0;
   const scan = view.scan(request, (versions) => {
     let at = versions.length - 1;
     if (versions[at]!.modRevision > revision) at = countUpTo(versions, revision) - 1;

@@ -25,7 +25,8 @@ export const endOf = ({ key, end }: KeyRange): string => (!end ? `${key}\0` : en
 
 /** The number of leading entries that were written at or before `revision`. */
 export function countUpTo(sorted: readonly KeyValue[], revision: number): number {
-  let [low, high] = [0, sorted.length];
+  let low = 0;
+  let high = sorted.length;
   while (low < high) {
     const middle = (low + high) >>> 1;
     if (sorted[middle]!.modRevision <= revision) low = middle + 1;

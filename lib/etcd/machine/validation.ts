@@ -62,7 +62,8 @@ function writesOf(branch: readonly Operation[]): Writes | undefined {
   };
   for (const operation of branch) {
     if (operation.do !== 'txn') continue;
-    const [success, failure] = [writesOf(operation.success), writesOf(operation.failure)];
+    const success = writesOf(operation.success);
+    const failure = writesOf(operation.failure);
     if (!success || !failure || ![...new Set([...success.puts, ...failure.puts])].every(claim)) return undefined;
     for (const range of [...success.deletes, ...failure.deletes]) remove(range);
   }

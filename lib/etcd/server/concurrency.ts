@@ -69,7 +69,8 @@ export function concurrencyServices(
     },
     campaign(request, call, bytes) {
       withQueue(call, request.name, request.lease, (lease) => {
-        const [name, value] = [keyOf(request.name), base64Of(request.value)];
+        const name = keyOf(request.name);
+        const value = base64Of(request.value);
         const key = contenderKey(name, lease);
         const put = { do: 'put', key, value, lease } as const;
         const proclaim = onlyIf({ key, target: 'value', is: '!=', operand: value }, put);

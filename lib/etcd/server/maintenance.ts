@@ -80,6 +80,7 @@ export function maintenanceServices(
 function* hash(context: Context, call: UnaryCall<HashKVResponse>, view: View, revision: number): Work {
   const result = yield* hashKv(view, revision);
   if (result.error) return call.fail(REFUSALS[result.error]);
-  const [hashRevision, compactRevision] = [BigInt(result.revision), BigInt(view.compacted)];
+  const hashRevision = BigInt(result.revision);
+  const compactRevision = BigInt(view.compacted);
   call.respond({ header: context.header(view.revision), hash: result.hash, hashRevision, compactRevision });
 }

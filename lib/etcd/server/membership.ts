@@ -33,7 +33,9 @@ export class Membership {
     const check = () => {
       if (this.#isWriting || !cell.isServing) return;
       const { gateway } = cell;
-      const [known, watchers, { mono }] = [cell.state.members.get(gateway), this.countWatchers(), clock.now()];
+      const known = cell.state.members.get(gateway);
+      const watchers = this.countWatchers();
+      const { mono } = clock.now();
       // The write's callback is not enough: a hang-up drops it, although the write may have been applied.
       if (known) {
         announce?.();

@@ -19,7 +19,8 @@ const FRAGMENT_BYTES = 2 << 20;
 /** A stream is not read while this many of its requests wait. */
 const MAX_WAITING = 1_000;
 /** A key may take megabytes, so the long ones of all watchers have a limit of their own. */
-const [LONG_KEY_BYTES, MAX_LONG_KEY_BYTES] = [1 << 10, 32 << 20];
+const LONG_KEY_BYTES = 1 << 10;
+const MAX_LONG_KEY_BYTES = 32 << 20;
 
 function longKeyBytesOf({ key, end }: Pick<Watcher, 'key' | 'end'>): number {
   const bytes = Math.max(key.length, end.length);

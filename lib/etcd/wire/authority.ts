@@ -7,7 +7,8 @@
  */
 import { FRAME, FRAME_HEADER_BYTES, MAX_FRAME_BYTES } from './http2-frames.js';
 
-const [PADDED, PRIORITY] = [0x08, 0x20];
+const PADDED = 0x08;
+const PRIORITY = 0x20;
 const AUTHORITY = { name: ':authority', staticIndex: 1 };
 const INVALID = /[^\w!$%&'()*+,.:;=[\]~-]/g;
 
@@ -44,7 +45,8 @@ function findAuthority(reader: FieldReader): Literal | undefined {
   for (let field = 0; field < MAX_FIELDS; field++) {
     const first = reader.peek();
     if (first === undefined) return undefined;
-    const [isIndexed, isTableSize] = [first >= 0x80, first >> 5 === 1];
+    const isIndexed = first >= 0x80;
+    const isTableSize = first >> 5 === 1;
     const index = reader.integer(isIndexed ? 7 : isTableSize ? 5 : first >= 0x40 ? 6 : 4);
     if (isIndexed || isTableSize) continue;
     const name = index === 0 ? reader.literal() : undefined;
@@ -116,13 +118,15 @@ function textOf({ bytes, isHuffman }: Literal): string | undefined {
   if (!isHuffman) return bytes.toString('latin1');
   let text = '';
   // `rank` is the position of the bits read so far among the codes and prefixes of that length.
-  let [rank, bits] = [0, 0];
+  let rank = 0;
+  let bits = 0;
   for (let at = 0; at < 8 * bytes.length; at++) {
     rank = 2 * rank + ((bytes[at >> 3]! >> (7 - (at & 7))) & 1);
     const symbols = SYMBOLS_BY_BITS[++bits] ?? '';
     if (rank < symbols.length) {
       text += symbols[rank];
-      [rank, bits] = [0, 0];
+      rank = 0;
+      bits = 0;
     } else if (bits === MAX_BITS) return undefined;
     else rank -= symbols.length;
   }

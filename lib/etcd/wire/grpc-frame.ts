@@ -35,7 +35,8 @@ function* measure(schema: DescMessage, message: object, layout: Layout): Work {
         layout.bytes += sizeOfField(field, value);
         continue;
       }
-      const [start, place] = [layout.bytes, layout.lengths.push(0) - 1];
+      const start = layout.bytes;
+      const place = layout.lengths.push(0) - 1;
       yield* measure(field.message!, value as object, layout);
       const length = layout.bytes - start;
       layout.lengths[place] = length;

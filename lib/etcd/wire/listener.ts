@@ -193,7 +193,7 @@ export class Listener implements Transport {
       stream.respond({ ':status': status, ...fields });
       return true;
     };
-    const [verb = '', url = ''] = [headers[':method'], headers[':path']];
+    const { ':method': verb = '', ':path': url = '' } = headers;
     this.#onExchange({ verb, url, headers, input: stream, output: stream, writeHead }, connection);
   }
 

@@ -24,7 +24,8 @@ export async function nextChanges(
   const { cluster, reads } = served;
   const changes: Change[] = [];
   let cursor = after;
-  let [isAtEnd, isLate] = [false, waitMs === 0];
+  let isAtEnd = false;
+  let isLate = waitMs === 0;
   const done = new Latch();
   const check = () => isAtEnd && (isLate || changes.length > 0) && done.set();
   const onCaughtUp = () => {

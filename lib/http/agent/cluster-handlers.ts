@@ -40,7 +40,8 @@ export function agentClusters(table: ApiTable, settings: ClusterSettings, closin
   /** Responds with the outcome of an operator's action on one task. */
   const act = (c: Context, outcome: string, action: (pool: Workforce) => Promise<boolean>) =>
     inPool(c, async (pool) => {
-      const [key, isApplied] = [keyOf(c), await action(pool)];
+      const key = keyOf(c);
+      const isApplied = await action(pool);
       return c.json({ key, [outcome]: isApplied, reason: await reasonOf(pool.context, key, isApplied) });
     });
   return {

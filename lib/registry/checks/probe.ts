@@ -68,7 +68,8 @@ export class ProbeRunner {
 
   /** Every request of a run goes to the one address that the guard has allowed. */
   async #request(address: string, first: Hop, probe: Probe, signal: AbortSignal): Promise<ProbeResult> {
-    for (let [hop, count] = [first, 1]; count <= MAX_REQUESTS; count += 1) {
+    let hop = first;
+    for (let count = 1; count <= MAX_REQUESTS; count += 1) {
       const { port, call } = hop;
       const answer = await this.network.connect(address, port, call, signal);
       const code = answer?.statusCode ?? 0;

@@ -35,7 +35,8 @@ export const agentRoutes: Routes = {
   },
   async 'GET agent/services'(request) {
     const filter = filterOf(request, SERVICE_FIELDS);
-    const [{ services }, node] = [await request.currentView(), request.node.name];
+    const { services } = await request.currentView();
+    const node = request.node.name;
     const selected = () => filter(services.list({ node }), agentServiceView);
     return request.largeJson(() => request.jsonParts(byId(selected(), agentServiceView)));
   },
@@ -45,7 +46,8 @@ export const agentRoutes: Routes = {
   },
   async 'GET agent/checks'(request) {
     const filter = filterOf(request, CHECK_FIELDS);
-    const [view, node] = [await request.currentView(), request.node.name];
+    const view = await request.currentView();
+    const node = request.node.name;
     const json = (check: Check) => checkView(view, request.context.outputs.latest(check));
     const own = () => mapped(view.checks.list({ node }), (check) => (check.id === SERF_HEALTH ? undefined : check));
     return request.largeJson(() => request.jsonParts(byId(filter(own(), json), json)));
@@ -70,7 +72,8 @@ export const agentRoutes: Routes = {
   },
   async 'PUT agent/check/register'(request) {
     const given = request.body(AGENT_CHECK);
-    const [name, service] = [given.Name || refuse(400, 'Missing check name'), given.ServiceID || undefined];
+    const name = given.Name || refuse(400, 'Missing check name');
+    const service = given.ServiceID || undefined;
     const check = agentCheckOf(request, given, { id: given.ID || given.CheckID || name, name, service });
     const { error } = await register(request, { node: request.node, checks: [check] });
     return error ? refuse(500, `ServiceID "${service}" does not exist`) : plain();
@@ -104,7 +107,8 @@ async function updateCheck(
   note = request.params.get('note') ?? '',
 ): Promise<Response> {
   const { context, rest: id } = request;
-  const [node, output] = [request.node.name, truncated(note)];
+  const node = request.node.name;
+  const output = truncated(note);
   await context.authorizeRenewal(request.access, 'ttl', node, id);
   const stored = () => context.state.nodes.get(node)?.checks.get(id);
   const isRenewal = () => stored()?.ttlMs !== undefined && context.outputs.absorbs(stored(), { status, output });
@@ -126,14 +130,16 @@ async function setMaintenance(request: ConsulRequest, service: string | undefine
   else checkNodes(request.access);
   if (enables === Boolean(node?.checks.has(id))) return plain();
   if (!enables) return deregister(request, { check: id });
-  const [name, notes] = [`${subject} Maintenance Mode`, request.params.get('reason') || 'No reason was given.'];
+  const name = `${subject} Maintenance Mode`;
+  const notes = request.params.get('reason') || 'No reason was given.';
   const check: CheckDefinition = { id, name, type: 'maintenance', status: 'critical', output: '', notes, service };
   return (await request.write({ do: 'register', node: request.node, checks: [check] })).error ? missing() : plain();
 }
 
 /** Reports the worst health of the caller's services with this id or name, also as the HTTP status. */
 async function serviceHealth(request: ConsulRequest, by: 'id' | 'name'): Promise<Response> {
-  const [wanted, node] = [request.name(`service ${by}`), request.node.name];
+  const wanted = request.name(`service ${by}`);
+  const node = request.node.name;
   const view = await request.currentView();
   const candidates = () =>
     by === 'id' ? view.services.list({ node, id: wanted }) : view.servicesByName.list({ name: wanted, node });

@@ -80,7 +80,8 @@ export const catalogRoutes: Routes = {
   },
   async 'PUT catalog/deregister'(request) {
     const given = request.body(DEREGISTRATION);
-    const [service, check] = [given.ServiceID || undefined, given.CheckID || undefined];
+    const service = given.ServiceID || undefined;
+    const check = given.CheckID || undefined;
     await request.write({ do: 'deregister', node: nodeNameOf(request, given), service, check });
     return request.json(true);
   },
@@ -136,13 +137,15 @@ export const catalogRoutes: Routes = {
       checksFor(view, service).flatMap((check) => (check.service ? [checkView(view, check)] : [])),
     ),
   'GET health/node/'(request) {
-    const [node, filter] = [request.name('node name'), filterOf(request, CHECK_FIELDS)];
+    const node = request.name('node name');
+    const filter = filterOf(request, CHECK_FIELDS);
     return request.read({ topics: ['checks'] }, (view) =>
       Lazy.list(filter(mapped(view.checks.list({ node }), (check) => checkView(view, check)))),
     );
   },
   'GET health/state/'(request) {
-    const [wanted, filter] = [request.name('check state'), filterOf(request, CHECK_FIELDS)];
+    const wanted = request.name('check state');
+    const filter = filterOf(request, CHECK_FIELDS);
     return readAll(request, ['checks'], (view, isSelected) => {
       const matches = ({ status, node }: Check) => (wanted === 'any' || wanted === status) && isSelected(node);
       return Lazy.list(
@@ -284,7 +287,8 @@ function* serviceItems(request: ConsulRequest, view: View, name: string, itemsOf
 
 /** Reads the instances of the service that the path names, on the nodes that `node-meta` selects. */
 function readService(request: ConsulRequest, type: FieldType, itemsOf: ItemsOf): Promise<Response> {
-  const [name, filter] = [request.name('service name'), filterOf(request, type)];
+  const name = request.name('service name');
+  const filter = filterOf(request, type);
   const items = (view: View) => serviceItems(request, view, name, itemsOf);
   return request.read({ topics: [serviceTopic(name)] }, (view) => Lazy.list(mapped(filter(items(view)), inParts)));
 }

@@ -159,11 +159,9 @@ export function agentCheckOf(
   if (kinds.length === 0)
     return TTL > 0 ? { ...check, type: 'ttl', ttlMs: toMs(TTL) } : invalid('TTL must be > 0 for TTL checks');
   if (Interval <= 0) invalid('Interval must be > 0 for Script, HTTP, or TCP checks');
-  const [type, target, from] = [
-    HTTP ? 'http' : TCP ? 'tcp' : 'grpc',
-    HTTP || TCP || GRPC,
-    request.call.caller,
-  ] as const;
+  const type = HTTP ? 'http' : TCP ? 'tcp' : 'grpc';
+  const target = HTTP || TCP || GRPC;
+  const from = request.call.caller;
   const refusal = refuseCheck({ kind: type, target, from }, request.context.settings.checkPolicy);
   if (refusal !== undefined) invalid(refusal);
   const intervalMs = Math.max(toMs(Interval), MIN_INTERVAL_MS);
@@ -192,7 +190,9 @@ export function catalogCheckOf(given: z.output<typeof CATALOG_CHECK>): CheckDefi
   const id = CheckID || name || refuse(400, 'Missing check name');
   const used = Object.entries(given.Definition ?? {}).filter(([, value]) => !isEmpty(value) && value !== '0s');
   const fields = used.length > 0 ? { Definition: Object.fromEntries(used) } : undefined;
-  const [output, notes, service] = [truncated(given.Output), Notes || undefined, ServiceID || undefined];
+  const output = truncated(given.Output);
+  const notes = Notes || undefined;
+  const service = ServiceID || undefined;
   return { id, name, type: '', status, output, notes, service, fields };
 }
 

@@ -67,7 +67,8 @@ export function fields<Shape extends z.ZodRawShape>(
     if (!isObject(given)) return given;
     const known: Record<string, unknown> = {};
     for (const [spelled, value] of Object.entries(given)) {
-      const [name, reason] = [names.get(plainName(spelled)), reasons.get(plainName(spelled))];
+      const name = names.get(plainName(spelled));
+      const reason = reasons.get(plainName(spelled));
       if (reason && !isEmpty(value) && value !== 'default') refuse(400, `${spelled} is not supported: ${reason}.`);
       if (value === null) continue;
       if (name !== undefined) known[name] = value;

@@ -43,7 +43,8 @@ export const kvRoutes: Routes = {
     const option = oneOf(params, 'cas', 'acquire', 'release');
     const verb = option ? ({ cas: 'cas', acquire: 'lock', release: 'unlock' } as const)[option] : 'set';
     const session = params.get('acquire') || params.get('release') || undefined;
-    const [flags, index] = [uint64(params, 'flags'), Number(uint64(params, 'cas'))];
+    const flags = uint64(params, 'flags');
+    const index = Number(uint64(params, 'cas'));
     return write(request, {
       verb,
       key,
@@ -79,7 +80,8 @@ function get(request: ConsulRequest): Promise<Response> {
         : () => withFlags(request, Lazy.list(itemsOf(keys.list(prefix)))),
     );
   }
-  const [key, isRaw] = [request.name('key name'), params.has('raw')];
+  const key = request.name('key name');
+  const isRaw = params.has('raw');
   request.access.checkKey('read', key); // before it waits
   const render = (entry: Entry) =>
     isRaw
@@ -117,7 +119,8 @@ async function transact(request: ConsulRequest): Promise<Response> {
     .toString()
     .replace(/("flags"\s*:\s*)(\d+)(?=\s*[,}])/gi, '$1"$2"');
   const operations = request.body(TRANSACTION, json).map(({ KV }): KvOperation => {
-    const [value, flags] = [Buffer.from(KV.Value, 'base64').toString('base64'), `${BigInt(KV.Flags)}`];
+    const value = Buffer.from(KV.Value, 'base64').toString('base64');
+    const flags = `${BigInt(KV.Flags)}`;
     return {
       verb: KV.Verb,
       key: Buffer.from(KV.Key).toString(),
@@ -172,7 +175,8 @@ function explain({ verb, key, session = '', index: expected }: KvOperation, fail
 }
 
 export function checkSize({ key, value = '' }: Pick<KvOperation, 'key' | 'value'>): void {
-  const [keyBytes, bytes] = [Buffer.byteLength(key), Buffer.byteLength(value, 'base64')];
+  const keyBytes = Buffer.byteLength(key);
+  const bytes = Buffer.byteLength(value, 'base64');
   if (keyBytes > MAX_KEY_BYTES) refuse(413, `The key is too large (${keyBytes} > ${MAX_KEY_BYTES} bytes)`);
   if (bytes > MAX_VALUE_BYTES) refuse(413, `Value for key "${key}" is too large (${bytes} > ${MAX_VALUE_BYTES} bytes)`);
 }
@@ -200,7 +204,8 @@ function entryView(entry: Entry): object {
     ...indexesOf(entry),
   };
   if (value.length <= PIECE_LENGTH) return view;
-  const [Flags, Value] = [Lazy.verbatim([flags]), Lazy.verbatim(['"', ...piecesOf(value), '"'])];
+  const Flags = Lazy.verbatim([flags]);
+  const Value = Lazy.verbatim(['"', ...piecesOf(value), '"']);
   return Lazy.object(Object.entries({ ...view, Flags, Value }));
 }
 

@@ -139,7 +139,8 @@ export class ConsulRequest {
 
   #query(): Query {
     const { params } = this;
-    const [index, waitMs] = [params.get('index') || '0', toMs(parseDuration(params.get('wait') || 0))];
+    const index = params.get('index') || '0';
+    const waitMs = toMs(parseDuration(params.get('wait') || 0));
     const isConsistent = params.has('consistent');
     for (const other of ['stale', 'cached'])
       if (isConsistent && params.has(other))

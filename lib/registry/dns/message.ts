@@ -13,11 +13,17 @@ export const MAX_QUERY_BYTES = 4_096;
 export const MAX_MESSAGE_BYTES = 65_535;
 
 const HEADER_BYTES = 12;
-const [IS_RESPONSE, OPCODE, AUTHORITATIVE, TRUNCATED] = [0x8000, 0x7800, 0x400, 0x200];
+const IS_RESPONSE = 0x8000;
+const OPCODE = 0x7800;
+const AUTHORITATIVE = 0x400;
+const TRUNCATED = 0x200;
 /** The opcode, "recursion desired" and "checking disabled". */
 const ECHOED_FLAGS = OPCODE | 0x100 | 0x10;
-const [POINTER, MAX_POINTER] = [0xc000, 0x3fff];
-const [OPT, CLIENT_SUBNET, DNSSEC_OK] = [41, 8, 0x8000];
+const POINTER = 0xc000;
+const MAX_POINTER = 0x3fff;
+const OPT = 41;
+const CLIENT_SUBNET = 8;
+const DNSSEC_OK = 0x8000;
 
 export interface Query {
   /** The header, and the question if it could be read, as the client sent them. */
@@ -111,7 +117,8 @@ export class ResponseWriter {
   readonly #targets = new Map<string, number>();
 
   write({ head, edns }: Query, { rcode, entries = [], authority }: Reply, limits: Limits): Buffer {
-    const [main, additional] = [this.#main, this.#additional];
+    const main = this.#main;
+    const additional = this.#additional;
     const options = edns ? optRecord(edns, rcode) : undefined;
     const room = limits.bytes - (options?.length ?? 0);
     main.bytes.set(head);
@@ -144,8 +151,10 @@ export class ResponseWriter {
 
   /** Returns false, and leaves the sections as they were, if the entry does not fit. */
   #add({ answer, additionals = [] }: Entry, room: number): boolean {
-    const [main, additional] = [this.#main, this.#additional];
-    const [mainLength, { length, records }] = [main.length, additional];
+    const main = this.#main;
+    const additional = this.#additional;
+    const mainLength = main.length;
+    const { length, records } = additional;
     main.add(answer, this.#find(answer.owner));
     const { target } = answer;
     // Instances on one node share their target, whose addresses are listed once.

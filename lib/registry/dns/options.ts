@@ -53,7 +53,9 @@ const WEEK_MS = 7 * 86_400_000;
 export function resolveDnsSettings(options: DnsOptions): DnsSettings {
   checkKeys('`registry.dns`', options, ['port', ...Object.keys(DEFAULTS)]);
   const get = <Name extends keyof typeof DEFAULTS>(name: Name) => options[name] ?? DEFAULTS[name];
-  const [host, domain, serviceTtls] = [get('host'), get('domain'), get('serviceTtlMs')];
+  const host = get('host');
+  const domain = get('domain');
+  const serviceTtls = get('serviceTtlMs');
   if (!isIP(host)) throw badOption('The DNS host', 'an IP address, such as 0.0.0.0 for all interfaces', host);
   // The rest of a name's 253 characters is for nodes and addresses.
   if (typeof domain !== 'string' || !/^(?=.{1,128}$)([\w-]{1,63}\.)*[\w-]{1,63}\.?$/.test(domain))

@@ -82,7 +82,8 @@ export class Services {
     const topic = serviceTopic(name);
     const services = state.byService.get(topic);
     if (services === undefined) return undefined;
-    const [earlier, index] = [this.#groups.get(services), state.indexOf(topic)];
+    const earlier = this.#groups.get(services);
+    const index = state.indexOf(topic);
     if (earlier?.index === index) return earlier;
     const ttl = earlier?.ttl ?? this.#ttlMs(name) / 1_000;
     const all = [...services];

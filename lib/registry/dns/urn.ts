@@ -23,7 +23,8 @@ export class Urn<Candidate, Result> {
    * @returns undefined if there are no more
    */
   draw(position: number): Result | undefined {
-    const [candidates, results] = [this.#candidates, this.#results];
+    const candidates = this.#candidates;
+    const results = this.#results;
     while (position < candidates.length) {
       const at = position + Math.floor(this.random() * (candidates.length - position));
       const result = results[at] ?? this.examine(candidates[at]!);

@@ -24,7 +24,8 @@ export interface ZoneOptions {
 }
 
 /** How many host names within the domain are followed in a row, and how many records each adds. Both are Consul's. */
-const [MAX_DEPTH, MAX_FOLLOWED_RECORDS] = [3, 5];
+const MAX_DEPTH = 3;
+const MAX_FOLLOWED_RECORDS = 5;
 
 export class Zone {
   readonly #names: Names;

@@ -53,7 +53,8 @@ export function eurekaApp(context: RegistryContext): Hono<Env> {
     const access = accessOf(c)!;
     const lookUp = () => {
       const state = context.stateWithin(context.settings.maxStaleMs) ?? context.state;
-      const [key, index] = [`eureka ${format} ${isGzip} ${access.id} ${c.req.path}`, state.indexOf('eureka')];
+      const key = `eureka ${format} ${isGzip} ${access.id} ${c.req.path}`;
+      const index = state.indexOf('eureka');
       const document = find(visibleTo(access, state.view()), index);
       return document && context.bodies.make(c.env, () => document({ format, isGzip }), { key, index });
     };

@@ -138,7 +138,8 @@ export class Encoder {
         this.#groupFrom.set(members[0]!, known);
       }
       yield known;
-      [members, weight] = [[], 0];
+      members = [];
+      weight = 0;
     }
     if (members.length > 0) yield this.#groupOf(members);
   }

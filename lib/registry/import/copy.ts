@@ -17,7 +17,8 @@ interface CopyOptions {
 }
 
 /** The writes that are in flight together: up to this many, or this weight. */
-const [WINDOW_WRITES, WINDOW_WEIGHT] = [1_000, 500_000];
+const WINDOW_WRITES = 1_000;
+const WINDOW_WEIGHT = 500_000;
 
 /** @throws TenureError `BadOption` before it has written, if a key would be replaced or the quota is too small */
 export async function copyInto(to: JoinCellOptions, content: Content, options: CopyOptions): Promise<void> {

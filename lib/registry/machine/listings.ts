@@ -6,7 +6,8 @@ import { BTree, type Tree } from './tree.js';
 import type { Check, Instance, InstanceStatus, NodeRecord, Service, Session } from './types.js';
 
 function compareCaseless(a: string, b: string): number {
-  const [lowerA, lowerB] = [a.toLowerCase(), b.toLowerCase()];
+  const lowerA = a.toLowerCase();
+  const lowerB = b.toLowerCase();
   return lowerA < lowerB ? -1 : lowerA === lowerB ? 0 : 1;
 }
 
@@ -53,7 +54,8 @@ class Listing<T extends Names<Field>, Field extends string> {
 
   #compare(a: Names<Field>, b: Names<Field>, fields: readonly Field[]): number {
     for (const field of fields) {
-      const [left, right] = [a[field] ?? '', b[field] ?? ''];
+      const left = a[field] ?? '';
+      const right = b[field] ?? '';
       if (left === right) continue;
       const order = compareCaseless(left, right);
       if (order !== 0 || field !== this.caseless) return order || (left < right ? -1 : 1);
@@ -141,7 +143,8 @@ export class Listings {
     const { registrations, applications, instancesById } = this.#all;
     const app = (before ?? after)?.app;
     if (app === undefined) return;
-    const [known, oldest] = [before && this.#registrations.get(before), registrations.first({ app })];
+    const known = before && this.#registrations.get(before);
+    const oldest = registrations.first({ app });
     const next = after && { app, rank: known?.rank ?? `${++this.#ranks}`.padStart(16, '0'), instance: after };
     if (next) this.#registrations.set(next.instance, next);
     this.#replace([registrations], known, next);

@@ -61,7 +61,8 @@ export class Transaction {
   commit(): void {
     const { state } = this;
     for (const key of this.#changed) {
-      const [before, after] = [state.keys.get(key)?.session, this.#keys.get(key)?.session];
+      const before = state.keys.get(key)?.session;
+      const after = this.#keys.get(key)?.session;
       if (before !== undefined) link(state.keysBySession, before, key, false);
       if (after !== undefined) link(state.keysBySession, after, key, true);
       state.changes.add(`key:${key}`);

@@ -12,8 +12,10 @@ import type { Streams } from './streams.js';
 
 type Body = Buffer | ReadableStream<Uint8Array>;
 
-/** For the shared bodies that are being made or sent. One may take a third of what is free, so small ones always fit. */
-const [SHARED_BYTES, SHARE] = [32 << 20, 1 / 3];
+/** For the shared bodies that are being made or sent. */
+const SHARED_BYTES = 32 << 20;
+/** One may take a third of what is free, so small ones always fit. */
+const SHARE = 1 / 3;
 const CACHE_BYTES = 16 << 20;
 /** Eureka's lists show the time of each last renewal, which no index follows. */
 export const BODY_AGE_MS = 5_000;

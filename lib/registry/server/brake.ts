@@ -43,7 +43,10 @@ export class ExpiryBrake {
     if (!timer.startsWith(INSTANCE_TIMER)) return false;
     const now = this.clock.now().mono;
     if (now - this.#decidedAt >= DECIDE_EVERY_MS && !this.#isDeciding) {
-      if (now - this.#decidedAt >= IDLE_MS) [this.#allowed, this.#since] = [0, undefined];
+      if (now - this.#decidedAt >= IDLE_MS) {
+        this.#allowed = 0;
+        this.#since = undefined;
+      }
       this.view.inBackground(this.#decide());
     }
     if (this.#allowed === 0 || !this.view.isFirst) return true;
@@ -61,7 +64,9 @@ export class ExpiryBrake {
   *#decide(): Sliced<void> {
     this.#isDeciding = true;
     const { instances } = this.view.cell.state;
-    let [silent, missing, visited] = [0, 0, 0];
+    let silent = 0;
+    let missing = 0;
+    let visited = 0;
     for (const { app, id, leaseMs } of instances.values()) {
       if (++visited % (SLICE_ITEMS / 4) === 0) yield;
       const remainingMs = this.view.remainingMs(timerId('instance', app, id)) ?? leaseMs;
@@ -79,6 +84,9 @@ export class ExpiryBrake {
     if (engagedAt !== undefined) missing = Number.POSITIVE_INFINITY;
     const input = { silent, missing, held: instances.size, spent: this.#spent.size, now, waitMs: PERIOD_MS };
     const { allowed, since } = brake(input, engagedAt);
-    [this.#allowed, this.#since, this.#overdue, this.#decidedAt] = [allowed, since, silent, now];
+    this.#allowed = allowed;
+    this.#since = since;
+    this.#overdue = silent;
+    this.#decidedAt = now;
   }
 }

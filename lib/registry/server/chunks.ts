@@ -17,7 +17,9 @@ export interface Chunk {
 
 export function* nextChunk(parts: Parts): Sliced<Chunk> {
   const buffers: Buffer[] = [];
-  let [text, length, isLast] = ['', 0, false];
+  let text = '';
+  let length = 0;
+  let isLast = false;
   for (let count = 1; !isLast && length < CHUNK_BYTES; count += 1) {
     const { done = false, value = '' } = parts.next();
     isLast = done;

@@ -20,11 +20,13 @@ export class EndlessSessions {
 
   *#recount({ sessions, nodes }: State): Sliced<void> {
     this.#isCounting = true;
-    let [count, visited] = [0, 0];
+    let count = 0;
+    let visited = 0;
     for (const session of sessions.values()) {
       count += Number(isEndless(session, nodes.get(session.node)!));
       if (++visited % SLICE_ITEMS === 0) yield;
     }
-    [this.#count, this.#isCounting] = [count, false];
+    this.#count = count;
+    this.#isCounting = false;
   }
 }

@@ -13,7 +13,8 @@ export const MAX_OWN_STREAMS = 256;
 const MAX_MAKING = 4;
 const CHUNKS_PER_TURN = 32;
 /** A client may pause for this long, and for the shorter time while other streams wait. */
-const [STALL_MS, CONTENDED_STALL_MS] = [60_000, 5_000];
+const STALL_MS = 60_000;
+const CONTENDED_STALL_MS = 5_000;
 /** A view keeps alive what the state has discarded since it was taken. */
 const MAX_RETAINED_BYTES = 64_000_000;
 const CHECK_MS = 500;

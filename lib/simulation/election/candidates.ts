@@ -182,7 +182,8 @@ function effectsOf({ store, machine, post, lockstep, isCopy }: Wiring): Accepted
   const { chance } = machine;
   if (lockstep === undefined) return { store, roster: store.roster, chance, post };
   if (!isCopy) {
-    const [recorded, roster] = [lockstep.recording<LeaseStore>(store), lockstep.recording(store.roster)];
+    const recorded = lockstep.recording<LeaseStore>(store);
+    const roster = lockstep.recording(store.roster);
     return { store: recorded, roster, chance: lockstep.drawing(chance), post };
   }
   return {

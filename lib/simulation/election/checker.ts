@@ -240,7 +240,8 @@ export class Checker {
   /** Two leaders are excused after a clone, or across a rewind while the older lease can still be running. */
   #excuses(one: ObservedLeadership, other: ObservedLeadership): boolean {
     if (this.clones.excuses(one) || this.clones.excuses(other)) return true;
-    const [a, b] = [this.#epochOf(one), this.#epochOf(other)];
+    const a = this.#epochOf(one);
+    const b = this.#epochOf(other);
     return a !== b && this.rewinds.excuses(Math.min(a, b));
   }
 

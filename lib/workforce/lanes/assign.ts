@@ -117,7 +117,8 @@ export function assign(owners: readonly (string | undefined)[], workers: readonl
 function sharesOf(owners: readonly (string | undefined)[], workers: readonly string[]): Map<string, number> {
   const counts = new Map([...workers].sort().map((worker) => [worker, 0]));
   for (const owner of owners) if (counts.has(owner!)) counts.set(owner!, counts.get(owner!)! + 1);
-  const [share, rest] = [Math.floor(owners.length / counts.size), owners.length % counts.size];
+  const share = Math.floor(owners.length / counts.size);
+  const rest = owners.length % counts.size;
   const byCount = [...counts].sort(([, a], [, b]) => b - a);
   return new Map(byCount.map(([worker], place) => [worker, place < rest ? share + 1 : share]));
 }

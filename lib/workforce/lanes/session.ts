@@ -137,7 +137,8 @@ export class WorkerSession {
     // The pool's lease was fixed by its first user, and may be shorter than this member's.
     const leaseMs = () => this.#plan?.leaseMs ?? timings.leaseMs;
     lease.revoked.onceSet(stop.onceSet(() => lease.revoked.set())); // also while a request is in flight
-    let [seq, answered] = [0, 0];
+    let seq = 0;
+    let answered = 0;
     let lastAck: WorkerAck | undefined;
     let readAt = clock.now();
     let isStale = false;

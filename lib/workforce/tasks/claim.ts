@@ -103,7 +103,8 @@ export class TaskClaim {
 
   /** Runs the handler, then ends, retries or releases the task. */
   async run(): Promise<void> {
-    const [task, lease] = [this.#task, this.lease];
+    const task = this.#task;
+    const lease = this.lease;
     if (task.claims > task.maxDeaths) {
       const error = new Error(`${task.claims - 1} workers crashed or lost the task before it ended.`);
       const reply = await this.#end({ state: 'dead', error: error.message, ...this.#listing() });
@@ -355,7 +356,8 @@ export class TaskClaim {
   }
 
   #fence(): TaskFence {
-    const [{ context, lease }, task] = [this, this.#task];
+    const { context, lease } = this;
+    const task = this.#task;
     const { tableName, pool, cluster } = context;
     const scope = { tableName, pool, cluster: cluster.name };
     const of = { key: task.key, attempt: task.attempt!, lease };

@@ -361,7 +361,8 @@ export class TaskStore {
   /** Counts a lane's open tasks, up to about `max`. */
   async backlog(lane: number, max: number): Promise<Backlog> {
     const at: number[] = [];
-    let [isMore, hasGroups] = [false, false];
+    let isMore = false;
+    let hasGroups = false;
     for (let priority = 1; priority <= 3; ) {
       const { page, isCut } = await this.#page(lane, `${priority}#`, isMore ? 1 : max);
       at.push(...page.map(({ due }) => due.at));

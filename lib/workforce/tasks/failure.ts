@@ -49,7 +49,9 @@ function describe(value: unknown, chars: number, budget: { left: number; seen: S
   const read = (name: string) => guarded(() => (value as Record<string, unknown>)[name]);
   const textOf = (part: unknown, max: number) => storable(typeof part === 'string' ? part : shown(part), max);
   const within = (part: unknown) => (budget.left > 0 && !budget.seen.has(part) ? [describe(part, chars, budget)] : []);
-  const [code, cause, parts] = [read('code'), read('cause'), read('errors')];
+  const code = read('code');
+  const cause = read('cause');
+  const parts = read('errors');
   const [described] = cause === undefined ? [] : within(cause);
   const errors = (guarded(() => (Array.isArray(parts) ? [...parts.slice(0, MAX_PARTS)] : [])) ?? []).flatMap(within);
   return {

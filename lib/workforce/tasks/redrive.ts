@@ -94,7 +94,8 @@ async function reopen(context: PoolContext, task: TaskRecord): Promise<boolean> 
   const { key, group, ordered, priority = 2, retries = 0 } = task;
   const lane = await withRetries(context, () => homeOf(context, task));
   const now = Math.round(clock.now().wall);
-  const [by, due] = [chance.id(), Due.of(priority, now, key)];
+  const by = chance.id();
+  const due = Due.of(priority, now, key);
   const reopening = { by, due, lane, home: lane, group, ordered, retries: retries + 1, earlier: historyOf(task, now) };
   const send = async () => {
     if (ordered && group !== undefined)

@@ -30,7 +30,10 @@ export async function withRetries<T>(
       return await send();
     } catch (error) {
       if (!isTenureError(error, 'RequestFailed')) throw error;
-      if (progress.taken > taken) [taken, failures] = [progress.taken, 0];
+      if (progress.taken > taken) {
+        taken = progress.taken;
+        failures = 0;
+      }
       const pauseMs = isConflict(error.cause)
         ? backoffMs(++conflicts, CONFLICTS.longestPauseMs, chance.unit())
         : backoffMs(++failures, timings.renewMs, chance.unit());

@@ -125,7 +125,8 @@ export class TaskRunner implements WorkerRole {
 
   async #poll(): Promise<void> {
     const { doorbell, cluster } = this.context;
-    const [current, queue] = [this.#current, this.#queue!];
+    const current = this.#current;
+    const queue = this.#queue!;
     this.#hints = 0;
     try {
       const state = await doorbell.read();

@@ -211,7 +211,8 @@ export class TaskQueue {
           share !== undefined && (share.count === 1 || laneOf(`#${group ?? due.key}`, share.count) === share.index),
         since: sinceOf(due),
       }));
-    const [own, others] = [found.filter(({ isOwn }) => isOwn), found.filter(({ isOwn }) => !isOwn)];
+    const own = found.filter(({ isOwn }) => isOwn);
+    const others = found.filter(({ isOwn }) => !isOwn);
     // Among the tasks of one poll, helpers start at different places, away from the head, where the preferred worker is.
     others.reverse();
     if (others.length > 1) others.push(...others.splice(0, Math.floor((chance.unit() * others.length) / 2)));

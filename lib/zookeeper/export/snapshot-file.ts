@@ -113,7 +113,8 @@ function nodeRecord(path: string, node: Node, acl: number): JuteWriter {
 }
 
 function adler32(bytes: Buffer, checksum: number): number {
-  let [low, high] = [checksum & 0xffff, checksum >>> 16];
+  let low = checksum & 0xffff;
+  let high = checksum >>> 16;
   for (let at = 0; at < bytes.length; at += 1) {
     low = (low + bytes[at]!) % ADLER_MODULUS;
     high = (high + low) % ADLER_MODULUS;

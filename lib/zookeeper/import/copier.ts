@@ -36,21 +36,26 @@ export class Copier {
   async copy(paths: readonly string[], nodes: readonly SourceNode[]): Promise<void> {
     const found = new Set(nodes.map(({ path }) => path));
     for (const path of paths) if (!found.has(path)) await this.#remove(path);
-    let [wanted, bytes]: [SourceNode[], number] = [[], 0];
+    let wanted: SourceNode[] = [];
+    let bytes = 0;
     for (const node of nodes) {
       if (!(await this.#prepare(node))) continue;
       wanted.push(node);
       bytes += node.dataLength;
       if (bytes < READ_BYTES) continue;
       await this.#add(wanted);
-      [wanted, bytes] = [[], 0];
+      wanted = [];
+      bytes = 0;
     }
     await this.#add(wanted);
   }
 
   async flush(): Promise<void> {
-    const [nodes, gone] = [this.#nodes, this.#gone];
-    [this.#nodes, this.#gone, this.#bytes] = [[], [], 0];
+    const nodes = this.#nodes;
+    const gone = this.#gone;
+    this.#nodes = [];
+    this.#gone = [];
+    this.#bytes = 0;
     if (nodes.length + gone.length === 0) return;
     // The zxids of the nodes must not exceed the cell's own.
     if (this.#keepsZxids) await this.target.advance(zxidAbove(this.source));

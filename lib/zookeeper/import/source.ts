@@ -125,7 +125,8 @@ export class Source {
   #keepPinging(): void {
     const client = this.#client;
     const intervalMs = Math.min(client.timeoutMs / 3, MAX_PING_INTERVAL_MS);
-    let [silentMs, bytesRead] = [0, 0];
+    let silentMs = 0;
+    let bytesRead = 0;
     this.#stopPinging = every(realClock, intervalMs, () => {
       silentMs = client.bytesRead === bytesRead ? silentMs + intervalMs : 0;
       bytesRead = client.bytesRead;

@@ -27,7 +27,8 @@ export async function unblock(
   cell: string,
   aclInCell: (path: string) => readonly AclEntry[] | undefined = () => undefined,
 ): Promise<Unblocked> {
-  let [restored, left] = [0, 0];
+  let restored = 0;
+  let left = 0;
   await walk(async (paths) => {
     const nodes = await source.nodes(paths);
     const restore = nodes.map(async ({ path, acl }) => {

@@ -140,7 +140,8 @@ function multiRead(packet: JuteReader, client: ReadClient): Rest {
   const parts = readParts(packet, (operation) => {
     if (operation !== OPERATION.getData && operation !== OPERATION.getChildren)
       throw new MalformedPacket(`expected an operation of a multiRead, found ${operation}`);
-    const [path, isWatched] = [packet.text(), packet.boolean()];
+    const path = packet.text();
+    const isWatched = packet.boolean();
     const key = `${operation} ${isWatched} ${path}`;
     let result = known.get(key);
     try {

@@ -133,7 +133,8 @@ export class ZooKeeperServer implements ServerContext, ProtocolServer<TreeEvent>
   /** Deletes expired container and TTL nodes. Every gateway does so; the command is conditional, so duplicates have no effect. */
   *#reap(): Sliced<void> {
     const { cell, machine, clock } = this;
-    let [visited, reaped] = [0, 0];
+    let visited = 0;
+    let reaped = 0;
     if (!cell.isServing) return;
     for (const reap of machine.reapable(cell.state, clock.now().wall)) {
       if (reap !== undefined) {

@@ -152,7 +152,8 @@ export class Watches {
   }
 
   #listsOf(kind: number): { list: WatchList; mode?: number }[] {
-    const [data, children] = [this.#data, this.#children];
+    const data = this.#data;
+    const children = this.#children;
     if (kind === KIND.data) return [{ list: data, mode: MODE.standard }];
     if (kind === KIND.children) return [{ list: children, mode: MODE.standard }];
     if (kind === KIND.recursive) return [{ list: data, mode: MODE.recursive }];
@@ -182,7 +183,9 @@ export function* setWatches(packet: JuteReader, client: Client, withPersistent: 
   const { watches } = client;
   const known = packet.long();
   const paths = () => packet.list(() => packet.text());
-  const [nodes, absent, parents] = [paths(), paths(), paths()];
+  const nodes = paths();
+  const absent = paths();
+  const parents = paths();
   const [persistent, recursive] = withPersistent ? [paths(), paths()] : [[], []];
   const fire = (type: TreeEvent['type'], path: string) => client.notify([[new Notification({ type, path }, -1)]]);
 
@@ -289,7 +292,8 @@ class WatchList {
     const { path } = notification.event;
     const watchers = this.#watchers.get(path);
     if (watchers !== undefined && fanout.own.get(watchers)?.push(notification) === undefined) {
-      const [once, all] = [[notification], [notification]];
+      const once = [notification];
+      const all = [notification];
       fanout.own.set(watchers, all);
       for (const [watcher, modes] of watchers) {
         if ((modes & MODE.persistent) !== 0) fanout.give(watcher, all);

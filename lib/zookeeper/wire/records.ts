@@ -35,9 +35,16 @@ export interface SeenStat extends Omit<Stat, 'session' | 'kind' | 'ttlMs'> {
 }
 
 export function readStat(answer: JuteReader): SeenStat {
-  const [czxid, mzxid, ctime, mtime] = [answer.long(), answer.long(), answer.long(), answer.long()];
-  const [version, cversion, aversion] = [answer.int(), answer.int(), answer.int()];
+  const czxid = answer.long();
+  const mzxid = answer.long();
+  const ctime = answer.long();
+  const mtime = answer.long();
+  const version = answer.int();
+  const cversion = answer.int();
+  const aversion = answer.int();
   const isEphemeral = answer.long() !== 0;
-  const [dataLength, numChildren, pzxid] = [answer.int(), answer.int(), answer.long()];
+  const dataLength = answer.int();
+  const numChildren = answer.int();
+  const pzxid = answer.long();
   return { czxid, mzxid, ctime, mtime, version, cversion, aversion, isEphemeral, dataLength, numChildren, pzxid };
 }

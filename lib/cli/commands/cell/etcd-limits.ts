@@ -8,7 +8,8 @@ import { addMaintenanceCommand } from './protocol-cli.js';
 /** @param verb what the command does with the limit */
 export function limitOptions(verb: string): Option[] {
   const option = (flag: string, name: keyof RequestLimits, what: string) => {
-    const [least, most] = [DEFAULT_LIMITS[name], HIGHEST_LIMITS[name]];
+    const least = DEFAULT_LIMITS[name];
+    const most = HIGHEST_LIMITS[name];
     const description = `${verb} the cell's limit on ${what}, for all its gateways; ${least} (a new cell's) to ${most}`;
     return new Option(`${flag} <n>`, description).argParser(parseCount(least, most));
   };

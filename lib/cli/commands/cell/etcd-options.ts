@@ -23,10 +23,8 @@ export function etcdOptions(flags: EtcdFlags): EtcdProtocolOptions & Pick<Gatewa
   if (invalid !== undefined) throw usage(`--advertise must be ${CLIENT_URL}, but is ${show(invalid)}.`);
   const tls = flags.tls === undefined ? undefined : readTlsFiles(flags.tls, flags);
   const { etcd: port, maxTxnOps, maxRequestBytes } = flags;
-  const [progressIntervalMs, tokenTtlMs] = [
-    progressIntervalOf(flags),
-    flags.authTokenTtl && flags.authTokenTtl * 1_000,
-  ];
+  const progressIntervalMs = progressIntervalOf(flags);
+  const tokenTtlMs = flags.authTokenTtl && flags.authTokenTtl * 1_000;
   return { etcd: { port, tls, advertise, progressIntervalMs, maxTxnOps, maxRequestBytes, tokenTtlMs } };
 }
 

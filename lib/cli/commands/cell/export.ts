@@ -79,7 +79,8 @@ async function readCell(call: ExportCall, place: Store) {
     throw usage(`Cell ${show(cell)} runs ${protocol}, so --format must be ${formats.join(' or ')}, but is ${format}.`);
   const { machine, inspector } = await load();
   const { writeExport } = await import('../../../cell/export-file.js');
-  const [startedAt, moment] = [Date.now(), momentOf(call.options)];
+  const startedAt = Date.now();
+  const moment = momentOf(call.options);
   const { replicated, at } = await withProgress(
     () => `Reading the cell: ${Math.round((Date.now() - startedAt) / 1_000)} s`,
     () => (moment === undefined ? currentState(place, machine) : pastState(place, machine, moment)),
@@ -116,7 +117,8 @@ async function write(
   header: ExportHeader,
   pieces: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
 ): Promise<number> {
-  let [bytes, isInterrupted] = [0, false];
+  let bytes = 0;
+  let isInterrupted = false;
   async function* counted() {
     for await (const piece of pieces) {
       if (isInterrupted) throw new Failure('The export was interrupted, and has left no file.');

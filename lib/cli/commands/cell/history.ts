@@ -59,7 +59,8 @@ export function addHistoryCommands(cell: Command, toAction: ToAction): void {
 
 /** Opens the cell of `--cell` for reading. `prefix` is the command's argument. */
 export async function openPast(call: CellCall) {
-  const [name, { client, tableName }] = [call.options.cell, call.connection];
+  const name = call.options.cell;
+  const { client, tableName } = call.connection;
   await checkCellTable(call, name);
   const protocol = await storedProtocol(call.connection, name);
   if (protocol === undefined)

@@ -53,7 +53,8 @@ class ExaminedCell {
 
   async snapshot(): Promise<Result> {
     const { place } = this;
-    const [head, protocol] = [await findHead(place), await storedProtocol(place, place.name)];
+    const head = await findHead(place);
+    const protocol = await storedProtocol(place, place.name);
     if (head === undefined || protocol === undefined) {
       this.#blocked = NO_CELL;
       return NO_CELL;

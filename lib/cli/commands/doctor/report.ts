@@ -30,7 +30,8 @@ export const headLine = ({ tenure, runtime, place, subject }: Omit<Report, 'chec
   `tenure ${tenure} (${runtime}) checks ${subject.kind} ${subject.name} ${place}`;
 
 const COLOURS = { passed: 'green', warning: 'yellow', failed: 'red', unchecked: 'dim' } as const;
-const [STATUS_WIDTH, ID_WIDTH] = ['unchecked'.length, 'table.deletion-protection'.length];
+const STATUS_WIDTH = 'unchecked'.length;
+const ID_WIDTH = 'table.deletion-protection'.length;
 
 /** @param showsTable whether there is more than one table */
 export function findingLine({ id, table, status, found, remedy }: Finding, style: Style, showsTable: boolean): string {

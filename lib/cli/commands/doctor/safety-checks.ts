@@ -9,7 +9,8 @@ import { Fence } from '../../../election/fence.js';
 import { type Check, failed, lacksTransactions, passed, type Result, unchecked } from './findings.js';
 import type { Scratch } from './scratch.js';
 
-const [ROUNDS, RACERS] = [3, 8];
+const ROUNDS = 3;
+const RACERS = 8;
 const FRESH_READS = 20;
 
 const UNSAFE = 'Do not use this endpoint: it allows two leaders. Connect to DynamoDB itself, without a cache or proxy.';
@@ -100,7 +101,8 @@ async function fenceStamp(scratch: Scratch): Promise<Result> {
 }
 
 async function fenceCheck(scratch: Scratch): Promise<Result> {
-  const [Key, guarded] = [await scratch.key('fence'), await scratch.key('guarded')];
+  const Key = await scratch.key('fence');
+  const guarded = await scratch.key('guarded');
   await scratch.update(Key, [], { term: 2, attempt: 'attempt-2' });
   return judgeFence('fence.check()', async (term) => {
     const check = fenceOf(scratch, term).check().ConditionCheck;

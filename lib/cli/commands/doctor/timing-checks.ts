@@ -5,11 +5,14 @@ import { type Check, countOf, failed, isDenied, passed, type Result, unchecked, 
 import type { Scratch } from './scratch.js';
 
 /** Requests are sent one at a time, until there are enough or the time is up. */
-const [SAMPLES, SAMPLING_MS] = [100, 10_000];
+const SAMPLES = 100;
+const SAMPLING_MS = 10_000;
 /** Shares of the lease. With the default timings, a request times out after the first. */
-const [TOO_SLOW, SLOW] = [0.15, 0.05];
+const TOO_SLOW = 0.15;
+const SLOW = 0.05;
 /** AWS may reject a signature that is older than five minutes. */
-const [MAX_OFFSET_MS, NOTABLE_OFFSET_MS] = [300_000, 2_000];
+const MAX_OFFSET_MS = 300_000;
+const NOTABLE_OFFSET_MS = 2_000;
 
 export function timingChecks(scratch: Scratch, leaseMs: number, clockOffsetsMs: readonly number[]): Check[] {
   return [

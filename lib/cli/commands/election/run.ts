@@ -294,7 +294,9 @@ function settingsOf(flags: RunFlags): RunSettings {
     return text === undefined ? undefined : parseDurationMs(`--${name}`, text);
   };
   if (!/^\d+$/.test(priority)) throw usage(`--priority must be a non-negative integer, but is ${show(priority)}.`);
-  const [renewMs, grace, waitMs] = [duration('heartbeat'), duration('grace'), duration('wait')];
+  const renewMs = duration('heartbeat');
+  const grace = duration('grace');
+  const waitMs = duration('wait');
   // The step-down margin is the time that stopping the command can take.
   const graceFor = (leaseMs: number) => grace ?? Math.floor(leaseMs * 0.1);
   const killFor = (leaseMs: number) => Math.max(20, Math.floor(leaseMs * 0.02));

@@ -8,13 +8,16 @@ import { scanItems } from '../../scan.js';
 import { scanCellNames } from '../cell/list.js';
 import { PROTOCOL_CLIS, storedProtocol } from '../cell/protocols.js';
 
-const [ELECTION, CLUSTER] = [partitionKey(''), clusterKey('')];
+const ELECTION = partitionKey('');
+const CLUSTER = clusterKey('');
 
 /** One scan finds both. A cluster has no election until a member joins it, but its pools may already have tasks. */
 export async function discover({ client, tableName }: Connection): Promise<Discovered> {
-  const [elections, clusters] = [new Set<string>(), new Set<string>()];
+  const elections = new Set<string>();
+  const clusters = new Set<string>();
   for await (const item of scanItems(client, tableName, { prefix: [ELECTION, CLUSTER], keysOnly: true })) {
-    const [pk, sk] = [item.pk!.S!, item.sk?.S ?? ''];
+    const pk = item.pk!.S!;
+    const sk = item.sk?.S ?? '';
     if (pk.startsWith(ELECTION) && (sk === 'leader' || sk === 'run')) elections.add(pk.slice(ELECTION.length));
     if (pk.startsWith(CLUSTER) && sk.startsWith('pool#')) clusters.add(pk.slice(CLUSTER.length));
   }

@@ -120,9 +120,11 @@ function parseFactor(text: string): number {
 function submitOptionsOf(flags: SubmitFlags): SubmitOptions {
   const { group, ordered, priority, maxTries, maxDeaths, backoffFactor: factor, replace } = flags;
   const ms = (flag: string, text: string | undefined) => (text === undefined ? undefined : parseDurationMs(flag, text));
-  const [initialMs, maxMs] = [ms('--backoff', flags.backoff), ms('--backoff-max', flags.backoffMax)];
+  const initialMs = ms('--backoff', flags.backoff);
+  const maxMs = ms('--backoff-max', flags.backoffMax);
   const backoff = (initialMs ?? maxMs ?? factor) === undefined ? undefined : { initialMs, factor, maxMs };
-  const [delayMs, retentionMs] = [ms('--delay', flags.delay), ms('--retention', flags.retention)];
+  const delayMs = ms('--delay', flags.delay);
+  const retentionMs = ms('--retention', flags.retention);
   return { group, ordered, priority, delayMs, maxTries, maxDeaths, backoff, retentionMs, replace };
 }
 

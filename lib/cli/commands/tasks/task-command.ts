@@ -67,7 +67,8 @@ export class TaskCommands {
     const group = new ProcessGroup(command, this.#environment(task), 'pipe');
     const errors = new ErrorOutput(group.piped.stderr, (line) => note(task.key, line));
     const output = new Output(group.piped.stdout);
-    const [over, late] = [new Latch(), new Latch()];
+    const over = new Latch();
+    const late = new Latch();
     const cancel = timeoutMs === undefined ? () => {} : realClock.after(timeoutMs, () => late.set());
     const stop = firstOf(task.signal, this.#end, late);
     const deadline = this.#enforceDeadline(group, task, over);

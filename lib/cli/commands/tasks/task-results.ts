@@ -36,7 +36,8 @@ export async function printResults(
   const cancel = limitMs === undefined ? () => {} : realClock.after(limitMs, () => late.abort());
   const { signal, release } = anySignal(stop, late.signal);
   const progress = new ProgressLine();
-  let [ended, failed] = [0, 0];
+  let ended = 0;
+  let failed = 0;
   const showProgress = () => progress.show(ended, keys.length, 'tasks finished');
   try {
     // Only a hint, so it must not fail the wait or outlast it.

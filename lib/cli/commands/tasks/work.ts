@@ -137,7 +137,8 @@ async function workIn(
     environment: { TENURE_CLUSTER: clusterName, TENURE_POOL: poolName },
     note: (key, line) => report('stderr', `${key}: ${line}`, { key }),
   });
-  const [stop, stopNow] = [new Latch(), new Latch()];
+  const stop = new Latch();
+  const stopNow = new Latch();
   let exitCode: number = EXIT.done;
   const release = onShutdown((signal, again) => {
     report('asked to end', `${signal}: ${again ? 'killing the commands' : 'stopping when the running tasks finish'}`);

@@ -45,7 +45,8 @@ export class Patterns {
 
 /** An upper bound, without parsing: a count after a group is taken to repeat the whole pattern. */
 function expandedLength(pattern: string): number {
-  let [length, factor] = [pattern.length, 1];
+  let length = pattern.length;
+  let factor = 1;
   for (const [, group, min, max] of pattern.matchAll(/(\)|\\E)?\{(\d+)(?:,(\d*))?\}/g)) {
     const count = Math.max(1, Number(max || min));
     if (group) factor *= count;

@@ -13,7 +13,8 @@ const struct = (strings: string, others: Readonly<Record<string, FieldType>> = {
   fields: { ...Object.fromEntries(strings.match(/\w+/g)?.map((name) => [name, 'string']) ?? []), ...others },
 });
 
-const [TAGS, METADATA] = [{ list: 'string' }, { map: 'string' }] as const;
+const TAGS = { list: 'string' } as const;
+const METADATA = { map: 'string' } as const;
 
 /** No service has a proxy, but clients use these fields to leave proxies out. */
 const MeshGateway = struct('Mode');

@@ -26,16 +26,24 @@ export function refuseFilter(why: string): never {
 const token = (source: string): RegExp => new RegExp(source.replaceAll(' ', '[ \\t\\r\\n]'), 'y');
 
 const JOINTS = { and: token(' +and +'), or: token(' +or +') };
-const [SPACE, NOT, OPEN, CLOSE] = [token(' *'), token('not +'), token('\\( *'), token(' *\\)')];
-const [NAME, FIELD] = [token('[a-zA-Z]\\w*'), token('\\.([a-zA-Z]\\w*)')];
-const [STRING, INDEX] = [token('"[^"]*"|`[^`]*`'), token('\\[ *("[^"]*"|`[^`]*`) *\\]')];
+const SPACE = token(' *');
+const NOT = token('not +');
+const OPEN = token('\\( *');
+const CLOSE = token(' *\\)');
+const NAME = token('[a-zA-Z]\\w*');
+const FIELD = token('\\.([a-zA-Z]\\w*)');
+const STRING = token('"[^"]*"|`[^`]*`');
+const INDEX = token('\\[ *("[^"]*"|`[^`]*`) *\\]');
 const NUMBER = token('-?(0|[1-9]\\d*)(\\.\\d+)?(?= |\\)|$)');
-const [EQUAL, WORD] = [token(' *([=!])= *'), token(' +(not +)?(contains|matches) +')];
-const [EMPTY, IN] = [token(' +is +(not +)?empty'), token(' +(not +)?in +')];
+const EQUAL = token(' *([=!])= *');
+const WORD = token(' +(not +)?(contains|matches) +');
+const EMPTY = token(' +is +(not +)?empty');
+const IN = token(' +(not +)?in +');
 
 export function parseFilter(text: string): Expression {
   if (text.length > MAX_LENGTH) refuseFilter(`A filter may have ${MAX_LENGTH} characters, but has ${text.length}`);
-  let [at, furthest] = [0, 0];
+  let at = 0;
+  let furthest = 0;
 
   function take(pattern: RegExp): RegExpExecArray | null {
     pattern.lastIndex = at;

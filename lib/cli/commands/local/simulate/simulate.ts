@@ -214,7 +214,8 @@ function planOf({ lease, heartbeat, drift, candidates, delay, pace }: SimulateFl
         `arrives within the request timeout (${requestTimeoutMs} ms, half a heartbeat).`,
     );
   }
-  const [minMs, maxMs] = [Math.ceil(leaseMs / 10), MAX_PACE_LEASES * leaseMs];
+  const minMs = Math.ceil(leaseMs / 10);
+  const maxMs = MAX_PACE_LEASES * leaseMs;
   const paceMs = pace === undefined ? DEFAULT_PACE_LEASES * leaseMs : parseDurationMs('--pace', pace);
   if (paceMs < minMs || paceMs > maxMs) {
     throw usage(
