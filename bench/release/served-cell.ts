@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { Agent, createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { GetItemCommand, UpdateItemCommand } from '@aws-sdk/client-dynamodb';
-import { RING } from '../../lib/cell/dynamodb.js';
+import { RING } from '../../lib/cell/storage/dynamodb.js';
 import { DEFAULT_MEMORY_MIB, nodeEnvironment } from '../../lib/cloud/cell/gateway-memory.js';
 import { toItem } from '../../lib/dynamo/item.js';
 import { createTable } from '../../lib/dynamo/table.js';

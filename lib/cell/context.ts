@@ -6,8 +6,8 @@ import type { ReadonlyLatch } from '../base/latch.js';
 import type { Random } from '../base/random.js';
 import type { LogStore } from '../log/store.js';
 import type { Machine } from './machine.js';
-import type { Pace } from './pace.js';
 import type { SnapshotPointer, SnapshotStore } from './snapshot/store.js';
+import type { Pace } from './writing/pace.js';
 
 export interface CellTimings {
   /** How long a gateway may be unresponsive before it is evicted. No session timeout is shorter. */

@@ -12,15 +12,15 @@ import { MemoryLogStore } from '../log/memory.js';
 import { WRITE_BUDGET_RANGE } from '../names/limits.js';
 import { Cell } from './cell.js';
 import type { CellContext, CellEffects, CellTimings, Notifier, Transport } from './context.js';
-import { effectsOf, RING, titleOf } from './dynamodb.js';
-import { checkedHead, openIdentity } from './identity.js';
 import type { Machine } from './machine.js';
-import { CellObserver } from './observer.js';
-import { checkName } from './place.js';
-import type { AppliedEntry } from './replicated-state.js';
 import { MemorySnapshots } from './snapshot/store.js';
 import { inThread } from './snapshot/thread.js';
-import { TableGuard } from './table-guard.js';
+import { CellObserver } from './state/observer.js';
+import type { AppliedEntry } from './state/replicated-state.js';
+import { effectsOf, RING, titleOf } from './storage/dynamodb.js';
+import { checkedHead, openIdentity } from './storage/identity.js';
+import { checkName } from './storage/place.js';
+import { TableGuard } from './storage/table-guard.js';
 import type { CellListener } from './types.js';
 
 /** An in-memory log keeps this many slots before a snapshot, so that a gateway that lags a little need not reload. */

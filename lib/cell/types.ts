@@ -1,5 +1,5 @@
 /** The cell as a protocol server sees it: sessions, writes in log order, and reads of the local replica. */
-import type { Disruptions } from './disruptions.js';
+import type { Disruptions } from './liveness/disruptions.js';
 
 /**
  * The outcome of a log entry. It is delivered by a synchronous callback and not by a promise, because a server must

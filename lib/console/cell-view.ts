@@ -1,5 +1,5 @@
 /** The JSON that the console sends to the cell page. */
-import type { Heartbeat } from '../cell/heartbeats.js';
+import type { Heartbeat } from '../cell/liveness/heartbeats.js';
 import type { Health, InspectedInstance, InspectedKey, InspectedSession } from '../gateway/protocol.js';
 
 export interface NodeView {

@@ -4,9 +4,9 @@
 
 import { realClock } from '../base/clock.js';
 import { show, TenureError } from '../base/errors.js';
-import { HeartbeatWatch, type Observed } from '../cell/heartbeats.js';
+import { HeartbeatWatch, type Observed } from '../cell/liveness/heartbeats.js';
 import { type CellTable, type ObservedCell, observeCell } from '../cell/options.js';
-import type { ReplicatedState } from '../cell/replicated-state.js';
+import type { ReplicatedState } from '../cell/state/replicated-state.js';
 import type { AnyProtocol, InspectedNode, Inspector, TreeInspector } from '../gateway/protocol.js';
 import type { CellPageView, CellQuery, NodeView, SessionView } from './cell-view.js';
 import { keySpaceView } from './key-space.js';

@@ -4,7 +4,7 @@
  */
 import { type Clock, every } from '../base/clock.js';
 import type { Cell } from '../cell/cell.js';
-import type { Disruption } from '../cell/disruptions.js';
+import type { Disruption } from '../cell/liveness/disruptions.js';
 
 const MESSAGE = /^tenure-(delay|interruption) (\S+)$/;
 const CHECKS_PER_LEASE = 30;

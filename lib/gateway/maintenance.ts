@@ -2,13 +2,13 @@
 
 import { realClock, sleep } from '../base/clock.js';
 import { show, TenureError } from '../base/errors.js';
-import type { Entry } from '../cell/batch.js';
-import { type CellPlace, findHead, titleOf } from '../cell/dynamodb.js';
-import { checkedHead, identityOf, writeIdentity } from '../cell/identity.js';
 import type { Machine } from '../cell/machine.js';
 import { type CellOptions, type CellTable, type OpenCell, observeCell, openCell } from '../cell/options.js';
 import { untilNoticed } from '../cell/peers/polling.js';
-import { isDamage } from '../cell/recovery.js';
+import { isDamage } from '../cell/recovery/recovery.js';
+import type { Entry } from '../cell/state/batch.js';
+import { type CellPlace, findHead, titleOf } from '../cell/storage/dynamodb.js';
+import { checkedHead, identityOf, writeIdentity } from '../cell/storage/identity.js';
 import { acquireClient } from '../dynamo/client.js';
 import { DEFAULT_TIMEOUT_MS } from '../dynamo/send.js';
 

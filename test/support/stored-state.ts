@@ -1,14 +1,14 @@
 /** A cell's state without a log, and the real store of its snapshots on a table in memory. */
 import type { Clock } from '../../lib/base/clock.js';
-import type { Entry } from '../../lib/cell/batch.js';
 import type { Machine } from '../../lib/cell/machine.js';
-import { UNPACED } from '../../lib/cell/pace.js';
-import { ReplicatedState } from '../../lib/cell/replicated-state.js';
 import { uncheckedAfter } from '../../lib/cell/snapshot/check.js';
 import { DynamoSnapshots } from '../../lib/cell/snapshot/dynamodb.js';
 import { loadRetained } from '../../lib/cell/snapshot/load.js';
 import type { RetainedSnapshot, SnapshotPointer } from '../../lib/cell/snapshot/store.js';
 import { SnapshotWriter } from '../../lib/cell/snapshot/writer.js';
+import type { Entry } from '../../lib/cell/state/batch.js';
+import { ReplicatedState } from '../../lib/cell/state/replicated-state.js';
+import { UNPACED } from '../../lib/cell/writing/pace.js';
 import type { Sender } from '../../lib/dynamo/send.js';
 import { meter } from './capacity-units.js';
 import { MemoryTable } from './simulation/workforce/memory-table.js';

@@ -1,6 +1,6 @@
 /** The interface through which a protocol's nodes or keys are listed, compared and put back. */
 import type { Machine } from '../machine.js';
-import type { AppliedEntry, ReplicatedState } from '../replicated-state.js';
+import type { AppliedEntry, ReplicatedState } from '../state/replicated-state.js';
 
 /** A node or key at one moment. */
 export interface Item {

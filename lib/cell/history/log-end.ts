@@ -1,7 +1,8 @@
 /** Reads the end of a cell's log, without loading the state. */
-import { bodyOf } from '../batch.js';
-import { unlessDamaged } from '../recovery.js';
+
+import { unlessDamaged } from '../recovery/recovery.js';
 import type { Stored } from '../snapshot/load.js';
+import { bodyOf } from '../state/batch.js';
 
 /** More than a few of the operator's commands write between two heartbeats of a gateway. */
 const RECENT_SLOTS = 32;

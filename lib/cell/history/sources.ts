@@ -2,11 +2,11 @@
 import { sleep } from '../../base/clock.js';
 import { isTenureError } from '../../base/errors.js';
 import type { Slot } from '../../log/store.js';
-import { bodyOf } from '../batch.js';
-import { unlessDamaged } from '../recovery.js';
-import type { ReplicatedState } from '../replicated-state.js';
+import { unlessDamaged } from '../recovery/recovery.js';
 import { loadRetained, type Stored } from '../snapshot/load.js';
 import type { RetainedSnapshot } from '../snapshot/store.js';
+import { bodyOf } from '../state/batch.js';
+import type { ReplicatedState } from '../state/replicated-state.js';
 
 /** A state from which a replay can start. Without a snapshot, it is the empty state before slot 1. */
 export interface Base {

@@ -1,8 +1,8 @@
 /** The state of a cell at an earlier moment. It only reads the table. */
 import { formatTime } from '../../base/durations.js';
 import { TenureError } from '../../base/errors.js';
-import type { ReplicatedState } from '../replicated-state.js';
 import type { Stored } from '../snapshot/load.js';
+import type { ReplicatedState } from '../state/replicated-state.js';
 import { type Base, basesOf, type Ending, indexOf, loadBase, readLog } from './sources.js';
 
 /**

@@ -1,8 +1,8 @@
 /** Opens a cell's log and snapshots for reading, without joining it. */
 import { show, TenureError } from '../../base/errors.js';
-import { type CellPlace, effectsOf, findHead, titleOf } from '../dynamodb.js';
 import type { Machine } from '../machine.js';
 import type { Stored } from '../snapshot/load.js';
+import { type CellPlace, effectsOf, findHead, titleOf } from '../storage/dynamodb.js';
 
 /** @throws TenureError `BadOption` if the cell does not exist, or runs another machine */
 export async function storedCell<S, C, R, E>(

@@ -1,6 +1,7 @@
 /** Replays a cell's past up to now, and continues from the next snapshot wherever the log has a gap. */
-import type { AppliedEntry, ReplicatedState } from '../replicated-state.js';
+
 import type { Stored } from '../snapshot/load.js';
+import type { AppliedEntry, ReplicatedState } from '../state/replicated-state.js';
 import { basesOf, loadBase, readLog } from './sources.js';
 import { type Moment, precedes } from './state-at.js';
 

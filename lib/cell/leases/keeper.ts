@@ -5,7 +5,7 @@
  * `../disruptions.ts`.
  */
 import { type Clock, every } from '../../base/clock.js';
-import { maxExtensionMs } from '../disruptions.js';
+import { maxExtensionMs } from '../liveness/disruptions.js';
 import type { CellView } from '../types.js';
 import { SequentialClient } from './sequential.js';
 import type { Lease, LeaseCommand, LeaseTable } from './table.js';

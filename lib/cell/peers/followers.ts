@@ -4,8 +4,8 @@
  */
 import type { Clock } from '../../base/clock.js';
 import type { Slot } from '../../log/store.js';
-import type { Batch, SlotBody } from '../batch.js';
-import type { ReplicatedState } from '../replicated-state.js';
+import type { Batch, SlotBody } from '../state/batch.js';
+import type { ReplicatedState } from '../state/replicated-state.js';
 import type { Links, Request } from './links.js';
 
 /** A heartbeat waits this share of a lease for others to share its slot. */

@@ -3,7 +3,7 @@
  * gateways need not agree on it.
  */
 import type { Clock } from '../../base/clock.js';
-import type { ReplicatedState } from '../replicated-state.js';
+import type { ReplicatedState } from '../state/replicated-state.js';
 import type { Links, Request, Update } from './links.js';
 
 /** The writer, and the one that takes over from it. */

@@ -1,9 +1,9 @@
 /** The encrypted links from one gateway to the other members, and the messages that they carry. */
 import * as z from 'zod/mini';
 import type { Slot } from '../../log/store.js';
-import { BATCH, type Batch } from '../batch.js';
 import type { Transport } from '../context.js';
-import type { GatewayMember } from '../replicated-state.js';
+import { BATCH, type Batch } from '../state/batch.js';
+import type { GatewayMember } from '../state/replicated-state.js';
 import { type Channel, Identity, senderOf } from './cipher.js';
 import { RELAY_ANSWER, RELAY_REQUEST, type RelayAnswer, type RelayRequest, SLOT } from './relay-messages.js';
 

@@ -3,7 +3,7 @@
  * must wait. A true one costs its sender nothing, and one sender's false ones do not delay another's.
  */
 import type { Clock } from '../../base/clock.js';
-import type { ReplicatedState } from '../replicated-state.js';
+import type { ReplicatedState } from '../state/replicated-state.js';
 
 /** False notifications cause one read in this time, for each member's address and for all other addresses together. */
 const HOLD_MS = 250;

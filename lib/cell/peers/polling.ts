@@ -3,8 +3,8 @@
  * slots, and its own puts find any that it has missed. No safety depends on this: the lease bounds how stale a gateway is.
  */
 import { type Clock, sleep } from '../../base/clock.js';
-import type { SlotBody } from '../batch.js';
-import type { ReplicatedState } from '../replicated-state.js';
+import type { SlotBody } from '../state/batch.js';
+import type { ReplicatedState } from '../state/replicated-state.js';
 
 /**
  * A gateway looks at the end of the log at least this often. That is less than the silence after which the table guard holds

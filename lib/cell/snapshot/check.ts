@@ -5,9 +5,9 @@
 import { createHash } from 'node:crypto';
 import { type Clock, sleep } from '../../base/clock.js';
 import type { StateHash, Verdict } from '../context.js';
-import type { Pace } from '../pace.js';
-import { unlessDamaged } from '../recovery.js';
-import type { GatewayMember } from '../replicated-state.js';
+import { unlessDamaged } from '../recovery/recovery.js';
+import type { GatewayMember } from '../state/replicated-state.js';
+import type { Pace } from '../writing/pace.js';
 import { inTurns, loadRetained, replay, type Stored } from './load.js';
 import type { Checks, SnapshotPointer } from './store.js';
 

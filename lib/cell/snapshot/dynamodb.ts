@@ -13,8 +13,18 @@ import { absent, below, either, is } from '../../dynamo/expression.js';
 import { type Item, itemBytes, keyOf, toItem } from '../../dynamo/item.js';
 import { itemsWithPrefix } from '../../dynamo/paging.js';
 import { UNIT_BYTES } from '../../log/store.js';
-import { type Pace, UNPACED } from '../pace.js';
-import { type CellPlace, deleteItem, FORMAT, getItem, keyIn, partitionOf, putItem, sent, titleOf } from '../place.js';
+import {
+  type CellPlace,
+  deleteItem,
+  FORMAT,
+  getItem,
+  keyIn,
+  partitionOf,
+  putItem,
+  sent,
+  titleOf,
+} from '../storage/place.js';
+import { type Pace, UNPACED } from '../writing/pace.js';
 import { attemptIn, DELTA_FORMAT, pointerIn, type StoredSnapshot } from './items.js';
 import { expiredSnapshots, withSourcesStored } from './schedule.js';
 import type { NewSnapshot, RetainedSnapshot, SnapshotPointer, SnapshotStore } from './store.js';

@@ -3,7 +3,7 @@ import { isTenureError, TenureError } from '../../base/errors.js';
 import { tryParseJson } from '../../base/json-text.js';
 import type { Item } from '../../dynamo/item.js';
 import { type Attributes, integer, optional, parse, required, text } from '../../dynamo/schema.js';
-import { titleOf } from '../place.js';
+import { titleOf } from '../storage/place.js';
 import type { RetainedSnapshot, SnapshotPointer, SnapshotSource } from './store.js';
 
 /** The format of a pointer to a delta. Releases before 0.5 stop at it with `NewerFormat`. */

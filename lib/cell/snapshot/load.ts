@@ -2,8 +2,8 @@
 import { type Clock, sleep } from '../../base/clock.js';
 import { show, TenureError } from '../../base/errors.js';
 import type { CellContext } from '../context.js';
-import { type Pace, Stopped, UNPACED } from '../pace.js';
-import { type AppliedEntry, ReplicatedState } from '../replicated-state.js';
+import { type AppliedEntry, ReplicatedState } from '../state/replicated-state.js';
+import { type Pace, Stopped, UNPACED } from '../writing/pace.js';
 import { expand } from './delta.js';
 import type { RetainedSnapshot, SnapshotStore } from './store.js';
 

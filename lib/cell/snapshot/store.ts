@@ -3,7 +3,7 @@
  */
 
 import { TenureError } from '../../base/errors.js';
-import type { Pace } from '../pace.js';
+import type { Pace } from '../writing/pace.js';
 
 /** The end of the log that a snapshot covers. */
 export interface SnapshotPosition {

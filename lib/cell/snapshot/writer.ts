@@ -1,7 +1,7 @@
 /** Saves frozen states, each as a delta if the stored snapshots have most of its rows. Rows are recognised by their hashes. */
 import type { Clock } from '../../base/clock.js';
-import type { Pace } from '../pace.js';
-import type { FrozenState, ReplicatedState } from '../replicated-state.js';
+import type { FrozenState, ReplicatedState } from '../state/replicated-state.js';
+import type { Pace } from '../writing/pace.js';
 import { deltaPartOf, ownRowsOf, rowListOf } from './delta.js';
 import { asDamage, inTurns } from './load.js';
 import { RowHashes } from './row-hashes.js';

@@ -1,6 +1,6 @@
 /** Follows the log of an etcd cell, to list the election's candidates and to see which gateway renews each lease. */
 import { type CellTable, type ObservedCell, observeCell } from '../../cell/options.js';
-import type { AppliedEntry } from '../../cell/replicated-state.js';
+import type { AppliedEntry } from '../../cell/state/replicated-state.js';
 import { etcd } from '../../etcd/machine/machine.js';
 import type { Store } from '../../etcd/machine/store.js';
 import type { Command, Result, RevisionEvent } from '../../etcd/machine/types.js';

@@ -1,7 +1,7 @@
 /** Follows a cell's log, to list the election's candidates and to count the sessions that opened, moved and expired. */
 
 import { type CellTable, type ObservedCell, observeCell } from '../../cell/options.js';
-import type { AppliedEntry } from '../../cell/replicated-state.js';
+import type { AppliedEntry } from '../../cell/state/replicated-state.js';
 import type { SessionHandle } from '../../cell/types.js';
 import { zookeeper } from '../../zookeeper/machine/machine.js';
 import type { Tree } from '../../zookeeper/machine/tree.js';

@@ -1,6 +1,6 @@
 /** Follows the log of a registry cell, to list its instances and sessions and to see which gateway renews each session. */
 import { type CellTable, type ObservedCell, observeCell } from '../../cell/options.js';
-import type { AppliedEntry } from '../../cell/replicated-state.js';
+import type { AppliedEntry } from '../../cell/state/replicated-state.js';
 import { registry } from '../../registry/machine/machine.js';
 import { type State, timerId } from '../../registry/machine/state.js';
 import type { Change, Command, Result } from '../../registry/machine/types.js';

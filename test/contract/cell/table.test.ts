@@ -5,9 +5,9 @@ import { PutItemCommand, paginateScan, UpdateItemCommand } from '@aws-sdk/client
 import fc from 'fast-check';
 import { beforeAll, describe, expect, test } from 'vitest';
 import type { TenureError } from '../../../lib/base/errors.js';
-import { headOf } from '../../../lib/cell/dynamodb.js';
 import { openCell } from '../../../lib/cell/options.js';
 import { DynamoSnapshots } from '../../../lib/cell/snapshot/dynamodb.js';
+import { headOf } from '../../../lib/cell/storage/dynamodb.js';
 import { startProxy } from '../../support/fault-proxy.js';
 import { ignoreStalls } from '../../support/ignore-stalls.js';
 import { freshName, onEachEngine } from '../../support/lease.js';

@@ -5,10 +5,10 @@
  */
 import { BatchWriteItemCommand, DeleteItemCommand, PutItemCommand, ScanCommand } from '@aws-sdk/client-dynamodb';
 import { beforeAll, describe, expect, inject, test } from 'vitest';
-import { headOf, logOf } from '../../../lib/cell/dynamodb.js';
 import { openCell } from '../../../lib/cell/options.js';
 import { DynamoSnapshots } from '../../../lib/cell/snapshot/dynamodb.js';
 import type { SnapshotPointer } from '../../../lib/cell/snapshot/store.js';
+import { headOf, logOf } from '../../../lib/cell/storage/dynamodb.js';
 import type { Item } from '../../../lib/dynamo/item.js';
 import { etcd } from '../../../lib/etcd/machine/machine.js';
 import { registry } from '../../../lib/registry/machine/machine.js';

@@ -8,8 +8,8 @@ import {
 } from '@aws-sdk/client-dynamodb';
 import { expect, inject, onTestFinished, test } from 'vitest';
 import { realClock, sleep } from '../../../lib/base/clock.js';
-import { headOf } from '../../../lib/cell/dynamodb.js';
-import { pendingRescues } from '../../../lib/cell/rescue.js';
+import { pendingRescues } from '../../../lib/cell/recovery/rescue.js';
+import { headOf } from '../../../lib/cell/storage/dynamodb.js';
 import type { Item } from '../../../lib/dynamo/item.js';
 import { createTable } from '../../../lib/dynamo/table.js';
 import { etcd } from '../../../lib/etcd/machine/machine.js';

@@ -2,8 +2,8 @@
 import { readFileSync } from 'node:fs';
 import { DeleteItemCommand, DeleteTableCommand, PutItemCommand, ScanCommand } from '@aws-sdk/client-dynamodb';
 import { expect, inject, onTestFinished, test } from 'vitest';
-import { headOf } from '../../../lib/cell/dynamodb.js';
 import { openCell } from '../../../lib/cell/options.js';
+import { headOf } from '../../../lib/cell/storage/dynamodb.js';
 import type { Item } from '../../../lib/dynamo/item.js';
 import { createTable } from '../../../lib/dynamo/table.js';
 import { etcd } from '../../../lib/etcd/machine/machine.js';

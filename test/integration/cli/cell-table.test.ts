@@ -3,7 +3,7 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { expect, onTestFinished } from 'vitest';
-import { findHead } from '../../../lib/cell/dynamodb.js';
+import { findHead } from '../../../lib/cell/storage/dynamodb.js';
 import { startGateway } from '../../../lib/gateway/gateway.js';
 import { engineEnv } from '../../../lib/local/engine/engine.js';
 import { zookeeperProtocol } from '../../../lib/zookeeper/protocol.js';

@@ -2,10 +2,10 @@
 import { promisify } from 'node:util';
 import zk from 'node-zookeeper-client';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { findHead } from '../../../lib/cell/dynamodb.js';
 import { stateAt } from '../../../lib/cell/history/state-at.js';
 import { storedCell } from '../../../lib/cell/history/stored.js';
-import { deleteItem } from '../../../lib/cell/place.js';
+import { findHead } from '../../../lib/cell/storage/dynamodb.js';
+import { deleteItem } from '../../../lib/cell/storage/place.js';
 import { keyOf } from '../../../lib/dynamo/item.js';
 import { etcd } from '../../../lib/etcd/machine/machine.js';
 import { startGateway } from '../../../lib/gateway/gateway.js';

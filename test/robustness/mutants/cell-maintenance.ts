@@ -1,8 +1,8 @@
 /** Mutants of upgrades, quotas, restores and replaced tables. */
 import { at, type Mutant } from './mutant.js';
 
-const replicatedState = at('lib/cell/replicated-state.ts');
-const guard = at('lib/cell/table-guard.ts');
+const replicatedState = at('lib/cell/state/replicated-state.ts');
+const guard = at('lib/cell/storage/table-guard.ts');
 const cellQuota = at('lib/zookeeper/machine/cell-quota.ts');
 
 const FULL = { scenario: 'a full tree rejects growth, and lets clients free space' };
@@ -120,14 +120,14 @@ export const MAINTENANCE_MUTANTS: readonly Mutant[] = [
     number: 923,
     name: 'a gateway takes another cell for its own',
     breaks: 'no command is acknowledged beside another cell',
-    patches: [at('lib/cell/identity.ts')('isDeepStrictEqual(found, own.head)', 'true')],
+    patches: [at('lib/cell/storage/identity.ts')('isDeepStrictEqual(found, own.head)', 'true')],
     by: { scenario: 'another cell takes the name between two requests' },
   },
   {
     number: 924,
     name: 'a gateway drops its state for a cell that was repaired from an earlier one',
     breaks: 'it keeps its later state',
-    patches: [at('lib/cell/rescue.ts')(' && identity.continues.slot >= slot', '')],
+    patches: [at('lib/cell/recovery/rescue.ts')(' && identity.continues.slot >= slot', '')],
     by: { scenario: 'a cell is repaired from an earlier state than a gateway has' },
   },
 ];

@@ -4,11 +4,11 @@
  */
 import { at, type Mutant } from './mutant.js';
 
-const appender = at('lib/cell/appender.ts');
+const appender = at('lib/cell/writing/appender.ts');
 const cell = at('lib/cell/cell.ts');
-const replicatedState = at('lib/cell/replicated-state.ts');
-const queue = at('lib/cell/write-queue.ts');
-const replica = at('lib/cell/replica.ts');
+const replicatedState = at('lib/cell/state/replicated-state.ts');
+const queue = at('lib/cell/writing/write-queue.ts');
+const replica = at('lib/cell/state/replica.ts');
 const snapshotter = at('lib/cell/snapshot/snapshotter.ts');
 const ring = at('lib/log/ring.ts');
 const memory = at('lib/log/memory.ts');
@@ -35,7 +35,7 @@ export const CELL_MUTANTS: readonly Mutant[] = [
     number: 363,
     name: 'a slot is trimmed before a snapshot covers it',
     breaks: 'C10',
-    patches: [at('lib/cell/trimmer.ts')(', this.covered())', ')')],
+    patches: [at('lib/cell/storage/trimmer.ts')(', this.covered())', ')')],
     by: CHAOS,
   },
   {
@@ -236,7 +236,7 @@ export const CELL_MUTANTS: readonly Mutant[] = [
     number: 351,
     name: 'the winner of a slot waits until the others have read it and written the next one',
     breaks: 'together they write',
-    patches: [at('lib/cell/turns.ts')('(missed + 1 / 8) * tookMs', '2 * tookMs')],
+    patches: [at('lib/cell/writing/turns.ts')('(missed + 1 / 8) * tookMs', '2 * tookMs')],
     by: { scenario: 'two saturated gateways reach nearly the throughput of one' },
   },
   {
@@ -293,7 +293,7 @@ export const CELL_MUTANTS: readonly Mutant[] = [
     number: 780,
     name: 'a starting gateway takes a gap for the end of the log',
     breaks: 'C1',
-    patches: [at('lib/cell/recovery.ts')('if (damage === undefined) return undefined;', 'return undefined;')],
+    patches: [at('lib/cell/recovery/recovery.ts')('if (damage === undefined) return undefined;', 'return undefined;')],
     by: { scenario: 'a slot is rolled back after all gateways have died' },
   },
   {

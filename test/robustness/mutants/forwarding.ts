@@ -1,9 +1,9 @@
 /** Mutants of forwarding between gateways, and of the order and the fragments of their writes. */
 import { at, type Mutant } from './mutant.js';
 
-const appender = at('lib/cell/appender.ts');
-const replicatedState = at('lib/cell/replicated-state.ts');
-const queue = at('lib/cell/write-queue.ts');
+const appender = at('lib/cell/writing/appender.ts');
+const replicatedState = at('lib/cell/state/replicated-state.ts');
+const queue = at('lib/cell/writing/write-queue.ts');
 const cipher = at('lib/cell/peers/cipher.ts');
 const peers = at('lib/cell/peers/peers.ts');
 
@@ -102,7 +102,7 @@ export const FORWARDING_MUTANTS: readonly Mutant[] = [
     number: 531,
     name: 'after an outage, sessions have only the rest of their timeout',
     breaks: 'its session lives',
-    patches: [at('lib/cell/liveness.ts')('activity.isDisconnected = true;', 'void activity;')],
+    patches: [at('lib/cell/liveness/liveness.ts')('activity.isDisconnected = true;', 'void activity;')],
     by: { scenario: 'an outage of the table ends no session' },
   },
   {

@@ -1,8 +1,8 @@
 /** Mutants of what keeps clients through a partial outage, and of what still ends the dead ones. */
 import { at, type Mutant } from './mutant.js';
 
-const disruptions = at('lib/cell/disruptions.ts');
-const persistentLog = at('lib/cell/persistent-log.ts');
+const disruptions = at('lib/cell/liveness/disruptions.ts');
+const persistentLog = at('lib/cell/storage/persistent-log.ts');
 
 export const PARTIAL_OUTAGE_MUTANTS: readonly Mutant[] = [
   {

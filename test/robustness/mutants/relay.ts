@@ -44,7 +44,7 @@ export const RELAY_MUTANTS: readonly Mutant[] = [
     number: 944,
     name: 'a gateway that relays still says that it is taking a snapshot',
     breaks: 'a response',
-    patches: [at('lib/cell/pacing.ts')(' && !this.context.relay?.isRelaying', '')],
+    patches: [at('lib/cell/writing/pacing.ts')(' && !this.context.relay?.isRelaying', '')],
     by: SNAPSHOT,
   },
   {

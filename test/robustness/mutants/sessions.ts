@@ -1,10 +1,10 @@
 /** Mutants of gateway leases, and of how sessions move and expire. */
 import { at, type Mutant } from './mutant.js';
 
-const appender = at('lib/cell/appender.ts');
+const appender = at('lib/cell/writing/appender.ts');
 const cell = at('lib/cell/cell.ts');
-const replicatedState = at('lib/cell/replicated-state.ts');
-const liveness = at('lib/cell/liveness.ts');
+const replicatedState = at('lib/cell/state/replicated-state.ts');
+const liveness = at('lib/cell/liveness/liveness.ts');
 
 const CHAOS = { scenario: 'cells under faults of all kinds' };
 const CUT_OFF = {

@@ -1,6 +1,6 @@
 /** A cell under load, on a model of its table that bills and throttles as DynamoDB does. */
 import { expect, test } from 'vitest';
-import { ReplicatedState } from '../../../lib/cell/replicated-state.js';
+import { ReplicatedState } from '../../../lib/cell/state/replicated-state.js';
 import { ledger } from '../../support/simulation/cell/ledger.js';
 import { setRoot, VirtualCell } from '../../support/virtual-cell.js';
 

@@ -2,9 +2,9 @@
 import { createHash } from 'node:crypto';
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { deleteItem, getItem, keyIn, putItem } from '../../../lib/cell/place.js';
 import { deltaPartOf, expand, rowListOf } from '../../../lib/cell/snapshot/delta.js';
 import type { SnapshotPointer } from '../../../lib/cell/snapshot/store.js';
+import { deleteItem, getItem, keyIn, putItem } from '../../../lib/cell/storage/place.js';
 import { keyOf } from '../../../lib/dynamo/item.js';
 import { etcd } from '../../../lib/etcd/machine/machine.js';
 import { registry } from '../../../lib/registry/machine/machine.js';

@@ -2,7 +2,6 @@
 import { describe, expect, test } from 'vitest';
 import { realClock } from '../../../lib/base/clock.js';
 import { TenureError } from '../../../lib/base/errors.js';
-import type { Entry } from '../../../lib/cell/batch.js';
 import { recentChanges } from '../../../lib/cell/history/changes.js';
 import { type AnyKeyspace, CONFLICT } from '../../../lib/cell/history/keyspace.js';
 import { planUndo } from '../../../lib/cell/history/plan.js';
@@ -10,8 +9,9 @@ import { type Moment, stateAt } from '../../../lib/cell/history/state-at.js';
 import { readPast, writeSteps } from '../../../lib/cell/history/undo.js';
 import { walk } from '../../../lib/cell/history/walk.js';
 import type { Writer } from '../../../lib/cell/history/writer.js';
-import { ReplicatedState } from '../../../lib/cell/replicated-state.js';
 import type { RetainedSnapshot } from '../../../lib/cell/snapshot/store.js';
+import type { Entry } from '../../../lib/cell/state/batch.js';
+import { ReplicatedState } from '../../../lib/cell/state/replicated-state.js';
 import { parseTime } from '../../../lib/cli/commands/cell/moment.js';
 import { etcdKeyspace } from '../../../lib/etcd/keyspace.js';
 import { MemoryLogStore } from '../../../lib/log/memory.js';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { Disruptions } from '../../../lib/cell/disruptions.js';
+import { Disruptions } from '../../../lib/cell/liveness/disruptions.js';
 import { Isolation } from '../../../lib/gateway/isolation.js';
 import { manualClock } from '../../support/manual-clock.js';
 

@@ -1,6 +1,6 @@
 import { expect, test, vi } from 'vitest';
 import type { Clock } from '../../../lib/base/clock.js';
-import { WriteQueue } from '../../../lib/cell/write-queue.js';
+import { WriteQueue } from '../../../lib/cell/writing/write-queue.js';
 import { Backlog } from '../../../lib/gateway/backlog.js';
 import { createWarn, isQueueBusy, isQueueFull, watchQuota } from '../../../lib/gateway/limits.js';
 import { manualClock } from '../../support/manual-clock.js';

@@ -4,8 +4,8 @@
  */
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import type { Batch } from '../../../lib/cell/batch.js';
 import { cellInMemory } from '../../../lib/cell/options.js';
+import type { Batch } from '../../../lib/cell/state/batch.js';
 import { startGateway } from '../../../lib/gateway/gateway.js';
 import type { Slot } from '../../../lib/log/store.js';
 import { zookeeperProtocol } from '../../../lib/zookeeper/protocol.js';

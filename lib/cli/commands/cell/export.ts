@@ -2,8 +2,8 @@
 import { existsSync } from 'node:fs';
 import { type Command, Option } from 'commander';
 import { show } from '../../../base/errors.js';
-import type { ExportHeader } from '../../../cell/export-file.js';
 import type { Moment } from '../../../cell/history/state-at.js';
+import type { ExportHeader } from '../../../cell/recovery/export-file.js';
 import type { AnyProtocol } from '../../../gateway/protocol.js';
 import type { CommandCall, ToAction } from '../../command.js';
 import { EXIT, Failure, usage } from '../../failure.js';
@@ -78,14 +78,14 @@ async function readCell(call: ExportCall, place: Store) {
   if (!formats.includes(format))
     throw usage(`Cell ${show(cell)} runs ${protocol}, so --format must be ${formats.join(' or ')}, but is ${format}.`);
   const { machine, inspector } = await load();
-  const { writeExport } = await import('../../../cell/export-file.js');
+  const { writeExport } = await import('../../../cell/recovery/export-file.js');
   const startedAt = Date.now();
   const moment = momentOf(call.options);
   const { replicated, at } = await withProgress(
     () => `Reading the cell: ${Math.round((Date.now() - startedAt) / 1_000)} s`,
     () => (moment === undefined ? currentState(place, machine) : pastState(place, machine, moment)),
   );
-  const { incarnation } = (await (await import('../../../cell/dynamodb.js')).findHead(place))!;
+  const { incarnation } = (await (await import('../../../cell/storage/dynamodb.js')).findHead(place))!;
   const isEmpty = inspector.size(replicated.state).usedBytes <= inspector.size(machine.create()).usedBytes;
   const header = { machine: machine.name, cell, at, incarnation, isEmpty };
   const pieces = (await exportFormats[format]?.(replicated, call.warn)) ?? writeExport(header, replicated.save());

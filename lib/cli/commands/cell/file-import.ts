@@ -1,10 +1,10 @@
 /** A file of `tenure cell export` as the source of `tenure cell import`. */
 import { realClock } from '../../../base/clock.js';
 import { show, TenureError } from '../../../base/errors.js';
-import { commandPace } from '../../../cell/command-pace.js';
-import { checkExport } from '../../../cell/export-file.js';
-import type { Pace } from '../../../cell/pace.js';
-import { restoreState, seedCell } from '../../../cell/seed.js';
+import { checkExport } from '../../../cell/recovery/export-file.js';
+import { restoreState, seedCell } from '../../../cell/recovery/seed.js';
+import { commandPace } from '../../../cell/writing/command-pace.js';
+import type { Pace } from '../../../cell/writing/pace.js';
 import { UNIT_BYTES } from '../../../log/store.js';
 import { EXIT } from '../../failure.js';
 import { megabytes, withProgress } from '../../output/progress.js';

@@ -3,7 +3,7 @@ import type { Command } from 'commander';
 import { realClock } from '../../../base/clock.js';
 import { formatDuration } from '../../../base/durations.js';
 import { isTenureError, show } from '../../../base/errors.js';
-import { type Heartbeat, HeartbeatWatch } from '../../../cell/heartbeats.js';
+import { type Heartbeat, HeartbeatWatch } from '../../../cell/liveness/heartbeats.js';
 import type { ProtocolName } from '../../../names/protocols.js';
 import type { CommandCall, ToAction } from '../../command.js';
 import type { Connection } from '../../connection.js';

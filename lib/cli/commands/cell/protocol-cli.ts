@@ -1,7 +1,7 @@
 /** The interface through which a protocol extends the CLI, and the helper for its maintenance commands. */
 import { type Command, Option } from 'commander';
 import type { AnyKeyspace } from '../../../cell/history/keyspace.js';
-import type { ReplicatedState } from '../../../cell/replicated-state.js';
+import type { ReplicatedState } from '../../../cell/state/replicated-state.js';
 import type { GatewayOptions } from '../../../gateway/gateway.js';
 import type { MaintenanceOptions, QuotaUsage } from '../../../gateway/maintenance.js';
 import type { AnyProtocol } from '../../../gateway/protocol.js';

@@ -2,11 +2,11 @@
 import { realClock, sleep } from '../../../base/clock.js';
 import { formatDuration } from '../../../base/durations.js';
 import { isTenureError } from '../../../base/errors.js';
-import { type CellPlace, effectsOf, findHead, logOf, titleOf } from '../../../cell/dynamodb.js';
-import { UNPACED } from '../../../cell/pace.js';
-import { isDamage } from '../../../cell/recovery.js';
-import type { ReplicatedState } from '../../../cell/replicated-state.js';
+import { isDamage } from '../../../cell/recovery/recovery.js';
 import { loadSnapshot, replay, type Stored } from '../../../cell/snapshot/load.js';
+import type { ReplicatedState } from '../../../cell/state/replicated-state.js';
+import { type CellPlace, effectsOf, findHead, logOf, titleOf } from '../../../cell/storage/dynamodb.js';
+import { UNPACED } from '../../../cell/writing/pace.js';
 import type { DynamoLogStore } from '../../../log/dynamodb.js';
 import { PROTOCOL_CLIS, storedProtocol } from '../cell/protocols.js';
 import { type Check, countOf, failed, passed, type Result, unchecked, warning } from './findings.js';

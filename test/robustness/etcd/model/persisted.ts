@@ -1,6 +1,7 @@
 /** Reads a cell's log from its first slot, and translates the commands into the requests of etcd's robustness model. */
-import { type CellPlace, effectsOf, findHead } from '../../../../lib/cell/dynamodb.js';
-import { ReplicatedState } from '../../../../lib/cell/replicated-state.js';
+
+import { ReplicatedState } from '../../../../lib/cell/state/replicated-state.js';
+import { type CellPlace, effectsOf, findHead } from '../../../../lib/cell/storage/dynamodb.js';
 import { etcd } from '../../../../lib/etcd/machine/machine.js';
 import type { Command, Compare, Operation, Result } from '../../../../lib/etcd/machine/types.js';
 

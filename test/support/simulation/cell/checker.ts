@@ -2,7 +2,7 @@
  * The checker of a simulated cell with sessions. It checks the guarantees against every slot, response and event. The
  * ids are those of docs/cells/guarantees.md.
  */
-import type { AppliedEntry } from '../../../../lib/cell/replicated-state.js';
+import type { AppliedEntry } from '../../../../lib/cell/state/replicated-state.js';
 import type { Outcome } from '../../../../lib/cell/types.js';
 import type { Slot } from '../../../../lib/log/store.js';
 import { type LedgerCommand, type LedgerEvent, type LedgerState, ledger } from './ledger.js';

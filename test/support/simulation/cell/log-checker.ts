@@ -1,7 +1,8 @@
 /** The checks that hold for any state machine. Each slot is applied at the moment at which it is written. */
-import type { SlotBody } from '../../../../lib/cell/batch.js';
+
 import type { Machine } from '../../../../lib/cell/machine.js';
-import { type AppliedEntry, type GatewayMember, ReplicatedState } from '../../../../lib/cell/replicated-state.js';
+import type { SlotBody } from '../../../../lib/cell/state/batch.js';
+import { type AppliedEntry, type GatewayMember, ReplicatedState } from '../../../../lib/cell/state/replicated-state.js';
 import type { Slot } from '../../../../lib/log/store.js';
 
 export class LogChecker<State = unknown, Command = unknown, Result = unknown, Event = unknown> {

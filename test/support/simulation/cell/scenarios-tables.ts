@@ -1,10 +1,10 @@
 /** A gateway's guard against a replaced table, on tables in memory that evaluate the real expressions. */
 import type { Clock } from '../../../../lib/base/clock.js';
 import { isTenureError } from '../../../../lib/base/errors.js';
-import type { Entry } from '../../../../lib/cell/batch.js';
-import { type Identity, writeHead, writeIdentity } from '../../../../lib/cell/identity.js';
-import { ReplicatedState } from '../../../../lib/cell/replicated-state.js';
-import { TableGuard } from '../../../../lib/cell/table-guard.js';
+import type { Entry } from '../../../../lib/cell/state/batch.js';
+import { ReplicatedState } from '../../../../lib/cell/state/replicated-state.js';
+import { type Identity, writeHead, writeIdentity } from '../../../../lib/cell/storage/identity.js';
+import { TableGuard } from '../../../../lib/cell/storage/table-guard.js';
 import type { Sender } from '../../../../lib/dynamo/send.js';
 import { must, scenario } from '../cluster/scenarios.js';
 import { MemoryTable } from '../workforce/memory-table.js';

@@ -1,7 +1,7 @@
 /** Scenarios of the ZooKeeper tree, applied slot by slot. */
 
-import type { Entry } from '../../../../lib/cell/batch.js';
-import { ReplicatedState } from '../../../../lib/cell/replicated-state.js';
+import type { Entry } from '../../../../lib/cell/state/batch.js';
+import { ReplicatedState } from '../../../../lib/cell/state/replicated-state.js';
 import { OPEN } from '../../../../lib/zookeeper/machine/acl.js';
 import { zookeeper } from '../../../../lib/zookeeper/machine/machine.js';
 import type { AnyCommand, Create, Multi, TreeOperation } from '../../../../lib/zookeeper/machine/types.js';

@@ -2,10 +2,10 @@
 
 import { TenureError } from '../../../../lib/base/errors.js';
 import type { CellEffects } from '../../../../lib/cell/context.js';
-import { UNPACED } from '../../../../lib/cell/pace.js';
 import { ownRowsOf } from '../../../../lib/cell/snapshot/delta.js';
 import { expiredSnapshots, withSourcesStored } from '../../../../lib/cell/snapshot/schedule.js';
 import type { NewSnapshot, RetainedSnapshot, SnapshotPointer } from '../../../../lib/cell/snapshot/store.js';
+import { UNPACED } from '../../../../lib/cell/writing/pace.js';
 import { MemoryLogStore } from '../../../../lib/log/memory.js';
 import { slotBefore } from '../../../../lib/log/ring.js';
 import { type AppendResult, type Slot, type SlotRange, TRIMMED } from '../../../../lib/log/store.js';

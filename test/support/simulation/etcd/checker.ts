@@ -3,7 +3,7 @@
  * A response is linearizable if the model gives it in one of the states between the request and the response.
  */
 import { isDeepStrictEqual } from 'node:util';
-import type { AppliedEntry } from '../../../../lib/cell/replicated-state.js';
+import type { AppliedEntry } from '../../../../lib/cell/state/replicated-state.js';
 import { etcd } from '../../../../lib/etcd/machine/machine.js';
 import type { Store } from '../../../../lib/etcd/machine/store.js';
 import type { Command, Result, RevisionEvent } from '../../../../lib/etcd/machine/types.js';

@@ -3,7 +3,7 @@
  * follow by the naive rules from an unanswered request or from an expiry, and each response from a state of its time.
  */
 import { isDeepStrictEqual } from 'node:util';
-import type { AppliedEntry } from '../../../../lib/cell/replicated-state.js';
+import type { AppliedEntry } from '../../../../lib/cell/state/replicated-state.js';
 import { registry } from '../../../../lib/registry/machine/machine.js';
 import type { State } from '../../../../lib/registry/machine/state.js';
 import type { Change, Command, Result } from '../../../../lib/registry/machine/types.js';

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { Links } from '../../../../lib/cell/peers/links.js';
-import type { GatewayMember } from '../../../../lib/cell/replicated-state.js';
+import type { GatewayMember } from '../../../../lib/cell/state/replicated-state.js';
 
 function pair() {
   const gateways = new Map<number, GatewayMember>();
