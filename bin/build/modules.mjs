@@ -34,7 +34,7 @@ export async function writeModules(dist, { commonJs = true } = {}) {
   const compiled = realpathSync(mkdtempSync(join(tmpdir(), 'tenure-modules-')));
   try {
     // Each file compiles by itself, and not reading the types of the packages saves most of the time.
-    await compile('--outDir', compiled, '--noResolve', '--removeComments', '--sourceMap', '--inlineSources');
+    await compile('--outDir', compiled, '--noResolve', '--removeComments', '--sourceMap');
     await inlinePackages(compiled);
     await writeEsModules(compiled, dist);
     if (commonJs) await writeCommonJs(compiled, dist);
@@ -138,7 +138,9 @@ async function bundle(compiled, dist, paths, output, importMeta) {
     hoistTransitiveImports: false,
     minifyInternalExports: false,
     sourcemap: true,
-    // The maps contain the sources, and name them by their path in the package, wherever that is built.
+    // Stack traces need only the positions, and the sources' text would add 6 MB to every install.
+    sourcemapExcludeSources: true,
+    // The maps name the sources by their path in the package, wherever that is built.
     sourcemapPathTransform(source, map) {
       const path = relative(ROOT, resolve(dirname(map), source));
       return pathIn(dirname(map), join(dist, '..', path));

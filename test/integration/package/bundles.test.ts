@@ -1,6 +1,6 @@
 /** The bundled package: what each entry loads, what the entries share, and how a stack trace leads to the source. */
 import { execFile } from 'node:child_process';
-import { readFileSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { build } from 'esbuild';
@@ -96,6 +96,13 @@ test('with source maps, a frame names the line of the source', async () => {
   const [, source, line] = /\n +at .*?\/tenure\/(lib\/\S+\.ts):(\d+):/.exec(stack)!;
   expect(readFileSync(join(packageRoot(), source!), 'utf8').split('\n')[Number(line) - 1]).toMatch(/new TenureError\(/);
   expect(stack).toMatch(/at (new )?Election \(.*\/tenure\/lib\/election\/election\.ts:\d+/);
+});
+
+test('the source maps do not contain the sources, which are larger than the code', () => {
+  const maps = readdirSync(built('.'), { recursive: true, encoding: 'utf8' }).filter((path) => path.endsWith('.map'));
+  const hasSources = (path: string) => JSON.parse(readFileSync(built(path), 'utf8')).sourcesContent?.some(Boolean);
+  expect(maps).toContain(join('bin', 'tenure.js.map'));
+  expect(maps.filter(hasSources)).toEqual([]);
 });
 
 test("a user's bundler drops what the program does not use", async () => {
