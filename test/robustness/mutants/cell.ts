@@ -5,6 +5,8 @@
 import { at, type Mutant } from './mutant.js';
 
 const appender = at('lib/cell/writing/appender.ts');
+const contention = at('lib/cell/writing/contention.ts');
+const gatewayLease = at('lib/cell/writing/gateway-lease.ts');
 const cell = at('lib/cell/cell.ts');
 const replicatedState = at('lib/cell/state/replicated-state.ts');
 const queue = at('lib/cell/writing/write-queue.ts');
@@ -84,13 +86,17 @@ export const CELL_MUTANTS: readonly Mutant[] = [
     name: 'a batch grows after it was sent',
     breaks: 'the second is',
     patches: [
+      at('lib/cell/writing/batch-in-flight.ts')(
+        '  dropBatch(): void {',
+        '  add(callback) { this.#pending.callbacks.push(callback); }\n  dropBatch(): void {',
+      ),
       appender(
-        'if (this.#sealed !== undefined) return this.#sealed;',
-        `if (this.#sealed !== undefined) {
+        'if (this.#inFlight.batch !== undefined) return this.#inFlight.batch;',
+        `if (this.#inFlight.batch !== undefined) {
       const more = this.#queue.take({ priority: 2, bytes: 1_000, mayInterleave: false });
-      (this.#sealed.entries as unknown[]).push(...more.entries);
-      (this.#pending.callbacks as unknown[]).push(...more.callbacks);
-      return this.#sealed;
+      (this.#inFlight.batch.entries as unknown[]).push(...more.entries);
+      for (const callback of more.callbacks) this.#inFlight.add(callback);
+      return this.#inFlight.batch;
     }`,
       ),
     ],
@@ -100,7 +106,7 @@ export const CELL_MUTANTS: readonly Mutant[] = [
     number: 308,
     name: 'an accepted batch is resent forever',
     breaks: 'R1',
-    patches: [appender('this.#sealed.seq > accepted', 'this.#sealed.seq >= accepted')],
+    patches: [appender('batch.seq > accepted', 'batch.seq >= accepted')],
     by: CHAOS,
   },
   {
@@ -222,14 +228,14 @@ export const CELL_MUTANTS: readonly Mutant[] = [
     number: 337,
     name: 'an idle gateway sends no heartbeats',
     breaks: 'they serve',
-    patches: [appender('timings.leaseMs / 3 - now', 'timings.leaseMs * 3 - now')],
+    patches: [gatewayLease('timings.leaseMs / 3 - now', 'timings.leaseMs * 3 - now')],
     by: { scenario: 'idle gateways are not evicted' },
   },
   {
     number: 338,
     name: 'the gateway with the lowest latency wins every slot',
     breaks: 'both write',
-    patches: [appender('if (leftMs > 0) await sleep(clock, leftMs, stop);', 'void [leftMs, stop];')],
+    patches: [contention('if (leftMs > 0) await sleep(clock, leftMs, stop);', 'void [leftMs, stop];')],
     by: TURNS,
   },
   {
@@ -244,7 +250,7 @@ export const CELL_MUTANTS: readonly Mutant[] = [
     name: 'a lagging gateway catches up one slot at a time',
     breaks: 'both write',
     patches: [
-      appender('this.#lostWrites > this.#turns.rivals + 1', 'false'),
+      contention('this.#lostWrites > this.#turns.rivals + 1', 'false'),
       appender('this.gateway !== 0 && !this.hasLease', 'false'),
       snapshotter('if (slot > replica.replicated.slot) await replica.catchUp();', ''),
       appender('if (!hasWon) await this.replica.catchUp();', ''),

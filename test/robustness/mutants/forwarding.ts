@@ -2,6 +2,7 @@
 import { at, type Mutant } from './mutant.js';
 
 const appender = at('lib/cell/writing/appender.ts');
+const attempt = at('lib/cell/writing/forward-attempt.ts');
 const replicatedState = at('lib/cell/state/replicated-state.ts');
 const queue = at('lib/cell/writing/write-queue.ts');
 const cipher = at('lib/cell/peers/cipher.ts');
@@ -26,9 +27,10 @@ export const FORWARDING_MUTANTS: readonly Mutant[] = [
     name: 'a batch that the writer has not answered is submitted again as a new one',
     breaks: 'C3',
     patches: [
+      attempt('forwarder?.doubt(previous.writer);', 'forwarder?.doubt(previous.writer);\n      this.onTimeout();'),
       appender(
-        'forwarder?.doubt(previous.writer);',
-        'forwarder?.doubt(previous.writer);\n      for (const entry of this.#sealed!.entries) this.#queue.add(entry, () => {});',
+        '    this.#contention = new',
+        '    this.#attempt.onTimeout = () => this.#inFlight.batch.entries.forEach((entry) => this.#queue.add(entry, () => {}));\n    this.#contention = new',
       ),
     ],
     by: { scenario: 'a batch that was forwarded and then written directly is applied once' },
@@ -37,7 +39,13 @@ export const FORWARDING_MUTANTS: readonly Mutant[] = [
     number: 522,
     name: 'forwarding a batch renews the lease',
     breaks: 'it serves for no longer than a lease',
-    patches: [appender('    this.#sentAt ??= now;\n', '    this.#sentAt ??= now;\n    this.#renewedAt = now;\n')],
+    patches: [
+      appender('this.#lease.onSent(now);', 'this.#lease.onSent(now, true);'),
+      at('lib/cell/writing/gateway-lease.ts')(
+        'onSent(now: Instant): void {',
+        'onSent(now: Instant, renews = false): void {\n    if (renews) this.#renewedAt = now;',
+      ),
+    ],
     by: { scenario: 'a follower that is cut off from everything serves for no longer than a lease' },
   },
   {
@@ -58,21 +66,21 @@ export const FORWARDING_MUTANTS: readonly Mutant[] = [
     number: 525,
     name: 'a follower waits for its writer without a timeout',
     breaks: 'the first write takes',
-    patches: [appender('Math.min(timeoutMs, MAX_FORWARD_TIMEOUT * timings.leaseMs)', '1e6 * timeoutMs')],
+    patches: [attempt('Math.min(timeoutMs, MAX_FORWARD_TIMEOUT * leaseMs)', '1e6 * timeoutMs')],
     by: FROZEN,
   },
   {
     number: 526,
     name: 'a follower keeps forwarding to a writer that has timed out',
     breaks: 'write takes',
-    patches: [appender('forwarder?.doubt(previous.writer);', '')],
+    patches: [attempt('forwarder?.doubt(previous.writer);', '')],
     by: FROZEN,
   },
   {
     number: 527,
     name: 'a gateway that cannot read the table keeps its clients through the writer',
     breaks: 'it stops serving',
-    patches: [appender('this.replica.isCutOff ? undefined : ', '')],
+    patches: [attempt('this.replica.isCutOff ? undefined : ', '')],
     by: { scenario: 'a follower that can neither reach the table nor relay gives up its clients' },
   },
   {

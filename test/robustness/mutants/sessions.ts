@@ -1,7 +1,7 @@
 /** Mutants of gateway leases, and of how sessions move and expire. */
 import { at, type Mutant } from './mutant.js';
 
-const appender = at('lib/cell/writing/appender.ts');
+const gatewayLease = at('lib/cell/writing/gateway-lease.ts');
 const cell = at('lib/cell/cell.ts');
 const replicatedState = at('lib/cell/state/replicated-state.ts');
 const liveness = at('lib/cell/liveness/liveness.ts');
@@ -34,7 +34,7 @@ export const SESSION_MUTANTS: readonly Mutant[] = [
     name: 'a gateway serves until it learns of its eviction',
     breaks: 'C12',
     patches: [
-      appender('remainingLeaseMs(this.#renewedAt, clock.now(), timings) > 0', '(clock, timings) !== undefined'),
+      gatewayLease('remainingLeaseMs(this.#renewedAt, clock.now(), timings) > 0', '(clock, timings) !== undefined'),
     ],
     by: CUT_OFF,
   },
@@ -42,7 +42,7 @@ export const SESSION_MUTANTS: readonly Mutant[] = [
     number: 316,
     name: 'the lease of a gateway starts at the response to its write',
     breaks: 'C12',
-    patches: [appender('this.#renewedAt = this.#sentAt;', 'this.#renewedAt = this.context.clock.now();')],
+    patches: [gatewayLease('this.#renewedAt = this.#sentAt;', 'this.#renewedAt = this.context.clock.now();')],
     by: CUT_OFF,
   },
   {
@@ -50,7 +50,7 @@ export const SESSION_MUTANTS: readonly Mutant[] = [
     name: 'a gateway serves for the full lease, without the drift margin',
     breaks: 'C12',
     patches: [
-      appender(
+      gatewayLease(
         'remainingLeaseMs(this.#renewedAt, clock.now(), timings)',
         'remainingLeaseMs(this.#renewedAt, clock.now(), { ...timings, drift: 0 })',
       ),
