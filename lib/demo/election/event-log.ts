@@ -78,12 +78,20 @@ export class EventLog {
     const { vacatedAt, heartbeatAt: lastHeartbeatAt = last.acquiredAt } = last;
     // An expired lease is released by the next leader itself, so measure from the last heartbeat instead.
     if (vacatedAt !== undefined && reason !== 'expired') {
-      return `, ${formatExactMs(acquiredAt - vacatedAt)} after the lease was released`;
+      return `, ${formatExactMs(handOverMs(vacatedAt, acquiredAt))} after the lease was released`;
     }
     const isFailover = reason === 'expired' || reason === 'crashed';
     if (!isFailover || lastHeartbeatAt === undefined) return '';
     return `, ${formatExactMs(acquiredAt - lastHeartbeatAt)} after the last heartbeat of ${previous}`;
   }
+}
+
+/**
+ * The time between a release and the next acquisition. A leader wakes its successor before it sends its own write, so the
+ * acquisition can have the earlier timestamp.
+ */
+export function handOverMs(vacatedAt: number, acquiredAt: number): number {
+  return Math.max(0, acquiredAt - vacatedAt);
 }
 
 /** Names both terms of a rejected write. */

@@ -5,7 +5,7 @@ import type { Narrator, Tour } from '../tour.js';
 import type { CandidateGroup } from './candidate-group.js';
 import type { CandidateReport } from './candidate-messages.js';
 import type { CandidateProcess } from './candidate-process.js';
-import { EventLog, refusalText } from './event-log.js';
+import { EventLog, handOverMs, refusalText } from './event-log.js';
 import { ALLOWANCE_MS } from './invariants.js';
 import { type Measurements, tourSummary } from './summary.js';
 
@@ -158,7 +158,7 @@ async function handOver(context: ElectionTourContext): Promise<void> {
   if (!events.wasResigned(term)) {
     throw new Error(`${id} exited without releasing its lease, so ${leader.id} had to wait for it to expire.`);
   }
-  const gapMs = acquiredAt - (events.vacatedAt(term) ?? signalledAt);
+  const gapMs = handOverMs(events.vacatedAt(term) ?? signalledAt, acquiredAt);
   measurements.handOverMs = gapMs;
   const maxMs = group.options.timings.renewMs + ALLOWANCE_MS;
   if (gapMs > maxMs) {
