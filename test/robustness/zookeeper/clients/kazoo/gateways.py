@@ -1,4 +1,4 @@
-"""A pytest plugin: separate ports for concurrent tests, waits that outlast a stall, expected failures, and a file of outcomes."""
+"""A pytest plugin: separate ports for concurrent tests, waits and reads that outlast a stall, expected failures, and a file of outcomes."""
 import functools
 import json
 import logging
@@ -10,6 +10,7 @@ import time
 
 import pytest
 from kazoo.client import KazooClient
+from kazoo.protocol.serialization import Exists, GetACL, GetChildren, GetChildren2, GetData
 from kazoo.testing.common import ManagedZooKeeper, ZookeeperCluster
 
 WORKER = os.environ.get("PYTEST_XDIST_WORKER")
@@ -19,6 +20,7 @@ STALL_S = 5
 OUTWAITS_ITS_THREADS = "KazooLockingQueueTests::test_concurrent_execution"
 # Its session must outlast the restart of a server, which on a busy machine takes longer than the default timeout of 10 s.
 OUTLASTS_A_RESTART = "test_request_queuing_session_recovered"
+READS = (Exists, GetACL, GetChildren, GetChildren2, GetData)
 outcomes = {}
 
 # Clients that a test leaves open keep logging. pytest still shows the log of a test that fails.
@@ -61,6 +63,31 @@ def started_servers(monkeypatch):
 def long_session(monkeypatch, request):
     if request.node.name == OUTLASTS_A_RESTART:
         monkeypatch.setattr(KazooClient, "__init__", functools.partialmethod(KazooClient.__init__, timeout=40))
+
+
+@pytest.fixture(autouse=True)
+def synced_reads(monkeypatch):
+    """
+    Some tests read through one server what another client has written through another, at once or after 100 ms. ZooKeeper
+    promises that only after a `sync`, so a client that runs beside others sends one before each read.
+    """
+    start, call = KazooClient.start_async, KazooClient._call
+    started, in_company = set(), set()
+
+    def start_async(client):
+        others = {other for other in list(started) if other is not client and other.connected}
+        if others:
+            in_company.update(others, {client})
+        started.add(client)
+        return start(client)
+
+    def call_after_sync(client, request, result):
+        if client in in_company and isinstance(request, READS):
+            client.sync_async("/")
+        return call(client, request, result)
+
+    monkeypatch.setattr(KazooClient, "start_async", start_async)
+    monkeypatch.setattr(KazooClient, "_call", call_after_sync)
 
 
 def is_listening(port):
