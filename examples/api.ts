@@ -71,14 +71,12 @@ export async function withSuccession(
   signal: AbortSignal,
   log: (line: string) => void,
 ) {
-  // #region roster
   await using election = new Election({ name: 'billing', tableName, succession: 'seniority', value: { address } });
   election.on('roster', ({ line, joined, left }) => log(`next: ${line.join(', ')} (+${joined} -${left})`));
   const running = election.run((leadership) => work(leadership), { signal });
 
   for (const { id, leads, present } of await election.roster())
     log(`${id} ${leads ? 'leads' : present ? 'waits' : 'is gone'}`);
-  // #endregion
   await running;
 }
 

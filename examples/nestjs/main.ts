@@ -4,11 +4,9 @@ import { NestFactory } from '@nestjs/core';
 import { Election } from 'tenure';
 import { InvoiceJob } from './invoice-job.js';
 
-// #region nestjs-module
 @Module({ providers: [{ provide: Election, useFactory: () => Election.fromEnvironment() }, InvoiceJob] })
 class AppModule {}
 
 const app = await NestFactory.createApplicationContext(AppModule); // or create(), for an HTTP server
 app.enableShutdownHooks(); // without it, SIGTERM ends the process and the lease must expire
-// #endregion
 Logger.log('started');

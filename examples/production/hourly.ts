@@ -1,5 +1,4 @@
 /** A job that completes once an hour, on any host of the service. */
-// #region hourly
 import { Election, type PeriodicJob } from 'tenure';
 import { database } from './database.js';
 
@@ -15,4 +14,3 @@ export async function reportHourly(signal: AbortSignal): Promise<void> {
   await election.schedule(writeReport, { cron: '@hourly', maxTries: 3, timeoutMs: 600_000, signal });
   await election.close();
 }
-// #endregion

@@ -14,7 +14,6 @@ export async function oneAtATime(tableName: string, documents: DynamoDBDocumentC
 
 /** Concurrent invocations of a function never overlap their work. */
 export function onceAtATime(tableName: string, importOrders: (signal: AbortSignal) => Promise<void>) {
-  // #region recipes-lambda
   const mutex = new Mutex({ name: 'import', tableName });
 
   const handler = async () => {
@@ -23,7 +22,6 @@ export function onceAtATime(tableName: string, importOrders: (signal: AbortSigna
     await importOrders(lease.signal);
     return 'done';
   };
-  // #endregion
   return handler;
 }
 

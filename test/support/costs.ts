@@ -30,7 +30,6 @@ export const PRICES = {
 const HOURS = 730;
 const MINUTES = HOURS * 60;
 const SECONDS = MINUTES * 60;
-const FREE_TICKS = 14e6;
 
 /** Durations and request counts that are estimates, not settings. */
 const ASSUMED = {
@@ -293,12 +292,10 @@ export const quotedAmounts = (metricCount: number): string[] => [
   `the leader's writes cost ${dollars(alwaysMode().items.writes)}`,
   `A roster adds ${dollars((SECONDS / ELECTION.rosterS) * (PRICES.write + PRICES.read))}`,
   `At 128 MB it costs ${dollars(compute(SECONDS, 128))}`,
-  `enough for ${Math.floor(FREE_TICKS / MINUTES)} functions`,
   `save ${dollars(ELECTION.candidates * MINUTES * PRICES.tick)}`,
   `${dollars(QUEUE_POLLING)} for Lambda's polling`,
   `0.5 GB) costs ${dollars(SECONDS * (0.25 * PRICES.microVmCpuSecond + 0.5 * PRICES.microVmGbSecond))}`,
   `would add ${dollars((SECONDS / ELECTION.heartbeatS) * PRICES.durableOperation)}`,
-  `counter costs ${dollars((SECONDS / 5) * PRICES.write)}`,
   `all of them would cost ${dollars(SERIES * metricCount * PRICES.metric)}`,
   `standby counter adds ${dollars(sum(STANDBY_COUNTER))}`,
   `${dollars(clusterFunctions().registrar)} for its function`,
