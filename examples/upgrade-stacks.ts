@@ -1,5 +1,4 @@
 /** Upgrades a CDK app of several stacks that was deployed with release 0.1. See docs/reference/compatibility.md. */
-// #region keep-old-exports
 import { Duration, Stack } from 'aws-cdk-lib';
 import { EventBus } from 'aws-cdk-lib/aws-events';
 import type { IKey } from 'aws-cdk-lib/aws-kms';
@@ -23,4 +22,3 @@ export function keepOldExports(election: ServerlessElection, key?: IKey): void {
   const tableStack = Stack.of(election.table);
   if (tableStack !== stack) tableStack.exportValue(election.table.tableStreamArn);
 }
-// #endregion
