@@ -13,6 +13,7 @@ import type { Slot } from '../log/store.js';
 import type { CellContext } from './context.js';
 import { Disruptions } from './liveness/disruptions.js';
 import { FailureDetector } from './liveness/liveness.js';
+import type { MachineTypes } from './machine.js';
 import { Peers } from './peers/peers.js';
 import { Relay } from './peers/relay.js';
 import { incomplete, recover, repaired } from './recovery/recovery.js';
@@ -34,24 +35,24 @@ const CHECKS_PER_LEASE = 30;
 const LATE_WRITE_MS = 300;
 
 /** The components that belong to one loaded state. A new generation starts only when the state must be reloaded. */
-interface Generation<State, Command, Result, Event> {
-  readonly replica: Replica<State, Command, Result, Event>;
-  readonly snapshotter: Snapshotter<State, Command, Result, Event>;
-  readonly appender: Appender<State, Command, Result, Event>;
-  readonly peers: Peers<State, Command, Result, Event>;
+interface Generation<M extends MachineTypes> {
+  readonly replica: Replica<M>;
+  readonly snapshotter: Snapshotter<M>;
+  readonly appender: Appender<M>;
+  readonly peers: Peers<M>;
   readonly pacer: Pacer;
   readonly trimmer: Trimmer;
   readonly detector: FailureDetector;
   readonly end: Latch;
 }
 
-export class Cell<State, Command, Result, Event> implements CellView<State, Command, Result> {
+export class Cell<M extends MachineTypes = MachineTypes> implements CellView<M['state'], M['command'], M['result']> {
   readonly disruptions: Disruptions;
   /** Undefined until the first state is loaded, which is before `open` resolves. */
-  #generation!: Generation<State, Command, Result, Event>;
+  #generation!: Generation<M>;
   /** The sessions that are attached to this gateway, whether or not their clients are still connected. */
   readonly #served = new Set<number>();
-  private readonly context: CellContext<State, Command, Result, Event>;
+  private readonly context: CellContext<M>;
   readonly #relay: Relay | undefined;
   /** Set once clients can be served, or once `#openError` shows that they never will be. */
   readonly #isOpen = new Latch();
@@ -74,10 +75,10 @@ export class Cell<State, Command, Result, Event> implements CellView<State, Comm
    * @throws TenureError a permanent error such as `TableMissing`, or `MalformedRecord` for a log that this version
    * cannot read
    */
-  static async open<S, C, R, E>(
-    context: CellContext<S, C, R, E>,
-    listener: CellListener<E>,
-  ): Promise<Cell<S, C, R, E>> {
+  static async open<M extends MachineTypes>(
+    context: CellContext<M>,
+    listener: CellListener<M['event']>,
+  ): Promise<Cell<M>> {
     const cell = new Cell(context, listener);
     cell.#running = cell.#run();
     await anySet(cell.#isOpen);
@@ -87,8 +88,8 @@ export class Cell<State, Command, Result, Event> implements CellView<State, Comm
   }
 
   private constructor(
-    private readonly given: CellContext<State, Command, Result, Event>,
-    private readonly listener: CellListener<Event>,
+    private readonly given: CellContext<M>,
+    private readonly listener: CellListener<M['event']>,
   ) {
     const report = (error: TenureError) => this.#report(error);
     const relay = given.transport && new Relay({ ...given, report });
@@ -98,7 +99,7 @@ export class Cell<State, Command, Result, Event> implements CellView<State, Comm
     this.context = { ...given, log, relay, report };
   }
 
-  get state(): State {
+  get state(): M['state'] {
     return this.#generation.replica.replicated.state;
   }
 
@@ -111,7 +112,7 @@ export class Cell<State, Command, Result, Event> implements CellView<State, Comm
   }
 
   /** The whole replicated state. Callers must not modify it. */
-  get replicated(): ReplicatedState<State, Command, Result, Event> {
+  get replicated(): ReplicatedState<M> {
     return this.#generation.replica.replicated;
   }
 
@@ -137,7 +138,7 @@ export class Cell<State, Command, Result, Event> implements CellView<State, Comm
     return this.#generation.appender.gateway;
   }
 
-  get gateways(): CellView<State, Command, Result>['gateways'] {
+  get gateways(): CellView<M['state'], M['command'], M['result']>['gateways'] {
     return this.replicated.gateways;
   }
 
@@ -186,12 +187,12 @@ export class Cell<State, Command, Result, Event> implements CellView<State, Comm
     return !this.#closing.isSet && this.#served.has(session) && this.#generation.detector.recordActivity(session);
   }
 
-  write(session: number, command: Command, callback: OutcomeCallback<Result>, options?: WriteOptions): void {
+  write(session: number, command: M['command'], callback: OutcomeCallback<M['result']>, options?: WriteOptions): void {
     this.#submit({ do: 'run', session, command }, callback, options);
   }
 
   /** Submits an operator's entry, such as `upgrade`. */
-  submit<T>(entry: Entry<Command>, callback: OutcomeCallback<T>): void {
+  submit<T>(entry: Entry<M['command']>, callback: OutcomeCallback<T>): void {
     this.#submit(entry, callback);
   }
 
@@ -250,7 +251,7 @@ export class Cell<State, Command, Result, Event> implements CellView<State, Comm
     await this.#running;
   }
 
-  #submit<T>(entry: Entry<Command>, callback: OutcomeCallback<T>, options?: WriteOptions): void {
+  #submit<T>(entry: Entry<M['command']>, callback: OutcomeCallback<T>, options?: WriteOptions): void {
     const onOutcome: OutcomeCallback<T> = (outcome) => {
       // After a pause, this gateway may have been evicted, and its sessions may have ended, without it knowing yet.
       if (this.isServing) this.#callServer(() => callback(outcome));
@@ -296,7 +297,7 @@ export class Cell<State, Command, Result, Event> implements CellView<State, Comm
   }
 
   /** @throws any error after which the state must be reloaded */
-  async #serve(generation: Generation<State, Command, Result, Event>): Promise<void> {
+  async #serve(generation: Generation<M>): Promise<void> {
     const { appender, replica, snapshotter, peers, pacer, trimmer, end } = generation;
     const pace = new Background(this.context, pacer, end);
     const isFirst = () => {
@@ -333,7 +334,7 @@ export class Cell<State, Command, Result, Event> implements CellView<State, Comm
     }
   }
 
-  async #load(): Promise<Generation<State, Command, Result, Event>> {
+  async #load(): Promise<Generation<M>> {
     const { context } = this;
     if (context.beforeLoad !== undefined) await context.beforeLoad();
     const pacer = new Pacer(context);
@@ -350,7 +351,7 @@ export class Cell<State, Command, Result, Event> implements CellView<State, Comm
     const replica = new Replica(
       context,
       replicated,
-      (applied: AppliedEntry<Command, Event>) => this.#onApplied(generation, applied),
+      (applied: AppliedEntry<M['command'], M['event']>) => this.#onApplied(generation, applied),
       (slot, body) => this.#onSlot(generation, slot, body),
       (): boolean => appender.hasLease,
     );
@@ -360,10 +361,10 @@ export class Cell<State, Command, Result, Event> implements CellView<State, Comm
       () => replicated.slot,
       () => snapshotter.covered,
     );
-    const peers: Peers<State, Command, Result, Event> = new Peers(context, replica, () => appender, this.#relay);
+    const peers: Peers<M> = new Peers(context, replica, () => appender, this.#relay);
     const appender = new Appender(context, replica, snapshotter, peers, pacer, this.disruptions);
     const detector = new FailureDetector(context.clock, context.timings, this.#checkIntervalMs, this.disruptions);
-    const generation: Generation<State, Command, Result, Event> = {
+    const generation: Generation<M> = {
       replica,
       snapshotter,
       appender,
@@ -395,7 +396,7 @@ export class Cell<State, Command, Result, Event> implements CellView<State, Comm
     return Math.max(1, Math.floor(this.context.timings.leaseMs / CHECKS_PER_LEASE));
   }
 
-  async #checkLiveness({ appender, replica, detector, end }: Generation<State, Command, Result, Event>): Promise<void> {
+  async #checkLiveness({ appender, replica, detector, end }: Generation<M>): Promise<void> {
     const { clock } = this.context;
     this.#checked = { at: clock.now().mono, blockedMs: 0 };
     for (let hadLease = false; !end.isSet; ) {
@@ -443,7 +444,7 @@ export class Cell<State, Command, Result, Event> implements CellView<State, Comm
     this.context.report(new TenureError('MembershipLost', message, { details: { blockedMs: Math.round(blockedMs) } }));
   }
 
-  #onSlot(generation: Generation<State, Command, Result, Event>, slot: Slot, body: SlotBody<Command>): void {
+  #onSlot(generation: Generation<M>, slot: Slot, body: SlotBody<M['command']>): void {
     if (generation !== this.#generation) return;
     const { appender, peers, trimmer } = generation;
     for (const { gateway, usage } of [body, ...(body.forwarded ?? [])])
@@ -454,7 +455,7 @@ export class Cell<State, Command, Result, Event> implements CellView<State, Comm
   }
 
   /** Publishes an applied entry in this order: its events, changes of sessions, its response. */
-  #onApplied(generation: Generation<State, Command, Result, Event>, applied: AppliedEntry<Command, Event>): void {
+  #onApplied(generation: Generation<M>, applied: AppliedEntry<M['command'], M['event']>): void {
     if (generation !== this.#generation) return; // still loading, so no client has seen this state
     const { entry, outcome, events, index } = applied;
     if (events.length > 0) this.#callServer(() => this.listener.events(events, index));
@@ -472,8 +473,8 @@ export class Cell<State, Command, Result, Event> implements CellView<State, Comm
   }
 
   #followSessions(
-    { appender, replica, detector }: Generation<State, Command, Result, Event>,
-    applied: AppliedEntry<Command, Event>,
+    { appender, replica, detector }: Generation<M>,
+    applied: AppliedEntry<M['command'], M['event']>,
   ): void {
     const { entry, outcome, gateway } = applied;
     if (entry.do === 'open' || entry.do === 'attach') {

@@ -5,7 +5,7 @@ import type { TenureError } from '../base/errors.js';
 import type { ReadonlyLatch } from '../base/latch.js';
 import type { Random } from '../base/random.js';
 import type { LogStore } from '../log/store.js';
-import type { Machine } from './machine.js';
+import type { Machine, MachineTypes } from './machine.js';
 import type { SnapshotPointer, SnapshotStore } from './snapshot/store.js';
 import type { Pace } from './writing/pace.js';
 
@@ -91,10 +91,10 @@ export type SnapshotThread = (
   inProcess: () => Promise<Verdict>,
 ) => Promise<Verdict>;
 
-export interface CellContext<State, Command, Result, Event> extends CellEffects {
+export interface CellContext<M extends MachineTypes = MachineTypes> extends CellEffects {
   /** The cell's name in messages: `cell "shop"`. */
   readonly title: string;
-  readonly machine: Machine<State, Command, Result, Event>;
+  readonly machine: Machine<M>;
   readonly timings: CellTimings;
   readonly notifier?: Notifier | undefined;
   /** Default: none, so this gateway writes every batch to the table itself. */

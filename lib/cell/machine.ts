@@ -34,8 +34,16 @@ export interface Frozen {
   release?(): void;
 }
 
-/** A state machine. Commands, results and events are JSON. The state can be any value, and `apply` may mutate it. */
-export interface Machine<State, Command, Result, Event> {
+/** The types of one state machine. Commands, results and events are JSON, and the state can be any value. */
+export interface MachineTypes<State = unknown, Command = unknown, Result = unknown, Event = unknown> {
+  readonly state: State;
+  readonly command: Command;
+  readonly result: Result;
+  readonly event: Event;
+}
+
+/** A state machine. `apply` may mutate the state. */
+export interface Machine<M extends MachineTypes = MachineTypes> {
   /** Stored with the cell, which a machine with a different name cannot open. */
   readonly name: string;
   /**
@@ -49,24 +57,24 @@ export interface Machine<State, Command, Result, Event> {
   readonly sharesSlotsSince?: number;
   /** The version from which a snapshot may be a delta. Default 1. Only a machine that was released before deltas needs it. */
   readonly deltasSince?: number;
-  create(): State;
+  create(): M['state'];
   /** Applies one command, and never throws. A rejected command changes nothing and returns an error result. */
-  apply(state: State, command: Command, meta: CommandMeta): Applied<Result, Event>;
+  apply(state: M['state'], command: M['command'], meta: CommandMeta): Applied<M['result'], M['event']>;
   /** Removes everything that belongs to `meta.session`, which has ended. */
-  endSession(state: State, meta: CommandMeta): readonly Event[];
+  endSession(state: M['state'], meta: CommandMeta): readonly M['event'][];
   /**
    * Advances the machine's own counters after a restore from a backup. Returns false, and changes nothing, if one would
    * overflow.
    */
-  skip?(state: State, count: number): boolean;
+  skip?(state: M['state'], count: number): boolean;
   /**
    * Serializes the state as JSON parts of up to about 100 KB, between which the gateway serves clients. Equal states
    * must yield equal parts in the same order. A delta leaves out the unchanged rows of a part that is a list, or an
    * object with one list.
    */
-  save(state: State): Iterable<unknown>;
+  save(state: M['state']): Iterable<unknown>;
   /** Must be quick, because clients wait for it. Default: the whole state is serialized in one step. */
-  freeze?(state: State): Frozen;
+  freeze?(state: M['state']): Frozen;
   /** Loads one part into a newly created state. Parts arrive in the order in which they were saved. */
-  restore(state: State, part: unknown): void;
+  restore(state: M['state'], part: unknown): void;
 }

@@ -12,7 +12,7 @@ import { MemoryLogStore } from '../log/memory.js';
 import { WRITE_BUDGET_RANGE } from '../names/limits.js';
 import { Cell } from './cell.js';
 import type { CellContext, CellEffects, CellTimings, Notifier, Transport } from './context.js';
-import type { Machine } from './machine.js';
+import type { Machine, MachineTypes } from './machine.js';
 import { MemorySnapshots } from './snapshot/store.js';
 import { inThread } from './snapshot/thread.js';
 import { CellObserver } from './state/observer.js';
@@ -57,9 +57,9 @@ export interface CellTable {
 }
 
 /** The state machine and the callbacks with which a cell is opened. */
-export interface CellBindings<State, Command, Result, Event> {
-  readonly machine: Machine<State, Command, Result, Event>;
-  readonly listener: CellListener<Event>;
+export interface CellBindings<M extends MachineTypes = MachineTypes> {
+  readonly machine: Machine<M>;
+  readonly listener: CellListener<M['event']>;
   /** Receives errors. The cell keeps running. */
   readonly report: (error: TenureError) => void;
   /** Default: none, so other gateways see this one's writes at their next poll. */
@@ -79,8 +79,8 @@ export interface CellBindings<State, Command, Result, Event> {
   readonly mayAppend?: (() => boolean) | undefined;
 }
 
-export interface OpenCell<State, Command, Result, Event> {
-  readonly cell: Cell<State, Command, Result, Event>;
+export interface OpenCell<M extends MachineTypes> {
+  readonly cell: Cell<M>;
   /** Whether the table is missing or has been replaced, so that nothing should end this gateway. */
   holdsOnlyCopy(): boolean;
   close(): Promise<void>;
@@ -91,10 +91,10 @@ export interface OpenCell<State, Command, Result, Event> {
  * @throws TenureError `BadOption`, a permanent error such as `TableMissing`, or `MalformedRecord` for data that this
  * version cannot read
  */
-export async function openCell<S, C, R, E>(
+export async function openCell<M extends MachineTypes>(
   options: CellOptions & CellTable,
-  bindings: CellBindings<S, C, R, E>,
-): Promise<OpenCell<S, C, R, E>> {
+  bindings: CellBindings<M>,
+): Promise<OpenCell<M>> {
   const { name, timings } = checked(options);
   const clientHandle = clientHandleFor(options, timings);
   try {
@@ -146,8 +146,8 @@ async function retryTransient<T>(
   return result as T;
 }
 
-export interface ObservedCell<State, Command, Result, Event> {
-  readonly observer: CellObserver<State, Command, Result, Event>;
+export interface ObservedCell<M extends MachineTypes = MachineTypes> {
+  readonly observer: CellObserver<M>;
   close(): void;
 }
 
@@ -157,11 +157,11 @@ export interface ObservedCell<State, Command, Result, Event> {
  * @returns undefined if the cell does not exist
  * @throws TenureError as {@link openCell} does
  */
-export async function observeCell<S, C, R, E>(
+export async function observeCell<M extends MachineTypes>(
   options: CellOptions & CellTable,
-  machine: Machine<S, C, R, E>,
-  onApplied?: (entry: AppliedEntry<C, E>) => void,
-): Promise<ObservedCell<S, C, R, E> | undefined> {
+  machine: Machine<M>,
+  onApplied?: (entry: AppliedEntry<M['command'], M['event']>) => void,
+): Promise<ObservedCell<M> | undefined> {
   const { name, timings } = checked(options);
   const clientHandle = clientHandleFor(options, timings);
   const close = () => clientHandle.release();
@@ -189,11 +189,11 @@ export function cellInMemory(
   return { log, snapshots: new MemorySnapshots((slot) => log.dropUntil(slot - KEPT_SLOTS)), clock, chance };
 }
 
-export async function openCellInMemory<S, C, R, E>(
+export async function openCellInMemory<M extends MachineTypes>(
   options: CellOptions,
   effects: CellEffects,
-  bindings: CellBindings<S, C, R, E>,
-): Promise<OpenCell<S, C, R, E>> {
+  bindings: CellBindings<M>,
+): Promise<OpenCell<M>> {
   const { name, timings } = checked(options);
   const cell = await Cell.open(contextOf(name, timings, effects, bindings), bindings.listener);
   return { cell, holdsOnlyCopy: () => false, close: () => cell.close() };
@@ -207,12 +207,12 @@ function clientHandleFor({ tableName, client }: CellTable, { leaseMs }: CellTimi
   return acquireClient({ tableName, requestTimeoutMs: Math.floor(leaseMs / 2), client });
 }
 
-function contextOf<S, C, R, E>(
+function contextOf<M extends MachineTypes>(
   name: string,
-  timings: CellContext<S, C, R, E>['timings'],
+  timings: CellContext<M>['timings'],
   effects: CellEffects,
-  { machine, report, notifier, transport, mayAppend }: Omit<CellBindings<S, C, R, E>, 'listener'>,
-): CellContext<S, C, R, E> {
+  { machine, report, notifier, transport, mayAppend }: Omit<CellBindings<M>, 'listener'>,
+): CellContext<M> {
   return { ...effects, title: titleOf(name), machine, timings, report, notifier, transport, mayAppend };
 }
 

@@ -17,13 +17,13 @@ const MAX_NODES = 400;
 const MAX_CHILDREN = 60;
 const MAX_SESSIONS = 200;
 
-type State = ReplicatedState<unknown, unknown, unknown, unknown>;
+type State = ReplicatedState;
 
 /** Returns a gateway's watch count, or undefined if it is unavailable. */
 export type WatchesAt = (gateway: number) => Promise<number | undefined>;
 
 export class WatchedCell {
-  #cell: ObservedCell<unknown, unknown, unknown, unknown> | undefined;
+  #cell: ObservedCell | undefined;
   #watch: HeartbeatWatch<State> | undefined;
   #reading: Promise<Observed<State>> | undefined;
 

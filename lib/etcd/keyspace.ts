@@ -1,18 +1,10 @@
 /** etcd's keys, for listing changes and undoing them. */
 import { isUtf8 } from 'node:buffer';
 import { CONFLICT, FLAT_KEYS, FULL, type Item, type Keyspace } from '../cell/history/keyspace.js';
-import { etcd } from './machine/machine.js';
+import { type EtcdTypes, etcd } from './machine/machine.js';
 import { changesFrom } from './machine/reads.js';
-import { isDeletion, type Store } from './machine/store.js';
-import {
-  type Command,
-  type KeyValue,
-  NO_LEASE,
-  OPERATOR,
-  type Result,
-  type RevisionEvent,
-  type Txn,
-} from './machine/types.js';
+import { isDeletion } from './machine/store.js';
+import { type Command, type KeyValue, NO_LEASE, OPERATOR, type Txn } from './machine/types.js';
 import { weightOf } from './machine/weight.js';
 
 const CAUSES: Partial<Record<Command['do'], string>> = {
@@ -21,7 +13,7 @@ const CAUSES: Partial<Record<Command['do'], string>> = {
   import: 'tenure cell import',
 };
 
-export const etcdKeyspace: Keyspace<Store, Command, Result, RevisionEvent> = {
+export const etcdKeyspace: Keyspace<EtcdTypes> = {
   ...FLAT_KEYS,
   machine: etcd,
   prefixOf: (text) => Buffer.from(text).toString('latin1'),

@@ -2,9 +2,7 @@
 import { programBeside } from '../base/thread.js';
 import type { Protocol } from '../gateway/protocol.js';
 import { inspector } from './machine/inspector.js';
-import { etcd } from './machine/machine.js';
-import type { Store } from './machine/store.js';
-import type { Command, Result, RevisionEvent } from './machine/types.js';
+import { type EtcdTypes, etcd } from './machine/machine.js';
 import { type EtcdOptions, resolveSettings } from './options.js';
 import { EtcdServer } from './server/server.js';
 
@@ -16,7 +14,7 @@ export interface EtcdProtocolOptions {
  * @example
  * const gateway = await startGateway(etcdProtocol, { etcd: { port: 2379 } });
  */
-export const etcdProtocol: Protocol<Store, Command, Result, RevisionEvent, EtcdProtocolOptions> = {
+export const etcdProtocol: Protocol<EtcdTypes, EtcdProtocolOptions> = {
   machine: etcd,
   snapshotProgram: programBeside(import.meta.url, 'etcd-snapshot-program'),
   inspector,

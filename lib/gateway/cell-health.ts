@@ -11,7 +11,7 @@ export class CellHealth {
   #previous = { requests: 0, totalMs: 0, errors: 0, throttles: 0, readUnits: 0, writeUnits: 0, snapshotFailures: 0 };
 
   constructor(
-    private readonly cell: Pick<Cell<unknown, unknown, unknown, unknown>, 'health' | 'forwarding' | 'isRelaying'>,
+    private readonly cell: Pick<Cell, 'health' | 'forwarding' | 'isRelaying'>,
     private readonly table: Pick<TableMeter, 'usage'>,
     private readonly clock: Clock,
   ) {

@@ -12,7 +12,7 @@ const NOTICES_PER_LEASE = 6;
 /** A sender may not have read this gateway's latest joins. */
 const KEPT_NONCES = 16;
 
-type Member = Pick<Cell<unknown, unknown, unknown, unknown>, 'gateway' | 'disruptions'> & {
+type Member = Pick<Cell, 'gateway' | 'disruptions'> & {
   readonly replicated: {
     readonly gateways: ReadonlyMap<number, { readonly nonce: string; readonly pokedAt?: string | undefined }>;
   };

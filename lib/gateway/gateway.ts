@@ -2,6 +2,7 @@
 
 import { realClock } from '../base/clock.js';
 import { internalError, isBug, show, TenureError } from '../base/errors.js';
+import type { MachineTypes } from '../cell/machine.js';
 import { DEFAULT_LEASE_MS } from '../cell/options.js';
 import { TableMeter } from '../dynamo/table-meter.js';
 import { adminApp, type CellMetrics, createMeter } from './admin.js';
@@ -37,8 +38,8 @@ export interface Gateway {
  * @param options the gateway's options together with the protocol's own
  * @throws TenureError `BadOption`, `LimitReached` if the cell has too many gateways, or a permanent table error such as `TableMissing`
  */
-export async function startGateway<S, C, R, E, Options>(
-  protocol: Protocol<S, C, R, E, Options>,
+export async function startGateway<M extends MachineTypes, Options>(
+  protocol: Protocol<M, Options>,
   options: GatewayOptions & NoInfer<Options>,
 ): Promise<Gateway> {
   const { host = LOOPBACK, leaseMs = DEFAULT_LEASE_MS, admin, report } = options;
@@ -68,7 +69,7 @@ export async function startGateway<S, C, R, E, Options>(
   };
 
   // The server needs an open cell. Until it exists, there are no clients to pass events to.
-  let server: ProtocolServer<E> | undefined;
+  let server: ProtocolServer<M['event']> | undefined;
   const tableMeter = new TableMeter(realClock);
   const joinOptions = { ...options, report: reportDelay, tableMeter };
   const joined = await joinCell(protocol, joinOptions, {

@@ -4,6 +4,7 @@ import { realClock } from '../base/clock.js';
 import type { TenureError } from '../base/errors.js';
 import type { UdpOptions } from '../base/udp.js';
 import type { CellEffects } from '../cell/context.js';
+import type { MachineTypes } from '../cell/machine.js';
 import {
   type CellBindings,
   type CellOptions,
@@ -39,14 +40,14 @@ export interface JoinCellOptions extends Partial<CellOptions> {
 }
 
 /** @throws TenureError `BadOption`, or a permanent table error such as `TableMissing` */
-export async function joinCell<S, C, R, E>(
-  { machine, snapshotProgram }: Pick<Protocol<S, C, R, E>, 'machine' | 'snapshotProgram'>,
-  options: JoinCellOptions & Pick<CellBindings<S, C, R, E>, 'tableMeter'>,
-  listener: CellListener<E>,
-): Promise<OpenCell<S, C, R, E> & { isCutOffAlone(): boolean }> {
+export async function joinCell<M extends MachineTypes>(
+  { machine, snapshotProgram }: Pick<Protocol<M>, 'machine' | 'snapshotProgram'>,
+  options: JoinCellOptions & Pick<CellBindings<M>, 'tableMeter'>,
+  listener: CellListener<M['event']>,
+): Promise<OpenCell<M> & { isCutOffAlone(): boolean }> {
   const { name = 'main', leaseMs, pollMs, writeBudget, table, memory = cellInMemory(), report = () => {} } = options;
   const { host = LOOPBACK, peers, tableMeter } = options;
-  let opened: OpenCell<S, C, R, E> | undefined;
+  let opened: OpenCell<M> | undefined;
   let isolation: Isolation | undefined;
   let notices: DisruptionNotices | undefined;
   const isShared = table !== undefined || peers !== undefined;
@@ -66,7 +67,7 @@ export async function joinCell<S, C, R, E>(
       )
     : undefined;
   const { notifier, transport } = network ?? {};
-  const bindings: CellBindings<S, C, R, E> = {
+  const bindings: CellBindings<M> = {
     machine,
     listener,
     report,

@@ -2,7 +2,7 @@
 
 import { realClock, sleep } from '../base/clock.js';
 import { show, TenureError } from '../base/errors.js';
-import type { Machine } from '../cell/machine.js';
+import type { Machine, MachineTypes } from '../cell/machine.js';
 import { type CellOptions, type CellTable, type OpenCell, observeCell, openCell } from '../cell/options.js';
 import { untilNoticed } from '../cell/peers/polling.js';
 import { isDamage } from '../cell/recovery/recovery.js';
@@ -24,7 +24,7 @@ export interface QuotaUsage {
 
 const WATCH_EVERY_MS = 100;
 
-type AnyMachine = Machine<unknown, unknown, unknown, unknown>;
+type AnyMachine = Machine;
 type Submit<Command> = <T>(entry: Entry<Command>) => Promise<T>;
 
 /** Checks for a cell without creating it, as opening would. */
@@ -58,12 +58,12 @@ export function upgrade(machine: AnyMachine, options: MaintenanceOptions): Promi
  * gateways serve it from this table.
  * @throws TenureError `BadOption` while a gateway serves the cell, or if a sequence number would overflow
  */
-export async function restoreCell<S, C, R, E>(
-  machine: Machine<S, C, R, E>,
+export async function restoreCell<M extends MachineTypes>(
+  machine: Machine<M>,
   options: MaintenanceOptions,
   skip: number,
-): Promise<{ index: number; state: S }> {
-  const restore: Parameters<typeof withCell<S, C, R, E, { index: number; state: S }>>[2] = async (cell, submit) => {
+): Promise<{ index: number; state: M['state'] }> {
+  const restore: Parameters<typeof withCell<M, { index: number; state: M['state'] }>>[2] = async (cell, submit) => {
     await untilAlone(cell, options);
     if (await submit({ do: 'restore', skip })) return { index: cell.index, state: cell.state };
     throw new TenureError(
@@ -88,7 +88,10 @@ export async function restoreCell<S, C, R, E>(
  * write tells a running one from those.
  * @throws TenureError `BadOption` if one writes
  */
-async function untilAlone<S, C, R, E>(cell: OpenCell<S, C, R, E>['cell'], options: MaintenanceOptions): Promise<void> {
+async function untilAlone<M extends MachineTypes>(
+  cell: OpenCell<M>['cell'],
+  options: MaintenanceOptions,
+): Promise<void> {
   const own = new Set<number>(); // it rejoins under another id if it is evicted
   const others = () => {
     own.add(cell.gateway);
@@ -110,10 +113,10 @@ async function untilAlone<S, C, R, E>(cell: OpenCell<S, C, R, E>['cell'], option
 }
 
 /** Joins an existing cell for the duration of `work`. */
-export async function withCell<S, C, R, E, T>(
-  machine: Machine<S, C, R, E>,
+export async function withCell<M extends MachineTypes, T>(
+  machine: Machine<M>,
   options: MaintenanceOptions,
-  work: (cell: OpenCell<S, C, R, E>['cell'], submit: Submit<C>) => Promise<T>,
+  work: (cell: OpenCell<M>['cell'], submit: Submit<M['command']>) => Promise<T>,
   isRestoring = false,
 ): Promise<T> {
   const { name, tableName, report } = options;
@@ -124,7 +127,7 @@ export async function withCell<S, C, R, E, T>(
   const listener = { events: () => {}, sessionLost: () => {}, hangUp: () => onLost() };
   const { cell, close } = await openCell(options, { machine, listener, report, isRestoring });
   if (!isRestoring) await untilNoticed(cell, realClock);
-  const submit: Submit<C> = (entry) =>
+  const submit: Submit<M['command']> = (entry) =>
     new Promise((resolve, reject) => {
       const message = 'The command was cut off from the cell, and may have taken effect. Run it again.';
       onLost = () => reject(new TenureError('RequestFailed', message));

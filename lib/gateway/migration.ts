@@ -4,6 +4,7 @@ import { setMaxListeners } from 'node:events';
 import { every, realClock } from '../base/clock.js';
 import { TenureError } from '../base/errors.js';
 import { onceSet } from '../base/latch.js';
+import type { MachineTypes } from '../cell/machine.js';
 import type { OpenCell } from '../cell/options.js';
 import { untilNoticed } from '../cell/peers/polling.js';
 import type { Entry } from '../cell/state/batch.js';
@@ -47,16 +48,16 @@ export interface Migration {
 }
 
 /** The cell that an import writes to, joined as a gateway without clients. */
-export class MigrationTarget<State, Command, Result, Event> {
+export class MigrationTarget<M extends MachineTypes> {
   /** The owner of imported data that expires, or 0 before {@link openSession}. */
   session = 0;
   #stopKeepAlive = () => {};
 
   /** @throws the errors of {@link joinCell} */
-  static async join<S, C, R, E>(
-    protocol: Pick<Protocol<S, C, R, E>, 'machine' | 'snapshotProgram'>,
+  static async join<M extends MachineTypes>(
+    protocol: Pick<Protocol<M>, 'machine' | 'snapshotProgram'>,
     options: JoinCellOptions,
-  ): Promise<MigrationTarget<S, C, R, E>> {
+  ): Promise<MigrationTarget<M>> {
     const failure = new AbortController();
     setMaxListeners(0, failure.signal); // each write in flight adds one
     let isOpen = false;
@@ -71,11 +72,11 @@ export class MigrationTarget<State, Command, Result, Event> {
   }
 
   private constructor(
-    private readonly opened: OpenCell<State, Command, Result, Event>,
+    private readonly opened: OpenCell<M>,
     private readonly failure: AbortController,
   ) {}
 
-  get state(): State {
+  get state(): M['state'] {
     return this.opened.cell.state;
   }
 
@@ -114,13 +115,13 @@ export class MigrationTarget<State, Command, Result, Event> {
     this.#stopKeepAlive = every(realClock, ttlMs / 3, () => void cell.keepAlive(id));
   }
 
-  write(command: Command, options?: WriteOptions): Promise<Result> {
+  write(command: M['command'], options?: WriteOptions): Promise<M['result']> {
     return this.#done((callback) => this.opened.cell.write(this.session, command, callback, options));
   }
 
   /** Makes the index of every later command exceed `index`. All gateways must know the entry `advance`. */
   async advance(index: number): Promise<void> {
-    const entry: Entry<Command> = { do: 'advance', index };
+    const entry: Entry<M['command']> = { do: 'advance', index };
     if (index > this.opened.cell.index) await this.#done((callback) => this.opened.cell.submit(entry, callback));
   }
 

@@ -2,27 +2,30 @@
 import type { Hono } from 'hono';
 import type { Clock } from '../base/clock.js';
 import type { LeaseTable } from '../cell/leases/table.js';
-import type { Machine } from '../cell/machine.js';
+import type { Machine, MachineTypes } from '../cell/machine.js';
 import type { CellListener, CellView } from '../cell/types.js';
 import type { CellMetricName } from '../names/cell-metrics.js';
 import type { LogDenial } from './denial-log.js';
 
-export interface Protocol<State, Command, Result, Event, Options = unknown> {
-  readonly machine: Machine<State, Command, Result, Event>;
+export interface Protocol<M extends MachineTypes, Options = unknown> {
+  readonly machine: Machine<M>;
   /** The path of a program that calls `runSnapshotThread(machine)`. Default: the serving thread checks its state. */
   readonly snapshotProgram?: string;
-  readonly inspector: Inspector<State>;
+  readonly inspector: Inspector<M['state']>;
   /**
    * Validates the protocol's options before anything is opened.
    * @returns the factory of the server, which is called once the cell is open
    * @throws TenureError `BadOption`
    */
-  configure(options: Options, host: Host): (cell: CellView<State, Command, Result>) => ProtocolServer<Event>;
+  configure(
+    options: Options,
+    host: Host,
+  ): (cell: CellView<M['state'], M['command'], M['result']>) => ProtocolServer<M['event']>;
 }
 
 /** For code that passes a protocol's state and commands along without reading them. */
 // biome-ignore lint/suspicious/noExplicitAny: the type parameters are invariant
-export type AnyProtocol = Protocol<any, any, any, any>;
+export type AnyProtocol = Protocol<any>;
 
 /** The gateway's settings and effects, as a protocol needs them. */
 export interface Host {

@@ -1,14 +1,13 @@
 /** Consul's keys, for listing changes and undoing them. */
 import { CONFLICT, FLAT_KEYS, FULL, type Item, type Keyspace, type Step } from '../cell/history/keyspace.js';
 import { weightOfEntry } from './machine/key-store.js';
-import { registry } from './machine/machine.js';
-import type { State } from './machine/state.js';
-import type { Change, Command, Entry, KvOperation, Result } from './machine/types.js';
+import { type RegistryTypes, registry } from './machine/machine.js';
+import type { Entry, KvOperation, Result } from './machine/types.js';
 
 const KEY = 'key:';
 const REASONS: Partial<Record<NonNullable<Result['error']>, string>> = { failed: CONFLICT, full: FULL };
 
-export const registryKeyspace: Keyspace<State, Command, Result, Change> = {
+export const registryKeyspace: Keyspace<RegistryTypes> = {
   ...FLAT_KEYS,
   machine: registry,
   prefixOf: (text) => text,

@@ -2,9 +2,7 @@
 import { programBeside } from '../base/thread.js';
 import type { Protocol } from '../gateway/protocol.js';
 import { inspector } from './machine/inspector.js';
-import { registry } from './machine/machine.js';
-import type { State } from './machine/state.js';
-import type { Change, Command, Result } from './machine/types.js';
+import { type RegistryTypes, registry } from './machine/machine.js';
 import { type RegistryOptions, resolveSettings } from './options.js';
 import { RegistryServer } from './server/server.js';
 
@@ -16,7 +14,7 @@ export interface RegistryProtocolOptions {
  * @example
  * const gateway = await startGateway(registryProtocol, { registry: { consul: 8500, eureka: 8761 } });
  */
-export const registryProtocol: Protocol<State, Command, Result, Change, RegistryProtocolOptions> = {
+export const registryProtocol: Protocol<RegistryTypes, RegistryProtocolOptions> = {
   machine: registry,
   snapshotProgram: programBeside(import.meta.url, 'registry-snapshot-program'),
   inspector,

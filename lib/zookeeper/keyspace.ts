@@ -2,9 +2,9 @@
 import { show, TenureError } from '../base/errors.js';
 import { CONFLICT, type Item, type KeyChange, type Keyspace, type Step, type Write } from '../cell/history/keyspace.js';
 import { withoutHashes } from './machine/acl.js';
-import { zookeeper } from './machine/machine.js';
+import { type ZooKeeperTypes, zookeeper } from './machine/machine.js';
 import { isValid, parentOf, quotaKeptAt, ROOT, usageOf } from './machine/paths.js';
-import type { Node, Tree } from './machine/tree.js';
+import type { Node } from './machine/tree.js';
 import {
   type AclEntry,
   type AnyCommand,
@@ -12,7 +12,6 @@ import {
   PERMISSION,
   type Refusal,
   type Result,
-  type TreeEvent,
   type TreeOperation,
 } from './machine/types.js';
 import { nodeWeight } from './machine/weight.js';
@@ -39,7 +38,7 @@ const covers = (prefix: string, path: string) => prefix === ROOT || path === pre
 const above = (path: string) => (path === ROOT ? undefined : parentOf(path) || ROOT);
 const stampOf = ({ czxid, mzxid, aversion }: Node) => `${czxid} ${mzxid} ${aversion}`;
 
-export const zookeeperKeyspace: Keyspace<Tree, AnyCommand, Result, TreeEvent, NodeItem> = {
+export const zookeeperKeyspace: Keyspace<ZooKeeperTypes, NodeItem> = {
   machine: zookeeper,
   noun: 'node',
   prefixOf(text) {
@@ -92,7 +91,7 @@ export const zookeeperKeyspace: Keyspace<Tree, AnyCommand, Result, TreeEvent, No
     else for (const { type, path } of events) if (type === 'children') yield [path, tree.at(path)?.created ?? 0];
   },
   writes(steps, tree, now) {
-    const writes: Write<Tree, AnyCommand, NodeItem>[] = [];
+    const writes: Write<ZooKeeperTypes, NodeItem>[] = [];
     let plain: Step<NodeItem>[] = [];
     const flush = () => {
       if (plain.length > 0) writes.push({ steps: plain, commands: [multiOf(plain)] });
@@ -180,7 +179,7 @@ function operationsOf({ key: path, past, current }: Step<NodeItem>): TreeOperati
  * Only the import's `copy` can set a counter, so it writes the node and its counter at once. It has no condition
  * of its own, so it relies on the writer's. It adds only persistent nodes.
  */
-function withCounter(step: Step<NodeItem>, node: Node | undefined, now: number): Write<Tree, AnyCommand, NodeItem> {
+function withCounter(step: Step<NodeItem>, node: Node | undefined, now: number): Write<ZooKeeperTypes, NodeItem> {
   const { value: data, acl, kind, attributes } = step.past!;
   const isSet = node !== undefined && node.data !== data;
   const copied = {

@@ -2,9 +2,8 @@
 
 import { programBeside } from '../base/thread.js';
 import type { Protocol } from '../gateway/protocol.js';
-import { zookeeper } from './machine/machine.js';
-import { byteLength, type Tree } from './machine/tree.js';
-import type { AnyCommand, Result, TreeEvent } from './machine/types.js';
+import { type ZooKeeperTypes, zookeeper } from './machine/machine.js';
+import { byteLength } from './machine/tree.js';
 import { resolveSettings, type ZooKeeperOptions } from './options.js';
 import { ZooKeeperServer } from './server/server.js';
 
@@ -18,7 +17,7 @@ export const SNAPSHOT_PROGRAM = programBeside(import.meta.url, 'snapshot-program
  * @example
  * const gateway = await startGateway(zookeeperProtocol, { zookeeper: { port: 2181 } });
  */
-export const zookeeperProtocol: Protocol<Tree, AnyCommand, Result, TreeEvent, ZooKeeperProtocolOptions> = {
+export const zookeeperProtocol: Protocol<ZooKeeperTypes, ZooKeeperProtocolOptions> = {
   machine: zookeeper,
   snapshotProgram: SNAPSHOT_PROGRAM,
   inspector: {

@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { storedCell } from '../../lib/cell/history/stored.js';
-import type { Machine } from '../../lib/cell/machine.js';
+import type { Machine, MachineTypes } from '../../lib/cell/machine.js';
 import { loadSnapshot } from '../../lib/cell/snapshot/load.js';
 import { inspector as etcdInspector } from '../../lib/etcd/machine/inspector.js';
 import { etcd } from '../../lib/etcd/machine/machine.js';
@@ -18,11 +18,11 @@ import { VALUE } from './stored/deployment.js';
 
 ignoreStalls();
 
-async function imported<S, C, R, E>(
+async function imported<M extends MachineTypes>(
   name: string,
-  machine: Machine<S, C, R, E>,
+  machine: Machine<M>,
   folder = join(ROOT, 'test/compat/exports'),
-): Promise<S> {
+): Promise<M['state']> {
   const { client, tableName, endpoint } = await freshTable();
   const file = join(folder, `${name}.tenure`);
   const result = await tenure('cell', 'import', file, '--cell', name, '--table', tableName, '--endpoint', endpoint);

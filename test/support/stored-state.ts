@@ -1,6 +1,6 @@
 /** A cell's state without a log, and the real store of its snapshots on a table in memory. */
 import type { Clock } from '../../lib/base/clock.js';
-import type { Machine } from '../../lib/cell/machine.js';
+import type { Machine, MachineTypes } from '../../lib/cell/machine.js';
 import { uncheckedAfter } from '../../lib/cell/snapshot/check.js';
 import { DynamoSnapshots } from '../../lib/cell/snapshot/dynamodb.js';
 import { loadRetained } from '../../lib/cell/snapshot/load.js';
@@ -33,13 +33,13 @@ export class StoredState<S, C> {
     name: 'shop',
   };
   readonly snapshots: DynamoSnapshots;
-  readonly replicated: ReplicatedState<S, C, unknown, unknown>;
+  readonly replicated: ReplicatedState<MachineTypes<S, C, unknown, unknown>>;
   /** The time of the next slot. */
   at = 0;
   #writer!: SnapshotWriter;
 
   constructor(
-    readonly machine: Machine<S, C, unknown, unknown>,
+    readonly machine: Machine<MachineTypes<S, C, unknown, unknown>>,
     readonly ring: number,
     version = machine.version,
   ) {

@@ -22,11 +22,11 @@ export interface VirtualCellOptions extends VirtualTableOptions {
   readonly writeBudget?: number;
   readonly seed?: number;
   /** Default: ZooKeeper's. */
-  readonly machine?: Machine<unknown, unknown, unknown, unknown>;
+  readonly machine?: Machine;
 }
 
 export interface VirtualGateway {
-  cell: Cell<unknown, unknown, unknown, unknown>;
+  cell: Cell;
   readonly host: SimulatedHost;
   /** How often it has disconnected its clients. */
   hangUps: number;

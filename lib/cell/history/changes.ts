@@ -1,4 +1,6 @@
 /** Lists the recent changes of a cell's nodes or keys, from its log. */
+
+import type { MachineTypes } from '../machine.js';
 import type { Stored } from '../snapshot/load.js';
 import type { KeyChange, Keyspace } from './keyspace.js';
 import { type Reach, walk } from './walk.js';
@@ -31,9 +33,9 @@ export interface ChangesQuery {
 const RUN_PAUSE_MS = 2_000;
 
 /** @returns the changes, oldest first, and the number of earlier ones that the limit has left out */
-export async function recentChanges<S, C, R, E>(
-  stored: Stored<S, C, R, E>,
-  keyspace: Keyspace<S, C, R, E>,
+export async function recentChanges<M extends MachineTypes>(
+  stored: Stored<M>,
+  keyspace: Keyspace<M>,
   { prefix, since, limit, isEach }: ChangesQuery,
 ): Promise<Reach & { changes: Change[]; omitted: number }> {
   const changes: Change[] = [];

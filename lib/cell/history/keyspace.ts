@@ -1,5 +1,5 @@
 /** The interface through which a protocol's nodes or keys are listed, compared and put back. */
-import type { Machine } from '../machine.js';
+import type { Machine, MachineTypes } from '../machine.js';
 import type { AppliedEntry, ReplicatedState } from '../state/replicated-state.js';
 
 /** A node or key at one moment. */
@@ -39,11 +39,11 @@ export interface Step<I extends Item = Item> {
 }
 
 /** Steps that take effect together, or not at all. */
-export interface Write<State, Command, I extends Item> {
+export interface Write<M extends MachineTypes, I extends Item> {
   readonly steps: readonly Step<I>[];
-  readonly commands: readonly Command[];
+  readonly commands: readonly M['command'][];
   /** The commands' precondition on the state, besides that the keys are unchanged. */
-  readonly holds?: (state: State) => boolean;
+  readonly holds?: (state: M['state']) => boolean;
 }
 
 export interface KeyChange {
@@ -51,8 +51,8 @@ export interface KeyChange {
   readonly action: 'created' | 'changed' | 'deleted';
 }
 
-export interface Keyspace<S, C, R, E, I extends Item = Item> {
-  readonly machine: Machine<S, C, R, E>;
+export interface Keyspace<M extends MachineTypes, I extends Item = Item> {
+  readonly machine: Machine<M>;
   readonly noun: 'node' | 'key';
   /**
    * Converts what an operator typed to a prefix.
@@ -67,24 +67,24 @@ export interface Keyspace<S, C, R, E, I extends Item = Item> {
   /** The longest prefix that covers both keys. */
   common(a: string, b: string): string;
   /** The items under a prefix, and the parents that they need. Parents come first. @param now epoch ms */
-  items(state: S, prefix: string, now: number): Iterable<I>;
-  itemAt(state: S, key: string, now: number): I | undefined;
+  items(state: M['state'], prefix: string, now: number): Iterable<I>;
+  itemAt(state: M['state'], key: string, now: number): I | undefined;
   /** The weight that the quota still has room for. */
-  room(replicated: ReplicatedState<S, C, R, E>): number;
+  room(replicated: ReplicatedState<M>): number;
   /** The keys that an entry has just changed. */
-  changes(state: S, applied: AppliedEntry<C, E>): Iterable<KeyChange>;
+  changes(state: M['state'], applied: AppliedEntry<M['command'], M['event']>): Iterable<KeyChange>;
   /** Who or what caused an entry, as far as the log knows. */
-  clientOf(applied: AppliedEntry<C, E>): string | undefined;
+  clientOf(applied: AppliedEntry<M['command'], M['event']>): string | undefined;
   /** The counters that these events may have raised, or all of them. Absent if items have none. */
-  counters?(state: S, events?: readonly E[]): Iterable<readonly [key: string, counter: number]>;
+  counters?(state: M['state'], events?: readonly M['event'][]): Iterable<readonly [key: string, counter: number]>;
   /** Commands of every version of the machine that carry out the steps in order, if their keys are still as `current`. */
-  writes(steps: readonly Step<I>[], state: S, now: number): Write<S, C, I>[];
+  writes(steps: readonly Step<I>[], state: M['state'], now: number): Write<M, I>[];
   /** Why a write that has just been applied had no effect, or undefined if it had. */
-  refusalOf(results: readonly R[], write: Write<S, C, I>, state: S): string | undefined;
+  refusalOf(results: readonly M['result'][], write: Write<M, I>, state: M['state']): string | undefined;
 }
 
 // biome-ignore lint/suspicious/noExplicitAny: the type parameters are invariant
-export type AnyKeyspace = Keyspace<any, any, any, any, any>;
+export type AnyKeyspace = Keyspace<any, any>;
 
 export const CONFLICT = 'a client has changed it meanwhile';
 export const FULL = 'the cell is full';

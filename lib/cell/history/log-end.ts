@@ -1,5 +1,6 @@
 /** Reads the end of a cell's log, without loading the state. */
 
+import type { MachineTypes } from '../machine.js';
 import { unlessDamaged } from '../recovery/recovery.js';
 import type { Stored } from '../snapshot/load.js';
 import { bodyOf } from '../state/batch.js';
@@ -8,7 +9,7 @@ import { bodyOf } from '../state/batch.js';
 const RECENT_SLOTS = 32;
 
 /** The last slot, found by bisection. It is no older than this call. In a log with a gap, it may be the one before the gap. */
-export async function lastSlot<S, C, R, E>({ log, snapshots }: Stored<S, C, R, E>): Promise<number> {
+export async function lastSlot<M extends MachineTypes>({ log, snapshots }: Stored<M>): Promise<number> {
   const isWritten = async (slot: number) => ((await unlessDamaged(() => log.read(slot)))?.slot ?? 0) >= slot;
   let last = (await unlessDamaged(() => snapshots.pointer()))?.slot ?? 0;
   let step = 1;
@@ -18,7 +19,7 @@ export async function lastSlot<S, C, R, E>({ log, snapshots }: Stored<S, C, R, E
 }
 
 /** The lowest write budget in the recent slots. Gateways before release 0.5 do not announce theirs. */
-export async function announcedBudget<S, C, R, E>(stored: Stored<S, C, R, E>): Promise<number | undefined> {
+export async function announcedBudget<M extends MachineTypes>(stored: Stored<M>): Promise<number | undefined> {
   const last = await lastSlot(stored);
   const budgets: number[] = [];
   for (let number = last; number > Math.max(0, last - RECENT_SLOTS); number -= 1) {

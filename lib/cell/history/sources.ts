@@ -2,6 +2,7 @@
 import { sleep } from '../../base/clock.js';
 import { isTenureError } from '../../base/errors.js';
 import type { Slot } from '../../log/store.js';
+import type { MachineTypes } from '../machine.js';
 import { unlessDamaged } from '../recovery/recovery.js';
 import { loadRetained, type Stored } from '../snapshot/load.js';
 import type { RetainedSnapshot } from '../snapshot/store.js';
@@ -21,7 +22,7 @@ const PAGE_SLOTS = 256;
 const READ_BYTES_PER_MS = 3_072;
 
 /** The bases, newest first. A snapshot among them may still turn out to be damaged. */
-export async function basesOf<S, C, R, E>(stored: Stored<S, C, R, E>): Promise<Base[]> {
+export async function basesOf<M extends MachineTypes>(stored: Stored<M>): Promise<Base[]> {
   const snapshots = (await stored.snapshots.retained?.()) ?? [];
   const current = await unlessDamaged(() => stored.snapshots.pointer());
   if (current && !snapshots.some(({ id, slot }) => id === current.id && slot > 0)) snapshots.push(current);
@@ -31,25 +32,25 @@ export async function basesOf<S, C, R, E>(stored: Stored<S, C, R, E>): Promise<B
   return [...bases, { slot: 0, at: await timeOf(stored, 1) }];
 }
 
-const timeOf = <S, C, R, E>({ title, log }: Stored<S, C, R, E>, slot: number) =>
+const timeOf = <M extends MachineTypes>({ title, log }: Stored<M>, slot: number) =>
   unlessDamaged(async () => {
     const found = await log.read(slot);
     return found?.slot === slot ? bodyOf(title, found).at : undefined;
   });
 
 /** Resolves with undefined if the snapshot is damaged, unfinished or gone. */
-export async function loadBase<S, C, R, E>(
-  stored: Stored<S, C, R, E>,
+export async function loadBase<M extends MachineTypes>(
+  stored: Stored<M>,
   base: Base,
-): Promise<ReplicatedState<S, C, R, E> | undefined> {
+): Promise<ReplicatedState<M> | undefined> {
   const replicated = await unlessDamaged(() => loadRetained(stored, base.snapshot));
   if (replicated && base.snapshot) replicated.at = base.at;
   return replicated;
 }
 
 /** The index of a base, from the start of its snapshot. Undefined if that cannot be read. */
-export async function indexOf<S, C, R, E>(
-  { snapshots }: Stored<S, C, R, E>,
+export async function indexOf<M extends MachineTypes>(
+  { snapshots }: Stored<M>,
   { snapshot }: Base,
 ): Promise<number | undefined> {
   if (snapshot === undefined) return 0;
@@ -65,8 +66,8 @@ export async function indexOf<S, C, R, E>(
 export type Ending = 'end' | 'stopped' | 'gap';
 
 /** Visits the slots after `after` in order, until `visit` returns false. */
-export async function readLog<S, C, R, E>(
-  stored: Stored<S, C, R, E>,
+export async function readLog<M extends MachineTypes>(
+  stored: Stored<M>,
   after: number,
   visit: (slot: Slot, at: number) => boolean,
 ): Promise<Ending> {
@@ -97,7 +98,7 @@ export async function readLog<S, C, R, E>(
 }
 
 /** Whether anything was written after this slot. A read takes a missing slot for the end of the log. */
-async function goesOn<S, C, R, E>({ log, snapshots }: Stored<S, C, R, E>, slot: number): Promise<boolean> {
+async function goesOn<M extends MachineTypes>({ log, snapshots }: Stored<M>, slot: number): Promise<boolean> {
   if (((await unlessDamaged(() => snapshots.pointer()))?.slot ?? 0) > slot) return true;
   if (log.damage === undefined) return false;
   return (await log.damage.firstAfter(slot)) !== undefined || log.damage.isBlocked(slot + 1);

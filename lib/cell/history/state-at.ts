@@ -1,6 +1,7 @@
 /** The state of a cell at an earlier moment. It only reads the table. */
 import { formatTime } from '../../base/durations.js';
 import { TenureError } from '../../base/errors.js';
+import type { MachineTypes } from '../machine.js';
 import type { Stored } from '../snapshot/load.js';
 import type { ReplicatedState } from '../state/replicated-state.js';
 import { type Base, basesOf, type Ending, indexOf, loadBase, readLog } from './sources.js';
@@ -12,9 +13,9 @@ import { type Base, basesOf, type Ending, indexOf, loadBase, readLog } from './s
  */
 export type Moment = { readonly at: number } | { readonly before: number };
 
-export interface PastState<S, C, R, E> {
+export interface PastState<M extends MachineTypes> {
   /** It may end within a slot, so no further slot can be applied to it. */
-  readonly replicated: ReplicatedState<S, C, R, E>;
+  readonly replicated: ReplicatedState<M>;
   /** The index of the last entry that it includes. `{ before: index + 1 }` selects exactly this state again. */
   readonly index: number;
   /** When its last slot was written, if that is known. */
@@ -27,10 +28,10 @@ export interface PastState<S, C, R, E> {
  * @param moment default: now
  * @throws TenureError `BadOption` if nothing is left from before the moment, or the log has not reached the index
  */
-export async function stateAt<S, C, R, E>(
-  stored: Stored<S, C, R, E>,
+export async function stateAt<M extends MachineTypes>(
+  stored: Stored<M>,
   moment: Moment = { at: Number.POSITIVE_INFINITY },
-): Promise<PastState<S, C, R, E>> {
+): Promise<PastState<M>> {
   const bases = await basesOf(stored);
   for (const base of bases) {
     const replicated = (await precedes(stored, base, moment)) ? await loadBase(stored, base) : undefined;
@@ -55,10 +56,10 @@ export async function stateAt<S, C, R, E>(
 }
 
 /** The state after a slot, or undefined if the log has a gap before it. */
-export async function stateAfter<S, C, R, E>(
-  stored: Stored<S, C, R, E>,
+export async function stateAfter<M extends MachineTypes>(
+  stored: Stored<M>,
   last: number,
-): Promise<ReplicatedState<S, C, R, E> | undefined> {
+): Promise<ReplicatedState<M> | undefined> {
   for (const base of await basesOf(stored)) {
     const replicated = base.slot <= last ? await loadBase(stored, base) : undefined;
     if (replicated === undefined) continue;
@@ -77,12 +78,16 @@ export const describeMoment = (moment: Moment): string =>
     ? `before index ${moment.before}`
     : `as of ${Number.isFinite(moment.at) ? formatTime(moment.at) : 'now'}`;
 
-export async function precedes<S, C, R, E>(stored: Stored<S, C, R, E>, base: Base, moment: Moment): Promise<boolean> {
+export async function precedes<M extends MachineTypes>(
+  stored: Stored<M>,
+  base: Base,
+  moment: Moment,
+): Promise<boolean> {
   if ('at' in moment) return (base.at ?? Number.POSITIVE_INFINITY) <= moment.at;
   return ((await indexOf(stored, base)) ?? Number.POSITIVE_INFINITY) < moment.before;
 }
 
-const replayUntil = <S, C, R, E>(stored: Stored<S, C, R, E>, replicated: ReplicatedState<S, C, R, E>, until: number) =>
+const replayUntil = <M extends MachineTypes>(stored: Stored<M>, replicated: ReplicatedState<M>, until: number) =>
   readLog(stored, replicated.slot, (slot, at) => {
     if (at <= until) replicated.apply(slot, () => {});
     return at <= until;
@@ -92,9 +97,9 @@ const replayUntil = <S, C, R, E>(stored: Stored<S, C, R, E>, replicated: Replica
 const REACHED = Symbol('reached');
 
 /** Resolves with another moment to use if one entry, such as a restore, has raised the index past `before`. */
-async function replayBefore<S, C, R, E>(
-  stored: Stored<S, C, R, E>,
-  replicated: ReplicatedState<S, C, R, E>,
+async function replayBefore<M extends MachineTypes>(
+  stored: Stored<M>,
+  replicated: ReplicatedState<M>,
   before: number,
 ): Promise<Ending | Moment> {
   let previous = replicated.index;

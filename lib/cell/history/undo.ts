@@ -1,4 +1,6 @@
 /** Reads the items of an earlier moment, and writes them into the running cell. */
+
+import type { MachineTypes } from '../machine.js';
 import type { Stored } from '../snapshot/load.js';
 import { CONFLICT, type Item, type Keyspace, type Step, type Write } from './keyspace.js';
 import { differs, type Left, type Past } from './plan.js';
@@ -11,9 +13,9 @@ const BATCH_STEPS = 100;
 const BATCH_BYTES = 100_000;
 
 /** @throws TenureError as `stateAt` does */
-export async function readPast<S, C, R, E, I extends Item>(
-  stored: Stored<S, C, R, E>,
-  keyspace: Keyspace<S, C, R, E, I>,
+export async function readPast<M extends MachineTypes, I extends Item>(
+  stored: Stored<M>,
+  keyspace: Keyspace<M, I>,
   prefix: string,
   moment: Moment,
 ): Promise<Past<I> & Point & { readonly isExact: boolean }> {
@@ -21,7 +23,7 @@ export async function readPast<S, C, R, E, I extends Item>(
   const items = [...keyspace.items(replicated.state, prefix, stored.clock.now().wall)];
   const counters = new Map(items.map(({ key, counter = 0 }) => [key, counter]));
   // A node may have had more children between the moment and its deletion.
-  const note = (state: S, events?: readonly E[]) => {
+  const note = (state: M['state'], events?: readonly M['event'][]) => {
     for (const [key, counter] of keyspace.counters!(state, events))
       if (counter > (counters.get(key) ?? counter)) counters.set(key, counter);
   };
@@ -45,10 +47,10 @@ interface Progress {
 }
 
 /** Carries out the steps, and returns those that were refused. An item that a client has changed meanwhile stays. */
-export async function writeSteps<S, C, R, E, I extends Item>(
-  keyspace: Keyspace<S, C, R, E, I>,
+export async function writeSteps<M extends MachineTypes, I extends Item>(
+  keyspace: Keyspace<M, I>,
   steps: readonly Step<I>[],
-  writer: Writer<S, C, R>,
+  writer: Writer<M>,
   { now, onProgress }: Progress,
 ): Promise<Left[]> {
   const refused: Left[] = [];
@@ -80,15 +82,15 @@ export async function writeSteps<S, C, R, E, I extends Item>(
 }
 
 /** Sends the writes for as long as nobody else changes one of their keys. */
-async function send<S, C, R, E, I extends Item>(
-  keyspace: Keyspace<S, C, R, E, I>,
-  writes: readonly Write<S, C, I>[],
-  writer: Writer<S, C, R>,
+async function send<M extends MachineTypes, I extends Item>(
+  keyspace: Keyspace<M, I>,
+  writes: readonly Write<M, I>[],
+  writer: Writer<M>,
 ) {
   const stampOf = (key: string) => keyspace.itemAt(writer.state(), key, 0)?.stamp;
   const stamps = new Map(writes.flatMap(({ steps }) => steps.map(({ key, current }) => [key, current?.stamp])));
-  const pending = new Map(writes.map((write) => [write, [] as R[]]));
-  const holds = (write: Write<S, C, I>) =>
+  const pending = new Map(writes.map((write) => [write, [] as M['result'][]]));
+  const holds = (write: Write<M, I>) =>
     write.steps.every(({ key }) => stampOf(key) === stamps.get(key)) && write.holds?.(writer.state()) !== false;
   const owners = writes.flatMap((write) => write.commands.map(() => write));
   const failed: { step: Step<I>; reason: string }[] = [];

@@ -1,5 +1,6 @@
 /** Replays a cell's past up to now, and continues from the next snapshot wherever the log has a gap. */
 
+import type { MachineTypes } from '../machine.js';
 import type { Stored } from '../snapshot/load.js';
 import type { AppliedEntry, ReplicatedState } from '../state/replicated-state.js';
 import { basesOf, loadBase, readLog } from './sources.js';
@@ -24,19 +25,19 @@ export interface Reach {
   readonly isCurrent: boolean;
 }
 
-export interface Visitor<S, C, R, E> {
-  onBase?(replicated: ReplicatedState<S, C, R, E>): void;
-  onApplied?(replicated: ReplicatedState<S, C, R, E>, applied: AppliedEntry<C, E>): void;
+export interface Visitor<M extends MachineTypes> {
+  onBase?(replicated: ReplicatedState<M>): void;
+  onApplied?(replicated: ReplicatedState<M>, applied: AppliedEntry<M['command'], M['event']>): void;
 }
 
 /** Starts at the last intact snapshot before `since`. Without one, it starts as early as it can. */
-export async function walk<S, C, R, E>(
-  stored: Stored<S, C, R, E>,
+export async function walk<M extends MachineTypes>(
+  stored: Stored<M>,
   since: Moment | undefined,
-  visitor: Visitor<S, C, R, E> = {},
+  visitor: Visitor<M> = {},
 ): Promise<Reach> {
   const bases = await basesOf(stored);
-  let first: ReplicatedState<S, C, R, E> | undefined;
+  let first: ReplicatedState<M> | undefined;
   for (const base of bases)
     if (since && !first && (await precedes(stored, base, since))) first = await loadBase(stored, base);
   const stretches: Stretch[] = [];

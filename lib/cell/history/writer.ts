@@ -2,20 +2,25 @@
 import { type Clock, sleep } from '../../base/clock.js';
 import { TenureError } from '../../base/errors.js';
 import { Latch } from '../../base/latch.js';
+import type { MachineTypes } from '../machine.js';
 import type { CellBindings, OpenCell } from '../options.js';
 import { untilNoticed } from '../peers/polling.js';
 
-export interface Writer<S, C, R> {
-  state(): S;
+export interface Writer<M extends MachineTypes> {
+  state(): M['state'];
   /**
    * Applies the commands in order. It stops early if `holds` is false of the state before one of their slots, or if the
    * lease is lost. Commands without a result may then have been applied, but none will be once this has resolved.
    * @param onResult is called before any later entry changes the state
    */
-  run(commands: readonly C[], holds: () => boolean, onResult: (position: number, result: R) => void): Promise<void>;
+  run(
+    commands: readonly M['command'][],
+    holds: () => boolean,
+    onResult: (position: number, result: M['result']) => void,
+  ): Promise<void>;
 }
 
-type Bindings<S, C, R, E> = Pick<CellBindings<S, C, R, E>, 'listener' | 'report' | 'mayAppend'>;
+type Bindings<M extends MachineTypes> = Pick<CellBindings<M>, 'listener' | 'report' | 'mayAppend'>;
 
 interface Attempt {
   readonly holds: () => boolean;
@@ -28,8 +33,8 @@ const PATIENCE_MS = 120_000;
 const MAX_LAPSES = 20;
 const CHECK_MS = 20;
 
-export class ConditionalWriter<S, C, R, E> implements Writer<S, C, R> {
-  #opened!: OpenCell<S, C, R, E>;
+export class ConditionalWriter<M extends MachineTypes> implements Writer<M> {
+  #opened!: OpenCell<M>;
   #attempt: Attempt | undefined;
   #lapses = 0;
   #lastError: TenureError | undefined;
@@ -38,12 +43,12 @@ export class ConditionalWriter<S, C, R, E> implements Writer<S, C, R> {
    * @param open must not add a transport, because another gateway would not check the condition
    * @param report receives errors of requests that are retried
    */
-  static async join<S, C, R, E>(
-    open: (bindings: Bindings<S, C, R, E>) => Promise<OpenCell<S, C, R, E>>,
+  static async join<M extends MachineTypes>(
+    open: (bindings: Bindings<M>) => Promise<OpenCell<M>>,
     clock: Clock,
     report: (error: TenureError) => void,
-  ): Promise<ConditionalWriter<S, C, R, E>> {
-    const writer = new ConditionalWriter<S, C, R, E>(clock);
+  ): Promise<ConditionalWriter<M>> {
+    const writer = new ConditionalWriter<M>(clock);
     writer.#opened = await open({
       listener: { events: () => {}, sessionLost: () => {}, hangUp: () => writer.#onHangUp() },
       mayAppend: () => writer.#mayAppend(),
@@ -59,15 +64,15 @@ export class ConditionalWriter<S, C, R, E> implements Writer<S, C, R> {
 
   private constructor(private readonly clock: Clock) {}
 
-  state(): S {
+  state(): M['state'] {
     return this.#opened.cell.state;
   }
 
   /** @throws TenureError `RequestFailed` if the cell stays out of reach */
   async run(
-    commands: readonly C[],
+    commands: readonly M['command'][],
     holds: () => boolean,
-    onResult: (position: number, result: R) => void,
+    onResult: (position: number, result: M['result']) => void,
   ): Promise<void> {
     const { cell } = this.#opened;
     await this.#until(() => cell.isServing);

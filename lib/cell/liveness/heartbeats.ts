@@ -18,7 +18,7 @@ export interface Heartbeat {
   readonly status: 'live' | 'silent' | 'unknown';
 }
 
-type Members = Pick<ReplicatedState<unknown, unknown, unknown, unknown>, 'slot' | 'gateways'>;
+type Members = Pick<ReplicatedState, 'slot' | 'gateways'>;
 
 interface Observer<State> {
   read(): Promise<State>;

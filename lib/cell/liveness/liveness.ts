@@ -20,7 +20,7 @@ interface Activity {
   isDisconnected: boolean;
 }
 
-type Membership = Pick<ReplicatedState<unknown, unknown, unknown, unknown>, 'sessions' | 'gateways'>;
+type Membership = Pick<ReplicatedState, 'sessions' | 'gateways'>;
 
 /** A conditional entry: the log ignores it if the session has moved or the gateway has written since. */
 type Proposal = Extract<Entry, { do: 'expire' | 'leave' }>;

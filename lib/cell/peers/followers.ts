@@ -42,7 +42,7 @@ export class Followers<Command> {
   constructor(
     private readonly clock: Clock,
     private readonly leaseMs: number,
-    private readonly replicated: Pick<ReplicatedState<unknown, unknown, unknown, unknown>, 'slot' | 'gateways'>,
+    private readonly replicated: Pick<ReplicatedState, 'slot' | 'gateways'>,
     private readonly links: Links,
   ) {}
 

@@ -32,7 +32,7 @@ export class Forwarder {
   constructor(
     private readonly clock: Clock,
     private readonly leaseMs: number,
-    private readonly replicated: Pick<ReplicatedState<unknown, unknown, unknown, unknown>, 'slot' | 'gateways'>,
+    private readonly replicated: Pick<ReplicatedState, 'slot' | 'gateways'>,
     private readonly links: Links,
     /** Called once when a member that should be the writer runs but does not answer, until it has answered again. */
     private readonly onUnreachable: (id: number) => void,

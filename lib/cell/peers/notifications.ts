@@ -24,7 +24,7 @@ export class Notifications {
   /** @param read starts a read of the log */
   constructor(
     private readonly clock: Clock,
-    private readonly replicated: Pick<ReplicatedState<unknown, unknown, unknown, unknown>, 'slot' | 'gateways'>,
+    private readonly replicated: Pick<ReplicatedState, 'slot' | 'gateways'>,
     private readonly read: () => void,
   ) {}
 

@@ -7,6 +7,7 @@ import { show, TenureError } from '../../base/errors.js';
 import { Latch, type ReadonlyLatch } from '../../base/latch.js';
 import type { Slot } from '../../log/store.js';
 import type { CellContext } from '../context.js';
+import type { MachineTypes } from '../machine.js';
 import type { Entry, SlotBody } from '../state/batch.js';
 import type { Replica } from '../state/replica.js';
 import { Followers } from './followers.js';
@@ -24,10 +25,10 @@ interface Writer {
   wake(): void;
 }
 
-export class Peers<State, Command, Result, Event> {
+export class Peers<M extends MachineTypes> {
   /** Both are undefined until this gateway is a member of a cell that shares slots. */
   forwarder: Forwarder | undefined;
-  followers: Followers<Command> | undefined;
+  followers: Followers<M['command']> | undefined;
   #links: Links | undefined;
   #announcedAt = Number.NEGATIVE_INFINITY;
   /** Slots from a writer. They are applied in the loop, where a failure reloads the state. */
@@ -36,8 +37,8 @@ export class Peers<State, Command, Result, Event> {
   readonly #polling: Polling;
 
   constructor(
-    private readonly context: CellContext<State, Command, Result, Event>,
-    private readonly replica: Replica<State, Command, Result, Event>,
+    private readonly context: CellContext<M>,
+    private readonly replica: Replica<M>,
     private readonly writer: () => Writer,
     private readonly relay?: Relay,
   ) {
@@ -54,7 +55,7 @@ export class Peers<State, Command, Result, Event> {
 
   /** Handles a frame from the network. Returns false, and ignores it, unless a member sent it and it is new. */
   receive(frame: Buffer): boolean {
-    const received = this.#links?.open<Command>(frame);
+    const received = this.#links?.open<M['command']>(frame);
     if (received?.message === undefined) return received !== undefined;
     const { from, message } = received;
     if ('relay' in message || 'relayed' in message) this.relay?.receive(from, message);
@@ -80,7 +81,7 @@ export class Peers<State, Command, Result, Event> {
   }
 
   /** Called after every applied slot. */
-  onSlot(slot: Slot, body: SlotBody<Command>): void {
+  onSlot(slot: Slot, body: SlotBody<M['command']>): void {
     this.#polling.onSlot(body);
     this.followers?.onSlot(slot, body);
     if (this.#links !== undefined && this.#links.me !== this.writer().gateway) this.reset();

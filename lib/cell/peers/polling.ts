@@ -18,7 +18,7 @@ const WRITER_LEASES = 2;
 const LATE_LEASES = 0.4;
 const CHECK_MS = 50;
 
-type Members = Pick<ReplicatedState<unknown, unknown, unknown, unknown>, 'slot' | 'gateways'>;
+type Members = Pick<ReplicatedState, 'slot' | 'gateways'>;
 
 export class Polling {
   /** Which gateway put each member's last batch, and when this one saw it. */

@@ -22,10 +22,7 @@ const REPORT_EVERY_MS = 60_000;
 /** The cheapest request that shows whether the table answers. */
 const PROBE: TableRequest = { do: 'pointer' };
 
-type Context = Pick<
-  CellContext<never, never, never, never>,
-  'log' | 'snapshots' | 'clock' | 'timings' | 'title' | 'report'
->;
+type Context = Pick<CellContext, 'log' | 'snapshots' | 'clock' | 'timings' | 'title' | 'report'>;
 
 export class Relay implements Relaying {
   readonly log: LogStore;

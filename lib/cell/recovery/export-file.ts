@@ -8,7 +8,7 @@ import { createGunzip, createGzip } from 'node:zlib';
 import * as z from 'zod/mini';
 import { isTenureError, show, TenureError } from '../../base/errors.js';
 import { splitLines } from '../../base/lines.js';
-import type { Machine } from '../machine.js';
+import type { Machine, MachineTypes } from '../machine.js';
 import { ReplicatedState } from '../state/replicated-state.js';
 
 const FORMAT = 1;
@@ -55,7 +55,7 @@ export interface StoredFile {
 export interface CheckedExport {
   readonly header: ExportHeader;
   /** @throws TenureError `NewerFormat` for a version that the machine lacks, or `MalformedRecord` */
-  load<S, C, R, E>(machine: Machine<S, C, R, E>): Promise<ReplicatedState<S, C, R, E>>;
+  load<M extends MachineTypes>(machine: Machine<M>): Promise<ReplicatedState<M>>;
 }
 
 /**

@@ -3,14 +3,15 @@
  * from the start of the log. A state counts only if the log continues it without a gap.
  */
 import { isTenureError, TenureError } from '../../base/errors.js';
+import type { MachineTypes } from '../machine.js';
 import { loadRetained, replay, type Stored } from '../snapshot/load.js';
 import type { RetainedSnapshot, SnapshotPointer } from '../snapshot/store.js';
 import type { AppliedEntry, ReplicatedState } from '../state/replicated-state.js';
 import { type Pace, UNPACED } from '../writing/pace.js';
 
-export interface Recovered<S, C, R, E> {
+export interface Recovered<M extends MachineTypes> {
   /** The state that reaches furthest. */
-  readonly replicated: ReplicatedState<S, C, R, E>;
+  readonly replicated: ReplicatedState<M>;
   /** Whether it has every slot of the log. */
   readonly isComplete: boolean;
   /** The current snapshot, unless something is damaged. */
@@ -19,11 +20,11 @@ export interface Recovered<S, C, R, E> {
   readonly damage: readonly string[];
 }
 
-export interface RecoveryOptions<S, C, R, E> {
+export interface RecoveryOptions<M extends MachineTypes> {
   readonly pace?: Pace;
-  readonly onApplied?: (entry: AppliedEntry<C, E>) => void;
+  readonly onApplied?: (entry: AppliedEntry<M['command'], M['event']>) => void;
   /** Returns a copy of a state that the caller has held before. It is the last resort. */
-  readonly held?: (() => ReplicatedState<S, C, R, E>) | undefined;
+  readonly held?: (() => ReplicatedState<M>) | undefined;
 }
 
 /** Whether an error says that a stored item is missing or unreadable. */
@@ -41,10 +42,10 @@ export async function unlessDamaged<T>(read: () => Promise<T>): Promise<T | unde
 }
 
 /** @throws TenureError if a request fails, or `NewerFormat` */
-export async function recover<S, C, R, E>(
-  context: Stored<S, C, R, E>,
-  { pace = UNPACED, onApplied, held }: RecoveryOptions<S, C, R, E> = {},
-): Promise<Recovered<S, C, R, E>> {
+export async function recover<M extends MachineTypes>(
+  context: Stored<M>,
+  { pace = UNPACED, onApplied, held }: RecoveryOptions<M> = {},
+): Promise<Recovered<M>> {
   const { snapshots } = context;
   const damage = new Set<string>();
   const noting = (error: unknown): undefined => {
@@ -52,10 +53,10 @@ export async function recover<S, C, R, E>(
     damage.add(error.message);
   };
   const readPointer = () => pace.run(() => snapshots.pointer()).catch(noting);
-  let furthest: ReplicatedState<S, C, R, E> | undefined;
+  let furthest: ReplicatedState<M> | undefined;
   let gap: string | undefined;
   /** Returns whether the state is complete. */
-  const tryFrom = async (load: () => Promise<ReplicatedState<S, C, R, E>>): Promise<boolean> => {
+  const tryFrom = async (load: () => Promise<ReplicatedState<M>>): Promise<boolean> => {
     const replicated = await load().catch(noting);
     if (replicated === undefined || replicated.slot < (furthest?.slot ?? 0)) return false;
     furthest = replicated;
@@ -86,11 +87,11 @@ export async function recover<S, C, R, E>(
 }
 
 /** Applies the log to its end. Returns what is wrong if that is not the end of all slots that were written. */
-async function replayAll<S, C, R, E>(
-  context: Stored<S, C, R, E>,
-  replicated: ReplicatedState<S, C, R, E>,
+async function replayAll<M extends MachineTypes>(
+  context: Stored<M>,
+  replicated: ReplicatedState<M>,
   pace: Pace,
-  onApplied: RecoveryOptions<S, C, R, E>['onApplied'],
+  onApplied: RecoveryOptions<M>['onApplied'],
 ): Promise<string | undefined> {
   const { log, title } = context;
   const missing = () =>
@@ -120,7 +121,7 @@ export const repaired = (message: string): TenureError =>
   new TenureError('MalformedRecord', message, { details: { isRepaired: true } });
 
 /** The error for a state that is not complete. */
-export const incomplete = <S, C, R, E>({ damage, replicated }: Recovered<S, C, R, E>): TenureError =>
+export const incomplete = <M extends MachineTypes>({ damage, replicated }: Recovered<M>): TenureError =>
   new TenureError(
     'MalformedRecord',
     `${damage.join(' ')} Keep any running gateway, because it still has the data, and run \`tenure cell repair\`. If none is ` +

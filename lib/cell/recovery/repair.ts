@@ -2,7 +2,7 @@
 import { type Clock, sleep } from '../../base/clock.js';
 import { isTenureError, TenureError } from '../../base/errors.js';
 import type { DynamoLogStore } from '../../log/dynamodb.js';
-import type { Machine } from '../machine.js';
+import type { Machine, MachineTypes } from '../machine.js';
 import { DEFAULT_LEASE_MS } from '../options.js';
 import type { Stored } from '../snapshot/load.js';
 import { saveState } from '../snapshot/writer.js';
@@ -60,10 +60,10 @@ export async function repairHead(
  * Makes a saved state the cell's, in place of whatever has that name. No gateway may serve that. The cell gets a new log,
  * because a new table lacks the previous lap that each slot must overwrite. An interrupted call can be repeated.
  */
-export async function continueFrom<S, C, R, E>(
+export async function continueFrom<M extends MachineTypes>(
   place: CellPlace,
   rescue: Rescue,
-  machine: Machine<S, C, R, E>,
+  machine: Machine<M>,
   clock: Clock,
   pace: Pace,
 ): Promise<void> {
@@ -77,13 +77,13 @@ export async function continueFrom<S, C, R, E>(
   for (const other of covered) await removeRescue(place, other, pace);
 }
 
-export class CellRepair<S, C, R, E> {
-  readonly #stored: Stored<S, C, R, E> & { readonly log: DynamoLogStore };
+export class CellRepair<M extends MachineTypes> {
+  readonly #stored: Stored<M> & { readonly log: DynamoLogStore };
 
   constructor(
     place: CellPlace,
     head: Head,
-    machine: Machine<S, C, R, E>,
+    machine: Machine<M>,
     private readonly pace: Pace,
   ) {
     this.#stored = { ...effectsOf(place, head, machine), log: logOf(place, head), title: titleOf(place.name), machine };
@@ -169,7 +169,7 @@ export class CellRepair<S, C, R, E> {
   }
 
   /** Reads the whole ring. `present` has the slots whose items let the next lap overwrite them. */
-  async #survey({ replicated }: Recovered<S, C, R, E>): Promise<{ loss: Loss; present: Set<number> }> {
+  async #survey({ replicated }: Recovered<M>): Promise<{ loss: Loss; present: Set<number> }> {
     const { slot: keptSlot, at: keptAt } = replicated;
     const present = new Set<number>();
     let lastSlot = keptSlot + 1;
@@ -193,11 +193,7 @@ export class CellRepair<S, C, R, E> {
   }
 
   /** Saves the last complete state as that of the log's last slot, so that the log continues from it. */
-  async #skip(
-    { replicated }: Recovered<S, C, R, E>,
-    { keptSlot, lastSlot }: Loss,
-    present: Set<number>,
-  ): Promise<void> {
+  async #skip({ replicated }: Recovered<M>, { keptSlot, lastSlot }: Loss, present: Set<number>): Promise<void> {
     const { log, clock } = this.#stored;
     const oldest = Math.max(1, lastSlot + 1 - log.ring);
     present.delete(keptSlot + 1); // its content may be what is damaged

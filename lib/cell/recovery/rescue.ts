@@ -4,7 +4,7 @@
  */
 import type { Clock } from '../../base/clock.js';
 import { type Item, plain } from '../../dynamo/item.js';
-import type { Machine } from '../machine.js';
+import type { Machine, MachineTypes } from '../machine.js';
 import { snapshotsOf } from '../snapshot/dynamodb.js';
 import { loadRetained } from '../snapshot/load.js';
 import type { ReplicatedState } from '../state/replicated-state.js';
@@ -43,11 +43,11 @@ export async function pendingRescues(place: CellPlace): Promise<Rescue[]> {
 }
 
 /** @param replicated must not change meanwhile */
-export function saveRescue<S, C, R, E>(
+export function saveRescue<M extends MachineTypes>(
   place: CellPlace,
   id: string,
   head: Head,
-  replicated: ReplicatedState<S, C, R, E>,
+  replicated: ReplicatedState<M>,
   pace: Pace,
 ): Promise<void> {
   const { slot, at, gateways } = replicated;
@@ -58,13 +58,13 @@ export function saveRescue<S, C, R, E>(
   return snapshotsOf(place, head.ring).saveAside(keyIn(place, RESCUE_PREFIX + id), { ...rescue }, parts(), pace);
 }
 
-export function loadRescue<S, C, R, E>(
+export function loadRescue<M extends MachineTypes>(
   place: CellPlace,
   rescue: Rescue,
-  machine: Machine<S, C, R, E>,
+  machine: Machine<M>,
   clock: Clock,
   pace: Pace,
-): Promise<ReplicatedState<S, C, R, E>> {
+): Promise<ReplicatedState<M>> {
   const snapshots = snapshotsOf(place, rescue.ring, clock);
   return loadRetained({ title: titleOf(place.name), machine, snapshots, clock }, rescue, pace);
 }

@@ -3,6 +3,7 @@ import type { Clock } from '../../base/clock.js';
 import { show, TenureError } from '../../base/errors.js';
 import { systemRandom } from '../../base/random.js';
 import { TRIMMED } from '../../log/store.js';
+import type { MachineTypes } from '../machine.js';
 import { snapshotsOf } from '../snapshot/dynamodb.js';
 import type { Batch, SlotBody } from '../state/batch.js';
 import type { ReplicatedState } from '../state/replicated-state.js';
@@ -16,7 +17,7 @@ import { type Pace, UNPACED } from '../writing/pace.js';
  * Does to a state what `tenure cell restore` does to a cell: ends its sessions, and advances its counters by `skip`.
  * @throws TenureError `BadOption` if a counter would overflow
  */
-export function restoreState<S, C, R, E>(replicated: ReplicatedState<S, C, R, E>, skip: number, clock: Clock): void {
+export function restoreState<M extends MachineTypes>(replicated: ReplicatedState<M>, skip: number, clock: Clock): void {
   // Only a member can append `restore`.
   const join: Batch = { gateway: 0, seq: 0, bytes: 0, entries: [{ do: 'join', nonce: systemRandom.id(), leaseMs: 0 }] };
   const restore: Batch = { gateway: replicated.index + 1, seq: 1, bytes: 0, entries: [{ do: 'restore', skip }] };
@@ -45,10 +46,10 @@ export interface SeedOptions {
  * @param replicated loses its gateways, and its slots are numbered anew
  * @throws TenureError `BadOption` if the cell exists, or the table is unsafe
  */
-export async function seedCell<S, C, R, E>(
+export async function seedCell<M extends MachineTypes>(
   place: CellPlace,
   machine: string,
-  replicated: ReplicatedState<S, C, R, E>,
+  replicated: ReplicatedState<M>,
   { clock, pace = UNPACED, continues }: SeedOptions,
 ): Promise<void> {
   checkName(place.name);

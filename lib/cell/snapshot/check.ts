@@ -5,6 +5,7 @@
 import { createHash } from 'node:crypto';
 import { type Clock, sleep } from '../../base/clock.js';
 import type { StateHash, Verdict } from '../context.js';
+import type { MachineTypes } from '../machine.js';
 import { unlessDamaged } from '../recovery/recovery.js';
 import type { GatewayMember } from '../state/replicated-state.js';
 import type { Pace } from '../writing/pace.js';
@@ -69,8 +70,8 @@ function withSortedFields(_: string, value: unknown): unknown {
  * Builds the state from the current snapshot and the log, and compares it with a gateway's. If they differ, it saves its own, so
  * that the ring has room even if the gateway goes wrong again.
  */
-export async function checkState<S, C, R, E>(
-  context: Stored<S, C, R, E>,
+export async function checkState<M extends MachineTypes>(
+  context: Stored<M>,
   { end, hash }: StateHash,
   pace: Pace,
 ): Promise<Verdict> {

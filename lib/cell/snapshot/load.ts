@@ -2,12 +2,16 @@
 import { type Clock, sleep } from '../../base/clock.js';
 import { show, TenureError } from '../../base/errors.js';
 import type { CellContext } from '../context.js';
+import type { MachineTypes } from '../machine.js';
 import { type AppliedEntry, ReplicatedState } from '../state/replicated-state.js';
 import { type Pace, Stopped, UNPACED } from '../writing/pace.js';
 import { expand } from './delta.js';
 import type { RetainedSnapshot, SnapshotStore } from './store.js';
 
-export type Stored<S, C, R, E> = Pick<CellContext<S, C, R, E>, 'title' | 'machine' | 'log' | 'snapshots' | 'clock'>;
+export type Stored<M extends MachineTypes = MachineTypes> = Pick<
+  CellContext<M>,
+  'title' | 'machine' | 'log' | 'snapshots' | 'clock'
+>;
 
 /** The slots of one read. Within these bounds, a page has about as many as decompress to {@link PAGE_BYTES}. */
 const LEAST_PAGE = 16;
@@ -20,10 +24,10 @@ const TURN_BYTES = 64_000;
 const READ_BYTES_PER_MS = 6_144;
 
 /** Loads the current snapshot, or an empty state if there is none. */
-export async function loadSnapshot<S, C, R, E>(
-  context: Stored<S, C, R, E>,
+export async function loadSnapshot<M extends MachineTypes>(
+  context: Stored<M>,
   pace: Pace = UNPACED,
-): Promise<ReplicatedState<S, C, R, E>> {
+): Promise<ReplicatedState<M>> {
   return loadRetained(context, await pace.run(() => context.snapshots.pointer()), pace);
 }
 
@@ -31,11 +35,11 @@ export async function loadSnapshot<S, C, R, E>(
  * Loads one snapshot, or the empty state. Yields to the event loop between parts.
  * @throws TenureError `SnapshotGone`, or `MalformedRecord` if it is damaged
  */
-export async function loadRetained<S, C, R, E>(
-  { title, machine, snapshots, clock }: Omit<Stored<S, C, R, E>, 'log'>,
+export async function loadRetained<M extends MachineTypes>(
+  { title, machine, snapshots, clock }: Omit<Stored<M>, 'log'>,
   snapshot: RetainedSnapshot | undefined,
   pace: Pace = UNPACED,
-): Promise<ReplicatedState<S, C, R, E>> {
+): Promise<ReplicatedState<M>> {
   const replicated = new ReplicatedState(title, machine);
   if (snapshot === undefined) return replicated;
   try {
@@ -81,12 +85,12 @@ export async function* inTurns(
  * Applies the log up to its end, or up to slot `end`. Resolves with false if the log no longer reaches back
  * to the state.
  */
-export async function replay<S, C, R, E>(
-  { log, clock }: Stored<S, C, R, E>,
-  replicated: ReplicatedState<S, C, R, E>,
+export async function replay<M extends MachineTypes>(
+  { log, clock }: Stored<M>,
+  replicated: ReplicatedState<M>,
   pace: Pace,
   end = Number.POSITIVE_INFINITY,
-  onApplied: (entry: AppliedEntry<C, E>) => void = () => {},
+  onApplied: (entry: AppliedEntry<M['command'], M['event']>) => void = () => {},
 ): Promise<boolean> {
   for (let page = LEAST_PAGE; replicated.slot < end; ) {
     const startedAt = clock.now().mono;

@@ -7,6 +7,7 @@ import { TenureError } from '../../base/errors.js';
 import { Latch, type ReadonlyLatch } from '../../base/latch.js';
 import { PARTITION_WRITE_UNITS } from '../../log/store.js';
 import type { CellContext } from '../context.js';
+import type { MachineTypes } from '../machine.js';
 import { isDamage, repaired } from '../recovery/recovery.js';
 import { type Replica, reportRecoverable } from '../state/replica.js';
 import { Background, reportingFailure, snapshotSchedule } from '../writing/background.js';
@@ -41,7 +42,7 @@ export interface SnapshotHealth {
   readonly ring: number;
 }
 
-export class Snapshotter<State, Command, Result, Event> {
+export class Snapshotter<M extends MachineTypes> {
   /** The latest snapshot known to this gateway. */
   #last: SnapshotPointer | undefined;
   /** Set while writes wait for a snapshot. */
@@ -56,8 +57,8 @@ export class Snapshotter<State, Command, Result, Event> {
   readonly #writer: SnapshotWriter;
 
   constructor(
-    private readonly context: CellContext<State, Command, Result, Event>,
-    private readonly replica: Replica<State, Command, Result, Event>,
+    private readonly context: CellContext<M>,
+    private readonly replica: Replica<M>,
     private readonly pacer: Pacer,
     loaded?: SnapshotPointer,
   ) {

@@ -13,7 +13,7 @@ import type { ReadonlyLatch } from '../../base/latch.js';
 import { startThread } from '../../base/thread.js';
 import { type Sender, sendCommand } from '../../dynamo/send.js';
 import type { SnapshotThread, StateHash, Verdict } from '../context.js';
-import type { Machine } from '../machine.js';
+import type { Machine, MachineTypes } from '../machine.js';
 import { unlessDamaged } from '../recovery/recovery.js';
 import { effectsOf, type Head } from '../storage/dynamodb.js';
 import { type CellPlace, sent, titleOf } from '../storage/place.js';
@@ -127,7 +127,7 @@ async function supervise(
 }
 
 /** The main function of a snapshot worker. */
-export async function runSnapshotThread<S, C, R, E>(machine: Machine<S, C, R, E>): Promise<void> {
+export async function runSnapshotThread<M extends MachineTypes>(machine: Machine<M>): Promise<void> {
   const { head, state, ...place }: SnapshotJob = workerData;
   const send = (command: { readonly input: object }) =>
     ask({ is: 'read', isQuery: command instanceof QueryCommand, input: command.input as never });

@@ -1,5 +1,6 @@
 /** Saves frozen states, each as a delta if the stored snapshots have most of its rows. Rows are recognised by their hashes. */
 import type { Clock } from '../../base/clock.js';
+import type { MachineTypes } from '../machine.js';
 import type { FrozenState, ReplicatedState } from '../state/replicated-state.js';
 import type { Pace } from '../writing/pace.js';
 import { deltaPartOf, ownRowsOf, rowListOf } from './delta.js';
@@ -150,9 +151,9 @@ async function* encode(
  * Saves a full snapshot in place of the current one, which may be damaged. The state may change meanwhile.
  * @param isRepair see {@link SnapshotStore.save}
  */
-export async function saveState<S, C, R, E>(
+export async function saveState<M extends MachineTypes>(
   { snapshots, clock }: Omit<Stores, 'title'>,
-  replicated: ReplicatedState<S, C, R, E>,
+  replicated: ReplicatedState<M>,
   pace: Pace,
   isRepair: boolean,
   checks: Checks = {},

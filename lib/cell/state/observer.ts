@@ -2,18 +2,19 @@
 import { isTenureError } from '../../base/errors.js';
 import { TRIMMED } from '../../log/store.js';
 import type { CellContext } from '../context.js';
+import type { MachineTypes } from '../machine.js';
 import { incomplete, isDamage, recover } from '../recovery/recovery.js';
 import { bodyOf } from './batch.js';
 import { OutOfSync, Replica } from './replica.js';
 import type { AppliedEntry, ReplicatedState } from './replicated-state.js';
 
-export class CellObserver<State, Command, Result, Event> {
-  #replica: Replica<State, Command, Result, Event> | undefined;
+export class CellObserver<M extends MachineTypes> {
+  #replica: Replica<M> | undefined;
 
   /** @param onApplied called for each entry that is read from the log, but not for those in the initial snapshot */
   constructor(
-    private readonly context: CellContext<State, Command, Result, Event>,
-    private readonly onApplied: (entry: AppliedEntry<Command, Event>) => void = () => {},
+    private readonly context: CellContext<M>,
+    private readonly onApplied: (entry: AppliedEntry<M['command'], M['event']>) => void = () => {},
   ) {}
 
   /** When a slot was written, by its writer's clock. Undefined if the log no longer has it. */
@@ -27,7 +28,7 @@ export class CellObserver<State, Command, Result, Event> {
    * this concurrently.
    * @throws TenureError if the table cannot be read or the log is damaged
    */
-  async read(): Promise<ReplicatedState<State, Command, Result, Event>> {
+  async read(): Promise<ReplicatedState<M>> {
     for (;;) {
       this.#replica ??= await this.#load();
       const { replicated } = this.#replica;
@@ -42,7 +43,7 @@ export class CellObserver<State, Command, Result, Event> {
     }
   }
 
-  async #load(): Promise<Replica<State, Command, Result, Event>> {
+  async #load(): Promise<Replica<M>> {
     const { context, onApplied } = this;
     const recovered = await recover(context, { onApplied });
     if (!recovered.isComplete) throw incomplete(recovered);

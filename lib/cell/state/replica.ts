@@ -4,6 +4,7 @@ import { isTenureError } from '../../base/errors.js';
 import { Latch, type ReadonlyLatch } from '../../base/latch.js';
 import type { Slot } from '../../log/store.js';
 import type { CellContext } from '../context.js';
+import type { MachineTypes } from '../machine.js';
 import { Notifications } from '../peers/notifications.js';
 import { repaired } from '../recovery/recovery.js';
 import type { SlotBody } from './batch.js';
@@ -11,7 +12,7 @@ import type { AppliedEntry, ReplicatedState } from './replicated-state.js';
 
 const MAX_SLOTS_PER_READ = 64;
 
-export class Replica<State, Command, Result, Event> {
+export class Replica<M extends MachineTypes> {
   /** Takes the notifications from the network, which anyone can send. */
   readonly notifications: Notifications;
   /** The read in flight, and the one that is queued behind it. */
@@ -34,10 +35,10 @@ export class Replica<State, Command, Result, Event> {
    * @param hasLease whether the log has accepted a write of this gateway within a lease
    */
   constructor(
-    private readonly context: CellContext<State, Command, Result, Event>,
-    readonly replicated: ReplicatedState<State, Command, Result, Event>,
-    private readonly onApplied: (entry: AppliedEntry<Command, Event>) => void,
-    private readonly onSlot: (slot: Slot, body: SlotBody<Command>) => void = () => {},
+    private readonly context: CellContext<M>,
+    readonly replicated: ReplicatedState<M>,
+    private readonly onApplied: (entry: AppliedEntry<M['command'], M['event']>) => void,
+    private readonly onSlot: (slot: Slot, body: SlotBody<M['command']>) => void = () => {},
     readonly hasLease: () => boolean = () => false,
   ) {
     this.notifications = new Notifications(context.clock, replicated, () => this.notify());
@@ -176,10 +177,7 @@ export class OutOfSync extends Error {
 const TRANSIENT: readonly string[] = ['RequestFailed', 'InternalError', 'SnapshotGone'];
 
 /** Reports an error that is transient, or that an operator can fix while the cell waits. Rethrows any other error. */
-export function reportRecoverable(
-  { report }: Pick<CellContext<never, never, never, never>, 'report'>,
-  error: unknown,
-): void {
+export function reportRecoverable({ report }: Pick<CellContext, 'report'>, error: unknown): void {
   if (!isTenureError(error) || !(error.permanent || TRANSIENT.includes(error.code))) throw error;
   report(error);
 }

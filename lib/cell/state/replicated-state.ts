@@ -5,7 +5,7 @@
  */
 import { TenureError } from '../../base/errors.js';
 import type { Slot } from '../../log/store.js';
-import type { CommandMeta, Frozen, Machine } from '../machine.js';
+import type { CommandMeta, Frozen, Machine, MachineTypes } from '../machine.js';
 import type { SnapshotPosition } from '../snapshot/store.js';
 import type { Outcome } from '../types.js';
 import { type Batch, bodyOf, type Entry, reassemble, type SlotBody } from './batch.js';
@@ -64,7 +64,7 @@ const EXPIRED = { ok: false, why: 'expired' } as const;
 const MOVED = { ok: false, why: 'moved' } as const;
 const NO_EVENTS: readonly never[] = [];
 
-export class ReplicatedState<State, Command, Result, Event> {
+export class ReplicatedState<M extends MachineTypes = MachineTypes> {
   /** The last applied slot, or 0. */
   slot = 0;
   /** When the last slot that was read from the log was written, in epoch ms. Snapshots do not have it. */
@@ -86,12 +86,12 @@ export class ReplicatedState<State, Command, Result, Event> {
   isIntact = true;
   readonly gateways = new Map<number, GatewayMember>();
   readonly sessions = new Map<number, Session>();
-  readonly state: State;
+  readonly state: M['state'];
 
   /** @param title the cell's name in messages */
   constructor(
     private readonly title: string,
-    private readonly machine: Machine<State, Command, Result, Event>,
+    private readonly machine: Machine<M>,
   ) {
     this.state = machine.create();
   }
@@ -102,9 +102,9 @@ export class ReplicatedState<State, Command, Result, Event> {
    * @throws TenureError `MalformedRecord` for unknown content; `StateDiverged` if {@link verifyDigests} is on and the
    * writer's state differed; `NewerFormat` after an upgrade to a version that the machine does not support
    */
-  apply(slot: Slot, onApplied: (entry: AppliedEntry<Command, Event>) => void): SlotBody<Command> {
+  apply(slot: Slot, onApplied: (entry: AppliedEntry<M['command'], M['event']>) => void): SlotBody<M['command']> {
     this.#checkVersion();
-    const body = bodyOf<Command>(this.title, slot);
+    const body = bodyOf<M['command']>(this.title, slot);
     if (this.verifyDigests && body.digest !== this.digest) throw diverged(this.title, slot.slot);
     const digest = new Digest(this.digest);
     const wasIntact = this.isIntact;
@@ -154,9 +154,9 @@ export class ReplicatedState<State, Command, Result, Event> {
    */
   #acceptBatch(
     slot: number,
-    { gateway: id, seq, entries, piece }: Batch<Command>,
+    { gateway: id, seq, entries, piece }: Batch<M['command']>,
     tookMs: number,
-  ): readonly Entry<Command>[] {
+  ): readonly Entry<M['command']>[] {
     if (id === 0) return entries.filter((entry) => entry.do === 'join' || (entry.do === 'upgrade' && slot === 1));
     const gateway = this.gateways.get(id);
     if (gateway === undefined || seq !== gateway.accepted + 1) return [];
@@ -168,16 +168,16 @@ export class ReplicatedState<State, Command, Result, Event> {
     if (gateway.pieces.length === 0) return entries;
     const pieces = gateway.pieces;
     gateway.pieces = [];
-    return [...reassemble<Command>(this.title, slot, pieces), ...entries];
+    return [...reassemble<M['command']>(this.title, slot, pieces), ...entries];
   }
 
   #applyEntry(
-    entry: Entry<Command>,
+    entry: Entry<M['command']>,
     gateway: number,
     at: number,
-  ): { outcome: Outcome<unknown>; events: readonly Event[] } {
+  ): { outcome: Outcome<unknown>; events: readonly M['event'][] } {
     const { index } = this;
-    const done = (value: unknown = null, events: readonly Event[] = NO_EVENTS) => ({
+    const done = (value: unknown = null, events: readonly M['event'][] = NO_EVENTS) => ({
       outcome: { ok: true, value, index: this.index } as const,
       events,
     });
@@ -260,12 +260,12 @@ export class ReplicatedState<State, Command, Result, Event> {
     return true;
   }
 
-  #end(session: number, at: number): readonly Event[] {
+  #end(session: number, at: number): readonly M['event'][] {
     this.sessions.delete(session);
     return this.machine.endSession(this.state, this.#meta(session, at));
   }
 
-  #endAll(at: number): readonly Event[] {
+  #endAll(at: number): readonly M['event'][] {
     return [...this.sessions.keys()].flatMap((session) => this.#end(session, at));
   }
 
@@ -308,7 +308,7 @@ export class ReplicatedState<State, Command, Result, Event> {
   }
 
   /** A copy that shares nothing with this state. It is made in one step. */
-  copy(): ReplicatedState<State, Command, Result, Event> {
+  copy(): ReplicatedState<M> {
     const copy = new ReplicatedState(this.title, this.machine);
     for (const part of this.save()) copy.restore(JSON.parse(JSON.stringify(part)));
     return copy;
@@ -334,7 +334,7 @@ export class ReplicatedState<State, Command, Result, Event> {
 }
 
 type SnapshotPart =
-  | (Pick<ReplicatedState<unknown, unknown, unknown, unknown>, 'slot' | 'index' | 'bytes' | 'digest'> & {
+  | (Pick<ReplicatedState, 'slot' | 'index' | 'bytes' | 'digest'> & {
       readonly gateways: [number, GatewayMember][];
     })
   | { readonly sessions: [number, Session][] }

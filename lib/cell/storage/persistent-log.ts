@@ -29,7 +29,7 @@ const LATENCIES = 8;
 export const quickRetryMs = (leaseMs: number): number => Math.ceil(RETRY * leaseMs);
 
 export function persistentLog(
-  { log, clock, timings: { leaseMs } }: Pick<CellContext<never, never, never, never>, 'log' | 'clock' | 'timings'>,
+  { log, clock, timings: { leaseMs } }: Pick<CellContext, 'log' | 'clock' | 'timings'>,
   disruptions: Disruptions,
 ): LogStore {
   const latencies: number[] = [];

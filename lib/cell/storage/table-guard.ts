@@ -34,7 +34,7 @@ export const maxSilenceMs = (leaseMs: number): number => Math.max(MIN_SILENCE_MS
 export const CONFIRMED_MS = 500;
 
 // biome-ignore lint/suspicious/noExplicitAny: the type parameters are invariant
-type Member = Pick<Cell<any, any, any, any>, 'replicated' | 'gateway'>;
+type Member = Pick<Cell<any>, 'replicated' | 'gateway'>;
 
 export class TableGuard {
   /** The cell's place and log, for all requests of the gateway. */

@@ -35,7 +35,7 @@ export class Trimmer {
    * @param covered returns the last slot that a snapshot covers. No later one is trimmed
    */
   constructor(
-    private readonly context: Pick<CellContext<never, never, never, never>, 'clock' | 'timings' | 'log' | 'report'>,
+    private readonly context: Pick<CellContext, 'clock' | 'timings' | 'log' | 'report'>,
     private readonly newest: () => number,
     private readonly covered: () => number,
   ) {}

@@ -12,6 +12,7 @@ import { isThrottled } from '../../dynamo/failure.js';
 import { type AppendResult, type Slot, writeUnitsOf } from '../../log/store.js';
 import type { CellContext } from '../context.js';
 import type { Disruptions } from '../liveness/disruptions.js';
+import type { MachineTypes } from '../machine.js';
 import { HEARTBEAT_WAIT } from '../peers/followers.js';
 import type { Peers } from '../peers/peers.js';
 import type { Snapshotter } from '../snapshot/snapshotter.js';
@@ -31,28 +32,28 @@ import { WriteQueue } from './write-queue.js';
 /** A throttled write costs nothing, so it is sent again after this share of the lease at the latest. */
 const THROTTLED_RETRY = 1 / 24;
 
-export class Appender<State, Command, Result, Event> {
+export class Appender<M extends MachineTypes> {
   /** This gateway's id, or 0 until it has joined. */
   gateway = 0;
   /** The slot of the latest write. The response contains that slot, whichever gateway wins it. */
   writing = 0;
   #nonce: string;
-  #queue: WriteQueue<Command>;
+  #queue: WriteQueue<M['command']>;
   #work = new Latch();
   #reportedAt = Number.NEGATIVE_INFINITY;
   /** The number of entries that the last write acknowledged, and until when the next one waits for as many. */
   #expected = { entries: 0, until: 0 };
-  readonly #inFlight = new BatchInFlight<Command>();
+  readonly #inFlight = new BatchInFlight<M['command']>();
   readonly #lease: GatewayLease;
-  readonly #attempt: ForwardAttempt<State, Command, Result, Event>;
-  readonly #contention: Contention<State, Command, Result, Event>;
+  readonly #attempt: ForwardAttempt<M>;
+  readonly #contention: Contention<M>;
   readonly #batchSize: BatchSize;
 
   constructor(
-    private readonly context: CellContext<State, Command, Result, Event>,
-    private readonly replica: Replica<State, Command, Result, Event>,
-    private readonly snapshotter: Snapshotter<State, Command, Result, Event>,
-    private readonly peers: Peers<State, Command, Result, Event>,
+    private readonly context: CellContext<M>,
+    private readonly replica: Replica<M>,
+    private readonly snapshotter: Snapshotter<M>,
+    private readonly peers: Peers<M>,
     private readonly pacer: Pacer,
     private readonly disruptions: Disruptions,
   ) {
@@ -90,7 +91,7 @@ export class Appender<State, Command, Result, Event> {
   }
 
   /** @throws TenureError `BadOption` for an entry that readers would reject */
-  submit<T>(entry: Entry<Command>, callback: OutcomeCallback<T>, options?: WriteOptions): void {
+  submit<T>(entry: Entry<M['command']>, callback: OutcomeCallback<T>, options?: WriteOptions): void {
     this.#queue.add(entry, callback, options);
     this.wake();
   }
@@ -119,7 +120,7 @@ export class Appender<State, Command, Result, Event> {
   }
 
   /** Called for every applied entry. Completes those that this gateway submitted. */
-  onApplied({ gateway, seq, position, entry, outcome }: AppliedEntry<Command, Event>): void {
+  onApplied({ gateway, seq, position, entry, outcome }: AppliedEntry<M['command'], M['event']>): void {
     if (entry.do === 'join' && entry.nonce === this.#nonce && outcome.ok && this.gateway === 0) {
       this.gateway = outcome.value as number;
       this.#contention.onJoined();
@@ -131,7 +132,7 @@ export class Appender<State, Command, Result, Event> {
   }
 
   /** Called after every applied slot. */
-  onSlot(slot: Slot, body: SlotBody<Command>): void {
+  onSlot(slot: Slot, body: SlotBody<M['command']>): void {
     // A gateway without a lease may be far behind, and old slots say nothing about the table's load.
     if (this.hasLease) {
       this.pacer.charge(writeUnitsOf(storedBytesOf(slot, body)));
@@ -242,13 +243,13 @@ export class Appender<State, Command, Result, Event> {
   }
 
   /** This gateway's batch in flight, or else its next one. */
-  #batch(): Batch<Command> {
+  #batch(): Batch<M['command']> {
     const { replicated } = this.replica;
     if (this.gateway === 0) {
       const { leaseMs } = this.context.timings;
       const { version } = this.context.machine;
       const entry = { do: 'join', nonce: this.#nonce, leaseMs, pokedAt: this.context.notifier?.address } as const;
-      const entries: Entry<Command>[] = [{ ...entry, knows: version }];
+      const entries: Entry<M['command']>[] = [{ ...entry, knows: version }];
       // A new cell has no older gateways, so it starts at the latest version.
       if (replicated.slot === 0 && version > 1) entries.push({ do: 'upgrade', version });
       return { gateway: 0, seq: 0, bytes: 0, entries };
@@ -277,7 +278,7 @@ export class Appender<State, Command, Result, Event> {
       tookMs: Math.ceil(this.#contention.writeMs),
       digest: replicated.digest,
     };
-    const body: SlotBody<Command> = { ...batch, ...head, ...(forwarded.length > 0 && { forwarded }) };
+    const body: SlotBody<M['command']> = { ...batch, ...head, ...(forwarded.length > 0 && { forwarded }) };
     const by = `${batch.gateway}.${batch.seq}`;
     this.writing = slot;
     const {

@@ -42,7 +42,7 @@ export function snapshotSchedule(ring: number, uncovered: () => number, expected
 
 /** Runs a job that only saves money, and whose failure must not stop the gateway. */
 export async function reportingFailure(
-  { report }: Pick<CellContext<never, never, never, never>, 'report'>,
+  { report }: Pick<CellContext, 'report'>,
   job: () => Promise<void> | undefined,
 ): Promise<void> {
   try {
@@ -61,7 +61,7 @@ export class Background implements Pace {
    * @param lag see {@link snapshotSchedule}
    */
   constructor(
-    private readonly context: Pick<CellContext<never, never, never, never>, 'clock' | 'chance' | 'timings' | 'report'>,
+    private readonly context: Pick<CellContext, 'clock' | 'chance' | 'timings' | 'report'>,
     private readonly pacer: Pacer,
     private readonly stop: ReadonlyLatch,
     private readonly isOverdue: () => boolean = () => false,

@@ -5,6 +5,7 @@
 import { sleep } from '../../base/clock.js';
 import type { ReadonlyLatch } from '../../base/latch.js';
 import type { CellContext } from '../context.js';
+import type { MachineTypes } from '../machine.js';
 import type { SlotBody } from '../state/batch.js';
 import type { Replica } from '../state/replica.js';
 import { Turns } from './turns.js';
@@ -14,7 +15,7 @@ const READ_FIRST_LEASES = 3;
 /** A gateway that has waited for its rivals for as long as this many writes take reads before it writes. */
 const LONG_YIELD_WRITES = 3;
 
-export class Contention<State, Command, Result, Event> {
+export class Contention<M extends MachineTypes> {
   #writeMs = 0;
   /** Consecutive lost writes. Each one returns a single slot. */
   #lostWrites = 0;
@@ -31,8 +32,8 @@ export class Contention<State, Command, Result, Event> {
   readonly #turns: Turns;
 
   constructor(
-    private readonly context: CellContext<State, Command, Result, Event>,
-    private readonly replica: Replica<State, Command, Result, Event>,
+    private readonly context: CellContext<M>,
+    private readonly replica: Replica<M>,
   ) {
     this.#turns = new Turns(context.timings.leaseMs);
   }
@@ -81,7 +82,7 @@ export class Contention<State, Command, Result, Event> {
     this.#read = { at: clock.now().mono, isToEnd };
   }
 
-  onRivalSlot(slot: number, body: SlotBody<Command>): void {
+  onRivalSlot(slot: number, body: SlotBody<M['command']>): void {
     this.#turns.onRivalSlot(slot, body);
   }
 

@@ -1,5 +1,6 @@
 /** A gateway's wait for the writer to which it has handed its batch. */
 import type { CellContext } from '../context.js';
+import type { MachineTypes } from '../machine.js';
 import { HEARTBEAT_WAIT } from '../peers/followers.js';
 import type { Peers } from '../peers/peers.js';
 import type { Batch } from '../state/batch.js';
@@ -10,14 +11,14 @@ const FORWARD_TIMEOUT = 1 / 12;
 /** The limit of that sum. */
 const MAX_FORWARD_TIMEOUT = 1 / 4;
 
-export class ForwardAttempt<State, Command, Result, Event> {
+export class ForwardAttempt<M extends MachineTypes> {
   /** The writer that has the batch, when this gateway stops waiting for it, and whether it may hold it back. */
   #open: { readonly writer: number; readonly until: number; readonly mayWait: boolean } | undefined;
 
   constructor(
-    private readonly context: CellContext<State, Command, Result, Event>,
-    private readonly replica: Replica<State, Command, Result, Event>,
-    private readonly peers: Peers<State, Command, Result, Event>,
+    private readonly context: CellContext<M>,
+    private readonly replica: Replica<M>,
+    private readonly peers: Peers<M>,
   ) {}
 
   get isOpen(): boolean {
@@ -49,7 +50,7 @@ export class ForwardAttempt<State, Command, Result, Event> {
     return writer === undefined || followers!.dueAt !== Number.POSITIVE_INFINITY ? undefined : writer;
   }
 
-  send(writer: number, batch: Batch<Command>, mayWait: boolean, now: number): void {
+  send(writer: number, batch: Batch<M['command']>, mayWait: boolean, now: number): void {
     const { leaseMs } = this.context.timings;
     const share = FORWARD_TIMEOUT + (mayWait ? HEARTBEAT_WAIT : 0);
     const timeoutMs = share * leaseMs + 2 * this.replica.replicated.gateways.get(writer)!.tookMs;

@@ -8,7 +8,7 @@ export class GatewayLease {
   #renewedAt: Instant | undefined;
   #dueSince: number | undefined;
 
-  constructor(private readonly context: Pick<CellContext<never, never, never, never>, 'clock' | 'timings'>) {}
+  constructor(private readonly context: Pick<CellContext, 'clock' | 'timings'>) {}
 
   get isValid(): boolean {
     const { clock, timings } = this.context;

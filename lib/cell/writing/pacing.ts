@@ -58,12 +58,7 @@ export class Pacer {
   /** What this gateway's next batch tells the others. */
   #untold: { units: number; limit?: number } = { units: 0 };
 
-  constructor(
-    private readonly context: Pick<
-      CellContext<never, never, never, never>,
-      'clock' | 'log' | 'timings' | 'title' | 'report' | 'relay'
-    >,
-  ) {
+  constructor(private readonly context: Pick<CellContext, 'clock' | 'log' | 'timings' | 'title' | 'report' | 'relay'>) {
     const { log, timings } = context;
     this.#ceiling = Math.min(
       log.writeUnitsPerSecond ?? PARTITION_WRITE_UNITS,

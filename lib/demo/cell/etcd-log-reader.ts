@@ -1,9 +1,8 @@
 /** Follows the log of an etcd cell, to list the election's candidates and to see which gateway renews each lease. */
 import { type CellTable, type ObservedCell, observeCell } from '../../cell/options.js';
 import type { AppliedEntry } from '../../cell/state/replicated-state.js';
-import { etcd } from '../../etcd/machine/machine.js';
-import type { Store } from '../../etcd/machine/store.js';
-import type { Command, Result, RevisionEvent } from '../../etcd/machine/types.js';
+import { type EtcdTypes, etcd } from '../../etcd/machine/machine.js';
+import type { Command, RevisionEvent } from '../../etcd/machine/types.js';
 
 export interface Candidate {
   /** The key's value. */
@@ -20,7 +19,7 @@ export class EtcdLogReader {
   renewals = 0;
   /** The last gateway of each lease. */
   readonly #gateways = new Map<string, number>();
-  #cell: ObservedCell<Store, Command, Result, RevisionEvent> | undefined;
+  #cell: ObservedCell<EtcdTypes> | undefined;
 
   constructor(private readonly cell: CellTable & { readonly name: string }) {}
 

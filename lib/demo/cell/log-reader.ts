@@ -3,9 +3,8 @@
 import { type CellTable, type ObservedCell, observeCell } from '../../cell/options.js';
 import type { AppliedEntry } from '../../cell/state/replicated-state.js';
 import type { SessionHandle } from '../../cell/types.js';
-import { zookeeper } from '../../zookeeper/machine/machine.js';
-import type { Tree } from '../../zookeeper/machine/tree.js';
-import type { AnyCommand, Result, TreeEvent } from '../../zookeeper/machine/types.js';
+import { type ZooKeeperTypes, zookeeper } from '../../zookeeper/machine/machine.js';
+import type { AnyCommand, TreeEvent } from '../../zookeeper/machine/types.js';
 
 /** The parent of the example's ephemeral nodes. */
 const ELECTION = '/election';
@@ -27,7 +26,7 @@ export class CellLogReader {
   slots = 0;
   /** The last gateway of each session. */
   readonly #gateways = new Map<number, number>();
-  #cell: ObservedCell<Tree, AnyCommand, Result, TreeEvent> | undefined;
+  #cell: ObservedCell<ZooKeeperTypes> | undefined;
 
   constructor(private readonly cell: CellTable & { readonly name: string }) {}
 

@@ -1,15 +1,15 @@
 /** Follows the log of a registry cell, to list its instances and sessions and to see which gateway renews each session. */
 import { type CellTable, type ObservedCell, observeCell } from '../../cell/options.js';
 import type { AppliedEntry } from '../../cell/state/replicated-state.js';
-import { registry } from '../../registry/machine/machine.js';
-import { type State, timerId } from '../../registry/machine/state.js';
-import type { Change, Command, Result } from '../../registry/machine/types.js';
+import { type RegistryTypes, registry } from '../../registry/machine/machine.js';
+import { timerId } from '../../registry/machine/state.js';
+import type { Change, Command } from '../../registry/machine/types.js';
 
 export class RegistryLogReader {
   renewals = 0;
   /** The last gateway of each timer. */
   readonly #gateways = new Map<string, number>();
-  #cell: ObservedCell<State, Command, Result, Change> | undefined;
+  #cell: ObservedCell<RegistryTypes> | undefined;
 
   constructor(private readonly cell: CellTable & { readonly name: string }) {}
 

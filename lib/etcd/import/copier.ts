@@ -1,19 +1,12 @@
 /** Writes an import's keys and leases into the cell. It stops as soon as anything else has changed a key there. */
 import { show, TenureError } from '../../base/errors.js';
 import type { MigrationTarget } from '../../gateway/migration.js';
-import type { Store } from '../machine/store.js';
-import {
-  type Command,
-  type Import,
-  type KeyValue,
-  OPERATOR,
-  type Result,
-  type RevisionEvent,
-} from '../machine/types.js';
+import type { EtcdTypes } from '../machine/machine.js';
+import { type Import, type KeyValue, OPERATOR } from '../machine/types.js';
 import { weightOf } from '../machine/weight.js';
 import type { SourceLease } from './source.js';
 
-export type Target = MigrationTarget<Store, Command, Result, RevisionEvent>;
+export type Target = MigrationTarget<EtcdTypes>;
 
 /** The weight of one command, so that it fits into a slot. A larger key forms its own. */
 const PART_WEIGHT = 200_000;

@@ -1,5 +1,5 @@
 /** etcd's key-value store as a state machine, with the semantics of etcd 3.7. Every command runs in session 0. */
-import type { CommandMeta, Machine } from '../../cell/machine.js';
+import type { CommandMeta, Machine, MachineTypes } from '../../cell/machine.js';
 import { runAtOnce } from '../../gateway/slices.js';
 import { AUTH_SINCE } from './auth.js';
 import { hashOf } from './hash.js';
@@ -32,7 +32,9 @@ const FIRST_LEASE = 2n ** 52n;
 /** Leaves room for more writes than a cell can take in a thousand years. */
 const MAX_RAISED_REVISION = 2 ** 52;
 
-export const etcd: Machine<Store, Command, Result, RevisionEvent> = {
+export type EtcdTypes = MachineTypes<Store, Command, Result, RevisionEvent>;
+
+export const etcd: Machine<EtcdTypes> = {
   name: 'etcd/1',
   version: 3,
   deltasSince: 3,

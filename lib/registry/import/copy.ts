@@ -3,12 +3,13 @@ import { show, TenureError } from '../../base/errors.js';
 import type { JoinCellOptions } from '../../gateway/join.js';
 import { MigrationTarget } from '../../gateway/migration.js';
 import { weightOfEntry } from '../machine/key-store.js';
+import type { RegistryTypes } from '../machine/machine.js';
 import { instanceKey, type State, weightOf } from '../machine/state.js';
-import type { Change, Command, Result } from '../machine/types.js';
+import type { Command, Result } from '../machine/types.js';
 import { registryProtocol } from '../protocol.js';
 import type { Content } from './source.js';
 
-type Target = MigrationTarget<State, Command, Result, Change>;
+type Target = MigrationTarget<RegistryTypes>;
 
 interface CopyOptions {
   /** Replaces keys that differ in the cell. */

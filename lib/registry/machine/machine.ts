@@ -1,5 +1,5 @@
 /** The registry as a state machine: Consul's keys, sessions and catalog, and Eureka's instances. Every command runs in session 0. */
-import type { Machine } from '../../cell/machine.js';
+import type { Machine, MachineTypes } from '../../cell/machine.js';
 import { setSerfHealth } from './catalog.js';
 import { createSession, deregister, destroySession, expireTtl, reap, register, updateCheck } from './consul.js';
 import { applyEureka, removeInstance } from './eureka.js';
@@ -11,7 +11,9 @@ import type { Change, Command, Result } from './types.js';
 /** Leaves room for more writes than a cell can take in a thousand years. */
 const MAX_RAISED_INDEX = 2 ** 52;
 
-export const registry: Machine<State, Command, Result, Change> = {
+export type RegistryTypes = MachineTypes<State, Command, Result, Change>;
+
+export const registry: Machine<RegistryTypes> = {
   name: 'registry/1',
   version: 3,
   deltasSince: 3,

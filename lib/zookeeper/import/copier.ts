@@ -1,14 +1,15 @@
 /** Writes the differences between source nodes and the cell's tree, in commands of bounded size, one at a time. */
 import type { MigrationTarget } from '../../gateway/migration.js';
 import { ZXID_VERSION } from '../machine/copy.js';
+import type { ZooKeeperTypes } from '../machine/machine.js';
 import { CONFIG } from '../machine/paths.js';
-import type { Node, Tree } from '../machine/tree.js';
-import type { AnyCommand, CopiedNode, Result, TreeEvent } from '../machine/types.js';
+import type { Node } from '../machine/tree.js';
+import type { CopiedNode } from '../machine/types.js';
 import { sameAcl } from './block.js';
 import { childPath, type Source, type SourceNode } from './source.js';
 import { zxidAbove } from './zxids.js';
 
-export type Target = MigrationTarget<Tree, AnyCommand, Result, TreeEvent>;
+export type Target = MigrationTarget<ZooKeeperTypes>;
 
 /** The size of a command, as JSON. A larger node forms its own command. */
 const COMMAND_BYTES = 250_000;

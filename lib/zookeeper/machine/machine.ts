@@ -1,5 +1,5 @@
 /** The znode tree as a state machine, with the semantics of ZooKeeper 3.9. */
-import type { Applied, CommandMeta } from '../../cell/machine.js';
+import type { Applied, CommandMeta, MachineTypes } from '../../cell/machine.js';
 import { allows, OPEN } from './acl.js';
 import { copy } from './copy.js';
 import { drop, newNode, type OperationContext, run } from './operations.js';
@@ -19,6 +19,8 @@ import {
   type TreeEvent,
   type ZooKeeperMachine,
 } from './types.js';
+
+export type ZooKeeperTypes = MachineTypes<Tree, AnyCommand, Result, TreeEvent>;
 
 export const zookeeper: ZooKeeperMachine<Tree> = {
   name: 'zookeeper/1',

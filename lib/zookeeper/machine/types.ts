@@ -3,7 +3,7 @@
  * protocol. Node data is opaque base64. Commands are stored in the log, and results and events are hashed into its
  * digests, so their fields never change.
  */
-import type { Machine } from '../../cell/machine.js';
+import type { Machine, MachineTypes } from '../../cell/machine.js';
 
 /** ZooKeeper's permission bits. */
 export const PERMISSION = { read: 1, write: 2, create: 4, delete: 8, admin: 16 } as const;
@@ -204,7 +204,7 @@ export interface QueryResult {
 }
 
 /** The state machine, with the queries that the server needs. */
-export interface ZooKeeperMachine<Tree = unknown> extends Machine<Tree, AnyCommand, Result, TreeEvent> {
+export interface ZooKeeperMachine<Tree = unknown> extends Machine<MachineTypes<Tree, AnyCommand, Result, TreeEvent>> {
   read(tree: Tree, query: Query, as: readonly Identity[]): QueryResult | Refused;
   /** Yields once for each container and TTL node: the command that deletes it, if it has expired. The tree may change meanwhile. */
   reapable(tree: Tree, now: number): Iterable<Reap | undefined>;

@@ -13,6 +13,7 @@ import {
   type LedgerCommand,
   type LedgerEvent,
   type LedgerState,
+  type LedgerTypes,
   ledger,
 } from '../../support/simulation/cell/ledger.js';
 import { freshTable, type TestTable } from '../../support/table.js';
@@ -20,9 +21,9 @@ import { until } from '../../support/until.js';
 
 ignoreStalls();
 
-type Use = CellBindings<LedgerState, LedgerCommand, number, LedgerEvent>;
+type Use = CellBindings<LedgerTypes>;
 type View = CellView<LedgerState, LedgerCommand, number>;
-type Open = (use: Use) => Promise<OpenCell<LedgerState, LedgerCommand, number, LedgerEvent>>;
+type Open = (use: Use) => Promise<OpenCell<LedgerTypes>>;
 
 const SECRET = Buffer.from('a secret');
 const TTL_MS = 60_000;

@@ -50,7 +50,7 @@ const create = (client: WireClient, path: string, mode = 0, data = '') =>
 test('upgrade is refused while an older gateway runs, and locks older gateways out afterwards', async () => {
   expect(await cell('upgrade --cell old')).toMatchObject(failure('There is no cell "old"'));
   const listener = { events() {}, sessionLost() {}, hangUp() {} };
-  const use: CellBindings<unknown, unknown, unknown, unknown> = {
+  const use: CellBindings = {
     machine: { ...zookeeper, version: 1 },
     listener,
     report() {},

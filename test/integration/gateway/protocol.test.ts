@@ -2,6 +2,7 @@
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
 import { afterEach, expect, test } from 'vitest';
+import type { MachineTypes } from '../../../lib/cell/machine.js';
 import { cellInMemory } from '../../../lib/cell/options.js';
 import { type Gateway, type GatewayOptions, startGateway } from '../../../lib/gateway/gateway.js';
 import { listenPlain, type PortListener } from '../../../lib/gateway/listeners.js';
@@ -14,7 +15,7 @@ ignoreStalls();
 type Counter = { total: number };
 
 /** Every new total is sent to every client. */
-const counter: Protocol<Counter, number, number, number, { readonly port: number }> = {
+const counter: Protocol<MachineTypes<Counter, number, number, number>, { readonly port: number }> = {
   machine: {
     name: 'counter/1',
     version: 1,

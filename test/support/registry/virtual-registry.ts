@@ -31,7 +31,7 @@ export interface VirtualReply {
 }
 
 export async function startVirtualRegistry(options: RegistryOptions = {}, cellOptions?: Partial<VirtualCellOptions>) {
-  const machine = registry as Machine<unknown, unknown, unknown, unknown>;
+  const machine = registry as Machine;
   const cell = await VirtualCell.start({ gateways: 2, machine, ...cellOptions });
   const reported: unknown[] = [];
   onTestFinished(() => void expect(reported).toEqual([]));

@@ -18,7 +18,7 @@ import { registry } from '../../../lib/registry/machine/machine.js';
 import { zookeeper } from '../../../lib/zookeeper/machine/machine.js';
 import { ledger } from '../../support/simulation/cell/ledger.js';
 
-type AnyMachine = Machine<unknown, unknown, unknown, unknown>;
+type AnyMachine = Machine;
 
 function ranCommand(entry: Entry, outcome: Outcome<unknown>): string {
   if (entry.do !== 'run' || !outcome.ok) return entry.do;

@@ -9,6 +9,7 @@ import { type Moment, stateAt } from '../../../lib/cell/history/state-at.js';
 import { readPast, writeSteps } from '../../../lib/cell/history/undo.js';
 import { walk } from '../../../lib/cell/history/walk.js';
 import type { Writer } from '../../../lib/cell/history/writer.js';
+import type { MachineTypes } from '../../../lib/cell/machine.js';
 import type { RetainedSnapshot } from '../../../lib/cell/snapshot/store.js';
 import type { Entry } from '../../../lib/cell/state/batch.js';
 import { ReplicatedState } from '../../../lib/cell/state/replicated-state.js';
@@ -82,7 +83,7 @@ class Recorded {
     const past = await readPast(this, this.keyspace, prefix, { before });
     const plan = planUndo(past, this.keyspace.items(this.live.state, prefix, 0), deletesNew);
     let commands = 0;
-    const run: Writer<unknown, unknown, unknown>['run'] = async (all, holds, onResult) => {
+    const run: Writer<MachineTypes>['run'] = async (all, holds, onResult) => {
       for (const [position, command] of all.entries()) {
         beforeWrite(++commands);
         if (!holds()) return;

@@ -31,7 +31,7 @@ export interface ProtocolCli {
 /** Returns the bytes of a file with this state, which nothing else uses or changes. */
 type ExportFormat = (
   // biome-ignore lint/suspicious/noExplicitAny: the type parameters are invariant
-  replicated: ReplicatedState<any, any, any, any>,
+  replicated: ReplicatedState<any>,
   warn: (message: string) => void,
 ) => Promise<AsyncIterable<Uint8Array> | Iterable<Uint8Array>>;
 

@@ -20,7 +20,7 @@ const RESTORE = 'Keep the running gateways, and run `tenure cell repair`: see do
 const NO_CELL = unchecked('the table has no such cell', 'Check the name, or start its first gateway.');
 const NO_STATE = unchecked('the state cannot be loaded', 'Fix the findings above first.');
 
-type State = ReplicatedState<unknown, unknown, unknown, unknown>;
+type State = ReplicatedState;
 
 /** A gateway's activity in the log while the doctor watches. */
 interface Activity {
@@ -41,7 +41,7 @@ export function cellChecks(place: CellPlace): Check[] {
 
 /** Each check builds on those before it. */
 class ExaminedCell {
-  #stored: (Stored<unknown, unknown, unknown, unknown> & { readonly log: DynamoLogStore }) | undefined;
+  #stored: (Stored & { readonly log: DynamoLogStore }) | undefined;
   #state: State | undefined;
   #isComplete = false;
   /** The gateways that were members during the whole watch, by id. */

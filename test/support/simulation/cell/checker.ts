@@ -2,15 +2,17 @@
  * The checker of a simulated cell with sessions. It checks the guarantees against every slot, response and event. The
  * ids are those of docs/cells/guarantees.md.
  */
+
 import type { AppliedEntry } from '../../../../lib/cell/state/replicated-state.js';
 import type { Outcome } from '../../../../lib/cell/types.js';
 import type { Slot } from '../../../../lib/log/store.js';
-import { type LedgerCommand, type LedgerEvent, type LedgerState, ledger } from './ledger.js';
+import type { LedgerTypes } from './ledger.js';
+import { type LedgerCommand, type LedgerEvent, ledger } from './ledger.js';
 import { LogChecker } from './log-checker.js';
 
 type AnyOutcome = Outcome<unknown>;
 
-export class CellChecker extends LogChecker<LedgerState, LedgerCommand, number, LedgerEvent> {
+export class CellChecker extends LogChecker<LedgerTypes> {
   /** The highest index that was acknowledged to any client. */
   acknowledged = 0;
   /** The write time and the events of each command, by index. */

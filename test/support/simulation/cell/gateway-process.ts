@@ -4,10 +4,7 @@ import type { Isolation } from '../../../../lib/gateway/isolation.js';
 import type { SimulatedHost } from '../../../../lib/simulation/kernel/machine.js';
 import type { Link } from '../../../../lib/simulation/kernel/network.js';
 
-type AnyCell = Pick<
-  Cell<unknown, unknown, unknown, unknown>,
-  'isServing' | 'close' | 'notify' | 'receive' | 'onUnreachable'
->;
+type AnyCell = Pick<Cell, 'isServing' | 'close' | 'notify' | 'receive' | 'onUnreachable'>;
 
 /** The process of a simulated gateway, whatever protocol it serves. */
 export class GatewayProcess<C extends AnyCell = AnyCell> {

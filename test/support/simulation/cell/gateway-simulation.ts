@@ -3,7 +3,7 @@
 import { TenureError } from '../../../../lib/base/errors.js';
 import { Cell } from '../../../../lib/cell/cell.js';
 import type { CellTimings, Notifier } from '../../../../lib/cell/context.js';
-import type { Machine } from '../../../../lib/cell/machine.js';
+import type { Machine, MachineTypes } from '../../../../lib/cell/machine.js';
 import type { CellListener } from '../../../../lib/cell/types.js';
 import { DisruptionNotices } from '../../../../lib/gateway/disruption-notices.js';
 import { Isolation } from '../../../../lib/gateway/isolation.js';
@@ -37,13 +37,10 @@ export const LAGS: FaultScript = (what) =>
       : undefined;
 
 export abstract class GatewaySimulation<
-  State,
-  Command,
-  Result,
-  Event,
-  Gateway extends GatewayProcess<Cell<State, Command, Result, Event>> & CellListener<Event>,
+  M extends MachineTypes,
+  Gateway extends GatewayProcess<Cell<M>> & CellListener<M['event']>,
 > extends NetworkSimulation {
-  abstract readonly checker: LogChecker<State, Command, Result, Event>;
+  abstract readonly checker: LogChecker<M>;
   readonly table: CellTable;
   readonly gateways: Gateway[] = [];
   /** The number of errors that gateways have reported, by code. */
@@ -63,7 +60,7 @@ export abstract class GatewaySimulation<
   }
 
   /** The state machine of a gateway that is started now. */
-  protected abstract stateMachine(): Machine<State, Command, Result, Event>;
+  protected abstract stateMachine(): Machine<M>;
 
   protected abstract newGateway(machine: SimulatedHost): Gateway;
 
@@ -147,7 +144,7 @@ export abstract class GatewaySimulation<
   }
 
   /** The datagrams that `joinCell` adds to the notifications. */
-  #exchangeDatagrams(from: Gateway, cell: Cell<State, Command, Result, Event>): void {
+  #exchangeDatagrams(from: Gateway, cell: Cell<M>): void {
     const send = (text: string, address: string) => {
       const to = this.gateways[Number(address)]!;
       if (this.peers?.mute.has(from) || this.peers?.deaf.has(to)) return;

@@ -5,9 +5,9 @@ import type { SimulatedHost } from '../../../../lib/simulation/kernel/machine.js
 import type { Scheduler } from '../../../../lib/simulation/kernel/scheduler.js';
 import type { CellChecker } from './checker.js';
 import { GatewayProcess } from './gateway-process.js';
-import type { LedgerCommand, LedgerEvent, LedgerState } from './ledger.js';
+import type { LedgerCommand, LedgerEvent, LedgerTypes } from './ledger.js';
 
-export type LedgerCell = Cell<LedgerState, LedgerCommand, number, LedgerEvent>;
+export type LedgerCell = Cell<LedgerTypes>;
 
 /** A client connection. Messages arrive in order. */
 export class Connection {

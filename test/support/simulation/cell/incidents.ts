@@ -5,7 +5,7 @@ import type { GatewayProcess } from './gateway-process.js';
 import { type GatewaySimulation, LEASE_MS } from './gateway-simulation.js';
 
 // biome-ignore lint/suspicious/noExplicitAny: the type parameters are invariant
-type Simulation = GatewaySimulation<any, any, any, any, any>;
+type Simulation = GatewaySimulation<any, any>;
 
 const livingOf = (on: Simulation): GatewayProcess[] => on.gateways.filter(({ machine }) => machine.alive);
 

@@ -1,5 +1,5 @@
 /** A small state machine for tests: sessions append lines to pages, and hold names. */
-import type { Machine } from '../../../../lib/cell/machine.js';
+import type { Machine, MachineTypes } from '../../../../lib/cell/machine.js';
 
 export type LedgerCommand =
   /** `filler` is not stored. It makes the command large without growing the state. */
@@ -14,8 +14,10 @@ export interface LedgerState {
   readonly held: Map<string, number>;
 }
 
+export type LedgerTypes = MachineTypes<LedgerState, LedgerCommand, number, LedgerEvent>;
+
 /** The result is the page's line count, or whether the name was free. Version 2 stores lines in upper case. */
-export const ledger: Machine<LedgerState, LedgerCommand, number, LedgerEvent> = {
+export const ledger: Machine<LedgerTypes> = {
   name: 'ledger-1',
   version: 1,
   sharesSlotsSince: 2,

@@ -1,12 +1,12 @@
 /** The checks that hold for any state machine. Each slot is applied at the moment at which it is written. */
 
-import type { Machine } from '../../../../lib/cell/machine.js';
+import type { Machine, MachineTypes } from '../../../../lib/cell/machine.js';
 import type { SlotBody } from '../../../../lib/cell/state/batch.js';
 import { type AppliedEntry, type GatewayMember, ReplicatedState } from '../../../../lib/cell/state/replicated-state.js';
 import type { Slot } from '../../../../lib/log/store.js';
 
-export class LogChecker<State = unknown, Command = unknown, Result = unknown, Event = unknown> {
-  readonly replicated: ReplicatedState<State, Command, Result, Event>;
+export class LogChecker<M extends MachineTypes> {
+  readonly replicated: ReplicatedState<M>;
   readonly violations: string[] = [];
   /** The number of batches that a writer has put for another gateway. */
   forwarded = 0;
@@ -16,7 +16,7 @@ export class LogChecker<State = unknown, Command = unknown, Result = unknown, Ev
   readonly #landed = new Map<number, number>();
 
   constructor(
-    machine: Machine<State, Command, Result, Event>,
+    machine: Machine<M>,
     protected readonly now: () => number,
     protected readonly leaseMs: number,
   ) {
@@ -61,7 +61,7 @@ export class LogChecker<State = unknown, Command = unknown, Result = unknown, Ev
       this.violated(`C10: the snapshot at slot ${slot} differs from the state at that slot`);
   }
 
-  protected onApplied({ gateway, entry, outcome }: AppliedEntry<Command, Event>): void {
+  protected onApplied({ gateway, entry, outcome }: AppliedEntry<M['command'], M['event']>): void {
     const now = this.now();
     if (this.#evicted.has(gateway)) this.violated(`C14: gateway ${gateway} wrote after its eviction`);
     if (entry.do === 'leave' && outcome.ok && outcome.value === true) {

@@ -6,7 +6,7 @@ import type { GatewayProcess } from './gateway-process.js';
 import { type FaultScript, type GatewaySimulation, LEASE_MS } from './gateway-simulation.js';
 
 // biome-ignore lint/suspicious/noExplicitAny: the type parameters are invariant
-type Simulation = GatewaySimulation<any, any, any, any, any>;
+type Simulation = GatewaySimulation<any, any>;
 
 /** A session, a lease, a TTL check or a registration, with a client that stays with one gateway. */
 export interface Holder {

@@ -1,15 +1,17 @@
 /** A cell with sessions in virtual time, and clients that reconnect. */
+
 import type { SimulatedHost } from '../../../../lib/simulation/kernel/machine.js';
 import { CellChecker } from './checker.js';
 import { Client } from './client.js';
 import { Gateway } from './gateway.js';
 import { GatewaySimulation, LEASE_MS } from './gateway-simulation.js';
-import { type LedgerCommand, type LedgerEvent, type LedgerState, ledger } from './ledger.js';
+import type { LedgerTypes } from './ledger.js';
+import { ledger } from './ledger.js';
 import type { PeerNetwork } from './peer-network.js';
 
 export { LEASE_MS };
 
-export class CellSimulation extends GatewaySimulation<LedgerState, LedgerCommand, number, LedgerEvent, Gateway> {
+export class CellSimulation extends GatewaySimulation<LedgerTypes, Gateway> {
   readonly checker = new CellChecker(() => this.world.now, LEASE_MS);
   readonly clients: Client[] = [];
   /** The highest state machine version of gateways started from now on. */

@@ -2,16 +2,17 @@
  * The checker of a simulated etcd. It runs the log through a naive model, and so knows every state that there has been.
  * A response is linearizable if the model gives it in one of the states between the request and the response.
  */
+
 import { isDeepStrictEqual } from 'node:util';
 import type { AppliedEntry } from '../../../../lib/cell/state/replicated-state.js';
+import type { EtcdTypes } from '../../../../lib/etcd/machine/machine.js';
 import { etcd } from '../../../../lib/etcd/machine/machine.js';
-import type { Store } from '../../../../lib/etcd/machine/store.js';
 import type { Command, Result, RevisionEvent } from '../../../../lib/etcd/machine/types.js';
 import { EMPTY_MODEL, type Model, type ModelCommand, type Step, step } from '../../etcd/model.js';
 import { LogChecker } from '../cell/log-checker.js';
 import { LeaseChecker } from './lease-checker.js';
 
-export class EtcdChecker extends LogChecker<Store, Command, Result, RevisionEvent> {
+export class EtcdChecker extends LogChecker<EtcdTypes> {
   readonly leases = new LeaseChecker(this.now, (what) => this.violated(what));
   /** The number of responses and events that were checked. */
   checked = 0;

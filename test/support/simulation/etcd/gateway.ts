@@ -1,8 +1,8 @@
 /** A simulated gateway: the production cell and the production services, without sockets. */
 import type { Cell } from '../../../../lib/cell/cell.js';
 import type { CellListener } from '../../../../lib/cell/types.js';
-import type { Store } from '../../../../lib/etcd/machine/store.js';
-import type { Command, Result, RevisionEvent } from '../../../../lib/etcd/machine/types.js';
+import type { EtcdTypes } from '../../../../lib/etcd/machine/machine.js';
+import type { RevisionEvent } from '../../../../lib/etcd/machine/types.js';
 import { EtcdApi } from '../../../../lib/etcd/server/api.js';
 import type { Services } from '../../../../lib/etcd/wire/calls.js';
 import { ERRORS } from '../../../../lib/etcd/wire/errors.js';
@@ -10,7 +10,7 @@ import { GatewayProcess } from '../cell/gateway-process.js';
 import { LEASE_MS } from '../cell/gateway-simulation.js';
 import { type CallListener, SimulatedCall } from './call.js';
 
-type EtcdCell = Cell<Store, Command, Result, RevisionEvent>;
+type EtcdCell = Cell<EtcdTypes>;
 
 export class EtcdGateway extends GatewayProcess<EtcdCell> implements CellListener<RevisionEvent> {
   api: EtcdApi | undefined;

@@ -1,7 +1,6 @@
 /** etcd on a cell, in virtual time. */
+import type { EtcdTypes } from '../../../../lib/etcd/machine/machine.js';
 import { etcd } from '../../../../lib/etcd/machine/machine.js';
-import type { Store } from '../../../../lib/etcd/machine/store.js';
-import type { Command, Result, RevisionEvent } from '../../../../lib/etcd/machine/types.js';
 import type { SimulatedHost } from '../../../../lib/simulation/kernel/machine.js';
 import { type FaultScript, GatewaySimulation, LEASE_MS } from '../cell/gateway-simulation.js';
 import { EtcdChecker } from './checker.js';
@@ -9,7 +8,7 @@ import { Client } from './client.js';
 import { EtcdGateway } from './gateway.js';
 import { WatchClient } from './watch-client.js';
 
-export class EtcdSimulation extends GatewaySimulation<Store, Command, Result, RevisionEvent, EtcdGateway> {
+export class EtcdSimulation extends GatewaySimulation<EtcdTypes, EtcdGateway> {
   readonly checker = new EtcdChecker(() => this.world.now, LEASE_MS);
 
   protected stateMachine() {

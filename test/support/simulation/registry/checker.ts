@@ -2,11 +2,12 @@
  * The checker of a simulated registry. It follows the log, and so knows every state that there has been. Each change must
  * follow by the naive rules from an unanswered request or from an expiry, and each response from a state of its time.
  */
+
 import { isDeepStrictEqual } from 'node:util';
 import type { AppliedEntry } from '../../../../lib/cell/state/replicated-state.js';
+import type { RegistryTypes } from '../../../../lib/registry/machine/machine.js';
 import { registry } from '../../../../lib/registry/machine/machine.js';
-import type { State } from '../../../../lib/registry/machine/state.js';
-import type { Change, Command, Result } from '../../../../lib/registry/machine/types.js';
+import type { Change, Command } from '../../../../lib/registry/machine/types.js';
 import { LogChecker } from '../cell/log-checker.js';
 import { copyOf, endSession, expire, type Model, modelOf } from './model.js';
 import type { CheckedRequest, Reply, Step } from './request.js';
@@ -47,7 +48,7 @@ const deletesOwnWrite = (command: Command): boolean =>
       all.slice(0, step).some((one) => !one.verb.startsWith('delete') && one.key.startsWith(key)),
   );
 
-export class RegistryChecker extends LogChecker<State, Command, Result, Change> {
+export class RegistryChecker extends LogChecker<RegistryTypes> {
   /** The number of responses that were checked. */
   checked = 0;
   /** The position of the state after the last restore, or 0. */

@@ -5,8 +5,8 @@ import type { CheckNetwork } from '../../../../lib/registry/checks/network.js';
 import { Prober } from '../../../../lib/registry/checks/prober.js';
 import { consulApp } from '../../../../lib/registry/consul/app.js';
 import { eurekaApp } from '../../../../lib/registry/eureka/app.js';
-import type { State } from '../../../../lib/registry/machine/state.js';
-import type { Change, Command, Result } from '../../../../lib/registry/machine/types.js';
+import type { RegistryTypes } from '../../../../lib/registry/machine/machine.js';
+import type { Change } from '../../../../lib/registry/machine/types.js';
 import { resolveSettings } from '../../../../lib/registry/options.js';
 import type { Call } from '../../../../lib/registry/server/call.js';
 import { RegistryContext } from '../../../../lib/registry/server/context.js';
@@ -17,7 +17,7 @@ import { GatewayProcess } from '../cell/gateway-process.js';
 import { LEASE_MS } from '../cell/gateway-simulation.js';
 import { CALLERS, type HttpRequest, type Reply } from './request.js';
 
-type RegistryCell = Cell<State, Command, Result, Change>;
+type RegistryCell = Cell<RegistryTypes>;
 
 /** The part of the simulation that a gateway uses. */
 export interface Surroundings {

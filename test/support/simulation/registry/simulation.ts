@@ -1,8 +1,8 @@
 /** Consul's and Eureka's APIs on a cell, in virtual time. */
+
 import type { CheckNetwork } from '../../../../lib/registry/checks/network.js';
+import type { RegistryTypes } from '../../../../lib/registry/machine/machine.js';
 import { registry } from '../../../../lib/registry/machine/machine.js';
-import type { State } from '../../../../lib/registry/machine/state.js';
-import type { Change, Command, Result } from '../../../../lib/registry/machine/types.js';
 import type { SimulatedHost } from '../../../../lib/simulation/kernel/machine.js';
 import { type FaultScript, GatewaySimulation, LEASE_MS } from '../cell/gateway-simulation.js';
 import { RegistryChecker } from './checker.js';
@@ -11,7 +11,7 @@ import { CALLERS, type CheckedRequest, type HttpRequest, type Reply, STRANGER } 
 
 const isUnavailable = ({ status, text }: Reply): boolean => status === 503 || text.includes('No cluster leader');
 
-export class RegistrySimulation extends GatewaySimulation<State, Command, Result, Change, RegistryGateway> {
+export class RegistrySimulation extends GatewaySimulation<RegistryTypes, RegistryGateway> {
   readonly checker = new RegistryChecker(() => this.world.now, LEASE_MS);
   /** The number of connections that checks have made. */
   probes = 0;

@@ -24,7 +24,7 @@ interface Sent {
 async function start(checkNetworks?: string[]) {
   const cell = await VirtualCell.start({
     gateways: 2,
-    machine: registry as Machine<unknown, unknown, unknown, unknown>,
+    machine: registry as Machine,
   });
   const sent: Sent[] = [];
   const resolved: string[] = [];

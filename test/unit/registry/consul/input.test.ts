@@ -116,7 +116,7 @@ test('the empty and unused fields that clients send are accepted', async () => {
 });
 
 test('a gRPC check is refused in a cell that a gateway of release 0.3 may share', async () => {
-  const machine = { ...registry, version: 1 } as Machine<unknown, unknown, unknown, unknown>;
+  const machine = { ...registry, version: 1 } as Machine;
   const { call } = await startVirtualRegistry({}, { machine });
   const body = withCheck({ GRPC: ':80', Interval: '1s' });
   expect(await call('PUT /v1/agent/service/register', { body })).toMatchObject({
