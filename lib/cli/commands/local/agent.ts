@@ -71,13 +71,14 @@ async function serve(call: CommandCall<AgentFlags>): Promise<number> {
     report: (error) => note(`tenure: ${explainError(error, connection).message}`),
   });
   const { url } = agent;
+  const terminated = untilTerminated(); // before printing: a parent that reads the address may send SIGTERM at once
   if (options.json) json({ url, tokenFile: agent.tokenFile, metricsUrl: metrics?.url });
   else print(`The lease API is listening on ${url}; see ${url}/openapi.json.`);
   if (agent.tokenFile === undefined) {
     note('tenure: authentication is disabled: any process on this machine can act as any candidate.');
   } else if (!options.json) print(`Each request needs the token in ${agent.tokenFile}.`);
   if (metrics !== undefined && !options.json) print(`The metrics are at ${metrics.url}.`);
-  await untilTerminated();
+  await terminated;
   await agent.close();
   return EXIT.done;
 }

@@ -59,13 +59,14 @@ async function serve(call: CommandCall<ConsoleFlags>): Promise<number> {
   const source = tableSource({ tableName, client, elections, history, cells });
   const page = await startConsole({ source, port: options.port });
   const overviewUrl = page.url.replace('/?', '/overview.html?');
+  const terminated = untilTerminated(); // before printing: a parent that reads the address may send SIGTERM at once
   if (options.json) json({ url: page.url, viewUrl: page.viewUrl, overviewUrl, elections: found });
   else {
     print(page.url);
     print(`Ctrl-C stops it. Read-only view: ${page.viewUrl}`);
     print(`Overview of elections, jobs, pools and cells: ${overviewUrl}`);
   }
-  await untilTerminated();
+  await terminated;
   await page.close();
   return EXIT.done;
 }
@@ -111,9 +112,10 @@ async function serveCell(call: CommandCall<ConsoleFlags>, cell: string): Promise
   const { openCellConsole } = await import('../../../console/cell-source.js');
   const protocol = await PROTOCOL_CLIS[await protocolOrDefault(call, cell)].load();
   const { url, close } = await openCellConsole({ protocol, cell, tableName, client, port: options.port });
+  const terminated = untilTerminated(); // before printing: a parent that reads the address may send SIGTERM at once
   if (options.json) json({ url });
   else print(url);
-  await untilTerminated();
+  await terminated;
   await close();
   return EXIT.done;
 }
