@@ -2,7 +2,7 @@
  * One gateway's timing of the leases in a {@link LeaseTable}. Every gateway times every lease from the moment at which it
  * applied its last renewal, and counts only time in which it was serving. A lease therefore never ends early, whichever
  * gateway took the renewal, and an outage or a pause ends none. Other failures of the cell postpone an expiry: see
- * `../disruptions.ts`.
+ * `../liveness/disruptions.ts`.
  */
 import { type Clock, every } from '../../base/clock.js';
 import { maxExtensionMs } from '../liveness/disruptions.js';
