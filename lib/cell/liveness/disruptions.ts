@@ -65,6 +65,12 @@ export class Disruptions {
     return this.#now() < this.#reachesUntil;
   }
 
+  /** Whether this gateway fails its clients, and will count as cut off within a lease unless the table answers. */
+  get isNearlyCutOff(): boolean {
+    const { leaseMs } = this.timings;
+    return this.#now() + leaseMs > this.#reachesUntil && this.ownWithin(leaseMs) !== undefined;
+  }
+
   /** Whether this gateway has been serving for some time. */
   get isSteady(): boolean {
     return this.ownWithin(STEADY_LEASES * this.timings.leaseMs) !== 'interruption';

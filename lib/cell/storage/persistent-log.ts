@@ -64,7 +64,9 @@ export function persistentLog(
         inFlight.add(one);
         const doublings = sentAt - overtakenAt < OVERTAKEN_LEASES * leaseMs ? 0 : earlier;
         const hedgeAfter = earlier === 0 ? FIRST_HEDGE : NEXT_HEDGE * 2 ** doublings;
-        if (hedges) plan(hedgeAfter * leaseMs + 2 * usualMs, LAST_HEDGE);
+        // Reads are cheap, and any answer keeps the others from expiring this gateway's clients.
+        const isUrgent = retries && disruptions.isNearlyCutOff;
+        if (hedges) plan(isUrgent ? quickRetryMs(leaseMs) : hedgeAfter * leaseMs + 2 * usualMs, LAST_HEDGE);
         const onAnswer = (answer: T) => {
           if (!inFlight.delete(one)) return;
           if (hedges && latencies.push(clock.now().mono - sentAt) > LATENCIES) latencies.shift();

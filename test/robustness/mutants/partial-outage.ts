@@ -47,4 +47,11 @@ export const PARTIAL_OUTAGE_MUTANTS: readonly Mutant[] = [
     patches: [at('lib/gateway/isolation.ts')(' || disruptions?.reachesTable', '')],
     by: { scenario: 'the registry: 10, 50 and 90 % of slow answers, for one gateway and for all' },
   },
+  {
+    number: 936,
+    name: 'a gateway whose requests hang sends no more of them before it counts as cut off',
+    breaks: 'C18',
+    patches: [persistentLog('retries && disruptions.isNearlyCutOff', 'false')],
+    by: { scenario: 'etcd: a gateway that cannot relay keeps its clients while 45 requests in a row hang' },
+  },
 ];

@@ -42,6 +42,8 @@ const FAULTS = {
 interface Outage {
   readonly fault: keyof typeof FAULTS;
   readonly share: number;
+  /** In place of chance: this many requests in a row fail, and then one succeeds. */
+  readonly streak?: number;
   /** The gateways that it hits. */
   readonly hits: readonly number[];
   readonly ms: number;
@@ -81,7 +83,7 @@ export interface Figures {
 async function partialOutage<On extends Simulation>(
   protocol: Protocol<On>,
   seed: number,
-  { fault, share, hits, ms, flaps, isForwarding }: Outage,
+  { fault, share, streak, hits, ms, flaps, isForwarding }: Outage,
 ): Promise<On & { figures: Figures }> {
   const on = protocol.simulation(seed);
   const { world } = on;
@@ -93,7 +95,10 @@ async function partialOutage<On extends Simulation>(
   const gateways: GatewayProcess[] = [];
   const live: Holder[] = [];
   for (const n of [0, 1]) {
-    const fails = () => hits.includes(n) && isDown() && world.random.withProbability(share);
+    let requests = 0;
+    const isUnlucky = () =>
+      streak === undefined ? world.random.withProbability(share) : ++requests % (streak + 1) !== 0;
+    const fails = () => hits.includes(n) && isDown() && isUnlucky();
     const gateway = on.start(1, () => (fails() ? FAULTS[fault](world.random) : undefined));
     gateways.push(gateway);
     await on.until('a gateway serves', () => gateway.cell?.isServing === true);
@@ -168,6 +173,17 @@ export function partialOutageScenarios<On extends Simulation>(name: string, prot
         }
       }),
     ),
+    scenario(`${name}: a gateway that cannot relay keeps its clients while 45 requests in a row hang`, async () => {
+      const outage = {
+        fault: 'slow answers',
+        share: 1,
+        streak: 45,
+        hits: [1],
+        ms: 20_000,
+        isForwarding: false,
+      } as const;
+      await partialOutage(protocol, 1, outage);
+    }),
     scenario(`${name}: dead clients go during a partial outage that goes on`, async () => {
       await partialOutage(protocol, 1, { ...base, fault: 'throttling', share: 0.9, ms: 400_000 });
     }),
