@@ -1,5 +1,6 @@
 /** A bounded, numbered history of events, from which pages can resume. */
 import { randomBytes } from 'node:crypto';
+import { BoundedMap } from '../base/bounded-map.js';
 import { anySet, Latch, type ReadonlyLatch } from '../base/latch.js';
 import { type ConsoleEvent, replacementKey } from './console-events.js';
 
@@ -21,7 +22,7 @@ export class EventHistory {
   readonly run = randomBytes(6).toString('hex');
   readonly #events: NumberedEvent[] = [];
   /** The latest dropped event for each key. Without these, a page that opens late might not learn the leader. */
-  readonly #kept = new Map<string, NumberedEvent>();
+  readonly #kept = new BoundedMap<string, NumberedEvent>(MAX_KEPT.events);
   #last = 0;
   #characters = 0;
   /** Set when the next event is added. */
@@ -63,8 +64,6 @@ export class EventHistory {
     const key = replacementKey(old.event);
     const maxCharacters = ['history', 'job'].includes(old.event.is) ? MAX_KEPT.historyCharacters : MAX_KEPT.characters;
     if (key === undefined || old.json.length > maxCharacters) return;
-    this.#kept.delete(key);
     this.#kept.set(key, old);
-    if (this.#kept.size > MAX_KEPT.events) this.#kept.delete(this.#kept.keys().next().value!);
   }
 }

@@ -8,6 +8,7 @@
  * once, because a repeat is no new guess. Where it does not, refusals are delayed, which slows the clients that wait for them.
  */
 import { createHash, createHmac, randomBytes } from 'node:crypto';
+import { BoundedMap } from '../base/bounded-map.js';
 import { type Clock, sleep } from '../base/clock.js';
 import { Latch } from '../base/latch.js';
 
@@ -51,13 +52,13 @@ const DELAY_STEP_MS = 1_000;
 export class LoginLimiter {
   /** The buckets of pending logins. */
   readonly #active = new Map<string, Bucket>();
-  /** The other buckets that are not full, the least recently used first. */
-  readonly #remembered = new Map<string, Bucket>();
+  /** The other buckets that are not full. */
+  readonly #remembered = new BoundedMap<string, Bucket>(MAX_REMEMBERED);
   readonly #pendingByAddress = new Map<string, number>();
   #pending = 0;
   /** The guesses that wait or run, and those that were wrong, by a keyed hash. */
   readonly #guesses = new Map<string, Promise<LoginOutcome>>();
-  readonly #wrong = new Set<string>();
+  readonly #wrong = new BoundedMap<string, true>(MAX_REMEMBERED);
   #hashKey: Buffer | undefined;
   /** Delayed refusals take no place from pending logins. */
   readonly #delayedByAddress = new Map<string, number>();
@@ -87,7 +88,7 @@ export class LoginLimiter {
     this.#hashKey ??= randomBytes(32);
     const id = createHmac('sha256', this.#hashKey).update(`${userKey} ${guess}`).digest('base64');
     if (!this.#wrong.has(id)) return this.#whilePending(address, () => this.#checkOnce(id, check, verify));
-    this.#rememberWrong(id);
+    this.#wrong.set(id, true);
     await this.#delay(address, REPEAT_DELAY_MS);
     return 'rejected';
   }
@@ -105,17 +106,11 @@ export class LoginLimiter {
     this.#guesses.set(id, checking);
     try {
       const outcome = await checking;
-      if (outcome === 'rejected') this.#rememberWrong(id);
+      if (outcome === 'rejected') this.#wrong.set(id, true);
       return outcome;
     } finally {
       this.#guesses.delete(id);
     }
-  }
-
-  #rememberWrong(id: string): void {
-    this.#wrong.delete(id);
-    this.#wrong.add(id);
-    if (this.#wrong.size > MAX_REMEMBERED) this.#wrong.delete(this.#wrong.values().next().value!);
   }
 
   async #whilePending(address: string, login: () => Promise<LoginOutcome>): Promise<LoginOutcome> {
@@ -162,7 +157,6 @@ export class LoginLimiter {
   #retire(key: string, bucket: Bucket): void {
     this.#active.delete(key);
     if (bucket.failures > 0) this.#remembered.set(key, bucket);
-    if (this.#remembered.size > MAX_REMEMBERED) this.#remembered.delete(this.#remembered.keys().next().value!);
   }
 }
 

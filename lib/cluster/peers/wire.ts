@@ -7,6 +7,7 @@
  *     A rumor: 0 state  1 about (8)  9 refuted (4)  13 by (8)
  */
 import { createHmac, hash, timingSafeEqual } from 'node:crypto';
+import { BoundedMap } from '../../base/bounded-map.js';
 import { MAX_REFUTATIONS, type Message, type PeerKey, type Rumor } from './message.js';
 
 export const MAX_DATAGRAM_BYTES = 1_200;
@@ -98,7 +99,7 @@ const MAX_SENDERS = 4_096;
 /** Signs and numbers one registration's datagrams, and accepts each incoming one once. The rest are counted and dropped. */
 export class DatagramCodec {
   #sequence = 0;
-  readonly #lastSequence = new Map<PeerKey, number>();
+  readonly #lastSequence = new BoundedMap<PeerKey, number>(MAX_SENDERS);
 
   /**
    * @param secret known only to the members of this cluster
@@ -127,9 +128,7 @@ export class DatagramCodec {
       this.dropped.repeated += 1;
       return undefined;
     }
-    this.#lastSequence.delete(from); // moves the sender to the end of the LRU order
     this.#lastSequence.set(from, number);
-    if (this.#lastSequence.size > MAX_SENDERS) this.#lastSequence.delete(this.#lastSequence.keys().next().value!);
     return { from, message };
   }
 }

@@ -16,7 +16,10 @@ export class Logins {
   readonly #limiter: LoginLimiter;
   readonly #hashing = new Limiter(1);
   #waiting = 0;
-  /** Hashes in progress and those of right passwords, by a keyed hash of the salt and the password. */
+  /**
+   * Hashes in progress and those of right passwords, by a keyed hash of the salt and the password.
+   * It is no `BoundedMap`, because only a right password may push out another.
+   */
   readonly #keys = new Map<string, Promise<PasswordKey | 'limited'>>();
   #secret: Buffer | undefined;
 

@@ -3,6 +3,7 @@
  * for it, so a login writes nothing, and every gateway can check it.
  */
 import { type KeyObject, sign, verify } from 'node:crypto';
+import { BoundedMap } from '../../base/bounded-map.js';
 import type { Clock } from '../../base/clock.js';
 import type { Auth } from '../machine/auth.js';
 import type { Principal } from '../machine/types.js';
@@ -19,8 +20,7 @@ interface Checked {
 }
 
 export class Tokens {
-  /** The one that was used last comes last. */
-  readonly #checked = new Map<string, Checked>();
+  readonly #checked = new BoundedMap<string, Checked>(MAX_REMEMBERED);
 
   /** @param ttlMs a token is valid for this long after the login, and at this gateway also after its last use */
   constructor(
@@ -39,11 +39,12 @@ export class Tokens {
     const known = this.#checked.get(token);
     if (known !== undefined && known.usedAt >= now - 100) return known.principal;
     const checked = known ?? this.#check(token, auth);
-    this.#checked.delete(token);
-    if (checked === undefined || now - checked.usedAt >= this.ttlMs) return undefined;
+    if (checked === undefined || now - checked.usedAt >= this.ttlMs) {
+      this.#checked.delete(token);
+      return undefined;
+    }
     checked.usedAt = Math.max(checked.usedAt, now);
     this.#checked.set(token, checked);
-    if (this.#checked.size > MAX_REMEMBERED) this.#checked.delete(this.#checked.keys().next().value!);
     return checked.principal;
   }
 

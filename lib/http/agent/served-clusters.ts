@@ -3,6 +3,7 @@
  * with clients.
  */
 
+import { BoundedMap } from '../../base/bounded-map.js';
 import { isTenureError, show } from '../../base/errors.js';
 import type { ReadonlyLatch } from '../../base/latch.js';
 import { checkName } from '../../base/option-checks.js';
@@ -31,7 +32,7 @@ export class ServedCluster {
   /** The reference count. */
   users = 0;
   readonly #pools = new Map<string, Workforce>();
-  readonly #targets = new Map<string, Target>();
+  readonly #targets = new BoundedMap<string, Target>(MAX_TARGETS);
 
   constructor({ tableName, client, drift }: ApiTable, name: string, report: (error: unknown) => void) {
     this.cluster = new Cluster({ name, tableName, client, drift });
@@ -47,10 +48,7 @@ export class ServedCluster {
     if (failed !== undefined) this.#targets.get(failed)?.failed();
     const target = await this.cluster.discover({ zone });
     if (target === undefined) return undefined;
-    this.#targets.delete(target.member.incarnation);
     this.#targets.set(target.member.incarnation, target);
-    const [oldest] = this.#targets.keys();
-    if (this.#targets.size > MAX_TARGETS) this.#targets.delete(oldest!);
     return target;
   }
 

@@ -1,5 +1,6 @@
 /** Finds the addresses of the host names under which instances and nodes are registered. No client's question gets here. */
 import type { Resolver } from 'node:dns/promises';
+import { BoundedMap } from '../../base/bounded-map.js';
 import type { Host } from '../../gateway/protocol.js';
 import { addressRecord, type DnsRecord } from './records.js';
 
@@ -35,8 +36,7 @@ interface Cached {
 }
 
 export class Recursor {
-  /** The one that was looked up longest ago is first. */
-  readonly #cache = new Map<string, Cached>();
+  readonly #cache = new BoundedMap<string, Cached>(MAX_CACHED);
   readonly #lookups = new Map<string, Promise<void>>();
 
   constructor(
@@ -96,9 +96,7 @@ export class Recursor {
 
   #store(key: string, result: Cached): void {
     this.#lookups.delete(key);
-    this.#cache.delete(key);
     this.#cache.set(key, result);
-    if (this.#cache.size > MAX_CACHED) this.#cache.delete(this.#cache.keys().next().value!);
   }
 }
 
