@@ -4,10 +4,10 @@
  */
 import { hash } from 'node:crypto';
 import type { Clock } from '../../base/clock.js';
+import { ReadCache } from '../../gateway/read-cache.js';
 import { instanceKey, weightOf } from '../machine/state.js';
 import type { Instance } from '../machine/types.js';
 import { BODY_AGE_MS } from '../server/bodies.js';
-import { ReadCache } from '../server/cache.js';
 import type { Parts } from '../server/chunks.js';
 import { type Deflated, deflate, GZIP_HEADER, GzipTrailer } from './gzip.js';
 import { toXml } from './xml.js';
@@ -78,7 +78,7 @@ export class Encoder {
     clock: Clock,
     private readonly recordOf: (instance: Instance) => object,
   ) {
-    this.#fragments = new ReadCache(clock, CACHE_BYTES, FRAGMENT_AGE_MS);
+    this.#fragments = new ReadCache(CACHE_BYTES, { clock, maxAgeMs: FRAGMENT_AGE_MS });
   }
 
   /** @param head the fields before the applications */

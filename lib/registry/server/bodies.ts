@@ -3,9 +3,9 @@
  * Any other is made for each reader, as fast as that one reads.
  */
 import type { Clock } from '../../base/clock.js';
+import { ReadCache } from '../../gateway/read-cache.js';
 import type { Scheduler } from '../../gateway/scheduler.js';
 import { runInSlices, type Sliced } from '../../gateway/slices.js';
-import { ReadCache } from './cache.js';
 import type { Call } from './call.js';
 import { nextChunk, type Parts } from './chunks.js';
 import type { Streams } from './streams.js';
@@ -41,7 +41,7 @@ export class Bodies {
     private readonly scheduler: Scheduler,
     private readonly streams: Streams,
   ) {
-    this.#cache = new ReadCache(clock, CACHE_BYTES, BODY_AGE_MS);
+    this.#cache = new ReadCache(CACHE_BYTES, { clock, maxAgeMs: BODY_AGE_MS });
   }
 
   /**

@@ -1,9 +1,10 @@
 /** The encoded form of large child lists and large data. All readers of an unchanged node share the work and one buffer. */
+import { ReadCache } from '../../gateway/read-cache.js';
 import type { Sliced } from '../../gateway/slices.js';
 
 const MAX_BYTES = 32 << 20;
-/** The bookkeeping of one entry. */
-const ENTRY_BYTES = 300;
+/** The bookkeeping of one encoding and its version. */
+const ENCODING_BYTES = 100;
 
 /** Fields that are encoded in slices, by whichever reader has its turn. */
 export class Encoding {
@@ -37,34 +38,19 @@ export class Encoding {
   }
 }
 
-const sizeOf = (key: string, { size }: Encoding): number => ENTRY_BYTES + 2 * key.length + size;
-
 export class EncodedCache {
-  /** The least recently used first. */
-  readonly #entries = new Map<string, { readonly version: string; readonly encoding: Encoding }>();
-  #size = 0;
+  readonly #cache = new ReadCache<{ readonly version: string; readonly encoding: Encoding }>(MAX_BYTES);
 
   /** @param version changes whenever the result of `start` would */
   get(key: string, version: string, start: () => Encoding): Encoding {
-    const known = this.#entries.get(key);
+    const known = this.#cache.get(key);
     const entry = known?.version === version ? known : { version, encoding: start() };
-    if (known !== undefined) this.#delete(key, known.encoding);
-    this.#entries.set(key, entry);
-    this.#size += sizeOf(key, entry.encoding);
-    for (const [oldest, { encoding }] of this.#entries) {
-      if (this.#size <= MAX_BYTES || oldest === key) break;
-      this.#delete(oldest, encoding);
-    }
+    // A hit is set again, so that the least recently used entry makes room. The key counts twice, as it may be in UTF-16.
+    this.#cache.set(key, entry, ENCODING_BYTES + key.length + entry.encoding.size);
     return entry.encoding;
   }
 
   clear(): void {
-    this.#entries.clear();
-    this.#size = 0;
-  }
-
-  #delete(key: string, encoding: Encoding): void {
-    this.#entries.delete(key);
-    this.#size -= sizeOf(key, encoding);
+    this.#cache.clear();
   }
 }
