@@ -9,6 +9,7 @@ import {
 import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import type { TLSSocket } from 'node:tls';
+import { Admission } from '../../gateway/admission.js';
 import { Backlog } from '../../gateway/backlog.js';
 import { listenPlain, listenTls, type PortListener, type TlsOptions } from '../../gateway/listeners.js';
 import type { Host, ServerLoad } from '../../gateway/protocol.js';
@@ -40,8 +41,6 @@ const HTTP2_OPTIONS = {
   streamResetRate: 100_000,
 };
 const CONNECTION_WINDOW_BYTES = 4 << 20;
-/** Finds clients that vanished, whose watches and waiting locks would otherwise stay. */
-const TCP_KEEP_ALIVE_MS = 30_000;
 /** After a hang-up, clients have this long to read their errors. */
 const GRACE_MS = 1_000;
 /** The events of an HTTP/2 stream to which a call listens. */
@@ -63,6 +62,7 @@ export class Listener implements Transport {
   readonly #host: Host;
   readonly #context: CallContext;
   readonly #scheduler: Scheduler;
+  readonly #admission: Admission;
   readonly #ports: PortListener[] = [];
   readonly #clients = new Map<Socket, Client>();
   /** Idle connections stay open, as in etcd: closing one races with the client's next request. */
@@ -73,6 +73,7 @@ export class Listener implements Transport {
     this.#backend = backend;
     this.#host = host;
     this.#scheduler = new Scheduler(host.clock, host.report);
+    this.#admission = new Admission(host, this.#clients, MAX_CONNECTIONS);
     // Looked up for each call, so the backend may create its services after its listener.
     const forward = (name: string) => [
       name,
@@ -125,25 +126,17 @@ export class Listener implements Transport {
   }
 
   #accept(socket: Socket): void {
-    const { clock, warn } = this.#host;
     socket.on('error', () => socket.destroy());
     if (!this.#backend.isServing) return void socket.destroy();
     const address = `${socket.remoteAddress}:${socket.remotePort}`;
-    if (this.#clients.size >= MAX_CONNECTIONS) {
-      const why = `the gateway has reached its limit of ${MAX_CONNECTIONS} connections. Add gateways`;
-      warn('connections', `Refused a connection from ${address}: ${why}.`);
-      return void socket.destroy();
-    }
+    if (!this.#admission.admit(socket, address)) return;
     const connection = new ClientConnection(address, this.#scheduler, commonNameOf(socket));
-    const greeted = clock.after(HANDSHAKE_MS, () => socket.destroy());
-    const client: Client = { connection, greeted, close: () => connection.whenIdle(() => socket.destroySoon()) };
-    this.#clients.set(socket, client);
-    socket.setKeepAlive(true, TCP_KEEP_ALIVE_MS);
-    socket.on('close', () => {
-      greeted();
+    const greeted = this.#admission.supervise(socket, HANDSHAKE_MS, () => {
       this.#clients.delete(socket);
       for (const call of [...connection.calls]) call.closed();
     });
+    const client: Client = { connection, greeted, close: () => connection.whenIdle(() => socket.destroySoon()) };
+    this.#clients.set(socket, client);
     const serve = (isHttp2: boolean) =>
       isHttp2 ? this.#greetHttp2(socket, client) : this.#http1.emit('connection', socket);
     if ('alpnProtocol' in socket) serve((socket as TLSSocket).alpnProtocol === 'h2');

@@ -3,6 +3,7 @@ import { createServer, type IncomingMessage, type ServerResponse } from 'node:ht
 import type { Socket } from 'node:net';
 import { getRequestListener } from '@hono/node-server';
 import { sleep } from '../../base/clock.js';
+import { Admission } from '../../gateway/admission.js';
 import { Backlog, type Holder } from '../../gateway/backlog.js';
 import { listenPlain, listenTls, type PortListener, type TlsOptions } from '../../gateway/listeners.js';
 import type { Host, ServerLoad } from '../../gateway/protocol.js';
@@ -13,8 +14,6 @@ export type Handler = (request: Request, call: Call) => Response | Promise<Respo
 
 /** How long a connection may take for its first request, and a request for its body. */
 const REQUEST_MS = 30_000;
-/** Finds clients that vanished. It also keeps a Network Load Balancer from forgetting an idle connection. */
-const TCP_KEEP_ALIVE_MS = 30_000;
 /** HTTP/1.1 has no limit of its own on pipelined requests. */
 const MAX_PIPELINED = 16;
 /** At shutdown, requests in flight have this long. */
@@ -52,14 +51,16 @@ export class Listener {
   readonly #ports: PortListener[] = [];
   readonly #connections = new Map<Socket, Connection>();
   readonly #traffic = { outstanding: 0, responses: 0, totalMs: 0 };
+  readonly #admission: Admission;
   readonly #backlog: Backlog;
   readonly #scheduler: Scheduler;
   #isClosing = false;
 
   constructor(
     private readonly host: Host,
-    private readonly maxConnections: number,
+    maxConnections: number,
   ) {
+    this.#admission = new Admission(host, this.#connections, maxConnections);
     this.#scheduler = new Scheduler(host.clock, host.report);
     // Large responses are normal here, so only a client that makes no progress is closed.
     this.#backlog = new Backlog(host.clock, host.warn, { freeBytes: 64 << 10, ownBytes: Number.POSITIVE_INFINITY });
@@ -109,14 +110,13 @@ export class Listener {
     const destroy = () => socket.destroy();
     socket.on('error', destroy).setMaxListeners(0); // each pipelined request adds one
     const caller = socket.remoteAddress?.replace(/^::ffff:(?=\d+\.)/, '');
-    const isFull = this.#connections.size >= this.maxConnections;
-    if (isFull) {
-      const why = `the gateway has reached its limit of ${this.maxConnections} connections. Add gateways`;
-      this.host.warn('connections', `Refused a connection from ${caller}: ${why}.`);
-    }
-    if (isFull || caller === undefined || this.#isClosing) return !destroy();
-    const cancelTimeout = this.host.clock.after(REQUEST_MS, destroy);
-    const connection = {
+    if (!this.#admission.admit(socket, caller)) return false;
+    if (caller === undefined || this.#isClosing) return !destroy();
+    const cancelTimeout = this.#admission.supervise(socket, REQUEST_MS, () => {
+      this.#connections.delete(socket);
+      this.#backlog.update(connection, 0);
+    });
+    const connection: Connection = {
       caller,
       address: caller,
       cancelTimeout,
@@ -126,11 +126,6 @@ export class Listener {
       wake() {},
     };
     this.#connections.set(socket, connection);
-    socket.setKeepAlive(true, TCP_KEEP_ALIVE_MS).on('close', () => {
-      cancelTimeout();
-      this.#connections.delete(socket);
-      this.#backlog.update(connection, 0);
-    });
     return true;
   }
 

@@ -3,6 +3,7 @@ import type { Socket } from 'node:net';
 import type { Hono } from 'hono';
 import { type Clock, every } from '../../base/clock.js';
 import type { CellView } from '../../cell/types.js';
+import { Admission } from '../../gateway/admission.js';
 import { Backlog } from '../../gateway/backlog.js';
 import { listenPlain, listenTls, type PortListener } from '../../gateway/listeners.js';
 import { LoginLimiter } from '../../gateway/login-limiter.js';
@@ -37,6 +38,7 @@ export class ZooKeeperServer implements ServerContext, ProtocolServer<TreeEvent>
   readonly cellMetrics: Host['cellMetrics'];
   readonly traffic = new Traffic();
   readonly peers = new Set<ClientPeer>();
+  readonly #admission: Admission;
   readonly #bindAddress: string;
   readonly #bySession = new Map<number, ClientPeer>();
   #plain: PortListener | undefined;
@@ -58,6 +60,7 @@ export class ZooKeeperServer implements ServerContext, ProtocolServer<TreeEvent>
     this.backlog = new Backlog(host.clock, host.warn);
     this.logins = new LoginLimiter(host.clock);
     this.watches = new Watches(settings.maxWatches);
+    this.#admission = new Admission(host, this.peers, settings.maxConnections);
     this.#bindAddress = host.address;
   }
 
@@ -118,11 +121,7 @@ export class ZooKeeperServer implements ServerContext, ProtocolServer<TreeEvent>
   }
 
   #accept(socket: Socket): void {
-    const { maxConnections } = this.settings;
-    if (this.peers.size < maxConnections) return void this.peers.add(new Connection(socket, this));
-    const why = `the gateway has reached its limit of ${maxConnections} connections. Add gateways`;
-    this.warn('connections', `Refused a connection from ${socket.remoteAddress}: ${why}.`);
-    socket.destroy();
+    if (this.#admission.admit(socket, socket.remoteAddress)) this.peers.add(new Connection(socket, this));
   }
 
   /** The gateway cannot hear the pings of a client that it holds back, so that time must not expire the session. */
