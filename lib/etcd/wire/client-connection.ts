@@ -1,4 +1,5 @@
 /** The calls of one connection, as one job of the gateway's scheduler, and the memory that they hold together. */
+import { ResponseBudget } from '../../gateway/response-budget.js';
 import type { Job, Scheduler } from '../../gateway/scheduler.js';
 import type { Connection } from './calls.js';
 import { CONNECTION_BYTES } from './limits.js';
@@ -35,9 +36,8 @@ export class ClientConnection implements Connection, Job {
   readonly #heavy: Task[] = [];
   /** The number of those, including the one whose step is running. */
   #queued = 0;
-  /** The calls that wait for the client to read. */
-  readonly #blocked = new Set<Task>();
-  #unsentBytes = 0;
+  /** The unsent responses, and the calls that wait for the client to read them. */
+  readonly #unsent = new ResponseBudget<Task>(CONNECTION_BYTES);
   #onIdle: (() => void) | undefined;
 
   /** @param commonName that of the client's verified certificate */
@@ -59,7 +59,7 @@ export class ClientConnection implements Connection, Job {
 
   /** Whether the client has read nearly all of its responses. */
   get isCaughtUp(): boolean {
-    return this.#unsentBytes < CAUGHT_UP_BYTES;
+    return this.#unsent.usedBytes < CAUGHT_UP_BYTES;
   }
 
   step(): void {
@@ -79,17 +79,13 @@ export class ClientConnection implements Connection, Job {
 
   /** Whether another large response may be encoded. If not, the task is woken later. */
   hasRoomFor(task: Task): boolean {
-    if (this.#unsentBytes < CONNECTION_BYTES) return true;
-    this.#blocked.add(task);
-    return false;
+    return this.#unsent.hasRoomFor(task);
   }
 
   addUnsent(bytes: number): void {
-    this.#unsentBytes += bytes;
-    if (this.#blocked.size === 0 || this.#unsentBytes >= CONNECTION_BYTES) return;
-    const blocked = [...this.#blocked];
-    this.#blocked.clear();
-    for (const task of blocked) this.#enqueue(task);
+    this.#unsent.add(bytes);
+    if (!this.#unsent.hasWaiters || this.#unsent.freeBytes <= 0) return;
+    for (const task of this.#unsent.takeWaiters()) this.#enqueue(task);
     this.#scheduler.wake(this);
   }
 
@@ -101,7 +97,7 @@ export class ClientConnection implements Connection, Job {
     const last = this.calls.pop()!;
     if (last !== task) this.calls[task.place] = last;
     last.place = task.place;
-    this.#blocked.delete(task);
+    this.#unsent.forget(task);
     if (this.calls.length === 0) this.#onIdle?.();
   }
 

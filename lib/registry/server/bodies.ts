@@ -4,6 +4,7 @@
  */
 import type { Clock } from '../../base/clock.js';
 import { ReadCache } from '../../gateway/read-cache.js';
+import { ResponseBudget } from '../../gateway/response-budget.js';
 import type { Scheduler } from '../../gateway/scheduler.js';
 import { runInSlices, type Sliced } from '../../gateway/slices.js';
 import type { Call } from './call.js';
@@ -34,7 +35,8 @@ interface Entry {
 
 export class Bodies {
   readonly #cache: ReadCache<Entry>;
-  #sharedBytes = 0;
+  /** Nobody waits for it, because a body that does not fit is streamed instead. */
+  readonly #budget = new ResponseBudget(SHARED_BYTES);
 
   constructor(
     clock: Clock,
@@ -54,9 +56,9 @@ export class Bodies {
     if (shared?.chunks.length === 1) return shared.chunks[0]!;
     if (shared === undefined) return this.streams.own(call, render(), discardedBytes);
     return this.streams.shared(call, shared.chunks, (change) => {
-      if (shared.readers === 0) this.#sharedBytes += shared.bytes;
+      if (shared.readers === 0) this.#budget.add(shared.bytes);
       shared.readers += change;
-      if (shared.readers === 0) this.#sharedBytes -= shared.bytes;
+      if (shared.readers === 0) this.#budget.add(-shared.bytes);
     });
   }
 
@@ -85,14 +87,14 @@ export class Bodies {
         const { bytes, isLast } = yield* nextChunk(parts);
         shared.chunks.push(bytes);
         shared.bytes += bytes.length;
-        this.#sharedBytes += bytes.length;
+        this.#budget.add(bytes.length);
         if (isLast && shared.chunks.length === 1) return shared;
-        if (shared.bytes > SHARE * (SHARED_BYTES - this.#sharedBytes)) return undefined;
+        if (shared.bytes > SHARE * this.#budget.freeBytes) return undefined;
         if (isLast) return shared;
         yield;
       }
     } finally {
-      this.#sharedBytes -= shared.bytes;
+      this.#budget.add(-shared.bytes);
     }
   }
 }

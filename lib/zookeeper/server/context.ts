@@ -2,14 +2,14 @@
 
 import type { Clock } from '../../base/clock.js';
 import type { CellView } from '../../cell/types.js';
-import type { Backlog } from '../../gateway/backlog.js';
+import type { Backlog, Holder } from '../../gateway/backlog.js';
 import type { LoginLimiter } from '../../gateway/login-limiter.js';
 import type { Host, Warn } from '../../gateway/protocol.js';
+import type { ResponseBudget } from '../../gateway/response-budget.js';
 import type { Scheduler } from '../../gateway/scheduler.js';
 import type { AnyCommand, Result, ZooKeeperMachine } from '../machine/types.js';
 import type { ZooKeeperSettings } from '../options.js';
 import type { EncodedCache } from './encoded-cache.js';
-import type { ReplyBudget } from './reply-budget.js';
 import type { Watches } from './watches.js';
 
 /** A connection, as the server and the monitoring commands see it. */
@@ -33,7 +33,8 @@ export interface ServerContext {
   readonly clock: Clock;
   readonly watches: Watches;
   readonly cache: EncodedCache;
-  readonly replies: ReplyBudget;
+  /** For the responses that are being encoded in slices. They wait only for the gateway, never for a client. */
+  readonly replies: ResponseBudget<Holder>;
   readonly scheduler: Scheduler;
   readonly backlog: Backlog;
   readonly logins: LoginLimiter;

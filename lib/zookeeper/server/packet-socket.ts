@@ -77,6 +77,8 @@ export class PacketSocket implements Job, Holder {
   #sending: Packets | undefined;
   /** The number of packets in the outbox that are still to be encoded. No request is processed meanwhile. */
   #pending = 0;
+  /** Their share of the budget for replies. */
+  #pendingBytes = 0;
   /** The rest of the current request. */
   #work: Sliced<void> | undefined;
   #isCorked = false;
@@ -172,7 +174,8 @@ export class PacketSocket implements Job, Holder {
   sendInSlices(parts: Sliced<readonly Buffer[]>, size: number): void {
     if (!this.#admit(1)) return;
     this.#pending += 1;
-    this.#context.replies.take(this, size);
+    this.#pendingBytes += size;
+    this.#context.replies.add(size);
     this.#enqueue(new Pending(parts));
     this.#account();
   }
@@ -212,7 +215,7 @@ export class PacketSocket implements Job, Holder {
     this.#outbox = [];
     this.#sending = undefined;
     this.#socket.destroy();
-    this.#context.replies.release(this);
+    this.#releaseBudget();
     this.#account();
   }
 
@@ -301,7 +304,15 @@ export class PacketSocket implements Job, Holder {
     this.#socket.cork();
     for (const part of encoded) this.#socket.write(part);
     this.#socket.uncork();
-    if (--this.#pending === 0) this.#context.replies.release(this);
+    if (--this.#pending === 0) this.#releaseBudget();
+  }
+
+  #releaseBudget(): void {
+    if (this.#pendingBytes === 0) return;
+    const { replies } = this.#context;
+    replies.add(-this.#pendingBytes);
+    this.#pendingBytes = 0;
+    for (const waiter of replies.takeWaiters()) waiter.wake();
   }
 
   /** Keeps the socket paused while a packet waits, and ends it once nothing is left to do. */

@@ -4,10 +4,11 @@ import type { Hono } from 'hono';
 import { type Clock, every } from '../../base/clock.js';
 import type { CellView } from '../../cell/types.js';
 import { Admission } from '../../gateway/admission.js';
-import { Backlog } from '../../gateway/backlog.js';
+import { Backlog, type Holder } from '../../gateway/backlog.js';
 import { listenPlain, listenTls, type PortListener } from '../../gateway/listeners.js';
 import { LoginLimiter } from '../../gateway/login-limiter.js';
 import type { Host, ProtocolServer, Sample, ServerLoad, Warn } from '../../gateway/protocol.js';
+import { ResponseBudget } from '../../gateway/response-budget.js';
 import { Scheduler } from '../../gateway/scheduler.js';
 import { runInSlices, SLICE_ITEMS, type Sliced } from '../../gateway/slices.js';
 import type { AnyCommand, Result, TreeEvent, ZooKeeperMachine } from '../machine/types.js';
@@ -16,20 +17,20 @@ import { addCommandRoutes } from './admin.js';
 import { Connection } from './connection.js';
 import { type ClientPeer, type ServerContext, Traffic } from './context.js';
 import { EncodedCache } from './encoded-cache.js';
-import { ReplyBudget } from './reply-budget.js';
 import { reportOldCell } from './sasl.js';
 import { outstandingOf, samples } from './statistics.js';
 import { Watches } from './watches.js';
 
 /** Per check. ZooKeeper deletes at most 10,000 a minute. */
 const MAX_REAPED = 10_000;
+const MAX_ENCODING_BYTES = 32 << 20;
 
 export class ZooKeeperServer implements ServerContext, ProtocolServer<TreeEvent> {
   readonly clock: Clock;
   readonly report: (error: unknown) => void;
   readonly watches: Watches;
   readonly cache = new EncodedCache();
-  readonly replies = new ReplyBudget();
+  readonly replies = new ResponseBudget<Holder>(MAX_ENCODING_BYTES);
   readonly scheduler: Scheduler;
   readonly backlog: Backlog;
   readonly logins: LoginLimiter;

@@ -125,11 +125,12 @@ test('lists of a node that keeps changing wait while the others hold 32 MB', asy
   const { server, cell, countNames, connect } = await serve();
   countNames();
   const readers = await Promise.all(Array.from({ length: 12 }, connect));
-  const { take } = server.replies;
+  const { add } = server.replies;
   let most = 0;
-  server.replies.take = (holder, bytes) => {
+  server.replies.add = (bytes) => {
+    add.call(server.replies, 10 * bytes);
+    if (bytes < 0) return;
     cell.state.at('/a')!.pzxid += 1;
-    take.call(server.replies, holder, 10 * bytes);
     most = Math.max(most, server.traffic.received - server.traffic.responses - 13);
   };
   await Promise.all(readers.map((reader) => getChildren(reader)));
