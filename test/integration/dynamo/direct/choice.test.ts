@@ -33,11 +33,14 @@ function handleOf(client: AnyDynamoDBClient | undefined, asGiven = false): Clien
   return handle;
 }
 
+/** Whether a call of `http.request` is for the stub, and not one of a client that an earlier file has left running. */
+const isForStub = ([options]: readonly unknown[]): boolean => (options as http.RequestOptions).port === stub.port;
+
 /** Sends three requests, and counts those that bypass the SDK. Only they pass no callback to `http.request`. */
 async function directOfThree({ client }: ClientHandle, command: () => object = get): Promise<number> {
   const requested = vi.spyOn(http, 'request').mockClear();
   for (let n = 0; n < 3; n += 1) await client.send(command() as never);
-  return requested.mock.calls.filter((args) => args.length === 1).length;
+  return requested.mock.calls.filter((args) => isForStub(args) && args.length === 1).length;
 }
 
 const plain = (settings?: DynamoDBClientConfig) => new DynamoDBClient(stub.config(settings));
@@ -125,7 +128,8 @@ describe('every request goes through the SDK', () => {
     ],
     [
       'an endpoint with headers',
-      () => plain({ endpoint: { url: new URL(stub.endpoint), headers: { 'x-team': ['billing'] } } }),
+      // The SDK adds them to an endpoint that it caches for all clients. The path keeps them from a later stub on this port.
+      () => plain({ endpoint: { url: new URL(`${stub.endpoint}/billing`), headers: { 'x-team': ['billing'] } } }),
     ],
     [
       'a client with its own signer',
@@ -205,7 +209,8 @@ describe('connections', () => {
     const requested = vi.spyOn(http, 'request');
     const connected = new Promise<Socket>((resolve) => stub.server.once('connection', resolve));
     await directOfThree(handle);
-    const { socket } = requested.mock.results.at(-1)!.value as http.ClientRequest;
+    const { socket } = requested.mock.results[requested.mock.calls.findLastIndex(isForStub)]!
+      .value as http.ClientRequest;
     (await connected).resetAndDestroy();
     await until('the reset has arrived', () => socket!.closed);
     expect(await directOfThree(handle)).toBe(3);
