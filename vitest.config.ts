@@ -48,7 +48,7 @@ const tier = (
     maxConcurrency,
     // Tests wait for conditions. These limits only end a wait that can never succeed.
     testTimeout,
-    hookTimeout: 600_000,
+    hookTimeout: testTimeout,
     // CDK's own validation makes a synthesis ten times slower and only warns. integration/cloud/nag.test.ts enforces it.
     env: { CDK_VALIDATION: 'false' },
   },
@@ -64,9 +64,9 @@ export default defineConfig({
       thresholds: Object.fromEntries(COVERED.map((files) => [files, { branches: 95 }])),
     },
     projects: [
-      tier(1, 'unit', CORES, { engines: false }),
-      // One test takes up to a minute of CPU, and CI runs these at a low priority.
-      tier(2, 'simulation', CORES, { engines: false, testTimeout: 1_800_000 }),
+      // CI runs these two at a low priority, where seconds of CPU time can take many minutes.
+      tier(1, 'unit', CORES, { engines: false, testTimeout: 3_600_000 }),
+      tier(2, 'simulation', CORES, { engines: false, testTimeout: 3_600_000 }),
       // These mostly wait. With more files at a time, a slow machine would make leaders lose their leases.
       tier(3, 'contract', CORES + 1),
       tier(3, 'compat', CORES + 1, { maxConcurrency: 100 }), // all releases wait for their stored leases together

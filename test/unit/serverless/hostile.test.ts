@@ -21,7 +21,7 @@ import { corrupted, texts } from '../../support/hostile.js';
 
 const numRuns = Number(process.env.FUZZ_RUNS ?? 1_000);
 const seed = Number(process.env.FUZZ_SEED ?? 20_261_218);
-const PATIENCE_MS = 600_000 + numRuns * 10;
+const PATIENCE_MS = 3_600_000 + numRuns * 10;
 
 const AT = 1_800_000_000_000;
 const S = (text: string) => ({ S: text });

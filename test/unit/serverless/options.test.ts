@@ -4,6 +4,8 @@ import { Cluster } from '../../../lib/cluster/index.js';
 import { createTable, Election } from '../../../lib/index.js';
 import { heartbeater, leaderOnly, type MetricSink, meter, taskWorker } from '../../../lib/serverless/index.js';
 import { changeOf } from '../../../lib/serverless/leadership-event.js';
+// A worker imports this lazily, which would otherwise count towards a wait below.
+import '../../../lib/workforce/workforce.js';
 import { until } from '../../support/until.js';
 
 const election = new Election({ name: 'billing', tableName: 'tenure' });
