@@ -104,7 +104,8 @@ describe.skipIf(chromium === undefined)('the overview', () => {
     await waitForText(page, '#elections-card', `${HOSTILE} leads term 1`);
     await waitForText(page, '#jobs-card', 'The last run failed');
     await waitForText(page, '#pools-card', `There is no table "${table.tableName}-lost".`);
-    expect(await page.textContent('#why')).toBe('2 of these need attention.');
+    // A read that times out marks one more for a moment.
+    await until('two to be marked', async () => (await page.textContent('#why')) === '2 of these need attention.');
     expect(await page.locator('main img').count()).toBe(0);
 
     const follow = (name: string) => page.getByRole('link', { name, exact: true }).click();

@@ -34,6 +34,7 @@ export class Pages {
     users += 1;
     browser ??= openBrowser(chromium, SHARED_PROCESS_FLAGS);
     const context = await (await browser).newContext();
+    context.setDefaultTimeout(120_000); // as long as `until` waits
     return new Pages(context, await context.newPage());
   }
 
