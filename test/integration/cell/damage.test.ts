@@ -20,7 +20,10 @@ import { until } from '../../support/until.js';
 
 ignoreStalls();
 
-const LEASE_MS = 1_500;
+/** Replacing a damaged slot takes seven requests within one lease, while other tests keep the engine busy. */
+const LEASE_MS = 4_000;
+/** A gateway looks for repair requests every three leases, and nothing competes with the one that fills the cell. */
+const FILLING_LEASE_MS = 1_500;
 const HEAD = { incarnation: 'first', ring: 128 };
 const world = { scheme: 'world', id: 'anyone' };
 const node = { acl: [{ ...world, perms: 31 }], kind: 'persistent', sequential: false, as: [world], data: 'eA==' };
@@ -98,10 +101,10 @@ describe.each(CELLS)('$protocol, $format', ({ protocol, format }) => {
   // It creates a table much faster than DynamoDB Local, on which the commands are tested.
   const newTable = () => freshTable(inject('engines').dynoxide.endpoint);
 
-  async function open({ client, tableName }: TestTable) {
+  async function open({ client, tableName }: TestTable, leaseMs = LEASE_MS) {
     let hangUps = 0;
     const listener = { events() {}, sessionLost() {}, hangUp: () => void hangUps++ };
-    const options = { name: 'shop', client, tableName, leaseMs: LEASE_MS, pollMs: 1_000 };
+    const options = { name: 'shop', client, tableName, leaseMs, pollMs: 1_000 };
     const { cell, close } = await openCell(options, { machine: machine as never, listener, report() {} });
     const write = async (key: string) => {
       const isWritten = () => JSON.stringify([...machine.save(cell.state as never)]).includes(key);
@@ -121,7 +124,7 @@ describe.each(CELLS)('$protocol, $format', ({ protocol, format }) => {
   beforeAll(async () => {
     const table = await newTable();
     await headOf({ ...table, name: 'shop' }, { ...HEAD, machine: machine.name });
-    let gateway = await open(table);
+    let gateway = await open(table, FILLING_LEASE_MS);
     const snapshots = new DynamoSnapshots({ ...table, name: 'shop' }, HEAD.ring, () => 'unused');
     for (const [n, key] of keys.entries()) {
       await gateway.write(key);
@@ -177,10 +180,11 @@ describe.each(CELLS)('$protocol, $format', ({ protocol, format }) => {
   test.concurrent.for(cases)('with a gateway running: $fault the $kind', async ({ kind, fault }, { expect }) => {
     const { table, gateway, damage } = await scene();
     const end = await damage(kind, fault);
-    for (let n = 0; gateway.cell.replicated.slot < end + 2; n += 1) await gateway.write(`after-${n}`);
-    const second = await until('another gateway to start', () =>
-      open(table).catch((error) => void expect(error.message).toMatch(/tenure cell repair/)),
-    );
+    await gateway.write('after-0');
+    for (let n = 1; gateway.cell.replicated.slot < end + 2; n += 1) await gateway.write(`after-${n}`);
+    const start = () => open(table).catch((error) => void expect(error.message).toMatch(/tenure cell repair/));
+    // Each try loads the whole cell.
+    const second = await until('another gateway to start', start, { everyMs: 500 });
     expect([second.missing([...keys, 'last-key', 'after-0']), gateway.hangUps()]).toEqual([[], 0]);
     await Promise.all([gateway.close(), second.close()]);
     const third = await open(table);

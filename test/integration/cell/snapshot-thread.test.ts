@@ -36,7 +36,8 @@ async function cellOf(scene: Scene, snapshotProgram: string, beforePut: () => un
   const loadsHere = vi.fn(ledger.create);
   const open = async () => {
     const use = { machine: { ...ledger, create: loadsHere }, listener, report, snapshotProgram };
-    const { cell, close } = await openCell({ ...place, leaseMs: 20_000 }, use);
+    // The clock runs while a worker starts. A full ring holds heartbeats back, and each lease brings a look at the snapshots.
+    const { cell, close } = await openCell({ ...place, leaseMs: 60_000 }, use);
     scene.afterwards(close);
     return cell;
   };

@@ -17,6 +17,7 @@ import { ignoreStalls } from '../../support/ignore-stalls.js';
 import { commandsIn, ROOT, sectionOf } from '../../support/markdown.js';
 import { RegistryApis } from '../../support/registry/registry-apis.js';
 import { freshTable, type TestTable } from '../../support/table.js';
+import { until } from '../../support/until.js';
 import { PROGRAM, test } from './cli.js';
 import { tenure } from './in-process.js';
 
@@ -34,7 +35,8 @@ const itemsIn = async ({ client, tableName }: TestTable) =>
 const modeOf = (path: string) => statSync(path).mode & 0o777;
 
 async function serveZooKeeper({ tableName, client }: TestTable): Promise<number> {
-  const options = { name: 'shop', leaseMs: 20_000, table: { tableName, client }, zookeeper: { port: 0 } };
+  const zookeeper = { port: 0, minSessionTimeoutMs: 600_000 }; // the clients send no pings while commands run
+  const options = { name: 'shop', leaseMs: 20_000, table: { tableName, client }, zookeeper };
   const gateway = await startGateway(zookeeperProtocol, options);
   onTestFinished(() => gateway.close());
   return gateway.port;
@@ -73,7 +75,7 @@ test('etcd: an earlier moment returns with its revisions, without leases, under 
   const lease = await before.grant(600);
   await before.put('lock', 'ada', lease);
   const at = Date.now();
-  await expect.poll(() => Date.now()).toBeGreaterThan(at + 1);
+  await until('a later moment', () => Date.now() > at + 1);
   const seen = await before.put('late');
   const { out } = await cell(`export ${file} --cell shop --json --at ${new Date(at + 1).toISOString()}`, table);
   expect(JSON.parse(out)).toMatchObject({ protocol: 'etcd', at: at + 1, bytes: statSync(file).size });

@@ -6,6 +6,7 @@ import { zookeeperProtocol } from '../../../lib/zookeeper/protocol.js';
 import { WireClient } from '../../../lib/zookeeper/wire/client.js';
 import { ERROR, OPERATION } from '../../../lib/zookeeper/wire/codes.js';
 import { writeRequest } from '../../robustness/zookeeper/real/requests.js';
+import { stallFreeEnv } from '../../support/built.js';
 import { startProxy } from '../../support/fault-proxy.js';
 import { ignoreStalls } from '../../support/ignore-stalls.js';
 import { type Cli, type Tenure, test } from './cli.js';
@@ -52,7 +53,8 @@ async function setUp(cli: Cli, endpoint: string, fail: (halfway: Halfway) => voi
   const table = await startProxy({ target: endpoint });
   const address = `127.0.0.1:${(proxy.address() as AddressInfo).port}`;
   const args = ['cell', 'import', address, '--cell', 'shop', '--cut-over', '--endpoint', table.endpoint];
-  const cutOver = () => cli.start([...args, '--table', cli.env.TENURE_TABLE!]);
+  // Its clock must stand still while the proxy is slow, or a stall would end its lease.
+  const cutOver = () => cli.start([...args, '--table', cli.env.TENURE_TABLE!], { env: stallFreeEnv(table.endpoint) });
   const halfway: Halfway = {
     run: cutOver(),
     dropConnections: () => {

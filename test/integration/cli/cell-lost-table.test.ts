@@ -16,6 +16,7 @@ import { etcd } from '../../../lib/etcd/machine/machine.js';
 import { etcdProtocol } from '../../../lib/etcd/protocol.js';
 import { startGateway } from '../../../lib/gateway/gateway.js';
 import { joinCell } from '../../../lib/gateway/join.js';
+import { freePort } from '../../../lib/local/engine/server.js';
 import { startProxy } from '../../support/fault-proxy.js';
 import { ignoreStalls } from '../../support/ignore-stalls.js';
 import { freshTable, type TestTable } from '../../support/table.js';
@@ -24,7 +25,9 @@ import { tenure } from './in-process.js';
 
 ignoreStalls();
 
-const [LEASE_MS, RING] = [1_500, 32];
+/** While the ring is full, the lease must outlast the dozen requests of a snapshot. */
+const LEASE_MS = 3_000;
+const RING = 32;
 const KEEP = /Keep this gateway running: it may have the only current copy/;
 
 const run = ({ tableName, endpoint }: TestTable, line: string) =>
@@ -102,16 +105,18 @@ test.each([
 
 test('a gateway does not serve beside a new cell, is not replaced for it, and can take its place', async () => {
   const table = await freshTable();
-  const [gone, old] = [await open(table), await open(table)];
+  // The system may give an ephemeral port to another program between its two gateways.
+  const peers = { port: await freePort('127.0.0.1') };
+  const gone = await open(table, { peers });
+  const old = await open(table);
   await old.put('old');
-  const address = gone.cell.gateways.get(gone.cell.gateway)!.pokedAt!;
   for (const { proxy } of [old, gone]) proxy.partition(true);
   await until('the lease to lapse', () => !gone.cell.isServing);
   await gone.close();
   await drop(table);
   await create(table);
   // It takes a former member's address, and so tells the old gateway that it is no member.
-  const fresh = await open(table, { peers: { port: Number(address.split(':')[1]) } });
+  const fresh = await open(table, { peers });
   await fresh.put('new');
   await fresh.put('newer');
   await until('the answer', old.isCutOffAlone);

@@ -29,7 +29,8 @@ const keysIn = async ({ client, tableName }: TestTable) =>
 /** The table as it appears through a proxy with this defect. */
 async function withDefect(table: TestTable, defect: Defect): Promise<TestTable> {
   const agent = new Agent({ keepAlive: true });
-  const server = createServer(async (incoming, outgoing) => {
+  // Closing an idle connection would race with the next request.
+  const server = createServer({ keepAliveTimeout: 0 }, async (incoming, outgoing) => {
     const body = await readAll(incoming);
     const pass = () => forward(new URL(table.endpoint), agent, incoming, body);
     send(outgoing, await defect(operationOf(incoming), JSON.parse(body.toString()), pass));
@@ -41,11 +42,11 @@ async function withDefect(table: TestTable, defect: Defect): Promise<TestTable> 
 }
 
 /** A gateway that has written a key. */
-async function serve({ client, tableName }: TestTable, name = 'shop') {
+async function serve({ client, tableName }: TestTable, name = 'shop', leaseMs = 1_500) {
   const reports: string[] = [];
   const listener = { events() {}, sessionLost() {}, hangUp() {} };
   const report = ({ message }: Error) => void reports.push(message);
-  const opened = await openCell({ name, client, tableName, leaseMs: 1_500 }, { machine: etcd, listener, report });
+  const opened = await openCell({ name, client, tableName, leaseMs }, { machine: etcd, listener, report });
   await new Promise((resolve) => opened.cell.write(0, { do: 'put', key: 'kept', value: '' }, resolve));
   return { ...opened, reports };
 }
@@ -97,7 +98,12 @@ interface Situation {
 
 const SITUATIONS: Record<string, Situation> = {
   'a served cell': {
-    prepare: () => newTable().then(async (table) => ({ ...table, close: (await serve(table)).close })),
+    async prepare() {
+      const table = await newTable();
+      // A command would take a gateway whose lease has lapsed for a crashed one.
+      const { close } = await serve(table, 'shop', 4_500);
+      return { ...table, close };
+    },
     works: CHANGES,
     refused: [
       [[RESTORE, `${RESTORE} --accept-loss`, DELETE], /A gateway .*is serving cell "shop"/],

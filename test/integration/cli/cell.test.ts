@@ -36,7 +36,7 @@ async function serve(name: string, { tableName, client } = table): Promise<numbe
     name,
     leaseMs,
     table: { tableName, client },
-    zookeeper: { port: 0 },
+    zookeeper: { port: 0, minSessionTimeoutMs: 600_000 }, // the clients send no pings while commands run
   });
   onTestFinished(() => gateway.close());
   return gateway.port;

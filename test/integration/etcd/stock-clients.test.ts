@@ -1,6 +1,6 @@
 /** etcdctl and the npm package `etcd3` on three gateways. Each gateway is killed once, so every stream has to move. */
 import { EtcdLockFailedError } from 'etcd3';
-import { test as base } from 'vitest';
+import { test as base, describe } from 'vitest';
 import { engineEnv } from '../../../lib/local/engine/engine.js';
 import { EtcdGateways } from '../../robustness/etcd/gateways.js';
 import { built } from '../../support/built.js';
@@ -80,25 +80,6 @@ test.skipIf(!hasEtcdctl).concurrent('etcdctl', async ({ gateways, expect, onTest
   await ben.waitFor('\nben\n', 'out');
 });
 
-// etcdctl requires a leader, and gives its watch up for good when it is told that there is none.
-test.skipIf(!hasEtcdctl).concurrent.for([
-  ['is stopped', (gateways) => gateways.restart(0, 'SIGTERM')],
-  ['is paused beyond its lease', (gateways) => gateways.pause(0, 9_000)],
-] satisfies [string, (gateways: EtcdGateways) => Promise<void>][])(
-  'etcdctl watch goes on after its gateway %s',
-  async ([, disturb], { gateways, expect, onTestFinished }) => {
-    const put = (value: string) => new Etcdctl(gateways.urls.slice(1), ['put', 'k', value]).result();
-    const watch = new Etcdctl(gateways.urls.slice(0, 1), ['watch', 'k', '--rev', '1']);
-    onTestFinished(async () => void (await watch.end()));
-    await put('before');
-    await watch.waitFor('before\n', 'out');
-    await disturb(gateways);
-    await put('after');
-    await until('the event or the end', () => watch.out.includes('after\n') || !watch.isAlive);
-    expect(watch.out).toBe('PUT\nk\nbefore\nPUT\nk\nafter\n');
-  },
-);
-
 test.concurrent('etcd3', async ({ gateways, expect, onTestFinished }) => {
   const connect = (hosts: string[]) => {
     const client = etcd3Client(hosts);
@@ -160,4 +141,26 @@ test.concurrent('etcd3', async ({ gateways, expect, onTestFinished }) => {
   expect(await election.leader()).toBe('ben');
   await ben.resign();
   expect(problems).toEqual([]);
+});
+
+// A group of its own, because twelve gateways that start at once would starve the engine.
+describe('a watch at one gateway', () => {
+  // etcdctl requires a leader, and gives its watch up for good when it is told that there is none.
+  test.skipIf(!hasEtcdctl).concurrent.for([
+    ['is stopped', (gateways) => gateways.restart(0, 'SIGTERM')],
+    ['is paused beyond its lease', (gateways) => gateways.pause(0, 9_000)],
+  ] satisfies [string, (gateways: EtcdGateways) => Promise<void>][])(
+    'etcdctl watch goes on after its gateway %s',
+    async ([, disturb], { gateways, expect, onTestFinished }) => {
+      const put = (value: string) => new Etcdctl(gateways.urls.slice(1), ['put', 'k', value]).result();
+      const watch = new Etcdctl(gateways.urls.slice(0, 1), ['watch', 'k', '--rev', '1']);
+      onTestFinished(async () => void (await watch.end()));
+      await put('before');
+      await watch.waitFor('before\n', 'out');
+      await disturb(gateways);
+      await put('after');
+      await until('the event or the end', () => watch.out.includes('after\n') || !watch.isAlive);
+      expect(watch.out).toBe('PUT\nk\nbefore\nPUT\nk\nafter\n');
+    },
+  );
 });

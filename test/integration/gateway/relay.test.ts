@@ -16,6 +16,7 @@ async function serve({ endpoint, tableName, clientAt }: TestTable) {
   const errors: TenureError[] = [];
   const gateway = await startGateway(registryProtocol, {
     table: { tableName, client: clientAt(proxy.endpoint) },
+    leaseMs: 6_000, // a relayed request may take a quarter of it
     admin: { port: 0 },
     registry: { consul: 0 },
     report: (error) => errors.push(error),
