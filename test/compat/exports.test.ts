@@ -9,6 +9,7 @@ import { inspector as etcdInspector } from '../../lib/etcd/machine/inspector.js'
 import { etcd } from '../../lib/etcd/machine/machine.js';
 import { registry } from '../../lib/registry/machine/machine.js';
 import { zookeeper } from '../../lib/zookeeper/machine/machine.js';
+import { DONE } from '../integration/cli/cell-done.js';
 import { tenure } from '../integration/cli/in-process.js';
 import { ignoreStalls } from '../support/ignore-stalls.js';
 import { ROOT } from '../support/markdown.js';
@@ -26,7 +27,7 @@ async function imported<M extends MachineTypes>(
   const { client, tableName, endpoint } = await freshTable();
   const file = join(folder, `${name}.tenure`);
   const result = await tenure('cell', 'import', file, '--cell', name, '--table', tableName, '--endpoint', endpoint);
-  expect(result).toMatchObject({ code: 0, err: '' });
+  expect(result).toMatchObject(DONE);
   return (await loadSnapshot(await storedCell({ client, tableName, name }, machine))).state;
 }
 

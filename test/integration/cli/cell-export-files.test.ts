@@ -10,13 +10,13 @@ import { serveEtcd } from '../../support/etcd/cell.js';
 import { ignoreStalls } from '../../support/ignore-stalls.js';
 import { ROOT } from '../../support/markdown.js';
 import { freshTable, type TestTable } from '../../support/table.js';
+import { DONE } from './cell-done.js';
 import { PROGRAM, test } from './cli.js';
 import { tenure } from './in-process.js';
 
 ignoreStalls();
 
 const SAMPLE = join(ROOT, 'test/compat/exports/etcd-1.tenure');
-const DONE = { code: 0, err: '' };
 
 const cell = (words: string, { tableName, endpoint }: TestTable) =>
   tenure('cell', ...words.split(' '), '--table', tableName, '--endpoint', endpoint);

@@ -18,6 +18,7 @@ import { commandsIn, ROOT, sectionOf } from '../../support/markdown.js';
 import { RegistryApis } from '../../support/registry/registry-apis.js';
 import { freshTable, type TestTable } from '../../support/table.js';
 import { until } from '../../support/until.js';
+import { DONE } from './cell-done.js';
 import { PROGRAM, test } from './cli.js';
 import { tenure } from './in-process.js';
 
@@ -28,7 +29,6 @@ const SAMPLE = join(ROOT, 'test/compat/exports/etcd-1.tenure');
 
 const cell = (words: string, { tableName, endpoint }: TestTable) =>
   tenure('cell', ...words.split(' '), '--table', tableName, '--endpoint', endpoint);
-const DONE = { code: 0, err: '' };
 const failure = (code: number, words: string) => ({ code, err: expect.stringContaining(words) });
 const itemsIn = async ({ client, tableName }: TestTable) =>
   (await client.send(new ScanCommand({ TableName: tableName, ConsistentRead: true }))).Items!;

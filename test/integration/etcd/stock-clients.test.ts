@@ -11,13 +11,15 @@ import { until } from '../../support/until.js';
 
 /** Clients renew after a third of it, which leaves time for a stall and a reconnect. */
 const TTL = 15;
+/** A gateway that loses its lease fails its calls, and etcdctl does not repeat a write. */
+const LEASE_MS = 15_000;
 
 const test = base.extend<{ gateways: EtcdGateways }>({
   // biome-ignore lint/correctness/noEmptyPattern: vitest reads a fixture's dependencies from this pattern
   gateways: async ({}, use) => {
     const { endpoint, tableName } = await freshTable();
     const env = { ...engineEnv(endpoint), TENURE: built('bin/tenure.ts') };
-    const gateways = await EtcdGateways.start({ env }, { flags: ['--table', tableName, '--lease', '8s'] });
+    const gateways = await EtcdGateways.start({ env }, { flags: ['--table', tableName, '--lease', `${LEASE_MS}ms`] });
     await use(gateways);
     await gateways.stop();
   },
@@ -148,7 +150,7 @@ describe('a watch at one gateway', () => {
   // etcdctl requires a leader, and gives its watch up for good when it is told that there is none.
   test.skipIf(!hasEtcdctl).concurrent.for([
     ['is stopped', (gateways) => gateways.restart(0, 'SIGTERM')],
-    ['is paused beyond its lease', (gateways) => gateways.pause(0, 9_000)],
+    ['is paused beyond its lease', (gateways) => gateways.pause(0, LEASE_MS + 1_000)],
   ] satisfies [string, (gateways: EtcdGateways) => Promise<void>][])(
     'etcdctl watch goes on after its gateway %s',
     async ([, disturb], { gateways, expect, onTestFinished }) => {
