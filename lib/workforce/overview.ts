@@ -7,6 +7,7 @@ import type { ReadonlyLatch } from '../base/latch.js';
 import { badOption } from '../base/option-checks.js';
 import { isLive } from '../cluster/member.js';
 import type { PoolContext } from './context.js';
+import { ignoresPause } from './lanes/older-releases.js';
 import { incarnationOf, isInPlan, STOPPED } from './lanes/plan.js';
 import { batchesOf } from './tasks/batches.js';
 import { Due, type Priority } from './tasks/due.js';
@@ -191,7 +192,7 @@ export interface Paused {
 export async function describePause(context: PoolContext, pausedAt: number): Promise<Paused> {
   const found = await withRetries(context, () => context.plans.readWithAcks()).catch(unlessDenied);
   const older = [...(found?.acks ?? [])].filter(
-    ([name, ack]) => !ack.canPause && ack.ackedRevision !== STOPPED && isInPlan(found?.plan, name),
+    ([name, ack]) => ignoresPause(ack) && ack.ackedRevision !== STOPPED && isInPlan(found?.plan, name),
   );
   return { pausedAt, olderWorkers: found && older.length };
 }

@@ -10,6 +10,7 @@ import { MAX_LEASE_MS } from '../lease/timing.js';
 import type { PoolContext } from './context.js';
 import { Assigner } from './lanes/assigner.js';
 import type { LaneHolder } from './lanes/holder.js';
+import { ASSIGNER_PRIORITY, isOlderAssigner } from './lanes/older-releases.js';
 import type { TaskRunner } from './tasks/runner.js';
 
 /** The upper bound of the assigner's lease. No lane moves while there is no assigner. */
@@ -17,9 +18,6 @@ const ASSIGNER_LEASE_MS = 10_000;
 
 /** After the grace period, for how long aborted handlers may take to return, and then the last requests. */
 const LAST_STEP_MS = 1_000;
-
-/** Tells this release's assigners from those of release 0.2, which have priority 0. */
-const PRIORITY = 1;
 
 /** The name of the election whose leader assigns a pool's lanes. Every worker is a candidate. */
 export const assignerElectionOf = (cluster: string, pool: string): string => `work.${cluster}.${pool}`;
@@ -99,7 +97,17 @@ function campaignForAssigner(context: PoolContext, { id }: Membership): Election
   const healthCheck = () => assigner.isHealthy();
   // No drain: an assigner that is stuck must be replaced soon, and its writes are conditional.
   const election = new Election(
-    { name, tableName, client, id, leaseMs, drift: timings.drift, healthCheck, drainMs: 0, priority: PRIORITY },
+    {
+      name,
+      tableName,
+      client,
+      id,
+      leaseMs,
+      drift: timings.drift,
+      healthCheck,
+      drainMs: 0,
+      priority: ASSIGNER_PRIORITY,
+    },
     clientHandle === undefined ? { clock, chance, store: leaseAt(electionKeys(name)) } : {}, // simulated if the cluster is
   );
   election.on('error', (error) => emitter.emit('error', error));
@@ -112,18 +120,18 @@ async function replaceOlderAssigners({ cluster }: PoolContext, election: Electio
   const { clock, pollMs } = cluster;
   let changed = new Latch();
   let mayBeOlder = false;
-  election.on('office', ({ holder, priority }) => {
-    mayBeOlder = holder !== undefined && priority !== PRIORITY;
+  election.on('office', (office) => {
+    mayBeOlder = isOlderAssigner(office);
     changed.set();
   });
   while (!stop.isSet) {
     changed = new Latch();
     try {
       if (mayBeOlder) {
-        const { holder, priority, beat, challenger } = await election.leader();
-        mayBeOlder = holder !== undefined && priority !== PRIORITY;
+        const leader = await election.leader();
+        mayBeOlder = isOlderAssigner(leader);
         // Until its first heartbeat, a term that was handed over shows the previous leader's priority.
-        if (mayBeOlder && beat > 0 && challenger?.why !== WHY) await election.challenge({ why: WHY });
+        if (mayBeOlder && leader.beat > 0 && leader.challenger?.why !== WHY) await election.challenge({ why: WHY });
       }
     } catch {
       // The election reports persistent failures.

@@ -16,6 +16,7 @@ import { AgeTracker } from '../../lease/observed-age.js';
 import type { PoolContext } from '../context.js';
 import { hasMembershipEnded, isFree, rebalance } from './assign.js';
 import { isUnchanged, nextClaimants } from './claimants.js';
+import { mayOlderWorkersGetLanes, worksByLane } from './older-releases.js';
 import { incarnationOf, isInPlan, type Lane, STOPPED, type WorkerAck } from './plan.js';
 
 /**
@@ -108,10 +109,9 @@ export class Assigner {
     };
     // After a new worker has crashed, the next may be the same process in a crash loop, so it must first last a lease.
     const isCrashLoop = [...acks.keys()].some((worker) => hasCrashed(worker) && isNew(entryOf(worker)));
-    // An older worker takes over every claim in its lanes, so it gets none until the others have had time to see it.
-    const mayMix = plan.claimants === undefined || (plan.claimants.isMixed && waited('mixed', plan.leaseMs));
+    const mayMix = mayOlderWorkersGetLanes(plan, waited);
     const isSuspected = (worker: string) =>
-      (!mayMix && acks.get(worker)?.hasTasks === undefined) ||
+      (!mayMix && worksByLane(acks.get(worker))) ||
       isSuspectedByPeers(cluster, incarnationOf(worker)) ||
       (isCrashLoop && isNew(entryOf(worker)));
     const lanes = rebalance(plan.lanes, plan.rev + 1, ready, isLaneFree, isSuspected, isLeaving);

@@ -4,6 +4,7 @@
  */
 import { isDeepStrictEqual } from 'node:util';
 import type { Assignment } from '../tasks/task-queue.js';
+import { currentClaimants, ignoresPause, isOlderWorker } from './older-releases.js';
 import type { Claimant, Claimants, Lane, LanePlan, WorkerAck } from './plan.js';
 
 /** The assigner's knowledge of the workers. */
@@ -31,8 +32,7 @@ export function nextClaimants(plan: LanePlan, lanes: readonly Lane[], states: Wo
       workers.set(name, { isReady: ack !== undefined && isReady(name), wakeAt: ack?.wakeAt });
   }
   if (before === undefined && workers.size === 0) return undefined;
-  const isOlder = (worker: string | undefined) =>
-    worker !== undefined && !before?.workers.has(worker) && acks.get(worker)?.hasTasks === undefined;
+  const isOlder = (worker: string | undefined) => worker !== undefined && isOlderWorker(plan, worker, acks.get(worker));
   // The token rises whenever claims may be taken from a worker that has not confirmed its end, which fences it off.
   const hasLostWorker = [...(before?.workers.keys() ?? [])].some(
     (name) => !workers.has(name) && acks.get(name)?.hasTasks !== false,
@@ -41,28 +41,13 @@ export function nextClaimants(plan: LanePlan, lanes: readonly Lane[], states: Wo
   const rev = plan.rev + 1;
   const token = before?.rev !== plan.rev || hasLostWorker || hasLostLane ? rev : before.token;
   const isMixed = [...acks.keys()].some((name) => isOlder(name) && isReady(name));
-  const isUpToDate = [...acks].every(([name, { canPause }]) => canPause || !isReady(name));
+  const isUpToDate = ![...acks].some(([name, ack]) => ignoresPause(ack) && isReady(name));
   return { rev, token, isMixed, isUpToDate, workers };
 }
 
 /** Whether the next list says the same as the plan's, so that it need not be written. */
 export const isUnchanged = (plan: LanePlan, next: Claimants | undefined): boolean =>
   next === undefined || isDeepStrictEqual(plan.claimants, { ...next, rev: plan.rev });
-
-/** The plan's list, unless the assigner of an older release has changed the plan since it was written. */
-export const currentClaimants = (plan: LanePlan | undefined): Claimants | undefined =>
-  plan?.claimants?.rev === plan?.rev ? plan?.claimants : undefined;
-
-/** Whether the pool may have workers of release 0.2 or 0.3, whose stamps fence a group's tasks only if they share a lane. */
-export const mayHaveOlderWorkers = (plan: LanePlan | undefined): boolean =>
-  plan === undefined || (plan.lanes.some(({ owner }) => owner !== undefined) && !currentClaimants(plan)?.isUpToDate);
-
-/** Whether a lane belongs to a worker of an older release, which takes over every claim in it. */
-export function hasOlderOwner(plan: LanePlan, lane: number): boolean {
-  const { owner } = plan.lanes[lane]!;
-  if (owner === undefined || plan.claimants?.workers.has(owner)) return false;
-  return currentClaimants(plan)?.isMixed ?? true;
-}
 
 /**
  * Whether a worker may claim tasks of a lane. Any lane of a listed worker will do, except in a mixed pool: there a lane

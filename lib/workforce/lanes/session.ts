@@ -10,8 +10,8 @@ import type { Membership } from '../../cluster/membership.js';
 import { asTenureError } from '../../election/request.js';
 import type { PoolContext } from '../context.js';
 import { untilAnswered } from '../tasks/requests.js';
-import { currentClaimants } from './claimants.js';
 import { HeldLane, laneRemainingMs, laneStatus } from './held-lane.js';
+import { currentClaimants } from './older-releases.js';
 import { type Lane, type LanePlan, STOPPED, type WorkerAck, workerName } from './plan.js';
 import { type LeaseHost, WorkLease } from './work-lease.js';
 

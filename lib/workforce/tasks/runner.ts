@@ -9,8 +9,9 @@ import { bindAdvice, openUdp, type UdpOptions, type UdpSocket } from '../../base
 import type { Membership } from '../../cluster/membership.js';
 import { asTenureError } from '../../election/request.js';
 import type { PoolContext } from '../context.js';
-import { assignmentOf, currentClaimants, mayClaim } from '../lanes/claimants.js';
+import { assignmentOf, mayClaim } from '../lanes/claimants.js';
 import { LaneHolder } from '../lanes/holder.js';
+import { currentClaimants } from '../lanes/older-releases.js';
 import type { WorkerRole, WorkerSession } from '../lanes/session.js';
 import { reportCounts } from '../overview.js';
 import { type HandlerOptions, TaskClaim } from './claim.js';

@@ -2,7 +2,7 @@
 import { sleep } from '../../base/clock.js';
 import { anySet, Latch } from '../../base/latch.js';
 import type { PoolContext } from '../context.js';
-import { currentClaimants, hasOlderOwner } from '../lanes/claimants.js';
+import { currentClaimants, hasOlderOwner, mayBeMixed, mayMoveToOlderWorker } from '../lanes/older-releases.js';
 import type { WorkerSession } from '../lanes/session.js';
 import { untilAnswered } from './requests.js';
 import { laneOf, type TaskRecord } from './store.js';
@@ -91,12 +91,10 @@ export class RunningClaim {
   followPlan(): void {
     const plan = this.session.plan!;
     if (hasOlderOwner(plan, this.place.lane)) this.over.set();
-    const claimants = currentClaimants(plan);
-    if (claimants === undefined || claimants.isMixed) this.#pin();
+    if (mayBeMixed(plan)) this.#pin();
     else this.#unpin?.set();
-    // Its lane is about to move, perhaps to an older worker, and nothing holds it back.
-    if (claimants?.isMixed && this.#unpin === undefined && plan.lanes[this.place.lane]!.drain !== undefined)
-      this.over.set();
+    // Without a pin, nothing holds the lane back until the handler has ended.
+    if (this.#unpin === undefined && mayMoveToOlderWorker(plan, this.place.lane)) this.over.set();
     if (this.#poolToken() > this.#token) this.#checkNow.set();
   }
 

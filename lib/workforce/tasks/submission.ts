@@ -6,7 +6,7 @@ import { isSameJson } from '../../base/json-text.js';
 import { badOption, checkFlag, checkInteger, checkKeys } from '../../base/option-checks.js';
 import { isPlain, PLAIN_TEXT_RULE } from '../../base/plain-text.js';
 import type { PoolContext } from '../context.js';
-import { mayHaveOlderWorkers } from '../lanes/claimants.js';
+import { mayHaveOlderWorkers } from '../lanes/older-releases.js';
 import { batchesOf, checkList, settleAll } from './batches.js';
 import { Due, type Priority } from './due.js';
 import { jsonText, MAX_KEY_BYTES } from './dynamodb.js';

@@ -4,7 +4,8 @@
  */
 
 import type { PoolContext } from '../context.js';
-import { currentClaimants, mayClaim } from '../lanes/claimants.js';
+import { mayClaim } from '../lanes/claimants.js';
+import { currentClaimants } from '../lanes/older-releases.js';
 import type { WorkerSession } from '../lanes/session.js';
 import { untilAnswered } from './requests.js';
 import type { TaskRecord } from './store.js';
