@@ -32,6 +32,14 @@ const HEADERS = {
   'cache-control': 'no-cache',
 };
 
+/** Replaces the comment `common head` in each page. */
+const COMMON_HEAD = `<meta charset="utf-8">
+<meta name="viewport" content="width=device-width, initial-scale=1">
+<meta name="color-scheme" content="light dark">
+<link rel="icon" href="icon.svg" type="image/svg+xml">
+<link rel="stylesheet" href="theme.css">
+<link rel="stylesheet" href="console.css">`;
+
 export interface ConsoleAppOptions {
   readonly source: ConsoleSource;
   readonly history: EventHistory;
@@ -162,9 +170,14 @@ function pageFiles(): ReadonlyMap<string, { body: string; kind: string }> {
   return new Map(
     [...own, ...foreign].map(([name, path]) => [
       name,
-      { body: readFileSync(path, 'utf8'), kind: CONTENT_TYPES[extname(name)] ?? 'text/plain; charset=utf-8' },
+      { body: bodyOf(path), kind: CONTENT_TYPES[extname(name)] ?? 'text/plain; charset=utf-8' },
     ]),
   );
+}
+
+function bodyOf(path: string): string {
+  const text = readFileSync(path, 'utf8');
+  return extname(path) === '.html' ? text.replace('<!-- common head -->', COMMON_HEAD) : text;
 }
 
 type Status = 400 | 401 | 403 | 404 | 409 | 413 | 421 | 503;
