@@ -68,9 +68,9 @@ export class MemberGroup extends DemoProcesses<MemberProcess, MemberReport, Memb
     const { leaseMs, renewMs } = timings;
     const zone = ZONES[this.all.length % ZONES.length]!;
     const member: MemberProcess = new MemberProcess({ ...work, id, zone, leaseMs, renewMs }, endpoint, {
-      report: (report) => this.#record(member, report),
-      exit: () => this.ended(member),
-      error: (error) => this.fail(`${id} could not be started: ${error.message}`),
+      onReport: (report) => this.#record(member, report),
+      onExit: () => this.ended(member),
+      onError: (error) => this.fail(`${id} could not be started: ${error.message}`),
     });
     this.joined(member);
     return member;

@@ -2,6 +2,7 @@
 import { join } from 'node:path';
 import { packageRoot } from '../../base/package-root.js';
 import { SupervisedProcess } from '../../local/process/supervised-process.js';
+import { activityOf, type ProcessListeners } from '../process-handle.js';
 import type { MemberReport, MemberSettings } from './member-messages.js';
 
 const PROGRAM = join(packageRoot(), 'lib', 'demo', 'cluster', 'member-program.ts');
@@ -25,7 +26,7 @@ export class MemberProcess {
   constructor(
     settings: MemberSettings,
     endpoint: string,
-    on: { report: (report: MemberReport) => void; exit: () => void; error: (error: Error) => void },
+    { onReport, onExit, onError }: ProcessListeners<MemberReport>,
   ) {
     this.id = settings.id;
     this.zone = settings.zone;
@@ -35,10 +36,10 @@ export class MemberProcess {
       endpoint,
       onReport: (report) => {
         this.#onReport(report);
-        on.report(report);
+        onReport(report);
       },
-      onExit: on.exit,
-      onError: on.error,
+      onExit,
+      onError,
     });
   }
 
@@ -47,10 +48,7 @@ export class MemberProcess {
   }
 
   get status(): string {
-    const { exit, isPaused } = this.process;
-    if (exit !== undefined) return exit.code === 0 ? 'left' : 'dead';
-    if (isPaused) return 'paused';
-    return this.joins > 0 ? 'up' : 'starting';
+    return activityOf(this.process, this.joins > 0 ? 'up' : 'starting');
   }
 
   #onReport(report: MemberReport): void {

@@ -6,6 +6,7 @@ import type { LostReason } from '../../lease/outcome.js';
 import { hostMs } from '../../local/process/host-clock.js';
 import { SupervisedProcess } from '../../local/process/supervised-process.js';
 import { canProxy, openTcpProxy, type TcpProxy } from '../../local/process/tcp-proxy.js';
+import { activityOf, type ProcessListeners } from '../process-handle.js';
 import type { CandidateCommand, CandidateProgramSettings, CandidateReport, FencedBy } from './candidate-messages.js';
 
 const PROGRAM = join(packageRoot(), 'lib', 'demo', 'election', 'candidate-program.ts');
@@ -14,12 +15,6 @@ export interface RejectedWrite {
   readonly by: FencedBy;
   readonly term: number;
   readonly found?: number;
-}
-
-export interface CandidateListeners {
-  readonly onReport: (report: CandidateReport) => void;
-  readonly onExit: () => void;
-  readonly onError: (error: Error) => void;
 }
 
 export class CandidateProcess {
@@ -48,7 +43,11 @@ export class CandidateProcess {
   readonly lateAccepted: number[] = [];
   #proxy: TcpProxy | undefined;
 
-  constructor(settings: CandidateProgramSettings, endpoint: string, { onReport, onExit, onError }: CandidateListeners) {
+  constructor(
+    settings: CandidateProgramSettings,
+    endpoint: string,
+    { onReport, onExit, onError }: ProcessListeners<CandidateReport>,
+  ) {
     this.id = settings.id;
     this.priority = settings.priority;
     this.process = new SupervisedProcess({
@@ -91,9 +90,7 @@ export class CandidateProcess {
 
   /** Its state in a word, ignoring any partition. */
   get activity(): string {
-    const { exit } = this.process;
-    if (exit !== undefined) return exit.code === 0 ? 'left' : 'dead';
-    return this.isPaused ? 'paused' : this.state;
+    return activityOf(this.process, this.state);
   }
 
   /** Its state in a word, for display. */
