@@ -13,8 +13,9 @@ import { addImportCommand } from './import.js';
 import { addListCommand } from './list.js';
 import { addMaintenanceCommand, type Output, skipOption } from './protocol-cli.js';
 import { PROTOCOL_CLIS, type ProtocolFlags, protocolOf, protocolOption } from './protocols.js';
-import { type BudgetFlags, budgetOption, discardRescues, repair, repairOrSkip } from './repair.js';
+import { discardRescues, repair, repairOrSkip } from './repair.js';
 import { addUndoCommand } from './undo.js';
+import { type BudgetFlags, ownBudgetOption } from './write-budget.js';
 
 const MB = 1_000_000;
 
@@ -49,7 +50,7 @@ export function registerCell(program: Command, toAction: ToAction): void {
       '--from <id>',
       'continue from this saved state, and discard the cell or backup that has taken its name; without it, the command lists the ids',
     )
-    .addOption(budgetOption())
+    .addOption(ownBudgetOption())
     .addOption(ownProtocolOption());
   addMaintenanceCommand(cell, toAction, {
     name: 'restore',
@@ -61,7 +62,7 @@ export function registerCell(program: Command, toAction: ToAction): void {
       '--accept-loss',
       'continue although the log has a gap, or a gateway has saved a later state; without it, the command says what would be lost',
     )
-    .addOption(budgetOption())
+    .addOption(ownBudgetOption())
     .addOption(ownProtocolOption());
   addDeleteCommand(cell, toAction);
   addHistoryCommands(cell, toAction);

@@ -11,7 +11,8 @@ import { EXIT, Failure, usage } from '../../failure.js';
 import { withProgress } from '../../output/progress.js';
 import { scanItems } from '../../scan.js';
 import { checkCellTable } from './misplaced-cell.js';
-import { type BudgetFlags, budgetOption, refuseIfServed } from './repair.js';
+import { refuseIfServed } from './repair.js';
+import { type BudgetFlags, ownBudgetOption } from './write-budget.js';
 
 interface DeleteFlags extends BudgetFlags {
   readonly cell: string;
@@ -30,7 +31,7 @@ export function addDeleteCommand(cell: Command, toAction: ToAction): void {
     .requiredOption('--cell <name>', 'the name of the cell')
     .option('-y, --yes', 'skip the confirmation; required without a terminal')
     .option('--accept-loss', 'also delete a state that a gateway has saved after it lost its table')
-    .addOption(budgetOption())
+    .addOption(ownBudgetOption())
     .addHelpText('after', '\nExamples:\n  $ tenure cell delete --cell shop')
     .action(toAction(remove));
 }

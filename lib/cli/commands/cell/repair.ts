@@ -1,5 +1,4 @@
 /** `tenure cell repair`, and the part of `tenure cell restore` that continues after a gap in the log. */
-import { Option } from 'commander';
 import { realClock, sleep } from '../../../base/clock.js';
 import { formatDuration } from '../../../base/durations.js';
 import { show, TenureError } from '../../../base/errors.js';
@@ -9,28 +8,18 @@ import type { Head } from '../../../cell/storage/dynamodb.js';
 import { type CellPlace, commandFor } from '../../../cell/storage/place.js';
 import { commandPace } from '../../../cell/writing/command-pace.js';
 import type { MaintenanceOptions } from '../../../gateway/maintenance.js';
-import { WRITE_BUDGET_RANGE } from '../../../names/limits.js';
 import type { CommandCall } from '../../command.js';
 import { Failure, usage } from '../../failure.js';
-import { parseCount } from '../../option-values.js';
 import { scanItems } from '../../scan.js';
 import type { Output } from './protocol-cli.js';
 import { PROTOCOL_CLIS, type ProtocolFlags, protocolOf, protocolOfMachine } from './protocols.js';
+import type { BudgetFlags } from './write-budget.js';
 
 /** A gateway with the default lease finds a new table within a second or two. */
 const NOTICE_MS = 5_000;
 /** For how long a repair waits until a gateway has saved its state in full. */
 const MAX_SAVE_MS = 600_000;
 const WATCH_EVERY_MS = 250;
-
-export interface BudgetFlags {
-  readonly writeBudget?: number;
-}
-
-export const budgetOption = (): Option =>
-  new Option('--write-budget <units>', 'keep to this many write units a second (default: no limit)')
-    .argParser(parseCount(...WRITE_BUDGET_RANGE))
-    .env('TENURE_WRITE_BUDGET');
 
 type Call = CommandCall<ProtocolFlags & BudgetFlags & { readonly from?: string }>;
 

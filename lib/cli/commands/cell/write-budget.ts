@@ -10,13 +10,17 @@ export interface BudgetFlags {
   readonly writeBudget?: number;
 }
 
+const optionWith = (help: string): Option =>
+  new Option('--write-budget <units>', help).argParser(parseCount(...WRITE_BUDGET_RANGE)).env('TENURE_WRITE_BUDGET');
+
+/** For a command that shares the budget with running gateways. */
 export const budgetOption = (): Option =>
-  new Option(
-    '--write-budget <units>',
+  optionWith(
     'keep the whole cell to this many write units a second (default: the budget of its gateways, if they run 0.5 or later)',
-  )
-    .argParser(parseCount(...WRITE_BUDGET_RANGE))
-    .env('TENURE_WRITE_BUDGET');
+  );
+
+/** For a command that counts only its own writes. */
+export const ownBudgetOption = (): Option => optionWith('keep to this many write units a second (default: no limit)');
 
 /** Gateways count every member's writes against their budget, so a command that exceeded it would starve their clients. */
 export async function writeBudgetOf({ options, note }: CommandCall<BudgetFlags>, place: Store) {
