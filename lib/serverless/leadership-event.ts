@@ -40,7 +40,7 @@ export const LEADERSHIP_EVENT_SCHEMAS = {
     previous: described(z.optional(z.string()), 'The previous leader. Absent in the first term.'),
     reason: described(
       z.optional(z.string()),
-      'How the previous term ended: resigned, yielded (handed over in this write), expired or revoked. Absent in the first term.',
+      'How the previous term ended: resigned, yielded (handed over in this write), expired, crashed or revoked. Absent in the first term.',
     ),
     relay: described(
       z.optional(z.literal(true)),

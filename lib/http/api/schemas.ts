@@ -147,7 +147,10 @@ export const LeaderState = z
     ageMs: z.number().optional().describe("The server's clock minus `renewedAt`: a hint, not proof of liveness"),
     vacatedAt: at('When the last term ended'),
     previous: z.string().optional().describe('The previous leader'),
-    reason: z.string().optional().describe('Why the previous term ended: resigned, yielded, expired or revoked'),
+    reason: z
+      .string()
+      .optional()
+      .describe('Why the previous term ended: resigned, yielded, expired, crashed or revoked'),
     successor: z.string().optional().describe('The candidate for which the lease is reserved'),
     dead: z.boolean().describe('Whether the revoked leader is confirmed dead'),
     challenger: Challenger.optional(),
