@@ -193,8 +193,11 @@ test('gateways of eca13c7 are replaced one by one, and the cell is upgraded, whi
   // The messages of `StateDiverged`, `MalformedRecord` and `NewerFormat`.
   for (const { err } of started) expect(err).not.toMatch(/state than this one|does not know|newer one/);
   const { slot } = await observer.read();
+  // The old release stops at the pointer to a delta, before it can read the cell's version.
+  const isDelta = (await snapshots.pointer())!.sources !== undefined;
+  const refusal = isDelta ? 'has format 2, but this version knows format 1' : 'up to version 2';
   const late = serve(old);
-  expect([(await late.closed).code, late.err]).toEqual([1, expect.stringContaining('up to version 2')]);
+  expect([(await late.closed).code, late.err]).toEqual([1, expect.stringContaining(refusal)]);
   expect((await observer.read()).slot).toBe(slot);
 }, 600_000);
 
