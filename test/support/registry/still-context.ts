@@ -13,12 +13,13 @@ const STILL_CLOCK: Clock = {
   },
 };
 
-/** A context on a state that the test changes by itself. It cannot write. */
+/** A context on a state that the test changes by itself. Its own writes, such as the ticks of a clock that runs, never arrive. */
 export function contextOn(state: State, hasLease = () => true, clock = STILL_CLOCK): RegistryContext {
   const cell = {
     state,
     gateway: 1,
     gateways: new Map(),
+    write() {},
     sync: (done: () => void) => done(),
     get isServing() {
       return hasLease();
