@@ -45,16 +45,14 @@ const CI_STEPS = {
   background: [
     ...lintAndTypes,
     tool('unused files, exports and dependencies', 'knip'),
-    unitTests,
     script('the docs site', 'test/e2e/site/main.ts'),
     vitest('simulations', ['simulation']),
     script('functions and their alarms, in short', ALARMS, '--short'),
-    ...onNode24('unit'),
     script('the fixed and the touched mutants', SIMULATE, 'mutants', '--ci'),
     seeds('election', 3_000, 100_001),
   ],
-  /** The other steps on real leases need it. */
-  first: fetchEngine,
+  /** The steps on real leases need the engine. The unit tests keep two cores busy, and in the background would stall for minutes. */
+  first: [fetchEngine, unitTests, ...onNode24('unit')],
   /** They mostly wait, so two run at a time. The longest come first. */
   paired: [
     client('kazoo'),
@@ -77,7 +75,7 @@ const CI_STEPS = {
 export async function ci(tally, { background, first, paired, alone } = CI_STEPS) {
   if (!IS_LINUX) tally.skip('the rehearsal', 'it needs Linux');
   const onRealLeases = async () => {
-    await run(tally, first);
+    await run(tally, ...first);
     await queue(tally, 2, ...paired);
     await run(tally, ...alone);
   };

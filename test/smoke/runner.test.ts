@@ -30,7 +30,7 @@ test('steps on real leases run in pairs or alone, wait for no background step, a
   const tally = new Tally({ allowsSkips: false });
   const running = ci(tally, {
     background: [step('lint'), step('seeds')],
-    first: step('engine'),
+    first: [step('engine')],
     paired: ['long', 'short', 'next'].map(step),
     alone: ['integration', 'rehearsal'].map(step),
   });
