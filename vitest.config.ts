@@ -64,8 +64,8 @@ export default defineConfig({
       thresholds: Object.fromEntries(COVERED.map((files) => [files, { branches: 95 }])),
     },
     projects: [
-      // CI runs these two at a low priority, where seconds of CPU time can take many minutes.
-      tier(1, 'unit', CORES, { engines: false, testTimeout: 3_600_000 }),
+      tier(1, 'unit', CORES, { engines: false, testTimeout: 600_000 }),
+      // CI runs it at a low priority, where seconds of CPU time can take many minutes.
       tier(2, 'simulation', CORES, { engines: false, testTimeout: 3_600_000 }),
       // These mostly wait. With more files at a time, a slow machine would make leaders lose their leases.
       tier(3, 'contract', CORES + 1),
