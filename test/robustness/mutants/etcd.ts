@@ -125,7 +125,7 @@ export const ETCD_MUTANTS: readonly Mutant[] = [
   {
     number: 613,
     name: 'a key that is put with another lease stays on the old one',
-    breaks: 'no state explains the TimeToLive',
+    breaks: 'E6',
     patches: [
       store(
         'this.#count(replaced, -1);\n      this.historyWeight',
