@@ -14,7 +14,10 @@ import type { SlotBody } from '../state/batch.js';
 const FIRST_HEDGE = 1 / 12;
 const NEXT_HEDGE = 1 / 24;
 const LAST_HEDGE = 3 / 2;
-/** That wait doubles, so that a table which stalls gets few hedges, unless one has overtaken a try within this many leases. */
+/**
+ * That wait doubles, so that a table which stalls briefly gets few hedges, unless one has overtaken a try within this many
+ * leases. The reads of a gateway that is nearly cut off are hedged as often as failed ones are repeated.
+ */
 const OVERTAKEN_LEASES = 5;
 /** In leases: the pause after a failure, and for how long a read is repeated. */
 const RETRY = 1 / 60;
