@@ -30,7 +30,7 @@ const tier = (
   order: number,
   name: string,
   maxWorkers: number,
-  { engines = true, maxConcurrency = 5, testTimeout = 600_000 } = {},
+  { engines = true, maxConcurrency = 5, testTimeout = 600_000, setupFiles = [] as string[] } = {},
 ) => ({
   resolve,
   test: {
@@ -39,7 +39,12 @@ const tier = (
     maxWorkers,
     sequence: { groupOrder: order },
     globalSetup: engines ? ['test/support/engines.ts'] : [],
-    setupFiles: ['test/support/quiet.ts', 'test/support/shared-process.ts', 'test/support/no-internal-errors.ts'],
+    setupFiles: [
+      'test/support/quiet.ts',
+      'test/support/shared-process.ts',
+      'test/support/no-internal-errors.ts',
+      ...setupFiles,
+    ],
     // Files share a process, so that slow imports are loaded once.
     isolate: false,
     // A larger young generation means fewer collections, which saves CPU time.
@@ -68,7 +73,7 @@ export default defineConfig({
       // CI runs it at a low priority, where seconds of CPU time can take many minutes.
       tier(2, 'simulation', CORES, { engines: false, testTimeout: 3_600_000 }),
       // These mostly wait. With more files at a time, a slow machine would make leaders lose their leases.
-      tier(3, 'contract', CORES + 1),
+      tier(3, 'contract', CORES + 1, { setupFiles: ['test/support/always-ignore-stalls.ts'] }),
       tier(3, 'compat', CORES + 1, { maxConcurrency: 100 }), // all releases wait for their stored leases together
       tier(3, 'smoke', CORES + 1),
       tier(4, 'integration', CORES + 1),

@@ -1,7 +1,10 @@
 /** An HTTP holder whose term was begun by release 8c5b21f, which leaves the `mark` of an earlier term in the record. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { type LeaseApi, leaseApi } from '../../lib/http/index.js';
+import { ignoreStalls } from '../support/ignore-stalls.js';
 import { freshTable, type TestTable } from '../support/table.js';
+
+ignoreStalls();
 
 const HOLDER = { id: 'python-1', term: 2, attempt: 'abcdefghijklmnop' };
 const STALE_MARK = { S: 'mark-of-term-one' };

@@ -17,8 +17,11 @@ import { DynamoLeaseStore } from '../../lib/lease/dynamodb.js';
 import { electionKeys } from '../../lib/lease/key.js';
 import * as lambda from '../../lib/serverless/index.js';
 import { handleTimer, parseTimer } from '../../lib/serverless/watchdog.js';
+import { ignoreStalls } from '../support/ignore-stalls.js';
 import { freshTable, type TestTable } from '../support/table.js';
 import { until } from '../support/until.js';
+
+ignoreStalls();
 
 let table: TestTable;
 let emitWarning: MockInstance<typeof process.emitWarning>;

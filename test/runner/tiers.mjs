@@ -58,14 +58,14 @@ const CI_STEPS = {
     client('kazoo'),
     endToEnd('cdk deploy, the printed template, failovers and a job on the emulator', '--only', '3,13,14,15'),
     script('the package, installed outside the checkout', PACKAGE),
-    quickTestsOnEngines,
-    ...onNode24('contract'),
     requestLayer('lowest'),
     requestLayer('newest'),
     script('Consul, from conda-forge', 'test/robustness/registry/prepare.ts'),
   ],
   /** Each keeps two cores busy. */
   alone: [
+    quickTestsOnEngines,
+    ...onNode24('contract'),
     vitest('integration tests', ['integration']),
     ...(IS_LINUX ? [rehearsal('each image starts and takes a snapshot', '--short')] : []),
   ],

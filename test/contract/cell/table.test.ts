@@ -9,14 +9,11 @@ import { openCell } from '../../../lib/cell/options.js';
 import { DynamoSnapshots } from '../../../lib/cell/snapshot/dynamodb.js';
 import { headOf } from '../../../lib/cell/storage/dynamodb.js';
 import { startProxy } from '../../support/fault-proxy.js';
-import { ignoreStalls } from '../../support/ignore-stalls.js';
 import { freshName, onEachEngine } from '../../support/lease.js';
 import { ledger } from '../../support/simulation/cell/ledger.js';
 import { freshTable, type TestTable } from '../../support/table.js';
 import { anyText, printedSeed } from '../../support/unicode.js';
 import { until } from '../../support/until.js';
-
-ignoreStalls();
 
 const RING = 16;
 const TIMINGS = { leaseMs: 20_000, pollMs: 20 };

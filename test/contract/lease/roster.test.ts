@@ -56,7 +56,7 @@ const roster = (clientOf: (table: TestTable) => DynamoDBClient) => (endpoint: st
     const value = 'x'.repeat(390);
     // Two pages are enough to test paging; ten would take minutes to write.
     const large = Array.from({ length: 75 }, (_, n) => member(`${n}`.padStart(3, '0'), { value: value.repeat(40) }));
-    await Promise.all(large.map((one) => store.keep(one)));
+    for (const one of large) await store.keep(one);
     expect((await store.list()).members.map(({ id }) => id)).toEqual(large.map(({ id }) => id));
   });
 

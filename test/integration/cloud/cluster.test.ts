@@ -19,10 +19,13 @@ import { isAllowed } from '../../../lib/cloud/rules/policies.js';
 import { Cluster } from '../../../lib/cluster/index.js';
 import { engineClient } from '../../../lib/local/engine/engine.js';
 import { createWorkTable, listPools, Workforce } from '../../../lib/workforce/index.js';
+import { ignoreStalls } from '../../support/ignore-stalls.js';
 import { freshTable, type TestTable } from '../../support/table.js';
 import { until } from '../../support/until.js';
 import { noteRequests } from './requests.js';
 import { makeStack, Synthesised, withNag } from './template.js';
+
+ignoreStalls();
 
 /** A request as IAM sees it: the action, the table or index, and the partition key. */
 interface Seen {

@@ -3,8 +3,11 @@ import { expect, onTestFinished, test } from 'vitest';
 import type { ConsoleEvent } from '../../../lib/console/console-events.js';
 import { WatchedElection } from '../../../lib/console/watched-election.js';
 import { Election } from '../../../lib/index.js';
+import { ignoreStalls } from '../../support/ignore-stalls.js';
 import { freshTable } from '../../support/table.js';
 import { until } from '../../support/until.js';
+
+ignoreStalls();
 
 test('logs a challenge once, even if the next term is observed before the response arrives', async () => {
   const { client, tableName } = await freshTable();

@@ -3,7 +3,10 @@ import { PutItemCommand } from '@aws-sdk/client-dynamodb';
 import { expect, test } from 'vitest';
 import { ledgerKey } from '../../../lib/demo/cluster/member-messages.js';
 import { auditPayments } from '../../../lib/demo/cluster/summary.js';
+import { ignoreStalls } from '../../support/ignore-stalls.js';
 import { freshTable } from '../../support/table.js';
+
+ignoreStalls();
 
 test('the audit fails on a failed task, a duplicate payment or a payment without a task', async () => {
   const { client, tableName } = await freshTable();

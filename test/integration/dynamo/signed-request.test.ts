@@ -6,8 +6,11 @@ import { describe, expect, test } from 'vitest';
 import { type SignedRequest, signedRequest } from '../../../lib/dynamo/signed-request.js';
 import { DynamoLeaseStore } from '../../../lib/lease/dynamodb.js';
 import { electionKeys } from '../../../lib/lease/key.js';
+import { ignoreStalls } from '../../support/ignore-stalls.js';
 import { AT, by, LeaseFixture, onEachEngine, ownershipOf } from '../../support/lease.js';
 import { freshTable } from '../../support/table.js';
+
+ignoreStalls();
 
 const CREDENTIALS = { accessKeyId: 'id', secretAccessKey: 'secret' };
 

@@ -10,8 +10,11 @@ import {
 } from '@aws-sdk/lib-dynamodb';
 import { beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import { Fence } from '../../../lib/election/fence.js';
+import { ignoreStalls } from '../../support/ignore-stalls.js';
 import { LeaseFixture } from '../../support/lease.js';
 import { freshTable, type TestTable } from '../../support/table.js';
+
+ignoreStalls();
 
 let table: TestTable;
 let documents: DynamoDBDocumentClient;

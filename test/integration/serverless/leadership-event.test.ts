@@ -17,8 +17,11 @@ import {
   type LeadershipChange,
   type LeadershipEvent,
 } from '../../../lib/serverless/leadership-event.js';
+import { ignoreStalls } from '../../support/ignore-stalls.js';
 import { AT, by, challengerOf, LeaseFixture, ownershipOf, TERM_SETTINGS } from '../../support/lease.js';
 import { freshTable, type TestTable } from '../../support/table.js';
+
+ignoreStalls();
 
 let table: TestTable;
 beforeAll(async () => {

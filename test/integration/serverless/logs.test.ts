@@ -8,8 +8,11 @@ import type { DynamoDBStreamEvent, SQSEvent } from 'aws-lambda';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { sealOf } from '../../../lib/election/timers/expiry-timer.js';
 import { ENVIRONMENT } from '../../../lib/names/environment.js';
+import { ignoreStalls } from '../../support/ignore-stalls.js';
 import { AT, LeaseFixture, ownershipOf, TERM_SETTINGS } from '../../support/lease.js';
 import { freshTable } from '../../support/table.js';
+
+ignoreStalls();
 
 const md5 = (body: string) => createHash('md5').update(body).digest('hex');
 

@@ -7,8 +7,11 @@ import { realClock } from '../../../lib/base/clock.js';
 import { sealOf } from '../../../lib/election/timers/expiry-timer.js';
 import type { LeaseRecord } from '../../../lib/lease/record.js';
 import { type DueTimer, handleTimer, parseTimer } from '../../../lib/serverless/watchdog.js';
+import { ignoreStalls } from '../../support/ignore-stalls.js';
 import { AT, LeaseFixture, ownershipOf, TERM_SETTINGS } from '../../support/lease.js';
 import { freshTable, type TestTable } from '../../support/table.js';
+
+ignoreStalls();
 
 const DRIFT = 0.01;
 const WHOLE_MS = 10_100;

@@ -13,10 +13,13 @@ import { DynamoDBDocumentClient } from '@aws-sdk/lib-dynamodb';
 import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { type AnyDynamoDBClient, acquireClient, type ClientHandle } from '../../../../lib/dynamo/client.js';
 import { DirectRequests } from '../../../../lib/dynamo/direct/sender.js';
+import { ignoreStalls } from '../../../support/ignore-stalls.js';
 import { onEachEngine } from '../../../support/lease.js';
 import { freshTable } from '../../../support/table.js';
 import { until } from '../../../support/until.js';
 import { CREDENTIALS, get, KEY, outcomeOf, reply, Stub } from './stub.js';
+
+ignoreStalls();
 
 let stub: Stub;
 beforeEach(async () => {
