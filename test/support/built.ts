@@ -42,11 +42,11 @@ export function built(source: string): string {
  * The environment that runs a Node program on the clock of `stall-free-clock.ts`, starting from this process's time. For programs
  * whose requests have short timeouts, and whose leases no other process waits for.
  */
-export function stallFreeEnv(engine: string): { NODE_OPTIONS: string } {
+export function stallFreeEnv(...engines: string[]): { NODE_OPTIONS: string } {
   const url = pathToFileURL(built('test/support/stall-free-preload.ts'));
   // biome-ignore lint/complexity/useDateNow: only `new Date()` still reads the real clock
   const lagMs = new Date().getTime() - Date.now();
-  url.search = `${new URLSearchParams({ engine, lagMs: `${lagMs}` })}`;
+  url.search = `${new URLSearchParams([...engines.map((engine) => ['engine', engine]), ['lagMs', `${lagMs}`]])}`;
   return { NODE_OPTIONS: `${process.env.NODE_OPTIONS ?? ''} --import=${url}` };
 }
 

@@ -51,7 +51,9 @@ describe.concurrent('tenure run with a schedule', () => {
     cli,
     scene,
   }) => {
-    const run = (...flags: string[]) => cli.run(['run', scene.name, ...LEAP_DAYS, '--once', ...flags, '--', 'echo']);
+    // A request that takes longer than one and a half heartbeats is reported, even with --quiet.
+    const once = ['run', scene.name, ...LEAP_DAYS, '--heartbeat', '8s', '--once'];
+    const run = (...flags: string[]) => cli.run([...once, ...flags, '--', 'echo']);
     const late = await run('--starting-deadline', '1s', '--quiet');
     expect(late).toMatchObject({ code: 75, out: '', err: expect.stringContaining('was missed') });
     expect(await run('--quiet')).toMatchObject({ code: 0, out: '\n', err: '' });

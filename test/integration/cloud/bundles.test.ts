@@ -20,6 +20,7 @@ import { DynamoLeaseStore } from '../../../lib/lease/dynamodb.js';
 import { electionKeys } from '../../../lib/lease/key.js';
 import { engineEnv } from '../../../lib/local/engine/client.js';
 import { createWorkTable } from '../../../lib/workforce/index.js';
+import { stallFreeEnv } from '../../support/built.js';
 import { startProxy } from '../../support/fault-proxy.js';
 import { ownershipOf, TERM_SETTINGS } from '../../support/lease.js';
 import { freshTable } from '../../support/table.js';
@@ -240,7 +241,8 @@ async function linesOf(path: string, event: object, environment: Record<string, 
     `const { handler } = await import(${JSON.stringify(bundle)});` +
     `const said = await handler(${JSON.stringify(event)}, { getRemainingTimeInMillis: () => 60_000 });` +
     'console.log(JSON.stringify(said)); process.exit();';
-  const env = { ...process.env, ...environment };
+  const servers = Object.values(environment).filter((value) => value.startsWith('http://127.'));
+  const env = { ...process.env, ...environment, ...stallFreeEnv(...servers) };
   const { stdout } = await promisify(execFile)(process.execPath, ['--input-type=module', '-e', code], { env });
   return stdout.trim().split('\n');
 }

@@ -117,9 +117,11 @@ describe.skipIf(chromium === undefined)('the page of a cluster', () => {
     await page.clock.install();
     await page.evaluate("Object.defineProperty(document, 'hidden', { value: true, configurable: true })");
     await page.evaluate("document.dispatchEvent(new Event('visibilitychange'))");
+    const earlierRequests = () => page.evaluate("fetch('icon.svg').then((answer) => answer.text())");
+    await earlierRequests();
     const before = asked;
     await page.clock.runFor(20_000);
-    await page.evaluate("fetch('icon.svg').then((answer) => answer.text())"); // Earlier requests have finished by now.
+    await earlierRequests();
     expect(asked).toBe(before);
   });
 });

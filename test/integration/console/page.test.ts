@@ -1,6 +1,6 @@
 /** The election page in a real browser, with real candidate processes. */
 import type { Page } from 'playwright-core';
-import { afterAll, afterEach, beforeAll, describe, expect, inject, test } from 'vitest';
+import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 import type { Console } from '../../../lib/console/console.js';
 import { openTcpProxy } from '../../../lib/local/process/tcp-proxy.js';
 import { until } from '../../support/until.js';
@@ -23,7 +23,8 @@ class Stage {
     leaseMs = 8_000,
   ) {
     beforeAll(async () => {
-      this.local = await startTestGroup({ candidates, leaseMs, endpoint: inject('engines').main.endpoint });
+      // On an engine of its own: after a read that takes a second, the page shows an outage and disables its buttons.
+      this.local = await startTestGroup({ candidates, leaseMs });
       this.shown = await this.local.open();
       this.pages = await Pages.start(chromium!);
     });
@@ -65,6 +66,10 @@ class Stage {
   }
 }
 
+/** Waits until the page gives this reason for the state of the election. */
+const explains = (page: Page, reason: string) =>
+  until(`"${reason}" on the page`, async () => (await page.textContent('#why'))?.includes(reason));
+
 // Suites run concurrently, to wait for their leases in parallel. The tests within a suite run in order.
 const CONCURRENT = { concurrent: true };
 
@@ -97,7 +102,7 @@ describe.skipIf(chromium === undefined)('the page', CONCURRENT, () => {
     await until('its end to be shown', async () => (await page.textContent('#ended'))?.includes(`${id} (left)`));
     const after = await leader(page, term);
     expect(after.id).not.toBe(id);
-    expect(await page.textContent('#why')).toContain(`${id} released the lease`);
+    await explains(page, `${id} released the lease`);
     await until(
       'the hand-over in the figures',
       async () => Number(await page.textContent('.figures .hand-over td')) >= 1,
@@ -127,7 +132,7 @@ describe.skipIf(chromium === undefined)('the page', CONCURRENT, () => {
     await page.click(`${row(heir.id)} [data-action="transfer"]`);
     expect((await leader(page, term)).id, (await log(page)).join('\n')).toBe(heir.id);
     expect(await page.locator(`${row(heir.id)} [data-action="transfer"]`).isHidden()).toBe(true);
-    expect(await page.textContent('#why')).toContain(`${id} released the lease`);
+    await explains(page, `${id} released the lease`);
   });
 
   test.sequential('reconnects after a restart of the console, without duplicate events', async () => {
@@ -208,14 +213,18 @@ describe.skipIf(chromium === undefined)('the page', CONCURRENT, () => {
     const page = await stage.open();
     const { id, term } = await leader(page);
     await stage.standbys(1);
+    // No standby may take over before the revocation, however slow the browser is.
+    const standbys = stage.local.group.alive.filter((one) => one.id !== id);
+    for (const one of standbys) await stage.local.group.pause(one);
     await page.click(`${row(id)} [data-action="kill"]`);
     await page.click('#revoke');
     await page.check('#dead');
     await page.click('#confirm-yes');
-    await leader(page, term);
     await until('the release in the log', async () =>
       /revoked, with the leader confirmed dead/.test((await log(page)).join('\n')),
     );
+    for (const one of standbys) stage.local.group.resume(one);
+    await leader(page, term);
     await stage.addOne(page);
   });
 });
@@ -231,7 +240,7 @@ describe.skipIf(chromium === undefined)('the page during a lease expiry', CONCUR
     await until('its end to be shown', async () => (await page.textContent('#ended'))?.includes(`${before.id} (dead)`));
     const after = await leader(page, before.term);
     expect(after.id).not.toBe(before.id);
-    expect(await page.textContent('#why')).toContain(`the lease of ${before.id} expired`);
+    await explains(page, `the lease of ${before.id} expired`);
     await until(
       'the failover in the figures',
       async () => Number(await page.textContent('.figures .failover td')) >= 1,
@@ -272,7 +281,7 @@ describe.skipIf(chromium === undefined)('the page during a partition', CONCURREN
     await page.keyboard.press('Enter');
     await page.waitForSelector(`${row(id)}[data-cut]`);
     expect(await page.textContent(row(id))).toContain('leading, partitioned');
-    expect(await page.textContent('#why')).toContain('It is partitioned from the table');
+    await explains(page, 'It is partitioned from the table');
     // The focus has moved to the Reconnect button.
     expect(await page.evaluate('document.activeElement.ariaLabel')).toBe(`Reconnect ${id}`);
     const after = await leader(page, term);

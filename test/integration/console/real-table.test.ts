@@ -104,7 +104,7 @@ describe.skipIf(chromium === undefined)('the console on a table in use', () => {
   test('shows the last term of an election without a leader, and says how to list standbys', async () => {
     const page = await pages.open(`${url}&election=reports`);
     await until('the earlier term', async () => (await headlines(page)).includes('emil leads term 1'));
-    expect(await page.textContent('#headline')).toBe('No leader');
+    await until('no leader', async () => (await page.textContent('#headline')) === 'No leader');
     expect((await headlines(page)).filter((text) => text === 'no leader after term 1')).toHaveLength(1);
     expect(await page.getAttribute(row('emil'), 'data-status')).toBe('former leader');
     expect(await page.textContent('#no-roster:visible')).toContain('--succession seniority');

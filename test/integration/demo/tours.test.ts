@@ -1,4 +1,4 @@
-/** Runs the cluster and cell tours to completion. They run concurrently, because they mostly wait for leases. */
+/** Runs the cluster and cell tours to completion. Two run at a time: they mostly wait for leases, but each has many processes. */
 import { describe, expect, test } from 'vitest';
 import { until } from '../../support/until.js';
 import { isGone } from '../local/helpers.js';
@@ -10,8 +10,8 @@ const watchTotals = (output: string) =>
     line.match(/\d(?= at gateway)/g)!.reduce((sum, count) => sum + Number(count), 0),
   );
 
-describe.concurrent('a tour', () => {
-  test('members are killed and paused, others join, and each task has one result', async (context) => {
+describe('a tour', () => {
+  test.concurrent('members are killed and paused, others join, and each task has one result', async (context) => {
     const tour = start(context, '--cluster', '--tour', '--tasks', '50', '--lease', '8000', '--engine', 'dynoxide');
     expect(await tour.closed, tour.output).toEqual({ code: 0, signal: null });
     const steps = [
@@ -36,7 +36,7 @@ describe.concurrent('a tour', () => {
     await until('all processes to be gone', () => pids.every(isGone));
   });
 
-  test("a stock client's election survives its gateway, and a dead leader is replaced", async (context) => {
+  test.concurrent("a stock client's election survives its gateway, and a dead leader is replaced", async (context) => {
     const tour = start(context, '--cell', '--lease', '8000', '--engine', 'dynoxide');
     expect(await tour.closed, tour.output).toEqual({ code: 0, signal: null });
     const said = tour.output;
@@ -51,8 +51,10 @@ describe.concurrent('a tour', () => {
     expect(pids.length).toBeGreaterThanOrEqual(6);
     await until('all processes to be gone', () => pids.every(isGone));
   });
+});
 
-  test("so does an etcd client's", async (context) => {
+describe('a tour of another protocol', () => {
+  test.concurrent("an etcd client's election survives its gateway", async (context) => {
     const tour = start(context, '--cell', 'etcd', '--lease', '8000', '--engine', 'dynoxide');
     expect(await tour.closed, tour.output).toEqual({ code: 0, signal: null });
     const [, leader] = /(\w+) leads: its key is the oldest/.exec(tour.output)!;
@@ -63,7 +65,7 @@ describe.concurrent('a tour', () => {
     expect(tour.output).toMatch(new RegExp(`3 leases were granted .* 1 expired; ${leader}, then \\w+ led`));
   });
 
-  test("so does a Consul lock, and a dead leader leaves Eureka's registry", async (context) => {
+  test.concurrent("so does a Consul lock, and a dead leader leaves Eureka's registry", async (context) => {
     const tour = start(context, '--cell', 'registry', '--lease', '8000', '--engine', 'dynoxide');
     expect(await tour.closed, tour.output).toEqual({ code: 0, signal: null });
     const [, leader] = /(\w+) leads: its session holds/.exec(tour.output)!;

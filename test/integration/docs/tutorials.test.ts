@@ -54,7 +54,8 @@ test.concurrent('docs/tasks/tutorial.md', () =>
   TutorialReader.follow('docs/tasks/tutorial.md', async (reader) => {
     await reader.install();
     await startDynamoDb(reader);
-    const work = reader.next('sh', 'tenure work');
+    // The file `hold` keeps the pages open until they are listed, however long the commands take to start.
+    const work = reader.next('sh', 'tenure work').replace('sleep 2', 'while [ -e hold ]; do sleep 1; done; $&');
     const workers = [reader.start(work), reader.start(work)];
     await Promise.all(workers.map((worker) => worker.prints('\n')));
     const listMembers = reader.next('sh', 'members');
@@ -65,8 +66,10 @@ test.concurrent('docs/tasks/tutorial.md', () =>
     reader.matchesNext(members);
 
     reader.matchesNext(await reader.runNext('--key page-1'));
+    await reader.start('touch hold').succeeds();
     reader.matchesNext(await reader.runNext('--key book'));
     expect(await reader.killNext('tenure tasks', pidIn(members))).toMatch(/^book-\d +(running|waiting)/m);
+    await reader.start('rm hold').succeeds();
     const results = await reader.runNext('task wait');
     reader.matchesNext(results);
     const pages = [1, 2, 3, 4, 5, 6, 7, 8].map((page) => `book-${page}  done  "page ${page} is printed"`);

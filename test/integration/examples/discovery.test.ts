@@ -62,7 +62,10 @@ test('a client follows the leader through kill, pause and SIGTERM; an old leader
   expect([first.id, second.id]).not.toContain(third.id);
   expect(third.term).toBeGreaterThan(second.term);
   paused.program.child.kill('SIGCONT');
-  const late = await fetch(paused.address);
+  const late = await until('an answer from the table', async () => {
+    const response = await fetch(paused.address);
+    return response.status === 503 ? undefined : response;
+  });
   expect(late.status).toBe(421);
   expect(await late.json()).toEqual({ term: third.term, address: byId(third.id).address });
 

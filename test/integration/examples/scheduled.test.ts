@@ -17,7 +17,7 @@ import type { Answer } from './environment.js';
 const TODAY = { time: '2026-11-21T06:00:00Z' };
 const TOMORROW = { time: '2026-11-22T06:00:00Z' };
 /** Both outlast a stall. The long one also has request timeouts that do. */
-const [LEASE_MS, LONG_LEASE_MS] = [8_000, 60_000];
+const [LEASE_MS, LONG_LEASE_MS] = [15_000, 60_000];
 
 class Environment {
   readonly child: Subprocess<Answer, { time: string }>;
@@ -123,8 +123,8 @@ test.concurrent.for(['SIGKILL', 'SIGSTOP'] as const)(
     const answered = first.invoke(TODAY);
     answered.catch(() => {}); // a killed process never responds
     await held.happened;
+    expect(await stage.item(`day#2026-11-21`)).toBeUndefined(); // the work is not finished
     first.child.kill(signal);
-    expect(await stage.item(`day#2026-11-21`)).toBeUndefined(); // the signal arrived before the work was finished
 
     let answer = await second.invoke(TODAY);
     expect(answer.result).toMatchObject({ ran: false, why: 'statements is at it' }); // its lease has not expired

@@ -51,7 +51,7 @@ describe.concurrent('gateways', () => {
   });
 });
 
-describe.concurrent('stored data', () => {
+describe('stored data', () => {
   const RING = 16;
 
   /** A cell of 35 slots, which ends early in the third lap of its ring, with a snapshot of slot 28. */

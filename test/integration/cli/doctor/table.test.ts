@@ -13,7 +13,7 @@ const PROVISIONED = {
   ProvisionedThroughput: { ReadCapacityUnits: 9, WriteCapacityUnits: 5 },
 };
 
-describe.concurrent('the settings', () => {
+describe('the settings', () => {
   test('a table as Tenure prints it passes every check, and keeps no item', async ({ account }) => {
     await account.createTables();
     const { code, report, findings } = await account.doctor(ELECTION);
@@ -149,7 +149,7 @@ describe.concurrent('a table that cannot be used', () => {
   });
 });
 
-describe.concurrent('the behaviour', () => {
+describe('the behaviour', () => {
   test('conditions are lost', async ({ account }) => {
     await account.createTables();
     const { code, findings, found, report } = await account.doctor(ELECTION, { defects: [defects.losesConditions] });
