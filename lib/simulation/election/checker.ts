@@ -132,7 +132,7 @@ export class Checker {
     if (!isReleased || was === undefined) return;
     for (const entry of this.#led) {
       const { id, attempt, working } = entry;
-      if (working && attempt === was.attempt && id === was.holder && !this.clones.excuses(entry)) {
+      if (working && attempt === was.attempt && id === was.holder && !this.clones.excusesRelease(entry)) {
         this.violated(`${id} released term ${was.term} while its work went on`);
       }
     }

@@ -80,6 +80,12 @@ export class Clones {
     return this.world.now <= excusedUntil;
   }
 
+  /** Whether a release of its term may come from its clone. A copy that is paused or has lost the term delays none. */
+  excusesRelease(entry: ObservedLeadership): boolean {
+    const wasCloned = entry.excusedUntil > Number.NEGATIVE_INFINITY;
+    return this.excuses(entry) || (wasCloned && (entry.machine.frozen || entry.overAt !== undefined));
+  }
+
   #excuse(entry: ObservedLeadership): void {
     entry.excusedUntil = this.world.now + entry.leaseMs / (1 - this.drift);
   }

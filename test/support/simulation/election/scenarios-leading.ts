@@ -165,6 +165,18 @@ export const LEADING = [
     if (original.election.id === copy.election.id) on.checker.violated('two clones kept the same id');
   }),
 
+  scenario("a leader's clone resigns after the paused original's lease has ended", async (on) => {
+    const { original, copy, release } = on.copied('a');
+    await on.until('a leads', on.leads(original));
+    await on.pass(1.3 * RENEW_MS);
+    release();
+    original.machine.freeze(false);
+    await on.pass(5 * RENEW_MS);
+    if (!on.leads(copy)()) on.checker.violated('the clone that runs did not keep the term');
+    void copy.election.close();
+    await on.until('the lease is released', () => on.table.record?.holder === undefined);
+  }),
+
   scenario("a leader's clone renews second, with a higher counter", async (on) => {
     const { original, copy, release } = on.copied('a');
     await on.until('a leads', on.leads(original));
