@@ -195,6 +195,7 @@ async function main(): Promise<boolean> {
     console.log(HELP);
     return true;
   }
+  if (positionals.length > 1) throw new Error(`Unexpected argument "${positionals[1]}". --help lists the options.`);
   if (positionals[0] === 'mutants') return killAll(chosenMutants());
   const [seeds, from] = [whole('seeds', values.seeds), whole('from', values.from)];
   const [kind = 'election'] = positionals;
