@@ -57,7 +57,9 @@ function show(row, { pid, isCutOff }, status, canAct) {
   if (!focused?.hidden) return;
   // Pause and Resume replace each other, as do Partition and Reconnect. Move the focus to the replacement.
   const next = [focused.nextElementSibling, focused.previousElementSibling].find((one) => one?.hidden === false);
+  if (next) next.disabled = false; // A disabled button cannot take the focus.
   (next ?? row).focus({ preventScroll: true });
+  if (next) enable(next, canAct);
 }
 
 function newRow(id, actions, act) {

@@ -132,4 +132,17 @@ describe.skipIf(chromium === undefined)('the states of the page', () => {
     await page.waitForSelector(`${row('ben')}[data-status="dead"]`);
     expect(await focused()).toBe('ben');
   });
+
+  test('moves the focus from Pause to Resume while an outage disables both', async () => {
+    const { url, emit } = await scriptedConsole(...THREE, ledBy('ada', 1));
+    const page = await pages.open(url);
+    const pause = `${row('ben')} [data-action="pause"]`;
+    await page.waitForSelector(`${pause}:enabled`);
+    await page.focus(pause);
+    emit({ is: 'trouble', election, at: Date.now(), message: 'the table is slow' });
+    emit(candidate('ben', 'paused'));
+    await page.waitForSelector(`${row('ben')}[data-status="paused"]`);
+    const focused = await page.evaluate('[document.activeElement.ariaLabel, document.activeElement.ariaDisabled]');
+    expect(focused).toEqual(['Resume ben', 'true']);
+  });
 });

@@ -70,6 +70,20 @@ class Stage {
 const explains = (page: Page, reason: string) =>
   until(`"${reason}" on the page`, async () => (await page.textContent('#why'))?.includes(reason));
 
+/** Presses Enter on a button until the page accepts it. While a slow read shows as an outage, it does not. */
+async function pressEnter(page: Page, button: string): Promise<void> {
+  await until(`${button} to accept Enter`, async () => {
+    await page.focus(button);
+    await page.evaluate(`{
+      window.isAccepted = false;
+      const note = ({ target }) => (window.isAccepted = target.ariaDisabled !== 'true');
+      document.querySelector('${button}').addEventListener('click', note, { once: true, capture: true });
+    }`);
+    await page.keyboard.press('Enter');
+    return page.evaluate('window.isAccepted');
+  });
+}
+
 // Suites run concurrently, to wait for their leases in parallel. The tests within a suite run in order.
 const CONCURRENT = { concurrent: true };
 
@@ -197,8 +211,7 @@ describe.skipIf(chromium === undefined)('the page', CONCURRENT, () => {
       if (name !== null) expect(outline, `the focus on ${name}`).not.toBe('none');
     }
     expect([...reached]).toEqual(expect.arrayContaining(wanted));
-    await page.focus('#revoke');
-    await page.keyboard.press('Enter');
+    await pressEnter(page, '#revoke');
     await page.waitForSelector('#confirm[open]');
     const text = await page.textContent('#confirm');
     expect(text).toContain(`Revoke ${id}, leader of term ${term}?`);
@@ -277,8 +290,7 @@ describe.skipIf(chromium === undefined)('the page during a partition', CONCURREN
     await stage.standbys(1);
     const { id, term } = await stage.active(page);
     const { pid } = stage.local.group.leader!;
-    await page.focus(`${row(id)} [data-action="cut"]`);
-    await page.keyboard.press('Enter');
+    await pressEnter(page, `${row(id)} [data-action="cut"]`);
     await page.waitForSelector(`${row(id)}[data-cut]`);
     expect(await page.textContent(row(id))).toContain('leading, partitioned');
     await explains(page, 'It is partitioned from the table');
@@ -293,7 +305,7 @@ describe.skipIf(chromium === undefined)('the page during a partition', CONCURREN
     await until('the cut in its lane', async () => (await shapes(page, 'path', 'ink')) > 0);
     await until('a write of a later term', () => (stage.local.group.leader?.lastWriteTerm ?? 0) >= after.term);
     const refused = await page.locator('#log [data-is="refused"]').count();
-    await page.keyboard.press('Enter');
+    await pressEnter(page, `${row(id)} [data-action="join"]`);
     await page.waitForSelector(`${row(id)}:not([data-cut])[data-status="standby"]`);
     await until(
       'two rejected writes',
