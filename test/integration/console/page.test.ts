@@ -305,6 +305,8 @@ describe.skipIf(chromium === undefined)('the page during a partition', CONCURREN
     await until('the cut in its lane', async () => (await shapes(page, 'path', 'ink')) > 0);
     await until('a write of a later term', () => (stage.local.group.leader?.lastWriteTerm ?? 0) >= after.term);
     const refused = await page.locator('#log [data-is="refused"]').count();
+    // The focus has stayed there through the failover.
+    expect(await page.evaluate('document.activeElement.ariaLabel')).toBe(`Reconnect ${id}`);
     await pressEnter(page, `${row(id)} [data-action="join"]`);
     await page.waitForSelector(`${row(id)}:not([data-cut])[data-status="standby"]`);
     await until(

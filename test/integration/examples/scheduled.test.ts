@@ -16,7 +16,7 @@ import type { Answer } from './environment.js';
 
 const TODAY = { time: '2026-11-21T06:00:00Z' };
 const TOMORROW = { time: '2026-11-22T06:00:00Z' };
-/** Both outlast a stall. The long one also has request timeouts that do. */
+/** Both outlast a stall. The long one is for tests that wait for no expiry. */
 const [LEASE_MS, LONG_LEASE_MS] = [15_000, 60_000];
 
 class Environment {
