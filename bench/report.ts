@@ -5,18 +5,19 @@ import { manyGatewaysTable } from './many-gateways.js';
 import { dnsTable, lifetimesTable, readsTable } from './registry/report.js';
 import { releaseTable } from './release/report.js';
 import type { Results, Scale } from './results.js';
-import type { Setting } from './setup.js';
 import { spread } from './statistics.js';
 import { SYSTEMS, type SystemName, TITLES } from './systems/system.js';
-import { ms, quantiles, table, whole } from './table.js';
+import { ms, quantiles, type Section, section, table, whole } from './table.js';
 import { taskTables } from './task-report.js';
 
-/** The tables of all measured parts, under one line that describes the run. */
+/** The tables of all measured parts. */
 export function tables(results: Results): string {
   const { failover, handover, requests, lostReplies, scale, guardian, imports, zookeeper } = results;
-  const parts: string[][] = [];
+  const { manyGateways, etcd, registryReads, registryDns, registryLifetimes, release } = results;
+  const parts: Section[] = [];
   if (failover !== undefined) {
     parts.push([
+      failover,
       `Failover after a crash: ms beyond the last heartbeat plus the lease (${results.leaseMs} ms)`,
       table(
         ['system', 'crashes', 'p50', 'p90', 'p99', 'max'],
@@ -26,6 +27,7 @@ export function tables(results: Results): string {
   }
   if (handover !== undefined) {
     parts.push([
+      handover,
       'Hand-over: ms without a leader (in brackets, ms without work)',
       table(
         ['system', 'shutdown p50', 'p90', 'max', 'resignation p50', 'p90', 'max'],
@@ -35,6 +37,7 @@ export function tables(results: Results): string {
   }
   if (requests !== undefined) {
     parts.push([
+      requests,
       'Requests while idle',
       table(
         [
@@ -62,6 +65,7 @@ export function tables(results: Results): string {
   }
   if (lostReplies !== undefined) {
     parts.push([
+      lostReplies,
       'Lost heartbeat replies',
       table(
         ['system', 'lost replies that cost the leader its term', 'ms without a leader, p50', 'max'],
@@ -74,13 +78,14 @@ export function tables(results: Results): string {
     ]);
   }
   if (scale !== undefined) {
-    parts.push(['Many elections led by one process', scaleTable(scale.runs)]);
+    parts.push([scale, 'Many elections led by one process', scaleTable(scale.runs)]);
   }
   if (results.heartbeatCpu !== undefined) {
     const { heartbeatMs, bareMs } = results.heartbeatCpu;
     const median = (values: readonly number[]) => (spread(values)?.p50 ?? Number.NaN).toFixed(2);
     const ratios = heartbeatMs.map((cpuMs, round) => cpuMs / bareMs[round]!);
     parts.push([
+      results.heartbeatCpu,
       'CPU time of a heartbeat, and of a bare SDK call with the same input',
       table(
         ['rounds', 'heartbeat p50', 'SDK call p50', 'ratio p50'],
@@ -91,6 +96,7 @@ export function tables(results: Results): string {
   if (guardian !== undefined) {
     const { bareMb, guardianMb, bareStartMs, guardianStartMs } = guardian.process;
     parts.push([
+      guardian,
       'A crash with `guardian` and `wake`: ms without a leader',
       table(
         ['lease', 'crashes', 'p50', 'p90', 'p99', 'max'],
@@ -99,10 +105,11 @@ export function tables(results: Results): string {
       `The guardian has ${guardianMb.toFixed(1)} MB of private memory (bare Node: ${bareMb.toFixed(1)}), and starts in ${ms(guardianStartMs)} ms (${ms(bareStartMs)}).`,
     ]);
   }
-  if (results.planned !== undefined) parts.push(plannedTable(results.planned));
+  if (results.planned !== undefined) parts.push([results.planned, ...plannedTable(results.planned)]);
   if (imports !== undefined) {
     const medians = imports.found.map(({ module, cpuMs }) => ({ module, p50: spread(cpuMs)?.p50 ?? Number.NaN }));
     parts.push([
+      imports,
       'CPU time of an import, including Node’s start-up',
       table(
         ['import', 'starts', 'p50', 'ratio'],
@@ -116,21 +123,14 @@ export function tables(results: Results): string {
     ]);
   }
   parts.push(...taskTables(results));
-  if (zookeeper !== undefined) parts.push(besideZooKeeper(zookeeper));
-  if (results.manyGateways !== undefined) parts.push(manyGatewaysTable(results.manyGateways));
-  if (results.etcd !== undefined) parts.push(etcdTable(results.etcd));
-  if (results.registryReads !== undefined) parts.push(readsTable(results.registryReads));
-  if (results.registryDns !== undefined) parts.push(dnsTable(results.registryDns));
-  if (results.registryLifetimes !== undefined) parts.push(lifetimesTable(results.registryLifetimes));
-  if (results.release !== undefined) parts.push(releaseTable(results.release));
-  const sections = parts.map(([title, ...lines]) => [`### ${title}`, ...lines].join('\n\n'));
-  return [describeMachines(results), ...sections].join('\n\n');
-}
-
-/** Each table comes from one run. This names their machines. */
-function describeMachines(results: Results): string {
-  const settings: Setting[] = Object.values(results).flatMap((part) => part.setting ?? []);
-  return `Measured on ${[...new Set(settings.map(({ machine, node }) => `${machine}, Node ${node}`))].join('; and on ')}.`;
+  if (zookeeper !== undefined) parts.push([zookeeper, ...besideZooKeeper(zookeeper)]);
+  if (manyGateways !== undefined) parts.push([manyGateways, ...manyGatewaysTable(manyGateways)]);
+  if (etcd !== undefined) parts.push([etcd, ...etcdTable(etcd)]);
+  if (registryReads !== undefined) parts.push([registryReads, ...readsTable(registryReads)]);
+  if (registryDns !== undefined) parts.push([registryDns, ...dnsTable(registryDns)]);
+  if (registryLifetimes !== undefined) parts.push([registryLifetimes, ...lifetimesTable(registryLifetimes)]);
+  if (release !== undefined) parts.push([release, ...releaseTable(release)]);
+  return parts.map(section).join('\n\n');
 }
 
 const HAND_OVERS = { first: 'the first resignation', resign: 'a resignation', challenge: 'a challenge' };

@@ -73,6 +73,8 @@ export interface Setting {
   readonly node: string;
   readonly engine: string;
   readonly commit: string;
+  /** The release that the commit belongs to, such as `0.5`. */
+  readonly release: string;
   /** The load average of the machine over a minute, just before and just after. */
   readonly load: { readonly before: number; after?: number };
 }
@@ -82,6 +84,7 @@ export async function describeSetting(args: readonly string[], engineLine: strin
   const commit = await run('git', ['rev-parse', '--short', 'HEAD'], { cwd: ROOT })
     .then(({ stdout }) => stdout.trim())
     .catch(() => 'unknown');
+  const { version } = JSON.parse(await readFile(join(ROOT, 'package.json'), 'utf8')) as { version: string };
   return {
     command: ['npm run bench', ...(args.length > 0 ? ['--', ...args] : [])].join(' '),
     date: new Date().toISOString().slice(0, 16).replace('T', ' '),
@@ -89,6 +92,7 @@ export async function describeSetting(args: readonly string[], engineLine: strin
     node: process.version,
     engine: /engine: (.*?) on /.exec(engineLine)?.[1] ?? engineLine,
     commit,
+    release: version.replace(/\.\d+$/, ''),
     load: { before: load() },
   };
 }

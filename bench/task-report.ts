@@ -1,19 +1,20 @@
 import type { QueueName } from './queues/queue.js';
 import type { Results } from './results.js';
 import type { Spread } from './statistics.js';
-import { quantiles, table, whole } from './table.js';
+import { quantiles, type Section, table, whole } from './table.js';
 import { taskScalingTable } from './task-scaling.js';
 import type { TargetRow } from './task-targets.js';
 
 const QUEUE_TITLES: Record<QueueName, string> = { tenure: 'Tenure', bullmq: 'BullMQ 6.7.12', sqs: 'SQS' };
 const rate = (perSecond: number): string => whole(Math.round(perSecond));
 
-export function taskTables({ workforce, membership, queues, taskTargets, taskScaling }: Results): string[][] {
-  const parts: string[][] = [];
+export function taskTables({ workforce, membership, queues, taskTargets, taskScaling }: Results): Section[] {
+  const parts: Section[] = [];
   if (workforce !== undefined) {
     const { submitted, enginePerSecond, done, begunMs, claimedMs, diedMs, leaseMs } = workforce;
     const waits = (what: string, times: readonly number[] | Spread) => [what, ...quantiles(times, true)];
     parts.push([
+      workforce,
       'Tasks of a pool',
       table(
         ['submitters', 'added latency', '`submit()`/s', '`scatter()` tasks/s', 'ratio'],
@@ -41,6 +42,7 @@ export function taskTables({ workforce, membership, queues, taskTargets, taskSca
   if (membership !== undefined) {
     const { joinedMs, leftMs, silenced } = membership;
     parts.push([
+      membership,
       'Membership changes: ms until a watcher sees them',
       table(
         ['change', 'samples', 'p50', 'p90', 'p99', 'max'],
@@ -59,6 +61,7 @@ export function taskTables({ workforce, membership, queues, taskTargets, taskSca
   if (queues !== undefined) {
     const { rows, missing } = queues;
     parts.push([
+      queues,
       'Other queues: tasks/s',
       table(
         ['system', 'backend', 'submitted singly', 'submitted in bulk', 'end to end'],
@@ -67,8 +70,8 @@ export function taskTables({ workforce, membership, queues, taskTargets, taskSca
       ...missing,
     ]);
   }
-  if (taskTargets !== undefined) parts.push(besideBullMq(taskTargets));
-  if (taskScaling !== undefined) parts.push(taskScalingTable(taskScaling));
+  if (taskTargets !== undefined) parts.push([taskTargets, ...besideBullMq(taskTargets)]);
+  if (taskScaling !== undefined) parts.push([taskScaling, ...taskScalingTable(taskScaling)]);
   return parts;
 }
 
