@@ -26,13 +26,16 @@ const FAULTS: Record<string, () => Promise<Reply | undefined>> = {
   'slow answers': () => sleep(4_000).then(() => undefined),
 };
 
-async function succeeds(request: Promise<unknown>): Promise<boolean> {
+/** Resolves with the reason, or with undefined if the request succeeds in time. */
+function failureOf(request: Promise<unknown>): Promise<string | undefined> {
   const outcome = request.then(
-    () => true,
-    () => false,
+    () => undefined,
+    (error: Error) => error.message,
   );
-  return (await Promise.race([outcome, sleep(REQUEST_MS)])) === true;
+  return Promise.race([outcome, sleep(REQUEST_MS).then(() => `no answer in ${REQUEST_MS} ms`)]);
 }
+
+const succeeds = async (request: Promise<unknown>): Promise<boolean> => (await failureOf(request)) === undefined;
 
 /** A client may have to reconnect first. */
 async function isHeld(lock: Lock): Promise<boolean> {
@@ -69,8 +72,8 @@ class Route {
   }
 }
 
-/** Registers an instance at each gateway, whose heartbeats are never repeated. Returns a lookup at each gateway. */
-async function discovery(routes: readonly Route[]): Promise<(() => Promise<boolean>)[]> {
+/** Registers an instance at each gateway, whose heartbeats are never repeated. Returns a lookup at each gateway, which resolves with why it failed. */
+async function discovery(routes: readonly Route[]): Promise<(() => Promise<string | undefined>)[]> {
   const lookups = routes.map(async ({ ports }, n) => {
     const consul = consulClient(`http://${HUB}:${ports[0]}`, SECRET);
     const check = { name: 'alive', ttl: `${TTL_S}s`, status: 'passing' } as const;
@@ -80,7 +83,7 @@ async function discovery(routes: readonly Route[]): Promise<(() => Promise<boole
       const found = await consul.health.service({ service: 'web', passing: true, stale: true } as never);
       if (found.length < routes.length) throw new Error('an instance is missing');
     };
-    return () => succeeds(lookUp());
+    return () => failureOf(lookUp()).then((why) => why && `gateway ${n + 1}: ${why}`);
   });
   return Promise.all(lookups);
 }
@@ -143,11 +146,13 @@ export async function rehearsePartialOutage(plan: Plan): Promise<string[]> {
         lapses = 0;
         // In the last phase, so that it has to go soon after the outage.
         dead.route.cut(fault === 'slow answers' && share === 0.9 && hit === addresses);
-        const asked: Promise<boolean>[] = [];
+        const asked: Promise<string | undefined>[] = [];
         for (const end = performance.now() + PHASE_MS; performance.now() < end; await sleep(250))
           asked.push(...lookups.map((lookUp) => lookUp()));
-        const bad = (await Promise.all(asked)).filter((isGood) => !isGood).length;
+        const failures = (await Promise.all(asked)).filter((why) => why !== undefined);
+        const bad = failures.length;
         console.log(`${title}: ${injected} requests hit, ${lapses} leases lost, ${bad} of ${asked.length} lookups bad`);
+        for (const why of new Set(failures)) console.log(`  ${why}`);
         if (share > 0.1 && injected === 0) problems.push(`${title}: no request was hit`);
         if (bad > 0.05 * asked.length) problems.push(`${title}: ${bad} of ${asked.length} lookups were bad`);
       }
