@@ -130,4 +130,11 @@ export const MAINTENANCE_MUTANTS: readonly Mutant[] = [
     patches: [at('lib/cell/recovery/rescue.ts')(' && identity.continues.slot >= slot', '')],
     by: { scenario: 'a cell is repaired from an earlier state than a gateway has' },
   },
+  {
+    number: 925,
+    name: "the answers to an inspection's reads do not show that the table can be reached",
+    breaks: 'one answer shows that the gateway is not cut off',
+    patches: [guard('this.member?.disruptions.onAnswer();', '')],
+    by: { scenario: 'a table answers too few requests in a row for an inspection' },
+  },
 ];

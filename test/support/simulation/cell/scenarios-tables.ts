@@ -1,6 +1,7 @@
 /** A gateway's guard against a replaced table, on tables in memory that evaluate the real expressions. */
 import type { Clock } from '../../../../lib/base/clock.js';
 import { isTenureError } from '../../../../lib/base/errors.js';
+import { Disruptions } from '../../../../lib/cell/liveness/disruptions.js';
 import type { Entry } from '../../../../lib/cell/state/batch.js';
 import { ReplicatedState } from '../../../../lib/cell/state/replicated-state.js';
 import { type Identity, writeHead, writeIdentity } from '../../../../lib/cell/storage/identity.js';
@@ -23,10 +24,12 @@ const isStopped = (request: Promise<unknown>): Promise<boolean> =>
 
 /** A gateway that has written two slots, and a copy of its table that has only the first. */
 async function guarded() {
-  const on = { now: 0, table: new MemoryTable() as MemoryTable | undefined };
+  const on = { now: 0, table: new MemoryTable() as MemoryTable | undefined, answersLeft: Number.POSITIVE_INFINITY };
   const clock: Clock = { now: () => ({ mono: on.now, wall: on.now }), after: () => () => {} };
   const send = async (command: never) => {
     if (on.table === undefined) throw Object.assign(new Error('no such table'), { name: 'ResourceNotFoundException' });
+    if (on.answersLeft === 0) throw Object.assign(new Error('slow down'), { name: 'ThrottlingException' });
+    on.answersLeft -= 1;
     return on.table.serve(command);
   };
   const place = { client: { send } as unknown as Sender, tableName: 'cells', name: 'shop' };
@@ -35,9 +38,11 @@ async function guarded() {
     await writeHead(place, identity.head);
     await writeIdentity(place, identity);
   };
-  const guard = new TableGuard(place, identityOf('old'), { leaseMs: 3_000, drift: 0, pollMs: 250 }, clock, () => {});
+  const timings = { leaseMs: 3_000, drift: 0, pollMs: 250 };
+  const guard = new TableGuard(place, identityOf('old'), timings, clock, () => {});
+  const disruptions = new Disruptions(clock, timings);
   const replicated = new ReplicatedState('cell', ledger);
-  guard.member = { replicated, gateway: 1 };
+  guard.member = { replicated, gateway: 1, disruptions };
   const put = async (slot: number, entries: Entry[] = []) => {
     await guard.log.put({ slot, by: `1.${slot}`, body: { gateway: 1, seq: slot, bytes: 0, entries } });
     replicated.slot = slot;
@@ -48,7 +53,7 @@ async function guarded() {
   await create(identityOf('old'));
   await put(1);
   await put(2);
-  return { on, guard, copy, create, put };
+  return { on, guard, disruptions, copy, create, put };
 }
 
 export const TABLE_SCENARIOS = [
@@ -66,6 +71,21 @@ export const TABLE_SCENARIOS = [
     on.table = copy;
     must('no heartbeat counts in a copy', await isStopped(put(3)));
     must('nothing may end the gateway', guard.holdsOnlyCopy);
+  }),
+
+  scenario('a table answers too few requests in a row for an inspection', async () => {
+    const { on, disruptions, put } = await guarded();
+    const fails = () =>
+      put(3).then(
+        () => false,
+        (error) => isTenureError(error, 'RequestFailed'),
+      );
+    on.now += 60_000;
+    on.answersLeft = 0;
+    must('without any answer, the gateway is cut off', (await fails()) && !disruptions.reachesTable);
+    on.answersLeft = 1;
+    must('one answer does not vouch for the table', await fails());
+    must('one answer shows that the gateway is not cut off', disruptions.reachesTable);
   }),
 
   scenario('another cell takes the name between two requests', async () => {
