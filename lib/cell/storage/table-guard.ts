@@ -42,8 +42,6 @@ export class TableGuard {
   readonly log: LogStore;
   /** Set once the cell is open. Until then the gateway has no state to keep. */
   member: Member | undefined;
-  /** The place for the reads of an inspection. */
-  readonly #inspected: CellPlace;
   #log: DynamoLogStore;
   #answeredAt: Instant;
   #confirmedAt: Instant;
@@ -66,7 +64,6 @@ export class TableGuard {
     this.#answeredAt = clock.now();
     this.#confirmedAt = clock.now();
     this.place = { ...unguarded, client: intercepted(unguarded.client, (send) => this.#send(send)) };
-    this.#inspected = { ...unguarded, client: intercepted(unguarded.client, (send) => this.#counted(send)) };
     this.#log = logOf(this.place, identity.head);
     this.log = this.#guardedLog();
   }
@@ -148,16 +145,6 @@ export class TableGuard {
     return output;
   }
 
-  /**
-   * An inspection needs several answers at once, and no other request is sent until it has them. In a table that fails in
-   * part, its single answers are therefore the only sign that the gateway is not cut off.
-   */
-  async #counted<T>(send: () => Promise<T>): Promise<T> {
-    const output = await send();
-    this.member?.disruptions.onAnswer();
-    return output;
-  }
-
   /** Resolves if the table is known to be the same. */
   async #vouch(): Promise<void> {
     this.#stopIf(undefined);
@@ -172,7 +159,10 @@ export class TableGuard {
   /** Tells the table from a new one by the cell's items, and from a copy by its id, or else by the last slot. */
   async #inspect(): Promise<void> {
     try {
-      const [found, tableId] = await Promise.all([readOwnItems(this.#inspected), this.#tableId()]);
+      const [found, tableId] = await Promise.all([readOwnItems(this.unguarded), this.#tableId()]);
+      // The rest may still fail, and no other request is sent meanwhile. So in a table that fails in part, this answer
+      // may be the only sign that the gateway is not cut off.
+      this.member?.disruptions.onAnswer();
       this.#stopIf(replacementOf(found, this.identity));
       const isSame = tableId === undefined ? await this.#hasLastSlot() : tableId === this.identity.tableId;
       this.#stopIf(isSame ? undefined : 'a copy or a backup of it');
@@ -185,12 +175,12 @@ export class TableGuard {
 
   /** Undefined if it cannot be compared. An outage of `DescribeTable` alone must not stop the gateway. */
   async #tableId(): Promise<string | undefined> {
-    const place = this.#inspected;
+    const { unguarded } = this;
     if (this.identity.tableId === undefined) return undefined;
-    const command = new DescribeTableCommand({ TableName: place.tableName });
+    const command = new DescribeTableCommand({ TableName: unguarded.tableName });
     try {
       const options = { timeoutMs: this.#isMissing ? undefined : this.timings.leaseMs / 4 };
-      return (await sent(place, () => sendCommand(place.client, command, options))).Table?.TableId;
+      return (await sent(unguarded, () => sendCommand(unguarded.client, command, options))).Table?.TableId;
     } catch (error) {
       if (this.#isMissing && !isTenureError(error, 'AccessDenied')) throw error;
       return undefined;
@@ -202,7 +192,7 @@ export class TableGuard {
     if (this.member === undefined || this.#superseded.has(this.member.replicated)) return true;
     const { slot, at } = this.member.replicated;
     try {
-      const found = await logOf(this.#inspected, this.head).read(slot);
+      const found = await logOf(this.unguarded, this.head).read(slot);
       if (found?.slot !== slot) return (found?.slot ?? 0) > slot;
       if (at === undefined) return true;
       return found.body === TRIMMED ? found.by !== 'repair' : (found.body as SlotBody).at === at;
