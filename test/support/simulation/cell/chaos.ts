@@ -16,6 +16,8 @@ export const RATES = {
   slow: 0.02,
 };
 
+const SMALLEST_RING = 16;
+
 const INCIDENTS = [
   'kill',
   'freeze',
@@ -78,7 +80,7 @@ export async function chaos(
   { hasNotifications = false, isForwarding = false } = {},
 ): Promise<CellSimulation> {
   const random = new SeededRandom(seed);
-  const on = new CellSimulation(seed, RATES, random.pick([16, 40, 1_000]));
+  const on = new CellSimulation(seed, RATES, random.pick([SMALLEST_RING, 40, 1_000]));
   on.hasNotifications = hasNotifications;
   const peers = isForwarding ? on.connectPeers(random.pick([0, 0.02, 0.1])) : undefined;
   const rate = () => random.between(0.991, 1.009);
@@ -115,7 +117,16 @@ export async function settled(on: CellSimulation): Promise<void> {
   const stateOf = (state: typeof replicated.state) => JSON.stringify([...ledger.save(state)]);
   const isSame = ({ cell }: Gateway) =>
     cell?.index === replicated.index && stateOf(cell.state) === stateOf(replicated.state);
-  // Gateways that compete for a ring of 16 slots have late writes, which add up to two leases.
-  await on.until('R2: dead sessions end', () => replicated.sessions.size === 0, 3 * LEASE_MS + longest * 1.03 + 2_000);
+  // Gateways that compete for the smallest ring have late writes, which add up to two leases.
+  const endsWithinMs = 3 * LEASE_MS + longest * 1.03 + 2_000;
+  const haveEnded = () => replicated.sessions.size === 0;
+  const allServe = () => open.every(({ cell }) => cell?.isServing);
+  // That ring can also be full for so long that a gateway loses its lease. The timeouts of its sessions then start again.
+  const isInterrupted = () => on.table.log.ring === SMALLEST_RING && !allServe();
+  await on.until('R2: dead sessions end', () => haveEnded() || isInterrupted(), endsWithinMs);
+  if (!haveEnded()) {
+    await on.until('R2: gateways serve again', allServe, 3 * LEASE_MS);
+    await on.until('R2: dead sessions end', haveEnded, endsWithinMs);
+  }
   await on.until('R3: all gateways have the same state', () => open.every(isSame), 2 * LEASE_MS);
 }
