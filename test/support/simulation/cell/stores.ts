@@ -1,5 +1,6 @@
 /** The table of a simulated cell: its log, and snapshots that are written one part at a time. */
 
+import { isDeepStrictEqual } from 'node:util';
 import { TenureError } from '../../../../lib/base/errors.js';
 import type { CellEffects } from '../../../../lib/cell/context.js';
 import { ownRowsOf } from '../../../../lib/cell/snapshot/delta.js';
@@ -32,6 +33,8 @@ export class CellTable {
   readonly #parts = new Map<string, Omit<RetainedSnapshot, 'id'> & { readonly texts: string[] }>();
   readonly #presented = new Set<string>();
   readonly #writtenAt = new Map<number, number>();
+  /** The slots that a fault has removed from the log. */
+  readonly #removed = new Map<number, Slot | undefined>();
 
   constructor(
     ring: number,
@@ -48,7 +51,8 @@ export class CellTable {
 
   append(slot: Slot): AppendResult {
     const appended = this.log.append(slot);
-    if (appended.applied) {
+    // A late hedge may put a removed slot back exactly as it was, which adds nothing to the log.
+    if (appended.applied && !isDeepStrictEqual(appended.found, this.#removed.get(slot.slot))) {
       this.#writtenAt.set(slot.slot, this.now());
       this.wrote(appended.found!);
     }
@@ -97,6 +101,7 @@ export class CellTable {
   /** Deletes the item at a slot's position, or rolls it back by a lap. */
   damageSlot(slot: number, how: 'delete' | 'roll back'): void {
     this.isDamaged = true;
+    this.#removed.set(slot, this.log.at(slot));
     const before = slotBefore(this.log.ring, this.log.at(slot)?.slot ?? 0);
     this.log.replace(
       slot,
