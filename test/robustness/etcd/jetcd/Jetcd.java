@@ -1,6 +1,7 @@
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.concurrent.TimeUnit.SECONDS;
 
+import com.google.common.base.Throwables;
 import io.etcd.jetcd.ByteSequence;
 import io.etcd.jetcd.Client;
 import io.etcd.jetcd.KeyValue;
@@ -15,6 +16,7 @@ import io.etcd.jetcd.options.GetOption;
 import io.etcd.jetcd.options.PutOption;
 import io.etcd.jetcd.options.WatchOption;
 import io.etcd.jetcd.support.Observers;
+import java.nio.channels.ClosedChannelException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
@@ -141,6 +143,8 @@ public class Jetcd {
   }
 
   static boolean isLostConnection(Throwable error) {
+    // grpc-java reports UNKNOWN, not UNAVAILABLE, if the socket closes just as a call is written to it.
+    if (Throwables.getCausalChain(error).stream().anyMatch(ClosedChannelException.class::isInstance)) return true;
     for (Throwable cause = error; cause != null; cause = cause.getCause()) {
       if (cause instanceof EtcdException failure) return failure.getErrorCode() == ErrorCode.UNAVAILABLE;
     }
