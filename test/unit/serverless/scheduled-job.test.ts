@@ -3,7 +3,7 @@ import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { systemRandom } from '../../../lib/base/random.js';
 import { SeededRandom } from '../../../lib/base/seeded-random.js';
 import type { Leadership, PeriodicJob } from '../../../lib/index.js';
-import { scheduledJob } from '../../../lib/serverless/index.js';
+import { meter, scheduledJob } from '../../../lib/serverless/index.js';
 import { JobFunction } from '../../support/job-function.js';
 import { sleep } from '../../support/until.js';
 import { startVirtualTime } from '../../support/virtual-time.js';
@@ -118,6 +118,30 @@ describe('invoked at each firing', () => {
   });
 
   test.each([
+    ['no event', null, 0],
+    ['an event without a time', {}, 0],
+    ['a time that is a number', { time: START }, 1],
+  ])('goes by the clock when it is invoked with %s', async (_, event, warnings) => {
+    await untilMinute(61);
+    await scheduledJob(fn.election(), record, HOURLY)(event, { getRemainingTimeInMillis: () => MINUTE });
+    expect(minutes).toEqual([60]);
+    expect(fn.lines.filter(({ level }) => level === 'WARN')).toHaveLength(warnings);
+  });
+
+  test('a job that throws no Error still fails the invocation, and logs what it threw', async () => {
+    const thrown = { invoice: 12n };
+    await expect(fn.environment(() => Promise.reject(thrown), HOURLY)()).rejects.toBe(thrown);
+    expect(fn.lines).toContainEqual(expect.objectContaining({ level: 'ERROR', error: { invoice: '12' } }));
+    expect(fn.metric('JobFailed').at(-1)).toBe(1);
+  });
+
+  test('says which argument is wrong if the job comes first or is missing', () => {
+    const untyped = scheduledJob as (...given: unknown[]) => unknown;
+    expect(() => untyped(record, fn.election(), HOURLY)).toThrow('The election of scheduledJob()');
+    expect(() => untyped(fn.election(), HOURLY)).toThrow('The job of scheduledJob()');
+  });
+
+  test.each([
     { cron: 'daily' },
     { ...HOURLY, timeZone: 'London' },
     { ...HOURLY, tries: 2 },
@@ -199,5 +223,28 @@ describe('invoked every minute', () => {
     await tick(invoke, 12, 20);
     expect(fn.metric('JobFailed').join('')).toMatch(/^01{8,}0$/);
     expect(minutes).toEqual([20]);
+  });
+});
+
+describe('in a long-lived process, meter()', () => {
+  const EVERY_10 = { cron: '*/10 * * * *' };
+  const metered = () => {
+    const election = fn.election();
+    meter(election, { add: () => {}, flush: () => {} });
+    return election;
+  };
+
+  test('logs missed firings as a warning, and does not count them as failed work', async () => {
+    const election = metered();
+    await election.runOnce(record, EVERY_10);
+    await untilMinute(31);
+    await election.runOnce(record, EVERY_10);
+    expect(fn.lines).toMatchObject([{ level: 'WARN', message: expect.stringContaining('missed 2 firings') }]);
+  });
+
+  test('counts a run that outlasts its period as failed work, once', async () => {
+    await metered().runOnce(() => sleep(25 * MINUTE), EVERY_10);
+    expect(fn.lines[0]).toMatchObject({ level: 'ERROR', message: expect.stringContaining('longer than its period') });
+    expect(fn.metric('WorkFailed')).toEqual([1]);
   });
 });
