@@ -45,7 +45,9 @@ async function connect({ ports, onDisconnect }: Connection): Promise<Client> {
 export const clients: ProtocolClients = {
   connect,
   isFull: (error) => /database space exceeded/.test(`${error}`),
-  isBusy: (error) => /too many requests/.test(`${error}`),
+  // After a refusal, etcd3 closes its channel, and with it the calls that it has not sent yet.
+  // Any other error that makes it do so still fails the call that got it.
+  isBusy: (error) => /too many requests|Channel closed before call started/.test(`${error}`),
   readers: 8,
   smallKeys: 10_000,
   documentBytes: 6_000,
