@@ -5,6 +5,7 @@
  */
 import { once } from 'node:events';
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
+import { Transform } from 'node:stream';
 import { HUB } from './namespaces.js';
 import type { TargetGroup } from './template.js';
 
@@ -49,7 +50,7 @@ export async function listen(port: number, targetPort: number, targets: () => re
     };
     onPacket(SYN_RETRY_MS);
     open.add(flow);
-    client.pipe(target).pipe(client);
+    client.pipe(paced()).pipe(target).pipe(paced()).pipe(client);
     client.on('data', () => onPacket(DATA_RETRY_MS)).on('error', () => target.destroy());
     target.on('error', () => reset(flow)).once('close', () => open.delete(flow));
   });
@@ -61,6 +62,19 @@ export async function listen(port: number, targetPort: number, targets: () => re
     onSilent: (address) => void silent.add(address),
     onUnhealthy: (address) => flowsOf(address).forEach(resetAtNextPacket),
   };
+}
+
+/**
+ * Passes one chunk in each turn of the event loop. The table's proxy runs in the same thread, and Node would otherwise copy up to
+ * 2 MiB of each connection between two of its steps. A few large responses would then delay heartbeats by seconds.
+ */
+function paced(): Transform {
+  return new Transform({
+    transform(chunk, _encoding, done) {
+      this.push(chunk);
+      setImmediate(done);
+    },
+  });
 }
 
 function resetAtNextPacket(flow: Flow): void {

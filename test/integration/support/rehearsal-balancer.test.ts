@@ -1,0 +1,39 @@
+/** The rehearsal's load balancer. It shares its thread with the table, which large responses must not slow down. */
+import { randomBytes } from 'node:crypto';
+import { once } from 'node:events';
+import { type AddressInfo, connect, createServer } from 'node:net';
+import { buffer } from 'node:stream/consumers';
+import { expect, onTestFinished, test, vi } from 'vitest';
+import { listen } from '../../robustness/rehearsal/fargate/balancer.js';
+
+vi.mock('../../robustness/rehearsal/fargate/namespaces.js', () => ({ HUB: '127.0.0.1' }));
+
+const BYTES = 32 << 20;
+/** What one read from a socket returns at most. */
+const CHUNK_BYTES = 64 << 10;
+
+test.each(['request', 'response'])(
+  'a large %s arrives whole, and other work runs between its chunks',
+  async (large) => {
+    const sent = randomBytes(BYTES);
+    const server = createServer();
+    await once(server.listen(0, '127.0.0.1'), 'listening');
+    onTestFinished(() => void server.close());
+    const { port } = await listen(0, (server.address() as AddressInfo).port, () => ['127.0.0.1']);
+    const client = connect(port, '127.0.0.1');
+    const [target] = await once(server, 'connection');
+    const [sender, receiver] = large === 'request' ? [client, target] : [target, client];
+
+    let turns = 0;
+    let next = setImmediate(function count() {
+      turns += 1;
+      next = setImmediate(count);
+    });
+    sender.end(sent);
+    const received = await buffer(receiver);
+    clearImmediate(next);
+
+    expect(received.equals(sent)).toBe(true);
+    expect(turns).toBeGreaterThan(BYTES / CHUNK_BYTES / 2);
+  },
+);
