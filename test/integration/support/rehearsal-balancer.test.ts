@@ -3,11 +3,10 @@ import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { type AddressInfo, connect, createServer } from 'node:net';
 import { buffer } from 'node:stream/consumers';
-import { expect, onTestFinished, test, vi } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
 import { listen } from '../../robustness/rehearsal/fargate/balancer.js';
 
-vi.mock('../../robustness/rehearsal/fargate/namespaces.js', () => ({ HUB: '127.0.0.1' }));
-
+const HOST = '127.0.0.1';
 const BYTES = 32 << 20;
 /** What one read from a socket returns at most. */
 const CHUNK_BYTES = 64 << 10;
@@ -17,10 +16,13 @@ test.each(['request', 'response'])(
   async (large) => {
     const sent = randomBytes(BYTES);
     const server = createServer();
-    await once(server.listen(0, '127.0.0.1'), 'listening');
-    onTestFinished(() => void server.close());
-    const { port } = await listen(0, (server.address() as AddressInfo).port, () => ['127.0.0.1']);
-    const client = connect(port, '127.0.0.1');
+    await once(server.listen(0, HOST), 'listening');
+    const listener = await listen(0, (server.address() as AddressInfo).port, () => [HOST], HOST);
+    onTestFinished(() => {
+      listener.close();
+      server.close();
+    });
+    const client = connect(listener.port, HOST);
     const [target] = await once(server, 'connection');
     const [sender, receiver] = large === 'request' ? [client, target] : [target, client];
 
@@ -31,6 +33,7 @@ test.each(['request', 'response'])(
     });
     sender.end(sent);
     const received = await buffer(receiver);
+    sender.destroy();
     clearImmediate(next);
 
     expect(received.equals(sent)).toBe(true);

@@ -2,11 +2,9 @@
 import { once } from 'node:events';
 import { createServer } from 'node:http2';
 import type { AddressInfo } from 'node:net';
-import { expect, onTestFinished, test, vi } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
 import { clients } from '../../robustness/rehearsal/clients/etcd.js';
 import { inParallel } from '../../robustness/rehearsal/clients/in-parallel.js';
-
-vi.mock('../../robustness/rehearsal/fargate/namespaces.js', () => ({ HUB: '127.0.0.1' }));
 
 const EMPTY_MESSAGE = Buffer.alloc(5);
 
@@ -28,7 +26,8 @@ async function putWhileRefused(code: number, message: string) {
     stream.on('wantTrailers', () => stream.sendTrailers({ 'grpc-status': 0 })).end(EMPTY_MESSAGE);
   });
   await once(server.listen(0, '127.0.0.1'), 'listening');
-  const client = await clients.connect({ ports: [(server.address() as AddressInfo).port], ttlS: 10 });
+  const { port } = server.address() as AddressInfo;
+  const client = await clients.connect({ host: '127.0.0.1', ports: [port], ttlS: 10 });
   onTestFinished(() => {
     client.close();
     server.close();

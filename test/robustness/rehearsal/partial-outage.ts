@@ -120,7 +120,7 @@ export async function rehearsePartialOutage(plan: Plan): Promise<string[]> {
   const routeTo = (address: string) => new Route().open(address, targetPorts);
   const hold = async (address: string, name: string) => {
     const route = await routeTo(address);
-    const client = await clients.connect({ ports: route.ports, ttlS: TTL_S });
+    const client = await clients.connect({ host: HUB, ports: route.ports, ttlS: TTL_S });
     const lock = await client.lock(`own/${name}`, TTL_S);
     void (async () => {
       for (;;) await sleep((await succeeds(lock.renew())) ? (1_000 * TTL_S) / 3 : 1_000);

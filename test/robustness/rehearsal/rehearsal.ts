@@ -8,7 +8,7 @@ import { Bystander } from './bystander.js';
 import { clientsOf } from './clients/client.js';
 import type { LoadSettings } from './clients/load-program.js';
 import { type Listener, listen } from './fargate/balancer.js';
-import { mountRoot, openNetwork } from './fargate/namespaces.js';
+import { HUB, mountRoot, openNetwork } from './fargate/namespaces.js';
 import type { Period } from './fargate/quota-program.js';
 import { Service } from './fargate/service.js';
 import type { Task } from './fargate/task.js';
@@ -61,7 +61,7 @@ export class Rehearsal {
       Promise.all(deployment.targetGroups.map(({ port }) => listen(portOf(port), port, () => service.targets)));
     // The bystander has listeners of its own, which tell where it is connected.
     const [shared, own] = await Promise.all([listeners((port) => port), listeners(() => 0)]);
-    const through = (chosen: Listener[]) => ({ ports: chosen.map(({ port }) => port), ttlS });
+    const through = (chosen: Listener[]) => ({ host: HUB, ports: chosen.map(({ port }) => port), ttlS });
     const bystander = new Bystander(this.#report);
     await this.#phase('start', async () => {
       await service.start();

@@ -26,7 +26,8 @@ export interface Client {
 }
 
 export interface Connection {
-  /** The load balancer's ports, in the order of the protocol's. */
+  /** The load balancer's address, and its ports in the order of the protocol's. */
+  readonly host: string;
   readonly ports: readonly number[];
   /** ZooKeeper's session timeout. */
   readonly ttlS: number;

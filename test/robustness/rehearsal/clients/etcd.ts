@@ -1,13 +1,12 @@
 /** etcd, through the npm package `etcd3`. */
 import { Etcd3, type IOptions } from 'etcd3';
-import { HUB } from '../fargate/namespaces.js';
 import type { Client, Connection, ProtocolClients } from './client.js';
 
 const ONCE = { execute: async (call: () => unknown) => call() };
 
-async function connect({ ports, onDisconnect }: Connection): Promise<Client> {
+async function connect({ host, ports, onDisconnect }: Connection): Promise<Client> {
   const etcd = new Etcd3({
-    hosts: `${HUB}:${ports[0]}`,
+    hosts: `${host}:${ports[0]}`,
     faultHandling: { host: () => ONCE, global: ONCE } as IOptions['faultHandling'],
     // Without a pool of its own, it would share its connection with the other clients.
     grpcOptions: { 'grpc.max_receive_message_length': -1, 'grpc.use_local_subchannel_pool': 1 },

@@ -4,17 +4,16 @@ import type { SeededRandom } from '../../../../lib/base/seeded-random.js';
 import { consulClient } from '../../../support/consul.js';
 import { registration } from '../../../support/registry/eureka.js';
 import { sleep } from '../../../support/until.js';
-import { HUB } from '../fargate/namespaces.js';
 import { SECRET } from '../fargate/template.js';
 import type { Client, Connection, ProtocolClients } from './client.js';
 import { inParallel } from './in-parallel.js';
 
 const INSTANCES = 10_000;
 const statusOf = (error: unknown) => (error as { statusCode?: number }).statusCode;
-const consulAt = ({ ports }: Connection) => consulClient(`http://${HUB}:${ports[0]}`, SECRET);
+const consulAt = ({ host, ports }: Connection) => consulClient(`http://${host}:${ports[0]}`, SECRET);
 
 async function eureka(
-  { ports }: Connection,
+  { host, ports }: Connection,
   method: string,
   path: string,
   body?: object,
@@ -22,7 +21,7 @@ async function eureka(
 ): Promise<string> {
   const authorization = `Basic ${btoa(`tenure:${SECRET}`)}`;
   const headers = { authorization, accept: `application/${format}`, 'content-type': 'application/json' };
-  const response = await fetch(`http://${HUB}:${ports[1]}/eureka/${path}`, {
+  const response = await fetch(`http://${host}:${ports[1]}/eureka/${path}`, {
     method,
     headers,
     body: JSON.stringify(body),

@@ -2,16 +2,15 @@
 import { once } from 'node:events';
 import { promisify } from 'node:util';
 import zookeeper from 'node-zookeeper-client';
-import { HUB } from '../fargate/namespaces.js';
 import { type Client, type Connection, FOLDERS, type ProtocolClients } from './client.js';
 import { inParallel } from './in-parallel.js';
 
 const { CreateMode, Exception } = zookeeper;
 const codeOf = (error: unknown) => (error as { code?: number }).code;
 
-async function connect({ ports, ttlS, onDisconnect }: Connection): Promise<Client> {
+async function connect({ host, ports, ttlS, onDisconnect }: Connection): Promise<Client> {
   // As in the construct's connect string, the address is there three times.
-  const zk = zookeeper.createClient(Array(3).fill(`${HUB}:${ports[0]}`).join(), { sessionTimeout: 1_000 * ttlS });
+  const zk = zookeeper.createClient(Array(3).fill(`${host}:${ports[0]}`).join(), { sessionTimeout: 1_000 * ttlS });
   const call = (method: keyof typeof zk, ...args: unknown[]) =>
     promisify(zk[method] as (...all: unknown[]) => void).call(zk, ...args) as Promise<unknown>;
   zk.on('disconnected', () => onDisconnect?.('the connection of its session was closed'));

@@ -22,6 +22,7 @@ export interface Listener {
   /** From now on, this target acknowledges no packet. */
   onSilent(address: string): void;
   onUnhealthy(address: string): void;
+  close(): void;
 }
 
 interface Flow {
@@ -36,7 +37,12 @@ interface Flow {
  * @param port the port to listen on, or 0 for a free one
  * @param targets returns the addresses that are in service
  */
-export async function listen(port: number, targetPort: number, targets: () => readonly string[]): Promise<Listener> {
+export async function listen(
+  port: number,
+  targetPort: number,
+  targets: () => readonly string[],
+  ownAddress = HUB,
+): Promise<Listener> {
   const open = new Set<Flow>();
   const silent = new Set<string>();
   let turn = 0;
@@ -54,13 +60,17 @@ export async function listen(port: number, targetPort: number, targets: () => re
     client.on('data', () => onPacket(DATA_RETRY_MS)).on('error', () => target.destroy());
     target.on('error', () => reset(flow)).once('close', () => open.delete(flow));
   });
-  await once(server.listen({ port, host: HUB, backlog: 4_096 }), 'listening');
+  await once(server.listen({ port, host: ownAddress, backlog: 4_096 }), 'listening');
   const flowsOf = (address: string) => [...open].filter(({ host }) => host === address);
   return {
     port: (server.address() as AddressInfo).port,
     hasClientsAt: (address) => flowsOf(address).length > 0,
     onSilent: (address) => void silent.add(address),
     onUnhealthy: (address) => flowsOf(address).forEach(resetAtNextPacket),
+    close() {
+      server.close();
+      open.forEach(reset);
+    },
   };
 }
 
