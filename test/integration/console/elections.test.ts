@@ -6,7 +6,7 @@ import { ignoreStalls } from '../../support/ignore-stalls.js';
 import { freshTable, type TestTable } from '../../support/table.js';
 import { until } from '../../support/until.js';
 import { findChromium } from './browser.js';
-import { leader, Pages } from './pages.js';
+import { leader, Pages, pressEnter } from './pages.js';
 import { TOKEN } from './test-group.js';
 
 ignoreStalls();
@@ -74,7 +74,7 @@ describe.skipIf(chromium === undefined)('a page of several elections', () => {
     const page = await pages.open(address.href);
     expect((await leader(page)).id).toBe('ben');
     expect(new URL(page.url()).search).toBe('?election=mail');
-    await page.click('#challenge');
+    await pressEnter(page, '#challenge');
     await until('the answer', async () =>
       (await page.textContent('#said'))?.includes('ben, leader of term 1, is asked'),
     );

@@ -5,7 +5,7 @@ import { type Console, startConsole } from '../../../lib/console/console.js';
 import { until } from '../../support/until.js';
 import { findChromium } from './browser.js';
 import { badContrasts } from './contrast.js';
-import { drawnToFit, leader, type PageSettings, Pages, shapes } from './pages.js';
+import { drawnToFit, leader, type PageSettings, Pages, pressEnter, shapes } from './pages.js';
 import { sampleSource } from './sample-source.js';
 import { TOKEN } from './test-group.js';
 
@@ -106,7 +106,7 @@ describe.skipIf(chromium === undefined)('the appearance of the page', () => {
     await until('a term with its number', async () =>
       (await page.locator('#lanes text').allTextContents()).some((text) => text.startsWith('term ')),
     );
-    await page.click('#revoke');
+    await pressEnter(page, '#revoke');
     const { texts, bad } = await badContrasts(page);
     expect(texts).toBeGreaterThan(40);
     expect(bad).toEqual([]);

@@ -5,7 +5,7 @@ import type { Console } from '../../../lib/console/console.js';
 import { openTcpProxy } from '../../../lib/local/process/tcp-proxy.js';
 import { until } from '../../support/until.js';
 import { findChromium, NO_CHROMIUM } from './browser.js';
-import { leader, log, Pages, row, shapes } from './pages.js';
+import { leader, log, Pages, pressEnter, row, shapes } from './pages.js';
 import { startTestGroup, type TestGroup } from './test-group.js';
 
 const chromium = findChromium();
@@ -61,7 +61,7 @@ class Stage {
 
   /** Replaces an exited candidate by pressing the Add button. */
   async addOne(page: Page): Promise<void> {
-    await page.click('#add');
+    await pressEnter(page, '#add');
     await until('a candidate more', () => this.local.group.alive.length === this.candidates);
   }
 }
@@ -69,20 +69,6 @@ class Stage {
 /** Waits until the page gives this reason for the state of the election. */
 const explains = (page: Page, reason: string) =>
   until(`"${reason}" on the page`, async () => (await page.textContent('#why'))?.includes(reason));
-
-/** Presses Enter on a button until the page accepts it. While a slow read shows as an outage, it does not. */
-async function pressEnter(page: Page, button: string): Promise<void> {
-  await until(`${button} to accept Enter`, async () => {
-    await page.focus(button);
-    await page.evaluate(`{
-      window.isAccepted = false;
-      const note = ({ target }) => (window.isAccepted = target.ariaDisabled !== 'true');
-      document.querySelector('${button}').addEventListener('click', note, { once: true, capture: true });
-    }`);
-    await page.keyboard.press('Enter');
-    return page.evaluate('window.isAccepted');
-  });
-}
 
 // Suites run concurrently, to wait for their leases in parallel. The tests within a suite run in order.
 const CONCURRENT = { concurrent: true };
@@ -112,7 +98,7 @@ describe.skipIf(chromium === undefined)('the page', CONCURRENT, () => {
     const page = await stage.open();
     const { id, term } = await leader(page);
     await stage.standbys(1);
-    await page.click(`${row(id)} [data-action="end"]`);
+    await pressEnter(page, `${row(id)} [data-action="end"]`);
     await until('its end to be shown', async () => (await page.textContent('#ended'))?.includes(`${id} (left)`));
     const after = await leader(page, term);
     expect(after.id).not.toBe(id);
@@ -131,7 +117,7 @@ describe.skipIf(chromium === undefined)('the page', CONCURRENT, () => {
     await stage.standbys(1);
     // Like an operator, press again if the leader has just changed.
     await until('a challenge that is accepted', async () => {
-      const [answer] = await Promise.all([page.waitForResponse('**/actions'), page.click('#challenge')]);
+      const [answer] = await Promise.all([page.waitForResponse('**/actions'), pressEnter(page, '#challenge')]);
       return answer.ok();
     });
     await leader(page, term);
@@ -143,7 +129,7 @@ describe.skipIf(chromium === undefined)('the page', CONCURRENT, () => {
     const { id, term } = await leader(page);
     await stage.standbys(1);
     const heir = stage.local.group.alive.find((member) => member.id !== id && member.status === 'standby')!;
-    await page.click(`${row(heir.id)} [data-action="transfer"]`);
+    await pressEnter(page, `${row(heir.id)} [data-action="transfer"]`);
     expect((await leader(page, term)).id, (await log(page)).join('\n')).toBe(heir.id);
     expect(await page.locator(`${row(heir.id)} [data-action="transfer"]`).isHidden()).toBe(true);
     await explains(page, `${id} released the lease`);
@@ -229,8 +215,9 @@ describe.skipIf(chromium === undefined)('the page', CONCURRENT, () => {
     // No standby may take over before the revocation, however slow the browser is.
     const standbys = stage.local.group.alive.filter((one) => one.id !== id);
     for (const one of standbys) await stage.local.group.pause(one);
-    await page.click(`${row(id)} [data-action="kill"]`);
-    await page.click('#revoke');
+    await pressEnter(page, `${row(id)} [data-action="kill"]`);
+    await until('the leader to be dead', () => stage.local.group.alive.every((one) => one.id !== id));
+    await pressEnter(page, '#revoke');
     await page.check('#dead');
     await page.click('#confirm-yes');
     await until('the release in the log', async () =>
@@ -249,7 +236,7 @@ describe.skipIf(chromium === undefined)('the page during a lease expiry', CONCUR
     const page = await stage.open();
     const before = await leader(page);
     await stage.standbys(1);
-    await page.click(`${row(before.id)} [data-action="kill"]`);
+    await pressEnter(page, `${row(before.id)} [data-action="kill"]`);
     await until('its end to be shown', async () => (await page.textContent('#ended'))?.includes(`${before.id} (dead)`));
     const after = await leader(page, before.term);
     expect(after.id).not.toBe(before.id);
@@ -267,12 +254,12 @@ describe.skipIf(chromium === undefined)('the page during a lease expiry', CONCUR
     await stage.standbys(1);
     // The leader's work has started, so it can prepare writes before the pause.
     const { id, term } = await stage.active(page);
-    await page.click(`${row(id)} [data-action="pause"]`);
+    await pressEnter(page, `${row(id)} [data-action="pause"]`);
     await page.waitForSelector(`${row(id)}[data-status="paused"]`);
     const after = await leader(page, term);
     // A write is late only after a later term has written.
     await until('a write of a later term', () => (stage.local.group.leader?.lastWriteTerm ?? 0) >= after.term);
-    await page.click(`${row(id)} [data-action="resume"]`);
+    await pressEnter(page, `${row(id)} [data-action="resume"]`);
     await until('two rejected writes', async () => {
       if ((await page.locator('#log [data-is="refused"]').count()) >= 2) return true;
       throw new Error(`The log: ${(await log(page)).join(' | ')}`);

@@ -79,6 +79,25 @@ export function leader(page: Page, beyond = 0): Promise<{ id: string; term: numb
 export const row = (id: string) => `#candidates [data-id="${id}"]`;
 export const log = (page: Page) => page.locator('#log li').allTextContents();
 
+/**
+ * Presses Enter on a button until the page accepts it. While a slow read shows as an outage, it does not.
+ * A click could miss, because the buttons move when the text above them changes.
+ */
+export async function pressEnter(page: Page, button: string): Promise<void> {
+  await until(`${button} to accept Enter`, async () => {
+    await page.focus(button);
+    // A hidden or disabled button leaves the focus on another one.
+    if ((await page.locator(`${button}:focus`).count()) === 0) return false;
+    await page.evaluate(`{
+      window.isAccepted = false;
+      const note = ({ target }) => (window.isAccepted = target.ariaDisabled !== 'true');
+      document.querySelector('${button}').addEventListener('click', note, { once: true, capture: true });
+    }`);
+    await page.keyboard.press('Enter');
+    return page.evaluate('window.isAccepted');
+  });
+}
+
 /** Waits until a chart is redrawn for its container's width. @param picture `#lanes` or `#histogram` */
 export async function drawnToFit(page: Page, picture: string): Promise<void> {
   await until(`${picture} to fit`, async () => {
