@@ -65,6 +65,7 @@ export default defineConfig({
     coverage: {
       provider: 'v8',
       include: COVERED,
+      reportOnFailure: true,
       reporter: ['text-summary', 'html', 'json-summary'],
       thresholds: Object.fromEntries(COVERED.map((files) => [files, { branches: 95 }])),
     },
