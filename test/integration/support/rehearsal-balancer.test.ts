@@ -1,5 +1,4 @@
 /** The rehearsal's load balancer. It shares its thread with the table, which large responses must not slow down. */
-import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { type AddressInfo, connect, createServer } from 'node:net';
 import { buffer } from 'node:stream/consumers';
@@ -8,13 +7,14 @@ import { listen } from '../../robustness/rehearsal/fargate/balancer.js';
 
 const HOST = '127.0.0.1';
 const BYTES = 32 << 20;
-/** What one read from a socket returns at most. */
+/** The maximum size of one read from a socket. */
 const CHUNK_BYTES = 64 << 10;
 
 test.each(['request', 'response'])(
   'a large %s arrives whole, and other work runs between its chunks',
   async (large) => {
-    const sent = randomBytes(BYTES);
+    // Consecutive numbers, so that chunks in the wrong order show.
+    const sent = Buffer.from(new Uint32Array(BYTES / 4).map((_, n) => n).buffer);
     const server = createServer();
     await once(server.listen(0, HOST), 'listening');
     const listener = await listen(0, (server.address() as AddressInfo).port, () => [HOST], HOST);
