@@ -368,7 +368,7 @@ describe.concurrent.each(releases())('taking over from the dead processes of rel
       // A state of release 0.5 cannot prove that it lacks no write, so its repair is a restore.
       const isRestore = release === '4c43088c';
       expect(kvs).toEqual(stored.keys.kvs.filter(({ lease }) => !isRestore || lease === undefined));
-      expect(Number(header.revision) - stored.revision).toEqual(isRestore ? expect.toSatisfy((n) => n > 1e9) : 0);
+      expect(Number(header.revision) - stored.revision).toEqual(isRestore ? expect.toSatisfy((n) => n > 1e9) : 1e6);
     });
   }
 });

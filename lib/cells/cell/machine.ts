@@ -65,8 +65,9 @@ export interface Machine<M extends MachineTypes = MachineTypes> {
   /**
    * Advances the machine's own counters after a restore from a backup. Returns false, and changes nothing, if one would
    * overflow.
+   * @param keepsClients whether leases, sessions and watches go on. Otherwise they end
    */
-  skip?(state: M['state'], count: number): boolean;
+  skip?(state: M['state'], count: number, keepsClients?: boolean): boolean;
   /**
    * Serializes the state as JSON parts of up to about 100 KB, between which the gateway serves clients. Equal states
    * must yield equal parts in the same order. A delta leaves out the unchanged rows of a part that is a list, or an

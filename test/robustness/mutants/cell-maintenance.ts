@@ -9,6 +9,7 @@ const FULL = { scenario: 'a full tree rejects growth, and lets clients free spac
 const RESERVE = { scenario: 'a full tree keeps room for small ephemeral nodes, from version 3' };
 const RESTORED = { scenario: 'a restore ends all sessions, even at a running gateway' };
 const LOST_TABLES = { scenario: 'cells whose tables are lost' };
+const UNNOTICED = { scenario: 'a gateway joins, writes and dies with the table before another has noticed it' };
 const MISSED = { scenario: 'an older gateway that has missed an upgrade stops, and writes nothing' };
 
 export const MAINTENANCE_MUTANTS: readonly Mutant[] = [
@@ -160,6 +161,20 @@ export const MAINTENANCE_MUTANTS: readonly Mutant[] = [
     name: 'a gateway that slept through the loss of its table vouches for its state',
     breaks: 'every claim is true',
     patches: [at('lib/cells/cell/storage/witness.ts')('> this.#maxGapMs) this.forget();', '< 0) this.forget();')],
-    by: LOST_TABLES,
+    by: { scenario: 'a gateway sleeps through the loss of its table, within a long lease' },
+  },
+  {
+    number: 1690,
+    name: 'a repair that keeps the sessions does not skip the numbers of an unnoticed gateway',
+    breaks: 'no number is given out twice',
+    patches: [at('lib/cells/cell/recovery/continuation.ts')('(replicated, machine, skip)', '(replicated, machine, 0)')],
+    by: UNNOTICED,
+  },
+  {
+    number: 1691,
+    name: 'a repair rules out the writes of an unnoticed gateway',
+    breaks: 'every claim is true',
+    patches: [at('lib/cli/commands/cell/lost-table.ts')('lost, unless a gateway joined', 'lost. No gateway joined')],
+    by: UNNOTICED,
   },
 ];

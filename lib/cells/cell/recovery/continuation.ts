@@ -1,9 +1,9 @@
-/** Continues a cell from a state that a gateway has saved. Unless that provably loses nothing, it is a restore. */
+/** Continues a cell from a state that a gateway has saved. Unless that provably has its gateways' writes, it is a restore. */
 import type { Clock } from '../../../base/clock.js';
 import type { Machine } from '../machine.js';
 import { deleteSnapshots } from '../storage/delete.js';
 import { effectsOf, type Head } from '../storage/dynamodb.js';
-import { identityOf, needsRestore, readOwnItems, writeHead } from '../storage/identity.js';
+import { identityOf, needsRestore, readOwnItems } from '../storage/identity.js';
 import { type CellPlace, deleteItem, keyIn, titleOf } from '../storage/place.js';
 import type { Pace } from '../writing/pace.js';
 import { type Occupant, occupantOf } from './occupant.js';
@@ -11,7 +11,10 @@ import { recover } from './recovery.js';
 import type { RepairLock } from './repair-lock.js';
 import { continues, loadRescue, pendingRescues, type Rescue, removeRescue, rescuesIn } from './rescue.js';
 import { type Evidence, evidenceFor } from './saved-states.js';
-import { restoreState, seedCell } from './seed.js';
+import { restoreState, seedCell, skipNumbers } from './seed.js';
+
+/** More numbers than a cell can issue while a witness does not look. ZooKeeper's sequence numbers have room for it 2,000 times. */
+const UNSEEN_NUMBERS = 1_000_000;
 
 export interface Site {
   readonly place: CellPlace;
@@ -21,7 +24,7 @@ export interface Site {
 
 /** The outcome. It is stored as the note of the lock, before anything is deleted. */
 export interface Continuation extends Evidence, Pick<Rescue, 'id' | 'incarnation' | 'slot' | 'at'> {
-  /** The amount by which all counters were advanced; 0 if the sessions go on. */
+  /** The amount by which all counters were advanced. */
   readonly skip: number;
   /** The index of the cell that had to give way, if clients may have used it. */
   readonly discardedIndex?: number | undefined;
@@ -58,8 +61,9 @@ export async function continueFrom(site: Site, lock: ContinuationLock, state: Re
   const { index } = replicated;
   const issued = Math.max(index, discardedIndex ?? 0, ...states.map((one) => one.provenance?.index ?? 0));
   const ageMs = by.growsWithAge && at !== undefined ? Math.max(0, Math.floor(clock.now().wall) - at) : 0;
-  const skip = doubt === undefined ? 0 : issued - index + by.count + ageMs;
-  if (skip > 0) restoreState(replicated, skip, clock);
+  const skip = doubt === undefined ? Math.min(by.count, UNSEEN_NUMBERS) : issued - index + by.count + ageMs;
+  if (doubt === undefined) skipNumbers(replicated, machine, skip);
+  else restoreState(replicated, skip, clock);
   const continuation = { id, incarnation, slot, at, absent, doubt, skip, discardedIndex };
   await lock.writeNote(continuation);
 
@@ -70,14 +74,13 @@ export async function continueFrom(site: Site, lock: ContinuationLock, state: Re
   return continuation;
 }
 
-/** Finishes the work of an interrupted command, if that has got as far as the new identity. */
+/** Finishes the work of an interrupted command, if that has got as far as the new identity. The head may still be missing. */
 export async function finishContinuation(
   place: CellPlace,
   { note, pace }: ContinuationLock,
 ): Promise<Continuation | undefined> {
-  const { head, stored } = await pace.run(() => readOwnItems(place));
+  const { stored } = await pace.run(() => readOwnItems(place));
   if (note === undefined || !continues(stored, note) || (await needsRestore(place, stored))) return undefined;
-  if (head === undefined) await pace.run(() => writeHead(place, stored!.head), 1);
   await removeContinued(place, pace);
   return note;
 }

@@ -1,4 +1,4 @@
-/** Compares the states that gateways have saved: which is the latest, and whether it provably has every acknowledged write. */
+/** Compares the states that gateways have saved: which is the latest, and whether it provably has the writes of its gateways. */
 import type { Rescue } from './rescue.js';
 
 /** Of two states of one cell, the furthest comes first, and of those a complete one. A restore raises the index, but not the slot. */
@@ -19,13 +19,13 @@ export function latestOf(states: readonly Rescue[]): Rescue | undefined {
 export interface Evidence {
   /** The members of the state that have saved nothing. */
   readonly absent: number;
-  /** Why the state may lack acknowledged writes. Undefined if it provably has them all. */
+  /** Why the state may lack acknowledged writes. Undefined if only those of a gateway that joined at the last moment can be missing. */
   readonly doubt: string | undefined;
 }
 
 /**
  * A write was acknowledged either by a member of the state, which then has it in its own, or by a gateway that joined later,
- * which a witness of the loss would have seen.
+ * which a witness of the loss would have seen unless it joined after the witness's last look.
  * @param tableId that of the table which has the states. In a backup they prove nothing: the cell may have continued since
  */
 export function evidenceFor(state: Rescue, states: readonly Rescue[], tableId: string | undefined): Evidence {

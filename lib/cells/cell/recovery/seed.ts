@@ -3,7 +3,7 @@ import type { Clock } from '../../../base/clock.js';
 import { show, TenureError } from '../../../base/errors.js';
 import { systemRandom } from '../../../base/random.js';
 import { TRIMMED } from '../../../log/store.js';
-import type { MachineTypes } from '../machine.js';
+import type { Machine, MachineTypes } from '../machine.js';
 import { snapshotsOf } from '../snapshot/dynamodb.js';
 import type { Batch, SlotBody } from '../state/batch.js';
 import type { ReplicatedState } from '../state/replicated-state.js';
@@ -27,12 +27,23 @@ export function restoreState<M extends MachineTypes>(replicated: ReplicatedState
   replicated.apply({ slot: replicated.slot + 1, by: 'seed', body }, ({ entry, outcome }) => {
     isRestored = entry.do === 'restore' && outcome.ok && outcome.value === true;
   });
-  if (isRestored) return;
-  throw new TenureError(
+  if (!isRestored) throw overflow(skip);
+}
+
+/**
+ * Advances a state's counters by `skip`. Its sessions, leases and watches go on.
+ * @throws TenureError `BadOption` if a counter would overflow
+ */
+export function skipNumbers(replicated: ReplicatedState, machine: Machine, skip: number): void {
+  if (machine.skip?.(replicated.state, skip, true) === false) throw overflow(skip);
+  replicated.index += skip;
+}
+
+const overflow = (skip: number): TenureError =>
+  new TenureError(
     'BadOption',
     `Sequence numbers end at 2147483647, so they cannot skip ${skip}. Nothing was written. Choose a smaller --skip.`,
   );
-}
 
 export interface SeedOptions {
   readonly clock: Clock;

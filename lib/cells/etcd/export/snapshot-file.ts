@@ -133,8 +133,11 @@ function authBuckets({ isEnabled, revision, ...auth }: Auth): Bucket[] {
   ];
 }
 
-/** etcd continues from the last change or the compacted revision, whichever is higher. One of them is the store's revision. */
-function metaBucket({ compacted }: View): Bucket {
+/** etcd continues from the last change or the compacted revision, whichever is higher. A repair may have skipped past both. */
+function metaBucket(view: View): Bucket {
+  const { history, revision } = view;
+  const changed = history[countUpTo(history, revision) - 1]?.modRevision ?? 1;
+  const compacted = changed < revision ? revision : view.compacted;
   const names = compacted < 0 ? [] : ['finishedCompactRev', 'scheduledCompactRev'];
   return { name: 'meta', entries: () => names.map((name) => [Buffer.from(name), revisionKey(compacted, 0)]) };
 }

@@ -214,8 +214,12 @@ function importPart(store: Store, part: Import, index: number): Result {
 }
 
 /** Clients may have seen revisions and leases that the backup lacks. Their watches must fail, so that they list again. */
-function skip(store: Store, count: number): boolean {
+function skip(store: Store, count: number, keepsClients = false): boolean {
   if (store.revision + store.leases.size + count >= MAX_RAISED_REVISION) return false;
+  if (keepsClients) {
+    store.revision += count;
+    return true;
+  }
   for (const [id] of [...store.leases.entries()]) {
     store.leases.revoke(id);
     deleteKeysOf(store, id);

@@ -79,11 +79,11 @@ function expire(state: State, id: string, at: number): void {
 }
 
 /** Clients may hold sessions and indexes that the backup lacks. So no session stays, and no index is used again. */
-function skip(state: State, count: number): boolean {
+function skip(state: State, count: number, keepsClients = false): boolean {
   if (state.index + count >= MAX_RAISED_INDEX) return false;
   state.index += count;
   state.logIndex = 0;
-  for (const id of [...state.sessions.keys()]) destroySession(state, id);
+  if (!keepsClients) for (const id of [...state.sessions.keys()]) destroySession(state, id);
   state.touch(...state.indexes.keys());
   state.commit();
   return true;

@@ -56,7 +56,7 @@ export function registerCell(program: Command, toAction: ToAction): void {
     .option('--from <id>', 'continue from this saved state, and discard the cell or backup that has taken its name')
     .addOption(
       skipOption(
-        'if the saved state may lack writes: more than the increase of the zxid, revision or index since then; the default grows with its age',
+        'more than the increase of the zxid, revision or index since the saved state; the default grows with its age. If the sessions go on, at most 1000000 are skipped',
       ),
     )
     .addOption(ownBudgetOption())

@@ -43,7 +43,7 @@ export interface RepairJob extends Site {
 export interface RepairOutput {
   readonly result: {
     readonly damage: readonly string[];
-    readonly continued?: Pick<Continuation, 'slot' | 'at' | 'absent' | 'skip'>;
+    readonly continued?: Pick<Continuation, 'slot' | 'at' | 'absent' | 'skip'> & { readonly isRestore: boolean };
     readonly saved?: readonly ReturnType<typeof summaryOf>[];
   };
   readonly text: string;
@@ -95,7 +95,7 @@ async function continueCell(job: RepairJob): Promise<Continuation | undefined> {
   return lock.hold(onWait, async () => {
     const finished = await finishContinuation(place, lock);
     if (finished !== undefined && (from ?? finished.id) === finished.id) {
-      await job.repairInPlace(); // the interruption may have been long ago
+      await job.repairInPlace(); // the head may be missing, and the interruption may have been long ago
       return finished;
     }
     const state = await chosenState(job, lock.note !== undefined);
@@ -172,11 +172,15 @@ function outputOf(continuation: Continuation): RepairOutput {
   const { slot, at, absent, doubt, skip } = continuation;
   const outcome =
     doubt === undefined
-      ? 'Nothing is lost. Its gateways serve again by themselves.'
+      ? 'Nothing is lost, unless a gateway joined in the last seconds of the lost table, unnoticed by those that have saved a state. ' +
+        `In case one did, the counters have skipped ${skip}. Sessions and leases go on, and the gateways serve again by themselves.`
       : `Any later write is lost, and there may have been some, because ${doubt}. So this was a restore: all sessions and leases ` +
         `have ended, and the counters have skipped ${skip}. Gateways serve again by themselves, unless they have a state that the cell lacks.`;
   return {
-    result: { damage: ['The table was replaced.'], continued: { slot, at, absent, skip } },
+    result: {
+      damage: ['The table was replaced.'],
+      continued: { slot, at, absent, skip, isRestore: doubt !== undefined },
+    },
     text: `The cell continues from the state that a gateway has saved: ${describeState(continuation)}. ${outcome}`,
   };
 }

@@ -96,7 +96,10 @@ test.each([
   for (const line of ['restore', 'delete --yes', 'quota --mb 9'])
     expect(await run(table, line), line).toMatchObject({ code: 1, err: expect.stringMatching(/Keep .*running/) });
 
-  expect(await run(table, 'repair')).toMatchObject({ code: 0, out: expect.stringContaining('Nothing is lost.') });
+  expect(await run(table, 'repair')).toMatchObject({
+    code: 0,
+    out: expect.stringContaining('Nothing is lost, unless'),
+  });
   await until('both to serve', () => ahead.cell.isServing && behind.cell.isServing);
   await behind.put('after');
   expect([...keys, 'after', 'never'].filter((await open(table)).has)).toEqual([...keys, 'after']);

@@ -2,6 +2,7 @@
 import { fromBinary } from '@bufbuild/protobuf';
 import { expect, test } from 'vitest';
 import { snapshotChunks } from '../../../../lib/cells/etcd/export/snapshot-file.js';
+import { etcd } from '../../../../lib/cells/etcd/machine/machine.js';
 import { ERRORS } from '../../../../lib/cells/etcd/wire/errors.js';
 import { schemaOf } from '../../../../lib/cells/etcd/wire/schema.js';
 import { base64, type Json } from '../../../support/cells/etcd/client.js';
@@ -40,6 +41,17 @@ test('the file has the versions by revision, the leases and the compacted revisi
     'finishedCompactRev 5.0',
     'scheduledCompactRev 5.0',
   ]);
+});
+
+test('etcd continues after the revisions that a repair has skipped', () => {
+  const { run, put, cell } = steppedApi();
+  const compacted = () =>
+    readBuckets(fileOf(run('snapshot').responses)).meta!.entries.map(([, value]) => revisionOf(value));
+  put('a');
+  etcd.skip!(cell.state, 1_000, true);
+  expect(compacted()).toEqual(['1002.0', '1002.0']);
+  put('b');
+  expect(compacted()).toEqual([]);
 });
 
 test('the file of an empty store is the one that real etcd was started on', () => {

@@ -50,10 +50,13 @@ async function loseTable(sim: LostTableSimulation, backups: Item[][]): Promise<v
   for (const gateway of some(random.pick([0.3, 1]))) disturb(sim, gateway);
   const newcomer = !isCalm && random.withProbability(0.6) ? sim.start() : undefined;
   await sim.wait(random.between(0, 9_000));
+  const lateJoiner = random.withProbability(0.4) ? sim.start() : undefined;
+  if (lateJoiner !== undefined) await sim.wait(random.between(50, 250));
   const backup = random.withProbability(0.3) ? (isCalm ? backups.at(-1) : random.pick(backups)) : [];
   await sim.replaceTable(() => {
     for (const gateway of some(0.2)) disturb(sim, gateway);
     if (newcomer !== undefined && random.withProbability(0.5)) disturb(sim, newcomer);
+    if (lateJoiner !== undefined) disturb(sim, lateJoiner);
   }, backup);
   // Each wakes before, during or after the repair, or stays away until after another loss.
   for (const gateway of some(0.7)) world.after(random.pick([0, 3_000, 25_000]) * random.unit(), () => heal(gateway));
@@ -66,7 +69,8 @@ async function loseTable(sim: LostTableSimulation, backups: Item[][]): Promise<v
     const second = random.withProbability(0.2) && sim.wait(random.between(0, 100)).then(() => operate(sim));
     return (await Promise.all([operate(sim, killedAfter), second])).join(' ');
   });
-  if (isCalm) must(`a loss without other faults needs no restore: ${said}`, !/restore/.test(said));
+  if (isCalm && lateJoiner === undefined)
+    must(`a loss without other faults needs no restore: ${said}`, !/restore/.test(said));
   await sim.wait(sim.leaseMs + 4_000);
   if (isCalm) must('the gateways serve again', sim.serving.length > 0);
   if (random.withProbability(0.3)) await preferLateState(sim);

@@ -128,13 +128,14 @@ async function checkClaims(sim: LostTableSimulation, said: string): Promise<void
   const before = sim.history.beforeContinuation;
   const kept = await sim.inCell();
   if (said.includes('Nothing is lost')) {
-    const lost = before.filter((token) => !kept.has(token));
+    const isExcepted = (token: string) => said.includes('unless a gateway joined') && sim.isOfLateJoiner(token);
+    const lost = before.filter((token) => !kept.has(token) && !isExcepted(token));
     must(`every claim is true, but ${lost} are lost: ${said}`, lost.length === 0);
   } else {
     const sessions = before.filter((token) => token.startsWith('session') && kept.has(token));
     must(`every claim is true, but ${sessions} go on: ${said}`, said.includes('have ended') && sessions.length === 0);
-    sim.history.onLossAnnounced(kept);
   }
+  sim.history.onLossAnnounced(kept);
 }
 
 /** Checks that all writes which the table has before `follow`, in its cell or in a saved state, are still there after it. */

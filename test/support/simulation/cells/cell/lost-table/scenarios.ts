@@ -3,16 +3,16 @@ import { pendingRescues } from '../../../../../../lib/cells/cell/recovery/rescue
 import { must, runFirstSeeds, scenario } from '../../../tasks/cluster/scenarios.js';
 import { chaosWithLostTables } from './chaos.js';
 import { keepingData, operate } from './operator.js';
-import { PROTOCOLS } from './protocols.js';
+import { PROTOCOLS, type Protocol } from './protocols.js';
 import { type Gateway, LostTableSimulation } from './simulation.js';
 
 /** Starts with gateways whose clients have written for a while. */
 function withGateways(
   count: number,
   script: (sim: LostTableSimulation, ...gateways: Gateway[]) => Promise<void>,
-  leaseMs?: number,
+  { leaseMs, protocol = PROTOCOLS.etcd }: { leaseMs?: number; protocol?: Protocol } = {},
 ) {
-  const sim = new LostTableSimulation(1, PROTOCOLS.etcd, leaseMs);
+  const sim = new LostTableSimulation(1, protocol, leaseMs);
   return sim.run(async () => {
     const gateways = Array.from({ length: count }, () => sim.start());
     await sim.wait(6_000);
@@ -31,6 +31,24 @@ async function sleepThroughLoss(sim: LostTableSimulation, { host }: Gateway): Pr
 
 const isRestore = (said: string): boolean => said.includes('this was a restore');
 
+/** To the gateway that is left, this looks like a loss without other faults. */
+async function joinUnnoticed(sim: LostTableSimulation, { host }: Gateway): Promise<void> {
+  host.freeze(false);
+  const joiner = sim.start();
+  await sim.wait(900);
+  await sim.replaceTable(() => {
+    joiner.host.alive = false;
+    host.thaw();
+  });
+  const said = await operate(sim);
+  const kept = await sim.inCell();
+  const isLost = (token: string) => token.startsWith('write') && !kept.has(token);
+  must(`the sessions go on: ${said}`, !isRestore(said));
+  must("the joiner's writes are lost", sim.history.beforeContinuation.some(isLost));
+  await sim.wait(10_000);
+  must('clients have got new numbers', sim.history.highestIndexHere > 0);
+}
+
 export const LOST_TABLE_SCENARIOS = [
   scenario('cells whose tables are lost', () => runFirstSeeds('cell-lost-table', 12, chaosWithLostTables)),
 
@@ -41,9 +59,13 @@ export const LOST_TABLE_SCENARIOS = [
         await sleepThroughLoss(sim, sleeper!);
         must('its state proves nothing', isRestore(await operate(sim)));
       },
-      20_000,
+      { leaseMs: 20_000 },
     ),
   ),
+
+  scenario('a gateway joins, writes and dies with the table before another has noticed it', async () => {
+    for (const protocol of Object.values(PROTOCOLS)) await withGateways(1, joinUnnoticed, { protocol });
+  }),
 
   scenario('an evicted gateway saves its state, and a member does not', () =>
     withGateways(3, async (sim, evicted, killed) => {

@@ -37,6 +37,9 @@ export class LostTableSimulation {
   readonly place: CellPlace;
   #gateways: Gateway[] = [];
   #tokens = 0;
+  /** When the gateway that acknowledged each token had joined, and when each table was lost. */
+  readonly #joinedAt = new Map<string, number>();
+  readonly #lostAt: number[] = [];
   /** The cell that was last created in the present table. */
   #incarnation: string | undefined;
 
@@ -113,12 +116,19 @@ export class LostTableSimulation {
   /** DynamoDB takes some seconds to replace a table. */
   async replaceTable(meanwhile: () => void = () => {}, backup: readonly Item[] = []): Promise<void> {
     this.table.drop();
+    this.#lostAt.push(this.world.now);
     await this.wait(this.world.random.between(0, 1_000));
     meanwhile();
     await this.wait(Math.max(2_000, this.leaseMs / 2) + this.world.random.between(100, 3_000));
     this.table.create(backup);
     this.#incarnation = undefined;
     this.history.highestIndexHere = 0;
+  }
+
+  /** Whether the gateway that acknowledged this token had joined in the last moments of its table. */
+  isOfLateJoiner(token: string): boolean {
+    const joinedAt = this.#joinedAt.get(token)!;
+    return this.#lostAt.some((lostAt) => joinedAt <= lostAt && lostAt - joinedAt <= MAX_UNSEEN_MS);
   }
 
   /** The tokens in the table's cell. */
@@ -144,21 +154,22 @@ export class LostTableSimulation {
     this.#incarnation = head.incarnation;
   }
 
-  /** The proof of a repair assumes that no gateway has joined, written and died in the last moments of a table. */
-  async #keepWriting({ host, opened }: Gateway): Promise<void> {
-    const { cell, guard } = opened!;
-    for (let member = { id: 0, since: 0 }; ; ) {
-      await sleep(host.clock, this.world.random.between(200, 1_200));
-      if (member.id !== cell.gateway) member = { id: cell.gateway, since: this.world.now };
-      if (cell.isServing && this.world.now - member.since > MAX_UNSEEN_MS) this.#write(cell, guard.head.incarnation);
+  async #keepWriting(gateway: Gateway): Promise<void> {
+    for (;;) {
+      if (gateway.opened!.cell.isServing) this.#write(gateway);
+      await sleep(gateway.host.clock, this.world.random.between(200, 1_200));
     }
   }
 
-  #write(cell: Cell, incarnation: string): void {
+  #write({ opened, joinedAt }: Gateway): void {
+    const { cell, guard } = opened!;
+    const { incarnation } = guard.head;
     this.#tokens += 1;
     const number = this.#tokens;
-    const note = (token: string, numbers: Numbers) =>
+    const note = (token: string, numbers: Numbers) => {
+      this.#joinedAt.set(token, joinedAt!);
       this.history.onAcknowledged(incarnation, token, cell.index, numbers);
+    };
     const run = <Result>(command: object) =>
       new Promise<Result>((resolve) =>
         cell.write(0, command, (outcome) => outcome.ok && resolve(outcome.value as Result)),

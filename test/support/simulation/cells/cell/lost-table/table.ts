@@ -16,9 +16,14 @@ export interface Caller {
   isCutOff: boolean;
   /** It is killed in place of the write after this many. */
   writesLeft?: number;
+  /** When the log last accepted its `join`. */
+  joinedAt?: number;
 }
 
 const WRITES = /^(Put|Update|Delete)Item/;
+/** The author of a slot with a `join` is gateway 0, with batch 0. */
+const isJoin = ({ input }: Command): boolean =>
+  Object.values(input.ExpressionAttributeValues ?? {}).some(({ S }) => S === '0.0');
 
 export class ReplaceableTable {
   /** Called with each item that is put. */
@@ -54,6 +59,7 @@ export class ReplaceableTable {
         travel(() => {
           try {
             const output = this.#serve(command);
+            if (isJoin(command)) caller.joinedAt = world.now;
             travel(() => host.run(() => resolve(output)));
           } catch (error) {
             travel(() => host.run(() => reject(error)));
