@@ -1,6 +1,7 @@
 /**
  * A daily function that sends each customer one statement, although a schedule can fire twice, invocations can overlap,
  * and one can be killed midway. `connect()` sets its environment; see stack.ts.
+ * For a new job on a schedule, prefer `ScheduledJob`, as in ../scheduled-job.
  */
 // #region scheduled
 import { DynamoDBClient } from '@aws-sdk/client-dynamodb';
@@ -32,7 +33,7 @@ export const handler = leaderOnly(
     await documents.send(new PutCommand(leadership.fence.stamp({ TableName, Item: mark })));
     return { day, ran: true, sent, term: leadership.term };
   },
-  { otherwise: (office, event) => ({ day: dayOf(event), ran: false, why: `${office.holder ?? 'another'} is at it` }) },
+  { otherwise: (status, event) => ({ day: dayOf(event), ran: false, why: `${status.holder ?? 'another'} is at it` }) },
 );
 
 async function read(id: string): Promise<Record<string, unknown> | undefined> {

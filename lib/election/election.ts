@@ -46,8 +46,8 @@ import type { Announcement } from './wake/hint.js';
 import { Waker } from './wake/waker.js';
 
 /**
- * One candidate in one election. The constructor sends no requests. Campaign with {@link run}, {@link tryRun} or
- * {@link campaign}, run a scheduled job with {@link schedule}, or only watch with {@link leader} and {@link observe}.
+ * One candidate in one election. The constructor sends no requests. Do permanent work with {@link run}, run a scheduled
+ * job with {@link schedule}, or only watch with {@link leader} and {@link observe}.
  *
  * @example
  * await using election = new Election({ name: 'billing', tableName: 'tenure' });
@@ -154,8 +154,9 @@ export class Election implements AsyncDisposable {
   }
 
   /**
-   * Leads for one term unless another candidate is leading. Use it in functions that should exit rather than wait.
-   * A caller that comes after the release leads again, so use {@link runOnce} for a job that must run once per period.
+   * Leads for one term unless another candidate is leading, and otherwise returns. It prevents concurrent runs, but not
+   * repeated ones: a caller that comes after the release leads again. For a scheduled job, use {@link schedule}. In a
+   * Lambda function, use `leaderOnly()`.
    *
    * It reads the record once, and returns if the lease looks fresh. If there is no leader, it acquires the lease. If
    * the leader looks unresponsive, it watches until a full lease has elapsed or a heartbeat appears. The campaign lasts
@@ -191,8 +192,8 @@ export class Election implements AsyncDisposable {
   }
 
   /**
-   * Keeps a schedule until `signal` aborts or the election is closed. Call it on every host: one of them runs each firing,
-   * as in {@link runOnce}. Use one election per job.
+   * Keeps a schedule until `signal` aborts or the election is closed. This is the recommended way to run a job on servers.
+   * Call it on every host: one of them runs each firing, as in {@link runOnce}. Use one election per job.
    *
    * The first run is at the first firing after any host has recorded this schedule. After an outage or a long run, only the
    * latest firing is run, and the others are reported as missed. Each host reads one item every 10 s, and so notices a
@@ -213,6 +214,9 @@ export class Election implements AsyncDisposable {
   /**
    * Runs `job` once for the latest firing, across all hosts. Call it on every host whenever your own scheduler fires. Use
    * one election per job: it has a leader only while the job runs.
+   *
+   * Prefer {@link schedule}, which needs no scheduler, and notices a crash or a requested run between two firings. In
+   * Lambda, prefer the construct `ScheduledJob`.
    *
    * The job runs under the lease, so a firing waits for the run before it. Its start is recorded first, and a firing
    * never starts after a later one. If the firing needs no run, the call serves a pending {@link requestRun}.
@@ -242,6 +246,8 @@ export class Election implements AsyncDisposable {
   /**
    * Makes one step of {@link schedule}, for a process that is woken at intervals which are unrelated to the firings. Unlike
    * {@link runOnce}, it runs no firing from before the schedule was recorded, and it reports a crashed run at once.
+   *
+   * Prefer {@link schedule} in a process that keeps running, and the construct `ScheduledJob` in Lambda.
    *
    * @param job see {@link JobHandler}
    * @param options see {@link JobOptions}. With `at`, the time for which the wake-up was scheduled, a late one skips no firing

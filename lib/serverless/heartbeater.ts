@@ -82,6 +82,9 @@ export interface HeartbeaterOptions {
  * there is a leader. Otherwise it campaigns, leads for as long as the invocation lasts, and hands over to its own next
  * invocation.
  *
+ * In mode `scheduled` it runs the work at each tick, and again if a tick is delivered twice. For a scheduled job, use the
+ * construct `ScheduledJob`, which runs each firing once.
+ *
  * @param work receives the leadership, and must stop when its `signal` aborts
  * @param options see {@link HeartbeaterOptions}
  * @returns a handler that resolves to `{ led: true, term, reason }` or `{ led: false, why }`. It rejects with

@@ -47,6 +47,9 @@ export interface LeaderOnlyOptions<E, O> {
  * holds the lease during the invocation. After a good run, the lease stays reserved for its function for 150 s (two and
  * a half ticks). The same function therefore runs next time, and another takes over if it does not.
  *
+ * It prevents concurrent runs, but not repeated ones. If the trigger is a schedule, use the construct `ScheduledJob`,
+ * which runs each firing once.
+ *
  * The handler receives the leadership. Its `signal` aborts when the lease is lost, and shortly before the invocation
  * times out (10 s, or a quarter of the time). Fence all writes with `leadership.fence`, so that a frozen invocation
  * does no harm when it resumes. A handler that returns has succeeded, also after its signal has aborted. If it throws,

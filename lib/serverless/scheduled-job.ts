@@ -56,6 +56,8 @@ const logger = loggerOf('job');
  * Creates a Lambda handler that runs `job` once per firing of a schedule, however often and however late the trigger is
  * delivered. The firing is the latest one at or before the event's `time`, or before now if the event has none.
  *
+ * With the CDK, prefer the construct `ScheduledJob`, which deploys this handler with its trigger and its alarms.
+ *
  * `leadership.signal` aborts shortly before the invocation times out (10 s, or a quarter of the time). The handler logs
  * each outcome as JSON, and emits the metrics `JobFailed` and `JobOverdue`. The job may block the event loop: a thread
  * then renews the lease.

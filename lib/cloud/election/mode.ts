@@ -5,6 +5,8 @@ import { show, synthesisError } from '../shared/errors.js';
 /**
  * `always`: there is a leader at all times, and each invocation hands over to the next. `scheduled`: once a minute, one
  * candidate becomes the leader, runs its work and resigns. `duty` is the deprecated name of `scheduled`.
+ *
+ * For a scheduled job, prefer `ScheduledJob`. It costs less, and a tick that is delivered twice does not repeat a run.
  */
 export type Mode = 'always' | 'scheduled' | 'duty';
 

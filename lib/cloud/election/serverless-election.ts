@@ -50,7 +50,7 @@ const MAX_CANDIDATES = 26;
 
 /**
  * An election without servers: a lease table, Lambda candidates, leadership events and monitoring. Other workloads can
- * join through {@link ServerlessElection.connect}.
+ * join through {@link ServerlessElection.connect}. For a scheduled job, prefer `ScheduledJob` to the mode `scheduled`.
  *
  * @throws Error at synthesis if the configuration cannot work. The message names the construct, the problem and the fix
  * @example

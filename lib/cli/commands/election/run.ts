@@ -50,24 +50,35 @@ export function registerRun(program: Command, toAction: ToAction): void {
         'With --cron or --period, it keeps a schedule instead: start it on every host, and one of them runs the ' +
         'command for each firing from then on. The environment then also has TENURE_FIRING (the time of the firing, ' +
         'in ISO 8601 and UTC) and TENURE_TRY (from 1). A try fails if the command exits with a code other than 0, ' +
-        'ends by a signal, or is stopped. With --once, it runs the latest firing unless another host has, and exits.',
+        'ends by a signal, or is stopped. With --once, it runs the latest firing unless another host has, and exits. ' +
+        'Prefer --cron without --once, which needs no crontab, and notices a crash between two firings.',
     )
     .usage('[options] <election> -- <command> [arguments...]')
     .argument('<election>', 'the election name')
     .argument('<command...>', 'the command and its arguments, after --')
-    .option('--once', 'exit when the command exits, with its exit code; with a schedule, run only the latest firing')
+    .option(
+      '--once',
+      'exit when the command exits, with its exit code; with a schedule, run only the latest firing (prefer --cron alone)',
+    )
     .addOption(
       new Option('--on-lost <what>', 'on losing leadership, campaign again or exit with 75')
         .choices(['restart', 'exit'])
         .default('restart'),
     )
-    .option('--try', 'run the command once, or exit with 75 if another candidate leads')
+    .option(
+      '--try',
+      'run the command once, or exit with 75 if another candidate leads; a later call runs it again, so use --cron ' +
+        'for a scheduled job',
+    )
     .option(
       '--apart <duration>',
       'like --try, and also exit with 75 if the last run ended within this time; set it above the clock skew and ' +
-        'below the interval between runs',
+        'below the interval between runs; for a scheduled job, use --cron',
     )
-    .option('--wait <duration>', 'run the command once, or exit with 75 if not elected within this time')
+    .option(
+      '--wait <duration>',
+      'run the command once, or exit with 75 if not elected within this time; for a scheduled job, use --cron',
+    )
     .option(
       '--timeout <duration>',
       'overall time limit: stop the command and exit with 124; with a schedule, the limit of each try',
@@ -100,7 +111,6 @@ export function registerRun(program: Command, toAction: ToAction): void {
 Examples:
   $ tenure run billing -- node worker.js
   $ tenure run nightly --cron '30 3 * * *' --time-zone Europe/London --timeout 1h -- ./report.sh
-  $ tenure run nightly --cron '30 3 * * *' --once -- ./report.sh   # in the crontab of many hosts: one runs it
   $ tenure run billing --lease 30s --grace 5s --value "$(hostname)" -- ./server --port 80`,
     )
     .action(toAction(run));
