@@ -16,7 +16,7 @@ const options = new Command('npm run rehearse:alarms --')
   .option('--only <pattern>', 'run the scenarios whose names match this regular expression')
   .option('--seed <n>', 'the seed of all ids and jitter', parseCount(1, 2 ** 31), 1)
   .option('--logs', "print each scenario's logs")
-  .option('--write', "rewrite the runbook's table, and run nothing")
+  .option('--write', "rewrite the manual's tables, and run nothing")
   .parse()
   .opts<{ short?: true; only?: string; seed: number; logs?: true; write?: true }>();
 

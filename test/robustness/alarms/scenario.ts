@@ -3,7 +3,7 @@ import type { Account } from '../../support/account/account.js';
 import type { Assembly } from '../../support/account/template.js';
 
 export interface SetUp {
-  /** As in the manual's table. */
+  /** `table.ts` maps it to a table of the manual. */
   readonly name: string;
   /** Set-ups of one kind have the same alarms. */
   readonly kind: 'election' | 'job' | 'SAM' | 'cluster' | 'cell';
@@ -22,7 +22,7 @@ export interface Scenario {
   readonly setUp: SetUp;
   /** The fault, as in the manual's table, or else what is tried. */
   readonly title: string;
-  /** Its rows in the manual's table. */
+  /** Its row in the manual's table. */
   readonly expectations?: readonly Expectation[];
   readonly startsAt?: string;
   /** @returns a remark for the report, such as the time that the alarm took */

@@ -1,37 +1,81 @@
-/** The manual's table of faults, alarms and times, which is made from the scenarios' expectations. */
+/** The manual's tables of faults, alarms and times, which are made from the scenarios' expectations. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { ROOT, read } from '../../support/markdown.js';
+import { ROOT, read, sectionOf } from '../../support/markdown.js';
 import type { Scenario } from './scenario.js';
 
 const PAGE = 'docs/reference/monitoring.md';
-const HEAD = '| set-up | fault | alarm | within |\n| --- | --- | --- | --- |\n';
+const SECTION = 'Which alarm fires';
+const HEAD = '| fault | alarm | within |\n| --- | --- | --- |\n';
 
-/** Set-ups share a row if the same fault has the same outcome in them. */
-function tableOf(scenarios: readonly Scenario[]): string {
-  const rows = new Map<string, { readonly title: string; readonly setUps: string[] }>();
-  const promises = scenarios.flatMap(({ expectations = [], ...rest }) =>
-    expectations.map((one) => ({ ...rest, ...one })),
-  );
-  for (const { setUp, title, alarm, minutes } of promises) {
-    const cells = `${title} | ${alarm ? `\`${alarm}\` | ${minutes} min` : 'none: no run is lost | '}`;
-    const row = rows.get(cells) ?? { title, setUps: [] };
-    rows.set(cells, row);
-    row.setUps.push(setUp.name);
-  }
-  const titles = scenarios.map(({ title }) => title);
-  const sorted = [...rows].sort(([, a], [, b]) => titles.indexOf(a.title) - titles.indexOf(b.title));
-  return HEAD + sorted.map(([cells, { setUps }]) => `| ${setUps.join(', ')} | ${cells} |\n`).join('');
+/** A table's set-ups by name, each with the words for it in a row that does not hold for all of them. */
+type Variants = Readonly<Record<string, string>>;
+
+const TABLES: Readonly<Record<string, Variants>> = {
+  '`ScheduledJob` with a function': { job: '' },
+  '`ScheduledJob` with a container': { 'container job': '' },
+  '`ServerlessElection` with functions in `candidates`': {
+    always: 'mode `always`',
+    own: 'mode `always`',
+    scheduled: 'mode `scheduled`',
+    listed: '`leaderOnly()`',
+  },
+  '`ServerlessElection` with a connected function': {
+    hourly: 'on a schedule',
+    defaults: 'on a schedule',
+    queue: 'behind SQS',
+  },
+  '`ServerlessElection` with servers': {
+    servers: 'with `fromTable`',
+    app: 'with `fromTable`',
+    mixed: 'beside a function',
+  },
+  'The SAM template': { SAM: '' },
+  '`TenureCluster`': { cluster: '' },
+  'A cell': { cell: '', 'cell with its own image': '' },
+};
+
+/** The cells "alarm" and "within". */
+function outcomeOf({ expectations = [] }: Scenario): string {
+  const alarms = expectations.map(({ alarm }) => (alarm ? `\`${alarm}\`` : 'none: no run is lost'));
+  const times = expectations.flatMap(({ alarm, minutes }) => (alarm ? [`${minutes} min`] : []));
+  return `${alarms.join(', ')} | ${times.join(', ')}`;
 }
 
+/** Set-ups share a row if the same fault has the same outcome in them. */
+function tableOf(variants: Variants, scenarios: readonly Scenario[]): string {
+  const all = new Set(Object.values(variants));
+  const rows = scenarios.map((scenario) => {
+    const alike = scenarios.filter((one) => one.title === scenario.title && outcomeOf(one) === outcomeOf(scenario));
+    const tested = new Set(alike.map(({ setUp }) => variants[setUp.name]));
+    const only = tested.size === all.size ? '' : ` (${[...tested].join(', ')})`;
+    return `| ${scenario.title}${only} | ${outcomeOf(scenario)} |\n`;
+  });
+  return HEAD + [...new Set(rows)].join('');
+}
+
+function tablesOf(scenarios: readonly Scenario[]): string {
+  const promised = scenarios.filter(({ expectations = [] }) => expectations.length > 0);
+  const unlisted = promised.find(({ setUp }) => !Object.values(TABLES).some((variants) => setUp.name in variants));
+  if (unlisted !== undefined) throw new Error(`Add the set-up "${unlisted.setUp.name}" to TABLES in table.ts.`);
+  const tables = Object.entries(TABLES).map(([heading, variants]) => {
+    const own = promised.filter(({ setUp }) => setUp.name in variants);
+    return `### ${heading}\n\n${tableOf(variants, own)}`;
+  });
+  return tables.join('\n');
+}
+
+/** The tables replace all that follows the section's introduction. */
 function pageWith(scenarios: readonly Scenario[]): string {
-  const [before, rest] = read(PAGE).split(HEAD);
-  if (rest === undefined) throw new Error(`${PAGE} has no table of faults.`);
-  return before + tableOf(scenarios) + rest.replace(/^(\|.*\n)*/, '');
+  const section = sectionOf(PAGE, SECTION);
+  const [introduction] = section.split('### ');
+  return read(PAGE).replace(section, () => introduction + tablesOf(scenarios));
 }
 
 export const writeTable = (scenarios: readonly Scenario[]): void =>
   writeFileSync(join(ROOT, PAGE), pageWith(scenarios));
 
 export const tableProblems = (scenarios: readonly Scenario[]): string[] =>
-  pageWith(scenarios) === read(PAGE) ? [] : [`The table in ${PAGE} is out of date: npm run rehearse:alarms -- --write`];
+  pageWith(scenarios) === read(PAGE)
+    ? []
+    : [`The tables in ${PAGE} are out of date: npm run rehearse:alarms -- --write`];
