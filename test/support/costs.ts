@@ -252,8 +252,10 @@ export const TABLES = {
   ),
 };
 
-/** The page's first table. It takes the amounts that tests count: the totals of an idle pool and cell, and the cell's fixed costs. */
-export function defaultsTable(counted: { pool: number; cell: number; cellMonitoring: number }): string {
+/** The page's first table. It takes the amounts that tests count: the totals of jobs and of an idle pool and cell, and their monitoring. */
+export function defaultsTable(
+  counted: Record<'serverJob' | 'job' | 'jobMonitoring' | 'pool' | 'cell' | 'cellMonitoring', number>,
+): string {
   const heartbeats = SECONDS / ELECTION.heartbeatS;
   const servers = heartbeats * (PRICES.write + PRICES.read);
   const watchdogLogs = ((heartbeats * 0.4) / 1e6) * PRICES.logGb;
@@ -265,8 +267,10 @@ export function defaultsTable(counted: { pool: number; cell: number; cellMonitor
       servers + expiryTimers(heartbeats),
       4 * PRICES.alarm + PRICES.dashboard + watchdogLogs,
     ],
-    ['a continuous leader in Lambda', lambda(alwaysMode()), sum(cloudWatch('always'))],
-    ['a job in Lambda, once a minute', lambda(scheduledMode()), sum(cloudWatch('scheduled'))],
+    ['`ServerlessElection` with a continuous leader in Lambda', lambda(alwaysMode()), sum(cloudWatch('always'))],
+    ['the same in mode `scheduled`', lambda(scheduledMode()), sum(cloudWatch('scheduled'))],
+    ['a job on two servers, with only a table', counted.serverJob, 0],
+    ['a job in Lambda with `ScheduledJob`', counted.job - counted.jobMonitoring, counted.jobMonitoring],
     ['an idle pool of three workers, with only tables', counted.pool, 0],
     [
       'the same with `TenureCluster`',

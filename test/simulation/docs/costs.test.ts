@@ -9,20 +9,27 @@ test.each(Object.entries(TABLES))('the table `%s`', (_, table) => {
 });
 
 /** The first amount in a row that another test compares with counted requests. */
-const amountOf = (label: string): number =>
-  Number(new RegExp(`^\\| ${label} \\|.*?\\$([\\d.]+)`, 'm').exec(page.slice(page.indexOf('## Tasks')))![1]);
+const amountOf = (label: string, heading = '## Tasks'): number =>
+  Number(new RegExp(`^\\| ${label} \\|.*?\\$([\\d.]+)`, 'm').exec(page.slice(page.indexOf(heading)))![1]);
 
 test('the table of costs with the defaults', () => {
-  const cellMonitoring = ['Container Insights', 'metrics', 'alarms', 'logs', 'dashboard'].map(amountOf);
-  const counted = { pool: amountOf('idle'), cell: amountOf('two gateways, load balancer') };
+  const cellMonitoring = ['Container Insights', 'metrics', 'alarms', 'logs', 'dashboard'].map((item) => amountOf(item));
+  const jobRow = page.split('\n').find((line) => line.startsWith('| a run of 2 s every minute |'))!;
+  const [, , jobLogs, jobAlarms, job] = jobRow.match(/(?<=\$)[\d.]+/g)!.map(Number);
+  const counted = {
+    serverJob: amountOf('every minute', '## Scheduled jobs'),
+    job: job!,
+    jobMonitoring: jobLogs! + jobAlarms!,
+    pool: amountOf('idle'),
+    cell: amountOf('two gateways, load balancer'),
+  };
   expect(page).toContain(defaultsTable({ ...counted, cellMonitoring: cellMonitoring.reduce((a, b) => a + b) }));
 });
 
 test('the amounts that the README quotes', () => {
   const totalsIn = (text: string) => text.match(/\$[\d.]+(?= \|$)/gm)!;
-  const [election, , leader, job, pool, , cell] = totalsIn(page);
-  const [scheduledJob] = totalsIn(page.slice(page.indexOf('## Scheduled jobs')));
-  expect(totalsIn(read('README.md'))).toEqual([election, scheduledJob, job, leader, pool, cell]);
+  const [election, , leader, , serverJob, job, pool, , cell] = totalsIn(page);
+  expect(totalsIn(read('README.md'))).toEqual([election, leader, serverJob, job, pool, cell]);
 });
 
 test('the prices of the demo app', () => {
