@@ -16,7 +16,7 @@ const election = new Election({ name: 'billing', tableName });
 election.on('elected', ({ term }) => console.log(`leading term ${term}`));
 election.on('lost', ({ term, reason }) => console.log(`term ${term} is over: ${reason}`));
 election.on('error', (error) => console.error(error.message));
-process.once('SIGTERM', () => election.close()); // a deploy: hand over without a gap, then exit
+process.once('SIGTERM', () => election.close()); // a deploy: hand over to a standby, then exit
 
 await election.run(async (leadership) => {
   while (!leadership.signal.aborted) {
