@@ -508,7 +508,8 @@ export class Election implements AsyncDisposable {
    * Stops campaigning. A leader shuts down as described for {@link run}, and the promise resolves when the lease is
    * released or has expired. A leadership from {@link campaign} is released only when its owner resigns, because only
    * the owner knows that the work has stopped; until then it is renewed for up to `drainMs`. A job with `finishOnShutdown`
-   * first ends its try. Idempotent; never throws.
+   * first ends its try. If the table is unavailable, it gives up at most `leaseMs` plus `renewMs` after the work has
+   * stopped. Idempotent; never throws.
    */
   close(): Promise<void> {
     this.#closing ??= this.#close();

@@ -62,6 +62,12 @@ const logger = loggerOf('job');
  * each outcome as JSON, and emits the metrics `JobFailed` and `JobOverdue`. The job may block the event loop: a thread
  * then renews the lease.
  *
+ * Without `everyMinute`, the first try waits for the lease for up to half of the invocation, and a late retry is left to
+ * Lambda's retry of the invocation. With `timeoutMs`, a try starts whenever that much time is left.
+ *
+ * Lambda logs the enumerable fields of what a handler throws, so the handler makes an error's other fields
+ * non-enumerable. Your code can still read them.
+ *
  * @param election the job's election. Its errors are logged
  * @param job receives the leadership, the firing's time and the number of earlier tries
  * @throws TenureError `BadOption` for invalid arguments. An invocation rejects if the run fails or cannot start: with the

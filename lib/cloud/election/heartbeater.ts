@@ -27,7 +27,11 @@ export interface Work {
   readonly entry: string;
   /** Additional environment variables. Default: none. */
   readonly environment?: Record<string, string>;
-  /** The bundling options of `NodejsFunction`, such as `externalModules`, `nodeModules` and `loader`. Default: Tenure's. */
+  /**
+   * The bundling options of `NodejsFunction` except `preCompilation`, such as `{ nodeModules: ['sharp'] }`. Copy files that
+   * the work reads with `commandHooks`. For a package that does not run in strict mode, set `format: OutputFormat.CJS`.
+   * Default: an ES module, with the AWS SDK from your `node_modules`.
+   */
   readonly bundling?: WorkBundling;
 }
 
