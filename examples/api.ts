@@ -9,7 +9,6 @@ import { Election, type LeaderStatus, type Leadership } from 'tenure';
 
 /** Campaigning and resigning explicitly. */
 export async function byHand(election: Election, charge: (leadership: Leadership) => Promise<void>) {
-  // #region campaign
   await using leadership = await election.campaign({ signal: AbortSignal.timeout(60_000) }); // cancels only the wait
   await leadership.proclaim({ address: '10.0.0.7:8080' }); // observers read it from the status's `value`
   while (!leadership.signal.aborted && leadership.remainingMs() > 500) {
@@ -17,7 +16,6 @@ export async function byHand(election: Election, charge: (leadership: Leadership
     await charge(leadership);
   }
   const { released } = await leadership.resign({ to: 'worker-2' }); // reserves the lease for worker-2
-  // #endregion
   return { term: leadership.term, released };
 }
 
@@ -82,10 +80,8 @@ export async function withSuccession(
 
 /** Failover without waiting for the lease, when only the process has died. */
 export async function guarded(tableName: string, signal: AbortSignal) {
-  // #region guarded
   await using election = new Election({ name: 'billing', tableName, guardian: true, wake: {} });
   await election.run((leadership) => work(leadership), { signal });
-  // #endregion
 }
 
 /** A job that runs until the signal aborts. */
@@ -95,11 +91,9 @@ async function work({ signal }: Leadership): Promise<void> {
 
 /** An operator's actions. */
 export async function operating(tableName: string, client: DynamoDBDocumentClient) {
-  // #region operate
   await using election = new Election({ name: 'billing', tableName, client });
   const { term, holder } = await election.leader();
   await election.challenge({ why: 'deploy' }); // every leader yields to an operator
   if (holder !== undefined) await election.revoke({ term, holder, dead: false }); // or remove the leader; its lease must expire first
-  // #endregion
   return election.leader();
 }

@@ -29,6 +29,11 @@ export class BillingStack extends Stack {
       monitoring: { fromTable: true }, // also sees a leader that reports no metrics
     });
 
+    for (const grantee of billing.heartbeaters) {
+      Grant.addToPrincipal({ grantee, actions: ['dynamodb:UpdateItem'], resourceArns: [work.tableArn] });
+    }
+    // #endregion
+
     // A container can join the same election. This sets its environment and grants its permissions.
     const task = new FargateTaskDefinition(this, 'Task');
     task.addContainer('billing', {
@@ -38,11 +43,7 @@ export class BillingStack extends Stack {
       logging: LogDrivers.awsLogs({ streamPrefix: 'billing' }),
     });
     billing.connect(task);
-
-    for (const grantee of [...billing.heartbeaters, task.taskRole]) {
-      Grant.addToPrincipal({ grantee, actions: ['dynamodb:UpdateItem'], resourceArns: [work.tableArn] });
-    }
-    // #endregion
+    Grant.addToPrincipal({ grantee: task.taskRole, actions: ['dynamodb:UpdateItem'], resourceArns: [work.tableArn] });
 
     // A function that is called at every change of leader.
     const leaders = new TableV2(this, 'Leaders', { partitionKey: { name: 'id', type: AttributeType.STRING } });

@@ -1,5 +1,4 @@
 /** The work of a `Heartbeater`: a module that exports `lead`. The constructs bundle it into each candidate's function. */
-// #region heartbeater-work
 import { setTimeout as wait } from 'node:timers/promises';
 import { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { DynamoDBDocumentClient, UpdateCommand } from '@aws-sdk/lib-dynamodb';
@@ -24,4 +23,3 @@ export async function lead(leadership: Leadership): Promise<void> {
     }
   }
 }
-// #endregion

@@ -1,5 +1,4 @@
 /** Your own function as a candidate, with your bundling, runtime and layers. */
-// #region own-function
 import { Election } from 'tenure';
 import { heartbeater } from 'tenure/lambda';
 import { lead } from './heartbeater-work.js';
@@ -8,4 +7,3 @@ const election = Election.fromEnvironment({ build: process.env.BUILD }); // 1 to
 election.on('error', (error) => console.error(error.message));
 
 export const handler = heartbeater(lead, { election });
-// #endregion

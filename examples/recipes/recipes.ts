@@ -27,10 +27,8 @@ export function onceAtATime(tableName: string, importOrders: (signal: AbortSigna
 
 /** At most five concurrent queries reach the old database. */
 export async function fiveAtATime(tableName: string, query: (signal: AbortSignal) => Promise<string>) {
-  // #region recipes-semaphore
   const semaphore = new Semaphore({ name: 'old-database', permits: 5, tableName });
   const answer = await semaphore.run(({ signal }) => query(signal));
-  // #endregion
   return answer;
 }
 
@@ -63,10 +61,8 @@ export async function together(tableName: string, shard: number) {
 
 /** All processes get the first value proposed. */
 export async function agreed(tableName: string, mine: string) {
-  // #region recipes-agreement
   const agreement = new Agreement<string>({ name: 'encryption-key-id', tableName });
   const keyId = await agreement.propose(mine);
-  // #endregion
   return keyId;
 }
 
@@ -90,7 +86,5 @@ export function limited(tableName: string, setLimit: (perSecond: number) => void
 
 /** A deposed leader cannot overwrite its successor's value. */
 export async function setByLeader(limits: Configuration<{ perSecond: number }>, leadership: { term: number }) {
-  // #region recipes-configuration-term
   await limits.set({ perSecond: 50 }, { term: leadership.term });
-  // #endregion
 }

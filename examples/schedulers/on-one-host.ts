@@ -6,7 +6,6 @@ import { type CronRunOnceOptions, Election, type JobHandler } from 'tenure';
 
 const tableName = process.env.TENURE_TABLE ?? 'tenure';
 
-// #region on-one-host
 /** Call it whenever your scheduler fires, with the same `cron` and `timeZone`. Returns whether the job ran on this host. */
 export async function onOneHost(name: string, schedule: CronRunOnceOptions, job: JobHandler): Promise<boolean> {
   await using election = new Election({ name, tableName });
@@ -14,4 +13,3 @@ export async function onOneHost(name: string, schedule: CronRunOnceOptions, job:
   const { ran } = await election.runOnce(job, schedule);
   return ran;
 }
-// #endregion

@@ -62,6 +62,9 @@ const logger = loggerOf('job');
  * each outcome as JSON, and emits the metrics `JobFailed` and `JobOverdue`. The job may block the event loop: a thread
  * then renews the lease.
  *
+ * With `everyMinute`, a try starts only in the first 5% of an invocation, or its first 2 seconds, and is otherwise left to
+ * the next tick. If none comes before the next firing or the starting deadline, it may start during the first minute.
+ *
  * Without `everyMinute`, the first try waits for the lease for up to half of the invocation, and a late retry is left to
  * Lambda's retry of the invocation. With `timeoutMs`, a try starts whenever that much time is left.
  *

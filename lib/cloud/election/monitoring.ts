@@ -227,6 +227,9 @@ export class Monitoring extends ElectionMetrics {
   /**
    * Adds the alarms of a candidate function that has its own trigger. If it is in another stack, so are its alarms, unless
    * that would make the stacks depend on each other. In another account, Region or stage it gets none.
+   *
+   * A composite alarm that must be deployed before the function cannot include them. It gets another alarm of the
+   * election in their place, and synthesis says so.
    * @param invokedEvery the longest time between two invocations, for the alarm `notInvoked`. Default: no such alarm
    */
   watchFunction(fn: IFunction, invokedEvery?: Duration): void {

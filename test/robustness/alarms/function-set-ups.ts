@@ -12,7 +12,7 @@ import { scratchFolder } from '../../support/account/scratch.js';
 import { synthesise } from '../../support/account/synthesis.js';
 import type { Assembly } from '../../support/account/template.js';
 import { MINUTE } from '../../support/account/timeline.js';
-import { ROOT, sectionOf } from '../../support/markdown.js';
+import { ROOT, read } from '../../support/markdown.js';
 import type { FaultName } from './function-faults.js';
 import { type Expectation, once, type SetUp } from './scenario.js';
 import { bundle, ownFunction, program } from './user-code.js';
@@ -75,14 +75,13 @@ export const jobStack = (name: string, schedule: string, timeZone?: string): (()
     giveWork(stack, [new ScheduledJob(stack, 'Report', { job: 'report', work, schedule, timeZone }).function]);
   });
 
-/** The template is the manual's own, around the output of `tenure table print`. */
+/** The template is the example, around the output of `tenure table print`. */
 function samExample(): Assembly {
-  const [, yaml] = /```yaml\n(Transform:[^`]*)```/.exec(sectionOf('docs/reference/deployment.md', 'Without the CDK'))!;
   const print = ['--import', 'tsx', 'bin/tenure.ts', 'table', 'print', '--json', '--grant', 'candidate=billing'];
   const printed = execFileSync(process.execPath, print, { cwd: ROOT, encoding: 'utf8' });
   const folder = scratchFolder();
   bundle('leader-only', join(folder, 'billing/index.mjs'));
-  return transformSam('Sam', yaml!, JSON.parse(printed), folder);
+  return transformSam('Sam', read('examples/sam-template.yaml'), JSON.parse(printed), folder);
 }
 
 /** Lambda's own count of errors shows what a dead process cannot report. */

@@ -30,9 +30,9 @@ const TABLES: Readonly<Record<string, Variants>> = {
     app: 'with `fromTable`',
     mixed: 'beside a function',
   },
-  'The SAM template': { SAM: '' },
+  'The SAM template, with `leaderOnly()`': { SAM: '' },
   '`TenureCluster`': { cluster: '' },
-  'A cell': { cell: '', 'cell with its own image': '' },
+  '`Cell`': { cell: '', 'cell with its own image': '' },
 };
 
 /** The cells "alarm" and "within". */

@@ -1,4 +1,4 @@
-/** The manifest in docs/elections/containers.md is consistent, and sets variables that the library reads. */
+/** The manifest examples/kubernetes.yaml is consistent, and sets variables that the library reads. */
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { expect, test } from 'vitest';
@@ -26,8 +26,7 @@ interface PodSpec {
 }
 
 test('the Kubernetes manifest', () => {
-  const text = readFileSync(new URL('../../../docs/elections/containers.md', import.meta.url), 'utf8');
-  const [, yaml = ''] = /```yaml\n([\s\S]*?)```/.exec(text) ?? [];
+  const yaml = readFileSync(new URL('../../../examples/kubernetes.yaml', import.meta.url), 'utf8');
   const documents = parseAllDocuments(yaml);
   for (const { errors, warnings } of documents) expect([...errors, ...warnings]).toEqual([]);
   const [account, deployment] = documents.map((document) => document.toJS());

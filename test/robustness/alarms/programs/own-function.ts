@@ -1,4 +1,4 @@
-/** As in "Your own function" of docs/elections/lambda.md. */
+/** As in examples/own-function.ts. */
 import { Election } from 'tenure';
 import { heartbeater } from 'tenure/lambda';
 import { lead } from './work.js';
