@@ -66,7 +66,7 @@ const logger = loggerOf('job');
  * the next tick. If none comes before the next firing or the starting deadline, it may start during the first minute.
  *
  * Without `everyMinute`, the first try waits for the lease for up to half of the invocation, and a late retry is left to
- * Lambda's retry of the invocation. With `timeoutMs`, a try starts whenever that much time is left.
+ * Lambda's retry of the invocation. In both cases, a try with `timeoutMs` starts whenever that much time is left.
  *
  * Lambda logs the enumerable fields of what a handler throws, so the handler makes an error's other fields
  * non-enumerable. Your code can still read them.
