@@ -5,20 +5,20 @@
 import { type Clock, type Instant, sleep } from '../../base/clock.js';
 import { isTenureError, type TenureError } from '../../base/errors.js';
 import { wasAbandoned } from '../../base/hedge.js';
-import { anySet, Latch, type ReadonlyLatch } from '../../base/latch.js';
+import { Latch, type ReadonlyLatch } from '../../base/latch.js';
 import { backoffMs } from '../../base/retry.js';
 import { refusedUnchangedError, showsOwnAcquisition, wasNotApplied } from '../../lease/outcome.js';
 import { type LeaseRecord, sameVersion, type Version } from '../../lease/record.js';
-import type { AcquireWrite, Reply } from '../../lease/store.js';
-import { FREE_REASONS } from '../../names/reasons.js';
+import type { Reply } from '../../lease/store.js';
 import type { Context } from '../context.js';
 import { type Observation, RecordWatcher } from '../record-watcher.js';
 import { asTenureError, sendRequest } from '../request.js';
 import type { Roster } from '../roster/roster.js';
 import { likelyNonces } from '../term/nonces.js';
+import { FastPath, type Unread } from '../wake/fast-path.js';
 import type { Announcement } from '../wake/hint.js';
 import { Challenges } from './challenges.js';
-import { type Bid, Claims, isSecretOf, type LeaseClaim, mayStillLand, newOwnerToken, type WonTerm } from './claims.js';
+import { type Bid, Claims, type LeaseClaim, mayStillLand, newOwnerToken, type WonTerm } from './claims.js';
 import type { HoldOff } from './hold-off.js';
 import { decideTry, isTaken, type Preflight, skipsReservation, type TryHints } from './try-run.js';
 
@@ -36,9 +36,6 @@ export interface CampaignConditions {
   readonly build?: string | undefined;
 }
 
-/** The extra conditions of an acquisition whose version was named by a datagram and not read. */
-type Unread = Pick<AcquireWrite, 'freeAfter' | 'ended'>;
-
 export class Acquisition {
   readonly #watcher: RecordWatcher;
   readonly #claims = new Claims();
@@ -46,6 +43,8 @@ export class Acquisition {
   /** The version for which the stagger delay has already elapsed. */
   #staggeredFor: string | undefined;
   readonly #pause: Pause;
+  /** Idle without the option `wake`. */
+  readonly #fastPath: FastPath;
   /** Failed writes in a row. */
   #failures = 0;
   #lastFailure: TenureError | undefined;
@@ -65,6 +64,12 @@ export class Acquisition {
   ) {
     this.#watcher = new RecordWatcher(context);
     this.#pause = new Pause(context.clock);
+    this.#fastPath = new FastPath(context, this.#watcher, this.#claims, holdOff, {
+      acquire: this.#acquire.bind(this),
+      preparer: this.#preparer.bind(this),
+      handleReply: this.#handleReply.bind(this),
+      backOff: this.#backOff.bind(this),
+    });
     this.challenges = new Challenges(context, this.#claims, () => this.wake());
     this.#value = context.value;
   }
@@ -81,7 +86,8 @@ export class Acquisition {
 
   /** Polls now instead of at the next heartbeat. `named` is the version from a wake-up datagram, if there was one. */
   wake(named?: Announcement): void {
-    this.#pause.end(named);
+    if (named !== undefined) this.#fastPath.onNamed(named);
+    this.#pause.end();
   }
 
   /** Makes the next acquisition choose a term above that of a fence that was found. */
@@ -121,14 +127,14 @@ export class Acquisition {
     let fatal: TenureError | undefined;
     while (!stop.isSet && fatal === undefined) {
       // 1. Fast path: a wake-up datagram named a released version. Try to acquire it without reading.
-      const named = this.#pause.named();
-      const unread = named && (await this.#acquireUnread(named, stop));
+      const named = this.#fastPath.takeNamed();
+      const unread = named && (await this.#fastPath.acquire(named, stop));
       if (unread !== undefined) return unread;
       // 2. Read the record. If the lease looked free, wait for our stagger delay first, so that standbys do not all
       //    write at once.
       await this.#waitStaggerDelay(stop);
       if (stop.isSet) break;
-      const seen = await this.#pause.unlessNamed(this.#watcher.poll({ until: stop }));
+      const seen = await this.#fastPath.unlessNamed(this.#watcher.poll({ until: stop }));
       if (seen === undefined) {
         fatal = this.#fatal(keepTrying);
         if (fatal === undefined) await this.#pause.until(this.#watcher.nextAt, stop);
@@ -202,56 +208,6 @@ export class Acquisition {
       await this.#backOff(asTenureError(cause, `Acquiring election "${context.election}"`), stop);
     }
     return undefined;
-  }
-
-  /** Takes the version that a datagram named without reading it: a released lease, or a hand-over that we asked for. */
-  async #acquireUnread(named: Announcement, stop: ReadonlyLatch): Promise<WonTerm | undefined> {
-    const { context } = this;
-    const held = this.#watcher.observation?.record;
-    const { proof } = named;
-    // A valid proof shows that the holder's work has ended, so our write need not wait for the holder's.
-    const beat = proof && held && isSecretOf(held.attempt, proof.secret) ? proof.beat : undefined;
-    const challenge = this.#claims.grantedBy(named);
-    if (challenge === undefined) {
-      if (this.#claims.hasTooManyBids) return undefined;
-      const released = this.#watcher.announcedRelease(named, this.holdOff.untilFor(held));
-      const unread: Unread =
-        beat === undefined
-          ? { freeAfter: FREE_REASONS }
-          : { freeAfter: ['resigned'], ended: { beat, reason: 'resigned' } };
-      return released && this.#acquire(released, stop, unread);
-    }
-    const { id } = context;
-    try {
-      const reply = await (beat !== undefined && held?.term === challenge.term
-        ? this.#takeHandOver(challenge, held, beat)
-        : this.#renewHandOver(challenge));
-      return this.#handleReply(reply, id, challenge);
-    } catch (cause) {
-      await this.#backOff(asTenureError(cause, `Accepting the hand-over of election "${context.election}"`), stop);
-      return undefined;
-    }
-  }
-
-  /** Writes the hand-over in place of the leader, whose work ended at `beat`. */
-  #takeHandOver(challenge: LeaseClaim, { holder, ...held }: LeaseRecord, beat: number): Promise<Reply> {
-    const prepare = this.#preparer(challenge, { term: challenge.term + 1, beat: 0 });
-    const seen = { ...held, beat: beat + 1, previous: holder };
-    return sendRequest(this.context, 'acquire', (options, sent) =>
-      this.context.store.acquire(
-        { ...prepare(sent), seen, freeAfter: ['resigned'], ended: { beat, reason: 'yielded' } },
-        options,
-      ),
-    );
-  }
-
-  /** Renews a term that the leader says it has handed over. */
-  #renewHandOver(challenge: LeaseClaim): Promise<Reply> {
-    const prepare = this.#preparer(challenge, { term: challenge.term + 1, beat: 1 });
-    return sendRequest(this.context, 'renew', (options, sent) => {
-      const { mark, ...write } = prepare(sent);
-      return this.context.store.renew({ ...write, beat: 1, marks: { known: [], next: mark }, unread: true }, options);
-    });
   }
 
   /**
@@ -407,8 +363,6 @@ export class Acquisition {
 class Pause {
   #wake = new Latch();
   #isWoken = false;
-  #named: Announcement | undefined;
-  #isNamed = new Latch();
 
   constructor(private readonly clock: Clock) {}
 
@@ -417,27 +371,9 @@ class Pause {
     return this.#isWoken;
   }
 
-  /**
-   * Ends the current pause, or the next one if there is none.
-   * @param named the version from a wake-up datagram, if there was one
-   */
-  end(named?: Announcement): void {
-    this.#named = named ?? this.#named;
-    if (named !== undefined) this.#isNamed.set();
+  /** Ends the current pause, or the next one if there is none. */
+  end(): void {
     this.#wake.set();
-  }
-
-  /** Returns and clears the version that a datagram has named. */
-  named(): Announcement | undefined {
-    const named = this.#named;
-    this.#named = undefined;
-    this.#isNamed = new Latch();
-    return named;
-  }
-
-  /** Resolves with the result of the read, or with undefined as soon as a datagram names a version. */
-  unlessNamed<T>(reads: Promise<T>): Promise<T | undefined> {
-    return Promise.race([reads, anySet(this.#isNamed).then(() => undefined)]);
   }
 
   /** @param mono the end of the pause, in monotonic ms */

@@ -7,6 +7,7 @@ const table = at('lib/simulation/election/table.ts');
 const BURY = "mine(r, office, marks) ? { ...released(r, 'revoked', at), reason: 'crashed'";
 const writes = at('lib/lease/writes.ts');
 const acquisition = at('lib/election/campaign/acquisition.ts');
+const fastPath = at('lib/election/wake/fast-path.ts');
 const roster = at('lib/election/roster/roster.ts');
 
 const HANDED_LATE = 'a duplicated renewal arrives after the hand-over that it anticipated';
@@ -124,7 +125,7 @@ export const GUARDIAN_MUTANTS: readonly Mutant[] = [
     number: 275,
     name: 'an announced release is read before it is acquired',
     breaks: 'to acquire the lease, b sent',
-    patches: [acquisition('const named = this.#pause.named();', 'const named = this.#pause.named() && undefined;')],
+    patches: [acquisition('this.#fastPath.takeNamed();', 'this.#fastPath.takeNamed() && undefined;')],
     by: { scenario: 'the next candidate takes a released lease without reading' },
   },
   {
@@ -166,7 +167,7 @@ export const GUARDIAN_MUTANTS: readonly Mutant[] = [
     number: 281,
     name: 'a handed-over term is read before it is renewed',
     breaks: 'to accept the hand-over, b sent',
-    patches: [acquisition('this.#claims.grantedBy(named);', "undefined as ReturnType<Claims['grantedBy']>;")],
+    patches: [fastPath('this.claims.grantedBy(named);', "undefined as ReturnType<Claims['grantedBy']>;")],
     by: { scenario: 'a challenger accepts a hand-over without reading' },
   },
   {
@@ -174,9 +175,9 @@ export const GUARDIAN_MUTANTS: readonly Mutant[] = [
     name: 'a challenger trusts a datagram that announces a hand-over',
     breaks: 'S11',
     patches: [
-      acquisition(
+      fastPath(
         'const reply = await (beat',
-        'const record = { ...context.view.latest!, ...named, holder: id, attempt: challenge.attempt };\n      if (named) return this.#onWin({ record, sentAt: undefined, handedOver: true });\n      const reply = await (beat',
+        'const record = { ...context.view.latest!, ...named, holder: id, attempt: challenge.attempt };\n      if (named) return { record, sentAt: undefined, handedOver: true };\n      const reply = await (beat',
       ),
     ],
     by: { scenario: 'a datagram announces a hand-over while the leader is still working' },
@@ -186,7 +187,10 @@ export const GUARDIAN_MUTANTS: readonly Mutant[] = [
     name: 'a challenger waits for its read to finish before it acts on a datagram',
     breaks: 'b leads at once',
     patches: [
-      acquisition('await this.#pause.unlessNamed(this.#watcher.poll({ until: stop }))', 'await this.#watcher.poll()'),
+      acquisition(
+        'await this.#fastPath.unlessNamed(this.#watcher.poll({ until: stop }))',
+        'await this.#watcher.poll()',
+      ),
     ],
     by: { scenario: "a hand-over while the challenger's read is in flight" },
   },

@@ -4,6 +4,7 @@ import { at, type Mutant } from './mutant.js';
 const table = at('lib/simulation/election/table.ts');
 const writes = at('lib/lease/writes.ts');
 const acquisition = at('lib/election/campaign/acquisition.ts');
+const fastPath = at('lib/election/wake/fast-path.ts');
 const release = at('lib/election/term/release.ts');
 
 const CLONE = 'a leader reveals its secret after its clone has renewed';
@@ -19,7 +20,7 @@ export const PROOF_MUTANTS: readonly Mutant[] = [
     number: 410,
     name: 'a secret is not compared with the owner token',
     breaks: 'S2',
-    patches: [acquisition(' && isSecretOf(held.attempt, proof.secret)', '')],
+    patches: [fastPath(' && isSecretOf(held.attempt, proof.secret)', '')],
     by: { scenario: 'a datagram with the secret of an earlier term' },
   },
   {
