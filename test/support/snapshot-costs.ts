@@ -14,7 +14,7 @@ const RING = 65_536;
 const MOST_COUNTED_BYTES = 3_000_000;
 const NODE_BYTES = 10_000;
 /** The model of writes to any key has this many keys, of this size, and takes this many snapshots. */
-const [KEYS, KEY_BYTES, ROUNDS] = [500, 100, 40];
+const [KEYS, KEY_BYTES, ROUNDS] = [500, 100, 120];
 
 export interface CountedState {
   /** Its full snapshot. */
@@ -91,6 +91,8 @@ export async function withAnyKey(state: CountedState, log: LogRate, writesPerSec
   const random = new SeededRandom(1);
   const fullBytes = (await small.snapshot()).storedBytes!;
   const writes = (slotsBetween(state, log) * writesPerSecond * fullBytes) / log.slots / state.pointer.storedBytes!;
+  const { snapshots } = small;
+  Object.assign(snapshots, { mostCopiedBytes: (snapshots.mostCopiedBytes * fullBytes) / state.pointer.storedBytes! });
   let written = 0;
   let reused = 0;
   for (let round = 0; round < ROUNDS; round += 1) {

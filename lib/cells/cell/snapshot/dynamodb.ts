@@ -65,6 +65,9 @@ interface SavedChunks {
 const unitsOf = (item: Item): number => Math.ceil(itemBytes(item) / UNIT_BYTES);
 
 export class DynamoSnapshots implements SnapshotStore {
+  /** Writing and deleting this twice takes 15% of the units between two snapshots of a large state. */
+  readonly mostCopiedBytes: number = 1_700_000;
+
   /** @param newId returns a unique id */
   constructor(
     private readonly place: CellPlace,
@@ -113,7 +116,7 @@ export class DynamoSnapshots implements SnapshotStore {
   /** Saves parts that are packed already. */
   async store(snapshot: NewSnapshot, packed: Packed, pace: Pace, isRepair = false): Promise<string> {
     const { place } = this;
-    const { slot, logBytes, at, unchecked, checkedSlot, fallback } = snapshot;
+    const { slot, logBytes, at, unchecked, checkedSlot, fallback, replaces } = snapshot;
     const id = this.newId();
     const ids = fallback === undefined ? [id, this.newId()] : [id];
     const pointer = keyIn(place, 'snapshot');
@@ -135,7 +138,7 @@ export class DynamoSnapshots implements SnapshotStore {
     };
     const isNewest = either(absent('pk'), below('slot', slot));
     const write = {
-      when: fallback === undefined ? [isNewest] : [isNewest, is('id', fallback.id)],
+      when: replaces === undefined ? [isNewest] : [isNewest, is('id', replaces)],
       set,
       remove: Object.entries(optional).flatMap(([name, value]) => (value === undefined ? name : [])),
     };

@@ -18,6 +18,8 @@ const MOST_BYTES = 64_000_000;
 /** Nor beyond this share of the ring. The rest leaves time to write it. */
 const RING_SHARE = 5 / 8;
 const RING_SHARE_OF_OTHERS = 3 / 4;
+/** A fallback that has fallen behind catches up when the log since has cost this many times what that adds. */
+const CATCH_UP_FACTOR = 48;
 
 export interface LogPosition {
   readonly slot: number;
@@ -54,22 +56,48 @@ export function isSnapshotDue(
   return isPaidFor ? isLarge || isLong : isLarge && newBytes > MOST_BYTES;
 }
 
+/** Whether the log since a snapshot has cost as much as `factor` times its size. */
+const hasCost = (
+  factor: number,
+  { slot, logBytes, bytes, storedBytes = 0 }: SnapshotSource,
+  log: LogPosition,
+): boolean => (log.slot - slot) * UNIT_BYTES >= factor * storedBytes || log.bytes - logBytes >= factor * bytes;
+
 /** Whether a delta should use a snapshot's rows. Every snapshot that does is lost with it, so it is replaced once that costs little. */
-export const isWorthKeeping = ({ slot, logBytes, bytes, storedBytes = 0 }: SnapshotSource, log: LogPosition): boolean =>
-  (log.slot - slot) * UNIT_BYTES < RENEWAL_FACTOR * storedBytes && log.bytes - logBytes < RENEWAL_FACTOR * bytes;
+export const isWorthKeeping = (source: SnapshotSource, log: LogPosition): boolean =>
+  !hasCost(RENEWAL_FACTOR, source, log);
+
+/**
+ * Whether the next snapshot builds on the fallback, so that the current one becomes the fallback. That stores each changed row
+ * a second time, which is put off while many rows change. The fallback then stays as it is.
+ * @param sizes the size of the next snapshot's own rows, if it builds on the one or the other
+ */
+export function isFallbackDue(
+  current: SnapshotPointer,
+  sizes: { readonly onCurrent: number; readonly onFallback: number },
+  log: LogPosition,
+  mostCopiedBytes = Number.POSITIVE_INFINITY,
+): boolean {
+  const { fallback } = current;
+  const { bytes, storedBytes } = sizesOf(current);
+  const compression = storedBytes / bytes;
+  if (fallback === undefined || sizes.onCurrent * compression <= mostCopiedBytes) return true;
+  const added = sizes.onFallback - sizes.onCurrent;
+  return hasCost(CATCH_UP_FACTOR, { ...fallback, bytes: added, storedBytes: added * compression }, log);
+}
 
 const HOUR_MS = 3_600_000;
 const KEPT_HOURS = 24;
 
 /**
  * The snapshots to delete: those that the log no longer reaches, except the first of each hour within a day of the newest, the
- * last that was checked, and the sources of all that stay. The log reached the fallback when the current one was taken, so it stays.
+ * last that was checked, the fallback, and the sources of all that stay.
  * @param overwritten the last slot that the ring has overwritten
  */
 export function expiredSnapshots<S extends RetainedSnapshot>(
   newestFirst: readonly S[],
   overwritten: number,
-  current: Pick<SnapshotPointer, 'sources' | 'checkedSlot'> = {},
+  current: Pick<SnapshotPointer, 'sources' | 'checkedSlot' | 'fallback'> = {},
 ): S[] {
   const hourOf = ({ at = Number.NaN }: S) => Math.floor(at / HOUR_MS);
   const finished = newestFirst.filter(({ at }) => at !== undefined);
@@ -78,6 +106,7 @@ export function expiredSnapshots<S extends RetainedSnapshot>(
   const kept = newestFirst.filter(
     (snapshot) =>
       snapshot.slot >= overwritten ||
+      snapshot.id === current.fallback?.id ||
       hourly.get(hourOf(snapshot)) === snapshot ||
       (snapshot.slot > 0 && snapshot.slot === current.checkedSlot),
   );

@@ -53,15 +53,16 @@ export interface SnapshotPointer extends SnapshotPosition, Content, Checks, Mayb
 }
 
 export interface NewSnapshot extends SnapshotPosition, Checks, MaybeDelta {
-  /**
-   * The current snapshot. If another replaces it first, this one is dropped, because a sweep may then delete what it needs.
-   * A snapshot without a fallback is stored twice, and the copy becomes its fallback.
-   */
+  /** The id of the current snapshot. If another replaces it first, this one is dropped, because a sweep may then delete what it needs. */
+  readonly replaces?: string | undefined;
+  /** A snapshot without a fallback is stored twice, and the copy becomes its fallback. */
   readonly fallback?: SnapshotSource | undefined;
 }
 
 /** A replaced snapshot is kept while the log still reaches back to it, and one an hour is kept for a day. */
 export interface SnapshotStore {
+  /** If more than this has changed since the last snapshot, as stored, the fallback may fall behind. Absent if storing is free. */
+  readonly mostCopiedBytes?: number | undefined;
   /** A strongly consistent read. Undefined if there is no snapshot yet. */
   pointer(): Promise<SnapshotPointer | undefined>;
   /** Yields the parts as they were saved. Throws `SnapshotGone` if one is missing; read the pointer again then. */

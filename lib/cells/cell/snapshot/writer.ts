@@ -1,6 +1,7 @@
 /**
  * Saves frozen states, each as a delta if the stored snapshots have most of its rows. Rows are recognised by their hashes.
  * A delta builds on the current snapshot's fallback, and the current one becomes its own. So two chains take turns, and share no item.
+ * While that would cost too much, a delta builds on the current snapshot instead, and keeps its fallback.
  */
 import type { Clock } from '../../../base/clock.js';
 import type { MachineTypes } from '../machine.js';
@@ -9,7 +10,7 @@ import type { Pace } from '../writing/pace.js';
 import { deltaPartOf, ownRowsOf, rowListOf } from './delta.js';
 import { asDamage, inTurns } from './load.js';
 import { RowHashes } from './row-hashes.js';
-import { isWorthKeeping } from './schedule.js';
+import { isFallbackDue, isWorthKeeping, type LogPosition } from './schedule.js';
 import type { Checks, SnapshotPointer, SnapshotSource, SnapshotStore } from './store.js';
 
 /** A start reads this many earlier snapshots at most. The rows of the smallest others are written again. */
@@ -31,9 +32,9 @@ interface Candidate {
   takenLength: number;
 }
 
-/** The rows of a state. For each, the candidate that has it, and its position there. */
+/** The rows of a state in one chain. For each, the candidate that has it, and its position there. */
 interface Matches {
-  readonly hashes: RowHashes;
+  readonly candidates: readonly Candidate[];
   readonly owners: (Candidate | undefined)[];
   readonly positions: number[];
 }
@@ -50,42 +51,54 @@ export class SnapshotWriter {
    */
   async save(frozen: FrozenState, current: SnapshotPointer | undefined, checks: Checks, pace: Pace): Promise<void> {
     const { snapshots, clock } = this.context;
-    const position = { ...frozen.position, ...checks, fallback: current && asSource(current) };
+    const previous = current && asSource(current);
+    const position = { ...frozen.position, ...checks, replaces: previous?.id, fallback: previous };
     const parts = () => inTurns(frozen.parts(), clock, pace);
     if (!frozen.mayBeDelta || snapshots.verify === undefined)
       return void (await snapshots.save(position, parts(), pace));
 
-    const candidates = await this.#candidates(current?.fallback, frozen, pace);
-    const matches = await match(parts(), candidates);
-    const used = chosen(candidates, matches.hashes.length);
+    const log = { slot: position.slot, bytes: position.logBytes };
+    const fallbackChain = await this.#fallbackChain(current, pace);
+    // Without a fallback, only a full snapshot can make the current one into one.
+    const currentChain = previous && fallbackChain.length > 0 ? [...(current.sources ?? []), previous] : [];
+    const onFallback = await this.#matchesIn(fallbackChain, log, pace);
+    const onCurrent = await this.#matchesIn(currentChain, log, pace);
+    const hashes = await match(parts(), [onFallback, onCurrent]);
+    const sizeOn = (matches: Matches) => hashes.length - takenBy(chosen(matches, hashes.length));
+    const sizes = { onFallback: sizeOn(onFallback), onCurrent: sizeOn(onCurrent) };
+    const keepsFallback = currentChain.length > 0 && !isFallbackDue(current!, sizes, log, snapshots.mostCopiedBytes);
+    if (keepsFallback) position.fallback = current!.fallback;
+
+    const [matches, other] = keepsFallback ? [onCurrent, onFallback] : [onFallback, onCurrent];
+    const used = chosen(matches, hashes.length);
     // The log no longer has these rows, so damage must be found while a gateway does.
     for (const { source } of used) await snapshots.verify(source, pace);
-    const own = used.length > 0 ? new RowHashes() : matches.hashes;
+    const own = used.length > 0 ? new RowHashes() : hashes;
     const delta = { sources: used.map(({ source }) => source) };
     const id = await (used.length > 0
-      ? snapshots.save({ ...position, ...delta }, encode(parts(), matches, used, own), pace)
+      ? snapshots.save({ ...position, ...delta }, encode(parts(), hashes, matches, used, own), pace)
       : snapshots.save(position, parts(), pace));
-    const otherChain = [current, ...(current?.sources ?? [])].map((source) => source?.id);
-    this.#known = new Map([...this.#known].filter(([known]) => otherChain.includes(known)));
-    for (const { source, hashes } of used) this.#known.set(source.id, hashes);
+    this.#known = new Map([...other.candidates, ...used].map(({ source, hashes }) => [source.id, hashes]));
     this.#known.set(id, own);
   }
 
-  async #candidates(fallback: SnapshotSource | undefined, { position }: FrozenState, pace: Pace): Promise<Candidate[]> {
+  /** The fallback and its sources. Empty if a recovery would not find it, so that a full snapshot starts the chain again. */
+  async #fallbackChain(current: SnapshotPointer | undefined, pace: Pace): Promise<SnapshotSource[]> {
+    const fallback = current?.fallback;
+    if (fallback === undefined) return [];
+    const retained = await pace.run(async () => this.context.snapshots.retained?.());
+    const found = retained?.find(({ id }) => id === fallback.id);
+    return found === undefined ? [] : [...(found.sources ?? []), fallback];
+  }
+
+  async #matchesIn(chain: readonly SnapshotSource[], log: LogPosition, pace: Pace): Promise<Matches> {
     const candidates: Candidate[] = [];
-    for (const source of fallback === undefined ? [] : await this.#chainOf(fallback, pace)) {
-      if (!isWorthKeeping(source, { slot: position.slot, bytes: position.logBytes })) continue;
+    for (const source of chain) {
+      if (!isWorthKeeping(source, log)) continue;
       const hashes = this.#known.get(source.id) ?? (await this.#read(source, pace));
       candidates.push({ source, hashes, isTaken: new Uint8Array(hashes.count), takenLength: 0 });
     }
-    return candidates;
-  }
-
-  /** A snapshot and its sources. Empty if a recovery would not find it, so that a full snapshot starts the chain again. */
-  async #chainOf(last: SnapshotSource, pace: Pace): Promise<SnapshotSource[]> {
-    const retained = await pace.run(async () => this.context.snapshots.retained?.());
-    const found = retained?.find(({ id }) => id === last.id);
-    return found === undefined ? [] : [...(found.sources ?? []), last];
+    return { candidates, owners: [], positions: [] };
   }
 
   /** Needed once for a copy, and for a snapshot that another process has written. */
@@ -108,41 +121,48 @@ function asSource(pointer: SnapshotPointer): SnapshotSource | undefined {
   return checksum === undefined ? undefined : { id, slot, logBytes, bytes, storedBytes, chunks, checksum };
 }
 
-async function match(parts: AsyncIterable<unknown>, candidates: readonly Candidate[]): Promise<Matches> {
-  const matches: Matches = { hashes: new RowHashes(), owners: [], positions: [] };
-  const { hashes, owners, positions } = matches;
+/** Looks for each row in each chain. Returns the hashes of all rows. */
+async function match(parts: AsyncIterable<unknown>, chains: readonly Matches[]): Promise<RowHashes> {
+  const hashes = new RowHashes();
   for await (const part of parts) {
     for (const row of rowListOf(part)?.rows ?? []) {
       const own = hashes.add(row);
-      owners.push(undefined);
-      positions.push(0);
-      for (const candidate of candidates) {
-        const position = candidate.hashes.find(hashes, own);
-        if (position === undefined || candidate.isTaken[position]) continue;
-        candidate.isTaken[position] = 1;
-        candidate.takenLength += hashes.lengthAt(own);
-        owners[own] = candidate;
-        positions[own] = position;
-        break;
-      }
+      for (const matches of chains) matchRow(matches, hashes, own);
     }
   }
-  return matches;
+  return hashes;
 }
 
+function matchRow({ candidates, owners, positions }: Matches, hashes: RowHashes, row: number): void {
+  owners.push(undefined);
+  positions.push(0);
+  for (const candidate of candidates) {
+    const position = candidate.hashes.find(hashes, row);
+    if (position === undefined || candidate.isTaken[position]) continue;
+    candidate.isTaken[position] = 1;
+    candidate.takenLength += hashes.lengthAt(row);
+    owners[row] = candidate;
+    positions[row] = position;
+    return;
+  }
+}
+
+const takenBy = (used: readonly Candidate[]): number => used.reduce((sum, { takenLength }) => sum + takenLength, 0);
+
 /** Returns none if the snapshot should be a full one. */
-function chosen(candidates: readonly Candidate[], stateLength: number): Candidate[] {
+function chosen({ candidates }: Matches, stateLength: number): Candidate[] {
   const used = candidates
     .filter(({ takenLength, hashes }) => takenLength > MIN_SHARE * hashes.length)
     .sort((a, b) => b.takenLength - a.takenLength)
     .slice(0, MAX_SOURCES);
-  return used.reduce((sum, { takenLength }) => sum + takenLength, 0) > MIN_SHARE * stateLength ? used : [];
+  return takenBy(used) > MIN_SHARE * stateLength ? used : [];
 }
 
 /** @param own takes the hashes of the rows that the delta stores */
 async function* encode(
   parts: AsyncIterable<unknown>,
-  { hashes, owners, positions }: Matches,
+  hashes: RowHashes,
+  { owners, positions }: Matches,
   used: readonly (Candidate | undefined)[],
   own: RowHashes,
 ): AsyncGenerator<unknown> {

@@ -147,9 +147,10 @@ test.for(['deleted', 'changed'])('a base whose chunk is %s is neither loaded nor
     const changed = { ...key, body: { B: body!.B!.map((byte, at) => (at === 50_000 ? byte ^ 1 : byte)) } };
     await (fault === 'deleted' ? deleteItem(cell.place, key) : putItem(cell.place, changed));
     await expect(cell.load(delta)).rejects.toThrow(/is missing|is damaged/);
-    if (isRestarted) cell.restart();
     cell.change(1);
-    expect(await cell.load(await cell.snapshot())).toBe(cell.text);
+    // A new writer reads both chains at once. Otherwise the next snapshot uses only the other one.
+    if (isRestarted) cell.restart();
+    else expect(await cell.load(await cell.snapshot())).toBe(cell.text);
     cell.change(1);
     await expect(cell.snapshot()).rejects.toThrow(/is missing|is damaged/);
   }
@@ -228,7 +229,7 @@ describe('while another gateway takes snapshots', () => {
   });
 });
 
-test('a sweep keeps the last checked snapshot and the sources of those that stay, and nothing else', async () => {
+test('a sweep keeps the fallback, the last checked snapshot and the sources of those that stay, and nothing else', async () => {
   const [cell, { fallback, sources }] = await withDelta();
   const checked = [fallback!.id, sources![0]!.id];
   const replaceAll = () => Array.from({ length: 100 }, (_, key) => cell.change(key, 1_000));
@@ -246,7 +247,7 @@ test('a sweep keeps the last checked snapshot and the sources of those that stay
   const ids = async () => (await cell.snapshots.attempts()).map(({ id }) => id);
   expect(await ids()).toEqual([current.id, hourly.id, base.id, ...checked]);
   replaceAll();
-  expect([(await next(26)).id, ...checked]).toEqual(await ids());
+  expect([(await next(26)).id, current.id, ...checked]).toEqual(await ids());
 });
 
 test('any part expands to itself, wherever its rows are', async () => {

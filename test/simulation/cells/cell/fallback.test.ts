@@ -22,11 +22,11 @@ class Life extends StoredState<never, unknown> {
     this.change(KEYS);
   }
 
-  /** Replaces the first keys, in a whole lap, so that a sweep deletes all that it may. */
-  change(keys = 1): void {
+  /** Replaces some keys, in a whole lap, so that a sweep deletes all that it may. */
+  change(keys = 1, first = 0): void {
     const seed = (key: number) => `${this.replicated.slot} ${key}`;
     const noise = (key: number) => createHash('shake256', { outputLength: 500 }).update(seed(key)).digest('base64');
-    this.write(...Array.from({ length: keys }, (_, key) => ({ do: 'put', key: `k${key}`, value: noise(key) })));
+    this.write(...Array.from({ length: keys }, (_, n) => ({ do: 'put', key: `k${first + n}`, value: noise(n) })));
     this.write({ do: 'compact', revision: this.replicated.state.revision });
     for (let n = 2; n < RING; n += 1) this.write();
     this.note();
@@ -81,6 +81,41 @@ test('from the first snapshot on, through deltas, full snapshots and changes of 
   expect(formats.join(' ')).toBe('full delta delta delta full full delta delta delta');
 });
 
+/** A cell for which changing three keys between two snapshots is too much to store twice. */
+async function withSmallAllowance(): Promise<Life> {
+  const cell = await withTwoChains();
+  Object.assign(cell.snapshots, { mostCopiedBytes: 1_500 });
+  return cell;
+}
+
+/** Changes other keys each time, so that no chain has them yet. Resolves with the pointer. */
+function afterManyChanges(cell: Life, round: number) {
+  cell.change(3, 3 * round);
+  return cell.snapshot();
+}
+
+test('while many rows change, each is stored once, and a loss goes back to the fallback until a quiet snapshot', async () => {
+  const cell = await withSmallAllowance();
+  const { fallback } = await afterManyChanges(cell, 0);
+  for (const round of [1, 2]) {
+    if (round === 2) cell.restart();
+    const pointer = await afterManyChanges(cell, round);
+    expect(pointer.storedBytes).toBeLessThan(4 * 600);
+    expect(pointer.fallback).toEqual(fallback);
+    expect(await cell.oldestAfterOneLoss()).toBe(fallback!.slot);
+  }
+  await cell.next();
+});
+
+test('while many rows keep changing, the fallback catches up once the log has paid for that', async () => {
+  const cell = await withSmallAllowance();
+  await afterManyChanges(cell, 0);
+  const { id, fallback } = await afterManyChanges(cell, 1);
+  expect(fallback!.slot).toBe(cell.replicated.slot - 2 * RING);
+  for (let n = 0; n < 200; n += 1) cell.write();
+  expect((await afterManyChanges(cell, 2)).fallback!.id).toBe(id);
+});
+
 test('in a cell that writes only full snapshots, of which only the first is stored twice', async () => {
   const cell = new Life(etcd.deltasSince! - 1);
   const slots: number[] = [];
@@ -109,10 +144,12 @@ test('after an import', async () => {
 
 test.for([
   ['a delta', 1],
+  ['a delta that keeps the fallback', 3],
   ['a full snapshot', KEYS],
 ] as const)('after a crash at any write of %s or of its sweep', async ([, keys]) => {
   for (let allowed = 0, hasCrashed = true; hasCrashed; allowed += 1) {
-    const cell = await withTwoChains();
+    const cell = await withSmallAllowance();
+    if (keys === 3) await afterManyChanges(cell, 1);
     const { fallback } = (await cell.snapshots.pointer())!;
     const { serve } = cell;
     let writes = 0;

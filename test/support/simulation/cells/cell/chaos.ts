@@ -81,6 +81,7 @@ export async function chaos(
 ): Promise<CellSimulation> {
   const random = new SeededRandom(seed);
   const on = new CellSimulation(seed, RATES, random.pick([SMALLEST_RING, 40, 1_000]));
+  if (seed % 2 === 0) on.table.mostCopiedBytes = 0;
   on.hasNotifications = hasNotifications;
   const peers = isForwarding ? on.connectPeers(random.pick([0, 0.02, 0.1])) : undefined;
   const rate = () => random.between(0.991, 1.009);

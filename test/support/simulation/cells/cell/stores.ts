@@ -35,6 +35,8 @@ export class CellTable {
   isDamaged = false;
   /** The number of deltas that have become current. */
   deltas = 0;
+  /** With 0, the fallback falls behind as it does in a large and busy cell. */
+  mostCopiedBytes: number | undefined;
   readonly #parts = new Map<string, Omit<RetainedSnapshot, 'id'> & { readonly texts: string[] }>();
   readonly #presented = new Set<string>();
   readonly #writtenAt = new Map<number, number>();
@@ -133,9 +135,9 @@ export class CellTable {
   }
 
   /** Makes the snapshot current unless a newer one is, and deletes those that are older than the log. */
-  present(pointer: SnapshotPointer, isRepair = false): void {
+  present({ replaces, ...pointer }: SnapshotPointer & NewSnapshot, isRepair = false): void {
     if (pointer.slot <= (this.pointer?.slot ?? 0) - Number(isRepair)) return;
-    if (pointer.fallback !== undefined && pointer.fallback.id !== this.pointer?.id) return;
+    if (replaces !== undefined && replaces !== this.pointer?.id) return;
     this.pointer = { ...pointer, fallback: pointer.fallback ?? this.#copy(pointer) };
     this.coveredSlot = Math.max(this.coveredSlot, pointer.slot);
     this.isRepairRequested &&= !isRepair;
@@ -204,6 +206,7 @@ export function storesOf(
       },
     },
     snapshots: {
+      mostCopiedBytes: table.mostCopiedBytes,
       pointer: () => send('pointer', () => table.pointer),
       retained: () =>
         send('retained', () => withSourcesStored(table.retained()).filter(({ id }) => table.wasPresented(id))),
