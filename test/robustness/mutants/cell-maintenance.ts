@@ -174,7 +174,7 @@ export const MAINTENANCE_MUTANTS: readonly Mutant[] = [
     number: 1691,
     name: 'a repair rules out the writes of an unnoticed gateway',
     breaks: 'every claim is true',
-    patches: [at('lib/cli/commands/cell/lost-table.ts')('lost, unless a gateway joined', 'lost. No gateway joined')],
+    patches: [at('lib/cli/commands/cell/lost-table.ts')('Only a gateway that joined', 'No gateway that joined')],
     by: UNNOTICED,
   },
 ];

@@ -172,7 +172,7 @@ function outputOf(continuation: Continuation): RepairOutput {
   const { slot, at, absent, doubt, skip } = continuation;
   const outcome =
     doubt === undefined
-      ? 'Nothing is lost, unless a gateway joined in the last seconds of the lost table, unnoticed by those that have saved a state. ' +
+      ? 'It has every write of its gateways. Only a gateway that joined unnoticed in the last seconds of the lost table can have taken others. ' +
         `In case one did, the counters have skipped ${skip}. Sessions and leases go on, and the gateways serve again by themselves.`
       : `Any later write is lost, and there may have been some, because ${doubt}. So this was a restore: all sessions and leases ` +
         `have ended, and the counters have skipped ${skip}. Gateways serve again by themselves, unless they have a state that the cell lacks.`;

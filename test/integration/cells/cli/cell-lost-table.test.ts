@@ -98,7 +98,7 @@ test.each([
 
   expect(await run(table, 'repair')).toMatchObject({
     code: 0,
-    out: expect.stringContaining('Nothing is lost, unless'),
+    out: expect.stringContaining('It has every write of its gateways.'),
   });
   await until('both to serve', () => ahead.cell.isServing && behind.cell.isServing);
   await behind.put('after');

@@ -127,8 +127,8 @@ async function checkClaims(sim: LostTableSimulation, said: string): Promise<void
   if (!said.startsWith('The cell continues')) return;
   const before = sim.history.beforeContinuation;
   const kept = await sim.inCell();
-  if (said.includes('Nothing is lost')) {
-    const isExcepted = (token: string) => said.includes('unless a gateway joined') && sim.isOfLateJoiner(token);
+  if (said.includes('It has every write')) {
+    const isExcepted = (token: string) => said.includes('Only a gateway that joined') && sim.isOfLateJoiner(token);
     const lost = before.filter((token) => !kept.has(token) && !isExcepted(token));
     must(`every claim is true, but ${lost} are lost: ${said}`, lost.length === 0);
   } else {

@@ -124,7 +124,7 @@ export const LOST_TABLE_SCENARIOS = [
       await sim.replaceTable();
       await sim.wait(3_000);
       const said = await keepingData(sim, () => Promise.all([operate(sim), sim.wait(30).then(() => operate(sim))]));
-      must(`one continues it: ${said}`, /Nothing is lost/.test(said[0]) && /^Nothing that/.test(said[1]));
+      must(`one continues it: ${said}`, /It has every write/.test(said[0]) && /^Nothing that/.test(said[1]));
     }),
   ),
 ];
