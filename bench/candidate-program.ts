@@ -5,11 +5,13 @@ import { awslabsLoop } from './systems/awslabs-loop.js';
 import { clientGoLoop } from './systems/client-go-loop.js';
 import { deliveryhero } from './systems/deliveryhero.js';
 import { dynamodbLockClient } from './systems/dynamodb-lock-client.js';
+import { etcd } from './systems/etcd.js';
 import type { Settings, System, SystemName } from './systems/system.js';
 import { tenure } from './systems/tenure.js';
+import { zookeeper } from './systems/zookeeper.js';
 
 export interface Report {
-  readonly is: 'elected' | 'stopping' | 'lost';
+  readonly is: 'elected' | 'renewed' | 'stopping' | 'lost';
   /** `hostMs()`. */
   readonly at: number;
   readonly why?: string;
@@ -20,6 +22,9 @@ export type Order = 'resign';
 
 const ALL: Readonly<Record<SystemName, System>> = {
   tenure,
+  'tenure-guardian': tenure,
+  etcd,
+  zookeeper,
   deliveryhero,
   'dynamodb-lock-client': dynamodbLockClient,
   'awslabs-loop': awslabsLoop,
@@ -30,6 +35,7 @@ const settings = givenTask<Settings>();
 const channel = new SupervisorChannel<Report, Order>();
 const candidate = ALL[settings.system](settings, {
   elected: () => channel.report({ is: 'elected', at: hostMs() }),
+  renewed: () => channel.report({ is: 'renewed', at: hostMs() }),
   stopping: () => channel.report({ is: 'stopping', at: hostMs() }),
   lost: (why) => channel.report({ is: 'lost', at: hostMs(), why }),
 });
