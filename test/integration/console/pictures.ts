@@ -1,34 +1,37 @@
 /**
  * Takes the screenshots of docs/reference/console.md from a real run: `npx tsx test/integration/console/pictures.ts
- * [FOLDER] [cell]`. With `cell` it takes only that page. It injects the faults with the page's own buttons.
+ * [FOLDER]`. It injects the election's faults with the page's own buttons.
  */
 import '../../support/no-aws.js';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Page } from 'playwright-core';
-import { MemberGroup } from '../../../demo/cluster/member-group.js';
-import { openClusterConsole } from '../../../demo/console/cluster-console.js';
+import { type Clock, realClock } from '../../../lib/base/clock.js';
+import { anySet, Latch } from '../../../lib/base/latch.js';
 import { packageRoot } from '../../../lib/base/package-root.js';
 import { startGateway } from '../../../lib/cells/gateway/gateway.js';
 import { zookeeperProtocol } from '../../../lib/cells/zookeeper/protocol.js';
-import { openCellConsole } from '../../../lib/console/cell-source.js';
-import { resolveTimings } from '../../../lib/lease/timing.js';
+import { Election, type JobHandler } from '../../../lib/index.js';
+import { engineEnv } from '../../../lib/local/engine/engine.js';
 import { runnable } from '../../../lib/local/process/runnable.js';
 import { Subprocess } from '../../../lib/local/process/subprocess.js';
 import { Cluster } from '../../../lib/tasks/cluster/index.js';
-import { createWorkTable, Workforce } from '../../../lib/tasks/workforce/index.js';
-import { until } from '../../support/until.js';
+import { createWorkTable, type Handler, Workforce } from '../../../lib/tasks/workforce/index.js';
+import { sleep, until } from '../../support/until.js';
 import { findChromium, NO_CHROMIUM, openBrowser } from './browser.js';
 import { startTestGroup } from './test-group.js';
 
 const MAX_BYTES = 40_000;
+const DAY_MS = 86_400_000;
 const folder = process.argv[2] ?? join(packageRoot(), 'docs', 'img');
 
 const program = findChromium();
 if (program === undefined) throw new Error(`This ${NO_CHROMIUM}`);
 const local = await startTestGroup({ candidates: 3, election: 'billing' });
-const shown = await local.open();
+const { client, tableName } = local;
 const browser = await openBrowser(program);
+/** What has been started, to be stopped in reverse order. */
+const stops: (() => Promise<unknown>)[] = [() => local.close(), () => browser.close()];
 
 /** Reads the leader from the headline. */
 async function leader(page: Page): Promise<{ id: string; term: number }> {
@@ -51,8 +54,24 @@ async function next(page: Page, press: (id: string) => Promise<void>, heartbeats
 
 const press = (page: Page, action: string, id: string) => page.click(`[data-id="${id}"] [data-action="${action}"]`);
 
+async function open(url: string, height: number): Promise<Page> {
+  const page = await browser.newPage({ viewport: { width: 1280, height }, colorScheme: 'light' });
+  await page.goto(url);
+  return page;
+}
+
+function startProgram(path: string, args: readonly string[]): Subprocess {
+  const env = { ...process.env, ...engineEnv(local.group.options.endpoint), TENURE_TABLE: tableName };
+  const started = new Subprocess(process.execPath, [runnable(join(packageRoot(), path)), ...args], { env });
+  stops.push(() => started.end());
+  return started;
+}
+
 async function picture(page: Page, name: string): Promise<void> {
   const path = join(folder, `console-${name}.webp`);
+  await page.mouse.move(0, 0);
+  await sleep(500); // the page holds back changes of its layout while the pointer is over a button
+  await page.evaluate('document.activeElement.blur(); scrollTo(0, 0)');
   const image = await asWebp(page, await page.screenshot());
   await writeFile(path, image);
   console.log(`${path}: ${Math.round(image.length / 1000)} KB`);
@@ -74,77 +93,101 @@ async function asWebp(page: Page, png: Buffer): Promise<Buffer> {
   return Buffer.from(String(data).replace(/^.*,/, ''), 'base64');
 }
 
-/** Captures a cluster just after a fourth member has joined, while lanes move to it. */
-async function cluster(): Promise<void> {
-  const { client, tableName, group } = local;
-  const { endpoint } = group.options;
-  const timings = resolveTimings({ leaseMs: 10_000 });
+/** Runs a nightly job for the last few days, on a clock that is set back. One firing needs a second try. */
+async function runJob(): Promise<void> {
+  const lastFiringAt = Math.floor(Date.now() / DAY_MS) * DAY_MS;
+  for (let daysAgo = 3; daysAgo >= 0; daysAgo -= 1) {
+    const backMs = Date.now() - lastFiringAt + daysAgo * DAY_MS;
+    const clock: Clock = {
+      now: () => ({ ...realClock.now(), wall: Date.now() - backMs }),
+      after: (ms, run) => realClock.after(ms, run),
+    };
+    const id = daysAgo % 2 === 0 ? 'ada' : 'ben';
+    await using host = new Election({ name: 'invoices', tableName, client, id }, { clock });
+    host.on('error', () => {});
+    const job: JobHandler = async (_, { tries }) => {
+      await sleep(600);
+      if (daysAgo === 2 && tries === 0) throw new Error('The database is in maintenance');
+      await sleep(600);
+    };
+    await host.runOnce(job, { cron: '0 0 * * *', maxTries: 2 });
+  }
+}
+
+/** Starts a pool with running, waiting and delayed tasks, and one that has failed. */
+async function startPool(): Promise<void> {
   const workTable = `${tableName}-tasks`;
   await createWorkTable({ client, tableName: workTable });
-  const [name, pool] = ['shop', 'invoices'];
-  const pace = { concurrency: 5, workMs: 500, pollMs: 500 };
-  const work = { cluster: name, pool, lanes: 64, tableName, workTable, ...pace };
-  const members = new MemberGroup({ endpoint, client, timings, work });
-  for (let n = 0; n < 3; n += 1) members.add();
-  const seen = await openClusterConsole({ cluster: name, pool, tableName, client, title: 'dynoxide on this machine' });
-  try {
-    const page = await browser.newPage({ viewport: { width: 1280, height: 1040 }, colorScheme: 'light' });
-    await page.goto(seen.url);
-    const rows = (count: number) =>
-      until(`${count} workers`, async () => (await page.locator('.workers li').count()) === count);
-    await rows(3);
-    await using tasks = new Workforce({
-      cluster: new Cluster({ name, tableName, client }),
-      name: pool,
-      tableName: workTable,
-    });
-    await tasks.scatter(Array.from({ length: 400 }, (_, n) => ({ payload: n })));
-    members.add();
-    await rows(4);
-    await until('four members', async () => (await page.textContent('#why')) === 'All up.');
-    await picture(page, 'cluster');
-  } finally {
-    await seen.close();
-    await members.close();
-  }
-}
-
-/** Captures a cell with three gateways, just after the last candidate has joined. */
-async function cell(): Promise<void> {
-  const { client, tableName } = local;
-  const [name, table] = ['shop', { tableName, client }];
-  const gateways = await Promise.all(
-    [1, 2, 3].map(() => startGateway(zookeeperProtocol, { name, table, zookeeper: { port: 0 } })),
-  );
-  const seen = await openCellConsole({
-    protocol: zookeeperProtocol,
-    cell: name,
-    tableName,
-    client,
-    title: 'dynoxide on this machine',
+  const cluster = new Cluster({ name: 'shop', tableName, client });
+  const pool = new Workforce({ cluster, name: 'exports', tableName: workTable, lanes: 4 });
+  const finished = new Latch();
+  stops.push(async () => {
+    finished.set();
+    await pool.close();
+    await cluster.close();
   });
-  const candidates: Subprocess[] = [];
-  try {
-    const page = await browser.newPage({ viewport: { width: 1280, height: 1040 }, colorScheme: 'light' });
-    await page.goto(seen.url);
-    const program = join(packageRoot(), 'examples', 'zookeeper', 'candidate.ts');
-    for (const [at, name] of ['ada', 'ben', 'cleo'].entries()) {
-      candidates.push(new Subprocess(process.execPath, [runnable(program), gateways[at]!.address, name]));
-    }
-    const rows = page.locator('#tree [data-kind="ephemeral"]');
-    await until('three candidates', async () => (await rows.count()) === 3);
-    await picture(page, 'cell');
-  } finally {
-    await seen.close();
-    await Promise.all(candidates.map((one) => one.end()));
-    await Promise.all(gateways.map((gateway) => gateway.close()));
+  const handler: Handler = ({ key, progress }) => {
+    if (key === 'order-1040') throw new Error('The customer has no address');
+    progress(`page ${key.at(-1)} of 12`);
+    return anySet(finished);
+  };
+  for (const id of ['ada', 'ben']) pool.work(await cluster.join({ id }), handler, { concurrency: 1 });
+  await pool.submit({ order: 1040 }, { key: 'order-1040', maxTries: 1 });
+  await until('the failure', async () => (await pool.counts()).failed === 1);
+  for (let order = 1041; order <= 1045; order += 1)
+    await pool.submit({ order, format: 'pdf' }, { key: `order-${order}` });
+  await pool.submit({}, { key: 'monthly-summary', delayMs: DAY_MS });
+}
+
+/** Starts a cell with three gateways, and a candidate on each. */
+async function startCell(): Promise<void> {
+  for (const candidate of ['ada', 'ben', 'cleo']) {
+    const options = { name: 'shop', table: { tableName, client }, zookeeper: { port: 0 } };
+    const gateway = await startGateway(zookeeperProtocol, options);
+    stops.push(() => gateway.close());
+    startProgram('examples/zookeeper/candidate.ts', [gateway.address, candidate]);
   }
 }
 
-/** Captures an election after several faults, in both themes and on a phone. */
+/** Captures the overview of `tenure console`, and the pages that it leads to. */
+async function overview(): Promise<void> {
+  const served = startProgram('bin/tenure.ts', ['console', '--port', '0', '--json']);
+  const url = (await until('the console', () => /"overviewUrl": ?"(.*?)"/.exec(served.out)))[1]!;
+  const follow = async (card: string, name: string, height: number) => {
+    const page = await open(url, height);
+    await page.locator(card).getByRole('link', { name }).first().click();
+    return page;
+  };
+
+  const job = await follow('#jobs-card', 'invoices', 870);
+  await job.waitForSelector('#runs tbody tr');
+  await picture(job, 'job');
+
+  const tasks = await follow('#pools-card', 'exports', 1040);
+  await tasks.click('#states [value="open"]');
+  await until('the progress', async () => (await tasks.locator('#list').getByText('of 12').count()) === 2);
+  await tasks.locator('#list tr', { hasText: 'waiting' }).getByRole('link').first().click();
+  await tasks.locator('#details').getByText('pdf').waitFor();
+  await picture(tasks, 'tasks');
+
+  const cell = await follow('#cells-card', 'shop', 1060);
+  await until('three candidates', async () => (await cell.locator('#tree [data-kind="ephemeral"]').count()) === 3);
+  await picture(cell, 'cell');
+
+  const all = await open(url, 680);
+  await all
+    .locator('#cells-card')
+    .getByText(/^Served/)
+    .waitFor();
+  await all.locator('#pools-card').getByText('failed').waitFor();
+  await picture(all, 'overview');
+}
+
+/** Captures an election after several faults. */
 async function election(): Promise<void> {
-  const page = await browser.newPage({ viewport: { width: 1280, height: 1010 }, colorScheme: 'light' });
-  await page.goto(shown.url);
+  const shown = await local.open();
+  stops.push(() => shown.close());
+  const page = await open(shown.url, 1045);
   await until('a first leader', () => leader(page));
   await until('two heartbeats', () => local.group.all.some(({ heartbeats }) => heartbeats > 5));
   await next(page, (id) => press(page, 'kill', id), 6);
@@ -159,30 +202,12 @@ async function election(): Promise<void> {
   await page.click('#add');
   await next(page, (id) => press(page, 'cut', id), 1);
   await page.evaluate("document.getElementById('said').replaceChildren()");
-  await picture(page, 'light');
-  await page.click('#theme');
-  await page.click('#theme');
-  await page.mouse.move(0, 0);
-  await page.evaluate('document.activeElement.blur()');
-  // Capture the moment between the leader's death and the expiry of its lease.
-  await press(page, 'kill', (await leader(page)).id);
-  await until('a lease half gone', async () => Number.parseFloat((await page.textContent('#left')) ?? '9') < 1.5);
-  await picture(page, 'dark');
-  const phone = await browser.newPage({
-    viewport: { width: 390, height: 844 },
-    deviceScaleFactor: 1.5,
-    colorScheme: 'light',
-  });
-  await phone.goto(shown.url);
-  await leader(phone);
-  await until('bars', async () => (await phone.locator('#histogram svg').count()) > 0);
-  await picture(phone, 'phone');
+  await picture(page, 'election');
+  await page.close();
 }
 
 try {
-  for (const take of process.argv[3] === 'cell' ? [cell] : [election, cluster, cell]) await take();
+  for (const step of [election, runJob, startPool, startCell, overview]) await step();
 } finally {
-  await browser.close();
-  await shown.close();
-  await local.close();
+  for (const stop of stops.reverse()) await stop();
 }
