@@ -11,27 +11,28 @@ import { DYNAMODB_CLIENTS, SYSTEMS, type SystemName } from './systems/system.js'
 import { Team } from './team.js';
 
 /** The sample sizes for each system. `lossyMs` is the period in which every heartbeat's reply is lost. */
-const FULL = { crashes: 24, handOvers: 20, quietMs: 30_000, lossyMs: 100_000 };
-const QUICK: typeof FULL = { crashes: 3, handOvers: 2, quietMs: 5_000, lossyMs: 10_000 };
+const FULL = { crashes: 20, shutdowns: 16, resignations: 12, quietMs: 24_000, lossyMs: 70_000 };
+const QUICK: typeof FULL = { crashes: 3, shutdowns: 2, resignations: 2, quietMs: 5_000, lossyMs: 12_000 };
 
 const TABLE = 'bench';
 /** ZooKeeper expires sessions at its ticks, and etcd looks for expired leases this often. */
 const TICK_MS = 500;
 
 export async function failover({ quick }: Options): Promise<Parts['failover']> {
-  const { crashes: count, handOvers } = quick ? QUICK : FULL;
+  const sizes = quick ? QUICK : FULL;
   const etcd = await startEtcd();
   try {
     const zookeeper = await startZooKeeper({ ...REAL_ZOOKEEPER, config: { tickTime: TICK_MS } });
     const ports = { etcd: etcd.port, zookeeper: zookeeper.port };
     return await withTeams(SYSTEMS, ports, async (teams) => {
       // The crashes are spread evenly between two heartbeats, so that no system gets luckier moments.
-      const crashes = await perTeam(teams, (team) => repeat(count, (n) => crash(team, (n + 0.5) / count)));
-      const shutdowns = await perTeam(teams, (team) => repeat(handOvers, () => handOver(team, 'close')));
+      const crashes = await inRounds(teams, sizes.crashes, (team, n) => crash(team, (n + 0.5) / sizes.crashes));
+      const shutdowns = await inRounds(teams, sizes.shutdowns, (team) => handOver(team, 'close'));
+      const resignations = await inRounds(teams, sizes.resignations, (team) => handOver(team, 'resign'));
       return perTeam(teams, async (team) => ({
-        crashes: crashes[team.system]!,
-        shutdowns: shutdowns[team.system]!,
-        resignations: await repeat(handOvers, () => handOver(team, 'resign')),
+        crashes: crashes(team),
+        shutdowns: shutdowns(team),
+        resignations: resignations(team),
       }));
     }).finally(zookeeper.stop);
   } finally {
@@ -56,12 +57,13 @@ async function withTeams<T>(
   use: (teams: readonly Team[]) => Promise<T>,
 ): Promise<T> {
   const peers = await installPeers(console.log);
-  const program = await bundle('candidate-program');
+  const program = await bundle('candidate-program', { splitting: true });
   const engine = await startEngine({ engine: 'dynamodb-local', onProgress: console.log });
   const stage = { engine: engine.endpoint, tableName: TABLE, program, peers };
   const teams = systems.map((system) => new Team(system, { ...stage, port: ports[system] }));
   try {
     await createTable({ client: engineClient(engine.endpoint), tableName: TABLE, stream: false });
+    await perTeam(teams, (team) => team.complete());
     return await use(teams);
   } finally {
     await Promise.all(teams.map((team) => team.end()));
@@ -73,8 +75,19 @@ async function perTeam<T>(teams: readonly Team[], measure: (team: Team) => Promi
   return Object.fromEntries(await Promise.all(teams.map(async (team) => [team.system, await measure(team)])));
 }
 
-async function repeat<T>(times: number, measure: (n: number) => Promise<T>): Promise<T[]> {
-  const found: T[] = [];
-  while (found.length < times) found.push(await measure(found.length));
-  return found;
+/**
+ * Measures every team once in each round, and returns a function that gives a team's results. Processes are replaced only
+ * between rounds, because their starts would delay the other teams.
+ */
+async function inRounds<T>(
+  teams: readonly Team[],
+  count: number,
+  measure: (team: Team, round: number) => Promise<T>,
+): Promise<(team: Team) => T[]> {
+  const rounds: PerSystem<T>[] = [];
+  while (rounds.length < count) {
+    await perTeam(teams, (team) => team.complete());
+    rounds.push(await perTeam(teams, (team) => measure(team, rounds.length)));
+  }
+  return ({ system }) => rounds.map((round) => round[system]!);
 }

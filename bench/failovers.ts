@@ -23,8 +23,7 @@ export async function crash(team: Team, phase: number): Promise<Crash> {
   const count = team.elections.length;
   const killedAt = hostMs();
   await leader.process.end();
-  // The replacement starts at a random time, before or after the election.
-  const [{ at }] = await Promise.all([team.next(count), team.complete()]);
+  const { at } = await team.next(count);
   return { gapMs: at - killedAt, beyondLeaseMs: at - leader.renewedAt! - LEASE_MS };
 }
 
@@ -36,7 +35,7 @@ export async function handOver(team: Team, how: 'close' | 'resign'): Promise<num
   if (how === 'close') void leader.process.end('SIGTERM');
   else leader.process.send('resign');
   const { at } = await team.next(count);
-  await team.complete();
+  if (how === 'close') await leader.process.end(); // in case it is still shutting down
   const stopped = leader.reports.slice(heard).find(({ is }) => is === 'stopping' || is === 'lost');
   return at - (stopped?.at ?? leader.endedAt!);
 }
@@ -98,7 +97,7 @@ export interface Traffic {
 /** The requests of an idle period, in which the leader only sends heartbeats. */
 export async function countTraffic(team: Team, quietMs: number): Promise<Traffic> {
   for (;;) {
-    const leader = await team.settle(10_000);
+    const leader = await team.settle(6_000);
     const elections = team.elections.length;
     const from = team.candidates.map((candidate) => ({ candidate, at: candidate.sent.length }));
     await sleep(quietMs);

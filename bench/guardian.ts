@@ -105,7 +105,7 @@ export async function guardian({ quick }: Options): Promise<Guarded> {
     const trio = new Trio(program, engine.endpoint, LEASE_MS);
     const crashes: number[] = [];
     try {
-      while (crashes.length < (quick ? 3 : 24)) crashes.push(await trio.crash());
+      while (crashes.length < (quick ? 3 : 20)) crashes.push(await trio.crash());
     } finally {
       await trio.end();
     }

@@ -13,7 +13,7 @@ const MODULES = ['@aws-sdk/client-dynamodb', 'tenure', 'tenure/lambda'];
 export async function imports({ quick }: Options): Promise<Parts['import']> {
   execFileSync('npm', ['run', 'build'], { cwd: ROOT, stdio: ['ignore', 'ignore', 'inherit'] });
   const found = MODULES.map((module) => ({ module, cpuMs: [] as number[] }));
-  for (let start = 0; start < (quick ? 2 : 21); start += 1) {
+  for (let start = 0; start < (quick ? 2 : 15); start += 1) {
     for (const { module, cpuMs } of found) cpuMs.push(cpuMsToImport(module));
   }
   return found;

@@ -46,14 +46,14 @@ function failoverTable(found: Parts['failover']): Section {
   const body = rows(found, ({ crashes, shutdowns, resignations }, system) => {
     const times = [crashes.map((crash) => crash.gapMs), shutdowns, resignations];
     const beyond = system === 'tenure-guardian' ? '' : ms(median(crashes.map((crash) => crash.beyondLeaseMs)));
-    return [...times.map((values) => percentiles(values).join(' / ')), beyond];
+    return [...times.map((values) => `${ms(median(values))} / ${ms(Math.max(...values))}`), beyond];
   });
-  const { crashes, shutdowns } = found.tenure!;
+  const { crashes, shutdowns, resignations } = found.tenure!;
   return [
     'Failover',
     `Milliseconds from the end of one leader's work to the start of the next one's, with a lease of ${LEASE_MS / 1000} s. ` +
-      `Each entry is p50 / p90 / max, of ${crashes.length} crashes or ${shutdowns.length} hand-overs.`,
-    table(['system', 'crash', 'shutdown', 'resignation', 'crash, beyond the lease, p50'], body),
+      `Each entry is the median / maximum of ${crashes.length} crashes, ${shutdowns.length} shutdowns or ${resignations.length} resignations.`,
+    table(['system', 'crash', 'shutdown', 'resignation', 'crash, median beyond the lease'], body),
   ];
 }
 
@@ -118,9 +118,6 @@ function importTable(found: Parts['import']): Section {
 function tasksTable({ tenure, bullmq, polledStartMs, barePerSecond }: Parts['tasks']): Section {
   const both = (what: string, cell: (row: TargetRow) => string) => [what, cell(bullmq), cell(tenure)];
   const times = ({ p50, p90 }: Spread) => `${p50.toFixed(1)} / ${p90.toFixed(1)}`;
-  const backlogs = tenure.backlogs.map(({ tasks }) => whole(tasks)).join(' and ');
-  const byBacklog = (what: string, key: 'cpuMsPerTask' | 'heapMb') =>
-    both(`${what}, backlogs of ${backlogs}`, (row) => row.backlogs.map((one) => one[key].toFixed(1)).join(' and '));
   return [
     'A pool beside BullMQ',
     table(
@@ -129,8 +126,8 @@ function tasksTable({ tenure, bullmq, polledStartMs, barePerSecond }: Parts['tas
         both('submission to start, idle, with `wake`, ms (p50 / p90)', ({ startMs }) => times(startMs)),
         ['the same with default settings', '', times(polledStartMs)],
         both('tasks/s, end to end', ({ perSecond }) => ms(perSecond)),
-        byBacklog("worker's CPU ms per task", 'cpuMsPerTask'),
-        byBacklog("worker's heap in MB", 'heapMb'),
+        both("a worker's CPU time per task, ms", ({ cpuMsPerTask }) => cpuMsPerTask.toFixed(2)),
+        both("a worker's heap, MB", ({ heapMb }) => ms(heapMb)),
       ],
     ),
     `A task takes three writes, so the local engine alone would limit a pool to ${ms(barePerSecond / 3)} tasks/s.`,

@@ -50,13 +50,15 @@ export async function installPeers(log: (line: string) => void): Promise<string>
 
 /**
  * Bundles a benchmark program and returns its path. A bundle starts much faster than TypeScript source, so a restart
- * disturbs the other processes less.
+ * disturbs the other processes less. With `splitting`, a dynamic import loads its packages only when it runs.
  */
-export async function bundle(program: string): Promise<string> {
-  const outfile = join(ENGINES, 'bench', `${basename(program)}.mjs`);
+export async function bundle(program: string, { splitting = false } = {}): Promise<string> {
+  const outdir = join(ENGINES, 'bench');
   await build({
     entryPoints: [join(ROOT, 'bench', `${program}.ts`)],
-    outfile,
+    outdir,
+    outExtension: { '.js': '.mjs' },
+    splitting,
     bundle: true,
     platform: 'node',
     format: 'esm',
@@ -65,7 +67,7 @@ export async function bundle(program: string): Promise<string> {
     sourcemap: 'inline',
     logLevel: 'warning',
   });
-  return outfile;
+  return join(outdir, `${basename(program)}.mjs`);
 }
 
 /** The environment of a run. */

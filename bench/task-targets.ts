@@ -18,10 +18,9 @@ import { type Spread, spread } from './statistics.js';
 import type { Actions, Call, TargetTask, Usage } from './task-target-program.js';
 
 /** The measurements of one system. */
-export interface TargetRow {
+export interface TargetRow extends Usage {
   readonly startMs: Spread;
   readonly perSecond: number;
-  readonly backlogs: readonly (Usage & { readonly tasks: number })[];
 }
 
 const FULL = { starts: 100, polledStarts: 20, tasks: 2_000, runs: 3, backlog: 2_000, settleMs: 15_000 };
@@ -60,11 +59,9 @@ class Bench {
   ) {}
 
   async row(): Promise<TargetRow> {
-    const { sizes } = this;
     const startMs = await this.startMs(true);
     const perSecond = await this.#perSecond();
-    const backlogs = [await this.#usage(sizes.backlog), await this.#usage(10 * sizes.backlog)];
-    return { startMs, perSecond, backlogs };
+    return { startMs, perSecond, ...(await this.#usage()) };
   }
 
   /** From the call that submits a task to the call of its handler, with three idle workers. */
@@ -97,13 +94,13 @@ class Bench {
     });
   }
 
-  /** A new worker's use of resources for the same number of tasks, whatever the backlog. */
-  #usage(tasks: number): Promise<TargetRow['backlogs'][number]> {
+  /** A new worker's use of resources while it works off a backlog. */
+  #usage(): Promise<Usage> {
     const { backlog } = this.sizes;
     return this.#withQueue(async (start) => {
       const [submitter, worker] = await Promise.all([start(), start()]);
-      await submitter('fill', tasks);
-      return { tasks, ...(await worker('usage', backlog / 4, backlog / 2)) };
+      await submitter('fill', backlog);
+      return worker('usage', backlog / 4, backlog / 2);
     });
   }
 

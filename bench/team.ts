@@ -62,7 +62,7 @@ export class Team {
    * Waits until the team is complete, has a leader, and has been idle for long enough that the standbys' polls have
    * settled. Returns at a random moment.
    */
-  async settle(leastMs = 4_000): Promise<MeasuredCandidate> {
+  async settle(leastMs = LEASE_MS): Promise<MeasuredCandidate> {
     await this.complete();
     for (;;) {
       const leader = await this.until('a leader', () => this.leader);
@@ -109,6 +109,8 @@ export class Team {
     const onReport = (candidate: MeasuredCandidate, report: Report) => {
       if (report.is === 'elected') this.elections.push({ candidate, at: report.at });
     };
-    this.#candidates.push(await MeasuredCandidate.start(program, settings, engine, onReport));
+    const added = await MeasuredCandidate.start(program, settings, engine, onReport);
+    this.#candidates.push(added);
+    await this.until('a new candidate', () => added.reports.find(({ is }) => is === 'ready'));
   }
 }

@@ -10,7 +10,7 @@ import { spread } from '../statistics.js';
 import { type Run, withDriver } from './driver.js';
 import type { BesideEtcd, Pair } from './report.js';
 
-const FULL = { requests: 10_000, rounds: 3, leases: 10_000, windowMs: 15_000 };
+const FULL = { requests: 6_000, rounds: 3, leases: 10_000, windowMs: 15_000 };
 const QUICK: typeof FULL = { requests: 2_000, rounds: 1, leases: 500, windowMs: 3_000 };
 
 interface Bench {

@@ -11,7 +11,7 @@ import { healthPath, lookups, untilListed, wakeUps } from './reads.js';
 import type { BesideRegistries, Lookups, Pair } from './report.js';
 
 /** The JVM compiles for much longer than the other servers, so Eureka has `javaWarmUpMs` more. */
-const FULL = { services: 100, rounds: 3, roundMs: 2_000, javaWarmUpMs: 40_000, queries: 5_000, changes: 40 };
+const FULL = { services: 100, rounds: 3, roundMs: 2_000, javaWarmUpMs: 30_000, queries: 5_000, changes: 40 };
 const QUICK: typeof FULL = { services: 10, rounds: 1, roundMs: 500, javaWarmUpMs: 1_000, queries: 500, changes: 10 };
 const PER_SERVICE = 10;
 

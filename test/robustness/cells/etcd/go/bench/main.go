@@ -3,8 +3,7 @@
 //	bench ENDPOINT...
 //
 // It reads one command per line, a name and integers, and answers each with one line of JSON. Leases that a
-// command grants stay until the input ends. A request that fails ends the program. It logs in with
-// BENCH_USER and BENCH_PASSWORD, if they are set.
+// command grants stay until the input ends. A request that fails ends the program.
 package main
 
 import (
@@ -64,7 +63,6 @@ var commands = map[string]func(args []int) any{
 func main() {
 	for _, endpoint := range os.Args[1:] {
 		config := clientv3.Config{Endpoints: []string{endpoint}, Logger: zap.NewNop()}
-		config.Username, config.Password = os.Getenv("BENCH_USER"), os.Getenv("BENCH_PASSWORD")
 		clients = append(clients, must(clientv3.New(config)))
 	}
 	for lines := bufio.NewScanner(os.Stdin); lines.Scan(); {
