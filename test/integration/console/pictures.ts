@@ -151,7 +151,7 @@ async function startCell(): Promise<void> {
 
 /** Captures the overview of `tenure console`, and the pages that it leads to. */
 async function overview(): Promise<void> {
-  const served = startProgram('bin/tenure.ts', ['console', '--port', '0', '--json']);
+  const served = startProgram('bin/tenure.ts', ['console', '--cells-table', tableName, '--port', '0', '--json']);
   const url = (await until('the console', () => /"overviewUrl": ?"(.*?)"/.exec(served.out)))[1]!;
   const follow = async (card: string, name: string, height: number) => {
     const page = await open(url, height);
