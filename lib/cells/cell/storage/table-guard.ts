@@ -11,7 +11,6 @@ import { systemRandom } from '../../../base/random.js';
 import { hasRefusedCredentials, isConditionFailure } from '../../../dynamo/failure.js';
 import { intercepted, sendCommand } from '../../../dynamo/send.js';
 import { elapsedForHolder } from '../../../lease/timing.js';
-import type { DynamoLogStore } from '../../../log/dynamodb.js';
 import { type LogStore, type Slot, TRIMMED } from '../../../log/store.js';
 import type { Cell } from '../cell.js';
 import type { Audit, CellTimings } from '../context.js';
@@ -45,13 +44,15 @@ export const CONFIRMED_MS = 500;
 // biome-ignore lint/suspicious/noExplicitAny: the type parameters are invariant
 type Member = Pick<Cell<any>, 'replicated' | 'gateway' | 'disruptions'>;
 
+type Log = LogStore & Required<Pick<LogStore, 'oldSlots' | 'damage'>>;
+
 export class TableGuard {
   /** The cell's place and log, for all requests of the gateway. */
   readonly place: CellPlace;
   readonly log: LogStore;
   /** Set once the cell is open. Until then the gateway has no state to keep. */
   member: Member | undefined;
-  #log: DynamoLogStore;
+  #log: Log;
   #answeredAt: Instant;
   #confirmedAt: Instant;
   #inspecting: Promise<void> | undefined;
@@ -72,12 +73,13 @@ export class TableGuard {
     private readonly timings: CellTimings,
     private readonly clock: Clock,
     private readonly report: (error: TenureError) => void,
+    private readonly logIn: (place: CellPlace, head: Head) => Log = logOf,
   ) {
     this.#answeredAt = clock.now();
     this.#confirmedAt = clock.now();
     this.#witness = new Witness(clock, timings.leaseMs);
     this.place = { ...unguarded, client: intercepted(unguarded.client, (send) => this.#send(send)) };
-    this.#log = logOf(this.place, identity.head);
+    this.#log = logIn(this.place, identity.head);
     this.log = this.#guardedLog();
   }
 
@@ -106,7 +108,7 @@ export class TableGuard {
     if (repaired === undefined) throw this.#held('has saved its state there');
     this.#superseded.set(this.member.replicated, this.#identityOf(this.member));
     this.identity = repaired;
-    this.#log = logOf(this.place, repaired.head);
+    this.#log = this.logIn(this.place, repaired.head);
     this.#replacement = undefined;
     this.#isMissing = false;
     this.#answeredAt = this.clock.now();
@@ -227,7 +229,7 @@ export class TableGuard {
     if (this.member === undefined || this.#superseded.has(this.member.replicated)) return true;
     const { slot, at } = this.member.replicated;
     try {
-      const found = await logOf(this.unguarded, this.head).read(slot);
+      const found = await this.logIn(this.unguarded, this.head).read(slot);
       if (found?.slot !== slot) return (found?.slot ?? 0) > slot;
       if (at === undefined) return true;
       return found.body === TRIMMED ? found.by !== 'repair' : (found.body as SlotBody).at === at;

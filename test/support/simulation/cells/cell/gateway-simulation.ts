@@ -7,6 +7,7 @@ import type { Machine, MachineTypes } from '../../../../../lib/cells/cell/machin
 import type { CellListener } from '../../../../../lib/cells/cell/types.js';
 import { DisruptionNotices } from '../../../../../lib/cells/gateway/disruption-notices.js';
 import { Isolation } from '../../../../../lib/cells/gateway/isolation.js';
+import { DEFAULT_TIMEOUT_MS } from '../../../../../lib/dynamo/send.js';
 import type { Slot } from '../../../../../lib/log/store.js';
 import type { Fault } from '../../../../../lib/simulation/election/faults.js';
 import { SimulatedHost } from '../../../../../lib/simulation/kernel/machine.js';
@@ -96,17 +97,18 @@ export abstract class GatewaySimulation<
     const gateway = this.newGateway(machine);
     this.gateways.push(gateway);
     const way = new Way(this.network, machine, gateway.link);
-    // The client's request timeout.
-    const send: Send = (what, serve) =>
-      new Promise((resolve, reject) => {
+    const request = <T>(what: string, serve: () => T, timeoutMs: number) =>
+      new Promise<T>((resolve, reject) => {
         const fault = script(what);
-        const cancel = machine.clock.after(LEASE_MS / 4, () => reject(new TenureError('RequestFailed', 'no answer')));
+        const cancel = machine.clock.after(timeoutMs, () => reject(new TenureError('RequestFailed', 'no answer')));
         if (fault === 'throttled') machine.clock.after(10, () => reject(THROTTLED));
         if (fault === 'denied') machine.clock.after(10, () => reject(DENIED));
         if (typeof fault === 'string') return;
         way.script = () => fault;
         way.request('other', undefined, serve).then(resolve, reject).finally(cancel);
       });
+    // The client's request timeout.
+    const send: Send = (what, serve) => request(what, serve, LEASE_MS / 4);
     const { clock, chance } = machine;
     const stateMachine = this.stateMachine();
     const { version } = stateMachine;
@@ -119,13 +121,17 @@ export abstract class GatewaySimulation<
       if (code === 'PeersFailed') return; // the network between gateways fails too
       if (code === 'NewerFormat' && version < this.checker.replicated.version) gateway.tooOld = message;
       else if (code !== 'RequestFailed' && code !== 'SnapshotGone') this.checker.violated(message);
-      else if (!/simulated failure|no answer|A newer snapshot/.test(message)) this.checker.violated(message);
+      else if (!/simulated failure|no answer|No complete response|A newer snapshot/.test(message))
+        this.checker.violated(message);
     };
-    const behind = this.hasGuard ? guarded(this.table, send, { clock, timings: TIMINGS, report }) : undefined;
-    const stores = storesOf(this.table, behind?.send ?? send, () => way.happens('stale read', 4), chance.id);
+    const storesOn = (via: Send) => storesOf(this.table, via, () => way.happens('stale read', 4), chance.id);
+    const inspect: Send = (what, serve) => request(what, serve, DEFAULT_TIMEOUT_MS);
+    const behind = this.hasGuard
+      ? guarded(this.table, { send, inspect, storesOn }, { clock, timings: TIMINGS, report })
+      : undefined;
     const hasDatagrams = this.hasNotifications || this.peers !== undefined;
     const context = {
-      ...stores,
+      ...(behind?.stores ?? storesOn(send)),
       clock,
       chance,
       title: 'the cell',

@@ -2,7 +2,7 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import { TenureError } from '../../../../../lib/base/errors.js';
-import type { CellEffects } from '../../../../../lib/cells/cell/context.js';
+import type { Audit, CellEffects } from '../../../../../lib/cells/cell/context.js';
 import { ownRowsOf } from '../../../../../lib/cells/cell/snapshot/delta.js';
 import { expiredSnapshots, withSourcesStored } from '../../../../../lib/cells/cell/snapshot/schedule.js';
 import type {
@@ -14,7 +14,7 @@ import type {
 import { UNPACED } from '../../../../../lib/cells/cell/writing/pace.js';
 import { MemoryLogStore } from '../../../../../lib/log/memory.js';
 import { slotBefore } from '../../../../../lib/log/ring.js';
-import { type AppendResult, type Slot, type SlotRange, TRIMMED } from '../../../../../lib/log/store.js';
+import { type AppendResult, type LogStore, type Slot, type SlotRange, TRIMMED } from '../../../../../lib/log/store.js';
 
 /** How long an eventually consistent read may miss a write. */
 const STALE_MS = 200;
@@ -116,6 +116,10 @@ export class CellTable {
     );
   }
 
+  audit(): Audit {
+    return { pointer: this.pointer, damage: this.isRepairRequested ? 'It is damaged.' : undefined };
+  }
+
   firstAfter(slot: number): number | undefined {
     const numbers = Array.from(
       { length: Math.min(this.log.ring, 1_000) },
@@ -175,19 +179,17 @@ export class CellTable {
 /** Sends one request, which may be lost, delayed or duplicated. */
 export type Send = <T>(what: string, serve: () => T) => Promise<T>;
 
+export type Stores = Pick<CellEffects, 'snapshots' | 'audit'> & {
+  readonly log: LogStore & Required<Pick<LogStore, 'oldSlots' | 'damage'>>;
+};
+
 /**
  * The stores through which one gateway reaches the table.
  * @param isStale decides whether an eventually consistent read lags
  */
-export function storesOf(
-  table: CellTable,
-  send: Send,
-  isStale: () => boolean,
-  newId: () => string,
-): Pick<CellEffects, 'log' | 'snapshots' | 'audit'> {
+export function storesOf(table: CellTable, send: Send, isStale: () => boolean, newId: () => string): Stores {
   return {
-    audit: () =>
-      send('audit', () => ({ pointer: table.pointer, damage: table.isRepairRequested ? 'It is damaged.' : undefined })),
+    audit: () => send('audit', () => table.audit()),
     log: {
       ring: table.log.ring,
       slotBytes: table.log.slotBytes,
