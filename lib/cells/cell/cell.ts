@@ -318,7 +318,7 @@ export class Cell<M extends MachineTypes = MachineTypes> implements CellView<M['
       replica.follow(
         end,
         () => peers.pollPauseMs,
-        () => this.disruptions.onAnswer(),
+        () => this.disruptions.onSkippedPoll(),
       ),
       peers.run(end),
       snapshotter.run(end, isFirst, () => appender.gateway),

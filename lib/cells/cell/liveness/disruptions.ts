@@ -83,9 +83,12 @@ export class Disruptions {
 
   /** Records that the table has answered a request. */
   onAnswer(): void {
-    const { leaseMs } = this.timings;
-    const leases = this.ownWithin(leaseMs) === undefined ? REACH_LEASES : DISRUPTED_REACH_LEASES;
-    this.#reachesUntil = Math.max(this.#reachesUntil, this.#now() + leases * leaseMs);
+    this.#reachFor(this.ownWithin(this.timings.leaseMs) === undefined ? REACH_LEASES : DISRUPTED_REACH_LEASES);
+  }
+
+  /** Records a poll that was left out. It is no sign that a failing table still answers some requests. */
+  onSkippedPoll(): void {
+    this.#reachFor(REACH_LEASES);
   }
 
   /** Whether some of this gateway's requests get through. If not, it is cut off, or the table is down. */
@@ -157,6 +160,10 @@ export class Disruptions {
     const { leaseMs } = this.timings;
     const delayedAt = now - (this.#now() - this.#any.delay);
     return Math.max(endsAt, Math.min(delayedAt + leaseMs, endsAt + MAX_DELAY_LEASES * leaseMs));
+  }
+
+  #reachFor(leases: number): void {
+    this.#reachesUntil = Math.max(this.#reachesUntil, this.#now() + leases * this.timings.leaseMs);
   }
 
   #agesOf({ crash, interruption }: Times): FailureAges {

@@ -195,11 +195,12 @@ export class TableGuard {
   /** Tells the table from a new one by the cell's items, and from a copy by its id, or else by the last slot. */
   async #inspect(): Promise<void> {
     try {
-      const [found, tableId] = await Promise.all([readOwnItems(this.unguarded), this.#tableId()]);
+      const found = await readOwnItems(this.unguarded);
       // The rest may still fail, and no other request is sent meanwhile. So in a table that fails in part, this answer
       // may be the only sign that the gateway is not cut off.
       this.member?.disruptions.onAnswer();
       this.#stopIf(replacementOf(found, this.identity));
+      const tableId = await this.#tableId();
       const isSame = tableId === undefined ? await this.#hasLastSlot() : tableId === this.identity.tableId;
       this.#stopIf(isSame ? undefined : 'a copy or a backup of it');
     } catch (error) {

@@ -49,6 +49,20 @@ test('idle gateways try the table for as long in an outage as if they had polled
   }
 });
 
+test('a writer that is busy when an outage begins tries the table no longer than an idle one', async () => {
+  const on = await VirtualCell.start({ gateways: 2 });
+  for (let n = 0; n < 5; n += 1) {
+    await on.pass(20_000 + 230 * n);
+    on.table.isDown = true;
+    for (const { cell } of on.gateways) cell.write(0, setRoot(Buffer.from('y')), () => {});
+    await on.pass(4_200);
+    expect(on.gateways.map(({ cell }) => cell.disruptions.reachesTable)).toEqual([true, true]);
+    await on.pass(2_200);
+    expect(on.gateways.map(({ cell }) => cell.disruptions.reachesTable)).toEqual([false, false]);
+    on.table.isDown = false;
+  }
+});
+
 test('a `pollMs` that was given is kept', async () => {
   const on = await VirtualCell.start({ gateways: 2, pollMs: 250 });
   expect(await readsPerSecond(on, 9)).toBeGreaterThan(7.5);

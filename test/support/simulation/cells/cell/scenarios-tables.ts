@@ -23,11 +23,17 @@ const isStopped = (request: Promise<unknown>): Promise<boolean> =>
   );
 
 /** A gateway that has written two slots, and a copy of its table that has only the first. */
-async function guarded() {
-  const on = { now: 0, table: new MemoryTable() as MemoryTable | undefined, answersLeft: Number.POSITIVE_INFINITY };
+async function guarded(tableId?: string) {
+  const on = {
+    now: 0,
+    table: new MemoryTable() as MemoryTable | undefined,
+    answersLeft: Number.POSITIVE_INFINITY,
+    requests: 0,
+  };
   const clock: Clock = { now: () => ({ mono: on.now, wall: on.now }), after: () => () => {} };
   const send = async (command: never) => {
     if (on.table === undefined) throw Object.assign(new Error('no such table'), { name: 'ResourceNotFoundException' });
+    on.requests += 1;
     if (on.answersLeft === 0) throw Object.assign(new Error('slow down'), { name: 'ThrottlingException' });
     on.answersLeft -= 1;
     return on.table.serve(command);
@@ -39,7 +45,7 @@ async function guarded() {
     await writeIdentity(place, identity);
   };
   const timings = { leaseMs: 3_000, drift: 0, pollMs: 250 };
-  const guard = new TableGuard(place, identityOf('old'), timings, clock, () => {});
+  const guard = new TableGuard(place, { ...identityOf('old'), tableId }, timings, clock, () => {});
   const disruptions = new Disruptions(clock, timings);
   const replicated = new ReplicatedState('cell', ledger);
   guard.member = { replicated, gateway: 1, disruptions };
@@ -86,6 +92,13 @@ export const TABLE_SCENARIOS = [
     on.answersLeft = 1;
     must('one answer does not vouch for the table', await fails());
     must('one answer shows that the gateway is not cut off', disruptions.reachesTable);
+  }),
+
+  scenario('a table that is down is inspected', async () => {
+    const { on, put } = await guarded('its id');
+    Object.assign(on, { now: 60_000, answersLeft: 0, requests: 0 });
+    await put(3).catch(() => {});
+    must(`a try costs one request, and not ${on.requests}`, on.requests === 1);
   }),
 
   scenario('another cell takes the name between two requests', async () => {
