@@ -177,4 +177,35 @@ export const PRICES: readonly Price[] = [
       'With a connected function, `flapping` counted only expired leaders, and missed servers that kept resigning.',
     heading: 'Upgrading from 0.5',
   },
+  {
+    releases: ['0.5'],
+    regression: /^a cell under faults, seed 12: (mean|longest) wait for a dead client's lock/,
+    reason: 'A new gateway did not know that a crash had restarted a lease, and ended it before the promised time.',
+    heading: 'Upgrading from 0.5',
+  },
+  {
+    releases: ['0.4'],
+    regression: /^a cell under faults, seed (19: longest|(22|27): mean) wait for a dead client's lock/,
+    reason: "A gateway's crash may take a live client's renewal, so it restarts each lease once.",
+    heading: 'Upgrading from 0.4',
+  },
+  {
+    releases: ['0.4'],
+    regression: /^a cell under faults, seed (16: mean|(21|31): (mean|longest)) wait for a dead client's lock/,
+    reason:
+      "Each outage may take a live client's renewal, and the next one begins before the restarted lease has ended.",
+    heading: 'Upgrading from 0.4',
+  },
+  {
+    releases: ['0.4'],
+    regression: /^a cell under faults, seed (7: mean|12: (mean|longest)) wait for a dead client's lock/,
+    reason: "Crashes and then outages restart the same lease, because each may take a live client's renewal.",
+    heading: 'Upgrading from 0.4',
+  },
+  {
+    releases: ['0.4'],
+    regression: /^a cell under faults, seed 21: requests per write: 2[3-6]\b/,
+    reason: 'For 4.5 s an outage looks like a table that fails in part, through which only quick retries keep a lease.',
+    heading: 'Upgrading from 0.4',
+  },
 ];
