@@ -14,14 +14,12 @@ const SIZE = 3;
 const LIMIT_MS = 60_000;
 const LOOK_EVERY_MS = 5;
 
-/** What a team runs on. */
+/** The state shared by all teams of a run. */
 export interface Stage {
   readonly engine: string;
   readonly tableName: string;
   readonly program: string;
   readonly peers: string;
-  /** Of the system's own server, if it has one. */
-  readonly port: number | undefined;
 }
 
 export interface Election {
@@ -32,8 +30,8 @@ export interface Election {
 export class Team {
   readonly elections: Election[] = [];
   readonly #name: string;
-  readonly #candidates: MeasuredCandidate[] = [];
-  #hasEnded = false;
+  #candidates: MeasuredCandidate[] = [];
+  #count = 0;
 
   constructor(
     readonly system: SystemName,
@@ -62,7 +60,7 @@ export class Team {
    * Waits until the team is complete, has a leader, and has been idle for long enough that the standbys' polls have
    * settled. Returns at a random moment.
    */
-  async settle(leastMs = LEASE_MS): Promise<MeasuredCandidate> {
+  async settle(leastMs = 6_000): Promise<MeasuredCandidate> {
     await this.complete();
     for (;;) {
       const leader = await this.until('a leader', () => this.leader);
@@ -89,28 +87,27 @@ export class Team {
   }
 
   async end(): Promise<void> {
-    this.#hasEnded = true;
-    await Promise.all(this.#candidates.map((candidate) => candidate.end()));
+    await Promise.all(this.#candidates.map(({ process, ended }) => Promise.all([process.end(), ended])));
   }
 
   async #add(): Promise<void> {
-    const { engine, tableName, program, peers, port } = this.stage;
-    if (this.#hasEnded) throw new Error(`${this.system}: the measurement was abandoned`);
+    const { engine, tableName, program, peers } = this.stage;
+    this.#count += 1;
     const settings: Omit<Settings, 'endpoint'> = {
       system: this.system,
-      id: `${this.system}-${this.#candidates.length + 1}`,
+      id: `${this.system}-${this.#count}`,
       name: this.#name,
       tableName,
       leaseMs: LEASE_MS,
       heartbeatMs: HEARTBEAT_MS,
       peers,
-      port,
     };
     const onReport = (candidate: MeasuredCandidate, report: Report) => {
       if (report.is === 'elected') this.elections.push({ candidate, at: report.at });
     };
-    const added = await MeasuredCandidate.start(program, settings, engine, onReport);
-    this.#candidates.push(added);
-    await this.until('a new candidate', () => added.reports.find(({ is }) => is === 'ready'));
+    this.#candidates = [
+      ...this.#candidates.filter((candidate) => candidate.isAlive),
+      await MeasuredCandidate.start(program, settings, engine, onReport),
+    ];
   }
 }

@@ -1,5 +1,8 @@
 /** The interface through which the benchmark runs the same workload on each queue. */
 
+export const QUEUES = ['tenure', 'bullmq', 'sqs'] as const;
+export type QueueName = (typeof QUEUES)[number];
+
 export interface Payload {
   /** When it was submitted, on the host's clock. */
   readonly sentAt?: number;
@@ -12,7 +15,7 @@ export interface Queue {
   submitAll(tasks: number): Promise<void>;
   /** Resolves when the system reports all tasks of {@link submitAll} as done. */
   done(): Promise<void>;
-  /** Starts running no-op tasks in this process, {@link CONCURRENCY} at a time. */
+  /** Starts running no-op tasks in this process, {@link CONCURRENCY} at a time. SQS ignores the options. */
   work(options?: { readonly wake?: boolean; readonly onStart?: (payload: Payload) => unknown }): Promise<void>;
 }
 
@@ -26,3 +29,5 @@ export interface QueuePlace {
 }
 
 export const CONCURRENCY = 50;
+/** The requests that a submitter keeps in flight, where the system leaves that to the caller. */
+export const REQUESTS = 4;

@@ -1,5 +1,7 @@
-/** Registers the instances that the benchmarks read. */
+/** Registers the instances that the benchmarks read and let die. */
 import { Limiter } from '../../lib/base/limiter.js';
+
+export const RENEWAL_MS = 30_000;
 
 /** Instance number `n` of a service. Its address is never called. */
 export interface Instance {
@@ -10,11 +12,11 @@ export interface Instance {
 export const instancesOf = (services: number, each: number): Instance[] =>
   Array.from({ length: services * each }, (_, n) => ({ service: `service-${n % services}`, n }));
 
-const idOf = ({ service, n }: Instance): string => `host-${n}:${service}:8080`;
+export const idOf = ({ service, n }: Instance): string => `host-${n}:${service}:8080`;
 const addressOf = ({ n }: Instance): string => `127.1.${n >> 8}.${n & 255}`;
 
 /** Sends a request, and returns the body. Rejects unless the status is 2xx. */
-async function call(method: string, url: string, body?: object): Promise<string> {
+export async function call(method: string, url: string, body?: object): Promise<string> {
   const headers = { accept: 'application/json', 'content-type': 'application/json' };
   const response = await fetch(url, { method, headers, body: body ? JSON.stringify(body) : null });
   const text = await response.text();
@@ -38,8 +40,8 @@ export const registerInConsul = (url: string, instance: Instance, version = 'fir
 
 export const eurekaPath = ({ service }: Instance): string => `/eureka/apps/${service.toUpperCase()}`;
 
-/** With the fields of a Spring application, and a lease that needs no renewal. */
-export function registerInEureka(url: string, instance: Instance): Promise<string> {
+/** With the fields and the lease of a Spring application. */
+export function registerInEureka(url: string, instance: Instance, durationInSecs = 90): Promise<string> {
   const home = `http://${addressOf(instance)}:8080`;
   return call('POST', url + eurekaPath(instance), {
     instance: {
@@ -56,8 +58,11 @@ export function registerInEureka(url: string, instance: Instance): Promise<strin
       vipAddress: instance.service,
       secureVipAddress: instance.service,
       dataCenterInfo: { '@class': 'com.netflix.appinfo.InstanceInfo$DefaultDataCenterInfo', name: 'MyOwn' },
-      leaseInfo: { renewalIntervalInSecs: 30, durationInSecs: 3_600 },
+      leaseInfo: { renewalIntervalInSecs: RENEWAL_MS / 1_000, durationInSecs },
       metadata: { 'management.port': '8080' },
     },
   });
 }
+
+export const renewInEureka = (url: string, instance: Instance): Promise<string> =>
+  call('PUT', `${url}${eurekaPath(instance)}/${idOf(instance)}?status=UP`);
