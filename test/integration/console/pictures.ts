@@ -30,7 +30,7 @@ if (program === undefined) throw new Error(`This ${NO_CHROMIUM}`);
 const local = await startTestGroup({ candidates: 3, election: 'billing' });
 const { client, tableName } = local;
 const browser = await openBrowser(program);
-/** What has been started, to be stopped in reverse order. */
+/** The clean-up steps, which run in reverse order. */
 const stops: (() => Promise<unknown>)[] = [() => local.close(), () => browser.close()];
 
 /** Reads the leader from the headline. */
