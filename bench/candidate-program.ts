@@ -1,15 +1,10 @@
 /** One candidate of one system, as a process. It reports its events with the host's monotonic time. */
 import { hostMs } from '../lib/local/process/host-clock.js';
 import { givenTask, SupervisorChannel } from '../lib/local/process/supervisor-channel.js';
-import { awslabsLoop } from './systems/awslabs-loop.js';
-import { clientGoLoop } from './systems/client-go-loop.js';
-import { deliveryhero } from './systems/deliveryhero.js';
-import { dynamodbLockClient } from './systems/dynamodb-lock-client.js';
 import type { Settings, System, SystemName } from './systems/system.js';
-import { tenure } from './systems/tenure.js';
 
 export interface Report {
-  readonly is: 'elected' | 'stopping' | 'lost';
+  readonly is: 'ready' | 'elected' | 'renewed' | 'stopping' | 'lost';
   /** `hostMs()`. */
   readonly at: number;
   readonly why?: string;
@@ -18,18 +13,24 @@ export interface Report {
 /** The only command that it accepts. */
 export type Order = 'resign';
 
-const ALL: Readonly<Record<SystemName, System>> = {
-  tenure,
-  deliveryhero,
-  'dynamodb-lock-client': dynamodbLockClient,
-  'awslabs-loop': awslabsLoop,
-  'client-go-loop': clientGoLoop,
+/** Each process loads only its own system, so that it starts quickly. */
+const LOAD: Readonly<Record<SystemName, () => Promise<System>>> = {
+  tenure: async () => (await import('./systems/tenure.js')).tenure,
+  'tenure-guardian': () => LOAD.tenure(),
+  etcd: async () => (await import('./systems/etcd.js')).etcd,
+  zookeeper: async () => (await import('./systems/zookeeper.js')).zookeeper,
+  deliveryhero: async () => (await import('./systems/deliveryhero.js')).deliveryhero,
+  'dynamodb-lock-client': async () => (await import('./systems/dynamodb-lock-client.js')).dynamodbLockClient,
+  'awslabs-loop': async () => (await import('./systems/awslabs-loop.js')).awslabsLoop,
+  'client-go-loop': async () => (await import('./systems/client-go-loop.js')).clientGoLoop,
 };
 
 const settings = givenTask<Settings>();
 const channel = new SupervisorChannel<Report, Order>();
-const candidate = ALL[settings.system](settings, {
+const system = await LOAD[settings.system]();
+const candidate = system(settings, {
   elected: () => channel.report({ is: 'elected', at: hostMs() }),
+  renewed: () => channel.report({ is: 'renewed', at: hostMs() }),
   stopping: () => channel.report({ is: 'stopping', at: hostMs() }),
   lost: (why) => channel.report({ is: 'lost', at: hostMs(), why }),
 });
@@ -38,3 +39,4 @@ channel.onTerminate(async () => {
   await candidate.close();
   process.exit();
 });
+channel.report({ is: 'ready', at: hostMs() });

@@ -24,9 +24,8 @@ export class Cells {
     private readonly program: string,
   ) {}
 
-  /** @param leaseMs default: a gateway's own */
-  direct<T>(count: number, use: (cell: Cell) => Promise<T>, leaseMs?: number): Promise<T> {
-    return this.#start(count, this.engine.endpoint, use, leaseMs);
+  direct<T>(count: number, use: (cell: Cell) => Promise<T>): Promise<T> {
+    return this.#start(count, this.engine.endpoint, use);
   }
 
   /** Gateways whose requests to the table pass through a proxy that logs them. */
@@ -35,14 +34,13 @@ export class Cells {
     return this.#start(count, proxy.endpoint, (cell) => use(cell, proxy)).finally(() => proxy.stop());
   }
 
-  async #start<T>(count: number, endpoint: string, use: (cell: Cell) => Promise<T>, leaseMs?: number): Promise<T> {
+  async #start<T>(count: number, endpoint: string, use: (cell: Cell) => Promise<T>): Promise<T> {
     const tableName = `cell-${++this.#tables}`;
     const client = engineClient(this.engine.endpoint);
     await createTable({ client, tableName, stream: false }).finally(() => client.destroy());
     const gateways: Gateway[] = [];
     try {
-      while (gateways.length < count)
-        gateways.push(await Gateway.start(this.program, endpoint, { tableName, ...(leaseMs && { leaseMs }) }));
+      while (gateways.length < count) gateways.push(await Gateway.start(this.program, endpoint, { tableName }));
       return await use({
         urls: gateways.map(({ port }) => `http://127.0.0.1:${port}`),
         pid: gateways[0]!.pid,

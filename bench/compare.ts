@@ -1,75 +1,93 @@
-/** The comparison of election libraries. All systems run concurrently on one engine, so they see the same load. */
+/** The comparison of elections. All systems run concurrently, so they see the same load. */
 import { createTable } from '../lib/dynamo/table.js';
 import { engineClient, startEngine } from '../lib/local/engine/engine.js';
+import { startEtcd } from '../test/robustness/cells/etcd/server.js';
+import { startZooKeeper } from '../test/robustness/cells/zookeeper/real/server.js';
 import { countTraffic, crash, handOver, loseReplies } from './failovers.js';
-import type { Options, Part } from './options.js';
-import type { Results } from './results.js';
-import { bundle, describeSetting, installPeers, load } from './setup.js';
-import { SYSTEMS, type SystemName } from './systems/system.js';
-import { HEARTBEAT_MS, LEASE_MS, Team } from './team.js';
+import type { Options } from './options.js';
+import type { Parts, PerSystem } from './results.js';
+import { bundle, installPeers, REAL_ZOOKEEPER } from './setup.js';
+import { DYNAMODB_CLIENTS, SYSTEMS, type SystemName } from './systems/system.js';
+import { Team } from './team.js';
 
-export const COMPARING: readonly Part[] = ['failover', 'handover', 'requests', 'lost-replies'];
+/** The sample sizes for each system. `lossyMs` is the period in which every heartbeat's reply is lost. */
+const FULL = { crashes: 20, shutdowns: 16, resignations: 12, quietMs: 24_000, lossyMs: 70_000 };
+const QUICK: typeof FULL = { crashes: 3, shutdowns: 2, resignations: 2, quietMs: 5_000, lossyMs: 12_000 };
 
 const TABLE = 'bench';
+/** ZooKeeper expires sessions at its ticks, and etcd looks for expired leases this often. */
+const TICK_MS = 500;
 
-export async function compare(
-  options: Options,
-  args: readonly string[],
-  log: (line: string) => void,
-): Promise<Results> {
-  const { amount, only } = options;
-  const peers = await installPeers(log);
-  const program = await bundle('candidate-program');
-  const engine = await startEngine({ engine: 'dynamodb-local', onProgress: log });
-  const results: Results = { leaseMs: LEASE_MS, heartbeatMs: HEARTBEAT_MS };
-  const teams = SYSTEMS.map(
-    (system) => new Team(system, { engine: engine.endpoint, tableName: TABLE, program, peers }),
-  );
+export async function failover({ quick }: Options): Promise<Parts['failover']> {
+  const sizes = quick ? QUICK : FULL;
+  const etcd = await startEtcd();
+  try {
+    const zookeeper = await startZooKeeper({ ...REAL_ZOOKEEPER, config: { tickTime: TICK_MS } });
+    const ports = { etcd: etcd.port, zookeeper: zookeeper.port };
+    return await withTeams(SYSTEMS, ports, async (teams) => {
+      // The crashes are spread evenly between two heartbeats, so that no system gets luckier moments.
+      const crashes = await inRounds(teams, sizes.crashes, (team, n) => crash(team, (n + 0.5) / sizes.crashes));
+      const shutdowns = await inRounds(teams, sizes.shutdowns, (team) => handOver(team, 'close'));
+      const resignations = await inRounds(teams, sizes.resignations, (team) => handOver(team, 'resign'));
+      return perTeam(teams, async (team) => ({
+        crashes: crashes(team),
+        shutdowns: shutdowns(team),
+        resignations: resignations(team),
+      }));
+    }).finally(zookeeper.stop);
+  } finally {
+    await etcd.stop();
+  }
+}
+
+export function idleRequests({ quick }: Options): Promise<Parts['requests']> {
+  const { quietMs } = quick ? QUICK : FULL;
+  return withTeams(DYNAMODB_CLIENTS, {}, (teams) => perTeam(teams, (team) => countTraffic(team, quietMs)));
+}
+
+export function lostReplies({ quick }: Options): Promise<Parts['lost-replies']> {
+  const { lossyMs } = quick ? QUICK : FULL;
+  return withTeams(DYNAMODB_CLIENTS, {}, (teams) => perTeam(teams, (team) => loseReplies(team, lossyMs)));
+}
+
+/** @param ports of the systems that have a server of their own */
+async function withTeams<T>(
+  systems: readonly SystemName[],
+  ports: PerSystem<number>,
+  use: (teams: readonly Team[]) => Promise<T>,
+): Promise<T> {
+  const peers = await installPeers(console.log);
+  const program = await bundle('candidate-program', { splitting: true });
+  const engine = await startEngine({ engine: 'dynamodb-local', onProgress: console.log });
+  const stage = { engine: engine.endpoint, tableName: TABLE, program, peers };
+  const teams = systems.map((system) => new Team(system, { ...stage, port: ports[system] }));
   try {
     await createTable({ client: engineClient(engine.endpoint), tableName: TABLE, stream: false });
-    const setting = await describeSetting(args, engine.line);
-    log(engine.line);
-    log(`${teams.length} systems at once, each with one leader and two standbys in processes of their own`);
-
-    /** Repeats one measurement on every team and collects the results. */
-    const each = async <T>(title: string, times: number, measure: (team: Team) => Promise<T>) => {
-      const began = Date.now();
-      const entries = await Promise.all(
-        teams.map(async (team): Promise<[SystemName, T[]]> => {
-          const found: T[] = [];
-          while (found.length < times) found.push(await measure(team));
-          return [team.system, found];
-        }),
-      );
-      log(`${title}: ${times} of each system, in ${Math.round((Date.now() - began) / 1000)} s`);
-      return Object.fromEntries(entries) as Record<SystemName, T[]>;
-    };
-
-    if (only.includes('failover')) {
-      results.failover = { setting, beyond: await each('crashes', amount.crashes, crash) };
-    }
-    if (only.includes('handover')) {
-      const closes = await each('closes', amount.closes, (team) => handOver(team, 'close'));
-      const resigns = await each('resignations', amount.resigns, (team) => handOver(team, 'resign'));
-      results.handover = { setting, closes, resigns };
-    }
-    if (only.includes('requests')) {
-      const traffic = await each('idle periods', 1, (team) => countTraffic(team, amount.quietMs));
-      results.requests = { setting, traffic: ofFirst(traffic) };
-    }
-    if (only.includes('lost-replies')) {
-      const found = await each('periods of lost replies', 1, (team) => loseReplies(team, amount.lossyMs));
-      results.lostReplies = { setting, replies: ofFirst(found) };
-    }
-    setting.load.after = load();
-    return results;
+    await perTeam(teams, (team) => team.complete());
+    return await use(teams);
   } finally {
     await Promise.all(teams.map((team) => team.end()));
     await engine.stop();
   }
 }
 
-/** Unwraps a measurement that was taken once for each system. */
-function ofFirst<T>(found: Record<SystemName, T[]>): Partial<Record<SystemName, T>> {
-  return Object.fromEntries(Object.entries(found).map(([system, [first]]) => [system, first]));
+async function perTeam<T>(teams: readonly Team[], measure: (team: Team) => Promise<T>): Promise<PerSystem<T>> {
+  return Object.fromEntries(await Promise.all(teams.map(async (team) => [team.system, await measure(team)])));
+}
+
+/**
+ * Measures every team once in each round, and returns a function that gives a team's results. Processes are replaced only
+ * between rounds, because their starts would delay the other teams.
+ */
+async function inRounds<T>(
+  teams: readonly Team[],
+  count: number,
+  measure: (team: Team, round: number) => Promise<T>,
+): Promise<(team: Team) => T[]> {
+  const rounds: PerSystem<T>[] = [];
+  while (rounds.length < count) {
+    await perTeam(teams, (team) => team.complete());
+    rounds.push(await perTeam(teams, (team) => measure(team, rounds.length)));
+  }
+  return ({ system }) => rounds.map((round) => round[system]!);
 }

@@ -1,46 +1,43 @@
-/** Measures crashes, shutdowns, resignations and lost replies of one team, each at a random moment. */
+/** Measures crashes, shutdowns, resignations and lost replies of one team. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { hostMs } from '../lib/local/process/host-clock.js';
-import type { Report } from './candidate-program.js';
 import { isWrite, type MeasuredCandidate, type Sent } from './measured-candidate.js';
 import { HEARTBEAT_MS, LEASE_MS, type Team } from './team.js';
 
 /** How long after a lost reply the leader may still lose its term: the client's retries, and one more heartbeat. */
 const SHOWS_WITHIN_MS = 2.5 * HEARTBEAT_MS;
 
-/** The failover time beyond the lease: from the last applied heartbeat plus the lease to the next leader. */
-export async function crash(team: Team): Promise<number> {
+export interface Crash {
+  /** From the `SIGKILL` to the start of the next leader's work. */
+  readonly gapMs: number;
+  /** The same from the last heartbeat plus the lease. */
+  readonly beyondLeaseMs: number;
+}
+
+/** @param phase the share of a heartbeat period between the last heartbeat and the crash */
+export async function crash(team: Team, phase: number): Promise<Crash> {
   const leader = await team.settle();
+  const before = leader.renewedAt;
+  await team.until('a heartbeat', () => leader.renewedAt !== before || undefined);
+  await sleep(phase * HEARTBEAT_MS);
   const count = team.elections.length;
+  const killedAt = hostMs();
   await leader.process.end();
-  await leader.ended;
-  const next = team.next(count);
-  const rest = team.complete(); // the replacement starts at a random time, before or after the election
-  const landed = await leader.lastLanded();
-  const { at } = await next;
-  await rest;
-  return at - landed - LEASE_MS;
+  const { at } = await team.next(count);
+  return { gapMs: at - killedAt, beyondLeaseMs: at - leader.renewedAt! - LEASE_MS };
 }
 
-export interface HandOver {
-  /** From the end of the old leader's term to the start of the next one. */
-  readonly withoutLeader: number;
-  /** From when the old leader's work had to stop until the next leader's starts. */
-  readonly withoutWork: number;
-}
-
-export async function handOver(team: Team, how: 'close' | 'resign'): Promise<HandOver> {
-  const leader = await team.settle(4_000);
+/** From when the old leader's work had to stop until the next leader's starts. */
+export async function handOver(team: Team, how: 'close' | 'resign'): Promise<number> {
+  const leader = await team.settle();
   const count = team.elections.length;
   const heard = leader.reports.length;
   if (how === 'close') void leader.process.end('SIGTERM');
   else leader.process.send('resign');
   const { at } = await team.next(count);
-  const reports = leader.reports.slice(heard);
-  const lost = first(reports, 'lost') ?? leader.endedAt ?? Number.NaN;
-  const stopped = Math.min(first(reports, 'stopping') ?? lost, lost);
-  await team.complete();
-  return { withoutLeader: at - lost, withoutWork: at - stopped };
+  if (how === 'close') await leader.process.end(); // in case it is still shutting down
+  const stopped = leader.reports.slice(heard).find(({ is }) => is === 'stopping' || is === 'lost');
+  return at - (stopped?.at ?? leader.endedAt!);
 }
 
 export interface LostReply {
@@ -59,7 +56,7 @@ export async function loseReplies(team: Team, forMs: number): Promise<LostReply[
   const replies: LostReply[] = [];
   const end = hostMs() + forMs;
   while (hostMs() < end) {
-    const leader = await team.settle(4_000);
+    const leader = await team.settle();
     const count = team.elections.length;
     const heard = leader.reports.length;
     const lossOf = () => leader.reports.slice(heard).find(({ is }) => is === 'lost');
@@ -73,7 +70,7 @@ export async function loseReplies(team: Team, forMs: number): Promise<LostReply[
       if (isLost) replies.push({ lost: false });
       await sleep(HEARTBEAT_MS / 2); // the client's retry is answered
     }
-    if (!hasFallen()) await Promise.race([leader.ended, sleep(SHOWS_WITHIN_MS)]);
+    if (!hasFallen()) await Promise.race([leader.process.exited, sleep(SHOWS_WITHIN_MS)]);
     if (!hasFallen()) continue;
     const loss = lossOf();
     const { at } = await team.next(count);
@@ -100,7 +97,7 @@ export interface Traffic {
 /** The requests of an idle period, in which the leader only sends heartbeats. */
 export async function countTraffic(team: Team, quietMs: number): Promise<Traffic> {
   for (;;) {
-    const leader = await team.settle(10_000);
+    const leader = await team.settle(6_000);
     const elections = team.elections.length;
     const from = team.candidates.map((candidate) => ({ candidate, at: candidate.sent.length }));
     await sleep(quietMs);
@@ -129,8 +126,4 @@ export async function countTraffic(team: Team, quietMs: number): Promise<Traffic
  */
 function units(requests: readonly Sent[]): number {
   return requests.reduce((sum, one) => sum + (isWrite(one) || one.body.ConsistentRead === true ? 1 : 0.5), 0);
-}
-
-function first(reports: readonly Report[], is: Report['is']): number | undefined {
-  return reports.find((report) => report.is === is)?.at;
 }

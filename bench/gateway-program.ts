@@ -1,4 +1,4 @@
-/** One gateway of the bench, as a process of its own: in memory, or on a table that others share. */
+/** One gateway of the bench, as a process of its own, on a table that others may share. */
 import type { Socket } from 'node:dgram';
 import { subscribe } from 'node:diagnostics_channel';
 import { startGateway } from '../lib/cells/gateway/gateway.js';
@@ -6,8 +6,7 @@ import { zookeeperProtocol } from '../lib/cells/zookeeper/protocol.js';
 import { givenTask, SupervisorChannel } from '../lib/local/process/supervisor-channel.js';
 
 export interface GatewayTask {
-  /** Default: in memory. */
-  readonly tableName?: string;
+  readonly tableName: string;
   /** Default: a gateway's own. */
   readonly leaseMs?: number;
   /** Where the other gateways reach it. Default: its own port. */
@@ -18,7 +17,6 @@ export interface GatewayReady {
   readonly port: number;
   /** For a registry, whose `port` is Consul's. */
   readonly eurekaPort?: number;
-  readonly dnsPort?: number;
   /** Where it listens for other gateways, if it does. */
   readonly peerPort: number | undefined;
 }
@@ -31,7 +29,7 @@ subscribe('udp.socket', (made) => {
   udp = (made as { socket: Socket }).socket;
 });
 const gateway = await startGateway(zookeeperProtocol, {
-  ...(tableName && { table: { tableName } }),
+  table: { tableName },
   ...(advertise && { peers: { advertise } }),
   leaseMs,
   zookeeper: { port: 0 },

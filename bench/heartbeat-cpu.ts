@@ -5,26 +5,18 @@ import { createTable } from '../lib/dynamo/table.js';
 import { engineClient, engineEnv, startEngine } from '../lib/local/engine/engine.js';
 import { endWithParent } from '../lib/local/process/end-with-parent.js';
 import type { Options } from './options.js';
-import type { HeartbeatCpu, Results } from './results.js';
-import { bundle, describeSetting, FASTEST_ENGINE, load } from './setup.js';
+import type { HeartbeatCpu } from './results.js';
+import { bundle, FASTEST_ENGINE } from './setup.js';
 
-export async function heartbeatCpu(
-  options: Options,
-  args: readonly string[],
-  log: (line: string) => void,
-): Promise<NonNullable<Results['heartbeatCpu']>> {
+export async function heartbeatCpu(options: Options): Promise<HeartbeatCpu> {
   const program = await bundle('heartbeat-cpu-process');
-  const engine = await startEngine({ engine: options.engine, prefer: FASTEST_ENGINE, onProgress: log });
+  const engine = await startEngine({ engine: options.engine, prefer: FASTEST_ENGINE, onProgress: console.log });
   try {
-    const setting = await describeSetting(args, engine.line);
     await createTable({ client: engineClient(engine.endpoint), tableName: 'cpu', stream: false });
     const env = { ...process.env, ...engineEnv(engine.endpoint) };
-    const running = promisify(execFile)(process.execPath, [program, 'cpu', options.quick ? '7' : '31'], { env });
+    const running = promisify(execFile)(process.execPath, [program, 'cpu', options.quick ? '3' : '15'], { env });
     endWithParent(running.child);
-    const found = JSON.parse((await running).stdout) as HeartbeatCpu;
-    setting.load.after = load();
-    log('CPU time of a heartbeat: measured');
-    return { setting, ...found };
+    return JSON.parse((await running).stdout) as HeartbeatCpu;
   } finally {
     await engine.stop();
   }

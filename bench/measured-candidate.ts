@@ -23,8 +23,6 @@ export class MeasuredCandidate {
   leading = false;
   /** When the process exited, for any reason. */
   endedAt: number | undefined;
-  /** Resolves when the process and its proxy have stopped. */
-  readonly ended: Promise<unknown>;
 
   private constructor(
     program: string,
@@ -42,7 +40,7 @@ export class MeasuredCandidate {
       output: process.env.BENCH_STDERR === undefined ? 'ignore' : 'show errors',
       onReport: (report) => {
         this.reports.push(report);
-        if (report.is !== 'stopping') this.leading = report.is === 'elected';
+        if (report.is === 'elected' || report.is === 'lost') this.leading = report.is === 'elected';
         onReport(this, report);
       },
       onExit: () => {
@@ -50,7 +48,6 @@ export class MeasuredCandidate {
         this.leading = false;
       },
     });
-    this.ended = this.process.exited.then(() => proxy.stop());
   }
 
   static async start(
@@ -66,10 +63,16 @@ export class MeasuredCandidate {
     return this.process.isAlive;
   }
 
-  /** When its last successful write was applied. Waits for writes that are in flight. */
-  async lastLanded(): Promise<number> {
-    await Promise.all(this.proxy.log.map(({ landed }) => landed.catch(() => {})));
-    return this.sent.findLast((one) => isWrite(one) && one.applied)?.landedAt ?? Number.NaN;
+  /** When its last heartbeat was answered, by its own server or through the proxy. */
+  get renewedAt(): number | undefined {
+    const reported = this.reports.findLast(({ is }) => is === 'renewed');
+    return reported?.at ?? this.sent.findLast((one) => isWrite(one) && one.applied)?.landedAt;
+  }
+
+  /** The proxy outlives a process that ends earlier, because its guardian still needs it. */
+  async end(): Promise<void> {
+    await this.process.end();
+    await this.proxy.stop();
   }
 
   #note(seen: SeenRequest): undefined {

@@ -19,6 +19,9 @@ const ENGINES = join(ROOT, '.engines');
  */
 export const FASTEST_ENGINE = 'dynoxide';
 
+/** ZooKeeper with the JVM's own settings and with fsync, both of which the tests switch off. */
+export const REAL_ZOOKEEPER = { java: [], properties: { forceSync: 'yes' } };
+
 /** Exact versions, for repeatable results. `dynamodb-lock-client` needs `aws-sdk`, and `bullmq` needs `ioredis`. */
 const PEERS = {
   '@deliveryhero/dynamodb-lock': '2.0.0',
@@ -47,13 +50,15 @@ export async function installPeers(log: (line: string) => void): Promise<string>
 
 /**
  * Bundles a benchmark program and returns its path. A bundle starts much faster than TypeScript source, so a restart
- * disturbs the other processes less.
+ * disturbs the other processes less. With `splitting`, a dynamic import loads its packages only when it runs.
  */
-export async function bundle(program: string): Promise<string> {
-  const outfile = join(ENGINES, 'bench', `${basename(program)}.mjs`);
+export async function bundle(program: string, { splitting = false } = {}): Promise<string> {
+  const outdir = join(ENGINES, 'bench');
   await build({
     entryPoints: [join(ROOT, 'bench', `${program}.ts`)],
-    outfile,
+    outdir,
+    outExtension: { '.js': '.mjs' },
+    splitting,
     bundle: true,
     platform: 'node',
     format: 'esm',
@@ -62,42 +67,36 @@ export async function bundle(program: string): Promise<string> {
     sourcemap: 'inline',
     logLevel: 'warning',
   });
-  return outfile;
+  return join(outdir, `${basename(program)}.mjs`);
 }
 
-/** The environment of a measurement. */
+/** The environment of a run. */
 export interface Setting {
-  readonly command: string;
   readonly date: string;
   readonly machine: string;
   readonly node: string;
-  readonly engine: string;
   readonly commit: string;
   /** The release that the commit belongs to, such as `0.5`. */
   readonly release: string;
-  /** The load average of the machine over a minute, just before and just after. */
-  readonly load: { readonly before: number; after?: number };
+  /** The machine's load average over the minute before the run. */
+  readonly load: number;
 }
 
-export async function describeSetting(args: readonly string[], engineLine: string): Promise<Setting> {
+export async function describeSetting(): Promise<Setting> {
   const model = cpus()[0]?.model.trim() ?? 'an unknown CPU';
   const commit = await run('git', ['rev-parse', '--short', 'HEAD'], { cwd: ROOT })
     .then(({ stdout }) => stdout.trim())
     .catch(() => 'unknown');
   const { version } = JSON.parse(await readFile(join(ROOT, 'package.json'), 'utf8')) as { version: string };
   return {
-    command: ['npm run bench', ...(args.length > 0 ? ['--', ...args] : [])].join(' '),
     date: new Date().toISOString().slice(0, 16).replace('T', ' '),
     machine: `${cpus().length} x ${model}, ${Math.round(totalmem() / 2 ** 30)} GB, ${type()}`,
     node: process.version,
-    engine: /engine: (.*?) on /.exec(engineLine)?.[1] ?? engineLine,
     commit,
     release: version.replace(/\.\d+$/, ''),
-    load: { before: load() },
+    load: Math.round(loadavg()[0]! * 10) / 10,
   };
 }
-
-export const load = (): number => Math.round((loadavg()[0] ?? 0) * 10) / 10;
 
 /** A process's private memory, in MB. */
 export function megabytesOf(pid: number): number {

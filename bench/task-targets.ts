@@ -1,63 +1,48 @@
 /** Measures a pool beside BullMQ: the start of a task in an idle pool, throughput, and a backlog. */
 import { setTimeout as sleep } from 'node:timers/promises';
+import { BatchWriteItemCommand, type DynamoDBClient, GetItemCommand } from '@aws-sdk/client-dynamodb';
+import { keyOf } from '../lib/dynamo/item.js';
 import { engineClient } from '../lib/local/engine/engine.js';
 import { SupervisedProcess } from '../lib/local/process/supervised-process.js';
 import { Cluster } from '../lib/tasks/cluster/index.js';
 import { Workforce } from '../lib/tasks/workforce/index.js';
-import { UnavailableError } from '../test/support/python.js';
+import { batchesOf } from '../lib/tasks/workforce/tasks/batches.js';
+import { taskKey } from '../lib/tasks/workforce/tasks/dynamodb.js';
+import { MAX_SUBMIT_BATCH } from '../lib/tasks/workforce/tasks/store.js';
 import type { Options } from './options.js';
+import { type Server, startRedis, startTables } from './queues/servers.js';
 import { TABLES } from './queues/tenure.js';
-import { SERVERS, type Server } from './queues.js';
-import type { Results } from './results.js';
-import { bundle, describeSetting, installPeers, load } from './setup.js';
+import type { Parts } from './results.js';
+import { bundle, installPeers } from './setup.js';
 import { type Spread, spread } from './statistics.js';
 import type { Actions, Call, TargetTask, Usage } from './task-target-program.js';
-import { bareWritesPerSecond } from './workforce.js';
-
-type Found = NonNullable<Results['taskTargets']>;
 
 /** The measurements of one system. */
-export interface TargetRow {
-  readonly system: TargetTask['system'];
-  readonly on: string;
+export interface TargetRow extends Usage {
   readonly startMs: Spread;
   readonly perSecond: number;
-  readonly backlogs: readonly (Usage & { readonly tasks: number })[];
 }
 
-const FULL = { starts: 100, polledStarts: 20, tasks: 3_000, runs: 3, backlog: 2_000, settleMs: 15_000 };
+const FULL = { starts: 100, polledStarts: 20, tasks: 2_000, runs: 3, backlog: 2_000, settleMs: 15_000 };
 const QUICK = { starts: 5, polledStarts: 2, tasks: 100, runs: 1, backlog: 200, settleMs: 5_000 };
 type Sizes = typeof FULL;
 
 const WORKERS = 3;
 
-export async function taskTargets(
-  { quick, engine }: Options,
-  args: readonly string[],
-  log: (line: string) => void,
-): Promise<Found> {
+export async function taskTargets({ quick, engine }: Options): Promise<Parts['tasks']> {
   const sizes = quick ? QUICK : FULL;
-  const files = { peers: await installPeers(log), program: await bundle('task-target-program') };
-  const setting = await describeSetting(args, 'engine: what each row names on ');
-  const using = async <T>(system: TargetTask['system'], use: (bench: Bench, server: Server) => Promise<T>) => {
-    const server = await SERVERS[system](log, engine);
-    return use(new Bench(system, server, files, sizes, log), server).finally(server.stop);
-  };
-  const { row, ...ofPool } = await using('tenure', async (bench, { endpoint }) => {
-    const polledStartMs = await bench.startMs(false);
-    const row = await bench.row();
-    return { row, polledStartMs, barePerSecond: await engineLimit(endpoint!, sizes) };
-  });
-  const rows = [row];
-  const missing: string[] = [];
+  const files = { peers: await installPeers(console.log), program: await bundle('task-target-program') };
+  const redis = await startRedis();
+  const bullmq = await new Bench('bullmq', redis, files, sizes).row().finally(redis.stop);
+  const tables = await startTables(engine);
   try {
-    rows.push(await using('bullmq', (bench) => bench.row()));
-  } catch (error) {
-    if (!(error instanceof UnavailableError)) throw error;
-    missing.push(`bullmq is left out: ${error.message}.`);
+    const bench = new Bench('tenure', tables, files, sizes);
+    const polledStartMs = await bench.startMs(false);
+    const tenure = await bench.row();
+    return { tenure, bullmq, polledStartMs, barePerSecond: await engineLimit(tables.endpoint!, sizes) };
+  } finally {
+    await tables.stop();
   }
-  setting.load.after = load();
-  return { setting, rows, missing, ...ofPool };
 }
 
 /** A process of the benchmark: calls one of its actions, and waits for the result. */
@@ -71,17 +56,12 @@ class Bench {
     private readonly server: Server,
     private readonly files: { readonly peers: string; readonly program: string },
     private readonly sizes: Sizes,
-    private readonly log: (line: string) => void,
   ) {}
 
   async row(): Promise<TargetRow> {
-    const { system, server, sizes, log } = this;
     const startMs = await this.startMs(true);
-    log(`${system}: a task starts after ${startMs.p50.toFixed(1)} ms`);
     const perSecond = await this.#perSecond();
-    log(`${system}: ${perSecond.toFixed(0)} tasks a second`);
-    const backlogs = [await this.#usage(sizes.backlog), await this.#usage(10 * sizes.backlog)];
-    return { system, on: server.label, startMs, perSecond, backlogs };
+    return { startMs, perSecond, ...(await this.#usage()) };
   }
 
   /** From the call that submits a task to the call of its handler, with three idle workers. */
@@ -114,13 +94,13 @@ class Bench {
     });
   }
 
-  /** A new worker's use of resources for the same number of tasks, whatever the backlog. */
-  #usage(tasks: number): Promise<TargetRow['backlogs'][number]> {
+  /** A new worker's use of resources while it works off a backlog. */
+  #usage(): Promise<Usage> {
     const { backlog } = this.sizes;
     return this.#withQueue(async (start) => {
       const [submitter, worker] = await Promise.all([start(), start()]);
-      await submitter('fill', tasks);
-      return { tasks, ...(await worker('usage', backlog / 4, backlog / 2)) };
+      await submitter('fill', backlog);
+      return worker('usage', backlog / 4, backlog / 2);
     });
   }
 
@@ -170,4 +150,22 @@ async function engineLimit(endpoint: string, { tasks, runs }: Sizes): Promise<nu
   }
   client.destroy();
   return spread(rates)!.p50;
+}
+
+async function bareWritesPerSecond(client: DynamoDBClient, pool: Workforce, tasks: number): Promise<number> {
+  const { key } = await pool.submit({});
+  const { tableName, cluster, pool: name } = pool.context;
+  const Key = keyOf(taskKey({ tableName, cluster: cluster.name, pool: name }, key), 'task');
+  const { Item } = await client.send(new GetItemCommand({ TableName: tableName, Key, ConsistentRead: true }));
+  const copy = (n: number) => ({ PutRequest: { Item: { ...Item, pk: { S: `${Item!.pk!.S}${n}` } } } });
+  const batches = batchesOf(
+    Array.from({ length: tasks }, (_, n) => copy(n)),
+    MAX_SUBMIT_BATCH,
+  );
+  const write = async () => {
+    for (const batch of batches) await client.send(new BatchWriteItemCommand({ RequestItems: { [tableName]: batch } }));
+  };
+  const began = performance.now();
+  await Promise.all(Array.from({ length: 16 }, write));
+  return (tasks * 1000) / (performance.now() - began);
 }

@@ -14,12 +14,14 @@ const SIZE = 3;
 const LIMIT_MS = 60_000;
 const LOOK_EVERY_MS = 5;
 
-/** The state shared by all teams of a run. */
+/** What a team runs on. */
 export interface Stage {
   readonly engine: string;
   readonly tableName: string;
   readonly program: string;
   readonly peers: string;
+  /** Of the system's own server, if it has one. */
+  readonly port: number | undefined;
 }
 
 export interface Election {
@@ -30,8 +32,8 @@ export interface Election {
 export class Team {
   readonly elections: Election[] = [];
   readonly #name: string;
-  #candidates: MeasuredCandidate[] = [];
-  #count = 0;
+  readonly #candidates: MeasuredCandidate[] = [];
+  #hasEnded = false;
 
   constructor(
     readonly system: SystemName,
@@ -60,7 +62,7 @@ export class Team {
    * Waits until the team is complete, has a leader, and has been idle for long enough that the standbys' polls have
    * settled. Returns at a random moment.
    */
-  async settle(leastMs = 6_000): Promise<MeasuredCandidate> {
+  async settle(leastMs = LEASE_MS): Promise<MeasuredCandidate> {
     await this.complete();
     for (;;) {
       const leader = await this.until('a leader', () => this.leader);
@@ -87,27 +89,28 @@ export class Team {
   }
 
   async end(): Promise<void> {
-    await Promise.all(this.#candidates.map(({ process, ended }) => Promise.all([process.end(), ended])));
+    this.#hasEnded = true;
+    await Promise.all(this.#candidates.map((candidate) => candidate.end()));
   }
 
   async #add(): Promise<void> {
-    const { engine, tableName, program, peers } = this.stage;
-    this.#count += 1;
+    const { engine, tableName, program, peers, port } = this.stage;
+    if (this.#hasEnded) throw new Error(`${this.system}: the measurement was abandoned`);
     const settings: Omit<Settings, 'endpoint'> = {
       system: this.system,
-      id: `${this.system}-${this.#count}`,
+      id: `${this.system}-${this.#candidates.length + 1}`,
       name: this.#name,
       tableName,
       leaseMs: LEASE_MS,
       heartbeatMs: HEARTBEAT_MS,
       peers,
+      port,
     };
     const onReport = (candidate: MeasuredCandidate, report: Report) => {
       if (report.is === 'elected') this.elections.push({ candidate, at: report.at });
     };
-    this.#candidates = [
-      ...this.#candidates.filter((candidate) => candidate.isAlive),
-      await MeasuredCandidate.start(program, settings, engine, onReport),
-    ];
+    const added = await MeasuredCandidate.start(program, settings, engine, onReport);
+    this.#candidates.push(added);
+    await this.until('a new candidate', () => added.reports.find(({ is }) => is === 'ready'));
   }
 }

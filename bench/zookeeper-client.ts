@@ -21,7 +21,7 @@ export async function answered(request: Promise<Packet>): Promise<Packet> {
   return packet;
 }
 
-export async function times(count: number, once: (n: number) => Promise<unknown>): Promise<number[]> {
+async function times(count: number, once: (n: number) => Promise<unknown>): Promise<number[]> {
   const found: number[] = [];
   for (let n = 0; n < count; n += 1) {
     const began = performance.now();
@@ -37,7 +37,6 @@ export async function latencies(port: number, root: string, count: number) {
   await answered(create(client, root));
   await times(count, (n) => answered(create(client, `${root}/warm-${n}`))); // warms up the server's JIT
   const found = {
-    create: await times(count, (n) => answered(create(client, `${root}/${n}`))),
     set: await times(count, () => answered(set(client, root))),
     get: await times(count, () => answered(get(client, root))),
   };
@@ -64,11 +63,10 @@ export async function writesPerSecond(port: number, root: string, outstanding: n
 }
 
 /** Milliseconds from sending a write until a watching client gets its event. */
-export async function eventsAfter(writes: number, watches: number, root: string, count: number): Promise<number[]> {
-  const writer = await WireClient.connect(writes);
-  const watcher = await WireClient.connect(watches);
+export async function eventsAfter(port: number, root: string, count: number): Promise<number[]> {
+  const writer = await WireClient.connect(port);
+  const watcher = await WireClient.connect(port);
   await create(writer, root);
-  await answered(watcher.request(OPERATION.sync, (body) => body.text(root)));
   await answered(watcher.request(OPERATION.addWatch, (body) => body.text(root).int(0)));
   const found = await times(count, async () => {
     const event = new Promise((heard) => {
@@ -88,36 +86,4 @@ export async function openSessions(port: number, count: number): Promise<WireCli
     clients.push(...(await Promise.all(some)));
   }
   return clients;
-}
-
-/** Milliseconds from a client's death until its ephemeral node is deleted. */
-export async function deathOfClient(port: number, root: string, timeoutMs: number): Promise<number> {
-  const dying = await WireClient.connect(port, { timeoutMs });
-  const watcher = await WireClient.connect(port);
-  await answered(create(dying, root, 1));
-  await answered(watcher.request(OPERATION.exists, (body) => body.text(root).boolean(true)));
-  const event = new Promise((heard) => {
-    watcher.onEvent = heard;
-  });
-  const beganAt = performance.now();
-  await dying.hangUp();
-  const pings = setInterval(() => void watcher.request(OPERATION.ping), 1_000);
-  await event;
-  clearInterval(pings);
-  await watcher.hangUp();
-  return performance.now() - beganAt;
-}
-
-/** Milliseconds from a gateway's death until another gateway acknowledges its client's next write. */
-export async function deathOfGateway(kill: () => Promise<unknown>, dies: number, lives: number, root: string) {
-  const before = await WireClient.connect(dies);
-  await answered(create(before, root, 1));
-  const beganAt = performance.now();
-  await kill();
-  await before.closed;
-  const after = await WireClient.connect(lives, { session: before.session });
-  if (after.session.id === 0n) throw new Error('The session has expired with its gateway.');
-  await answered(set(after, root));
-  await after.hangUp();
-  return performance.now() - beganAt;
 }

@@ -6,7 +6,7 @@ import type { GatewayReady, GatewayTask } from '../gateway-program.js';
 
 const { tableName } = givenTask<GatewayTask>();
 const channel = new SupervisorChannel<GatewayReady, never>();
-const gateway = await startGateway(etcdProtocol, { table: { tableName: tableName! }, etcd: { port: 0 } });
+const gateway = await startGateway(etcdProtocol, { table: { tableName }, etcd: { port: 0 } });
 channel.report({ port: gateway.port, peerPort: undefined });
 channel.onTerminate(async () => {
   await gateway.close();

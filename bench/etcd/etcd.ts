@@ -1,45 +1,17 @@
 /** Compares gateways with a real etcd, with etcd's Go client on the same machine. */
-import { mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { startEngine } from '../../lib/local/engine/engine.js';
-import { ensureGoProgram, ensureKubernetes } from '../../test/robustness/cells/etcd/install.js';
-import { withApiServer } from '../../test/robustness/cells/etcd/kubernetes/apiserver.js';
+import { ensureGoProgram } from '../../test/robustness/cells/etcd/install.js';
 import { startEtcd } from '../../test/robustness/cells/etcd/server.js';
-import type { FaultProxy } from '../../test/support/fault-proxy.js';
-import { missingGo } from '../../test/support/go.js';
-import { UnavailableError } from '../../test/support/python.js';
 import { Cells, type Server, writeUnitsSince } from '../cells.js';
 import type { Options } from '../options.js';
-import { bundle, cpuMsOf, describeSetting, FASTEST_ENGINE, load } from '../setup.js';
+import { bundle, cpuMsOf, FASTEST_ENGINE } from '../setup.js';
 import { spread } from '../statistics.js';
 import { type Run, withDriver } from './driver.js';
 import type { BesideEtcd, Pair } from './report.js';
 
-const FULL = {
-  requests: 10_000,
-  rounds: 3,
-  leases: 10_000,
-  idleLeases: 100_000,
-  idleWatches: 10_000,
-  crashes: 24,
-  windowMs: 15_000,
-};
-const QUICK: typeof FULL = {
-  requests: 2_000,
-  rounds: 1,
-  leases: 500,
-  idleLeases: 2_000,
-  idleWatches: 200,
-  crashes: 3,
-  windowMs: 3_000,
-};
-
-const WAITING_READS = 1_000;
-/** How long the table takes for a query while those reads arrive. */
-const SLOW_QUERY_MS = 500;
-const LARGE_BYTES = Math.floor(1.4 * 2 ** 20);
+const FULL = { requests: 6_000, rounds: 3, leases: 10_000, windowMs: 15_000 };
+const QUICK: typeof FULL = { requests: 2_000, rounds: 1, leases: 500, windowMs: 3_000 };
 
 interface Bench {
   readonly cells: Cells;
@@ -52,40 +24,15 @@ interface Side extends Server {
   readonly run: Run;
 }
 
-export async function etcd(
-  { quick, engine: asked }: Options,
-  args: readonly string[],
-  log: (line: string) => void,
-): Promise<BesideEtcd | undefined> {
-  if (missingGo() !== undefined) return void log(`etcd is left out: ${missingGo()}`);
-  log('building etcd and its client (minutes, the first time) ...');
+export async function etcd({ quick, engine: asked }: Options): Promise<BesideEtcd> {
   const driver = await ensureGoProgram('bench');
   const program = await bundle('etcd/etcd-gateway-program');
   await bundle('../lib/cells/etcd/etcd-snapshot-program'); // a gateway looks for it beside its own program
-  const kubernetes = await ensureKubernetes().catch((error) => {
-    if (!(error instanceof UnavailableError)) throw error;
-    return void log(`kube-apiserver is left out: ${error.message}`);
-  });
-  const engine = await startEngine({ engine: asked, prefer: FASTEST_ENGINE, onProgress: log });
-  const setting = await describeSetting(args, engine.line);
+  const engine = await startEngine({ engine: asked, prefer: FASTEST_ENGINE, onProgress: console.log });
   const bench: Bench = { cells: new Cells(engine, program), driver, amounts: quick ? QUICK : FULL };
-  const part = async <T>(title: string, measure: (bench: Bench) => Promise<T>) => {
-    log(`${title} ...`);
-    return measure(bench);
-  };
   try {
-    return {
-      setting,
-      ...(await part('Put and Range', requests)),
-      waitingReads: await part('waiting reads', waitingReads),
-      leases: await part('leases that are kept alive', keptLeases),
-      idle: await part('idle leases and watches', idle),
-      ...(await part('crashed leaders, and large Puts', expiries)),
-      kubernetes:
-        kubernetes === undefined ? undefined : await part('kube-apiserver', () => apiServer(bench, kubernetes)),
-    };
+    return { ...(await requests(bench)), leases: await keptLeases(bench) };
   } finally {
-    setting.load.after = load();
     await engine.stop();
   }
 }
@@ -108,12 +55,6 @@ const inTurn = async <T>({ etcd, tenure }: Pair<Side>, measure: (side: Side) => 
   tenure: await measure(tenure),
   etcd: await measure(etcd),
 });
-
-/** For measurements that mostly wait. */
-async function together<T>(sides: Pair<Side>, measure: (side: Side) => Promise<T>): Promise<Pair<T>> {
-  const [etcd, tenure] = await Promise.all([measure(sides.etcd), measure(sides.tenure)]);
-  return { etcd, tenure };
-}
 
 function requests(bench: Bench) {
   const { requests: count, rounds } = bench.amounts;
@@ -141,21 +82,6 @@ function requests(bench: Bench) {
   });
 }
 
-function waitingReads({ cells, driver }: Bench): Promise<BesideEtcd['waitingReads']> {
-  return cells.counted(1, ({ urls }, proxy) =>
-    withDriver(driver, urls, async (run) => {
-      await run('put', 100, WAITING_READS);
-      await run('range', 100, 3 * WAITING_READS);
-      proxy.on(({ op }) => (op === 'Query' ? { kind: 'delay', afterMs: SLOW_QUERY_MS } : undefined));
-      const from = proxy.log.length;
-      await run('range', WAITING_READS, WAITING_READS);
-      // The gateway's polls go on regardless, and are eventually consistent.
-      const queries = proxy.log.slice(from).filter(({ op, body }) => op === 'Query' && body.ConsistentRead);
-      return { reads: WAITING_READS, queries: queries.length };
-    }),
-  );
-}
-
 function keptLeases({ cells, driver, amounts: { leases: count, windowMs } }: Bench): Promise<BesideEtcd['leases']> {
   return cells.counted(3, ({ urls }, proxy) =>
     onEtcd((real) =>
@@ -171,53 +97,4 @@ function keptLeases({ cells, driver, amounts: { leases: count, windowMs } }: Ben
       ),
     ),
   );
-}
-
-function idle(bench: Bench): Promise<BesideEtcd['idle']> {
-  const { idleLeases: leases, idleWatches: watches, windowMs } = bench.amounts;
-  return onBoth(bench, async (sides) => {
-    await inTurn(sides, ({ run }) => run('grant', leases).then(() => run('watch', watches)));
-    await sleep(windowMs / 2); // for the snapshot and the garbage collection that follow the load
-    const corePercent = await together(sides, async ({ pid }) => {
-      const before = cpuMsOf(pid);
-      await sleep(windowMs);
-      return (100 * (cpuMsOf(pid) - before)) / windowMs;
-    });
-    return { leases, watches, corePercent };
-  });
-}
-
-function expiries(bench: Bench) {
-  return onBoth(bench, async (sides) => ({
-    beyondTtlMs: await together(sides, ({ run }) => run<number[]>('crash', bench.amounts.crashes, 5)),
-    outlivesLargePuts: await inTurn(sides, async ({ run }) => {
-      await run('keep', 1, 2);
-      await run('put-large', 10, LARGE_BYTES);
-      await sleep(3_000); // a renewal that came too late shows within a TTL
-      return (await run('lost')) === 0;
-    }),
-  }));
-}
-
-async function apiServer({ cells, amounts: { windowMs } }: Bench, bin: string): Promise<BesideEtcd['kubernetes']> {
-  const folder = await mkdtemp(join(tmpdir(), 'tenure-bench-'));
-  const readyMs = ({ urls }: Server) => withApiServer(bin, folder, urls, async (server) => server.readyMs);
-  const requestsPerSecond = async ({ log }: FaultProxy, ms: number) => {
-    const before = log.length;
-    await sleep(ms);
-    return (log.length - before) / (ms / 1_000);
-  };
-  try {
-    await onEtcd(readyMs); // the first start reads the program from disk
-    const ready = { etcd: await onEtcd(readyMs), tenure: await cells.direct(3, readyMs) };
-    return await cells.counted(3, async ({ urls }, proxy) => {
-      return withApiServer(bin, folder, urls, async () => {
-        await sleep(windowMs / 3);
-        const idleRequests = await requestsPerSecond(proxy, windowMs);
-        return { readyMs: ready, idleRequests };
-      });
-    });
-  } finally {
-    await rm(folder, { recursive: true });
-  }
 }

@@ -1,8 +1,5 @@
 /** The interface through which the benchmark runs the same workload on each queue. */
 
-export const QUEUES = ['tenure', 'bullmq', 'sqs'] as const;
-export type QueueName = (typeof QUEUES)[number];
-
 export interface Payload {
   /** When it was submitted, on the host's clock. */
   readonly sentAt?: number;
@@ -15,7 +12,7 @@ export interface Queue {
   submitAll(tasks: number): Promise<void>;
   /** Resolves when the system reports all tasks of {@link submitAll} as done. */
   done(): Promise<void>;
-  /** Starts running no-op tasks in this process, {@link CONCURRENCY} at a time. SQS ignores the options. */
+  /** Starts running no-op tasks in this process, {@link CONCURRENCY} at a time. */
   work(options?: { readonly wake?: boolean; readonly onStart?: (payload: Payload) => unknown }): Promise<void>;
 }
 
@@ -29,5 +26,3 @@ export interface QueuePlace {
 }
 
 export const CONCURRENCY = 50;
-/** The requests that a submitter keeps in flight, where the system leaves that to the caller. */
-export const REQUESTS = 4;

@@ -1,7 +1,5 @@
-/** Registers the instances that the benchmarks read and let die. */
+/** Registers the instances that the benchmarks read. */
 import { Limiter } from '../../lib/base/limiter.js';
-
-export const RENEWAL_MS = 30_000;
 
 /** Instance number `n` of a service. Its address is never called. */
 export interface Instance {
@@ -12,11 +10,11 @@ export interface Instance {
 export const instancesOf = (services: number, each: number): Instance[] =>
   Array.from({ length: services * each }, (_, n) => ({ service: `service-${n % services}`, n }));
 
-export const idOf = ({ service, n }: Instance): string => `host-${n}:${service}:8080`;
+const idOf = ({ service, n }: Instance): string => `host-${n}:${service}:8080`;
 const addressOf = ({ n }: Instance): string => `127.1.${n >> 8}.${n & 255}`;
 
 /** Sends a request, and returns the body. Rejects unless the status is 2xx. */
-export async function call(method: string, url: string, body?: object): Promise<string> {
+async function call(method: string, url: string, body?: object): Promise<string> {
   const headers = { accept: 'application/json', 'content-type': 'application/json' };
   const response = await fetch(url, { method, headers, body: body ? JSON.stringify(body) : null });
   const text = await response.text();
@@ -40,8 +38,8 @@ export const registerInConsul = (url: string, instance: Instance, version = 'fir
 
 export const eurekaPath = ({ service }: Instance): string => `/eureka/apps/${service.toUpperCase()}`;
 
-/** With the fields and the lease of a Spring application. */
-export function registerInEureka(url: string, instance: Instance, durationInSecs = 90): Promise<string> {
+/** With the fields of a Spring application, and a lease that needs no renewal. */
+export function registerInEureka(url: string, instance: Instance): Promise<string> {
   const home = `http://${addressOf(instance)}:8080`;
   return call('POST', url + eurekaPath(instance), {
     instance: {
@@ -58,11 +56,8 @@ export function registerInEureka(url: string, instance: Instance, durationInSecs
       vipAddress: instance.service,
       secureVipAddress: instance.service,
       dataCenterInfo: { '@class': 'com.netflix.appinfo.InstanceInfo$DefaultDataCenterInfo', name: 'MyOwn' },
-      leaseInfo: { renewalIntervalInSecs: RENEWAL_MS / 1_000, durationInSecs },
+      leaseInfo: { renewalIntervalInSecs: 30, durationInSecs: 3_600 },
       metadata: { 'management.port': '8080' },
     },
   });
 }
-
-export const renewInEureka = (url: string, instance: Instance): Promise<string> =>
-  call('PUT', `${url}${eurekaPath(instance)}/${idOf(instance)}?status=UP`);

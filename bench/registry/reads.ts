@@ -1,11 +1,11 @@
-/** Measurements that keep the CPU busy: service lookups, starting applications, and many blocking queries. */
+/** Measures service lookups, and many blocking queries. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { until } from '../../test/support/until.js';
 import type { Server } from '../cells.js';
 import { cpuMsOf } from '../setup.js';
 import { between, type Spread, spread } from '../statistics.js';
 import { type Answer, Connection } from './connection.js';
-import { call, forAll, type Instance, idOf, registerInConsul, registerInEureka } from './instances.js';
+import { forAll, type Instance, registerInConsul } from './instances.js';
 import type { Lookups } from './report.js';
 
 const CONNECTIONS = 50;
@@ -76,28 +76,6 @@ export async function wakeUps(
     for (const { connection } of queries) connection.close();
   }
 }
-
-/** The CPU time for starting the instances one after the other. Each registers, and fetches all others with gzip. */
-export async function starts({ urls, pid }: Server, instances: readonly Instance[]): Promise<number> {
-  const cpuMs = cpuMsOf(pid);
-  for (const instance of instances) {
-    await registerInEureka(urls[0]!, instance, 3_600);
-    await call('GET', `${urls[0]}/eureka/apps`);
-  }
-  return cpuMsOf(pid) - cpuMs;
-}
-
-/** Waits until the whole registry has these instances. Eureka's cache shows them up to 30 s late. */
-export const untilAllListed = ({ urls }: Server, instances: readonly Instance[]): Promise<boolean> =>
-  until(
-    `${instances.length} instances at ${urls[0]}`,
-    async () => {
-      await sleep(1_000);
-      const listed = new Set((await call('GET', `${urls[0]}/eureka/apps`)).match(/host-\d+:[\w-]+:8080/g));
-      return instances.every((instance) => listed.has(idOf(instance)));
-    },
-    { limitMs: 120_000 },
-  );
 
 /** Waits until a lookup lists `each` instances, so that both servers are measured on the same answers. */
 export const untilListed = (url: string, instance: Instance, each: number): Promise<boolean> =>

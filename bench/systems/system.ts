@@ -1,10 +1,15 @@
 /** The interface of a candidate, through which the benchmark measures every system in the same way. */
 
-export const SYSTEMS = ['tenure', 'deliveryhero', 'dynamodb-lock-client', 'awslabs-loop', 'client-go-loop'] as const;
+const OTHER_CLIENTS = ['deliveryhero', 'dynamodb-lock-client', 'awslabs-loop', 'client-go-loop'] as const;
+export const DYNAMODB_CLIENTS = ['tenure', ...OTHER_CLIENTS] as const;
+export const SYSTEMS = ['tenure', 'tenure-guardian', 'etcd', 'zookeeper', ...OTHER_CLIENTS] as const;
 export type SystemName = (typeof SYSTEMS)[number];
 
 export const TITLES: Readonly<Record<SystemName, string>> = {
   tenure: 'Tenure',
+  'tenure-guardian': 'Tenure with `guardian` and `wake`',
+  etcd: 'etcd 3.7.4',
+  zookeeper: 'ZooKeeper 3.9',
   deliveryhero: '@deliveryhero/dynamodb-lock 2.0.0',
   'dynamodb-lock-client': 'dynamodb-lock-client 0.7.3',
   'awslabs-loop': "a loop with awslabs' timings",
@@ -19,6 +24,8 @@ export interface Settings {
   readonly tableName: string;
   /** The proxy that counts this process's requests. */
   readonly endpoint: string;
+  /** Of etcd or ZooKeeper, on loopback. */
+  readonly port?: number | undefined;
   readonly leaseMs: number;
   readonly heartbeatMs: number;
   /** The folder in which the compared packages are installed. */
@@ -29,6 +36,8 @@ export interface Settings {
 export interface CandidateEvents {
   /** It leads, and its work may start. */
   elected(): void;
+  /** A heartbeat was answered. Only called by systems whose requests do not pass the proxy. */
+  renewed?(): void;
   /** Its work has to stop. Not called by systems that give no warning before the term ends. */
   stopping(): void;
   /** It reports that it no longer leads. */

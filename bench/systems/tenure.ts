@@ -2,8 +2,9 @@
 import { Election, type Leadership } from '../../lib/index.js';
 import type { System } from './system.js';
 
-export const tenure: System = ({ name, tableName, id, leaseMs, heartbeatMs }, on) => {
-  const election = new Election({ name, tableName, id, leaseMs, renewMs: heartbeatMs });
+export const tenure: System = ({ system, name, tableName, id, leaseMs, heartbeatMs }, on) => {
+  const options = system === 'tenure-guardian' ? { guardian: true, wake: {} } : {};
+  const election = new Election({ name, tableName, id, leaseMs, renewMs: heartbeatMs, ...options });
   const stop = new AbortController();
   let leadership: Leadership | undefined;
   election.on('lost', ({ reason }) => on.lost(reason));

@@ -1,6 +1,6 @@
 /**
  * `npm run sizes`: simulates the largest clusters and pools. It fails if a member expires too early, a task is lost, or
- * a task costs too much. The results are in docs/reference/benchmarks.md.
+ * a task costs too much.
  */
 import { formatSeconds } from '../../../lib/base/durations.js';
 import '../../support/no-aws.js';

@@ -41,7 +41,6 @@ test('the steady state has one write per heartbeat, and at most 1.2 reads per he
 
 // Guards against serialized heartbeats, a mutex held during a request, and a leak per election.
 test('a thousand elections in one process are all elected, renewed and closed', async () => {
-  // `npm run bench -- --only scale` measures how many heartbeats a process sends per second, on a real engine.
   const { clock, pass, timers } = manualClock();
   const timings = { leaseMs: 900_000, renewMs: 200_000, stepDownMs: 1_000, requestTimeoutMs: 200_000 };
   const untilInTime = (what: string, probe: () => boolean) => until(what, () => pass(50).then(probe), { everyMs: 0 });

@@ -116,11 +116,8 @@ async function outputOf(child: Subprocess): Promise<string> {
   return child.out;
 }
 
-/**
- * Runs kube-apiserver on loopback. Neither it nor kubectl sees the user's environment or kubeconfig.
- * @public for the benchmark
- */
-export async function withApiServer<T>(
+/** Runs kube-apiserver on loopback. Neither it nor kubectl sees the user's environment or kubeconfig. */
+async function withApiServer<T>(
   bin: string,
   parent: string,
   endpoints: readonly string[],

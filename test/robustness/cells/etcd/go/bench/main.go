@@ -2,9 +2,8 @@
 //
 //	bench ENDPOINT...
 //
-// It reads one command per line, a name and integers, and answers each with one line of JSON. Leases and watches that a
-// command opens stay until the input ends. A request that fails ends the program. It logs in with
-// BENCH_USER and BENCH_PASSWORD, if they are set.
+// It reads one command per line, a name and integers, and answers each with one line of JSON. Leases that a
+// command grants stay until the input ends. A request that fails ends the program.
 package main
 
 import (
@@ -12,10 +11,8 @@ import (
 	"context"
 	"crypto/rand"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"log"
-	mathrand "math/rand/v2"
 	"os"
 	"strconv"
 	"strings"
@@ -23,11 +20,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
-	"go.etcd.io/etcd/client/v3/concurrency"
 	"go.uber.org/zap"
-	"google.golang.org/grpc/metadata"
 )
 
 const (
@@ -62,20 +56,13 @@ var commands = map[string]func(args []int) any{
 			expectKeys(500, must(client(n).Get(ctx, key(0), clientv3.WithRange(key(500)))))
 		})
 	},
-	"grant": func(a []int) any {
-		return perSecond(preparing, a[0], func(n int) { must(client(n).Grant(ctx, 3600)) })
-	},
-	"watch":     func(a []int) any { return perSecond(preparing, a[0], watch) },
-	"keep":      func(a []int) any { return keep(a[0], int64(a[1])) },
-	"lost":      func([]int) any { return lost() },
-	"crash":     func(a []int) any { return crashes(a[0], a[1]) },
-	"put-large": func(a []int) any { return perSecond(a[0], a[0], func(n int) { putLarge(n, a[1]) }) },
+	"keep": func(a []int) any { return keep(a[0], int64(a[1])) },
+	"lost": func([]int) any { return lost() },
 }
 
 func main() {
 	for _, endpoint := range os.Args[1:] {
 		config := clientv3.Config{Endpoints: []string{endpoint}, Logger: zap.NewNop()}
-		config.Username, config.Password = os.Getenv("BENCH_USER"), os.Getenv("BENCH_PASSWORD")
 		clients = append(clients, must(clientv3.New(config)))
 	}
 	for lines := bufio.NewScanner(os.Stdin); lines.Scan(); {
@@ -134,14 +121,6 @@ func perSecond(outstanding, count int, request func(n int)) float64 {
 	return float64(count) / time.Since(began).Seconds()
 }
 
-// watch opens a watch on one of 100 streams. The client has a stream for each distinct metadata.
-func watch(n int) {
-	stream := metadata.AppendToOutgoingContext(ctx, "stream", strconv.Itoa(n%100))
-	if response := <-client(n).Watch(stream, fmt.Sprint("/idle/", n), clientv3.WithCreatedNotify()); !response.Created {
-		log.Fatalf("a watch was not created: %v", response.Err())
-	}
-}
-
 // keep grants leases, and leaves their renewal to the client.
 func keep(count int, ttl int64) float64 {
 	kept = make([]clientv3.LeaseID, count)
@@ -169,37 +148,4 @@ func lost() int64 {
 		}
 	}
 	return max(ended, givenUp.Load())
-}
-
-// putLarge repeats a Put for as long as the server asks for less load.
-func putLarge(n, length int) {
-	for value := random(length); ; time.Sleep(100 * time.Millisecond) {
-		if _, err := client(n).Put(ctx, fmt.Sprint("/large/", n), value); !errors.Is(err, rpctypes.ErrTooManyRequests) {
-			check(err)
-			return
-		}
-	}
-}
-
-// crashes stops the leaders of count elections at random times. For each it returns the milliseconds from the answer to
-// the leader's last keep-alive until the next candidate leads, less the TTL.
-func crashes(count, ttl int) []float64 {
-	beyond := make([]float64, count)
-	perSecond(count, count, func(n int) {
-		name := fmt.Sprint("/election/", n)
-		leader := must(concurrency.NewSession(client(n), concurrency.WithTTL(ttl)))
-		standby := must(concurrency.NewSession(client(n+1), concurrency.WithTTL(600)))
-		check(concurrency.NewElection(leader, name).Campaign(ctx, "leader"))
-		elected := make(chan time.Time)
-		go func() {
-			check(concurrency.NewElection(standby, name).Campaign(ctx, "standby"))
-			elected <- time.Now()
-		}()
-		time.Sleep(time.Second + mathrand.N(4*time.Second))
-		leader.Orphan()
-		must(client(n).KeepAliveOnce(ctx, leader.Lease()))
-		renewed := time.Now()
-		beyond[n] = ((<-elected).Sub(renewed).Seconds() - float64(ttl)) * 1000
-	})
-	return beyond
 }

@@ -2,22 +2,16 @@
 import { WireClient } from '../../lib/cells/zookeeper/wire/client.js';
 import { OPERATION } from '../../lib/cells/zookeeper/wire/codes.js';
 import { answered, create } from '../zookeeper-client.js';
-import type { StartContender } from './contender.js';
+import type { System } from './system.js';
 
 const EPHEMERAL_SEQUENTIAL = 3;
-const PING_MS = 10_000;
 
-export const zookeeper: StartContender = async ({ id, name, port }, on) => {
-  const client = await WireClient.connect(port);
-  setInterval(() => void client.request(OPERATION.ping), PING_MS);
+export const zookeeper: System = ({ name, port, leaseMs, heartbeatMs }, on) => {
   const root = `/${name}`;
-  await create(client, root); // refused if another candidate came first
+  let client: WireClient;
   let mine = '';
-  let version = 0;
   const campaign = async () => {
     mine = (await answered(create(client, `${root}/n`, EPHEMERAL_SEQUENTIAL))).body.text();
-    version = 0;
-    on.ready();
     for (;;) {
       const { body } = await answered(client.request(OPERATION.getChildren, (to) => to.text(root).boolean(false)));
       const line = body.list(() => `${root}/${body.text()}`).sort();
@@ -30,14 +24,22 @@ export const zookeeper: StartContender = async ({ id, name, port }, on) => {
       if (error === 0) await changed;
     }
   };
-  void campaign();
+  const start = async () => {
+    client = await WireClient.connect(port!, { timeoutMs: leaseMs });
+    setInterval(() => client.request(OPERATION.ping).then(() => on.renewed?.()), heartbeatMs);
+    await create(client, root); // refused if another candidate came first
+    await campaign();
+  };
+  void start();
   return {
-    write: () =>
-      answered(client.request(OPERATION.setData, (to) => to.text(mine).bytes(Buffer.from(id)).int(version++))),
     async resign() {
-      on.lost();
+      on.lost('resigned');
       await answered(client.request(OPERATION.delete, (to) => to.text(mine).int(-1)));
       await campaign();
+    },
+    async close() {
+      on.lost('closed');
+      await client.request(OPERATION.closeSession);
     },
   };
 };
