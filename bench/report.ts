@@ -134,7 +134,7 @@ function tasksTable({ tenure, bullmq, polledStartMs, barePerSecond }: Parts['tas
   ];
 }
 
-function zooKeeperTable({ real, tenure, units, sessions }: Parts['zookeeper']): Section {
+function zooKeeperTable({ real, tenure, units }: Parts['zookeeper']): Section {
   const both = (what: string, cell: (server: ZooKeeperServer) => string) => [what, cell(real), cell(tenure)];
   const times = ({ p50, p99 }: Spread) => `${p50.toFixed(1)} / ${p99.toFixed(1)}`;
   return [
@@ -148,7 +148,6 @@ function zooKeeperTable({ real, tenure, units, sessions }: Parts['zookeeper']): 
         both('writes/s, 100 in flight', ({ writesPerSecond }) => ms(writesPerSecond)),
         both('sessions opened/s', ({ sessionsPerSecond }) => ms(sessionsPerSecond)),
         both('memory at start-up, MB', ({ startMb }) => ms(startMb)),
-        both(`memory of ${whole(sessions)} sessions, MB`, ({ sessionsMb }) => ms(sessionsMb)),
         ['write units per 100-byte write, one at a time', '', units.alone.toFixed(2)],
         ['the same, 100 in flight', '', units.together.toFixed(2)],
       ],

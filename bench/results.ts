@@ -30,8 +30,6 @@ export interface ZooKeeperServer {
   readonly writesPerSecond: number;
   readonly sessionsPerSecond: number;
   readonly startMb: number;
-  /** The memory of all sessions. */
-  readonly sessionsMb: number;
 }
 
 export interface Parts {
@@ -56,7 +54,6 @@ export interface Parts {
     readonly barePerSecond: number;
   };
   readonly zookeeper: {
-    readonly sessions: number;
     readonly real: ZooKeeperServer;
     readonly tenure: ZooKeeperServer;
     /** Write capacity units per write, for one sequential client and with 100 writes in flight. */

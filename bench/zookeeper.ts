@@ -1,5 +1,4 @@
 /** Compares a gateway with a real ZooKeeper, one after the other, with the same client on the same machine. */
-import { setTimeout as sleep } from 'node:timers/promises';
 import { type DynamoDBClient, paginateScan } from '@aws-sdk/client-dynamodb';
 import { itemBytes } from '../lib/dynamo/item.js';
 import { createTable } from '../lib/dynamo/table.js';
@@ -39,7 +38,7 @@ export async function zookeeper({ quick, engine: asked }: Options): Promise<Part
     await createTable({ client: dynamo, tableName: TABLE, stream: false });
     gateway = await Gateway.start(program, engine.endpoint, { tableName: TABLE });
     const tenure = await measure(gateway, amounts);
-    return { sessions: amounts.sessions, real, tenure, units: await unitsOfWrites(dynamo, gateway, amounts) };
+    return { real, tenure, units: await unitsOfWrites(dynamo, gateway, amounts) };
   } finally {
     dynamo.destroy();
     await gateway?.kill();
@@ -54,11 +53,9 @@ async function measure({ pid, port }: Server, amounts: Amounts): Promise<ZooKeep
   while (rates.length < amounts.rounds)
     rates.push(await client.writesPerSecond(port, `/rate-${rates.length}`, 100, amounts.writes));
   const eventMs = await client.eventsAfter(port, '/event', amounts.requests);
-  const beforeMb = await megabytesAtRest(pid, amounts);
   const began = performance.now();
   const sessions = await client.openSessions(port, amounts.sessions);
   const sessionsPerSecond = amounts.sessions / ((performance.now() - began) / 1000);
-  const sessionsMb = (await megabytesAtRest(pid, amounts)) - beforeMb;
   await Promise.all(sessions.map((one) => one.hangUp()));
   return {
     set: spread(set)!,
@@ -67,15 +64,7 @@ async function measure({ pid, port }: Server, amounts: Amounts): Promise<ZooKeep
     writesPerSecond: spread(rates)!.p50,
     sessionsPerSecond,
     startMb,
-    sessionsMb,
   };
-}
-
-/** The minimum of several samples, because a snapshot's thread takes memory briefly. */
-async function megabytesAtRest(pid: number, { rounds }: Amounts): Promise<number> {
-  const looks: number[] = [];
-  while (looks.length < rounds) looks.push(await sleep(500, megabytesOf(pid)));
-  return Math.min(...looks);
 }
 
 /** The capacity units of all written slots, per 100-byte write. */
