@@ -1,9 +1,10 @@
 /** Synthesises a stack with its bundles, as `cdk synth` does. */
 import { App, Stack } from 'aws-cdk-lib';
-import { scratchFolder } from './scratch.js';
+import { reusedPath, scratchFolder } from './scratch.js';
 import type { Assembly } from './template.js';
 
-let outdir: string | undefined;
+/** In one folder, CDK bundles each function only once. */
+const assemblyFolder = reusedPath(scratchFolder);
 
 export function synthesise(name: string, fill: (stack: Stack) => unknown): Assembly {
   return synthesiseApp((app) => {
@@ -14,8 +15,7 @@ export function synthesise(name: string, fill: (stack: Stack) => unknown): Assem
 }
 
 export function synthesiseApp(makeStack: (app: App) => Stack): Assembly {
-  // In one folder, CDK bundles each function only once.
-  outdir ??= scratchFolder();
+  const outdir = assemblyFolder();
   process.env.CDK_VALIDATION = 'false'; // other tests validate templates, which takes seconds
   const context = { 'aws:cdk:enable-path-metadata': true, 'aws:cdk:enable-asset-metadata': true };
   const app = new App({ outdir, context, stackTraces: false, treeMetadata: false });

@@ -5,7 +5,7 @@ import { fileURLToPath } from 'node:url';
 import { buildSync } from 'esbuild';
 import { endWithParent } from '../../../../lib/local/process/end-with-parent.js';
 import { ACCOUNT } from '../../dynamo-rules/policy.js';
-import { scratchFolder } from '../scratch.js';
+import { reusedPath, scratchFolder } from '../scratch.js';
 import type { Timeline } from '../timeline.js';
 import type { HttpRequest, HttpResponse, Input, Outcome, Output, Report } from './messages.js';
 
@@ -30,16 +30,13 @@ const AWS_ENVIRONMENT = {
   AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED: 'true',
 };
 
-let guest: string | undefined;
-
 /** Bundled once, because a TypeScript loader would triple each start. */
-function guestProgram(): string {
-  if (guest !== undefined) return guest;
-  guest = join(scratchFolder(), 'guest.mjs');
+const guestProgram = reusedPath(() => {
+  const guest = join(scratchFolder(), 'guest.mjs');
   const entryPoints = [fileURLToPath(new URL('guest-program.ts', import.meta.url))];
   buildSync({ entryPoints, outfile: guest, bundle: true, platform: 'node', format: 'esm', target: 'node20' });
   return guest;
-}
+});
 
 export class VirtualProcess {
   isAlive = true;
