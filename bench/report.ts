@@ -4,7 +4,7 @@ import { registryTable } from './registry/report.js';
 import type { Parts, PerSystem, Results, ZooKeeperServer } from './results.js';
 import { type Spread, spread } from './statistics.js';
 import { SYSTEMS, type SystemName, TITLES } from './systems/system.js';
-import { ms, type Section, table, whole } from './table.js';
+import { ms, type Section, table } from './table.js';
 import type { TargetRow } from './task-targets.js';
 import { LEASE_MS } from './team.js';
 
