@@ -30,6 +30,8 @@ export interface PoolContext {
   readonly waker: TaskWaker;
   /** The last `submit()` in flight for each ordered group. */
   readonly appending: Map<string, Promise<unknown>>;
+  /** The background requests that have been failing for long. @deprecated Listen to the cluster's `error`. */
+  readonly failing: Set<unknown>;
   readonly events: EventHub<TaskEvents>;
   /** For the tasks that this process submits, and those that it ends and that have none. Default: a week. */
   readonly retentionMs: number | undefined;

@@ -238,6 +238,7 @@ export class Workforce<Payload = unknown, Result = unknown> implements AsyncDisp
       awaited: new AwaitedTasks(sender, { tableName, ...place }, cluster),
       heartbeats: new HeartbeatTracker(cluster.timings.drift),
       appending: new Map(),
+      failing: new Set(),
       events: new EventHub(TASK_EVENTS, (error) => cluster.emitter.emit('error', error)),
       retentionMs,
     };

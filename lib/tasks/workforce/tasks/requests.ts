@@ -51,7 +51,7 @@ export async function withRetries<T>(
  * @returns undefined if it gave up
  */
 export async function untilAnswered<T>(
-  { cluster }: PoolContext,
+  { cluster, failing }: PoolContext,
   giveUp: ReadonlyLatch,
   send: () => Promise<T>,
   maxDelayMs = cluster.timings.renewMs,
@@ -61,10 +61,13 @@ export async function untilAnswered<T>(
   const reportAt = clock.now().mono + REPORT_AFTER_MS;
   const shouldRetry = (error: unknown) => {
     if (!isTenureError(error) || !isTransient(error)) throw error;
-    if (clock.now().mono >= reportAt) emitter.emit('error', error);
+    if (clock.now().mono >= reportAt) {
+      emitter.emit('error', error);
+      failing.add(send);
+    }
     return !giveUp.isSet;
   };
-  return retry(cluster, send, { maxDelayMs, wake: giveUp, shouldRetry });
+  return retry(cluster, send, { maxDelayMs, wake: giveUp, shouldRetry }).finally(() => failing.delete(send));
 }
 
 function isConflict(cause: unknown): boolean {
