@@ -1,5 +1,6 @@
 /** The working tree and the built releases behind one interface, so that the same code describes and runs both. */
 import { execFile, execFileSync } from 'node:child_process';
+import { randomUUID } from 'node:crypto';
 import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, symlinkSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
@@ -56,16 +57,21 @@ function entryNames(exports: object): [name: string, key: string][] {
 export async function buildRelease(commit: string): Promise<Build> {
   const folder = resolve(ROOT, process.env.TENURE_RELEASES || '.releases', commit);
   if (existsSync(folder)) return builtIn(folder);
-  const unfinished = `${folder}.unfinished`;
+  // Test files run side by side, so two may build the same release. The first to finish provides it.
+  const unfinished = `${folder}.unfinished-${randomUUID()}`;
   const run = (file: string, ...args: string[]) => promisify(execFile)(file, args, { cwd: unfinished });
   const archive = execFileSync('git', ['archive', fullCommit(commit)], { cwd: ROOT, maxBuffer: 2 ** 30 });
-  rmSync(unfinished, { recursive: true, force: true });
   mkdirSync(unfinished, { recursive: true });
-  execFileSync('tar', ['-x'], { cwd: unfinished, input: archive });
-  if (hasPackagesOf(unfinished)) symlinkSync(join(ROOT, 'node_modules'), join(unfinished, 'node_modules'));
-  else await run('npm', 'ci', '--ignore-scripts', '--include=dev', '--no-audit', '--no-fund');
-  await run('npm', 'run', 'build');
-  renameSync(unfinished, folder);
+  try {
+    execFileSync('tar', ['-x'], { cwd: unfinished, input: archive });
+    if (hasPackagesOf(unfinished)) symlinkSync(join(ROOT, 'node_modules'), join(unfinished, 'node_modules'));
+    else await run('npm', 'ci', '--ignore-scripts', '--include=dev', '--no-audit', '--no-fund');
+    await run('npm', 'run', 'build');
+    renameSync(unfinished, folder);
+  } catch (error) {
+    rmSync(unfinished, { recursive: true, force: true });
+    if (!existsSync(folder)) throw error;
+  }
   return builtIn(folder);
 }
 
