@@ -3,11 +3,12 @@
  * sign differently without it.
  */
 import { execFileSync } from 'node:child_process';
-import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { Agent, request } from 'node:https';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { packageRoot } from '../../../lib/base/package-root.js';
+import { childrenOf } from '../../support/guardians.js';
 import { type PythonPackages, UnavailableError, withoutAws } from '../../support/python.js';
 import { until } from '../../support/until.js';
 import { startGroup } from './processes.js';
@@ -75,19 +76,15 @@ export async function startEmulator(python: string, folder: string): Promise<Emu
   }
 
   function workers(functionName: string): number[] {
-    return readdirSync('/proc')
-      .filter((name) => /^\d+$/.test(name))
-      .map(Number)
-      .filter((pid) => isWorker(pid, functionName));
+    return childrenOf(group.pid).filter((pid) => isWorker(pid, functionName));
   }
 
   function isWorker(pid: number, functionName: string): boolean {
     try {
       const environment = readFileSync(`/proc/${pid}/environ`, 'utf8').split('\0');
-      const mine = environment.includes(`TMPDIR=${tmp}`);
-      return mine && environment.includes(`AWS_LAMBDA_FUNCTION_NAME=${functionName}`);
+      return environment.includes(`AWS_LAMBDA_FUNCTION_NAME=${functionName}`);
     } catch {
-      return false; // it has exited, or belongs to another user
+      return false; // it has exited
     }
   }
 }
