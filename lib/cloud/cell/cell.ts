@@ -79,8 +79,8 @@ export interface CellProps {
    */
   readonly containerInsights?: boolean;
   /**
-   * The CPU of each gateway, in units of 1/1024 vCPU. Default 512, or 256 with less than 1 024 MiB. With 256, a gateway can lose
-   * its lease while a cell near the default quota is under heavy load.
+   * The CPU of each gateway, in units of 1/1024 vCPU. Default 512, or 256 with less than 1 024 MiB. With 256, a cell near the
+   * default quota answers slowly under heavy load, and a gateway has little time left to renew its lease.
    */
   readonly cpu?: number;
   /**

@@ -3,7 +3,7 @@
 export const DEFAULT_MEMORY_MIB = 1_024;
 
 /**
- * On a quarter of a CPU, the garbage collections and snapshots of a full cell can outlast the default lease. Fargate allows
+ * On a quarter of a CPU, the garbage collections and snapshots of a full cell can come near the default lease. Fargate allows
  * half a CPU only from 1 024 MiB. A token, which may stand for less, is a negative number.
  */
 export const defaultCpu = (memoryMiB: number): number => (memoryMiB >= 1_024 ? 512 : 256);
