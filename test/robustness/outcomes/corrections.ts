@@ -132,6 +132,12 @@ export const PRICES: readonly Price[] = [
     heading: 'Upgrading from 0.4',
   },
   {
+    releases: ['0.4'],
+    regression: /^paused pools, seed [34]: requests a task: 3\.0\d*,/,
+    reason: "A busy worker's tasks starved, so the others now read the lanes that seem to have fallen behind.",
+    heading: 'Upgrading from 0.4',
+  },
+  {
     releases: ['0.4', '0.5'],
     regression: /: names of schedules: lost \S+ generated$/,
     reason:
