@@ -127,7 +127,8 @@ export class LeaseKeeper<State> {
     const timer = this.#timers.get(id);
     if (remainingMs === undefined || timer === undefined) return undefined;
     const { disruptions, gateways } = this.cell;
-    const leftMs = timer.passesAt - this.clock.now().mono - (gateways.size > 1 ? timer.unrecordedMs : 0);
+    const timedMs = timer.passesAt - this.clock.now().mono - (gateways.size > 1 ? timer.unrecordedMs : 0);
+    const leftMs = Math.min(timedMs, this.#leftByTicksMs(timer.lease));
     const ages = disruptions?.loggedAges;
     // If it had run out before the failure, its expiry may be on its way to the log.
     const isRestarted = ages !== undefined && this.#now() - Math.min(ages.crash, ages.interruption) < timer.endsAt;
@@ -152,6 +153,12 @@ export class LeaseKeeper<State> {
   close(): void {
     this.#stop();
     this.#cancelRenewal?.();
+  }
+
+  /** The least that a later gateway will grant. An older one's tick can record time from before this gateway's start. */
+  #leftByTicksMs(lease: Lease): number {
+    const sinceTickMs = lease.agedFromMs === undefined ? 0 : this.#now() - this.#tickedAt;
+    return lease.ttlMs - this.#follow().ageMs(lease) - sinceTickMs;
   }
 
   #clientOf(key: object): SequentialClient {

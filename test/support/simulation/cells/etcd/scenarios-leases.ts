@@ -139,6 +139,20 @@ export const LEASE_SCENARIOS = [
     await on.until('the lease ends', () => !exists(on));
   }),
 
+  scenario('a gateway that is left alone promises no more time than its successor grants', async () => {
+    const { on, first, second } = await withLease(30);
+    await nextTick(on);
+    await on.pass(4_500);
+    const third = await on.served();
+    await nextTick(on); // records time from before the third one's start
+    for (const old of [first, second]) old.close();
+    await on.until('it is alone', () => third.cell!.gateways.size === 1);
+    const { response } = await on.answer(on.at(third).timeToLive(LEASE));
+    must(`it promises the time that is left: ${response?.TTL}`, Number(response?.TTL) >= 20);
+    await deploy(on);
+    await on.until('the lease ends', () => !exists(on));
+  }),
+
   scenario('a silent lease ends on time, also if the oldest member times no leases', async () => {
     for (const isOperator of [false, true]) {
       const { on, first } = await withLease(5);
