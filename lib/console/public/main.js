@@ -145,10 +145,11 @@ function frame(at) {
   const known = election();
   const outage = outageOf(known);
   const now = outage?.heardAt ?? consoleNow();
-  const lanes = known === undefined ? [] : lanesOf(known, now - spanMs());
   // Removing a lane or adding an election moves the buttons, so it waits until the pointer has left them.
   const isHovered = document.querySelector('.lease .acts:hover, #candidates:hover') !== null;
-  if (known !== undefined) known.pinnedLanes = isHovered ? lanes : [];
+  if (known !== undefined && !isHovered) known.pinnedLanes = [];
+  const lanes = known === undefined ? [] : lanesOf(known, now - spanMs());
+  if (known !== undefined) known.pinnedLanes = lanes; // the pointer may arrive before the next frame
   if (!isHovered) electionCount = state.elections.size;
   // An exited candidate scrolls out of the timeline without any event.
   const shown = [electionCount, ...lanes.map(({ id }) => id)].join(' ');

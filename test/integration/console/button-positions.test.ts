@@ -50,6 +50,24 @@ async function clickInPlace(page: Page): Promise<void> {
   await page.mouse.up();
 }
 
+/** Keeps the page from drawing until it has parsed an event with this text. */
+async function holdFramesUntil(page: Page, text: string): Promise<void> {
+  await page.evaluate(`new Promise((isHeld) => {
+    const [request, parse] = [requestAnimationFrame, JSON.parse];
+    window.requestAnimationFrame = (frame) => {
+      window.requestAnimationFrame = request;
+      JSON.parse = (json) => {
+        if (json.includes(${JSON.stringify(text)})) {
+          JSON.parse = parse;
+          request(frame);
+        }
+        return parse(json);
+      };
+      isHeld();
+    };
+  })`);
+}
+
 describe.skipIf(chromium === undefined)('the positions of the buttons', () => {
   let pages: Pages;
 
@@ -85,6 +103,7 @@ describe.skipIf(chromium === undefined)('the positions of the buttons', () => {
     const page = await pages.open(url);
     await shows(page, 'ada leads term 1');
     const before = await positions(page);
+    await holdFramesUntil(page, 'dead'); // the pointer and the changes arrive between two frames
     await pointAt(page, killButton('cleo'));
     emit(otherElection());
     emit({ ...candidate('ben', 'dead'), at: Date.now() - 86_400_000 }); // before the timeline's range
