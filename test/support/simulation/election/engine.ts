@@ -151,7 +151,7 @@ function operation(
     ['withdraw', (s) => s.withdraw({ attempt: challenger.attempt })],
     ['hand over', (s) => s.handOver({ office: mine, marks, challenger, at })],
     ['bury', (s) => s.bury({ office: mine, marks, at })],
-    ['raise', (s) => s.raise({ term: mine.term, attempt: mine.attempt, mark: `f${n}` })],
+    ['raise', (s) => s.raise({ term: Math.max(1, mine.term), attempt: mine.attempt, mark: `f${n}` })],
     ['read the fence', (s) => s.readFence()],
   ];
   if (seen !== undefined) {

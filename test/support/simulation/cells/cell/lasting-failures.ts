@@ -151,11 +151,11 @@ function keepReplacing(deployment: Deployment<Simulation>, { how, hits, everyMs,
 
 async function replacements<On extends Simulation>(deployment: Deployment<On>, failure: Replacements): Promise<void> {
   const hitsAll = failure.hits === deployment.gateways.length;
-  keepReplacing(deployment, failure);
   await deployment.addDead(({ lastsMs, extensionMs, hasOneTry, heldMs = 0 }) => {
     const ms = DRIFT * (lastsMs + (hasOneTry && failure.how === 'crash' ? extensionMs : lastsMs)) + RECOVERY_MS;
     return hitsAll ? ms + UNRECORDED_SHARE * (ms + heldMs) + UNRECORDED_MS : ms;
   });
+  keepReplacing(deployment, failure);
   await deployment.untilDeadAreGone();
 }
 

@@ -107,16 +107,21 @@ async function repair(
   }
 }
 
-/** The steps of `tenure cell restore`. Returns false if it refuses. */
+/** The steps of `tenure cell restore`. Returns false if it refuses, or is cut off and says to run it again. */
 async function restore(sim: LostTableSimulation, beyond: number): Promise<boolean> {
   const { history, place } = sim;
   if ((await statesAhead(place)).length > 0) return false;
   const caller = sim.newCaller();
-  const cell = await sim.open(caller, true);
+  let onHangUp = () => {};
+  const cell = await sim.open(caller, true, () => onHangUp());
   const { head } = (await readIdentity(place))!;
   const skip = Math.max(beyond, history.highestIndex - cell.index + SMALL_SKIP);
-  await new Promise((resolve) => cell.submit({ do: 'restore', skip }, resolve));
+  const isRestored = await new Promise<boolean>((resolve) => {
+    onHangUp = () => resolve(false);
+    cell.submit({ do: 'restore', skip }, ({ ok }) => resolve(ok));
+  });
   await cell.close();
+  if (!isRestored) return false;
   await writeIdentity(place, await identityOf(place, head));
   history.onContinued(head.incarnation, head.incarnation);
   history.onLossAnnounced(await sim.inCell());

@@ -96,7 +96,7 @@ export class LostTableSimulation {
     return gateway;
   }
 
-  async open(gateway: Gateway, isRestoring: boolean): Promise<Cell> {
+  async open(gateway: Gateway, isRestoring: boolean, hangUp = () => {}): Promise<Cell> {
     const { machine } = this.protocol;
     const { clock, chance } = gateway.host;
     const timings = { leaseMs: this.leaseMs, drift: 0.01, pollMs: 500 };
@@ -106,7 +106,7 @@ export class LostTableSimulation {
     const guard = new TableGuard(place, await openIdentity(place, first, isRestoring, report), timings, clock, report);
     const guarded = { log: guard.log, audit: () => guard.audit(), beforeLoad: () => guard.beforeLoad() };
     const effects = { ...effectsOf(guard.place, guard.head, machine), ...guarded, clock, chance };
-    const listener = { events() {}, sessionLost() {}, hangUp() {} };
+    const listener = { events() {}, sessionLost() {}, hangUp };
     const cell = await Cell.open({ ...effects, title: TITLE, machine, timings, report }, listener);
     guard.member = cell;
     gateway.opened = { cell, guard };
