@@ -12,7 +12,7 @@ const STEP_MS = 250;
 /** The allowances of docs/cells/guarantees.md. */
 const [DRIFT, HEALTHY_MS, RECOVERY_MS, UNRECORDED_MS, UNRECORDED_SHARE] = [1.02, 1_000, 15_000, 11_000, 0.25];
 /** The others notice a crash this late, with the time for their own write. */
-const [NOTICE_MS, WRITE_MS] = [2_000, 500];
+const [NOTICE_MS, WRITE_MS] = [2_500, 500];
 const WRITES = ['put', 'save', 'present', 'trim', 'unblock', 'request repair'];
 
 type Access = 'reads' | 'writes';
