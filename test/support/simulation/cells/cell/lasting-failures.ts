@@ -101,7 +101,8 @@ class Deployment<On extends Simulation> {
 
   /**
    * A client prefers the gateway at its position. After a lost renewal, it sends the next one when any gateway serves, and to that
-   * one. A client that has one try does not. None is sent to a denied gateway that has stopped serving.
+   * one. A client that has one try does not wait, and stays with a crashed gateway for a lease. None is sent to a denied gateway
+   * that has stopped serving.
    */
   async #addLive(position: number): Promise<void> {
     let gateway = this.gateways[position]!;
@@ -112,9 +113,10 @@ class Deployment<On extends Simulation> {
         const mustFindOne = !wasRenewed && !holder.hasOneTry;
         while (mustFindOne && this.serving.length === 0) await this.#sleep(STEP_MS);
         const own = this.gateways[position]!;
-        const isOwn = this.serving.includes(own) || (holder.hasOneTry && this.denied.size === 0);
+        const hasJustCrashed = this.on.world.now - this.crashedAt < LEASE_MS;
+        const isOwn = this.serving.includes(own) || (holder.hasOneTry && hasJustCrashed);
         if (isOwn) used = own;
-        else if (!wasRenewed || this.denied.size > 0) used = this.serving[0] ?? own;
+        else if (!wasRenewed || holder.hasOneTry || this.denied.size > 0) used = this.serving[0] ?? own;
         gateway = used;
         wasRenewed = false;
         wasRenewed = await holder.renew();
