@@ -1,5 +1,6 @@
 /** Small requests with large responses: their client gets them, at no cost to other clients. */
-import { afterEach, beforeEach, expect, test } from 'vitest';
+import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest';
+import { realClock } from '../../../../lib/base/clock.js';
 import { type Gateway, startGateway } from '../../../../lib/cells/gateway/gateway.js';
 import { zookeeperProtocol } from '../../../../lib/cells/zookeeper/protocol.js';
 import { writeLastPart } from '../../../../lib/cells/zookeeper/server/writes.js';
@@ -55,9 +56,18 @@ test('slow readers share one memory limit, and the slowest is disconnected', asy
 
 test('a series of oversized responses does not starve other clients', async () => {
   const other = await WireClient.connect(gateway.port);
+  // Every step takes a millisecond. By the real clock, a fast machine refuses the whole series within one time budget.
+  const { now } = realClock;
+  let addedMs = 0;
+  const clock = vi.spyOn(realClock, 'now').mockImplementation(() => {
+    addedMs += 1;
+    return { mono: now().mono + addedMs, wall: now().wall + addedMs };
+  });
+  onTestFinished(() => clock.mockRestore());
+
   const written = set(Buffer.alloc(MB));
   const refused = Array.from({ length: 99 }, () => getMany(client, 70));
-  await written;
+  await Promise.all([written, refused[0]]);
   await other.request(OPERATION.setData, (body) => body.text('/').bytes(null).int(-1));
   const errors = (await Promise.all(refused)).map(({ error }) => error);
   // The last read sees the other client's write, so its response is small.
