@@ -416,7 +416,7 @@ export class Cell<M extends MachineTypes = MachineTypes> implements CellView<M['
       if (hasLease) this.#isOpen.set();
       if (hasLease) this.#isLapseReported = false;
       if (hadLease && !hasLease) this.#onLapse();
-      if (appender.waitingMs > LATE_WRITE_MS) this.disruptions.onOwn('delay');
+      if (appender.checkWaitingMs() > LATE_WRITE_MS) this.disruptions.onOwn('delay');
       if (!hasLease && this.#isOpen.isSet && !this.#closing.isSet) this.disruptions.onOwn('interruption');
       const proposals = detector.check(replica.replicated, appender.gateway, hadLease && hasLease);
       for (const proposal of proposals) appender.submit(proposal, () => {});

@@ -78,9 +78,13 @@ export class Appender<M extends MachineTypes> {
     return this.#lease.renewedAt;
   }
 
-  /** For how long this gateway has been trying to write its next batch; at most 0 if none is due. */
-  get waitingMs(): number {
-    return this.gateway === 0 ? 0 : this.#lease.waitingMs(this.context.clock.now().mono);
+  /** Returns for how long this gateway's next batch has been due; at most 0 if none is. Call it regularly. */
+  checkWaitingMs(): number {
+    if (this.gateway === 0) return 0;
+    const now = this.context.clock.now().mono;
+    // The loop may still be waiting for a request about the last batch, which a read has shown to be accepted.
+    if (this.#idleMs() <= 0) this.#lease.onDue(now);
+    return this.#lease.waitingMs(now);
   }
 
   get queuedBytes(): number {

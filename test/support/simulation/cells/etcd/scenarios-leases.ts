@@ -153,6 +153,26 @@ export const LEASE_SCENARIOS = [
     await on.until('the lease ends', () => !exists(on));
   }),
 
+  scenario('a renewal is late if it waits for the answer to a put that has taken effect', async () => {
+    const on = new EtcdSimulation(1);
+    let isSlow = false;
+    const gateway = await on.served((what) =>
+      what === 'put' && isSlow ? { landsAfterMs: 1, answers: true, answersAfterMs: 2_000 } : undefined,
+    );
+    const isLate = () => gateway.cell!.disruptions.ownWithin(1_000) === 'delay';
+    await on.pass(2_500);
+    isSlow = true;
+    const granted = on.at(gateway).grant(LEASE, 2);
+    await on.until('the put takes effect', () => exists(on));
+    gateway.machine.run(() => gateway.cell!.sync(() => {}));
+    await on.answer(granted);
+    await on.pass(500);
+    must('the open put alone is no delay', !isLate());
+    void on.at(gateway).keepAlive(LEASE);
+    await on.pass(550);
+    must('C18: the waiting renewal postpones expiries', isLate());
+  }),
+
   scenario('a silent lease ends on time, also if the oldest member times no leases', async () => {
     for (const isOperator of [false, true]) {
       const { on, first } = await withLease(5);
