@@ -11,8 +11,8 @@ import { type Holder, keepRenewing, type Protocol, type Simulation } from './par
 const STEP_MS = 250;
 /** The allowances of docs/cells/guarantees.md. */
 const [DRIFT, HEALTHY_MS, RECOVERY_MS, UNRECORDED_MS, UNRECORDED_SHARE] = [1.02, 1_000, 15_000, 11_000, 0.25];
-/** The others notice a crash this late, with the time for their own write. */
-const [NOTICE_MS, WRITE_MS] = [2_500, 500];
+/** The others notice a crash this long after they have read that gateway's last write, and need time for their own. */
+const [NOTICE_MS, WRITE_MS] = [2_000, 500];
 const WRITES = ['put', 'save', 'present', 'trim', 'unblock', 'request repair'];
 
 type Access = 'reads' | 'writes';
@@ -38,6 +38,9 @@ class Deployment<On extends Simulation> {
   readonly gateways: GatewayProcess[] = [];
   readonly denied = new Map<number, Access>();
   crashedAt = Number.NEGATIVE_INFINITY;
+  crashedId = 0;
+  /** When the others had read the crashed gateway's last write, if that was after the crash. */
+  #readAt = Number.NEGATIVE_INFINITY;
   /** The time in which any gateway has served. */
   #servedMs = 0;
   #live: Holder[] = [];
@@ -84,7 +87,8 @@ class Deployment<On extends Simulation> {
       const { serving } = this;
       if (serving.length > 0) this.#servedMs += STEP_MS;
       const at = `at ${Math.round(on.world.now)} ms`;
-      const isUnnoticed = on.world.now - this.crashedAt < NOTICE_MS + WRITE_MS;
+      if (serving.some((gateway) => this.#lacksLastWrite(gateway))) this.#readAt = on.world.now + STEP_MS;
+      const isUnnoticed = on.world.now - Math.max(this.crashedAt, this.#readAt) < NOTICE_MS + WRITE_MS;
       if (isUnnoticed) this.#live = this.#live.filter((one) => one.exists() || one.lastsMs - one.everyMs >= NOTICE_MS);
       for (const holder of this.#live) must(`C18: ${holder.name} is renewed and lasts, ${at}`, holder.exists());
       this.#dead = this.#dead.filter(({ holder }) => holder.exists());
@@ -127,6 +131,11 @@ class Deployment<On extends Simulation> {
     }
   }
 
+  #lacksLastWrite({ cell }: GatewayProcess): boolean {
+    const logged = this.on.checker.replicated.gateways.get(this.crashedId);
+    return logged !== undefined && cell!.replicated.slot < logged.slot;
+  }
+
   #sleep(ms: number): Promise<void> {
     return new Promise((resolve) => this.on.world.after(ms, resolve));
   }
@@ -138,6 +147,7 @@ function keepReplacing(deployment: Deployment<Simulation>, { how, hits, everyMs,
   const replace = (position: number) => {
     const old = gateways[position]!;
     if (how === 'crash') {
+      deployment.crashedId = old.cell?.gateway ?? 0;
       old.kill();
       deployment.crashedAt = world.now;
       world.after(downMs, () => gateways.splice(position, 1, deployment.start(position)));
