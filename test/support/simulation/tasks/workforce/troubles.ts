@@ -106,7 +106,8 @@ export async function troubles(seed: number): Promise<WorkforceSimulation> {
     pool.outage(random.pick(TABLES), () => meanwhile().then(() => sim.pass(LEASE_MS / 2)), random.pick([1, 1, 0.5]));
   const incidents = [
     () => outage(() => sim.pass(someMs())),
-    () => outage(() => pool.redeploy(random.pick(pool.living)).then(() => sim.pass(someMs()))),
+    // The successor has seen the outage only after three failures, and a request to join hangs for half a lease.
+    () => outage(() => pool.redeploy(random.pick(pool.living)).then(() => sim.pass(LEASE_MS + someMs()))),
     () => pool.cutOff(random.pick(pool.living), someMs()),
     () => pool.pause(random.pick(pool.living), someMs()),
     () => submit(undefined, { ...trouble(), troubles: 1 }),
