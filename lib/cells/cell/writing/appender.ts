@@ -40,6 +40,8 @@ export class Appender<M extends MachineTypes> {
   #nonce: string;
   #queue: WriteQueue<M['command']>;
   #work = new Latch();
+  /** Whether the loop waits for work, and so notices by itself when a batch is due. */
+  #isIdle = true;
   #reportedAt = Number.NEGATIVE_INFINITY;
   /** The number of entries that the last write acknowledged, and until when the next one waits for as many. */
   #expected = { entries: 0, until: 0 };
@@ -83,7 +85,8 @@ export class Appender<M extends MachineTypes> {
     if (this.gateway === 0) return 0;
     const now = this.context.clock.now().mono;
     // The loop may still be waiting for a request about the last batch, which a read has shown to be accepted.
-    if (this.#idleMs() <= 0) this.#lease.onDue(now);
+    const isHeldUp = !this.#isIdle && this.#lease.waitingMs(now) === 0;
+    if (isHeldUp && this.#idleMs() <= 0) this.#lease.onDue(now);
     return this.#lease.waitingMs(now);
   }
 
@@ -153,7 +156,8 @@ export class Appender<M extends MachineTypes> {
     const { clock, chance, timings } = this.context;
     for (let failures = 0; !stop.isSet; ) {
       const idleMs = this.#idleMs();
-      if (idleMs > 0) {
+      this.#isIdle = idleMs > 0;
+      if (this.#isIdle) {
         this.#work = new Latch();
         await sleep(clock, Math.ceil(idleMs), stop, this.#work);
         continue;
