@@ -11,6 +11,7 @@ import {
   hash,
 } from 'node:crypto';
 
+const KEY_BYTES = 32;
 /** A frame is the sender's id, a counter that is also the nonce, the ciphertext and its tag. */
 const ID_BYTES = 8;
 const NONCE_BYTES = 12;
@@ -22,7 +23,11 @@ const REPLAY_WINDOW = 256;
 /** The key pair of one membership. It never leaves the process. */
 export class Identity {
   readonly #pair = generateKeyPairSync('x25519');
-  readonly publicKey: string = this.#pair.publicKey.export({ format: 'jwk' }).x!;
+  /** The `x` of its JWK. Node deadlocks if it collects garbage while it exports a generated key in that format. */
+  readonly publicKey: string = this.#pair.publicKey
+    .export({ type: 'spki', format: 'der' })
+    .subarray(-KEY_BYTES)
+    .toString('base64url');
 
   /** Create one channel per peer: a second one would reuse its nonces. */
   channel(me: number, peer: number, peerKey: string): Channel {
