@@ -37,7 +37,7 @@ export async function* writeExport(header: ExportHeader, parts: Iterable<unknown
   const first = Buffer.from(`${MAGIC}${JSON.stringify({ format: FORMAT, ...header }).slice(1)}\n`);
   const hash = createHash('sha256').update(first);
   yield first;
-  for await (const piece of Readable.from(lines(), { objectMode: false }).compose(createGzip()) as Readable) {
+  for await (const piece of pipeline(Readable.from(lines(), { objectMode: false }), createGzip(), () => {})) {
     hash.update(piece);
     yield piece;
   }

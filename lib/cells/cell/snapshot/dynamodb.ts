@@ -49,7 +49,8 @@ export function pack(parts: AsyncIterable<unknown>): Packed {
   }
   // A generator, so that the stream starts only when its errors have a reader.
   async function* pieces(): AsyncGenerator<Uint8Array> {
-    yield* Readable.from(lines(), { objectMode: false }).compose(createDeflateRaw({ chunkSize: 65_536 })) as Readable;
+    // With `compose()`, a reader that stops early can cause an uncaught exception.
+    yield* pipeline(Readable.from(lines(), { objectMode: false }), createDeflateRaw({ chunkSize: 65_536 }), () => {});
   }
   const packed = { pieces: pieces(), bytes: 0 };
   return packed;
