@@ -4,15 +4,15 @@ import { pathToFileURL } from 'node:url';
 import { expect, test } from 'vitest';
 import { built } from '../../support/built.js';
 
-/** With such frequent collections, about one export as a JWK in 3,000 freezes the process. */
 const KEYS = 40_000;
 
-test('no garbage collection freezes a gateway that makes its key', () => {
+test.each([7, 53, 101])('making keys does not freeze, with a collection every %i allocations', (interval) => {
+  // Garbage of varying size moves the collections to every point of the export.
   const program = `
     import { Identity } from ${JSON.stringify(pathToFileURL(built('lib/cells/cell/peers/cipher.ts')))};
-    for (let n = 0; n < ${KEYS}; n += 1) globalThis.garbage = [new Array(n % 13), new Identity()];
+    for (let n = 0; n < ${KEYS}; n += 1) globalThis.garbage = new Array(new Identity().publicKey.charCodeAt(0) % 16);
   `;
-  const flags = ['--gc-interval=101', '--no-inline-new', '--input-type=module', '--eval', program];
+  const flags = [`--gc-interval=${interval}`, '--no-inline-new', '--input-type=module', '--eval', program];
   const options = { timeout: 200_000, killSignal: 'SIGKILL', encoding: 'utf8' } as const;
   expect(spawnSync(process.execPath, flags, options)).toMatchObject({ status: 0, stderr: '' });
 });
