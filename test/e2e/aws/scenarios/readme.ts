@@ -15,7 +15,7 @@ import { REGION } from '../signed.js';
 import { Stack } from '../stack.js';
 import { Watch } from '../watch.js';
 
-const STACK = 'Tenure-demo';
+export const STACK = 'Tenure-demo';
 /** The emulator's first tick comes late. */
 const FIRST_LEADER_LIMIT_MS = 150_000;
 const TURN_LIMIT_MS = 60_000;
