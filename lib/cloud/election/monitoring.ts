@@ -161,8 +161,7 @@ export class Monitoring extends ElectionMetrics {
   readonly #watched = new Map<IFunction, Duration | undefined>();
 
   constructor(scope: Construct, id: string, props: MonitoringProps) {
-    const queriesLogs = props.changes !== undefined || props.fromTable;
-    super(scope, id, { ...props, queriesLogs }, { ...ALARMS, ...CANDIDATE_ALARMS });
+    super(scope, id, props, { ...ALARMS, ...CANDIDATE_ALARMS });
     warnOfUnknownProps(this, props, MONITORING);
     const { candidatesExpected, queues = {}, table, changes } = props;
     this.#props = props;

@@ -8,7 +8,6 @@ import {
   Row,
   TextWidget,
 } from 'aws-cdk-lib/aws-cloudwatch';
-import type { Duration } from 'aws-cdk-lib/core';
 import { labelOf } from './metrics.js';
 
 interface Size {
@@ -31,23 +30,11 @@ export const text =
   (size) =>
     new TextWidget({ markdown, ...size });
 
-/** Lays out widgets side by side, with equal widths or in the ratio `parts` (`[1, 2]` is one third and two thirds). */
-export function row(
-  height: number,
-  factories: readonly WidgetFactory[],
-  parts: readonly number[] = factories.map(() => 1),
-): Row {
-  const whole = parts.reduce((sum, part) => sum + part, 0);
-  let used = 0;
-  let passed = 0;
-  const widgets = factories.map((factory, index) => {
-    passed += parts[index] ?? 0;
-    // Rounding the edges instead of the widths makes the widths add up exactly.
-    const width = Math.round((GRID_WIDTH * passed) / whole) - used;
-    used += width;
-    return factory({ width, height });
-  });
-  return new Row(...widgets);
+/** Lays out widgets side by side, with equal widths. */
+export function row(height: number, factories: readonly WidgetFactory[]): Row {
+  // Rounding the edges instead of the widths makes the widths add up exactly.
+  const edge = (index: number): number => Math.round((GRID_WIDTH * index) / factories.length);
+  return new Row(...factories.map((factory, index) => factory({ width: edge(index + 1) - edge(index), height })));
 }
 
 /** A table of metrics from lib/names. */
@@ -70,14 +57,11 @@ export function legendRow(metrics: MetricTable): Row {
 export class LazyRows implements IWidget {
   readonly width = GRID_WIDTH;
   readonly #rows: () => readonly Row[];
-  readonly #graphRange: Duration | undefined;
   #x = 0;
   #y = 0;
 
-  /** @param graphRange the time range of metric widgets that have none of their own. Default: the dashboard's */
-  constructor(rows: () => readonly Row[], graphRange?: Duration) {
+  constructor(rows: () => readonly Row[]) {
     this.#rows = rows;
-    this.#graphRange = graphRange;
   }
 
   get height(): number {
@@ -92,9 +76,6 @@ export class LazyRows implements IWidget {
   toJson(): object[] {
     const column = new Column(...this.#rows());
     column.position(this.#x, this.#y);
-    const widgets = column.toJson();
-    const start = this.#graphRange && `-${this.#graphRange.toIsoString()}`;
-    for (const { type, properties } of widgets) if (type === 'metric') properties.start ??= start;
-    return widgets;
+    return column.toJson();
   }
 }

@@ -13,7 +13,13 @@ import { Topic } from 'aws-cdk-lib/aws-sns';
 import { Queue } from 'aws-cdk-lib/aws-sqs';
 import { describe, expect, test } from 'vitest';
 import { Monitoring, type MonitoringProps } from '../../../lib/cloud/election/monitoring.js';
-import { Cell, type DashboardSettings, LeaseTable, TenureCluster } from '../../../lib/cloud/index.js';
+import {
+  Cell,
+  type DashboardSettings,
+  LeaseTable,
+  ServerlessElection,
+  TenureCluster,
+} from '../../../lib/cloud/index.js';
 import { LEADER_CHECK_MESSAGES } from '../../../lib/names/leader-check.js';
 import { LEADERSHIP_EVENTS } from '../../../lib/names/leadership-events.js';
 import { METRICS, type MetricName, WORK_METRICS } from '../../../lib/names/metrics.js';
@@ -67,6 +73,7 @@ interface Widget {
     readonly title?: string;
     readonly markdown?: string;
     readonly query?: string;
+    readonly view?: string;
     readonly start?: string;
     readonly metrics?: unknown[][];
     readonly alarms?: string[];
@@ -479,8 +486,7 @@ describe('the dashboard', () => {
   });
 
   test('shows the leader first, then the alarms', () => {
-    const { widgets, start, periodOverride } = boardOf(monitor().stack);
-    expect([start, periodOverride]).toEqual(['-P14D', 'inherit']);
+    const { widgets } = boardOf(monitor().stack);
     expect(widgets.slice(0, 10).map(({ type, properties }) => [type, properties.title])).toEqual([
       ['log', 'Leader'],
       ['log', 'Since'],
@@ -497,12 +503,9 @@ describe('the dashboard', () => {
     expect(widgets[4]!.properties.alarms).toHaveLength(14);
   });
 
-  test('keeps a short range for its graphs, which follow the dashboard if the user sets its range', () => {
-    const rangeOfGraph = (props: Partial<MonitoringProps>) =>
-      boardOf(monitor(props).stack).widgets.find(({ properties }) => properties.title === 'Failed work')!.properties
-        .start;
-    expect(rangeOfGraph({})).toBe('-P1D');
-    expect(rangeOfGraph({ dashboard: { interval: Duration.hours(3) } })).toBeUndefined();
+  test('keeps a range of its own for each single value, so that old data does not pass for the current state', () => {
+    const values = boardOf(monitor().stack).widgets.filter(({ properties }) => properties.view === 'singleValue');
+    expect(values.map(({ properties }) => properties.start)).toEqual(['-PT15M', '-P14D', '-PT15M', '-PT24H']);
   });
 
   test('has an address in the console of its partition', () => {
@@ -589,6 +592,17 @@ describe('the dashboard', () => {
 
 describe.each<[string, (stack: Stack, dashboard?: DashboardSettings) => unknown]>([
   ['an election', (stack, dashboard) => new Monitoring(stack, 'Monitoring', { election: 'billing', dashboard })],
+  [
+    'an election with log queries',
+    (stack, dashboard) => new ServerlessElection(stack, 'Billing', { election: 'billing', monitoring: { dashboard } }),
+  ],
+  [
+    'an election that is read from its table',
+    (stack, dashboard) => {
+      const table = new LeaseTable(stack, 'Leases');
+      return new Monitoring(stack, 'Monitoring', { election: 'billing', table, fromTable: true, dashboard });
+    },
+  ],
   ['a cluster', (stack, dashboard) => new TenureCluster(stack, 'Shop', { cluster: 'shop', monitoring: { dashboard } })],
   ['a cell', (stack, dashboard) => new Cell(stack, 'Shop', { cell: 'shop', monitoring: { dashboard } })],
 ])('the dashboard of %s', (_, create) => {
@@ -599,6 +613,20 @@ describe.each<[string, (stack: Stack, dashboard?: DashboardSettings) => unknown]
     const { periodOverride, widgets } = boardOf(stack);
     expect(periodOverride).toBe('inherit');
     expect(widgets.at(-1)!.properties.markdown).toMatch(/^Metric \| Meaning\n/);
+  });
+
+  // Logs Insights bills by the dashboard's range, and a widget with a range of its own ignores the time picker.
+  test.each([
+    ['one day', undefined, '-P1D'],
+    ['the given interval', Duration.days(7), '-P7D'],
+  ])('opens with %s, and its graphs follow the time picker', (_, interval, expected) => {
+    const stack = makeStack();
+    create(stack, { interval });
+    const { start, widgets } = boardOf(stack);
+    const graphs = widgets.map(({ properties }) => properties).filter(({ view }) => view === 'timeSeries');
+    expect(graphs).not.toEqual([]);
+    expect(graphs.filter((graph) => graph.start !== undefined).map(({ title }) => title)).toEqual([]);
+    expect(start).toBe(expected);
   });
 
   test('accepts a name that is resolved at deployment, and refuses an invalid one', () => {

@@ -5,14 +5,13 @@ import { TenureStack } from '../../../bin/stack.js';
 import type { Account } from '../../support/account/account.js';
 import { Dashboard } from '../../support/account/cloudwatch/dashboard.js';
 import { synthesiseApp } from '../../support/account/synthesis.js';
-import { MINUTE } from '../../support/account/timeline.js';
+import { DAY, MINUTE } from '../../support/account/timeline.js';
 import { expectAlarm } from './checks.js';
 import { HttpCandidate } from './http-candidate.js';
 import { once, type Scenario, type SetUp } from './scenario.js';
 
 /** The short timeout makes the function relay every two minutes. */
 const SETTINGS = { ecs: true, leaseApi: true, candidates: 1, timeoutSeconds: 240 };
-const DAY = 1_440 * MINUTE;
 /** A lease, and a few seconds. */
 const MAX_FAILOVER_MS = 15_000;
 
@@ -24,7 +23,7 @@ const APP: SetUp = {
 
 const ALL_GONE = { alarm: 'noLeader', minutes: 4 };
 
-/** Checks what the dashboard shows two minutes after `fail`, and days later if nothing else is logged. */
+/** Checks what the dashboard shows two minutes after `fail`, and nearly a day later if nothing else is logged. */
 async function expectFailover(account: Account, fail: () => void, from: string, to: string): Promise<string> {
   const dashboard = new Dashboard(account);
   const failedAt = account.now;
@@ -39,7 +38,7 @@ async function expectFailover(account: Account, fail: () => void, from: string, 
   assert.equal(dashboard.newestPoint('Leaderless and failover time'), failover!.failoverMs);
   assert.equal(dashboard.newestPoint('Term (rises'), leader!.term);
   assert.equal(dashboard.newestPoint('Has a leader'), 1);
-  assert.deepEqual(dashboard.firstRow(account.now + 10 * DAY), row);
+  assert.deepEqual(dashboard.firstRow(failedAt + DAY - 5 * MINUTE), row);
   return `${to} after ${failover!.failoverMs} ms`;
 }
 

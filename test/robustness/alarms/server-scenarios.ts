@@ -8,7 +8,7 @@ import { LeaseTable, ServerlessElection, SharedParts } from 'tenure/cloud';
 import type { Account } from '../../support/account/account.js';
 import { Dashboard } from '../../support/account/cloudwatch/dashboard.js';
 import { synthesise } from '../../support/account/synthesis.js';
-import { MINUTE } from '../../support/account/timeline.js';
+import { DAY, MINUTE } from '../../support/account/timeline.js';
 import { expectAlarm, runsSince, settle } from './checks.js';
 import { once, type Scenario, type SetUp } from './scenario.js';
 import { singleFault } from './single-fault.js';
@@ -77,7 +77,7 @@ function crashRelease(leaseMs: number, reason: string, withinMs: number): Scenar
     const killedAt = account.now;
     servers.tasks[0]!.kill();
     await account.pass(2 * MINUTE);
-    const { Leader: leader, Since: since } = dashboard.firstRow(account.now + 10 * 1_440 * MINUTE);
+    const { Leader: leader, Since: since } = dashboard.firstRow(killedAt + DAY - 5 * MINUTE);
     assert.equal(leader?.term, 2);
     const takenMs = Date.parse(since!.since as string) - killedAt;
     assert.ok(takenMs < withinMs, `The failover took ${takenMs} ms.`);

@@ -2,6 +2,7 @@
 import { setImmediate } from 'node:timers/promises';
 
 export const MINUTE = 60_000;
+export const DAY = 1_440 * MINUTE;
 
 interface Step {
   readonly at: number;
