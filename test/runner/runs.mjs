@@ -91,6 +91,7 @@ export const SUITES = {
       ...['lib/cloud/', 'lib/serverless/', 'lib/dynamo/', 'lambda/', 'bin/app', 'bin/config', 'bin/stack'],
       ...['bin/ecs-candidate', 'bin/printed-commands', 'cdk.json', 'README.md', 'docs/elections/app.md'],
       ...['test/e2e/aws/', 'test/e2e/contract/', 'test/robustness/alarms/', 'test/support/account/'],
+      'test/e2e/cdk-versions/',
     ],
     steps: [
       ...tests('aws'),
@@ -100,6 +101,7 @@ export const SUITES = {
         '--only',
         '3,13,14,15,16,17',
       ),
+      script('the examples across the peer range of the CDK', 'test/e2e/cdk-versions/main.ts'),
       requestLayer('lowest'),
     ],
   },

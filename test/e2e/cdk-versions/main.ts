@@ -1,0 +1,76 @@
+/** `tsx test/e2e/cdk-versions/main.ts [VERSION ...]`: synthesises the examples across the peer range of aws-cdk-lib. */
+import assert from 'node:assert/strict';
+import { existsSync, mkdtempSync, readdirSync, readFileSync, realpathSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { ROOT, readJson } from '../../compat/builds.js';
+import { Checks, must } from '../package/checks.js';
+import { createProject, synthesiseExamples } from './project.js';
+
+const { 'aws-cdk-lib': RANGE, constructs: CONSTRUCTS_RANGE } = readJson(ROOT, 'package.json').peerDependencies;
+/** The lowest, one whose validator rejects the warm-up of an alarm, and the newest. */
+const VERSIONS = [RANGE.slice(1), '2.266.0', RANGE];
+const FIRST_MINOR_WITH_VALIDATOR = 262;
+const FIRST_MINOR_WITH_WARM_UP = 268;
+const APPS = ['stacks', 'container-job', 'scheduled-job'];
+
+interface Violation {
+  readonly ruleName: string;
+  readonly description: string;
+}
+
+interface Report {
+  readonly pluginReports: readonly { readonly pluginName: string; readonly violations: readonly Violation[] }[];
+}
+
+/** The errors and warnings of the CDK's validator. */
+function findingsIn(assembly: string): string[] {
+  if (!existsSync(join(assembly, 'validation-report.json'))) return [];
+  const { pluginReports }: Report = readJson(assembly, 'validation-report.json');
+  return pluginReports
+    .filter(({ pluginName }) => pluginName === 'CloudFormation Validate')
+    .flatMap(({ violations }) => violations.map(({ ruleName, description }) => `${ruleName} ${description}`));
+}
+
+function hasText(assembly: string, suffix: string, text: string): boolean {
+  const files = readdirSync(assembly).filter((name) => name.endsWith(suffix));
+  return files.some((name) => readFileSync(join(assembly, name), 'utf8').includes(text));
+}
+
+async function checkVersion(checks: Checks, folder: string, wanted: string): Promise<void> {
+  const version = await createProject(folder, wanted, CONSTRUCTS_RANGE.slice(1));
+  const minor = Number(version.split('.')[1]);
+  const hasValidator = minor >= FIRST_MINOR_WITH_VALIDATOR;
+  const warmsUp = !hasValidator || minor >= FIRST_MINOR_WITH_WARM_UP;
+  const assemblyOf = (app: string): string => join(folder, 'assemblies', app);
+
+  await checks.passes(`${version}: the examples synthesise`, () => must('The app', synthesiseExamples(folder)));
+  await checks.passes(`${version}: the validator finds nothing in them`, async () => {
+    assert.deepEqual(APPS.map(assemblyOf).flatMap(findingsIn), []);
+  });
+  await checks.passes(
+    `${version}: ${warmsUp ? 'alarms warm up' : 'synthesis reports the lack of a warm-up'}`,
+    async () => {
+      for (const assembly of APPS.map(assemblyOf)) {
+        assert.equal(hasText(assembly, '.template.json', 'WarmUpConfiguration'), warmsUp, assembly);
+        assert.equal(hasText(assembly, '.json', 'tenure:alarms-without-warm-up'), !warmsUp, assembly);
+      }
+    },
+  );
+  if (!hasValidator) return;
+  await checks.passes(`${version}: the validator still rejects a mistake in the user's own alarm`, async () => {
+    assert.match(findingsIn(assemblyOf('mistake')).join('\n'), /^F3002 .*Treshold/m);
+  });
+}
+
+const checks = new Checks();
+const given = process.argv.slice(2);
+for (const version of given.length > 0 ? given : VERSIONS) {
+  const folder = realpathSync(mkdtempSync(join(tmpdir(), 'tenure-cdk-')));
+  try {
+    await checkVersion(checks, folder, version);
+  } finally {
+    rmSync(folder, { recursive: true, force: true });
+  }
+}
+process.exitCode = checks.failures.length > 0 ? 1 : 0;
