@@ -5,23 +5,32 @@ import { fieldOf, guarded, isObject, messageOf } from '../base/thrown.js';
 /** How many errors are logged for one that was thrown: itself, its causes, and the parts of an `AggregateError`. */
 const MAX_ERRORS = 8;
 const MAX_PARTS = 3;
-const STANDARD_FIELDS = ['name', 'code', 'message', 'stack'];
+/** The last two are those of version 2 of the AWS SDK. */
+const STANDARD_FIELDS = ['name', 'code', 'message', 'stack', 'requestId', 'statusCode'];
+/** The fields of `$metadata`, in which the AWS SDK identifies the failed request. */
+const METADATA_FIELDS = ['httpStatusCode', 'requestId', 'extendedRequestId', 'cfId', 'attempts', 'totalRetryDelay'];
 
-/** The standard fields of an error and of its causes, and the `details` of Tenure's own errors. */
+/** The standard fields of an error and of its causes, an AWS error's request id and status, and the `details` of Tenure's own errors. */
 export function loggedError(thrown: unknown, seen = new Set<object>()): unknown {
   if (!isObject(thrown)) return typeof thrown === 'string' ? thrown : messageOf(thrown);
   if (seen.has(thrown) || seen.size >= MAX_ERRORS) return undefined;
   seen.add(thrown);
-  const fields = STANDARD_FIELDS.map((name) => [name, fieldOf(thrown, name)] as const);
+  const metadata = fieldOf(thrown, '$metadata');
   const cause = fieldOf(thrown, 'cause');
   const errors = partsOf(thrown);
   return {
-    ...Object.fromEntries(fields.filter(([, value]) => typeof value === 'string' || typeof value === 'number')),
+    ...scalarsOf(thrown, STANDARD_FIELDS),
     message: messageOf(thrown),
+    ...(isObject(metadata) && { $metadata: scalarsOf(metadata, METADATA_FIELDS) }),
     ...(isOwn(thrown) && { details: fieldOf(thrown, 'details') }),
     ...(cause !== undefined && { cause: loggedError(cause, seen) }),
     ...(errors.length > 0 && { errors: errors.flatMap((part) => loggedError(part, seen) ?? []) }),
   };
+}
+
+function scalarsOf(source: object, names: readonly string[]): Record<string, unknown> {
+  const fields = names.map((name) => [name, fieldOf(source, name)] as const);
+  return Object.fromEntries(fields.filter(([, value]) => typeof value === 'string' || typeof value === 'number'));
 }
 
 const isOwn = (thrown: object): boolean => guarded(() => isTenureError(thrown)) === true;
@@ -43,17 +52,20 @@ export function hideFields(thrown: unknown): unknown {
 function hide(thrown: object, seen: Set<object>): boolean {
   if (seen.has(thrown)) return true;
   seen.add(thrown);
-  const kept = isOwn(thrown) ? [...STANDARD_FIELDS, 'details'] : STANDARD_FIELDS;
-  const isHidden = guarded(() =>
-    Object.keys(thrown).every(
-      (name) => kept.includes(name) || Reflect.defineProperty(thrown, name, { enumerable: false }),
-    ),
-  );
+  const metadata = fieldOf(thrown, '$metadata');
+  const showsMetadata = isObject(metadata) && hideExcept(metadata, METADATA_FIELDS);
+  const kept = [...STANDARD_FIELDS, ...(isOwn(thrown) ? ['details'] : []), ...(showsMetadata ? ['$metadata'] : [])];
+  const isHidden = hideExcept(thrown, kept);
   // `console.error()` prints causes too. One that has no stack may be an object that the program still uses.
   for (const inner of [fieldOf(thrown, 'cause'), ...partsOf(thrown)]) {
     if (isObject(inner) && fieldOf(inner, 'stack') !== undefined && seen.size < MAX_ERRORS) hide(inner, seen);
   }
-  return isHidden === true;
+  return isHidden;
+}
+
+function hideExcept(source: object, kept: readonly string[]): boolean {
+  const isHidden = (name: string) => kept.includes(name) || Reflect.defineProperty(source, name, { enumerable: false });
+  return guarded(() => Object.keys(source).every(isHidden)) === true;
 }
 
 /** The runtime serialises an unhandled rejection's reason, and the `toJSON()` of some clients' errors returns the request. */

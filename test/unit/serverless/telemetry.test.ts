@@ -128,6 +128,27 @@ test.each<[string, () => unknown]>([
   expect(logged + inspect(rethrown, { depth: 9 }) + JSON.stringify({ ...(rethrown as object) })).not.toContain('KEY');
 });
 
+const METADATA = { httpStatusCode: 400, requestId: 'REQUEST1', attempts: 1 };
+const awsError = () =>
+  Object.assign(httpError(), {
+    $metadata: { ...METADATA, httpHeaders: request().config.headers },
+    $response: request(),
+  });
+
+test.each<[string, () => unknown]>([
+  ['an AWS error', awsError],
+  ['a frozen AWS error', () => Object.freeze(awsError())],
+  ['a cause from AWS', () => new TenureError('RequestFailed', 'failed', { cause: awsError() })],
+  ['an error of SDK 2', () => Object.assign(httpError(), { requestId: 'REQUEST1', statusCode: 400 })],
+])('%s is logged and rethrown with its request id and status, and without headers', (_, make) => {
+  const logged = JSON.stringify(linesOf(() => loggerOf('job').error('failed', { error: make() })));
+  for (const text of [logged, inspect(hideFields(make()), { depth: 9 })]) {
+    expect(text).toContain('REQUEST1');
+    expect(text).toMatch(/tatusCode"?: ?400/);
+    expect(text).not.toContain('KEY');
+  }
+});
+
 test('code around the handler gets the same error, and can read its fields', () => {
   const error = httpError();
   expect(hideFields(error)).toBe(error);
