@@ -8,9 +8,11 @@ import type { LambdaContext } from './lambda.js';
 import { isFailure, reportsOfTry } from './scheduled-job-metrics.js';
 import { TryBackup } from './try-backup.js';
 
-/** The part of an invocation in which a try may start. Of 15 minutes, that is enough to outlast the default lease. */
+/** The part of an invocation in which a try may start, if the next tick can make it instead. Of 15 minutes, that outlasts the default lease. */
 const START_FRACTION = 0.05;
 const MIN_START_MS = 2_000;
+/** If no later invocation is certain, a retry needs this part of the invocation, however quickly the others failed. */
+const MIN_RETRY_FRACTION = 1 / 3;
 const TICK_MS = 60_000;
 
 export class JobTries {
@@ -22,6 +24,7 @@ export class JobTries {
   #followsMissed = false;
   /** The time of the requests before the first try. Another invocation would need it too. */
   #requestsMs = 0;
+  #longestTryMs = 0;
 
   constructor(
     private readonly election: Election,
@@ -66,6 +69,7 @@ export class JobTries {
       await work(leadership, run);
     } finally {
       backup.stop();
+      this.#longestTryMs = Math.max(this.#longestTryMs, realClock.now().mono - startedAt.mono);
     }
     // Blocking has kept the timer of `timeoutMs` from firing.
     if (realClock.now().mono - startedAt.mono > timeoutMs) await sleep(realClock, 1);
@@ -78,19 +82,24 @@ export class JobTries {
   }
 
   #isTooLate(at: number): boolean {
-    const leftMs = this.context.getRemainingTimeInMillis();
+    const marginMs = shutdownMarginMs(this.#leftMs);
+    const totalMs = this.#leftMs - marginMs;
+    const leftMs = this.context.getRemainingTimeInMillis() - marginMs;
     const { timeoutMs = Number.POSITIVE_INFINITY } = this.job;
-    if (leftMs - shutdownMarginMs(this.#leftMs) >= timeoutMs) return false;
-    const usedMs = this.#leftMs - leftMs - this.#requestsMs;
-    // A shorter try is better than none, where no other invocation is known to come for this firing.
-    if (this.isTicked ? usedMs <= TICK_MS && this.#isLastTick(at) : this.count === 0) return false;
-    return usedMs > Math.max(MIN_START_MS, this.#leftMs * START_FRACTION);
+    if (leftMs >= timeoutMs) return false;
+    if (this.#hasNextTick(at)) {
+      return totalMs - leftMs - this.#requestsMs > Math.max(MIN_START_MS, this.#leftMs * START_FRACTION);
+    }
+    return this.count > 0 && leftMs < Math.max(this.#longestTryMs, totalMs * MIN_RETRY_FRACTION);
   }
 
-  #isLastTick(at: number): boolean {
+  /** Whether another tick comes in time for this firing. Lambda's retries are never certain: they may be off, or used up. */
+  #hasNextTick(at: number): boolean {
+    if (!this.isTicked) return false;
     const { calendar, startingDeadlineMs = Number.POSITIVE_INFINITY } = this.job;
+    const lastTickAt = at + Math.floor(Math.max(0, Date.now() - at) / TICK_MS) * TICK_MS;
     const deadlineAt = (calendar.latestAt(at) ?? at) + startingDeadlineMs;
-    if (this.count === 0 && deadlineAt <= at + MAX_TICK_DELAY_MS) return true;
-    return (calendar.nextAfter(at) ?? Number.POSITIVE_INFINITY) <= at + TICK_MS;
+    if (this.count === 0 && deadlineAt <= lastTickAt + MAX_TICK_DELAY_MS) return false;
+    return (calendar.nextAfter(at) ?? Number.POSITIVE_INFINITY) > lastTickAt + TICK_MS;
   }
 }

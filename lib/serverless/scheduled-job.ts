@@ -62,11 +62,12 @@ const logger = loggerOf('job');
  * each outcome as JSON, and emits the metrics `JobFailed` and `JobOverdue`. The job may block the event loop: a thread
  * then renews the lease.
  *
- * With `everyMinute`, a try starts only in the first 5% of an invocation, or its first 2 seconds, and is otherwise left to
- * the next tick. If none comes before the next firing or the starting deadline, it may start during the first minute.
+ * If another tick comes in time for the firing, a try starts only in the first 5% of an invocation, or its first 2 seconds,
+ * and is otherwise left to that tick. If none does, or without `everyMinute`, a retry starts if it has a third of the
+ * invocation's time, and as much as the longest try before it took. Otherwise the invocation fails, and Lambda may retry it.
+ * A try with `timeoutMs` starts whenever that much time is left.
  *
- * Without `everyMinute`, the first try waits for the lease for up to half of the invocation, and a late retry is left to
- * Lambda's retry of the invocation. In both cases, a try with `timeoutMs` starts whenever that much time is left.
+ * Without `everyMinute`, each try waits for the lease for up to half of the invocation.
  *
  * Lambda logs the enumerable fields of what a handler throws, so the handler makes an error's other fields
  * non-enumerable. Your code can still read them.

@@ -283,12 +283,43 @@ describe('the time of a try', () => {
     await expect(fn.environment(failsAfter(2 * MINUTE), HOURLY)()).rejects.toThrow('out of paper');
   });
 
-  test("without a tick, a late failure is left to Lambda's retry", async () => {
-    const invoke = fn.environment(failsAfter(2 * MINUTE), { ...HOURLY, maxTries: 2 });
+  test.each([
+    ['without a tick', HOURLY],
+    ["in a firing's last tick", { cron: '* * * * *', everyMinute: true }],
+  ])('%s, one invocation makes every try that fits', async (_, options) => {
+    const job = vi.fn<JobHandler>(async (_, { tries }) => {
+      await sleep(7_000);
+      if (tries < 4) throw new Error('out of paper');
+    });
+    const invoke = fn.environment(job, { ...options, maxTries: 5, backoffMs: 100 }, { timeoutMs: MINUTE });
+    if ('everyMinute' in options) await tick(invoke, 0, 0);
+    await untilMinute(1.5);
+    expect(await invoke()).toMatchObject({ ran: true });
+    expect(job).toHaveBeenCalledTimes(5);
+  });
+
+  test('a try that outlasts the last tick of its firing is retried at once', async () => {
+    await tick(fn.environment(failsAfter(70_000), { ...TWICE, cron: '10,12 * * * *' }), 9, 10);
+    expect(starts).toEqual([10, 11]);
+  });
+
+  test("without a tick, a retry does not start in an invocation's last seconds, however quick the failure", async () => {
+    const invoke = fn.environment(
+      (_, { tries }) => Promise.reject(new Error(`try ${tries + 1}`)),
+      { ...HOURLY, maxTries: 3, backoffMs: 15_000 },
+      { timeoutMs: MINUTE },
+    );
+    await expect(invoke(START)).rejects.toMatchObject({ code: 'WorkFailed' });
+    await sleep(MINUTE);
+    await expect(invoke(START)).rejects.toThrow('try 3');
+  });
+
+  test("without a tick, a retry with less time than the failed try took is left to Lambda's retry", async () => {
+    const invoke = fn.environment(failsAfter(8 * MINUTE), { ...HOURLY, maxTries: 2 });
     await expect(invoke(START)).rejects.toMatchObject({ code: 'WorkFailed' });
     await sleep(MINUTE);
     expect(await invoke(START)).toMatchObject({ ran: true });
-    expect(starts).toEqual([0, 3]);
+    expect(starts).toEqual([0, 9]);
   });
 
   test.each([
