@@ -89,6 +89,7 @@ export interface HeartbeaterOptions {
  * @param options see {@link HeartbeaterOptions}
  * @returns a handler that resolves to `{ led: true, term, reason }` or `{ led: false, why }`. It rejects with
  * TenureError `RequestFailed` if the table cannot be read or failed requests left no leader (the next tick retries),
+ * with `WorkFailed` if it has failed before, and has waited for another function until its time was up,
  * and with `BadOption` for an invalid environment, or a timeout that is too short to replace a dead leader
  * @throws TenureError `BadOption` for invalid arguments
  * @example

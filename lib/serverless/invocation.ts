@@ -4,7 +4,7 @@
 import { realClock } from '../base/clock.js';
 import { formatSeconds } from '../base/durations.js';
 import { isTenureError, TenureError } from '../base/errors.js';
-import { type InvocationTryOptions, SCHEDULED, type TryResult } from '../election/campaign/try-run.js';
+import { type InvocationTryOptions, isReserved, SCHEDULED, type TryResult } from '../election/campaign/try-run.js';
 import type { Election } from '../election/election.js';
 import type { LeaderStatus } from '../election/leader-status.js';
 import type { Leadership } from '../election/term/leadership.js';
@@ -46,9 +46,14 @@ export function logSkip({ name, id }: Election, why: string): void {
   loggerOf('candidate').info(`Skipped: ${why}`, { election: name, id });
 }
 
+function logWait({ name, id }: Election, waitMs: number): void {
+  const message = `Waiting up to ${formatSeconds(waitMs)} for another function, which a failed run of this one kept out`;
+  loggerOf('candidate').info(message, { election: name, id });
+}
+
 /**
  * Campaigns, and runs `work` if it wins.
- * @returns the result of the try, and whether the work may have returned only because its signal had aborted
+ * @returns the result of the try, and whether work that had to finish may have returned only because its signal aborted
  * @throws TenureError as `tryRun`; the last failed request if no leader was seen; `BadOption` if the invocation is too
  * short to replace a dead leader
  */
@@ -56,36 +61,40 @@ export async function leadInvocation(
   election: Election,
   work: InvocationWork,
   { context, sink: given, isTick, isCounted, reservedMs, mustFinish = false, relayAfterMs }: Invocation,
-): Promise<{ readonly result: TryResult; readonly wasCutShort: boolean }> {
+): Promise<{ readonly result: TryResult; readonly isUnfinished: boolean }> {
   const ownSink = defaultSinkOf(election);
   const sink = given ?? ownSink;
   const leftMs = context.getRemainingTimeInMillis();
   const end = shutdownSignal(context);
-  const run = new Run(election, ownSink, end.signal, leftMs);
+  const run = new Run(election, ownSink, end.signal, leftMs, mustFinish);
   const stopMeter = recordMetrics(election, sink, { alive: false, clock: realClock });
   if (isTick) sink.add('Ticks', 1);
   if (isCounted) sink.add('Candidates', 1);
   try {
     const isScheduled = reservedMs !== undefined;
     const maxYieldMs = Math.min(MAX_YIELD_MS, leftMs * YIELD_FRACTION);
+    const onWait = (waitMs: number) => {
+      logWait(election, waitMs);
+      run.mustFinish = true; // the work has less time than its author has planned for
+    };
     const options: InvocationTryOptions = {
       ...untilShutdown(end.signal),
       reservedMs,
       relayAfterMs,
-      ...(isScheduled && { [SCHEDULED]: { functionKey: functionKeyOf(election.id, context), maxYieldMs } }),
+      ...(isScheduled && { [SCHEDULED]: { functionKey: functionKeyOf(election.id, context), maxYieldMs, onWait } }),
     };
     const lead = (leadership: Leadership) =>
-      isScheduled ? run.scheduled(work, leadership, mustFinish) : run.continuous(work, leadership);
+      isScheduled ? run.scheduled(work, leadership) : run.continuous(work, leadership);
     const result = await election.tryRun(lead, options);
     sink.add('LeaderSeen', sawLeader(result) ? 1 : 0);
     if (!result.led) {
       if (result.cause !== undefined && !sawLeader(result)) throw result.cause;
       if (result.takeoverMs !== undefined) throw tooShortError(election.name, result.why, result.takeoverMs, leftMs);
-      const isFree = result.status.holder === undefined && result.status.successor === undefined;
-      if (isScheduled && isFree && end.signal.aborted) throw outOfTimeError(election.name, leftMs);
+      const isTaken = sawLeader(result) || isReserved(result.status, Date.now(), { id: election.id, reservedMs });
+      if (isScheduled && !isTaken) throw outOfTimeError(election.name, leftMs);
       logSkip(election, result.why);
     }
-    return { result, wasCutShort: run.wasCutShort };
+    return { result, isUnfinished: run.isUnfinished };
   } finally {
     end.cancel();
     run.close();
@@ -95,7 +104,7 @@ export async function leadInvocation(
 
 /** Watches the work of one invocation, and reports its first failure. */
 class Run {
-  wasCutShort = false;
+  isUnfinished = false;
   #isWorking = false;
   #hasThrown = false;
   #hasFailed = false;
@@ -107,6 +116,7 @@ class Run {
     private readonly sink: OwnSink,
     private readonly shutdown: AbortSignal,
     leftMs: number,
+    public mustFinish: boolean,
   ) {
     this.#cleanups = [
       onWorkFailure(election, this.#fail),
@@ -133,7 +143,7 @@ class Run {
   }
 
   /** Reserves the lease for this candidate if the work returns, so that no other function repeats its trigger. */
-  async scheduled(work: InvocationWork, leadership: Leadership, mustFinish: boolean): Promise<void> {
+  async scheduled(work: InvocationWork, leadership: Leadership): Promise<void> {
     const { election, shutdown } = this;
     // A run that crashed could not report itself.
     if (this.#status?.reason === 'expired') reportFailedWork(election.name, this.sink, unfinishedError(this.#status));
@@ -147,10 +157,9 @@ class Run {
       throw cause;
     }
     // Work that never looked at its signal has run to its end.
-    this.wasCutShort = signal.aborted && usedSignal();
-    const isUnfinished = mustFinish && this.wasCutShort;
-    if (isUnfinished && shutdown.aborted) this.#fail(timedOutError(election.name));
-    if (!this.#hasThrown && !isUnfinished && !wasChallenged(signal)) void leadership.resign({ to: election.id });
+    this.isUnfinished = this.mustFinish && signal.aborted && usedSignal();
+    if (this.isUnfinished && shutdown.aborted) this.#fail(timedOutError(election.name));
+    if (!this.#hasThrown && !this.isUnfinished && !wasChallenged(signal)) void leadership.resign({ to: election.id });
   }
 
   close(): void {
@@ -194,8 +203,8 @@ function tooShortError(election: string, why: string, takeoverMs: number, leftMs
 const outOfTimeError = (election: string, leftMs: number): TenureError =>
   new TenureError(
     'RequestFailed',
-    `The lease of election "${election}" is free, but could not be acquired in the ${formatSeconds(leftMs)} that this ` +
-      "invocation had. If that happens again, raise the function's timeout.",
+    `The lease of election "${election}" is free, but could not be acquired in time. This invocation had ` +
+      `${formatSeconds(leftMs)}. If that happens again, raise the function's timeout.`,
   );
 
 const timedOutError = (election: string, cause?: unknown): TenureError =>

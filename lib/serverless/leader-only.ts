@@ -59,7 +59,8 @@ export interface LeaderOnlyOptions<E, O> {
  * @param handler receives the event, the leadership and the Lambda context
  * @param options see {@link LeaderOnlyOptions}
  * @throws TenureError `BadOption` for invalid arguments. An invocation rejects with the handler's error; with
- * TenureError `WorkOverran` if the handler outlasts the lease; with `RequestFailed` (or `AccessDenied`, and so on) if
+ * TenureError `WorkOverran` if the handler outlasts the lease; with `WorkFailed` or `LeadershipLost` if the function has
+ * failed before, and has used up its time waiting for another; with `RequestFailed` (or `AccessDenied`, and so on) if
  * failed requests left no leader; and with `BadOption` if the function's timeout is too short to replace a dead leader
  * @example
  * const election = Election.fromEnvironment({ id: process.env.AWS_REGION });
@@ -121,7 +122,7 @@ export function leaderOnly<E, R, O = undefined>(
     if (!tried.result.led) return skip(tried.result.why, tried.result.status);
     if (outcome === undefined) throw overranError(election.name, tried.result.term);
     if ('failure' in outcome) throw hideFields(outcome.failure);
-    if (handsBack && tried.wasCutShort) throw cutShortError(election.name);
+    if (tried.isUnfinished) throw cutShortError(election.name);
     return outcome.result;
   };
 }

@@ -1,4 +1,4 @@
-/** The item `turn` of `leaderOnly()` beside release 0.5, which does not know it. */
+/** The item `wait` of `leaderOnly()` beside releases 0.5 and 0.6, which do not know it. Release 0.6 has the item `turn`. */
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { DeleteItemCommand } from '@aws-sdk/client-dynamodb';
@@ -18,6 +18,8 @@ const NAME = 'remind';
 const CURRENT = { Election, leaderOnly };
 const release = await buildRelease('4c43088c');
 const RELEASED: typeof CURRENT = { ...(await load(release, 'tenure')), ...(await load(release, 'tenure/lambda')) };
+const skipping = await buildRelease('6aac3610');
+const SKIPPING: typeof CURRENT = { ...(await load(skipping, 'tenure')), ...(await load(skipping, 'tenure/lambda')) };
 
 beforeEach(() => void vi.spyOn(process.stdout, 'write').mockReturnValue(true)); // the functions' log
 afterEach(() => {
@@ -49,29 +51,38 @@ async function hang(table: TestTable, build: typeof CURRENT, name: string): Prom
 }
 
 /** A table in which the retry of function `a` has kept `b` out, and failed. */
-async function tableWithTurn(): Promise<TestTable> {
+async function tableWithTurn(build = CURRENT): Promise<TestTable> {
   const table = await freshTable();
-  const failFirstRun = await hang(table, CURRENT, 'a');
+  const failFirstRun = await hang(table, build, 'a');
   await failFirstRun();
-  const failRetry = await hang(table, CURRENT, 'a');
+  const failRetry = await hang(table, build, 'a');
   expect(await invoke(table, RELEASED, 'b')).toBe('skipped');
-  expect(await table.item(NAME, 'turn')).toBeUndefined();
-  expect(await invoke(table, CURRENT, 'b')).toBe('skipped');
+  expect(await table.item(NAME, 'wait')).toBeUndefined();
+  expect(await invoke(table, build, 'b')).toBe('skipped');
   await failRetry();
-  expect(await invoke(table, CURRENT, 'a')).toBe('skipped');
   return table;
 }
 
 test('after a rollback to 0.5, a function ignores the turn, and neither release runs beside the other', async () => {
   const table = await tableWithTurn();
-  const turn = await table.item(NAME, 'turn');
-  expect(turn).toMatchObject({ term: { N: '2' }, skips: { N: '1' } });
+  const turn = await table.item(NAME, 'wait');
+  expect(turn).toMatchObject({ term: { N: '2' }, waits: { N: '0' } });
 
   const fail = await hang(table, RELEASED, 'a');
   expect(await invoke(table, CURRENT, 'b')).toBe('skipped');
   await fail();
   expect(await invoke(table, CURRENT, 'b')).toBe('ran');
-  expect(await table.item(NAME, 'turn')).toEqual(turn);
+  expect(await table.item(NAME, 'wait')).toEqual(turn);
+});
+
+test('a function of 0.6 drops no trigger for a turn that this release has recorded', async () => {
+  expect(await invoke(await tableWithTurn(), SKIPPING, 'a')).toBe('ran');
+});
+
+test('a turn that 0.6 has recorded stops no run', async () => {
+  const table = await tableWithTurn(SKIPPING);
+  expect(await table.item(NAME, 'turn')).toMatchObject({ term: { N: '2' } });
+  expect(await invoke(table, CURRENT, 'a')).toBe('ran');
 });
 
 test('both releases list the election once, and a turn that outlives its record stops no run', async () => {

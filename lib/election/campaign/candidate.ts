@@ -109,7 +109,7 @@ export class Candidate {
     stop: ReadonlyLatch,
     { successor, keepTrying, drainMs, ...limits }: ResolvedTryOptions,
   ): Promise<TryOutcome> {
-    const found = await this.#preflight(limits, stop, keepTrying);
+    let found = await this.#preflight(limits, stop, keepTrying);
     if (found === undefined) throw this.#readFailure();
     const { verdict } = found;
     const turns = Turns.of(this.context, limits);
@@ -118,13 +118,15 @@ export class Candidate {
       return { why: verdict.why };
     }
     if (stop.isSet) return this.#whyNotElected(found);
-    const turn = turns && (await turns.decide(found.observation.record));
-    if (turn !== undefined && 'why' in turn) return turn;
-    if (verdict.do === 'relay') await this.#askToHandOver(found.observation.record!, verdict.why);
+    const retry = turns && (await turns.decide(found.observation.record));
+    if (retry?.waitMs) {
+      found = await this.#waitForTurn(found, retry.waitMs, limits, stop);
+      if (found.verdict.do === 'leave') return { why: found.verdict.why };
+    } else if (verdict.do === 'relay') await this.#askToHandOver(found.observation.record!, verdict.why);
     else await sleep(this.context.clock, verdict.pauseMs, stop);
     if (limits.scheduled !== undefined) this.#holdOff.lift();
     const isOneRun = limits.scheduled === undefined && limits.relayAfterMs === undefined;
-    const build = turn?.build ?? limits.scheduled?.functionKey ?? (isOneRun ? ONE_RUN : undefined);
+    const build = retry?.build ?? limits.scheduled?.functionKey ?? (isOneRun ? ONE_RUN : undefined);
     const led = await this.#electUnlessTaken({ stop, keepTrying, build }, found, limits);
     if (led === undefined) {
       await turns?.keptOut(this.context.view.latest);
@@ -279,6 +281,28 @@ export class Candidate {
       if (found !== undefined || shouldGiveUp || stop.isSet || clock.now().mono >= until) return found;
       await sleep(clock, backoffMs(reads, timings.renewMs, chance.unit()), stop);
     }
+  }
+
+  /**
+   * Polls until another candidate has taken the lease or `waitMs` has passed, and returns the last read.
+   * @throws TenureError `WorkFailed` if `stop` is set first, because nobody has taken the work on
+   */
+  async #waitForTurn(first: Preflight, waitMs: number, me: TryHints, stop: ReadonlyLatch): Promise<Preflight> {
+    const { clock, timings, election } = this.context;
+    const until = clock.now().mono + waitMs;
+    me.scheduled?.onWait?.(waitMs);
+    let found = first;
+    while (!stop.isSet && clock.now().mono < until) {
+      await sleep(clock, Math.min(timings.renewMs, until - clock.now().mono), stop);
+      found = (await this.#acquisition.preflight(me)) ?? found;
+      if (found.verdict.do === 'leave') return found;
+    }
+    if (!stop.isSet) return found;
+    throw new TenureError(
+      'WorkFailed',
+      `The work of election "${election}" has not started. This function has failed while it kept another out, and has ` +
+        'waited for that one until the end of the invocation. The log has the earlier failure.',
+    );
   }
 
   async #electUnlessTaken(

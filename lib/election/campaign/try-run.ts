@@ -20,7 +20,7 @@ import { buildOf } from './claims.js';
 const MAX_HINT_MS = 86_400_000;
 
 /** After a failed run, its candidate waits this long for the others, plus as long as the run took. */
-const YIELD_MS = 2_000;
+export const YIELD_MS = 2_000;
 
 /** The options of `Election.tryRun`. */
 export interface TryOptions {
@@ -55,7 +55,7 @@ export const SCHEDULED: unique symbol = Symbol.for('tenure.scheduledTry');
  * A try that is one run of a function's job. Its trigger sets the pace, so there is no hold-off. A good run reserves the
  * lease for its candidate, so a term that ended without a reservation has failed.
  */
-interface ScheduledTry {
+export interface ScheduledTry {
   /**
    * Identifies the function, whose environments may have different ids. It takes the place of `build` in the owner
    * token, which outlasts the term. Only relays read `build`, and a scheduled try is none.
@@ -63,6 +63,8 @@ interface ScheduledTry {
   readonly functionKey: string | undefined;
   /** The longest wait for other candidates after a failed run of this one, in ms. */
   readonly maxYieldMs: number;
+  /** Called before the try waits for another function's turn. */
+  readonly onWait?: (waitMs: number) => void;
 }
 
 /** {@link TryOptions} of a Lambda handler. */
@@ -193,9 +195,11 @@ export function isTaken(
   return record.holder === undefined ? isReserved(record, wall, me) : !hasChallenged;
 }
 
+type Reservation = Partial<Pick<LeaderStatus, 'holder' | 'successor' | 'vacatedAt' | 'renewedAt'>>;
+
 /** Whether the lease is reserved for another candidate and `reservedMs` has not yet elapsed. */
-function isReserved(record: LeaseRecord, wall: number, me: Pick<TryCaller, 'id' | 'reservedMs'>): boolean {
-  const { holder, successor, vacatedAt = record.renewedAt } = record;
+export function isReserved(record: Reservation, wall: number, me: Pick<TryCaller, 'id' | 'reservedMs'>): boolean {
+  const { holder, successor, vacatedAt = record.renewedAt ?? 0 } = record;
   if (holder !== undefined || successor === undefined || successor === me.id) return false;
   return me.reservedMs !== undefined && Math.abs(wall - vacatedAt) <= me.reservedMs;
 }

@@ -1,6 +1,6 @@
 /**
  * The turn record in DynamoDB. It is one item in the election's partition, so a candidate's permissions cover it, and
- * earlier releases never see it.
+ * earlier releases never see it. Release 0.6 has an item `turn` instead, for which its functions drop triggers.
  */
 import { GetItemCommand } from '@aws-sdk/client-dynamodb';
 import type { CallOptions } from '../../base/call-options.js';
@@ -13,15 +13,19 @@ import { type Attributes, integer, parse, required, text } from '../../dynamo/sc
 import { type Sender, sendCommand } from '../../dynamo/send.js';
 import { partitionKey } from '../../lease/key.js';
 
-/** Retries in consecutive terms that have kept another function out. */
+/** Recent retries that have kept another function out. */
 export interface TurnRecord {
   /** The keys of the functions that were retrying. */
   readonly failing: readonly string[];
   /** The term of the last retry. */
   readonly term: number;
-  /** How many invocations these functions have skipped since. */
-  readonly skips: number;
+  /** How long after the start of these retries the other function came, in sum and with a margin. */
+  readonly lateMs: number;
+  /** How many invocations of these functions have waited since. */
+  readonly waits: number;
 }
+
+type StoredTurn = Omit<TurnRecord, 'failing'> & { readonly failing: string };
 
 const FORMAT = 1;
 
@@ -29,7 +33,8 @@ const TURN: Attributes = {
   format: required(integer(1, FORMAT)),
   failing: required(text(1, 1_024)),
   term: required(integer(1)),
-  skips: required(integer(0)),
+  lateMs: required(integer(0)),
+  waits: required(integer(0)),
 };
 
 export class TurnStore {
@@ -41,7 +46,7 @@ export class TurnStore {
     private readonly tableName: string,
     election: string,
   ) {
-    this.#key = keyOf({ pk: partitionKey(election) }, 'turn');
+    this.#key = keyOf({ pk: partitionKey(election) }, 'wait');
     this.#title = `turn record of election ${show(election)}`;
   }
 
@@ -49,15 +54,15 @@ export class TurnStore {
     const command = new GetItemCommand({ TableName: this.tableName, Key: this.#key, ConsistentRead: true });
     const { Item } = await this.#classified(sendCommand(this.client, command, options));
     if (Item === undefined) return undefined;
-    const { failing, term, skips } = parse(this.#title, TURN, Item) as { failing: string; term: number; skips: number };
-    return { failing: failing.split(','), term, skips };
+    const { failing, term, lateMs, waits } = parse(this.#title, TURN, Item) as StoredTurn;
+    return { failing: failing.split(','), term, lateMs, waits };
   }
 
   /** The last write wins, which at worst delays a turn. Returns false if the item has a newer format. */
-  async write({ failing, term, skips }: TurnRecord, options: CallOptions): Promise<boolean> {
+  async write({ failing, term, lateMs, waits }: TurnRecord, options: CallOptions): Promise<boolean> {
     const update = {
       when: [either(absent('format'), atMost('format', FORMAT))],
-      set: { format: FORMAT, failing: failing.join(','), term, skips },
+      set: { format: FORMAT, failing: failing.join(','), term, lateMs, waits },
       remove: [],
     };
     const { applied } = await this.#classified(sendUpdate(this.client, this.tableName, this.#key, update, options));

@@ -1,25 +1,30 @@
 /**
  * Gives a function its turn when others, whose triggers come earlier, keep failing. A run that follows a failed one is a
- * retry, and says so in its owner token. A function that a retry keeps out records that. If the retry fails too, its
- * function skips its next invocations. A lone function keeps nobody out, and so never skips.
+ * retry, and says so in its owner token. A function that a retry keeps out records how late it came. If the retry fails
+ * too, its function waits that long in its next invocations, and runs only if nobody else has taken the lease by then.
+ * A lone function keeps nobody out, and so never waits.
  */
 import { hash } from 'node:crypto';
 import type { CallOptions } from '../../base/call-options.js';
 import type { LeaseRecord } from '../../lease/record.js';
 import type { Context } from '../context.js';
 import { asTenureError, sendRequest } from '../request.js';
+import { isFree } from '../takeover-plan.js';
 import { buildOf } from './claims.js';
-import { type TryHints, wasOwnTerm } from './try-run.js';
+import { type ScheduledTry, type TryHints, wasOwnTerm, YIELD_MS } from './try-run.js';
 import { type TurnRecord, TurnStore } from './turn-store.js';
 
-/** For each failing function. Lambda's retry of its invocation may use up one. The healthy function may be gone, so there is a limit. */
-const MAX_SKIPS = 3;
+/** For each failing function. Lambda's retries of an invocation may use up two. The healthy function may be gone, so there is a limit. */
+const MAX_WAITS = 4;
 
 /** Precedes the function's key in the owner token, so that release 0.5 still finds the key after the last dot. */
 const RETRY = 'retry.';
 
-/** Leave the trigger to another function, or campaign with this suffix in the owner token. */
-type TurnDecision = { readonly why: string } | { readonly build: string };
+/** Wait this long for another function, then campaign with this suffix in the owner token. */
+interface Retry {
+  readonly waitMs: number;
+  readonly build: string;
+}
 
 export class Turns {
   readonly #functionKey: string;
@@ -27,49 +32,59 @@ export class Turns {
   private constructor(
     private readonly context: Context,
     private readonly store: TurnStore,
-    private readonly hints: TryHints,
+    private readonly scheduled: ScheduledTry,
   ) {
-    this.#functionKey = hints.scheduled?.functionKey ?? hash('sha256', context.id).slice(0, 8);
+    this.#functionKey = scheduled.functionKey ?? hash('sha256', context.id).slice(0, 8);
   }
 
   /** Returns undefined unless the try is a scheduled run whose trigger the other functions receive too. */
-  static of(context: Context, hints: TryHints): Turns | undefined {
+  static of(context: Context, { scheduled, reservedMs }: TryHints): Turns | undefined {
     const { clientHandle, tableName, election } = context;
-    if (hints.scheduled === undefined || !hints.reservedMs || clientHandle === undefined) return undefined;
-    return new Turns(context, new TurnStore(clientHandle.client, tableName, election), hints);
+    if (scheduled === undefined || !reservedMs || clientHandle === undefined) return undefined;
+    return new Turns(context, new TurnStore(clientHandle.client, tableName, election), scheduled);
   }
 
   /** Called by a try that is about to campaign for this record. Returns undefined if its run would be no retry. */
-  async decide(record: LeaseRecord | undefined): Promise<TurnDecision | undefined> {
+  async decide(record: LeaseRecord | undefined): Promise<Retry | undefined> {
     if (record === undefined) return undefined;
+    const { context, scheduled } = this;
     const hasFailed = record.successor === undefined;
-    if (!hasFailed && wasOwnTerm(record, { ...this.hints, id: this.context.id })) return undefined;
-    const turn = await this.#read();
-    const retry = { build: RETRY + this.#functionKey };
-    // The turn lasts for a few good runs, and ends with a failed one that has kept nobody out.
-    const isOwed = turn?.failing.includes(this.#functionKey) && isWithin(turn, record, hasFailed ? 0 : MAX_SKIPS);
-    if (turn === undefined || !isOwed) return hasFailed ? retry : undefined;
-    if (turn.skips >= MAX_SKIPS * turn.failing.length) return retry;
-    // A skip that is not counted could repeat for ever.
-    const isCounted = await this.#write({ ...turn, skips: turn.skips + 1 });
-    return isCounted ? { why: 'this function has failed while it kept another out, which now has its turn' } : retry;
+    if (!hasFailed && wasOwnTerm(record, { id: context.id, reservedMs: undefined, scheduled })) return undefined;
+    const retry = { waitMs: 0, build: RETRY + this.#functionKey };
+    const turn = await this.#readCurrent(record);
+    if (!turn?.failing.includes(this.#functionKey)) return hasFailed ? retry : undefined;
+    // The function whose turn it was has failed too.
+    if (hasFailed && !turn.failing.includes(buildOf(record.attempt) ?? '')) return retry;
+    // A wait that is not counted could repeat for ever.
+    const isCounted = turn.waits < limitOf(turn) && (await this.#write({ ...turn, waits: turn.waits + 1 }));
+    if (!isCounted) return retry;
+    // `lateMs` counts from the start of the retry, which may have yielded first. The other may have to watch an expiry.
+    return { ...retry, waitMs: scheduled.maxYieldMs + turn.lateMs + (isFree(record) ? 0 : record.leaseMs) };
   }
 
-  /** Called by a try that did not lead. Records it if another function's retry holds the lease. */
+  /** Called by a try that did not lead. Records it if it is the first that another function's retry keeps out. */
   async keptOut(record: LeaseRecord | undefined): Promise<void> {
     if (record?.holder === undefined) return;
     const holder = buildOf(record.attempt);
     if (holder === undefined || holder === this.#functionKey) return;
     if (!record.attempt.endsWith(`.${RETRY}${holder}`)) return;
-    const turn = await this.#read();
-    const earlier = turn !== undefined && isWithin(turn, record, 1) ? turn.failing : [];
-    // This function is never on the list that it writes, so somebody always tries.
-    const failing = [...new Set([...earlier, holder])].filter((key) => key !== this.#functionKey);
-    await this.#write({ failing, term: record.term, skips: 0 });
+    const lateMs = Math.ceil(Math.max(0, this.context.clock.now().wall - record.acquiredAt)) + YIELD_MS;
+    const turn = await this.#readCurrent(record);
+    if (turn?.term === record.term) return;
+    // This function is never on the list that it writes, so somebody always tries at once.
+    const earlier = turn?.failing.includes(this.#functionKey) ? undefined : turn;
+    await this.#write({
+      failing: [...new Set([...(earlier?.failing ?? []), holder])],
+      term: record.term,
+      lateMs: (earlier?.lateMs ?? 0) + lateMs,
+      waits: 0,
+    });
   }
 
-  #read(): Promise<TurnRecord | undefined> {
-    return this.#request('readRun', (options) => this.store.read(options));
+  /** Returns the turn unless it is more than a few terms old. */
+  async #readCurrent({ term }: LeaseRecord): Promise<TurnRecord | undefined> {
+    const turn = await this.#request('readRun', (options) => this.store.read(options));
+    return turn !== undefined && term >= turn.term && term <= turn.term + limitOf(turn) ? turn : undefined;
   }
 
   async #write(turn: TurnRecord): Promise<boolean> {
@@ -91,6 +106,5 @@ export class Turns {
   }
 }
 
-/** Whether the record's term is that of the recorded retry, or at most `terms` later. */
-const isWithin = (turn: TurnRecord, { term }: LeaseRecord, terms: number): boolean =>
-  term >= turn.term && term <= turn.term + terms;
+/** How many waits, and how many terms, a turn lasts at most. */
+const limitOf = ({ failing }: TurnRecord): number => MAX_WAITS * failing.length;

@@ -114,6 +114,16 @@ describe.each(Object.entries(WRAPPERS))('%s', (_name, wrap) => {
     });
   }
 
+  for (const owner of ['a', 'b']) {
+    test(`fails if it runs out of time after a reservation for ${owner} has ended`, async ({ scene }) => {
+      await wrap(candidateOf(scene, owner), () => {})(TICK, invocation());
+      await pass(HOUR);
+      const job = vi.fn();
+      await expect(wrap(candidateOf(scene, 'a'), job)(TICK, invocation(0))).rejects.toThrow(/could not be acquired/);
+      expect(job).not.toHaveBeenCalled();
+    });
+  }
+
   test('emits the metrics of the alarms', async ({ scene }) => {
     await wrap(candidateOf(scene, 'a'), () => pass(4_000))(TICK, invocation(MINUTE));
     expect(['Ticks', 'Candidates', 'LeaderSeen', 'WorkFailed'].map(sumOf)).toEqual([1, 1, 1, 0]);
@@ -253,7 +263,7 @@ describe('a function that keeps failing', () => {
 
   test('leaves most triggers to the other if its reservation ends between them', async ({ scene }) => {
     const both = { a: [rejectOnAbort, 0], b: [healthy, 10_000] } as const;
-    expect(await runsOf(scene, 4 * MINUTE, times(9, both))).toBe('a a b b b a b b b');
+    expect(await runsOf(scene, 4 * MINUTE, times(9, both))).toBe('a a b b b b a b b');
   });
 
   test('leaves the job to the third function if the second fails too', async ({ scene }) => {
@@ -261,29 +271,100 @@ describe('a function that keeps failing', () => {
     expect(await runsOf(scene, MINUTE, times(6, all))).toBe('a a b c c c');
   });
 
-  test('skips at most three triggers for a function that is gone', async ({ scene }) => {
+  test('does the work itself if the other function is gone', async ({ scene }) => {
     const both = { a: [rejectOnAbort, 0], b: [healthy, 10_000] } as const;
-    const repaired = { a: [healthy, 0] } as const;
-    expect(await runsOf(scene, MINUTE, [both, both, ...times(5, repaired)])).toBe('a a - - - a a');
+    const quick = vi.fn();
+    expect(await runsOf(scene, MINUTE, [both, both, ...times(2, { a: [quick, 0] } as const)])).toBe('a a a a');
+    expect(logged('INFO').filter((line) => /^Waiting up to/.test(String(line)))).toHaveLength(1);
   });
 
-  test('skips none after a retry that succeeds, and none for a function that fails too', async ({ scene }) => {
+  for (const [how, lateMs, error] of [
+    ['no time', 29_000, /waited for that one until the end/],
+    ['too little time', 20_000, /may be incomplete/],
+  ] as const) {
+    test(`fails at most four times if waiting for a function that is gone leaves it ${how}`, async ({ scene }) => {
+      const both = { a: [rejectOnAbort, 0], b: [healthy, lateMs] } as const;
+      await runsOf(scene, MINUTE, [both, both]);
+      vi.stubEnv('AWS_LAMBDA_FUNCTION_NAME', 'a');
+      const repaired = leaderOnly(candidateOf(scene, 'a').election, async (_, { signal }) => {
+        for (let step = 0; step < 20 && !signal.aborted; step += 1) await pass(1_000);
+        return 'returned';
+      });
+      for (let waits = 0; waits < 4; waits += 1)
+        await expect(repaired({}, invocation(TIMEOUT_MS))).rejects.toThrow(error);
+      expect(await repaired({}, invocation(TIMEOUT_MS))).toBe('returned');
+    });
+  }
+
+  test('does not wait after a retry that succeeds, and alternates with a function that fails too', async ({
+    scene,
+  }) => {
     const beside = (a: Job, b: Job) => ({ a: [a, 0], b: [b, 10_000] }) as const;
     const [failing, good] = [beside(rejectOnAbort, rejectOnAbort), beside(healthy, healthy)];
-    expect(await runsOf(scene, 4 * MINUTE, [failing, good, failing, failing, failing, good])).toBe('a a a a b a');
+    expect(await runsOf(scene, 4 * MINUTE, [failing, good, good, failing, failing, failing, good])).toBe(
+      'a a a a b a b',
+    );
   });
 
-  test('does not skip if it cannot count the skip', async ({ scene }) => {
+  test('does not wait if it cannot count the wait', async ({ scene }) => {
     const both = { a: [rejectOnAbort, 0], b: [healthy, 10_000] } as const;
     await runsOf(scene, MINUTE, [both, both]);
     const via = await scene.proxy();
     via.on((request) =>
-      isWrite(request) && JSON.stringify(request.body).includes('"turn"') ? { kind: 'reset' } : undefined,
+      isWrite(request) && JSON.stringify(request.body).includes('"wait"') ? { kind: 'reset' } : undefined,
     );
     vi.stubEnv('AWS_LAMBDA_FUNCTION_NAME', 'a');
     const a = scene.candidate({ ...DEFAULTS, via });
     expect(await leaderOnly(a.election, () => 'ran')({}, invocation(TIMEOUT_MS))).toBe('ran');
     expect(a.seen('error')).toMatchObject([{ code: 'RequestFailed' }]);
+    expect(logged('INFO')).not.toContainEqual(expect.stringMatching(/^Waiting/));
+  });
+});
+
+describe("with Lambda's retries", () => {
+  /** Returns whether one of the three invocations has succeeded. */
+  async function deliver(handler: Handler, lateMs: number): Promise<boolean> {
+    for (const delayMs of [lateMs, MINUTE, 2 * MINUTE]) {
+      await pass(delayMs);
+      const [{ status }] = await Promise.allSettled([handler(TICK, invocation(40_000))]);
+      if (status === 'fulfilled') return true;
+    }
+    return false;
+  }
+
+  const functionOf = (scene: Scene, id: string, job: Job) => WRAPPERS['leaderOnly()']!(candidateOf(scene, id), job);
+
+  for (const lateMs of [0, 2_000]) {
+    for (const failures of [2, 4, 5, 7, 8]) {
+      test(`no trigger is lost in silence if ${failures} runs fail, and one function is ${lateMs} ms late`, async ({
+        scene,
+      }) => {
+        let [runs, done] = [0, 0];
+        const job = async () => {
+          runs += 1;
+          await pass(8_000);
+          if (runs <= failures) chargeCustomers();
+          done += 1;
+        };
+        const [a, b] = [functionOf(scene, 'a', job), functionOf(scene, 'b', job)];
+        while (done === 0) {
+          const [first, second] = await Promise.all([deliver(a, 0), deliver(b, lateMs), pass(10 * MINUTE)]);
+          expect(first && second).toBe(done > 0);
+        }
+        expect([runs, done]).toEqual([failures + 1, 1]);
+      });
+    }
+  }
+
+  test('a hung function still leaves most triggers to a healthy one', async ({ scene }) => {
+    const healthy = vi.fn();
+    const [a, b] = [functionOf(scene, 'a', rejectOnAbort), functionOf(scene, 'b', healthy)];
+    for (let trigger = 0; trigger < 7; trigger += 1) {
+      healthy.mockClear();
+      const [first, second] = await Promise.all([deliver(a, 0), deliver(b, 10_000), pass(10 * MINUTE)]);
+      const isLeft = trigger > 1 && trigger !== 4;
+      expect([first && second, healthy.mock.calls.length], `trigger ${trigger}`).toEqual([isLeft, Number(isLeft)]);
+    }
   });
 });
 
