@@ -4,6 +4,7 @@ import { mkdtempSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
+import { DeleteItemCommand } from '@aws-sdk/client-dynamodb';
 import { PutCommand, TransactWriteCommand } from '@aws-sdk/lib-dynamodb';
 import zookeeper from 'node-zookeeper-client';
 import type { LeaderStatus, TenureError } from 'tenure';
@@ -17,6 +18,7 @@ import { unexplained } from './accepted.js';
 import { workingTree } from './builds.js';
 import { breakingChanges, changedValues } from './shapes.js';
 import { hasSnapshot, readSnapshot, releases, snapshotPath } from './snapshots.js';
+import { readContainerJob, tickContainer } from './stored/container-job.js';
 import { CRON, type Deployment, deploymentOf, LEASE_MS, PERIOD, VALUE } from './stored/deployment.js';
 import { readTree, type StoredCell, startGateway } from './stored/gateway.js';
 import { type Answers, etcdPut, type HttpCellName, startHttpGateway } from './stored/http-cells.js';
@@ -29,7 +31,8 @@ import {
   readPause,
   runCommands,
 } from './stored/read.js';
-import { type Item, loadTable, type TableDump } from './stored/tables.js';
+import { COLD_VALUE } from './stored/record-delta.js';
+import { findCellItem, type Item, loadTable, type TableDump } from './stored/tables.js';
 
 ignoreStalls();
 
@@ -244,6 +247,22 @@ describe.concurrent.each(releases())('taking over from the dead processes of rel
     });
   }
 
+  if (hasSnapshot(release, 'container-job')) {
+    test('a job keeps its running container, starts no second one, and records its end', async () => {
+      const stored = readSnapshot(release, 'container-job');
+      const tick = (task: object) => tickContainer(current, built('lambda/container-job.ts'), task);
+      expect(changedValues(stored, await readContainerJob(current))).toEqual([]);
+      expect(await tick({ lastStatus: 'RUNNING' })).toEqual(['DescribeTasks']);
+
+      const containers = [{ name: 'work', exitCode: 0 }];
+      const ended = { lastStatus: 'STOPPED', stopCode: 'EssentialContainerExited', containers };
+      expect(await tick(ended)).toEqual(['DescribeTasks']);
+      const { runs, container } = await readContainerJob(current);
+      expect(container).toBeUndefined();
+      expect(runs).toContainEqual(expect.objectContaining({ periodAt: stored.runs[0].periodAt, outcome: 'done' }));
+    });
+  }
+
   if (data.pools) {
     test('a new member takes over the lanes, the open tasks and the change log', async () => {
       await current.pools.createWorkTable({ client: current.client, tableName: current.tables.tasks });
@@ -351,6 +370,25 @@ describe.concurrent.each(releases())('taking over from the dead processes of rel
     test('a cell whose snapshot is a delta keeps the rows that only its sources have', async (context) => {
       const { call } = await openHttpCell('delta', context);
       expect(await call('PUT', '/v1/kv/app/next', '')).toBe(true);
+    });
+  }
+
+  if (hasSnapshot(release, 'fallback')) {
+    test('a cell that has lost a chunk of its snapshot keeps the rows that only its fallback has', async (context) => {
+      const { client, tables } = current;
+      const pointer = await findCellItem(client, tables.cells, 'fallback', 'snapshot');
+      const [source] = JSON.parse(pointer!.sources!.S!);
+      const Key = { pk: { S: `snap#fallback#${source.id}#0` }, sk: { S: 'chunk' } };
+      const lost = await client.send(new DeleteItemCommand({ TableName: tables.cells, Key, ReturnValues: 'ALL_OLD' }));
+      expect(lost.Attributes).toBeDefined();
+
+      // The log has wrapped since the fallback, so the latest writes are lost.
+      const line = 'cell restore --cell fallback --accept-loss';
+      expect((await runCommands(current, [line]))[line]).toMatchObject({ exitCode: 0 });
+      await gatewayTurn(context);
+      const gateway = await startHttpGateway(BUILD, 'fallback', tables.cells);
+      context.onTestFinished(async () => void (await gateway.stop('SIGTERM')));
+      expect(await gateway.call('GET', '/v1/kv/app/cold')).toMatchObject([{ Value: btoa(COLD_VALUE) }]);
     });
   }
 

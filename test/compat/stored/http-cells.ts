@@ -154,6 +154,7 @@ export const HTTP_CELLS = {
   'etcd-2': etcdWithUsers,
   'registry-2': registryWithGrpc,
   delta: registry,
+  fallback: registry,
   rescued: etcd,
 };
 export type HttpCellName = keyof typeof HTTP_CELLS;

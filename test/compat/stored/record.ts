@@ -8,6 +8,7 @@ import { ListTablesCommand } from '@aws-sdk/client-dynamodb';
 import { until } from '../../support/until.js';
 import { type Build, runProgram } from '../builds.js';
 import { readSnapshot, snapshotPath, writeSnapshot } from '../snapshots.js';
+import { recordContainerJob } from './container-job.js';
 import { type Deployment, deploymentOf, LEASE_MS } from './deployment.js';
 import { startGateway } from './gateway.js';
 import { HTTP_CELLS, type HttpCellName, startHttpGateway } from './http-cells.js';
@@ -26,6 +27,8 @@ export async function recordStoredData(build: Build, release: string): Promise<v
   const hasVersion2 = 'tenure cell limits' in readSnapshot(release, 'commands').values;
   // Deltas and saved states were released together with the history of jobs.
   const hasJobHistory = 'jobStatus' in deployment.core.Election.prototype;
+  // Fallback snapshots were released together with container jobs.
+  const hasContainers = 'abandonContainer' in deployment.core.Election.prototype;
   await runProgram('write-data.ts', build, { release }).catch((error) => {
     if (error.signal !== 'SIGKILL') throw error;
   });
@@ -39,7 +42,11 @@ export async function recordStoredData(build: Build, release: string): Promise<v
     for (const name of ['etcd-2', 'registry-2'] as const) await recordHttpCell(deployment, release, name);
     await runCommands(deployment, ['cell limits --cell etcd-2 --max-txn-ops 256 --max-request-bytes 2000000']);
   }
-  if (hasJobHistory) await recordDelta(deployment, release);
+  if (hasJobHistory) await recordDelta(deployment, release, 'delta');
+  if (hasContainers) {
+    await recordDelta(deployment, release, 'fallback');
+    await recordContainerJob(deployment, release);
+  }
   if ('tenure cell export' in readSnapshot(release, 'commands').values) await recordExports(deployment, release);
   await sleep(2 * LEASE_MS); // the release must see the holders as dead, like every later reader
 
