@@ -143,10 +143,14 @@ export class Emitter {
     }
   }
 
+  /** Whether `error` has a listener that does more than measure. */
+  get hasErrorListener(): boolean {
+    return [...(this.#listeners.get('error')?.keys() ?? [])].some((listener) => !this.#passive.has(listener));
+  }
+
   /** Emits a process warning for a failure that must not go unnoticed, if `error` has no listener. By default only the first. */
   warnIfNoListener(error: TenureError, when: 'once' | 'always' = 'once'): void {
-    const listeners = [...(this.#listeners.get('error')?.keys() ?? [])];
-    if ((when === 'once' && this.#warned) || listeners.some((listener) => !this.#passive.has(listener))) return;
+    if ((when === 'once' && this.#warned) || this.hasErrorListener) return;
     this.#warned ||= when === 'once';
     process.emitWarning(error.message, { type: 'TenureWarning', code: error.code });
   }

@@ -20,6 +20,7 @@ import type { Roster } from '../roster/roster.js';
 import { raiseFence } from '../term/fence-raising.js';
 import { Leadership } from '../term/leadership.js';
 import { startsHoldOff } from '../term/release.js';
+import { ShortWork } from '../term/short-work.js';
 import { Term } from '../term/term.js';
 import { runWork, type Work } from '../term/work.js';
 import type { Announcement } from '../wake/hint.js';
@@ -93,12 +94,14 @@ export class Candidate {
 
   /** Campaigns until `stop` is set, and runs `work` once for each term that is won. Runs of `work` never overlap. */
   async run(work: Work, stop: ReadonlyLatch): Promise<void> {
+    const shortWork = new ShortWork(this.context);
     while (!stop.isSet) {
       // 1. Wait as a standby until we are elected.
       const led = await this.elect({ stop, keepTrying: true });
       if (led === undefined) break;
       // 2. Run the work until it returns or the term ends, then release the lease.
-      await runWork(this.context, led.term, led.leadership, work, stop, { reason: 'closed', timed: true });
+      const end = await runWork(this.context, led.term, led.leadership, work, stop, { reason: 'closed', timed: true });
+      shortWork.record(end);
     }
     this.idle();
   }

@@ -1,18 +1,28 @@
-/** Recognises the errors with which work stops because its signal has aborted. */
+/** Recognises the errors with which work stops because its signal has aborted. A message never decides. */
 import { isTenureError } from '../../base/errors.js';
+import { fieldOf, isObject } from '../../base/thrown.js';
 
-/** Libraries have their own errors for an abort, such as `CanceledError` and "Request was aborted". */
-const ABORT_WORDS = /abort|cancel/i;
+/** Of `fetch`, Node and the AWS SDK; axios; got; Elasticsearch's client; and the clients of OpenAI and Anthropic. */
+const ABORT_NAMES: readonly unknown[] = [
+  'AbortError',
+  'CanceledError',
+  'CancelError',
+  'RequestAbortedError',
+  'APIUserAbortError',
+];
+/** Of Node, axios and undici. */
+const ABORT_CODES: readonly unknown[] = ['ABORT_ERR', 'ERR_CANCELED', 'UND_ERR_ABORTED'];
 /** A chain of causes may be circular. */
 const MAX_DEPTH = 5;
 
-/** Whether an error, or one that it wraps, is the signal's reason or reports a cancellation. */
-export function isAbortError(error: unknown, reason: Error, depth = 0): boolean {
+/** Whether an error, or one that it wraps, is the reason of a leadership's signal or a library's error for an abort. */
+export function isAbortError(error: unknown, depth = 0): boolean {
   if (isTenureError(error, 'LeadershipLost')) return true;
-  if (typeof error !== 'object' || error === null || depth === MAX_DEPTH) return false;
-  const { name, code, message, cause, errors } = error as Record<string, unknown>;
-  const text = [name, code, message].filter((part) => typeof part === 'string').join(' ');
-  if (ABORT_WORDS.test(text) || text.includes(reason.message)) return true;
-  const wraps = (inner: unknown) => isAbortError(inner, reason, depth + 1);
+  if (!isObject(error) || depth === MAX_DEPTH) return false;
+  const [name, code, cause, errors] = ['name', 'code', 'cause', 'errors'].map((field) => fieldOf(error, field));
+  // A subclass that sets no `name` is known only by its class.
+  const exactName = name === 'Error' ? error.constructor?.name : name;
+  if (ABORT_NAMES.includes(exactName) || ABORT_CODES.includes(code)) return true;
+  const wraps = (inner: unknown) => isAbortError(inner, depth + 1);
   return wraps(cause) || (Array.isArray(errors) && errors.length > 0 && errors.every(wraps));
 }

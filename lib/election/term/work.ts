@@ -13,13 +13,21 @@ import type { Term } from './term.js';
 /**
  * The function that a leader runs for one term. It must stop when `leadership.signal` aborts. When it returns or its
  * promise settles, the lease is released. If it throws, the election emits `error` with the code `WorkFailed`, unless the
- * abort caused the error.
+ * signal has aborted and the error is its reason or an `AbortError`, or wraps one.
  */
 export type Work = (leadership: Leadership) => unknown;
+
+/** How work has ended by itself. */
+export interface WorkEnd {
+  readonly afterMs: number;
+  /** A description of the error, if it threw. */
+  readonly thrown: string | undefined;
+}
 
 /**
  * Runs the work to completion, then releases the term.
  * @param stopped how to release if the candidate is stopped. Its successor also applies when the work ends by itself
+ * @returns undefined if the work was told to stop, or has resigned
  */
 export async function runWork(
   context: Context,
@@ -28,18 +36,27 @@ export async function runWork(
   work: Work,
   stop: ReadonlyLatch,
   stopped: ReleaseRequest,
-): Promise<void> {
+): Promise<WorkEnd | undefined> {
   const unsubscribe = stop.onceSet(() => void term.quit(stopped));
   const done = new Latch();
+  const startedAt = context.clock.now().mono;
+  let thrown: string | undefined;
+  let end: WorkEnd | undefined;
   const working = (async () => work(leadership))()
-    .catch((cause) => reportWorkFailure(context, term, cause))
+    .catch((cause) => {
+      if (term.mustStop && isAbortError(cause)) return; // the work stopped as asked
+      thrown = describeThrown(cause);
+      reportWorkFailure(context, term, thrown, cause);
+    })
     .finally(() => {
+      if (!term.stopped.isSet) end = { afterMs: context.clock.now().mono - startedAt, thrown };
       done.set();
       term.workEnded();
     });
   await Promise.race([working, watchOverrun(context, term, stop, done)]);
   await term.quit({ reason: 'resigned', to: stopped.to });
   unsubscribe();
+  return end;
 }
 
 /**
@@ -60,9 +77,7 @@ async function watchOverrun(context: Context, term: Term, stop: ReadonlyLatch, d
   await anySet(stop, done);
 }
 
-function reportWorkFailure({ emitter, election }: Context, term: Term, cause: unknown): void {
-  if (term.mustStop && isAbortError(cause, term.signal.reason)) return; // the work stopped as asked
-  const message = `The work of term ${term.term} of election "${election}" failed, so the leader resigns: `;
-  const what = describeThrown(cause);
-  emitter.emit('error', new TenureError('WorkFailed', message + what, { cause, details: { term: term.term } }));
+function reportWorkFailure({ emitter, election }: Context, term: Term, thrown: string, cause: unknown): void {
+  const message = `The work of term ${term.term} of election "${election}" failed, so the leader resigns: ${thrown}`;
+  emitter.emit('error', new TenureError('WorkFailed', message, { cause, details: { term: term.term } }));
 }

@@ -381,7 +381,7 @@ describe('failed work is counted once', () => {
     ['stops when asked', untilAborted, 0],
     ['throws the reason of the abort', rejectOnAbort, 0],
     ['wraps the reason', throwOnAbort((cause) => new Error('the query failed', { cause })), 0],
-    ['quotes the reason', throwOnAbort(({ message }) => new Error(`the query failed: ${message}`)), 0],
+    ['quotes the reason', throwOnAbort(({ message }) => new Error(`the query failed: ${message}`)), 1],
     ["throws a library's cancellations", throwOnAbort((reason) => new AggregateError([canceled, reason])), 0],
     ['throws a cancellation before the abort', () => Promise.reject(canceled), 1],
     ['throws another error after the abort', throwOnAbort(() => new Error('the flush failed')), 1],
