@@ -13,8 +13,12 @@ const POLL_MS = 250;
  */
 export function watchNpmParent(onExit: () => void, env: NodeJS.ProcessEnv = process.env): () => void {
   if (env.npm_lifecycle_event === undefined) return () => {};
+  return watchParents(findNpmPid(process.ppid), onExit);
+}
+
+/** The same for the parent of this process and a known npm. */
+export function watchParents(npm: number | undefined, onExit: () => void): () => void {
   const parent = process.ppid;
-  const npm = findNpmPid(parent);
   const timer = setInterval(() => {
     if (process.ppid === parent && (npm === undefined || isRunning(npm))) return;
     clearInterval(timer);

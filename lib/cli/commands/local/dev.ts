@@ -4,7 +4,6 @@ import { show } from '../../../base/errors.js';
 import { anySet } from '../../../base/latch.js';
 import { createTable, ensureTable } from '../../../dynamo/table.js';
 import type { StartableName } from '../../../local/engine/engine.js';
-import { watchNpmParent } from '../../../local/process/npm-parent.js';
 import { ENVIRONMENT } from '../../../names/environment.js';
 import type { TableKind } from '../../../names/tables.js';
 import { TABLES } from '../../../names/tables.js';
@@ -75,9 +74,6 @@ async function dev(call: CommandCall<DevFlags>): Promise<number> {
     throw new Failure(error.message.replace(/\s+/g, ' '));
   });
   const terminated = terminationSignal();
-  // npx does not pass SIGTERM on, so `kill` would otherwise leave this process holding the port and the file.
-  const orphaned = new AbortController();
-  if (process.env.npm_lifecycle_event === 'npx') watchNpmParent(() => orphaned.abort());
   try {
     const { client, endpoint, title, pid } = database;
     await createTable({ client, tableName: tables.elections });
@@ -91,7 +87,7 @@ async function dev(call: CommandCall<DevFlags>): Promise<number> {
       note(`Tables: ${Object.values(tables).join(', ')}. Ctrl-C stops it. In other terminals, set:`);
       printForShell(env, call);
     }
-    const crash = await Promise.race([anySet(terminated, orphaned.signal), database.untilExit()]);
+    const crash = await Promise.race([anySet(terminated), database.untilExit()]);
     if (typeof crash === 'string') throw new Failure(crash.replace(/\s+/g, ' '));
     return EXIT.done;
   } finally {

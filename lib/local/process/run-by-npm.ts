@@ -1,0 +1,44 @@
+/** Tells a command that npm runs and waits for from one that has only inherited npm's environment. */
+import { execFileSync } from 'node:child_process';
+import { readFileSync } from 'node:fs';
+
+/** A script that puts something in the background. `&&` and redirections such as `2>&1` do not. */
+const DETACHES = /(?<![&<>])&(?![&>])|\b(nohup|setsid)\b/;
+
+interface ProcessInfo {
+  readonly parent: number;
+  readonly commandLine: string;
+}
+
+/** The pid of the npm or npx that runs this process in the foreground, directly or through its shell. */
+export function npmThatWaits(): number | undefined {
+  const script = process.env.npm_lifecycle_script;
+  if (script === undefined || DETACHES.test(script)) return undefined;
+  const parent = infoOf(process.ppid);
+  if (parent === undefined) return undefined;
+  if (isNpm(parent)) return process.ppid;
+  const isShellOfScript = parent.commandLine.includes(` -c ${script}`);
+  return isShellOfScript && isNpm(infoOf(parent.parent)) ? parent.parent : undefined;
+}
+
+/** npm sets its process title to its command, such as `npm exec tenure` or `npm start`. */
+const isNpm = (info: ProcessInfo | undefined): boolean => info?.commandLine.startsWith('npm ') ?? false;
+
+function infoOf(pid: number): ProcessInfo | undefined {
+  try {
+    return process.platform === 'linux' ? fromProc(pid) : fromPs(pid);
+  } catch {
+    return undefined; // it has exited, or the system does not tell
+  }
+}
+
+function fromProc(pid: number): ProcessInfo {
+  const parent = Number(/^PPid:\s*(\d+)/m.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))![1]);
+  return { parent, commandLine: readFileSync(`/proc/${pid}/cmdline`, 'utf8').replaceAll('\0', ' ') };
+}
+
+function fromPs(pid: number): ProcessInfo {
+  const args = ['-ww', '-o', 'ppid=', '-o', 'command=', '-p', String(pid)];
+  const [, parent, commandLine] = /^\s*(\d+) (.*)/.exec(execFileSync('/bin/ps', args, { encoding: 'utf8' }))!;
+  return { parent: Number(parent), commandLine: commandLine! };
+}
