@@ -90,6 +90,11 @@ const RULES: Readonly<Record<string, readonly Rule[]>> = {
       refuse: true,
     },
     {
+      ignored: ['--record-timeout'],
+      when: (parsed) => !hasSchedule(parsed) || !parsed.has('--once'),
+      reason: 'without --once and a schedule',
+    },
+    {
       ...needs('--cron', '--time-zone'),
       reason: "without --cron. Periods are counted in UTC: for local days, use --cron '0 0 * * *'",
       refuse: true,

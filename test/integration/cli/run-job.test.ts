@@ -82,6 +82,40 @@ describe.concurrent('tenure run with a schedule', () => {
     expect(await host.ended).toMatchObject({ code: 0, err: expect.stringContaining('the command was stopped') });
   });
 
+  test.for(['1', '3'])('--once exits with 75 if SIGTERM stops try 1 of %s', async (maxTries, { cli, scene }) => {
+    const flags = [...LEAP_DAYS, '--once', '--max-tries', maxTries];
+    const host = cli.start(['run', scene.name, ...flags, ...shell('echo ready; exec sleep 1000')]);
+    await host.waitFor(/ready/, 'out');
+    host.kill('SIGTERM');
+    expect((await host.ended).code).toBe(75);
+  });
+
+  test('--once exits with 128 + n if it is interrupted while it waits for the lease', async ({ cli, scene }) => {
+    await scene.dead({ leaseMs: { N: '600000' } });
+    const via = await scene.proxy();
+    const host = cli.start(['run', scene.name, ...LEAP_DAYS, '--once', '--endpoint', via.endpoint, '--', 'true']);
+    await until("a read of the job's record", () => via.log.some(({ body }) => JSON.stringify(body).includes('"run"')));
+    host.kill('SIGTERM');
+    expect((await host.ended).code).toBe(143);
+  });
+
+  test.for([0, 7])('--record-timeout ends the wait in an outage, with the code %i', async (code, { cli, scene }) => {
+    const via = await scene.proxy();
+    const flags = ['--cron', '0 0 29 2 *', '--once', '--max-tries', '2', '--lease', '8s', '--record-timeout', '1s'];
+    const script = shell(`trap 'exit ${code}' USR1; echo ready; while :; do sleep 0.1; done`);
+    const host = cli.start(['run', scene.name, ...flags, '--endpoint', via.endpoint, ...script]);
+    await host.waitFor(/ready/, 'out');
+    via.on(() => ({ kind: 'reset' }));
+    host.kill('SIGUSR1');
+    expect(await host.ended).toMatchObject({ code, err: expect.stringContaining('--record-timeout has elapsed') });
+  });
+
+  test('--record-timeout does not limit the wait for the next try', async ({ cli, scene }) => {
+    const flags = [...LEAP_DAYS, '--once', '--max-tries', '2', '--backoff', '7s', '--record-timeout', '6s'];
+    const { code, err } = await cli.run(['run', scene.name, ...flags, ...shell('[ "$TENURE_TRY" = 2 ]')]);
+    expect([code, err]).toEqual([0, expect.not.stringContaining('--record-timeout')]);
+  });
+
   test.for([
     ['lets the command finish', 'SIGUSR1', 0, 'succeeded'],
     ['kills the command at a second signal', 'SIGTERM', 143, 'ended by SIGKILL'],

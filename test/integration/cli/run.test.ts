@@ -160,6 +160,27 @@ describe.concurrent('tenure run', () => {
     expect((await scene.item())?.reason?.S).toBe('resigned');
   });
 
+  test.for([
+    ['--once', 'is ended by it', '', 143],
+    ['--wait 1m', 'exits with 3', "trap 'exit 3' TERM;", 3],
+    ['--try --drain 300ms', 'is killed', "trap '' TERM;", 137],
+    ['--once', 'still succeeds', "trap 'exit 0' TERM;", 0],
+  ] as const)('%s after SIGTERM has the code of a command that %s', async ([flags, , trap, code], { cli, scene }) => {
+    const script = `${trap} echo here; while :; do sleep 0.05; done`;
+    const ada = startCandidate(cli, scene.name, 'ada', shell(script), [...LONG_LEASE, ...flags.split(' ')]);
+    await ada.waitForOutput('here', 'out');
+    ada.kill('SIGTERM');
+    expect((await ada.ended).code).toBe(code);
+  });
+
+  test('a single run that is interrupted before its turn exits with 128 + n', async ({ cli, scene }) => {
+    await scene.dead({ leaseMs: { N: '600000' } });
+    const ben = startCandidate(cli, scene.name, 'ben', shell(WORKER), [...LONG_LEASE, '--wait', '1h']);
+    await ben.waitForOutput('campaigning for');
+    ben.kill('SIGINT');
+    expect((await ben.ended).code).toBe(128 + 2);
+  });
+
   test('a standby exits on SIGINT', async ({ cli, scene }) => {
     const ada = startCandidate(cli, scene.name, 'ada', shell(WORKER));
     await runAfter(cli.file('runs'), 0);

@@ -16,7 +16,7 @@ import {
   deadlineIn,
   leftUntil,
 } from '../../process/deadline-enforcer-client.js';
-import { type ExitStatus, ProcessGroup } from '../../process/process-group.js';
+import { type ExitStatus, exitCodeOf, ProcessGroup } from '../../process/process-group.js';
 
 export interface LeaderCommandOptions {
   readonly command: readonly string[];
@@ -29,8 +29,10 @@ export interface LeaderCommandOptions {
   readonly killMs: number;
 }
 
-/** How the command ended: it exited by itself, or leadership was lost. */
-export type CommandEnd = { readonly ended: ExitStatus } | { readonly lost: LostReason; readonly killed: boolean };
+/** How the command ended: it exited by itself, or was stopped with `exitCode` because leadership was lost. */
+export type CommandEnd =
+  | { readonly ended: ExitStatus }
+  | { readonly lost: LostReason; readonly killed: boolean; readonly exitCode: number };
 
 /** The reasons for which the command may drain. A leader resigns under a running command only at a job's timeout. */
 const VOLUNTARY: readonly LostReason[] = ['closed', 'yielded'];
@@ -126,7 +128,9 @@ export class LeaderCommand {
         `${limitMs > 0 ? `SIGTERM, and SIGKILL after ${Math.round(limitMs)} ms` : 'SIGKILL'}`,
     );
     const killed = await group.end((elapsedMs) => Math.min(limitMs, elapsedMs + this.#safeMs(leadership)));
-    return { lost: this.#lost ?? lost, killed };
+    // SIGKILL has cut something short, even if the command itself has exited. And a killed process may hang in the kernel.
+    const exitCode = exitCodeOf(killed ? { code: null, signal: 'SIGKILL' } : await group.ended);
+    return { lost: this.#lost ?? lost, killed, exitCode };
   }
 
   /** How much longer the command may run before another candidate can lead. Each heartbeat extends it. */

@@ -27,7 +27,7 @@ import { jobGauges } from './job-metrics.js';
 import { LeaderCommand } from './leader-command.js';
 import { changeLine, stateOf } from './leader-state.js';
 import { errorReporter, type ReportEvent, reporter } from './run-report.js';
-import { jobOptionsOf, type ScheduleFlags, scheduleOptions } from './schedule-flags.js';
+import { jobOptionsOf, recordTimeoutOf, type ScheduleFlags, scheduleOptions } from './schedule-flags.js';
 import { keepSchedule, runLatestFiring } from './scheduled-command.js';
 
 /** Signals that are forwarded to the command. */
@@ -44,7 +44,8 @@ export function registerRun(program: Command, toAction: ToAction): void {
         'ten leases on repeated exits.\n\n' +
         'SIGTERM, SIGINT, SIGHUP, SIGQUIT and a hand-over stop the command gracefully: it gets SIGTERM within one ' +
         'heartbeat period, and the lease is renewed until it exits, for at most --drain. A second signal kills the ' +
-        'command. SIGUSR1, SIGUSR2 and SIGWINCH are forwarded.\n\n' +
+        'command. SIGUSR1, SIGUSR2 and SIGWINCH are forwarded. After signal n, a single run (--once, --try, --apart or ' +
+        "--wait) exits with the command's code, or with 128 + n if the command has not run. Other runs exit with 0.\n\n" +
         "The command's environment has TENURE_ELECTION, TENURE_TERM (the fencing token), TENURE_CANDIDATE and " +
         'TENURE_TABLE.\n\n' +
         'With --cron or --period, it keeps a schedule instead: start it on every host, and one of them runs the ' +
@@ -124,6 +125,7 @@ async function run(call: CommandCall<RunFlags>): Promise<number> {
   if (process.platform === 'win32')
     throw new Failure('`tenure run` needs process groups, which Windows does not have.');
   const job = jobOptionsOf(options);
+  const recordTimeoutMs = recordTimeoutOf(options);
   const { candidate, graceMs, killMs, once, endsWhenLost, limits } = settingsOf(options);
   refuseSwallowedFlags(command);
   checkCommand(command[0]!);
@@ -152,30 +154,34 @@ async function run(call: CommandCall<RunFlags>): Promise<number> {
     drainMs: candidate.drainMs,
   });
   let exitCode: number | undefined;
-  const finish = (code: number) => {
+  const finish = (code: number | undefined) => {
     exitCode ??= code;
     stopping.abort();
   };
+  /** The exit code after a signal, if the command has given none. A single run is then unfinished. */
+  let codeWhenStopped: number = EXIT.done;
   const release = catchSignals(leaderCommand, (signal, again) => {
     const jobStops = job?.finishOnShutdown ? 'stopping once no command runs; a second signal kills it' : 'stopping';
     const stops = job === undefined ? 'stopping when the next heartbeat is due' : jobStops;
     report('asked to end', `${signal}: ${again ? 'killing the command' : stops}`);
     if (again) exitCode = EXIT.bySignal + constants.signals[signal];
-    finish(EXIT.done);
+    if (!once) return finish(EXIT.done);
+    codeWhenStopped = EXIT.bySignal + constants.signals[signal];
+    stopping.abort();
   });
   const reportError = errorReporter(call, election, () => finish(EXIT.failed));
   if (job !== undefined) {
     const reports = { report, reportError, reportProblem: reporter(call, election) };
     const scheduled = { election, command: leaderCommand, options: { ...job, signal: stopping.signal }, ...reports };
     try {
-      if (once) finish(await runLatestFiring(scheduled));
+      if (once) finish(await runLatestFiring(scheduled, recordTimeoutMs));
       else await keepSchedule(scheduled);
     } finally {
       await election.close();
       release();
       enforcer.close();
     }
-    return exitCode ?? EXIT.done;
+    return exitCode ?? codeWhenStopped;
   }
   const cancelLimits = enforceLimits(election, limits, candidate, found, (code, reason) => {
     report('limit', reason);
@@ -204,7 +210,8 @@ async function run(call: CommandCall<RunFlags>): Promise<number> {
         const how = end.killed ? 'was killed' : 'stopped gracefully';
         const reason = `${end.lost}: ${lostSentence(end.lost)}`;
         report('lost', `term ${term} is over (${reason}); the command ${how}`, { term, reason: end.lost });
-        if (endsWhenLost) finish(EXIT.notLeading);
+        if (once && end.lost === 'closed') finish(end.exitCode);
+        else if (endsWhenLost) finish(EXIT.notLeading);
       },
       { signal: stopping.signal },
     );
@@ -216,7 +223,7 @@ async function run(call: CommandCall<RunFlags>): Promise<number> {
     release();
     enforcer.close();
   }
-  return exitCode ?? EXIT.done;
+  return exitCode ?? codeWhenStopped;
 }
 
 /**

@@ -17,6 +17,7 @@ export interface ScheduleFlags {
   readonly startingDeadline?: string;
   readonly timeout?: string;
   readonly finishOnShutdown?: boolean;
+  readonly recordTimeout?: string;
 }
 
 export const scheduleOptions = (): Option[] => [
@@ -29,7 +30,16 @@ export const scheduleOptions = (): Option[] => [
   new Option('--backoff <duration>', 'how long all hosts wait after a failed try; it doubles with each failure'),
   new Option('--starting-deadline <duration>', 'report a firing as missed if it cannot start within this time'),
   new Option('--finish-on-shutdown', 'on the first signal, let a running command finish; needs --timeout'),
+  new Option(
+    '--record-timeout <duration>',
+    "with --once: how long to keep trying to record the command's result while the table is down, but for at least " +
+      'one lease (default: until a signal)',
+  ),
 ];
+
+/** @throws Failure if the flag is invalid */
+export const recordTimeoutOf = (flags: ScheduleFlags): number | undefined =>
+  durationOf('--record-timeout', flags.recordTimeout);
 
 /**
  * @returns undefined without a schedule

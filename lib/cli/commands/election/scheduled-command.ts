@@ -1,4 +1,5 @@
 /** `tenure run --cron` and `--period`: runs the user's command as a scheduled job. */
+import { realClock } from '../../../base/clock.js';
 import { formatTime } from '../../../base/durations.js';
 import { isTenureError, type TenureError } from '../../../base/errors.js';
 import type { Election } from '../../../election/election.js';
@@ -14,7 +15,7 @@ import type { ReportEvent } from './run-report.js';
 export interface ScheduledCommand {
   readonly election: Election;
   readonly command: LeaderCommand;
-  readonly options: JobOptions;
+  readonly options: JobOptions & { readonly signal: AbortSignal };
   readonly report: ReportEvent;
   /** Reports even with `--quiet`. */
   readonly reportProblem: ReportEvent;
@@ -34,13 +35,13 @@ class CommandFailed extends Error {
 }
 
 /** Why `--once` ran nothing, and its exit code. A firing that another host has taken is no failure of this one. */
-const SKIPS: Readonly<Record<SkipReason, readonly [why: string, exitCode: number]>> = {
+const SKIPS: Readonly<Record<SkipReason, readonly [why: string, exitCode: number | undefined]>> = {
   done: ['it has already succeeded', EXIT.done],
   started: ['its last try has already started', EXIT.done],
   superseded: ['a later firing has started', EXIT.done],
   paused: ['the job is paused, or was at that time', EXIT.done],
   early: ['the schedule has not fired yet', EXIT.done],
-  stopped: ['asked to end', EXIT.done],
+  stopped: ['asked to end', undefined],
   failed: ['its last try has failed', EXIT.notDone],
   late: ['--starting-deadline has passed', EXIT.notLeading],
 };
@@ -56,13 +57,39 @@ export async function keepSchedule(scheduled: ScheduledCommand): Promise<void> {
   await election.schedule(jobOf(scheduled), options);
 }
 
-/** @returns the exit code */
-export async function runLatestFiring(scheduled: ScheduledCommand): Promise<number> {
+/**
+ * @param recordTimeoutMs how long the end of a try may remain unrecorded
+ * @returns the exit code, or undefined if it was stopped before the command had run
+ */
+export async function runLatestFiring(
+  scheduled: ScheduledCommand,
+  recordTimeoutMs: number | undefined,
+): Promise<number | undefined> {
   const { election, options, report, reportProblem } = scheduled;
   reportRuns(scheduled);
+  const unrecorded = new AbortController();
+  const signal = AbortSignal.any([options.signal, unrecorded.signal]);
+  const giveUpRecording = () => {
+    reportProblem('limit', '--record-timeout has elapsed, so other hosts may take this try for a crash');
+    unrecorded.abort();
+  };
+  let cancelLimit = () => {};
+  election.on('run', () => cancelLimit()); // emitted once the try's end is recorded
+  let failedWith: number | undefined;
+  const job: JobHandler = async (leadership, run) => {
+    try {
+      await jobOf(scheduled)(leadership, run);
+    } catch (error) {
+      failedWith = error instanceof CommandFailed ? error.exitCode : EXIT.failed;
+      throw error;
+    } finally {
+      if (recordTimeoutMs !== undefined) cancelLimit = realClock.after(recordTimeoutMs, giveUpRecording);
+    }
+  };
   try {
-    const result = await election.runOnce(jobOf(scheduled), options);
+    const result = await election.runOnce(job, { ...options, signal });
     if (result.ran) return EXIT.done;
+    if (result.why === 'stopped' && failedWith !== undefined) return failedWith;
     const [why, exitCode] = SKIPS[result.why];
     const periodAt = result.period.getTime();
     const sentence = `not running the firing of ${formatTime(periodAt)}: ${why}`;
@@ -73,6 +100,8 @@ export async function runLatestFiring(scheduled: ScheduledCommand): Promise<numb
     if (isTenureError(error, 'RunTimedOut')) return EXIT.commandTimedOut;
     if (isTenureError(error, 'LeadershipLost')) return EXIT.notLeading;
     throw error;
+  } finally {
+    cancelLimit();
   }
 }
 
