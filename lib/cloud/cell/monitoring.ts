@@ -1,10 +1,10 @@
 /** Metrics, alarms and a dashboard for a cell. */
 
-import { type Alarm, CfnAlarm, type Metric, type MetricOptions, type Row, Stats } from 'aws-cdk-lib/aws-cloudwatch';
+import { type Alarm, type Metric, type MetricOptions, type Row, Stats } from 'aws-cdk-lib/aws-cloudwatch';
 import type { ITable, ITableV2 } from 'aws-cdk-lib/aws-dynamodb';
 import type { CfnService, FargateService } from 'aws-cdk-lib/aws-ecs';
 import type { ILogGroup } from 'aws-cdk-lib/aws-logs';
-import { Aspects, Duration, Stack } from 'aws-cdk-lib/core';
+import { Duration, Stack } from 'aws-cdk-lib/core';
 import type { Construct } from 'constructs';
 import { ALL_CELL_METRICS, CELL_METRICS, type CellMetricName } from '../../names/cell-metrics.js';
 import type { MetricSeries } from '../../names/metrics.js';
@@ -14,6 +14,7 @@ import { tenureMetric } from '../monitoring/metrics.js';
 import { type DashboardContent, Monitor, type MonitorOptions } from '../monitoring/monitor.js';
 import { SHARED_NOTE, tableDimension } from '../monitoring/series.js';
 import { graph, row } from '../monitoring/widgets.js';
+import { afterAspects } from '../shared/after-aspects.js';
 import { AlarmFilters } from './alarm-filters.js';
 import {
   CELL_ALARMS,
@@ -178,12 +179,9 @@ export class CellMonitoring extends Monitor<CellAlarmName> {
  */
 function updateAfter(alarm: Alarm, service: FargateService): void {
   const resource = service.node.defaultChild as CfnService;
-  Aspects.of(alarm).add({
-    visit(node) {
-      if (!(node instanceof CfnAlarm)) return;
-      const { alarms } = Stack.of(service).resolve(resource.deploymentConfiguration) ?? {};
-      if (!alarms?.alarmNames?.length) node.node.addDependency(resource);
-    },
+  afterAspects(alarm, () => {
+    const { alarms } = Stack.of(service).resolve(resource.deploymentConfiguration) ?? {};
+    if (!alarms?.alarmNames?.length) alarm.node.defaultChild!.node.addDependency(resource);
   });
 }
 

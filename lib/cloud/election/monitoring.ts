@@ -20,6 +20,7 @@ import type { ElectionAlarmName } from '../monitoring/alarm-names.js';
 import type { AlarmsSettings } from '../monitoring/alarms.js';
 import { tenureMetric } from '../monitoring/metrics.js';
 import { type DashboardContent, MONITOR, type MonitorOptions } from '../monitoring/monitor.js';
+import type { RemoteAlarm } from '../monitoring/remote-alarm.js';
 import { isBundled, requestSeries, tableDimension } from '../monitoring/series.js';
 import { aliased } from '../shared/aliases.js';
 import { checkInteger, checkName, show, synthesisError } from '../shared/errors.js';
@@ -275,7 +276,7 @@ export class Monitoring extends ElectionMetrics {
     for (const alarm of this.#candidateAlarms(fn, scope)) {
       const remote = this.#remoteAlarms.get(fn) ?? new RemoteAlarms(scope, this, { moveHome, standIn });
       this.#remoteAlarms.set(fn, remote);
-      remote.add(alarm);
+      remote.add(alarm as RemoteAlarm);
     }
   }
 

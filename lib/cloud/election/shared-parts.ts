@@ -5,14 +5,16 @@
 
 import type { IEventBus } from 'aws-cdk-lib/aws-events';
 import type { IQueue } from 'aws-cdk-lib/aws-sqs';
-import { Stack, Stage, Token } from 'aws-cdk-lib/core';
+import { Stack, Token } from 'aws-cdk-lib/core';
 import { Construct, type IConstruct } from 'constructs';
 import { processWide } from '../../base/process-wide.js';
+import { stageOf } from '../shared/after-aspects.js';
 import { show, synthesisError } from '../shared/errors.js';
 import { settingsOf } from '../shared/function-settings.js';
 import { isDefinedInApp } from '../shared/grants.js';
 import type { ILeaseTable, SharedSettings } from '../shared/lease-table-grants.js';
 import { deadLetters } from '../shared/queues.js';
+import { expressionOf } from '../shared/resolving.js';
 import { checkDrift } from '../shared/timings.js';
 import { LeadershipEvents } from './leadership-events.js';
 import { Watchdog } from './watchdog.js';
@@ -42,7 +44,7 @@ export class SharedParts extends Construct {
    * the existing one is an error
    */
   static of(table: ILeaseTable, requested: SharedSettings = {}, user: IConstruct = table): SharedParts {
-    const stage = Stage.of(table) ?? table.node.root;
+    const stage = stageOf(table);
     const parts = KNOWN.get(stage) ?? new Map<string, SharedParts>();
     KNOWN.set(stage, parts);
     const key = identityOf(table);
@@ -111,14 +113,13 @@ export class SharedParts extends Construct {
 }
 
 const isSame = (one: IEventBus, other: IEventBus | undefined): boolean =>
-  one === other || (other !== undefined && resolved(one, one.eventBusArn) === resolved(other, other.eventBusArn));
+  one === other ||
+  (other !== undefined && expressionOf(one, one.eventBusArn) === expressionOf(other, other.eventBusArn));
 
 /** Identifies a table of this app by its path, and an imported one by its ARN, so that repeated imports match. */
 function identityOf({ table }: ILeaseTable): string {
   if (isDefinedInApp(table)) return table.node.path;
   const { account, region } = Stack.of(table);
   const place = [account, region].map((one) => (Token.isUnresolved(one) ? 'unknown' : one)).join('/');
-  return `${place} ${resolved(table, table.tableArn)}`;
+  return `${place} ${expressionOf(table, table.tableArn)}`;
 }
-
-const resolved = (scope: IConstruct, value: string): string => JSON.stringify(Stack.of(scope).resolve(value));

@@ -16,6 +16,7 @@ import { checkInteger, show, synthesisError } from '../shared/errors.js';
 import type { AlarmName } from './alarm-names.js';
 import { describeWithin } from './description.js';
 import { actionFor } from './lambda-action.js';
+import { RemoteAlarm } from './remote-alarm.js';
 import { allowAlarms } from './topics.js';
 import { UNTIL_DATA, type WarmUp, warmUp } from './warm-up.js';
 
@@ -151,7 +152,7 @@ export function makeAlarm(scope: Construct, id: string, props: AlarmProps): Alar
   const { severity, runbook, description } = settings;
   const before = `${severity ? `[${severity}] ` : ''}${subject}. `;
   const after = runbook ? ` Runbook: ${runbook}` : '';
-  const alarm = new Alarm(scope, id, {
+  const alarm = new (isRemote ? RemoteAlarm : Alarm)(scope, id, {
     alarmName: settings.name,
     metric: withoutLabel(spec.metric, period),
     comparisonOperator: spec.comparison,

@@ -5,11 +5,12 @@
 
 import { PolicyStatement, ServicePrincipal } from 'aws-cdk-lib/aws-iam';
 import { type ITopic, TopicPolicy } from 'aws-cdk-lib/aws-sns';
-import { Annotations, Aspects, type IAspect, Stack, Token } from 'aws-cdk-lib/core';
+import { Aspects, type IAspect, Stack, Token } from 'aws-cdk-lib/core';
 import type { IConstruct } from 'constructs';
 import { processWide } from '../../base/process-wide.js';
 import { synthesisError } from '../shared/errors.js';
 import { grantKeyToService, isDefinedInApp } from '../shared/grants.js';
+import { warnAtSynthesis } from '../shared/resolving.js';
 
 const CLOUDWATCH = 'cloudwatch.amazonaws.com';
 /** The accounts that each topic already allows. */
@@ -41,10 +42,12 @@ export function allowAlarms(scope: IConstruct, topic: ITopic): void {
   });
   if (isDefinedInApp(topic)) Aspects.of(topic).add(new AddToPolicy(statement));
   else {
-    Annotations.of(scope).addWarningV2(
+    warnAtSynthesis(
+      scope,
       'tenure:imported-topic',
-      'The policy of an imported topic cannot be changed from here. If the topic has a custom policy that does not let ' +
-        `CloudWatch publish, its owner must add: ${JSON.stringify(Stack.of(scope).resolve(statement.toStatementJson()))}`,
+      (json) =>
+        'The policy of an imported topic cannot be changed from here. If the topic has a custom policy that does not let ' +
+        `CloudWatch publish, its owner must add: ${json(statement.toStatementJson())}`,
     );
   }
   grantKeyToService(topic.masterKey, CLOUDWATCH, ['kms:Decrypt', 'kms:GenerateDataKey*'], conditions);

@@ -3,9 +3,10 @@
 import { type Grant, type IGrantable, PolicyStatement, ServicePrincipal } from 'aws-cdk-lib/aws-iam';
 import type { IKey } from 'aws-cdk-lib/aws-kms';
 import type { IQueue } from 'aws-cdk-lib/aws-sqs';
-import { Annotations, CfnResource, Stack } from 'aws-cdk-lib/core';
+import { CfnResource, Stack } from 'aws-cdk-lib/core';
 import type { IConstruct } from 'constructs';
 import { permit } from './permit.js';
+import { warnAtSynthesis } from './resolving.js';
 
 /** The KMS actions that DynamoDB performs on behalf of readers and writers of a table with a customer managed key. */
 const KEY_READ = ['kms:Decrypt', 'kms:DescribeKey'];
@@ -55,10 +56,12 @@ function warnAboutServiceAccess(key: IKey, service: string, statement: PolicySta
 }
 
 function warnAboutImportedKey(key: IKey, id: string, who: string, statement: object): void {
-  Annotations.of(key).addWarningV2(
+  warnAtSynthesis(
+    key,
     `tenure:imported-key-${id}`,
-    `The policy of an imported key cannot be changed from here. It must let ${who} use the key. If it does not yet, its ` +
-      `owner must add: ${JSON.stringify(Stack.of(key).resolve(statement))}`,
+    (json) =>
+      `The policy of an imported key cannot be changed from here. It must let ${who} use the key. If it does not yet, its ` +
+      `owner must add: ${json(statement)}`,
   );
 }
 

@@ -4,8 +4,9 @@
  */
 
 import { Grant, type IGrantable, type IResourceWithPolicyV2, PolicyStatement } from 'aws-cdk-lib/aws-iam';
-import { Annotations, Stack, Token } from 'aws-cdk-lib/core';
+import { Stack, Token } from 'aws-cdk-lib/core';
 import type { IConstruct } from 'constructs';
+import { warnAtSynthesis } from './resolving.js';
 
 /** A permission to grant. */
 export interface Permission {
@@ -51,11 +52,13 @@ export function permit(permission: Permission): Grant {
 
 function warn(scope: IConstruct, grantee: IGrantable, gets: string, todo: string, statement: PolicyStatement): void {
   const { principalAccount, policyFragment } = grantee.grantPrincipal;
-  const name = JSON.stringify(Stack.of(scope).resolve(policyFragment.principalJson));
-  Annotations.of(scope).addWarningV2(
+  const account = principalAccount ? ` of account ${principalAccount}` : '';
+  warnAtSynthesis(
+    scope,
     'tenure:grant-without-effect',
-    `${name}${principalAccount ? ` of account ${principalAccount}` : ''} gets ${gets} here, because its policy cannot be ` +
-      `changed from this app: ${todo}: ${JSON.stringify(Stack.of(scope).resolve(statement.toStatementJson()))}`,
+    (json) =>
+      `${json(policyFragment.principalJson)}${account} gets ${gets} here, because its policy cannot be ` +
+      `changed from this app: ${todo}: ${json(statement.toStatementJson())}`,
   );
 }
 

@@ -2,11 +2,12 @@
 
 import type { IKey } from 'aws-cdk-lib/aws-kms';
 import { type IQueue, Queue, QueueEncryption, type QueueProps } from 'aws-cdk-lib/aws-sqs';
-import { Annotations, Duration, Stack, Validations } from 'aws-cdk-lib/core';
+import { Duration, Stack, Validations } from 'aws-cdk-lib/core';
 import type { Construct } from 'constructs';
 import { synthesisError } from './errors.js';
 import { type FunctionSettings, physicalName } from './function-settings.js';
 import { isDefinedInApp } from './grants.js';
+import { warnAtSynthesis } from './resolving.js';
 
 /** Creates a queue encrypted with `key`, or with an SQS-managed key. */
 export function makeQueue(scope: Construct, id: string, key: IKey | undefined, props: QueueProps): Queue {
@@ -48,10 +49,12 @@ function checkDeadLetters(scope: Construct, queue: IQueue): IQueue {
     Resource: queue.queueArn,
     Condition: { StringEquals: { 'aws:SourceAccount': account } },
   };
-  Annotations.of(queue).addWarningV2(
+  warnAtSynthesis(
+    queue,
     'tenure:imported-dead-letter-queue',
-    'The policy of an imported queue cannot be changed from here. EventBridge sends undeliverable events to it. If the ' +
-      `policy does not allow that yet, its owner must add: ${JSON.stringify(Stack.of(scope).resolve(statement))}`,
+    (json) =>
+      'The policy of an imported queue cannot be changed from here. EventBridge sends undeliverable events to it. If the ' +
+      `policy does not allow that yet, its owner must add: ${json(statement)}`,
   );
   return queue;
 }

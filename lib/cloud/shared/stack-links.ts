@@ -1,6 +1,8 @@
 /** Finds out, before CDK does, which stacks will depend on which. */
 import { CfnElement, DefaultTokenResolver, Reference, Stack, StringConcat, Tokenization } from 'aws-cdk-lib/core';
 import { Dependable, type IConstruct } from 'constructs';
+import { constructsOf } from './after-aspects.js';
+import { templateOf } from './resolving.js';
 
 /** The first construct refers to the second, or depends on it. */
 export type Link = readonly [from: IConstruct, to: IConstruct];
@@ -10,25 +12,23 @@ class ReferenceFinder extends DefaultTokenResolver {
 
   override resolveToken(...[token, context, postProcessor]: Parameters<DefaultTokenResolver['resolveToken']>): unknown {
     if (Reference.isReference(token)) this.targets.add(token.target);
-    // A lazy value would keep this early result. It keeps it on the heir instead.
-    return super.resolveToken(Object.create(token), context, postProcessor);
+    return super.resolveToken(token, context, postProcessor);
   }
 }
 
 function referencesOf(element: CfnElement): IConstruct[] {
   const resolver = new ReferenceFinder(new StringConcat());
   try {
-    const template = (element as unknown as { _toCloudFormation(): object })._toCloudFormation();
-    Tokenization.resolve(template, { scope: element, resolver, preparing: true });
+    Tokenization.resolve(templateOf(element), { scope: element, resolver, preparing: true });
   } catch {
-    // The element may be incomplete until an aspect has run. If it stays so, synthesis reports that.
+    // CDK resolves the element again, and reports the error with its own context.
   }
   return [...resolver.targets];
 }
 
-/** All links that start below `root`. */
-export function linksOf(root: IConstruct): Link[] {
-  return root.node.findAll().flatMap((construct) => {
+/** All links that start in a stage. It resolves every element, as CDK is about to, so call it only in `afterAspects()`. */
+export function linksOf(stage: IConstruct): Link[] {
+  return constructsOf(stage).flatMap((construct) => {
     const targets = [
       ...(CfnElement.isCfnElement(construct) ? referencesOf(construct) : []),
       ...(Stack.isStack(construct) ? construct.dependencies : []),

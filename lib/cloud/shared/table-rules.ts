@@ -4,6 +4,7 @@ import { CfnGlobalTable, CfnTable, type ITable, type ITableV2 } from 'aws-cdk-li
 import { PolicyDocument } from 'aws-cdk-lib/aws-iam';
 import { Stack } from 'aws-cdk-lib/core';
 import { TABLES } from '../../names/tables.js';
+import { templateOf } from './resolving.js';
 
 /** The policy that denies everyone, including administrators, deleting or replacing an election's record. */
 export const protectRecords = (): PolicyDocument =>
@@ -96,7 +97,7 @@ export function streamProblemsOf(table: ITable | ITableV2): string[] {
 export function shapeOf(table: ITable | ITableV2): Shape['Properties'] | undefined {
   const resource = table.node.defaultChild;
   if (!(resource instanceof CfnGlobalTable) && !(resource instanceof CfnTable)) return undefined;
-  const { Resources } = Stack.of(table).resolve(resource._toCloudFormation()) as { Resources: Record<string, Shape> };
+  const { Resources } = Stack.of(table).resolve(templateOf(resource)) as { Resources: Record<string, Shape> };
   return Object.values(Resources)[0]?.Properties;
 }
 

@@ -1,11 +1,12 @@
 /** Each stack's alarms read its own data, unless that would miss an emitter. Each candidate function has its own alarms. */
-import { Duration, type Stack } from 'aws-cdk-lib';
+import { Aspects, Duration, type Stack } from 'aws-cdk-lib';
 import { Vpc } from 'aws-cdk-lib/aws-ec2';
 import { ContainerImage } from 'aws-cdk-lib/aws-ecs';
 import { Role, ServicePrincipal } from 'aws-cdk-lib/aws-iam';
 import { Code, Function as LambdaFunction, Runtime } from 'aws-cdk-lib/aws-lambda';
 import { SqsEventSource } from 'aws-cdk-lib/aws-lambda-event-sources';
 import { Queue } from 'aws-cdk-lib/aws-sqs';
+import { Construct } from 'constructs';
 import { describe, expect, test } from 'vitest';
 import {
   Cell,
@@ -194,6 +195,16 @@ describe('a cell', () => {
     expect(template.resources['Shop/Monitoring/NotServing']).toMatchObject({
       DependsOn: [expect.stringContaining('Service')],
     });
+  });
+
+  test('does not make its alarms wait for a service that an aspect gives deployment alarms', () => {
+    const template = synthesised((stack) => {
+      const { service } = cellIn(stack).gateways!;
+      const later = new Construct(stack, 'Later');
+      Aspects.of(stack).add({ visit: (node) => node === later && service.enableDeploymentAlarms(['errors']) });
+    });
+    expect(template.only('AWS::ECS::Service').DeploymentConfiguration).toHaveProperty('Alarms.AlarmNames', ['errors']);
+    expect(template.resources['Shop/Monitoring/NotServing']).not.toHaveProperty('DependsOn');
   });
 
   test("with the user's image, which may be of any release, reads filters on its own log", () => {

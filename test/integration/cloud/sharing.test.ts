@@ -1,5 +1,5 @@
 /** Resources that the elections of a table share, resources that users bring, and candidates in other apps. */
-import { App, Stack } from 'aws-cdk-lib';
+import { App, Stack, Stage } from 'aws-cdk-lib';
 import { StreamViewType, Table, TableV2 } from 'aws-cdk-lib/aws-dynamodb';
 import { EventBus } from 'aws-cdk-lib/aws-events';
 import { AccountPrincipal, ArnPrincipal, Role, ServicePrincipal } from 'aws-cdk-lib/aws-iam';
@@ -17,14 +17,13 @@ const env = { account: '123456789012', region: 'eu-west-1' };
 const KEY = { partitionKey: { name: 'pk', type: 'S' }, sortKey: { name: 'sk', type: 'S' } } as never;
 const person = (stack: Stack, id = 'Person') =>
   new Role(stack, id, { assumedBy: new ServicePrincipal('ec2.amazonaws.com') });
-/** The warnings anywhere in an app. */
-const warnings = (stack: Stack): string =>
-  stack.node.root.node
-    .findAll()
-    .flatMap(({ node }) =>
-      node.metadata.filter(({ type }) => type === 'aws:cdk:warning').map(({ data }) => String(data)),
-    )
-    .join('\n');
+/** The warnings anywhere in an app, once it is synthesised. */
+function warnings(stack: Stack): string {
+  const app = Stage.of(stack)!;
+  app.synth({ force: true });
+  const entries = app.node.findAll().flatMap(({ node }) => node.metadata);
+  return entries.flatMap(({ type, data }) => (type === 'aws:cdk:warning' ? [String(data)] : [])).join('\n');
+}
 
 test('ten elections on one table share one publisher, one watchdog, and one dead-letter queue with one alarm', () => {
   const stack = makeStack();

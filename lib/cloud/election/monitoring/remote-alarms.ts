@@ -2,11 +2,13 @@
  * The alarms of a function in another stack than its election. They start in the function's stack. Their actions, and
  * composite alarms that include them, can make the stacks depend on each other, which shows only when the app is complete.
  */
-import type { Alarm } from 'aws-cdk-lib/aws-cloudwatch';
-import { Annotations, Aspects, type IResolveContext, Lazy, Stack, Stage } from 'aws-cdk-lib/core';
+import type { Alarm, IAlarmAction } from 'aws-cdk-lib/aws-cloudwatch';
+import { Annotations, Aspects, Stack } from 'aws-cdk-lib/core';
 import type { IConstruct } from 'constructs';
 import { processWide } from '../../../base/process-wide.js';
 import { actionFor } from '../../monitoring/lambda-action.js';
+import type { ActionMethod, RemoteAlarm } from '../../monitoring/remote-alarm.js';
+import { afterAspects, stageOf } from '../../shared/after-aspects.js';
 import { hasCycle, type Link, linksOf } from '../../shared/stack-links.js';
 
 interface Host {
@@ -20,9 +22,11 @@ interface Host {
 const UNPLACED = processWide('remote-alarms', () => new WeakMap<IConstruct, RemoteAlarms[]>());
 
 export class RemoteAlarms {
-  readonly #alarms = new Set<Alarm>();
   #moved: readonly Alarm[] = [];
-  readonly #afterMove: (() => void)[] = [];
+  /** The actions that the user has added. */
+  readonly #actions: { alarm: Alarm; method: ActionMethod; actions: readonly IAlarmAction[] }[] = [];
+  /** Whether the aspects have reached these alarms. */
+  #isVisited = false;
   /** The stacks that cannot refer to these alarms. */
   readonly #barred = new Set<Stack>();
 
@@ -32,33 +36,27 @@ export class RemoteAlarms {
     private readonly monitoring: IConstruct,
     private readonly host: Host,
   ) {
-    const stage = Stage.of(scope) ?? scope.node.root;
+    const stage = stageOf(scope);
     const unplaced = UNPLACED.get(stage) ?? [];
-    if (!UNPLACED.has(stage))
-      Aspects.of(stage).add({ visit: (node) => node === stage && placeAll(stage, unplaced.splice(0)) });
     UNPLACED.set(stage, unplaced);
     unplaced.push(this);
+    afterAspects(scope, () => placeAll(stage, unplaced.splice(0)));
+    Aspects.of(scope).add({
+      visit: () => {
+        this.#isVisited = true;
+      },
+    });
   }
 
   /** Makes references to the alarm, and the actions that the user adds to it, follow it if it moves. */
-  add(alarm: Alarm): void {
-    if (this.#alarms.has(alarm)) return;
-    this.#alarms.add(alarm);
-    for (const attribute of ['alarmArn', 'alarmName'] as const) {
-      const own = alarm[attribute];
-      const produce = ({ scope }: IResolveContext) => this.#replacementOf(alarm, scope)?.[attribute] ?? own;
-      Object.defineProperty(alarm, attribute, { value: Lazy.uncachedString({ produce }) });
-    }
-    for (const method of ['addAlarmAction', 'addOkAction', 'addInsufficientDataAction'] as const) {
-      const addOwn = alarm[method].bind(alarm);
-      alarm[method] = (...actions) => {
-        addOwn(...actions.map((action) => actionFor(alarm, action, true)));
-        this.#afterMove.push(() => {
-          const moved = this.#replacementOf(alarm, this.monitoring)!;
-          moved[method](...actions.map((action) => actionFor(moved, action, false)));
-        });
-      };
-    }
+  add(alarm: RemoteAlarm): void {
+    alarm.placement = {
+      replacementFor: (reader) => this.#replacementOf(alarm, reader),
+      onActions: (method, actions) => {
+        // Aspects visit the moved alarm too, and would add their actions twice.
+        if (!this.#isVisited) this.#actions.push({ alarm, method, actions });
+      },
+    };
   }
 
   /**
@@ -88,7 +86,10 @@ export class RemoteAlarms {
 
   #move(): void {
     this.#moved = this.host.moveHome();
-    for (const step of this.#afterMove) step();
+    for (const { alarm, method, actions } of this.#actions) {
+      const moved = this.#replacementOf(alarm, this.monitoring)!;
+      moved[method](...actions.map((action) => actionFor(moved, action, false)));
+    }
   }
 
   /** The reader is deployed before the function exists, so no alarm that it can name watches the function. */

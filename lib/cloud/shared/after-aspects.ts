@@ -1,0 +1,66 @@
+/**
+ * Runs a step when all aspects of a stage have run. CDK keeps the first result of a lazy value, so a resource that is
+ * resolved any earlier loses what the remaining aspects add to it.
+ *
+ * CDK has no such hook, and a validation is too late for a step that adds references or dependencies. Priorities only order
+ * the aspects of one construct. CDK visits the tree in order, however, and starts again if an aspect has changed it. So the
+ * steps run when it reaches a marker at the end of a tree that has not changed since the marker was added.
+ */
+import { Aspects, Stage } from 'aws-cdk-lib/core';
+import { Construct, type IConstruct } from 'constructs';
+import { processWide } from '../../base/process-wide.js';
+
+/** The steps of each stage that is being visited. They share their markers, because CDK allows only 100 passes. */
+const PENDING = processWide('after-aspects', () => new WeakMap<IConstruct, (() => void)[]>());
+
+/** The app or stage whose synthesis includes `construct`. */
+export const stageOf = (construct: IConstruct): IConstruct => Stage.of(construct) ?? construct.node.root;
+
+/** The constructs of a stage, in the order of CDK's visits. A stage inside it is synthesised separately. */
+export function constructsOf(stage: IConstruct): IConstruct[] {
+  return [stage, ...stage.node.children.filter((child) => !Stage.isStage(child)).flatMap(constructsOf)];
+}
+
+/**
+ * Aspects still visit the constructs that `step` adds.
+ * @param own a construct of Tenure's. An aspect on one of the user's could conflict with the priorities of theirs
+ */
+export function afterAspects(own: IConstruct, step: () => void): void {
+  const stage = stageOf(own);
+  onFirstVisit(own, () => {
+    const isWaiting = PENDING.has(stage);
+    PENDING.set(stage, [...(PENDING.get(stage) ?? []), step]);
+    if (!isWaiting) whenSettled(stage, () => runSteps(stage));
+  });
+}
+
+function runSteps(stage: IConstruct): void {
+  const steps = PENDING.get(stage)!;
+  PENDING.delete(stage);
+  for (const step of steps) step();
+}
+
+function whenSettled(stage: IConstruct, run: () => void): void {
+  const before = constructsOf(stage);
+  const marker = new Construct(before.at(-1)!, 'TenureMarker');
+  const known = new Set([...before, marker]);
+  const finish = () => {
+    marker.node.scope!.node.tryRemoveChild(marker.node.id);
+    run();
+  };
+  onFirstVisit(marker, () => {
+    if (constructsOf(stage).every((one) => known.has(one))) finish();
+    else whenSettled(stage, finish);
+  });
+}
+
+function onFirstVisit(construct: IConstruct, run: () => void): void {
+  let isVisited = false;
+  Aspects.of(construct).add({
+    visit() {
+      if (isVisited) return;
+      isVisited = true;
+      run();
+    },
+  });
+}

@@ -1,0 +1,49 @@
+/** Reads values that may be the user's lazy values, without making CDK keep a result that is not final. */
+import {
+  Annotations,
+  type CfnElement,
+  DefaultTokenResolver,
+  Reference,
+  Stack,
+  Token,
+  Tokenization,
+} from 'aws-cdk-lib/core';
+import type { IConstruct } from 'constructs';
+
+/**
+ * An element's part of the template, with its overrides. Resolve it only in a validation or in `afterAspects()`. CDK's
+ * public `inspect()` omits overrides, outputs and custom resources.
+ */
+export const templateOf = (element: CfnElement): object =>
+  (element as unknown as { _toCloudFormation(): object })._toCloudFormation();
+
+/** Adds a warning at synthesis, when all aspects have run. `json` renders a value with its tokens resolved. */
+export function warnAtSynthesis(
+  scope: IConstruct,
+  id: string,
+  message: (json: (value: unknown) => string) => string,
+): void {
+  const json = (value: unknown) => JSON.stringify(Stack.of(scope).resolve(value));
+  scope.node.addValidation({
+    validate: () => {
+      Annotations.of(scope).addWarningV2(id, message(json));
+      return [];
+    },
+  });
+}
+
+class KeepLazyValues extends DefaultTokenResolver {
+  override resolveToken(...[token, context, postProcessor]: Parameters<DefaultTokenResolver['resolveToken']>): unknown {
+    // A logical id is lazy too, but CDK does not keep it.
+    if (Reference.isReference(token)) return Stack.of(context.scope).resolve(token);
+    const isLazy = (token as { toJSON?(): unknown }).toJSON?.() === '<unresolved-lazy>';
+    return isLazy ? { Lazy: Token.asString(token) } : super.resolveToken(token, context, postProcessor);
+  }
+}
+
+/** A text that is equal for equal expressions. A lazy value is not evaluated, and so equals only itself. */
+export function expressionOf(scope: IConstruct, value: string): string {
+  const text = (part: unknown) => (typeof part === 'string' ? part : JSON.stringify(part));
+  const resolver = new KeepLazyValues({ join: (left, right) => `${text(left)}${text(right)}` });
+  return text(Tokenization.resolve(value, { scope, resolver }));
+}
