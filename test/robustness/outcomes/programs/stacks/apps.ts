@@ -3,6 +3,7 @@ import type { SeededRandom } from '../../../../../lib/base/seeded-random.js';
 import { drawSettings, isAtLeast, optionsIn, type Settings } from './options.js';
 import * as tenure from './parts/tenure.js';
 import * as users from './parts/users.js';
+import { SURROUNDINGS, type Surroundings } from './surroundings.js';
 
 export const KINDS = { ...tenure, ...users };
 type KindName = keyof typeof KINDS;
@@ -23,6 +24,8 @@ export interface GeneratedApp {
   /** Whether stacks refer to each other through exports, whatever `cdk init` would choose. */
   readonly hasExports: boolean;
   readonly parts: readonly Part[];
+  /** Without them, the app has only its parts. */
+  readonly surroundings?: Surroundings;
 }
 
 export const PLAIN_APP: GeneratedApp = {
@@ -31,7 +34,7 @@ export const PLAIN_APP: GeneratedApp = {
   parts: [{ kind: 'election', id: 'Election', stack: 'Core', otherStack: 'Core', uses: [], settings: {} }],
 };
 
-const STACKS = ['Data', 'Core', 'Service'];
+export const STACKS = ['Data', 'Core', 'Service'];
 const TABLES = ['leaseTable', 'leaseTable', 'importedTable', 'usersTable'] as const;
 const WORKLOADS = [
   'connectedFunction',
@@ -114,6 +117,19 @@ export function drawApp(random: SeededRandom, release: string): GeneratedApp {
   return draft.finish();
 }
 
+/** An app among the user's aspects and other resources. One function is connected from another stack than its election's. */
+export function drawSurroundedApp(random: SeededRandom, release: string): GeneratedApp {
+  const draft = new Draft(random, release, STACKS.length);
+  const table = draft.add(random.pick(TABLES), [], STACKS.slice(0, 1));
+  const election = draft.add('election', [table]);
+  const otherStacks = STACKS.filter((stack) => stack !== election.stack);
+  draft.add('connectedFunction', [election], otherStacks);
+  draft.add(random.pick(WORKLOADS), [election]);
+  draft.add(random.pick(['job', 'cluster'] as const), [table]);
+  if (random.withProbability(0.4)) draft.add('compositeAlarm', [election]);
+  return { ...draft.finish(), surroundings: drawSettings(random, release, SURROUNDINGS) as Surroundings };
+}
+
 /** One stack with an election or a job for each of many tenants, which comes close to CloudFormation's quota of resources. */
 export function drawLargeApp(random: SeededRandom, release: string): GeneratedApp {
   const draft = new Draft(random, release, 1);
@@ -138,7 +154,7 @@ export function drawChange(random: SeededRandom, release: string, app: Generated
   };
 }
 
-export function describeApp({ hasEnvironment, hasExports, parts }: GeneratedApp): string {
+export function describeApp({ hasEnvironment, hasExports, parts, surroundings }: GeneratedApp): string {
   const described = parts.map(({ id, stack, otherStack, uses, settings }) => {
     const details = [
       ...uses.map((used) => `uses ${used}`),
@@ -150,5 +166,6 @@ export function describeApp({ hasEnvironment, hasExports, parts }: GeneratedApp)
   const lines = described.map(({ name, details }, index) =>
     details && details === described[index - 1]?.details ? `${name} (the same)` : `${name} (${details})`,
   );
+  if (surroundings) lines.push(`surroundings: ${JSON.stringify(surroundings)}`);
   return [...lines, `hasEnvironment: ${hasEnvironment}`, `hasExports: ${hasExports}`].join('; ');
 }

@@ -2,11 +2,20 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { SeededRandom } from '../../../../../lib/base/seeded-random.js';
 import { type Fact, type Family, type Result, runFamilies } from '../generated.js';
-import { describeApp, drawApp, drawChange, drawLargeApp, type GeneratedApp, PLAIN_APP } from './apps.js';
+import {
+  describeApp,
+  drawApp,
+  drawChange,
+  drawLargeApp,
+  drawSurroundedApp,
+  type GeneratedApp,
+  PLAIN_APP,
+} from './apps.js';
 import { Deployment } from './deployment.js';
 import { monitoringFacts } from './monitoring.js';
 import { isAtLeast } from './options.js';
 import { resourceFacts } from './resources.js';
+import { changedBystanders } from './surroundings.js';
 import { synthesise } from './synthesis.js';
 import { faultsOfExports, faultsOfResources, lostTables } from './updates.js';
 
@@ -28,6 +37,13 @@ function observe(app: GeneratedApp, changes: readonly { change: string; changed:
   const before = deploy('synthesis', app);
   if (before) {
     Object.assign(facts, resourceFacts(before), monitoringFacts(before));
+    if (app.surroundings) {
+      const without = synthesise({ ...app, parts: [] });
+      if (without instanceof Error) throw without;
+      facts['changed resource that was not passed to Tenure'] = {
+        forbidden: changedBystanders(before.stacks, without),
+      };
+    }
     for (const { change, changed } of changes) {
       const after = deploy(`synthesis with ${change}`, changed);
       if (after === undefined) continue;
@@ -76,6 +92,7 @@ await runFamilies({
   'apps of 0.4': family('0.4', drawApp, 1, { short: 4, full: 70 }),
   'apps of 0.5': family('0.5', drawApp, 3, { short: 2, full: 15 }),
   'apps of 0.6': family('0.6', drawApp, 3, { short: 0, full: 5 }),
+  'surrounded apps of 0.5': family('0.5', drawSurroundedApp, 0, { short: 2, full: 20 }),
   'large apps of 0.4': family('0.4', drawUpgradedLargeApp, 0, { short: 1, full: 8 }),
   'large apps of 0.5': family('0.5', drawLargeApp, 0, { short: 0, full: 2 }),
 });
