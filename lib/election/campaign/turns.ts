@@ -68,7 +68,9 @@ export class Turns {
     const holder = buildOf(record.attempt);
     if (holder === undefined || holder === this.#functionKey) return;
     if (!record.attempt.endsWith(`.${RETRY}${holder}`)) return;
-    const lateMs = Math.ceil(Math.max(0, this.context.clock.now().wall - record.acquiredAt)) + YIELD_MS;
+    // A retry that has replaced a dead holder has watched its lease expire first.
+    const startedAt = record.acquiredAt - (record.reason === 'expired' ? record.leaseMs : 0);
+    const lateMs = Math.ceil(Math.max(0, this.context.clock.now().wall - startedAt)) + YIELD_MS;
     const turn = await this.#readCurrent(record);
     if (turn?.term === record.term) return;
     // This function is never on the list that it writes, so somebody always tries at once.

@@ -250,7 +250,7 @@ describe('a function that keeps failing', () => {
   const healthy: Job = () => pass(20_000);
 
   for (const [how, job] of Object.entries({ 'rejects on its signal': rejectOnAbort, 'never returns': hang })) {
-    for (const lateMs of [6_000, 28_000]) {
+    for (const lateMs of [6_000, 20_000, 28_000]) {
       test(`and ${how} leaves the job to one that is ${lateMs} ms later`, async ({ scene }) => {
         expect(await runsOf(scene, MINUTE, times(7, { a: [job, 0], b: [healthy, lateMs] }))).toBe('a a b b b b b');
       });
