@@ -27,11 +27,11 @@ export type TenureErrorCode =
   | 'TableMissing'
   /** The table's key is not `pk` and `sk`. Permanent. */
   | 'WrongKey'
-  /** The role lacks a permission, or the credentials are invalid. Permanent. */
+  /** The role lacks a permission, or the credentials are refused. Permanent, unless those credentials have worked. */
   | 'AccessDenied'
   /** No Region is configured. Permanent. */
   | 'NoRegion'
-  /** No credentials were found. Permanent. */
+  /** No usable credentials were found. Permanent, unless their provider has worked. */
   | 'NoCredentials'
   /** DynamoDB rejected the request as invalid. Nothing was written, and a retry would fail too. */
   | 'RequestInvalid'
@@ -126,10 +126,10 @@ export class TenureError extends Error {
   readonly details: Readonly<Record<string, unknown>>;
   /**
    * Whether retrying is pointless until the cause is fixed: a missing table, permission, Region or credentials, or a
-   * wrong key.
+   * wrong key. A failure of credentials that have worked in this process is not permanent, and is retried.
    */
   get permanent(): boolean {
-    return PERMANENT.has(this.code);
+    return PERMANENT.has(this.code) && this.details.transient !== true;
   }
 
   constructor(code: TenureErrorCode, message: string, options: { cause?: unknown; details?: object } = {}) {
@@ -161,6 +161,16 @@ function hasInstance(this: unknown, value: unknown): boolean {
 export function isTenureError(error: unknown, code?: TenureErrorCode): error is TenureError {
   return error instanceof TenureError && (code === undefined || error.code === code);
 }
+
+/** Whether credentials that have worked were refused, or could not be renewed. */
+export const isCredentialLapse = (error: unknown): boolean => isTenureError(error) && error.details.transient === true;
+
+/** Whether a request has failed in a way that a retry may overcome. */
+export const isTransient = (error: unknown): boolean =>
+  isTenureError(error, 'RequestFailed') || isCredentialLapse(error);
+
+/** Whether access is denied until an operator changes something. */
+export const isDenied = (error: unknown): boolean => isTenureError(error, 'AccessDenied') && error.permanent;
 
 /** Whether the error is about an item that this version cannot parse. Other items are unaffected by it. */
 export const isUnreadable = (error: unknown): error is TenureError =>

@@ -5,7 +5,7 @@
 import { bindContext } from './async-context.js';
 import type { CallOptions } from './call-options.js';
 import type { Clock, Instant } from './clock.js';
-import { isTenureError, TenureError } from './errors.js';
+import { isTenureError, isTransient, TenureError } from './errors.js';
 import { Latch, type ReadonlyLatch } from './latch.js';
 import type { Limiter, RequestPriority } from './limiter.js';
 
@@ -29,9 +29,9 @@ export interface HedgedCall<T> extends HedgePolicy {
   readonly operation: string;
   /** Sends one try. `sent` is the time just before, from which a lease may count. */
   readonly send: (options: CallOptions, sent: Instant) => Promise<T>;
-  /** Converts the failure of a try. Only `RequestFailed` lets other tries continue. */
+  /** Converts the failure of a try. Only a transient one lets other tries continue. */
   readonly toError?: ((cause: unknown) => unknown) | undefined;
-  /** Whether to try once more at once if the first try fails with `RequestFailed`. */
+  /** Whether to try once more at once if the first try fails transiently. */
   readonly retries: boolean;
   /** A try holds a permit until it ends or is overdue, so that requests that hang cannot block all others. */
   readonly limiter?: Limiter | undefined;
@@ -102,7 +102,7 @@ export function hedge<T>(call: HedgedCall<T>): Promise<T> {
       if (!inFlight.delete(one)) return;
       const error = call.toError?.(cause) ?? cause;
       call.onTry?.(one.sent, undefined);
-      if (!isTenureError(error, 'RequestFailed')) fail(error);
+      if (!isTransient(error)) fail(error);
       else if (inFlight.size > 0 || isQueued) return;
       else if (call.retries && tries === 1 && !isOver) {
         failAtDeadline();

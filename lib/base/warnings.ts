@@ -1,4 +1,5 @@
-/** Process warnings for calls that still work but should be changed. */
+/** Process warnings for calls that still work but should be changed, and for errors that have no listener. */
+import type { TenureError } from './errors.js';
 
 type WarningCode = 'Deprecated' | 'NoEffect' | 'DirectRequestsRefused' | 'WorkEndsAtOnce';
 
@@ -8,5 +9,10 @@ const emitted = new Set<string>();
 export function warnOnce(message: string, code: WarningCode = 'Deprecated', key: string = message): void {
   if (emitted.has(key)) return;
   emitted.add(key);
+  process.emitWarning(message, { type: 'TenureWarning', code });
+}
+
+/** Emits an error as a `TenureWarning`. */
+export function emitWarning({ message, code }: TenureError): void {
   process.emitWarning(message, { type: 'TenureWarning', code });
 }

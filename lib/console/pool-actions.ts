@@ -1,5 +1,5 @@
 /** An operator's actions on a pool and its tasks. One that would have no effect is refused with the reason. */
-import { isTenureError } from '../base/errors.js';
+import { isDenied } from '../base/errors.js';
 import { escapeInvisible } from '../base/plain-text.js';
 import type { Workforce } from '../tasks/workforce/index.js';
 import { reasonOf } from '../tasks/workforce/tasks/explain.js';
@@ -15,7 +15,7 @@ const DENIED =
  */
 export function actOnPool(pool: Workforce, action: TaskAction, signal: AbortSignal): Promise<string> {
   return perform(pool, action, signal).catch((error: unknown) => {
-    throw isTenureError(error, 'AccessDenied') ? new ImpossibleAction(DENIED) : error;
+    throw isDenied(error) ? new ImpossibleAction(DENIED) : error;
   });
 }
 

@@ -4,8 +4,7 @@
  */
 import { isDeepStrictEqual } from 'node:util';
 import { type Clock, realClock, sleep } from '../base/clock.js';
-import type { TenureError } from '../base/errors.js';
-import { isTenureError } from '../base/errors.js';
+import { isTenureError, isTransient, type TenureError } from '../base/errors.js';
 import { anySet, Latch } from '../base/latch.js';
 import { classifyError } from '../dynamo/failure.js';
 import type { Election } from '../election/election.js';
@@ -182,7 +181,7 @@ export class WatchedElection {
         this.#rosterEntries = line;
       } catch (error) {
         // The reads of the record already report an unresponsive table.
-        if (!isTenureError(error, 'RequestFailed')) this.#note('the roster cannot be read', describeFailure(error));
+        if (!isTransient(error)) this.#note('the roster cannot be read', describeFailure(error));
       }
       const pauseMs = Math.min(ROSTER_MS.max, Math.max(ROSTER_MS.min, 2 * (this.#latest?.renewMs ?? 0)));
       await sleep(this.#clock, pauseMs, this.#stop.signal);

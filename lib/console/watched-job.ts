@@ -1,7 +1,7 @@
 /** Watches the scheduled job of an election, if it has one, and performs an operator's actions on it. */
 import { isDeepStrictEqual } from 'node:util';
 import { realClock, sleep } from '../base/clock.js';
-import { isTenureError } from '../base/errors.js';
+import { isTenureError, isTransient } from '../base/errors.js';
 import { Latch } from '../base/latch.js';
 import type { Election } from '../election/election.js';
 import type { JobStatus } from '../election/periodic/job-status.js';
@@ -70,7 +70,7 @@ export class WatchedJob {
       try {
         this.#show(await this.election.jobStatus());
       } catch (error) {
-        if (!isTenureError(error, 'RequestFailed')) {
+        if (!isTransient(error)) {
           this.#show(undefined);
           this.onUnreadable(error);
         }

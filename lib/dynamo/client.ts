@@ -16,12 +16,13 @@ import { checkMs } from '../base/option-checks.js';
 import { agentsOf, isCustomAgent } from './agents.js';
 import { canView, viewOf } from './client-view.js';
 import { BROKEN_CONNECTION, Connections } from './connections.js';
+import { CredentialHistory, DEFAULT_SOURCE } from './credential-history.js';
 import { credentialRefresher } from './credentials.js';
 import { fallbackOf } from './direct/fallback.js';
 import { DirectRequests } from './direct/sender.js';
 import { areDirectRequestsOn } from './direct/setting.js';
 import { refusesCredentials } from './refusals.js';
-import { DEFAULT_TIMEOUT_MS, type Sender, withPolicy } from './send.js';
+import { credentialsOf, DEFAULT_TIMEOUT_MS, type Sender, withPolicy } from './send.js';
 
 /** As long as the longest lease. */
 const MAX_REQUEST_TIMEOUT_MS = 900_000;
@@ -117,6 +118,7 @@ export function acquireClient({ tableName, requestTimeoutMs, client, asGiven = f
     client: withPolicy(entry.sender, {
       hedgeAfterMs: attemptTimeoutMs(requestTimeoutMs),
       timeoutMs: Math.max(DEFAULT_TIMEOUT_MS, requestTimeoutMs),
+      credentials: client === undefined ? new CredentialHistory(entry.sdk!, DEFAULT_SOURCE) : credentialsOf(client),
     }),
     sdk: entry.sdk,
     limiter,
@@ -242,8 +244,8 @@ function keepReady(sender: Sender, client: DynamoDBClient, connections: Connecti
 }
 
 /**
- * Signs and sends a request once more if its credentials are refused. The refusal counts as permanent, but they may have
- * been replaced meanwhile, and newer SDKs replace them because of it. A refused request has had no effect.
+ * Signs and sends a request once more if its credentials are refused. They may have been replaced meanwhile, and newer
+ * SDKs replace them because of the refusal. A refused request has had no effect.
  */
 function signingAgainIfRefused(sender: Sender): Sender {
   const send = async (command: never, options: never) => {

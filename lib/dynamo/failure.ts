@@ -1,5 +1,6 @@
 /** Classification of SDK errors as permanent or transient `TenureError`s, each with a remedy. */
 import { internalError, isBug, isTenureError, show, TenureError, type TenureErrorCode } from '../base/errors.js';
+import { followsSuccess } from './credential-history.js';
 import type { Item } from './item.js';
 import { PERMISSION_NAMES, refusesClock, refusesCredentials, withoutRequest } from './refusals.js';
 
@@ -42,6 +43,8 @@ const KINDS: readonly {
   readonly code: TenureErrorCode;
   readonly matches: (name: string, message: string) => boolean;
   readonly remedy: string;
+  /** Such a failure is transient if the credentials have worked. */
+  readonly isOfCredentials?: true;
 }[] = [
   {
     code: 'TableMissing',
@@ -62,6 +65,12 @@ const KINDS: readonly {
   },
   {
     code: 'AccessDenied',
+    matches: (name, message) => PERMISSION_NAMES.includes(name) && /\bsts:AssumeRole/.test(message),
+    remedy: "STS refused to issue the credentials. Check the role's trust policy, and which identity assumes it.",
+    isOfCredentials: true,
+  },
+  {
+    code: 'AccessDenied',
     matches: (name) => PERMISSION_NAMES.includes(name),
     remedy: 'Grant the role the actions in docs/reference/iam.md, or check which credentials the process uses.',
   },
@@ -69,6 +78,7 @@ const KINDS: readonly {
     code: 'AccessDenied',
     matches: (name, message) => refusesCredentials({ name, message }),
     remedy: 'AWS refused the credentials. Check which the process uses, and correct or renew them.',
+    isOfCredentials: true,
   },
   {
     code: 'RequestFailed',
@@ -84,11 +94,13 @@ const KINDS: readonly {
     code: 'NoCredentials',
     matches: (name, message) => name === 'CredentialsProviderError' && message === NO_CREDENTIALS,
     remedy: 'Give the process a role, set the AWS_ variables or a profile, or pass a `client` that has credentials.',
+    isOfCredentials: true,
   },
   {
     code: 'NoCredentials',
     matches: (_name, message) => UNUSABLE_CREDENTIALS.some((pattern) => pattern.test(message)),
     remedy: 'The credentials cannot be used. Sign in again, or correct the keys.',
+    isOfCredentials: true,
   },
   {
     code: 'RequestInvalid',
@@ -111,6 +123,9 @@ export async function withClassifiedErrors<T>(what: () => string, send: () => Pr
 
 const TRANSIENT_REMEDY = 'Its outcome is unknown; it will be retried.';
 
+/** Follows the remedy for a failure of credentials that have worked. */
+const LAPSE_NOTE = 'The credentials have worked before, so this may be temporary.';
+
 /**
  * Converts an SDK error to a `TenureError`.
  * @param what the request, for the message: `The request to table "x" for election "y"`
@@ -122,27 +137,22 @@ export function classifyError(what: string, cause: unknown): TenureError {
   const whole = cause instanceof Error ? cause.message : show(cause);
   const message = refusesCredentials({ name, message: whole }) ? withoutRequest(whole) : whole;
   const kind = KINDS.find(({ matches }) => matches(name, message));
+  const remedy = kind?.remedy ?? TRANSIENT_REMEDY;
+  const isLapse = kind?.isOfCredentials === true && followsSuccess(cause);
   return new TenureError(
     kind?.code ?? 'RequestFailed',
-    `${what} failed with ${name}: ${message}${/[.!]$/.test(message) ? '' : '.'} ${kind?.remedy ?? TRANSIENT_REMEDY}`,
-    { cause, details: { name } },
+    `${what} failed with ${name}: ${message}${/[.!]$/.test(message) ? '' : '.'} ${remedy}${isLapse ? ` ${LAPSE_NOTE}` : ''}`,
+    { cause, details: { name, ...(isLapse && { transient: true }) } },
   );
 }
-
-/** Whether an `AccessDenied` is about the credentials, and so says nothing about the role's permissions. */
-export const hasRefusedCredentials = (error: unknown): boolean =>
-  isTenureError(error, 'AccessDenied') && error.cause instanceof Error && refusesCredentials(error.cause);
-
-/**
- * Whether a holder of a lease should retry. Credentials may be renewed before the lease ends, and giving up could lose
- * finished work.
- */
-export const mayPassWithinLease = (error: unknown): boolean =>
-  isTenureError(error, 'RequestFailed') || hasRefusedCredentials(error);
 
 export function isConditionFailure(error: unknown): error is Error & { Item?: Item } {
   return error instanceof Error && error.name === 'ConditionalCheckFailedException';
 }
+
+/** Whether an error shows that DynamoDB accepted the request, and evaluated it. */
+export const wasEvaluated = (error: unknown): boolean =>
+  isConditionFailure(error) || (error instanceof Error && error.name === 'TransactionCanceledException');
 
 const THROTTLED_NAMES: readonly unknown[] = [
   'ThrottlingException',

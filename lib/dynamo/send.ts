@@ -15,7 +15,8 @@ import { isTenureError, TenureError } from '../base/errors.js';
 import { hedge } from '../base/hedge.js';
 import { firstOf, onceSet } from '../base/latch.js';
 import type { Limiter } from '../base/limiter.js';
-import { isConditionFailure } from './failure.js';
+import { CredentialHistory } from './credential-history.js';
+import { isConditionFailure, wasEvaluated } from './failure.js';
 
 /** The deadline of a request, unless its caller or its client sets another. */
 export const DEFAULT_TIMEOUT_MS = 5_000;
@@ -38,18 +39,24 @@ export interface SendPolicy {
   readonly clock?: Clock | undefined;
   /** Requests wait here before their deadline starts. */
   readonly limiter?: Limiter | undefined;
+  /** Passes the history of a client's credentials on to its views. */
+  readonly credentials?: Pick<CredentialHistory, 'onAccepted' | 'onFailed'> | undefined;
 }
+
+/** The history of the credentials with which a client, or a view of one, signs. */
+export const credentialsOf = (client: AnyClient): NonNullable<SendPolicy['credentials']> =>
+  client.sendPolicy?.credentials ?? new CredentialHistory(client);
 
 /** A view of `client` whose requests follow `policy`, and otherwise the client's own policy. */
 export function withPolicy(client: AnyClient, policy: SendPolicy): Sender {
   const send = (command: never, options: never) => client.send(command, options);
-  return { send, sendPolicy: { ...client.sendPolicy, ...policy } } as Sender;
+  return { send, sendPolicy: { ...client.sendPolicy, credentials: credentialsOf(client), ...policy } } as Sender;
 }
 
 /** A view of `client` that passes each try through `around`, within the deadline of its request. */
 export function intercepted(client: AnyClient, around: (send: () => Promise<unknown>) => Promise<unknown>): Sender {
   const send = (command: never, options: never) => around(async () => client.send(command, options));
-  return { send, sendPolicy: client.sendPolicy } as Sender;
+  return { send, sendPolicy: { ...client.sendPolicy, credentials: credentialsOf(client) } } as Sender;
 }
 
 /** An SDK command, of any service, that resolves with `Output`. */
@@ -98,7 +105,7 @@ function hedging(client: AnyClient, hedgeAfterMs: number): AnyClient {
       toError: (cause) =>
         isConditionFailure(cause) ? cause : new TenureError('RequestFailed', 'A try failed.', { cause }),
     }).catch((error) => Promise.reject(isTenureError(error) ? error.cause : error));
-  return { send, sendPolicy };
+  return { send, sendPolicy: { ...sendPolicy, credentials: credentialsOf(client) } };
 }
 
 function sendOnce<Output>(client: AnyClient, command: Command<Output>, options: CallOptions): Promise<Output> {
@@ -106,6 +113,7 @@ function sendOnce<Output>(client: AnyClient, command: Command<Output>, options: 
   const stop = options.cutOff ?? options.signal;
   const timeoutMs = options.timeoutMs ?? (options.cutOff === undefined ? defaultMs : undefined);
   const controller = new AbortController();
+  const credentials = credentialsOf(client);
   return new Promise((resolve, reject) => {
     const cleanups: (() => void)[] = [];
     const cleanUp = () => {
@@ -127,10 +135,13 @@ function sendOnce<Output>(client: AnyClient, command: Command<Output>, options: 
       client.send(command as never, { abortSignal: controller.signal, requestTimeout: 0 } as never);
     send().then(
       (output) => {
+        credentials.onAccepted();
         cleanUp();
         resolve(output as Output);
       },
-      (error) => {
+      async (error) => {
+        if (wasEvaluated(error)) credentials.onAccepted();
+        else await credentials.onFailed(error);
         cleanUp();
         reject(error);
       },

@@ -4,7 +4,7 @@
  */
 
 import { bindContext } from '../base/async-context.js';
-import { show, TenureError } from '../base/errors.js';
+import { isCredentialLapse, show, TenureError } from '../base/errors.js';
 import { messageOf } from '../base/thrown.js';
 import { warnOnce } from '../base/warnings.js';
 import type { LostReason } from '../lease/outcome.js';
@@ -106,6 +106,7 @@ const KNOWN: Readonly<Record<EventName, true>> = {
 /** Calls listeners in the order in which they were added, each in the async context that added it. */
 export class Emitter {
   #warned = false;
+  #warnedOfCredentials = false;
   /** Maps each listener to its bound form. */
   readonly #listeners = new Map<EventName, Map<Listener<never>, Listener<never>>>();
   readonly #passive = new WeakSet<Listener<never>>();
@@ -131,6 +132,10 @@ export class Emitter {
   }
 
   emit<N extends EventName>(name: N, event: ElectionEvents[N]): void {
+    if (name === 'error' && !this.#warnedOfCredentials && isCredentialLapse(event)) {
+      this.#warnedOfCredentials = true;
+      this.warnIfNoListener(event as TenureError, 'always'); // it is retried, perhaps for ever
+    }
     const listeners = this.#listeners.get(name);
     if (listeners === undefined || listeners.size === 0) return;
     for (const listener of [...listeners.values()] as Listener<N>[]) {

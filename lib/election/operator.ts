@@ -1,7 +1,7 @@
 /** Operator actions, which need no campaign: challenge and revoke. */
 
 import { sleep } from '../base/clock.js';
-import { isTenureError, TenureError } from '../base/errors.js';
+import { isTenureError, isTransient, TenureError } from '../base/errors.js';
 import { badOption, checkFlag, checkInteger, warnOfUnknownKeys } from '../base/option-checks.js';
 import { isPlain, PLAIN_TEXT_RULE } from '../base/plain-text.js';
 import { backoffMs } from '../base/retry.js';
@@ -101,8 +101,8 @@ export async function revoke(
         throw refusedUnchangedError(`Revoking term ${term}`, record);
       }
     } catch (error) {
-      const isTransient = isTenureError(error, 'RequestFailed') || isTenureError(error, 'RefusedUnchanged');
-      if (tries === TRIES || !isTransient) throw error;
+      const isRetried = isTransient(error) || isTenureError(error, 'RefusedUnchanged');
+      if (tries === TRIES || !isRetried) throw error;
       await sleep(clock, backoffMs(tries, 1_000, chance.unit()));
     }
   }

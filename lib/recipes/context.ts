@@ -26,7 +26,7 @@ export interface RecipeOptions {
   readonly pollMs?: number | undefined;
   /**
    * Called with each failure that the recipe retries. Default: such failures are reported only if the call finally
-   * fails.
+   * fails, and a refusal of credentials causes a process warning.
    */
   readonly onError?: ((error: TenureError) => void) | undefined;
 }
@@ -86,7 +86,7 @@ export function recipeContext(
   effects: RecipeEffects | undefined,
 ): RecipeContext {
   checkKeys(what, options, ['name', 'tableName', 'client', 'pollMs', 'onError', ...more]);
-  const { name, tableName, client, pollMs = 500, onError = () => {}, id, leaseMs } = options;
+  const { name, tableName, client, pollMs = 500, onError, id, leaseMs } = options;
   if (typeof name !== 'string' || !/^[A-Za-z0-9._-]{1,48}$/.test(name)) {
     throw badOption('`name`', '1 to 48 letters, digits, `.`, `_` or `-`', name);
   }
@@ -96,10 +96,10 @@ export function recipeContext(
   if (client !== undefined && typeof (client as { send?: unknown } | null)?.send !== 'function') {
     throw badOption('`client`', 'a DynamoDBClient or DynamoDBDocumentClient', client);
   }
-  if (typeof onError !== 'function') throw badOption('`onError`', 'a function', onError);
+  if (onError !== undefined && typeof onError !== 'function') throw badOption('`onError`', 'a function', onError);
   const timings = resolveTimings({ leaseMs });
   const emitter = new Emitter(); // contains exceptions from `onError`
-  emitter.on('error', onError);
+  if (onError !== undefined) emitter.on('error', onError);
   const common = {
     ...{ name, tableName, timings, onError: (error: TenureError) => emitter.emit('error', error) },
     pollMs: checkMs('pollMs', pollMs, 10, 60_000),

@@ -1,7 +1,7 @@
 /** The recipes' items other than leases, and the conditions on them: versioned values and barrier arrivals. */
 
 import { GetItemCommand } from '@aws-sdk/client-dynamodb';
-import { isTenureError, TenureError } from '../base/errors.js';
+import { isTransient, TenureError } from '../base/errors.js';
 import { tryParseJson } from '../base/json-text.js';
 import { sendUpdate } from '../dynamo/conditional-update.js';
 import { absent, all, atMost, either, is, shapeOf, type Update } from '../dynamo/expression.js';
@@ -140,7 +140,7 @@ export class RecipeItem {
     try {
       return { response: await sent(), isRepeated: false };
     } catch (error) {
-      if (!isTenureError(error, 'RequestFailed')) throw error;
+      if (!isTransient(error)) throw error;
       return { response: await sent(), isRepeated: true };
     }
   }

@@ -1,7 +1,7 @@
 /** The polling loop that recipes use to wait for other processes. */
 
 import { type Clock, sleep } from '../base/clock.js';
-import { isTenureError, TenureError } from '../base/errors.js';
+import { isTenureError, isTransient, TenureError } from '../base/errors.js';
 import type { ReadonlyLatch } from '../base/latch.js';
 import { backoffMs } from '../base/retry.js';
 import { AgeTracker } from '../lease/observed-age.js';
@@ -117,7 +117,7 @@ export async function pollUntil<T>(
       // Jitter keeps waiters out of step with each other and with the holder.
       if (found === 'wait' && !(await waiting.turn?.take())) pauseMs = pollMs * (0.5 + chance.unit() / 2);
     } catch (error) {
-      if (!isTenureError(error) || (error.code !== 'RequestFailed' && !waiting.keepsTrying)) throw error;
+      if (!isTenureError(error) || (!isTransient(error) && !waiting.keepsTrying)) throw error;
       failures += 1;
       if (waiting.leftMs() <= 0 && failures >= MAX_FAILURES) throw error;
       waiting.failure = error;

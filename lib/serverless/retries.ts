@@ -1,6 +1,6 @@
 /** Retries within an invocation. A connection may have died during a freeze, and the next tick is a minute away. */
 import { realClock } from '../base/clock.js';
-import { isTenureError } from '../base/errors.js';
+import { isTransient } from '../base/errors.js';
 import { systemRandom } from '../base/random.js';
 import { retry } from '../base/retry.js';
 
@@ -13,10 +13,10 @@ const MAX_DELAY_MS = 200;
  */
 export async function withRetries<T>(
   operation: () => Promise<T>,
-  isTransient = (error: unknown): boolean => isTenureError(error, 'RequestFailed'),
+  isRetried: (error: unknown) => boolean = isTransient,
 ): Promise<T> {
   const shouldRetry = (error: unknown, failures: number): true => {
-    if (failures === MAX_TRIES || !isTransient(error)) throw error;
+    if (failures === MAX_TRIES || !isRetried(error)) throw error;
     return true;
   };
   const effects = { clock: realClock, chance: systemRandom };

@@ -17,6 +17,8 @@ export type Fault =
   | { readonly kind: 'reset' }
   /** Throttled: ProvisionedThroughputExceededException with status 400. */
   | { readonly kind: 'throttle' }
+  /** Refused with this error and status 400. */
+  | { readonly kind: 'refuse'; readonly name: string }
   /** InternalServerError with status 500, whether or not the write was applied. */
   | { readonly kind: 'error500'; readonly applied: boolean };
 
@@ -79,6 +81,9 @@ export async function applyFault(exchange: Exchange, fault: Fault | Partition | 
       await fault.release;
       if (fault.delayMs) await exchange.wait(fault.delayMs);
       return void (await exchange.forward());
+    case 'refuse':
+      exchange.answer(errorReply(400, fault.name));
+      return exchange.injected();
     case 'throttle':
       exchange.answer(errorReply(400, 'ProvisionedThroughputExceededException'));
       return exchange.injected();

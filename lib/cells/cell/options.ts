@@ -1,7 +1,7 @@
 /** Opens a cell, either on a table that any number of gateways share, or in memory for the lifetime of the process. */
 
 import { type Clock, realClock } from '../../base/clock.js';
-import { isTenureError, show, TenureError } from '../../base/errors.js';
+import { isTenureError, isTransient, show, TenureError } from '../../base/errors.js';
 import { checkInteger, checkMs } from '../../base/option-checks.js';
 import { type Random, systemRandom } from '../../base/random.js';
 import { retry } from '../../base/retry.js';
@@ -138,7 +138,7 @@ async function retryTransient<T>(
   const result = await retry({ clock: realClock, chance: systemRandom }, request, {
     maxDelayMs: leaseMs / 3,
     shouldRetry(error) {
-      if (!isTenureError(error, 'RequestFailed')) throw error;
+      if (!isTenureError(error) || !isTransient(error)) throw error;
       report(error);
       return true;
     },

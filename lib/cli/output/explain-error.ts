@@ -1,6 +1,6 @@
 /** Turns errors into messages that say what failed, where, and how to fix it. */
 
-import { isTenureError } from '../../base/errors.js';
+import { isCredentialLapse, isTenureError } from '../../base/errors.js';
 import { NO_REGION } from '../../dynamo/failure.js';
 import { PERMISSION_NAMES, refusesClock, refusesCredentials, withoutRequest } from '../../dynamo/refusals.js';
 import type { TableKind } from '../../names/tables.js';
@@ -112,6 +112,9 @@ const KNOWN_ERRORS: readonly KnownError[] = [
 /** Explains the error that ended a command. */
 export function explainError(error: unknown, where: TableLocation): Explanation {
   if (error instanceof Failure) return { message: error.message, exitCode: error.exitCode, permanent: true };
+  if (isTenureError(error) && isCredentialLapse(error)) {
+    return { message: error.message, exitCode: EXIT.failed, permanent: false };
+  }
   for (const cause of chain(error)) {
     const known = KNOWN_ERRORS.find(({ matches }) => matches(cause));
     if (known === undefined) continue;

@@ -1,6 +1,5 @@
 /** When a client stops sending directly: an endpoint has refused a direct request, and accepted the SDK's. */
 import { warnOnce } from '../../base/warnings.js';
-import { isConditionFailure } from '../failure.js';
 import { refusesClock, refusesCredentials } from '../refusals.js';
 import type { Reply } from './exchange.js';
 import type { Route } from './route.js';
@@ -34,14 +33,28 @@ export function mayBeMalformed({ statusCode, headers, body }: Reply, error: Erro
   return isUnnamed || refusesCredentials(error) || MALFORMED_NAMES.includes(name);
 }
 
-/** Whether an error shows that DynamoDB accepted the request, and evaluated it. */
-export const wasEvaluated = (error: unknown): boolean =>
-  isConditionFailure(error) || (error instanceof Error && error.name === 'TransactionCanceledException');
-
 export class Fallback {
   isActive = false;
+  /** Whether the SDK's request was accepted after a direct one's credentials were refused. */
+  isSignatureSuspect = false;
+  #hasAcceptedSignature = false;
 
-  activate({ headers }: Route): void {
+  /** Call it when a direct request has been accepted. */
+  onDirectAccepted(): void {
+    this.#hasAcceptedSignature = true;
+  }
+
+  /**
+   * Call it when the SDK's request was accepted after a direct one was refused. A refusal of the credentials may simply
+   * have ended between the two. It counts only if it recurs, and no direct request has ever been accepted.
+   * @param wasSuspect {@link isSignatureSuspect} when the direct request was sent
+   */
+  onOnlySdkAccepted(route: Route, refusal: Error, wasSuspect: boolean): void {
+    if (!refusesCredentials(refusal) || (wasSuspect && !this.#hasAcceptedSignature)) this.#activate(route);
+    else this.isSignatureSuspect = true;
+  }
+
+  #activate({ headers }: Route): void {
     this.isActive = true;
     warnOnce(
       `${headers.host} refused a direct request and accepted the same from the AWS SDK, so Tenure now uses the SDK, ` +

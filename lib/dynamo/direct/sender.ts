@@ -4,9 +4,10 @@
  * See docs/internals/requests.md.
  */
 import type { DynamoDBClient } from '@aws-sdk/client-dynamodb';
+import { wasEvaluated } from '../failure.js';
 import type { Sender } from '../send.js';
 import { exchange, type Reply } from './exchange.js';
-import { type Fallback, mayBeMalformed, wasEvaluated } from './fallback.js';
+import { type Fallback, mayBeMalformed } from './fallback.js';
 import { OPERATIONS, type Operation } from './operations.js';
 import { answering, type Handler, signedAs } from './replay.js';
 import { outputOf } from './reply.js';
@@ -71,7 +72,10 @@ export class DirectRequests {
     const body = Buffer.from(operation.body(command.input as never));
     const signed = await this.#sign(route, operation, body, trace);
     this.count += 1;
+    const fallback = this.#fallback;
+    const wasSuspect = fallback?.isSignatureSuspect === true;
     const reply = await exchange(route, signed.headers, body, options?.abortSignal);
+    if (reply.statusCode === 200) fallback?.onDirectAccepted();
     const output = this.#isSkewed(route, reply) ? undefined : outputOf(operation, reply);
     if (output !== undefined) return output;
     try {
@@ -80,21 +84,21 @@ export class DirectRequests {
       copy.middlewareStack.add(signedAs(signed) as never, { step: 'build' });
       return await this.#sdk.send(copy, options);
     } catch (error) {
-      if (this.#fallback === undefined || !mayBeMalformed(reply, error as Error)) throw error;
-      return this.#trySdk(command, options, route, credentials);
+      if (fallback === undefined || !mayBeMalformed(reply, error as Error)) throw error;
+      const onAccepted = () => fallback.onOnlySdkAccepted(route, error as Error, wasSuspect);
+      return this.#trySdk(command, options, credentials, onAccepted);
     }
   }
 
-  /** Sends a refused request through the SDK, and falls back to that if nothing else explains its acceptance. */
-  async #trySdk(command: SdkCommand, options: Options, route: Route, refused: Credentials): Promise<unknown> {
+  /** Sends a refused request through the SDK. @param onAccepted called if that is accepted with the same credentials */
+  async #trySdk(command: SdkCommand, options: Options, refused: Credentials, onAccepted: () => void): Promise<unknown> {
     const isUnchanged = areSame(refused, await this.#config.credentials());
-    const onAccepted = () => isUnchanged && this.#fallback!.activate(route);
     try {
       const output = await this.#sdk.send(command, options);
-      onAccepted();
+      if (isUnchanged) onAccepted();
       return output;
     } catch (error) {
-      if (wasEvaluated(error)) onAccepted();
+      if (isUnchanged && wasEvaluated(error)) onAccepted();
       throw error;
     }
   }

@@ -4,7 +4,7 @@
  */
 
 import { sleep } from '../../base/clock.js';
-import { TenureError } from '../../base/errors.js';
+import { isCredentialLapse, TenureError } from '../../base/errors.js';
 import { firstOf, Latch, type ReadonlyLatch } from '../../base/latch.js';
 import { backoffMs } from '../../base/retry.js';
 import { type LeaseRecord, versionKey } from '../../lease/record.js';
@@ -335,7 +335,7 @@ export class Candidate {
 
   #readFailure(): TenureError {
     const { failure } = this.#acquisition;
-    if (failure?.permanent) return failure;
+    if (failure !== undefined && (failure.permanent || isCredentialLapse(failure))) return failure;
     const { election } = this.context;
     const message = `The record of election "${election}" could not be read, so nothing was tried: ${failure?.message ?? ''}`;
     return new TenureError('RequestFailed', message, { cause: failure });

@@ -1,8 +1,7 @@
 /** The reads and writes of the run record. Transient failures are emitted as `error`, and retried. */
-import { isTenureError } from '../../base/errors.js';
+import { isTenureError, isTransient } from '../../base/errors.js';
 import { anySet, Latch, type ReadonlyLatch } from '../../base/latch.js';
 import { retry } from '../../base/retry.js';
-import { mayPassWithinLease } from '../../dynamo/failure.js';
 import type { Context } from '../context.js';
 import { sendRequest } from '../request.js';
 import { NO_RUN, type RunRecord, type RunStore, withoutTry } from './run-record.js';
@@ -14,8 +13,6 @@ export interface Found {
   /** The record as decisions must see it. */
   readonly last: RunRecord;
 }
-
-const hasFailedTransiently = (error: unknown): boolean => isTenureError(error, 'RequestFailed');
 
 /** Each method resolves with undefined if `until` is set before a request succeeds. */
 export class RunRequests {
@@ -65,14 +62,11 @@ export class RunRequests {
   async finish(seen: RunRecord, next: RunRecord, stop?: ReadonlyLatch): Promise<RunRecord | undefined> {
     const { clock, timings, emitter, chance } = this.context;
     const deadline = new Latch();
-    let isWithinLease = true;
     let cancel = clock.after(timings.leaseMs, () => {
-      isWithinLease = false;
       if (stop === undefined) deadline.set();
       else cancel = stop.onceSet(() => deadline.set());
     });
-    const isTransient = (error: unknown) => (isWithinLease ? mayPassWithinLease(error) : hasFailedTransiently(error));
-    const writing = this.#replace(seen, { ...next, mark: chance.id() }, deadline, isTransient).catch(
+    const writing = this.#replace(seen, { ...next, mark: chance.id() }, deadline).catch(
       (error) => void emitter.emit('error', error),
     );
     // A request that hangs must not hold up a shutdown.
@@ -86,11 +80,7 @@ export class RunRequests {
     return this.#replace(stored, next, until);
   }
 
-  async retried<T>(
-    stop: ReadonlyLatch,
-    request: () => Promise<T>,
-    isTransient = hasFailedTransiently,
-  ): Promise<T | undefined> {
+  async retried<T>(stop: ReadonlyLatch, request: () => Promise<T>): Promise<T | undefined> {
     const { clock, emitter, timings } = this.context;
     const shouldRetry = (error: unknown) => {
       if (!isTenureError(error) || !isTransient(error)) throw error;
@@ -108,16 +98,11 @@ export class RunRequests {
   }
 
   /** A refusal that shows the nonce of `next` means that an earlier reply was lost. */
-  async #replace(
-    seen: RunRecord | undefined,
-    next: RunRecord,
-    until: ReadonlyLatch,
-    isTransient = hasFailedTransiently,
-  ): Promise<RunRecord | undefined> {
+  async #replace(seen: RunRecord | undefined, next: RunRecord, until: ReadonlyLatch): Promise<RunRecord | undefined> {
     // A user's store may pass the record to a marshaller that refuses undefined values.
     const defined = Object.fromEntries(Object.entries(next).filter(([, value]) => value !== undefined)) as RunRecord;
     const send = () => sendRequest(this.context, 'recordRun', (options) => this.store.replace(seen, defined, options));
-    const reply = await this.retried(until, send, isTransient);
+    const reply = await this.retried(until, send);
     return reply?.record?.mark === next.mark ? reply.record : undefined;
   }
 }

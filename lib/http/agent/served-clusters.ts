@@ -4,7 +4,7 @@
  */
 
 import { BoundedMap } from '../../base/bounded-map.js';
-import { isTenureError, show } from '../../base/errors.js';
+import { isTransient, show } from '../../base/errors.js';
 import type { ReadonlyLatch } from '../../base/latch.js';
 import { checkName } from '../../base/option-checks.js';
 import type { ClusterContext } from '../../tasks/cluster/context.js';
@@ -146,7 +146,7 @@ class SharedReads {
     try {
       await this.#initialRead('check', () => this.context.log.read(1));
     } catch (error) {
-      if (!isTenureError(error, 'RequestFailed')) throw error;
+      if (!isTransient(error)) throw error;
     }
   }
 

@@ -1,5 +1,5 @@
 /** Error responses as problem details (RFC 9457), with a `code` to branch on. */
-import { isTenureError, show, type TenureError, type TenureErrorCode } from '../../base/errors.js';
+import { isTenureError, isTransient, show, type TenureError, type TenureErrorCode } from '../../base/errors.js';
 import { describeTableError } from './table-errors.js';
 
 /** Codes specific to the API. All other codes are those of `TenureError`. */
@@ -91,19 +91,24 @@ export class Problem extends Error {
 /** Converts any error to a problem. Unexpected errors reveal no details. */
 export function asProblem(error: unknown): Problem {
   if (error instanceof Problem) return error;
-  if (isTenureError(error)) return new Problem(TENURE_STATUS[error.code], error.code, detailOf(error));
+  if (isTenureError(error)) return new Problem(statusOf(error), error.code, detailOf(error));
   return new Problem(500, 'Internal', 'The request failed unexpectedly. See the server log.');
 }
+
+const statusOf = (error: TenureError): number => (isTransient(error) ? 503 : TENURE_STATUS[error.code]);
 
 /** Replaces AWS's messages, which name roles and accounts. Those go only to the server log. */
 function detailOf(error: TenureError): string {
   const words = describeTableError(error);
   if (words === undefined) return error.message;
-  const remedy =
-    error.code === 'RequestFailed'
-      ? 'The outcome is unknown: retry the request.'
-      : 'An operator must fix this: see the server log.';
-  return `${words[0]!.toUpperCase()}${words.slice(1)}. ${remedy}`;
+  return `${words[0]!.toUpperCase()}${words.slice(1)}. ${remedyOf(error)}`;
+}
+
+function remedyOf(error: TenureError): string {
+  if (error.code === 'RequestFailed') return 'The outcome is unknown: retry the request.';
+  if (isTransient(error))
+    return 'Retry the request. If this continues, an operator must renew them: see the server log.';
+  return 'An operator must fix this: see the server log.';
 }
 
 export function problemResponse({ status, code, detail, extensions, headers }: Problem): Response {

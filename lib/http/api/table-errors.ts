@@ -1,5 +1,5 @@
 /** Descriptions of table errors for clients. They replace AWS's messages, which name roles, accounts and tables. */
-import type { TenureError, TenureErrorCode } from '../../base/errors.js';
+import { isCredentialLapse, type TenureError, type TenureErrorCode } from '../../base/errors.js';
 
 export const TABLE_UNRESPONSIVE = 'the table does not answer';
 
@@ -15,4 +15,7 @@ const DESCRIPTIONS: Partial<Record<TenureErrorCode, string>> = {
 };
 
 /** Undefined for errors that do not come from AWS, whose own messages are safe to show. */
-export const describeTableError = ({ code }: TenureError): string | undefined => DESCRIPTIONS[code];
+export const describeTableError = (error: TenureError): string | undefined =>
+  isCredentialLapse(error)
+    ? "the server's AWS credentials were refused, or could not be renewed"
+    : DESCRIPTIONS[error.code];

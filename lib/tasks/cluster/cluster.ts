@@ -1,6 +1,6 @@
 /** The public `Cluster` class, which validates input and wires the components together. */
 
-import { isTenureError, show, TenureError } from '../../base/errors.js';
+import { isTransient, show, TenureError } from '../../base/errors.js';
 import { anySet, anySignal, firstOf, Latch, type ReadonlyLatch } from '../../base/latch.js';
 import { badOption, checkInteger, checkKeys, definedOverrides } from '../../base/option-checks.js';
 import { checkId } from '../../election/candidate-id.js';
@@ -298,7 +298,7 @@ export class Cluster implements AsyncDisposable {
   /** A cluster is one partition, limited to 1,000 writes a second, and heartbeats must not be throttled. */
   async #checkCapacity(id: string, stop: ReadonlyLatch): Promise<void> {
     const count = await this.#countForCapacity(id, stop).catch((error) => {
-      if (!isTenureError(error, 'RequestFailed')) throw error;
+      if (!isTransient(error)) throw error;
       return 0; // registration retries until the table is reachable
     });
     if (count < MAX_MEMBERS) return;

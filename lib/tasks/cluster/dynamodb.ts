@@ -2,7 +2,7 @@
 
 import type { QueryCommandInput, QueryCommandOutput } from '@aws-sdk/client-dynamodb';
 import { DeleteItemCommand, QueryCommand, UpdateItemCommand } from '@aws-sdk/client-dynamodb';
-import { isTenureError, show, type TenureError } from '../../base/errors.js';
+import { isTenureError, isTransient, show, type TenureError } from '../../base/errors.js';
 import { tryParseJson } from '../../base/json-text.js';
 import { sendUpdate } from '../../dynamo/conditional-update.js';
 import { absent, below, either, is, renderUpdate, shapeOf, type Update } from '../../dynamo/expression.js';
@@ -186,7 +186,7 @@ export class DynamoClusterStore implements ClusterStore {
   /** Retries an idempotent request once, to hide a single lost request from the caller. */
   #sendWithRetry<T>(send: () => Promise<T>): Promise<T> {
     return this.#send(send).catch((error) => {
-      if (!isTenureError(error, 'RequestFailed')) throw error;
+      if (!isTransient(error)) throw error;
       return this.#send(send);
     });
   }

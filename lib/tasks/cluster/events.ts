@@ -1,6 +1,7 @@
 /** The events of a cluster. An exception in a listener becomes an `error` event and stops nothing. */
-import type { TenureError } from '../../base/errors.js';
+import { isCredentialLapse, type TenureError } from '../../base/errors.js';
 import { EventHub } from '../../base/event-hub.js';
+import { emitWarning } from '../../base/warnings.js';
 import type { Member } from './member.js';
 import type { Outages } from './outages.js';
 
@@ -36,6 +37,11 @@ export class ClusterEmitter extends EventHub<ClusterEvents> {
   }
 
   override emit<N extends ClusterEventName>(name: N, event: ClusterEvents[N]): boolean {
-    return (name === 'error' && this.outages.isRepeat(event as TenureError)) || super.emit(name, event);
+    if (name !== 'error') return super.emit(name, event);
+    const error = event as TenureError;
+    const isReported = this.outages.isRepeat(error) || super.emit(name, event);
+    // It is retried, perhaps for ever.
+    if (!isReported && isCredentialLapse(error)) emitWarning(error);
+    return isReported;
   }
 }

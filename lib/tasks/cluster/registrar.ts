@@ -5,7 +5,7 @@
  */
 
 import { type Instant, sleep } from '../../base/clock.js';
-import { isTenureError, isUnreadable, TenureError } from '../../base/errors.js';
+import { isTenureError, isTransient, isUnreadable, TenureError } from '../../base/errors.js';
 import { anySet, Latch } from '../../base/latch.js';
 import { retry } from '../../base/retry.js';
 import { Election } from '../../election/election.js';
@@ -249,7 +249,7 @@ class Registrar {
     const result = await retry(this.context, read, {
       maxDelayMs: READ_DELAY_MS,
       shouldRetry(error, failures) {
-        if (failures < READ_TRIES && isTenureError(error, 'RequestFailed')) return true;
+        if (failures < READ_TRIES && isTransient(error)) return true;
         throw error;
       },
     });

@@ -1,7 +1,7 @@
 /** Read-only views of a pool for operators and metrics: lane owners, backlogs and tasks. */
 
 import { sleep } from '../../base/clock.js';
-import { isTenureError, TenureError } from '../../base/errors.js';
+import { isDenied, TenureError } from '../../base/errors.js';
 import { JsonText, tryParseJson } from '../../base/json-text.js';
 import type { ReadonlyLatch } from '../../base/latch.js';
 import { badOption } from '../../base/option-checks.js';
@@ -201,7 +201,7 @@ export async function describePause(context: PoolContext, pausedAt: number): Pro
 
 /** A submitter may not list the members or the workers, and an observer may not read tasks. */
 export function unlessDenied(error: unknown): undefined {
-  if (!isTenureError(error, 'AccessDenied')) throw error;
+  if (!isDenied(error)) throw error;
 }
 
 /** Counts the tasks for the metrics, as long as any are recorded. */

@@ -4,7 +4,7 @@
  * late or twice.
  */
 import { every } from '../../../base/clock.js';
-import { isTenureError, TenureError } from '../../../base/errors.js';
+import { isTransient, TenureError } from '../../../base/errors.js';
 import { isThrottled } from '../../../dynamo/failure.js';
 import type { LogStore } from '../../../log/store.js';
 import type { CellContext, Relaying } from '../context.js';
@@ -210,6 +210,5 @@ export class Relay implements Relaying {
   }
 }
 
-/** Any other error is the table's own answer, which another gateway would get too. */
-const isUnreachable = (error: unknown): error is TenureError =>
-  isTenureError(error, 'RequestFailed') && !isThrottled(error as unknown);
+/** Another gateway has its own route and credentials. It would get any other error too. */
+const isUnreachable = (error: unknown): error is TenureError => isTransient(error) && !isThrottled(error as unknown);

@@ -1,5 +1,5 @@
 /** A read-only replica of a cell, for the console. It does not join the cell. */
-import { isTenureError } from '../../../base/errors.js';
+import { isTransient } from '../../../base/errors.js';
 import { TRIMMED } from '../../../log/store.js';
 import type { CellContext } from '../context.js';
 import type { MachineTypes } from '../machine.js';
@@ -36,7 +36,7 @@ export class CellObserver<M extends MachineTypes> {
         await this.#replica.catchUp();
         return replicated;
       } catch (error) {
-        if (isTenureError(error, 'RequestFailed')) throw error; // transient: keep the replica for the next call
+        if (isTransient(error)) throw error; // transient: keep the replica for the next call
         this.#replica = undefined;
         if (!(error instanceof OutOfSync || isDamage(error))) throw error;
       }

@@ -1,6 +1,6 @@
 /** The read path of a gateway: it keeps the local copy of the replicated state up to date with the log. */
 import { sleep } from '../../../base/clock.js';
-import { isTenureError } from '../../../base/errors.js';
+import { isTenureError, isTransient } from '../../../base/errors.js';
 import { Latch, type ReadonlyLatch } from '../../../base/latch.js';
 import type { Slot } from '../../../log/store.js';
 import type { CellContext } from '../context.js';
@@ -174,10 +174,11 @@ export class OutOfSync extends Error {
   override readonly name = 'OutOfSync';
 }
 
-const TRANSIENT: readonly string[] = ['RequestFailed', 'InternalError', 'SnapshotGone'];
+const RECOVERABLE: readonly string[] = ['InternalError', 'SnapshotGone'];
 
 /** Reports an error that is transient, or that an operator can fix while the cell waits. Rethrows any other error. */
 export function reportRecoverable({ report }: Pick<CellContext, 'report'>, error: unknown): void {
-  if (!isTenureError(error) || !(error.permanent || TRANSIENT.includes(error.code))) throw error;
+  if (!isTenureError(error) || !(error.permanent || isTransient(error) || RECOVERABLE.includes(error.code)))
+    throw error;
   report(error);
 }

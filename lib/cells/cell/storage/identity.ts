@@ -5,7 +5,7 @@
 import { hash } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
 import { QueryCommand } from '@aws-sdk/client-dynamodb';
-import { isTenureError, show, TenureError } from '../../../base/errors.js';
+import { isTransient, show, TenureError } from '../../../base/errors.js';
 import { tryParseJson } from '../../../base/json-text.js';
 import { type Item, toItem } from '../../../dynamo/item.js';
 import { sendCommand } from '../../../dynamo/send.js';
@@ -57,7 +57,7 @@ export const writeHead = (place: CellPlace, head: Head): Promise<void> =>
 export async function identityOf(place: CellPlace, head: Head, needsId = false): Promise<Identity> {
   const { client, tableName } = place;
   const table = await sent(place, () => describeTable(client, tableName)).catch((error) => {
-    if (needsId && isTenureError(error, 'RequestFailed')) throw error;
+    if (needsId && isTransient(error)) throw error;
     return undefined;
   });
   return { head, table: plainTableName(tableName), tableId: table?.Replicas?.length ? undefined : table?.TableId };

@@ -3,7 +3,7 @@
  * its lease, so each is tried again by itself. While the table answers nothing at all, each is sent once.
  */
 import type { CallOptions } from '../../../base/call-options.js';
-import { isTenureError } from '../../../base/errors.js';
+import { isDenied, isTransient } from '../../../base/errors.js';
 import { isThrottled } from '../../../dynamo/failure.js';
 import type { LogStore } from '../../../log/store.js';
 import type { CellContext } from '../context.js';
@@ -82,10 +82,10 @@ export function persistentLog(
         };
         const onError = (error: unknown) => {
           if (!inFlight.delete(one)) return;
-          if (isTenureError(error, 'AccessDenied')) disruptions.denials.onDenied(access);
-          const isTransient = isTenureError(error, 'RequestFailed');
-          if (isTransient && inFlight.size > 0) return;
-          if (isTransient && retries && plan(quickRetryMs(leaseMs) * (isThrottled(error) ? 2 : 1), LAST_RETRY)) return;
+          if (isDenied(error)) disruptions.denials.onDenied(access);
+          if (isTransient(error) && inFlight.size > 0) return;
+          if (isTransient(error) && retries && plan(quickRetryMs(leaseMs) * (isThrottled(error) ? 2 : 1), LAST_RETRY))
+            return;
           end();
           reject(error);
         };

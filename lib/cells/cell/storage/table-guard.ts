@@ -6,9 +6,9 @@
 import { isDeepStrictEqual } from 'node:util';
 import { DescribeTableCommand } from '@aws-sdk/client-dynamodb';
 import type { Clock, Instant } from '../../../base/clock.js';
-import { isTenureError, show, TenureError } from '../../../base/errors.js';
+import { isDenied, isTenureError, show, TenureError } from '../../../base/errors.js';
 import { systemRandom } from '../../../base/random.js';
-import { hasRefusedCredentials, isConditionFailure } from '../../../dynamo/failure.js';
+import { isConditionFailure } from '../../../dynamo/failure.js';
 import { intercepted, sendCommand } from '../../../dynamo/send.js';
 import { elapsedForHolder } from '../../../lease/timing.js';
 import { type LogStore, type Slot, TRIMMED } from '../../../log/store.js';
@@ -219,8 +219,7 @@ export class TableGuard {
       const options = { timeoutMs: this.#isMissing ? undefined : this.timings.leaseMs / 4 };
       return (await sent(unguarded, () => sendCommand(unguarded.client, command, options))).Table?.TableId;
     } catch (error) {
-      const lacksPermission = isTenureError(error, 'AccessDenied') && !hasRefusedCredentials(error);
-      if (this.#isMissing && !lacksPermission) throw error;
+      if (this.#isMissing && !isDenied(error)) throw error;
       return undefined;
     }
   }

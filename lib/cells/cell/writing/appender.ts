@@ -5,7 +5,7 @@
  */
 
 import { type Instant, sleep } from '../../../base/clock.js';
-import { isTenureError, type TenureError } from '../../../base/errors.js';
+import { isTenureError, isTransient, type TenureError } from '../../../base/errors.js';
 import { Latch, type ReadonlyLatch } from '../../../base/latch.js';
 import { backoffMs } from '../../../base/retry.js';
 import { isThrottled } from '../../../dynamo/failure.js';
@@ -174,7 +174,7 @@ export class Appender<M extends MachineTypes> {
         if (!this.hasLease) this.context.report(throttled);
         maxDelayMs = THROTTLED_RETRY * timings.leaseMs;
       } catch (error) {
-        const isPartial = isTenureError(error, 'RequestFailed') && this.disruptions.reachesTable;
+        const isPartial = isTransient(error) && this.disruptions.reachesTable;
         if (isPartial) maxDelayMs = quickRetryMs(timings.leaseMs);
         // Quick retries must not flood the operator's log.
         if (!isPartial || clock.now().mono - this.#reportedAt >= timings.leaseMs / 3) {

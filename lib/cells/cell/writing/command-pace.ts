@@ -1,6 +1,6 @@
 /** The pace of a long job outside a serving gateway, such as an operator's command. */
 import { type Clock, sleep } from '../../../base/clock.js';
-import { isTenureError } from '../../../base/errors.js';
+import { isTransient } from '../../../base/errors.js';
 import { systemRandom } from '../../../base/random.js';
 import { retry } from '../../../base/retry.js';
 import { MAX_STEP_UNITS, type Pace } from './pace.js';
@@ -22,7 +22,7 @@ export function commandPace(clock: Clock, writeBudget = Number.POSITIVE_INFINITY
       const result = await retry({ clock, chance: systemRandom }, request, {
         maxDelayMs: MAX_DELAY_MS,
         shouldRetry(error, failures) {
-          if (isTenureError(error, 'RequestFailed') && failures < MAX_FAILURES) return true;
+          if (isTransient(error) && failures < MAX_FAILURES) return true;
           throw error;
         },
       });

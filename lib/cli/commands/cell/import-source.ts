@@ -1,6 +1,6 @@
 /** The interface between `tenure cell import` and each kind of source. */
 import { existsSync } from 'node:fs';
-import type { TenureError } from '../../../base/errors.js';
+import { isCredentialLapse, type TenureError } from '../../../base/errors.js';
 import type { JoinCellOptions } from '../../../cells/gateway/join.js';
 import type { Migration } from '../../../cells/gateway/migration.js';
 import type { CommandCall } from '../../command.js';
@@ -35,8 +35,8 @@ export interface ImportSource {
 /** Shows what the operator must act on, such as an unsafe table, but not the requests that are retried. */
 export const reportTo =
   ({ warn }: ImportCall) =>
-  ({ code, permanent, message }: TenureError): void => {
-    if (permanent || code === 'BadOption') warn(message);
+  (error: TenureError): void => {
+    if (error.permanent || isCredentialLapse(error) || error.code === 'BadOption') warn(error.message);
   };
 
 export const SOURCE_KINDS = ['zookeeper', 'etcd', 'consul', 'eureka', 'file'] as const;

@@ -2,7 +2,7 @@
 import type { Command } from 'commander';
 import { realClock } from '../../../base/clock.js';
 import { formatDuration } from '../../../base/durations.js';
-import { isTenureError, show } from '../../../base/errors.js';
+import { isTenureError, isTransient, show } from '../../../base/errors.js';
 import { type Heartbeat, HeartbeatWatch } from '../../../cells/cell/liveness/heartbeats.js';
 import type { ProtocolName } from '../../../names/protocols.js';
 import type { CommandCall, ToAction } from '../../command.js';
@@ -63,7 +63,7 @@ async function list({ args, connection, options, print, note, json, style }: Com
     try {
       cells.push(await summaryOf(connection, name));
     } catch (error) {
-      if (isTenureError(error, 'TableMissing') || isTenureError(error, 'RequestFailed')) throw error;
+      if (isTenureError(error, 'TableMissing') || isTransient(error)) throw error;
       note(`tenure: Cell ${show(name)}: ${explainError(error, connection).message}`);
     }
   }

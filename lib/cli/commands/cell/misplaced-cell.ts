@@ -1,5 +1,5 @@
 /** Finds a cell that is in the elections table, where earlier releases of `cell import` and `console --cell` put and read it by default. */
-import { isTenureError, show } from '../../../base/errors.js';
+import { isTenureError, isTransient, show } from '../../../base/errors.js';
 import type { CommandCall } from '../../command.js';
 import { usage } from '../../failure.js';
 import { explainError } from '../../output/explain-error.js';
@@ -28,7 +28,7 @@ export async function checkCellTable(
   const cell = `Cell ${show(name)}`;
   if (inOther.status === 'rejected') {
     // A gateway's role need not reach the elections table. That matters only if the cell may be about to be created.
-    const mayBeCreated = inOwn.status === 'fulfilled' ? !inOwn.value : isTenureError(inOwn.reason, 'RequestFailed');
+    const mayBeCreated = inOwn.status === 'fulfilled' ? !inOwn.value : isTransient(inOwn.reason);
     if (!mayBeCreated) return;
     const { message } = explainError(inOther.reason, { tableName: other, place: connection.place });
     warn(

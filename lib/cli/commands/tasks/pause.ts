@@ -1,7 +1,7 @@
 /** `tenure pool pause|resume <pool>`, and what other commands say about a paused pool. */
 import type { Command } from 'commander';
 import { formatTime } from '../../../base/durations.js';
-import { isTenureError } from '../../../base/errors.js';
+import { isDenied } from '../../../base/errors.js';
 import type { Paused, Workforce } from '../../../tasks/workforce/index.js';
 import type { CommandCall, ToAction } from '../../command.js';
 import { EXIT } from '../../failure.js';
@@ -58,7 +58,7 @@ function resume(call: CommandCall<object>): Promise<number> {
 /** @returns `unknown` for a role that may read only the index of the tasks table, such as `pool-observer` */
 export function readPause(pool: Workforce): Promise<Paused | undefined | 'unknown'> {
   return pool.paused().catch((error) => {
-    if (isTenureError(error, 'AccessDenied')) return 'unknown' as const;
+    if (isDenied(error)) return 'unknown' as const;
     throw error;
   });
 }

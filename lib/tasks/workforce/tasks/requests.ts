@@ -1,9 +1,8 @@
 /** How a pool retries its requests: a bounded number of times for a caller, and for as long as it takes in the background. */
 import { sleep } from '../../../base/clock.js';
-import { isTenureError, show, TenureError } from '../../../base/errors.js';
+import { isTenureError, isTransient, show, TenureError } from '../../../base/errors.js';
 import { Latch, type ReadonlyLatch } from '../../../base/latch.js';
 import { backoffMs, retry } from '../../../base/retry.js';
-import { mayPassWithinLease } from '../../../dynamo/failure.js';
 import type { PoolContext } from '../context.js';
 import { batchesOf } from './batches.js';
 import { expiresAt } from './policy.js';
@@ -30,7 +29,7 @@ export async function withRetries<T>(
     try {
       return await send();
     } catch (error) {
-      if (!isTenureError(error, 'RequestFailed')) throw error;
+      if (!isTenureError(error) || !isTransient(error)) throw error;
       if (progress.taken > taken) {
         taken = progress.taken;
         failures = 0;
@@ -47,7 +46,7 @@ export async function withRetries<T>(
 /**
  * Retries until there is a response. A request that keeps failing is reported.
  * @param giveUp allows one more try
- * @param isTransient the default suits a worker, whose lease limits the retries
+ * @param isRetried selects the errors to retry
  * @returns undefined if it gave up
  */
 export async function untilAnswered<T>(
@@ -55,12 +54,12 @@ export async function untilAnswered<T>(
   giveUp: ReadonlyLatch,
   send: () => Promise<T>,
   maxDelayMs = cluster.timings.renewMs,
-  isTransient: (error: TenureError) => boolean = mayPassWithinLease,
+  isRetried: (error: TenureError) => boolean = isTransient,
 ): Promise<T | undefined> {
   const { clock, emitter } = cluster;
   const reportAt = clock.now().mono + REPORT_AFTER_MS;
   const shouldRetry = (error: unknown) => {
-    if (!isTenureError(error) || !isTransient(error)) throw error;
+    if (!isTenureError(error) || !isRetried(error)) throw error;
     if (clock.now().mono >= reportAt) {
       emitter.emit('error', error);
       failing.add(send);

@@ -66,11 +66,10 @@ async function untilEnded(
 ): Promise<void> {
   const { clock, pollMs } = context.cluster;
   const first = keys[0]!;
-  const isTransient = ({ code }: TenureError) => code === 'RequestFailed';
   for (let wanted = keys.filter((key) => isOpen(found, key)); !stop.isSet; wanted = [first]) {
     const eventual = wanted.every((key) => found.has(key));
     const read = async () => (stop.isSet ? [] : context.tasks.readAll(wanted, { eventual }));
-    for (const [key, task] of (await untilAnswered(context, stop, read, 10 * pollMs, isTransient)) ?? []) {
+    for (const [key, task] of (await untilAnswered(context, stop, read, 10 * pollMs)) ?? []) {
       if (task !== undefined || !eventual) found.set(key, task); // a replica may not have it yet
     }
     if (!isOpen(found, first)) return;

@@ -1,7 +1,7 @@
 /** Validates and submits tasks, retrying after transient failures. */
 
 import { sleep } from '../../../base/clock.js';
-import { isTenureError, TenureError } from '../../../base/errors.js';
+import { isDenied, isTenureError, TenureError } from '../../../base/errors.js';
 import { isSameJson } from '../../../base/json-text.js';
 import { badOption, checkFlag, checkInteger, checkKeys } from '../../../base/option-checks.js';
 import { isPlain, PLAIN_TEXT_RULE } from '../../../base/plain-text.js';
@@ -266,7 +266,7 @@ async function submitUnordered(
   const hints = announced.flatMap(([key, { lane, due }]) => (existing.has(key) ? [] : { lane, due }));
   if (hints.length > 0) await waitForHint(context, context.waker.notify(hints));
   return readEach(context, [...existing]).catch((error) => {
-    if (!isTenureError(error, 'AccessDenied')) throw error;
+    if (!isDenied(error)) throw error;
     return new Map([...existing].map((key) => [key, error]));
   });
 }

@@ -4,7 +4,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import type { TenureError } from '../../../../lib/base/errors.js';
 import { startGateway } from '../../../../lib/cells/gateway/gateway.js';
 import { registryProtocol } from '../../../../lib/cells/registry/protocol.js';
-import { startProxy } from '../../../support/fault-proxy.js';
+import { type FaultProxy, startProxy } from '../../../support/fault-proxy.js';
 import { ignoreStalls } from '../../../support/ignore-stalls.js';
 import { freshTable, type TestTable } from '../../../support/table.js';
 import { until } from '../../../support/until.js';
@@ -33,13 +33,22 @@ async function serve({ endpoint, tableName, clientAt }: TestTable) {
   };
 }
 
-test('the writer serves through the other gateway while it cannot reach the table, and says so', async () => {
+/** Each starts a failure, and returns the function that ends it. */
+const FAILURES: Record<string, (proxy: FaultProxy) => () => void> = {
+  'it cannot reach the table': (proxy) => {
+    proxy.partition(true);
+    return () => proxy.partition(false);
+  },
+  'its credentials are refused': (proxy) => proxy.on(() => ({ kind: 'refuse', name: 'ExpiredTokenException' })),
+};
+
+test.each(Object.entries(FAILURES))('the writer relays through the other gateway while %s', async (_, fail) => {
   const table = await freshTable();
   const writer = await serve(table);
   const other = await serve(table);
   await until('forwarding', () => other.has('cell_forwarding 1'));
 
-  writer.proxy.partition(true);
+  const recover = fail(writer.proxy);
   await until('relaying', () => writer.has('cell_relaying 1'));
   for (const [from, to] of [
     [writer, other],
@@ -55,6 +64,6 @@ test('the writer serves through the other gateway while it cannot reach the tabl
   );
   expect([...writer.errors, ...other.errors].map(({ code }) => code)).not.toContain('MembershipLost');
 
-  writer.proxy.partition(false);
+  recover();
   await until('its return to the table', () => writer.has('cell_relaying 0'));
 });

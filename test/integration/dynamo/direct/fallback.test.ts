@@ -1,6 +1,6 @@
 /** A refused direct request is tried through the SDK, which takes over only if the way of sending was the cause. */
 import { DynamoDBClient, type DynamoDBClientConfig, PutItemCommand } from '@aws-sdk/client-dynamodb';
-import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest';
+import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { acquireClient } from '../../../../lib/dynamo/client.js';
 import type { Sender } from '../../../../lib/dynamo/send.js';
 import { ignoreStalls } from '../../../support/ignore-stalls.js';
@@ -49,8 +49,6 @@ async function expectStillDirect(sender: Sender): Promise<void> {
 }
 
 test.each<[string, Answer]>([
-  ['a wrong signature', refusal('InvalidSignatureException')],
-  ['an incomplete signature', refusal('IncompleteSignatureException')],
   ['a denial that names no policy', refusal('AccessDeniedException', 'Access denied.')],
   ['an unreadable body', refusal('SerializationException')],
   ['an invalid body', refusal('ValidationException')],
@@ -64,10 +62,38 @@ test.each<[string, Answer]>([
   expect(warnings).toEqual([expect.stringContaining('TENURE_DIRECT_REQUESTS=false')]);
 });
 
+describe.each(['InvalidSignatureException', 'IncompleteSignatureException', 'UnrecognizedClientException'])(
+  '%s',
+  (name) => {
+    test('for every direct request makes the SDK take over, after the second time', async () => {
+      const sender = await ready();
+      answer(refusal(name));
+      for (let n = 0; n < 3; n += 1) await sender.send(put());
+      expect(paths()).toEqual(['direct', 'sdk', 'direct', 'sdk', 'sdk']);
+      expect(warnings).toEqual([expect.stringContaining('TENURE_DIRECT_REQUESTS=false')]);
+    });
+
+    test('for one moment changes nothing, even for the first direct requests', async () => {
+      const sender = await ready();
+      answer(refusal(name));
+      await Promise.all([sender.send(put()), sender.send(put())]);
+      await expectStillDirect(sender);
+    });
+
+    test('changes nothing once a direct request has been accepted', async () => {
+      const sender = await ready();
+      await sender.send(get());
+      answer(refusal(name));
+      for (let n = 0; n < 3; n += 1) await sender.send(put());
+      await expectStillDirect(sender);
+    });
+  },
+);
+
 test('a failed condition counts as acceptance, and a later user of the client starts with the SDK', async () => {
   const client = new DynamoDBClient(stub.config());
   const sender = await ready({}, client);
-  answer(refusal('InvalidSignatureException'), refusal('ConditionalCheckFailedException'));
+  answer(refusal('SerializationException'), refusal('ConditionalCheckFailedException'));
   expect(await outcomeOf(sender, put())).toMatchObject({ name: 'ConditionalCheckFailedException' });
   const later = acquireClient({ tableName: 't', requestTimeoutMs: 500_000, client });
   onTestFinished(() => later.release());

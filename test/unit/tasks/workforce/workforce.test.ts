@@ -1,7 +1,6 @@
 /** The workforce's API: submitting, waiting, cancelling, and errors for invalid input. */
 
-import { describe, expect, test, vi } from 'vitest';
-import { classifyError } from '../../../../lib/dynamo/failure.js';
+import { expect, test, vi } from 'vitest';
 import { Workforce, type WorkforceOptions } from '../../../../lib/tasks/workforce/index.js';
 import type { Handler } from '../../../../lib/tasks/workforce/tasks/claim.js';
 import type { SubmitOptions } from '../../../../lib/tasks/workforce/tasks/submission.js';
@@ -36,27 +35,6 @@ test('tasks are scattered, and their results gathered in the same order', async 
     return results;
   };
   expect(await within(gathered())).toEqual(keys.map((key) => ({ key, state: 'done', value: 'done by a', tries: 0 })));
-});
-
-describe('with an expired session token', () => {
-  const expired = () => classifyError('A request', Object.assign(new Error('No'), { name: 'ExpiredTokenException' }));
-
-  test('a worker records its result once the token is renewed', async () => {
-    const { hand, in: within } = await scene();
-    vi.spyOn(hand.pool.context.tasks, 'end').mockRejectedValueOnce(expired()).mockRejectedValueOnce(expired());
-    const started = vi.fn();
-    hand.pool.on('started', started);
-    await within(hand.pool.submit({}, { key: 'x' }));
-    expect(await within(hand.pool.result('x'))).toMatchObject({ state: 'done' });
-    expect(started).toHaveBeenCalledOnce();
-  });
-
-  test('waiting for a result fails', async () => {
-    const { hand, in: within } = await scene();
-    await within(hand.pool.submit({}, { key: 'x', delayMs: 60_000 }));
-    vi.spyOn(hand.pool.context.tasks, 'readAll').mockRejectedValue(expired());
-    await expect(within(hand.pool.result('x'))).rejects.toMatchObject({ code: 'AccessDenied' });
-  });
 });
 
 test('a key has one task, and an unknown key is an error', async () => {
