@@ -15,6 +15,7 @@ import { invalid, Problem } from '../api/problem.js';
 import type { RequestOf, ResponseOf } from '../api/routes.js';
 import type { ApiTable } from '../api/table.js';
 import { ClientLiveness } from './client-liveness.js';
+import { isHealthy } from './health-url.js';
 
 type CampaignRequest = RequestOf<'Campaign'>;
 type State = ResponseOf<'AgentLeadership'>;
@@ -304,11 +305,4 @@ class Session {
     this.#changed.abort();
     this.#changed = new AbortController();
   }
-}
-
-/** Calls the client's health URL. Redirects are refused, because they could lead to another host. */
-async function isHealthy(url: string, signal: AbortSignal): Promise<boolean> {
-  const response = await fetch(url, { signal, redirect: 'error' });
-  await response.body?.cancel();
-  return response.ok;
 }

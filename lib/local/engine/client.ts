@@ -1,5 +1,6 @@
 /** Connects to an engine: a client for this process, and the equivalent environment for child processes. */
 import { DynamoDBClient, type DynamoDBClientConfig } from '@aws-sdk/client-dynamodb';
+import { isLoopback } from '../../base/loopback.js';
 import { nodeProxyEnv } from '../../base/node-proxy.js';
 import { QUIET_SDK_ENV, quietSdk } from './quiet-sdk.js';
 
@@ -48,12 +49,9 @@ export function engineEnv(endpoint: string): Record<string, string> {
 
 /** A proxy cannot reach an engine on this host's loopback address. */
 function bypassingProxy(endpoint: string): Record<string, string> {
-  const proxyEnv = nodeProxyEnv();
-  if (proxyEnv === undefined) return {};
   const { hostname } = new URL(endpoint);
-  if (!/^(localhost$|127\.)/.test(hostname)) return {};
-  const others = proxyEnv.no_proxy || proxyEnv.NO_PROXY;
-  return { no_proxy: others ? `${others},${hostname}` : hostname };
+  const exempt = isLoopback(endpoint) ? nodeProxyEnv(hostname)?.no_proxy : undefined;
+  return exempt === undefined ? {} : { no_proxy: exempt };
 }
 
 interface Credentials {

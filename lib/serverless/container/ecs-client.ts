@@ -1,6 +1,7 @@
 /** Requests to ECS. They borrow the signer of a DynamoDB client, so that the package needs no client for ECS. */
 import type { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { tryParseJson } from '../../base/json-text.js';
+import { nodeProxyAgent } from '../../base/node-proxy.js';
 import { exchange } from '../../dynamo/direct/exchange.js';
 
 const TIMEOUT_MS = 10_000;
@@ -55,7 +56,8 @@ export function ecsClient({ config }: DynamoDBClient, endpoint: string): Ecs {
     );
     // A connection would not survive the minute until the next tick.
     const sent = { ...signed.headers, connection: 'close' };
-    const reply = await exchange(address, sent, Buffer.from(body), AbortSignal.timeout(TIMEOUT_MS));
+    const route = { ...address, agent: nodeProxyAgent(protocol) };
+    const reply = await exchange(route, sent, Buffer.from(body), AbortSignal.timeout(TIMEOUT_MS));
     if (reply.body instanceof Error) throw reply.body;
     return { status: reply.statusCode, body: tryParseJson(reply.body.toString()) ?? {} };
   };

@@ -2,7 +2,7 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readlinkSync } from 'node:fs';
-import { type AgentOptions, Agent as HttpAgent } from 'node:http';
+import http, { type AgentOptions, createServer, Agent as HttpAgent } from 'node:http';
 import https from 'node:https';
 import { connect } from 'node:net';
 import { DynamoDBClient, type DynamoDBClientConfig } from '@aws-sdk/client-dynamodb';
@@ -12,17 +12,21 @@ import { type AnyDynamoDBClient, acquireClient } from '../../../lib/dynamo/clien
 import { signedRequest } from '../../../lib/dynamo/signed-request.js';
 import { GUARDIAN_PROGRAM } from '../../../lib/election/guardian/guardian-program.js';
 import { sqsTimerSender } from '../../../lib/election/timers/sqs-queue.js';
+import { isHealthy } from '../../../lib/http/agent/health-url.js';
 import { engineEnv } from '../../../lib/local/engine/client.js';
 import { endWithParent } from '../../../lib/local/process/end-with-parent.js';
+import { ecsClient } from '../../../lib/serverless/container/ecs-client.js';
 import { certificate } from '../../support/certificate.js';
 import { ignoreStalls } from '../../support/ignore-stalls.js';
 import { ON_LINUX, onlyIf } from '../../support/skips.js';
-import { get, Stub } from './direct/stub.js';
+import { get, reply, Stub } from './direct/stub.js';
 
 ignoreStalls();
 
 const WITH_NODE_PROXY = onlyIf(process.allowedNodeEnvironmentFlags.has('--use-env-proxy'), 'Node 24.5');
 const { key, cert } = certificate();
+/** Not a loopback address, although a connection to it reaches the stubs of this host. */
+const ELSEWHERE = '0.0.0.0';
 
 let table: Stub;
 /** It answers plain requests itself. */
@@ -32,9 +36,10 @@ beforeEach(async () => {
   const environment = { ...engineEnv(table.endpoint), AWS_ENDPOINT_URL: table.endpoint };
   for (const [name, value] of Object.entries(environment)) vi.stubEnv(name, value);
 });
-const { globalAgent } = https;
+const globalAgents = { http: http.globalAgent, https: https.globalAgent };
 afterEach(() => {
-  https.globalAgent = globalAgent;
+  http.globalAgent = globalAgents.http;
+  https.globalAgent = globalAgents.https;
   vi.unstubAllEnvs();
 });
 
@@ -43,7 +48,9 @@ const counts = () => ({ proxy: proxy.received.length, table: table.received.leng
 
 /** Has the effect of `NODE_USE_ENV_PROXY=1`. */
 function tellNode(more: object = {}): void {
-  https.globalAgent = new https.Agent({ proxyEnv: { ...proxyEnv(), ...more } } as AgentOptions);
+  const options = { proxyEnv: { ...proxyEnv(), ...more } } as AgentOptions;
+  http.globalAgent = new http.Agent(options);
+  https.globalAgent = new https.Agent(options);
 }
 
 function proxiedClient(): DynamoDBClient {
@@ -74,6 +81,27 @@ async function sendByGuardian(client: AnyDynamoDBClient | undefined, env: object
   endWithParent(child);
   child.stdin.write(`${JSON.stringify({ key: 1, request, leaseMs: 60_000, wake: { election: 'e', to: [] } })}\n`);
   await once(child, 'exit');
+}
+
+/** Points the default clients at the table under another host name. @returns the endpoint */
+function useHost(host: string): string {
+  const endpoint = `http://${host}:${table.port}`;
+  for (const name of ['AWS_ENDPOINT_URL', 'AWS_ENDPOINT_URL_DYNAMODB']) vi.stubEnv(name, endpoint);
+  return endpoint;
+}
+
+/** Sends eight requests, with each kind of client that Tenure creates. */
+async function sendByEveryClient(host: string): Promise<void> {
+  const endpoint = useHost(host);
+  await sendTwo();
+  const connection = new Connection({ table: 'tenure', color: false });
+  onTestFinished(() => connection.close());
+  await connection.client.send(get());
+  await sendTwo(connection.client);
+  const send = sqsTimerSender(`${endpoint}/1/timers`, connection.client);
+  await expect(send({ election: 'e', key: 'k', term: 1, beat: 0 }, 1)).rejects.toThrow(/Checksum/); // the stub sends none
+  await ecsClient(connection.client, endpoint)('ListTasks', {}, Date.now());
+  await sendByGuardian(undefined);
 }
 
 /** Makes the proxy open tunnels. @returns the number of bytes that they have carried to the table */
@@ -111,26 +139,41 @@ test("a guardian sends through the tunnel of a third-party agent's proxy", ON_LI
 });
 
 describe("with Node's support for proxies", WITH_NODE_PROXY, () => {
-  test('the default client and the command use the proxy', async () => {
+  test('the default client, the command, the guardian, timers and ECS use the proxy', ON_LINUX, async () => {
     tellNode();
-    await sendTwo();
-    const connection = new Connection({ table: 'tenure', color: false });
-    onTestFinished(() => connection.close());
-    await connection.client.send(get());
-    await sendTwo(connection.client);
-    expect(counts()).toEqual({ proxy: 5, table: 0 });
+    await sendByEveryClient(ELSEWHERE);
+    expect(counts()).toEqual({ proxy: 8, table: 0 });
   });
 
-  test('NO_PROXY applies', async () => {
-    tellNode({ NO_PROXY: '127.0.0.1' });
+  test.each(['127.0.0.1', 'localhost'])('none of them uses it for %s', ON_LINUX, async (host) => {
+    tellNode({ NO_PROXY: '.internal' });
+    await sendByEveryClient(host);
+    expect(counts()).toEqual({ proxy: 0, table: 8 });
+  });
+
+  test.each(['127.8.9.10', '[::1]'])('the default client bypasses it for %s', ON_LINUX, async (host) => {
+    const server = createServer((request, response) => table.server.emit('request', request, response));
+    await once(server.listen(table.port, host.replace(/[[\]]/g, '')), 'listening');
+    onTestFinished(() => void server.close());
+    tellNode();
+    useHost(host);
     await sendTwo();
     expect(counts()).toEqual({ proxy: 0, table: 2 });
   });
 
-  test("the default client's guardian uses the proxy", ON_LINUX, async () => {
+  test("the agent's health check bypasses it", async () => {
     tellNode();
-    await sendByGuardian(undefined);
-    expect(counts()).toEqual({ proxy: 1, table: 0 });
+    expect(await isHealthy(table.endpoint, AbortSignal.timeout(60_000))).toBe(true);
+    table.answer = reply(302, '', { location: proxy.endpoint });
+    expect(await isHealthy(table.endpoint, AbortSignal.timeout(60_000))).toBe(false);
+    expect(counts()).toEqual({ proxy: 0, table: 2 });
+  });
+
+  test('NO_PROXY applies', async () => {
+    tellNode({ NO_PROXY: ELSEWHERE });
+    useHost(ELSEWHERE);
+    await sendTwo();
+    expect(counts()).toEqual({ proxy: 0, table: 2 });
   });
 
   test("a client's own proxy carries its requests, its guardian's and its expiry timers", ON_LINUX, async () => {
