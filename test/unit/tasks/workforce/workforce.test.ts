@@ -1,6 +1,6 @@
 /** The workforce's API: submitting, waiting, cancelling, and errors for invalid input. */
 
-import { expect, test, vi } from 'vitest';
+import { describe, expect, test, vi } from 'vitest';
 import { Workforce, type WorkforceOptions } from '../../../../lib/tasks/workforce/index.js';
 import type { Handler } from '../../../../lib/tasks/workforce/tasks/claim.js';
 import type { SubmitOptions } from '../../../../lib/tasks/workforce/tasks/submission.js';
