@@ -1,5 +1,18 @@
 /** Tenure resolves nothing of the user's before all aspects have run, because CDK would keep the early result. */
-import { App, Aspects, CfnOutput, CfnResource, Fn, Lazy, NestedStack, Stack, Stage, Tags } from 'aws-cdk-lib';
+import {
+  App,
+  AspectPriority,
+  Aspects,
+  CfnOutput,
+  CfnResource,
+  Fn,
+  Lazy,
+  NestedStack,
+  Stack,
+  Stage,
+  Tag,
+  Tags,
+} from 'aws-cdk-lib';
 import { Annotations, Match, Template } from 'aws-cdk-lib/assertions';
 import { Alarm } from 'aws-cdk-lib/aws-cloudwatch';
 import { SnsAction } from 'aws-cdk-lib/aws-cloudwatch-actions';
@@ -85,7 +98,8 @@ describe('with a function that is connected from another stack', () => {
   test('an aspect may tag a stack that was already visited', () => {
     const { first, last } = connected();
     new Queue(first, 'Queue');
-    onVisit(last, (node) => node === last && Tags.of(first).add('team', 'shop'), 200);
+    const tagFirst = () => Aspects.of(first).add(new Tag('team', 'shop'), { priority: AspectPriority.MUTATING });
+    onVisit(last, (node) => node === last && tagFirst());
     expect(textOf(first)).toContain('"shop"');
   });
 

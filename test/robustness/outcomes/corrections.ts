@@ -126,6 +126,12 @@ export interface Price {
 
 export const PRICES: readonly Price[] = [
   {
+    releases: ['0.6'],
+    regression: /^surrounded apps of 0\.5, seed (4|6|17): emitters of two series for each metric: /,
+    reason: "Connected ECS tasks have their variables again, including the one that `series: 'both'` sets.",
+    heading: 'Upgrading from 0.6',
+  },
+  {
     releases: ['0.4'],
     regression: /^tasks under faults, seed 8: healthy tasks given up: 1,/,
     reason: 'Code that blocks the process at each start of a task that runs alone cannot be told from its handler.',
