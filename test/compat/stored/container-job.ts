@@ -4,8 +4,6 @@ import { runProgram } from '../builds.js';
 import { writeSnapshot } from '../snapshots.js';
 import type { Deployment } from './deployment.js';
 
-export const containerFunctionOf = (root: string): string => join(root, 'dist/lambda/container-job.js');
-
 /** Invokes the function while ECS reports the task in this state. Returns the operations that ECS received. */
 export async function tickContainer({ build, tables }: Deployment, handlerFile: string, task: object) {
   const output = await runProgram('tick-container.ts', build, { handlerFile, tableName: tables.leases, task });
@@ -18,7 +16,8 @@ export async function readContainerJob({ election }: Deployment) {
 }
 
 export async function recordContainerJob(deployment: Deployment, release: string): Promise<void> {
-  const tick = () => tickContainer(deployment, containerFunctionOf(deployment.build.root), { lastStatus: 'RUNNING' });
+  const handlerFile = join(deployment.build.root, 'dist/lambda/container-job.js');
+  const tick = () => tickContainer(deployment, handlerFile, { lastStatus: 'RUNNING' });
   await tick();
   await deployment.election('job-container').requestRun();
   await tick();
