@@ -149,6 +149,14 @@ describe("an alarm that must move to the election's stack", () => {
     expect(movedAlarmIn(core)).toBeDefined();
   });
 
+  test("is on the election's dashboard", () => {
+    const { election, fn, core } = almostCyclic();
+    election.connect(fn);
+    new CfnOutput(core, 'Name', { value: fn.functionName });
+    const dashboards = Template.fromStack(core).findResources('AWS::CloudWatch::Dashboard');
+    expect(JSON.stringify(dashboards)).toContain('CandidateErrors');
+  });
+
   test("gets the tags and the actions of the user's aspects, once", () => {
     const { root, election, fn, core } = almostCyclic();
     election.connect(fn);
