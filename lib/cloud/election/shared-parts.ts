@@ -14,13 +14,12 @@ import { settingsOf } from '../shared/function-settings.js';
 import { isDefinedInApp } from '../shared/grants.js';
 import type { ILeaseTable, SharedSettings } from '../shared/lease-table-grants.js';
 import { deadLetters } from '../shared/queues.js';
-import { expressionOf } from '../shared/resolving.js';
 import { checkDrift } from '../shared/timings.js';
 import { LeadershipEvents } from './leadership-events.js';
 import { Watchdog } from './watchdog.js';
 
 /** The parts of each table, per stage. Separately deployed stages cannot share resources. */
-const KNOWN = processWide('shared-parts', () => new WeakMap<IConstruct, Map<string, SharedParts>>());
+const KNOWN = processWide('shared-parts-by-table', () => new WeakMap<IConstruct, Map<ILeaseTable, SharedParts>>());
 
 /**
  * The publisher, the watchdog and the dead-letter queue of a table. The first two are created on first use.
@@ -45,9 +44,9 @@ export class SharedParts extends Construct {
    */
   static of(table: ILeaseTable, requested: SharedSettings = {}, user: IConstruct = table): SharedParts {
     const stage = stageOf(table);
-    const parts = KNOWN.get(stage) ?? new Map<string, SharedParts>();
+    const parts = KNOWN.get(stage) ?? new Map<ILeaseTable, SharedParts>();
     KNOWN.set(stage, parts);
-    const key = identityOf(table);
+    const key = [...parts.keys()].find((other) => isSameTable(table, other)) ?? table;
     const known = parts.get(key);
     if (known === undefined) {
       const usable = Stack.of(user) === Stack.of(table) ? requested : {};
@@ -113,13 +112,18 @@ export class SharedParts extends Construct {
 }
 
 const isSame = (one: IEventBus, other: IEventBus | undefined): boolean =>
-  one === other ||
-  (other !== undefined && expressionOf(one, one.eventBusArn) === expressionOf(other, other.eventBusArn));
+  other !== undefined && (one === other || resolved(one, one.eventBusArn) === resolved(other, other.eventBusArn));
 
-/** Identifies a table of this app by its path, and an imported one by its ARN, so that repeated imports match. */
-function identityOf({ table }: ILeaseTable): string {
-  if (isDefinedInApp(table)) return table.node.path;
+/** Repeated imports of a table match by their ARN. That may be a lazy value, so it is resolved only to compare two imports. */
+function isSameTable({ table: one }: ILeaseTable, { table: other }: ILeaseTable): boolean {
+  if (one === other) return true;
+  return !isDefinedInApp(one) && !isDefinedInApp(other) && identityOf(one) === identityOf(other);
+}
+
+function identityOf(table: ILeaseTable['table']): string {
   const { account, region } = Stack.of(table);
   const place = [account, region].map((one) => (Token.isUnresolved(one) ? 'unknown' : one)).join('/');
-  return `${place} ${expressionOf(table, table.tableArn)}`;
+  return `${place} ${resolved(table, table.tableArn)}`;
 }
+
+const resolved = (scope: IConstruct, value: string): string => JSON.stringify(Stack.of(scope).resolve(value));

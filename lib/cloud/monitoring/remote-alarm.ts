@@ -57,6 +57,11 @@ export class RemoteAlarm extends Alarm {
     super.addInsufficientDataAction(...this.#adapt('addInsufficientDataAction', actions));
   }
 
+  /** The targets of its actions. */
+  get actionArns(): string[] {
+    return [this.alarmActionArns, this.okActionArns, this.insufficientDataActionArns].flatMap((arns) => arns ?? []);
+  }
+
   #replaceable(own: string, attribute: 'alarmArn' | 'alarmName'): string {
     const replacement = (reader: IConstruct) => this.placement?.replacementFor(reader)?.[attribute];
     return Token.asString(new ReplaceableReference(own, replacement));

@@ -6,7 +6,8 @@
  * the aspects of one construct. CDK visits the tree in order, however, and starts again if an aspect has changed it. So the
  * steps run when it reaches a marker at the end of a tree that has not changed since the marker was added.
  */
-import { Aspects, Stage } from 'aws-cdk-lib/core';
+import { Aspects, FeatureFlags, Stage } from 'aws-cdk-lib/core';
+import { ASPECT_STABILIZATION } from 'aws-cdk-lib/cx-api';
 import { Construct, type IConstruct } from 'constructs';
 import { processWide } from '../../base/process-wide.js';
 
@@ -19,6 +20,15 @@ export const stageOf = (construct: IConstruct): IConstruct => Stage.of(construct
 /** The constructs of a stage, in the order of CDK's visits. A stage inside it is synthesised separately. */
 export function constructsOf(stage: IConstruct): IConstruct[] {
   return [stage, ...stage.node.children.filter((child) => !Stage.isStage(child)).flatMap(constructsOf)];
+}
+
+/** Whether CDK visits the tree only once, whatever the aspects add to it. */
+const isSinglePass = (construct: IConstruct): boolean =>
+  FeatureFlags.of(construct).isEnabled(ASPECT_STABILIZATION) === false;
+
+/** Runs a step before any aspect visits the children of `own`, and early enough for aspects to visit what it adds. */
+export function beforeAspects(own: IConstruct, step: () => void): void {
+  onFirstVisit(isSinglePass(own) ? stageOf(own) : own, step);
 }
 
 /**
@@ -49,7 +59,7 @@ function whenSettled(stage: IConstruct, run: () => void): void {
     run();
   };
   onFirstVisit(marker, () => {
-    if (constructsOf(stage).every((one) => known.has(one))) finish();
+    if (isSinglePass(stage) || constructsOf(stage).every((one) => known.has(one))) finish();
     else whenSettled(stage, finish);
   });
 }

@@ -1,13 +1,5 @@
 /** Reads values that may be the user's lazy values, without making CDK keep a result that is not final. */
-import {
-  Annotations,
-  type CfnElement,
-  DefaultTokenResolver,
-  Reference,
-  Stack,
-  Token,
-  Tokenization,
-} from 'aws-cdk-lib/core';
+import { Annotations, type CfnElement, Stack } from 'aws-cdk-lib/core';
 import type { IConstruct } from 'constructs';
 
 /**
@@ -30,20 +22,4 @@ export function warnAtSynthesis(
       return [];
     },
   });
-}
-
-class KeepLazyValues extends DefaultTokenResolver {
-  override resolveToken(...[token, context, postProcessor]: Parameters<DefaultTokenResolver['resolveToken']>): unknown {
-    // A logical id is lazy too, but CDK does not keep it.
-    if (Reference.isReference(token)) return Stack.of(context.scope).resolve(token);
-    const isLazy = (token as { toJSON?(): unknown }).toJSON?.() === '<unresolved-lazy>';
-    return isLazy ? { Lazy: Token.asString(token) } : super.resolveToken(token, context, postProcessor);
-  }
-}
-
-/** A text that is equal for equal expressions. A lazy value is not evaluated, and so equals only itself. */
-export function expressionOf(scope: IConstruct, value: string): string {
-  const text = (part: unknown) => (typeof part === 'string' ? part : JSON.stringify(part));
-  const resolver = new KeepLazyValues({ join: (left, right) => `${text(left)}${text(right)}` });
-  return text(Tokenization.resolve(value, { scope, resolver }));
 }

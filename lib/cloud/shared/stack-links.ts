@@ -1,6 +1,7 @@
 /** Finds out, before CDK does, which stacks will depend on which. */
 import { CfnElement, DefaultTokenResolver, Reference, Stack, StringConcat, Tokenization } from 'aws-cdk-lib/core';
 import { Dependable, type IConstruct } from 'constructs';
+import { guarded } from '../../base/thrown.js';
 import { constructsOf } from './after-aspects.js';
 import { templateOf } from './resolving.js';
 
@@ -16,21 +17,19 @@ class ReferenceFinder extends DefaultTokenResolver {
   }
 }
 
-function referencesOf(element: CfnElement): IConstruct[] {
+/** All constructs that this one refers to. It is resolved, as CDK is about to, so call this only in `afterAspects()`. */
+export function allReferencesOf(construct: IConstruct): IConstruct[] {
+  if (!CfnElement.isCfnElement(construct)) return [];
   const resolver = new ReferenceFinder(new StringConcat());
-  try {
-    Tokenization.resolve(templateOf(element), { scope: element, resolver, preparing: true });
-  } catch {
-    // CDK resolves the element again, and reports the error with its own context.
-  }
+  Tokenization.resolve(templateOf(construct), { scope: construct, resolver, preparing: true });
   return [...resolver.targets];
 }
 
-/** All links that start in a stage. It resolves every element, as CDK is about to, so call it only in `afterAspects()`. */
-export function linksOf(stage: IConstruct): Link[] {
+/** The links that start in a stage. An element that cannot be read has none: CDK reports that, with its own context. */
+export function linksOf(stage: IConstruct, referencesOf: (construct: IConstruct) => IConstruct[]): Link[] {
   return constructsOf(stage).flatMap((construct) => {
     const targets = [
-      ...(CfnElement.isCfnElement(construct) ? referencesOf(construct) : []),
+      ...(guarded(() => referencesOf(construct)) ?? []),
       ...(Stack.isStack(construct) ? construct.dependencies : []),
       ...construct.node.dependencies.flatMap((dependency) => Dependable.of(dependency).dependencyRoots),
     ];

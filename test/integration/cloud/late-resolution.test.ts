@@ -14,7 +14,7 @@ import {
   Tags,
 } from 'aws-cdk-lib';
 import { Annotations, Match, Template } from 'aws-cdk-lib/assertions';
-import { Alarm } from 'aws-cdk-lib/aws-cloudwatch';
+import { Alarm, CompositeAlarm } from 'aws-cdk-lib/aws-cloudwatch';
 import { SnsAction } from 'aws-cdk-lib/aws-cloudwatch-actions';
 import { TableV2 } from 'aws-cdk-lib/aws-dynamodb';
 import { ContainerImage, FargateTaskDefinition } from 'aws-cdk-lib/aws-ecs';
@@ -142,9 +142,17 @@ describe("an alarm that must move to the election's stack", () => {
     expect(movedAlarmIn(core)).toBeDefined();
   });
 
+  test('moves in a stage that runs each aspect once, although an aspect adds a resource', () => {
+    const { election, fn, core } = almostCyclic(new Stage(new App({ context: SINGLE_PASS }), 'Prod'));
+    election.connect(fn);
+    new CfnOutput(core, 'Name', { value: Lazy.string({ produce: () => fn.functionName }) });
+    onVisit(core, (node) => node === core && new Queue(Stack.of(fn), 'Added'));
+    expect(movedAlarmIn(core)).toBeDefined();
+  });
+
   test('moves if an aspect connects the function', () => {
     const { root, election, fn, core } = almostCyclic();
-    new CfnOutput(core, 'Name', { value: fn.functionName });
+    new CfnOutput(core, 'Name', { value: Lazy.string({ produce: () => fn.functionName }) });
     onVisit(root, (node) => node === fn && election.connect(fn));
     expect(movedAlarmIn(core)).toBeDefined();
   });
@@ -152,7 +160,7 @@ describe("an alarm that must move to the election's stack", () => {
   test("is on the election's dashboard", () => {
     const { election, fn, core } = almostCyclic();
     election.connect(fn);
-    new CfnOutput(core, 'Name', { value: fn.functionName });
+    new CfnOutput(core, 'Name', { value: Lazy.string({ produce: () => fn.functionName }) });
     const dashboards = Template.fromStack(core).findResources('AWS::CloudWatch::Dashboard');
     expect(JSON.stringify(dashboards)).toContain('CandidateErrors');
   });
@@ -160,7 +168,7 @@ describe("an alarm that must move to the election's stack", () => {
   test("gets the tags and the actions of the user's aspects, once", () => {
     const { root, election, fn, core } = almostCyclic();
     election.connect(fn);
-    new CfnOutput(core, 'Name', { value: fn.functionName });
+    new CfnOutput(core, 'Name', { value: Lazy.string({ produce: () => fn.functionName }) });
     const action = new SnsAction(new Topic(core, 'Audit'));
     onVisit(root, (node) => node instanceof Alarm && node.addAlarmAction(action));
     Tags.of(core).add('team', 'shop');
@@ -168,6 +176,44 @@ describe("an alarm that must move to the election's stack", () => {
     expect(AlarmActions).toHaveLength(2);
     expect(tags).toEqual([{ Key: 'team', Value: 'shop' }]);
   });
+});
+
+describe('aspects see only the final alarm, if plain references show that it must move', () => {
+  const CYCLES: Record<string, (core: Stack, service: Stack) => void> = {
+    'the table is beside the function'(core, service) {
+      const monitoring = { topic: new Topic(core, 'Pager') };
+      electionIn(core, { table: new LeaseTable(service, 'Leases'), monitoring }).connect(functionIn(service));
+    },
+    "the election's stack declares its dependency"(core, service) {
+      const table = new LeaseTable(new Stack(Stage.of(core), 'Data'), 'Leases');
+      electionIn(core, { table, monitoring: { topic: new Topic(core, 'Pager') } }).connect(functionIn(service));
+      core.addDependency(service);
+    },
+  };
+
+  test.each(Object.keys(CYCLES).flatMap((cycle) => ROOTS.map((root) => [cycle, ...root] as const)))(
+    '%s, in %s',
+    (cycle, _, makeRoot) => {
+      const root = makeRoot();
+      const [core, service] = ['Core', 'Service'].map((id) => new Stack(root, id));
+      CYCLES[cycle]!(core!, service!);
+      const seen: Stack[] = [];
+      onVisit(root, (node) => {
+        if (node instanceof Alarm && node.node.id === 'CandidateErrors') seen.push(Stack.of(node));
+      });
+      root.synth();
+      expect(seen.map(({ node }) => node.id)).toEqual(['Core']);
+    },
+  );
+});
+
+test("an alarm stays in its function's stack if that depends on the election's through a lazy value", () => {
+  const app = makeApp();
+  const [core, service] = ['Core', 'Service'].map((id) => new Stack(app, id));
+  const election = electionIn(core!, { monitoring: { topic: new Topic(core!, 'Pager') } });
+  election.connect(functionIn(service!));
+  new CompositeAlarm(core!, 'Any', { alarmRule: election.monitoring!.alarms.candidateErrors! });
+  expect(textOf(service!)).toContain('CandidateErrors');
 });
 
 describe('a lazy name of an imported resource', () => {
@@ -200,6 +246,7 @@ describe('a lazy name of an imported resource', () => {
   const lazyName = Lazy.string({ produce: () => 'leases' });
   test.each([
     ['one lazy value', () => lazyName, 1],
+    ['equal lazy values', () => Lazy.string({ produce: () => 'leases' }), 1],
     ['equal expressions', () => Fn.join('-', [Fn.importValue('Prefix'), 'leases']), 1],
     ['different expressions', (id: string) => Fn.importValue(id), 2],
     ['different lazy values', (id: string) => Lazy.string({ produce: () => id }), 2],

@@ -1,6 +1,9 @@
 /**
  * The alarms of a function in another stack than its election. They start in the function's stack. Their actions, and
  * composite alarms that include them, can make the stacks depend on each other, which shows only when the app is complete.
+ *
+ * If plain references already show that, the alarms move before any aspect has seen them. Lazy values can be evaluated
+ * only after all aspects, so a cycle that they make moves the alarms then.
  */
 import type { Alarm, IAlarmAction } from 'aws-cdk-lib/aws-cloudwatch';
 import { Annotations, Aspects, Stack } from 'aws-cdk-lib/core';
@@ -8,8 +11,9 @@ import type { IConstruct } from 'constructs';
 import { processWide } from '../../../base/process-wide.js';
 import { actionFor } from '../../monitoring/lambda-action.js';
 import type { ActionMethod, RemoteAlarm } from '../../monitoring/remote-alarm.js';
-import { afterAspects, stageOf } from '../../shared/after-aspects.js';
-import { hasCycle, type Link, linksOf } from '../../shared/stack-links.js';
+import { afterAspects, beforeAspects, stageOf } from '../../shared/after-aspects.js';
+import { plainReferencesOf } from '../../shared/plain-references.js';
+import { allReferencesOf, hasCycle, type Link, linksOf } from '../../shared/stack-links.js';
 
 interface Host {
   /** Removes the alarms of this scope, and creates them in the election's stack. Returns them. */
@@ -22,6 +26,7 @@ interface Host {
 const UNPLACED = processWide('remote-alarms', () => new WeakMap<IConstruct, RemoteAlarms[]>());
 
 export class RemoteAlarms {
+  readonly #alarms = new Set<RemoteAlarm>();
   #moved: readonly Alarm[] = [];
   /** The actions that the user has added. */
   readonly #actions: { alarm: Alarm; method: ActionMethod; actions: readonly IAlarmAction[] }[] = [];
@@ -40,6 +45,7 @@ export class RemoteAlarms {
     const unplaced = UNPLACED.get(stage) ?? [];
     UNPLACED.set(stage, unplaced);
     unplaced.push(this);
+    beforeAspects(scope, () => this.#moveIfCyclic(stage, unplaced));
     afterAspects(scope, () => placeAll(stage, unplaced.splice(0)));
     Aspects.of(scope).add({
       visit: () => {
@@ -50,6 +56,7 @@ export class RemoteAlarms {
 
   /** Makes references to the alarm, and the actions that the user adds to it, follow it if it moves. */
   add(alarm: RemoteAlarm): void {
+    this.#alarms.add(alarm);
     alarm.placement = {
       replacementFor: (reader) => this.#replacementOf(alarm, reader),
       onActions: (method, actions) => {
@@ -65,14 +72,9 @@ export class RemoteAlarms {
    * @param placed the links that are certain. Those of these alarms are added
    */
   place(links: readonly Link[], placed: Link[]): void {
+    if (this.#moved.length > 0) return;
     const fn = this.scope.node.scope!;
-    const needs = links.filter(([from, to]) => this.contains(from) && !this.contains(to)).map(([, to]) => to);
-    const readers = links.filter(([from, to]) => !this.contains(from) && this.contains(to)).map(([from]) => from);
-    const linksAt = (place: IConstruct, allowed = readers): Link[] => [
-      ...needs.map((need): Link => [place, need]),
-      ...allowed.map((reader): Link => [reader, place]),
-    ];
-    const place = [fn, this.monitoring].find((one) => !hasCycle([...placed, ...linksAt(one)]));
+    const { place, readers, linksAt } = this.#choose(links, placed);
     if (place === this.monitoring) this.#move();
     const barred = place ? [] : readers.filter((reader) => hasCycle([...placed, ...linksAt(fn, [reader])]));
     for (const reader of barred) this.#bar(reader);
@@ -82,6 +84,28 @@ export class RemoteAlarms {
 
   contains({ node }: IConstruct): boolean {
     return node.scopes.includes(this.scope);
+  }
+
+  /** The first place that makes no cycle, if any, and the links that the alarms have at a place. */
+  #choose(links: readonly Link[], placed: readonly Link[]) {
+    const needs = links.filter(([from, to]) => this.contains(from) && !this.contains(to)).map(([, to]) => to);
+    const readers = links.filter(([from, to]) => !this.contains(from) && this.contains(to)).map(([from]) => from);
+    const linksAt = (place: IConstruct, allowed = readers): Link[] => [
+      ...needs.map((need): Link => [place, need]),
+      ...allowed.map((reader): Link => [reader, place]),
+    ];
+    const place = [this.scope.node.scope!, this.monitoring].find((one) => !hasCycle([...placed, ...linksAt(one)]));
+    return { place, readers, linksAt };
+  }
+
+  #moveIfCyclic(stage: IConstruct, all: readonly RemoteAlarms[]): void {
+    const actionArns = [...this.#alarms].flatMap((alarm) => alarm.actionArns);
+    const actions = plainReferencesOf(this.scope, actionArns).map((target): Link => [this.scope, target]);
+    const links = [...linksOf(stage, plainReferencesOf), ...actions];
+    const placed = withoutAlarms(links, all);
+    // Otherwise a lazy value may make the function's stack depend on the election's, which rules the move out.
+    const followsFunction = hasCycle([...placed, [this.scope, this.monitoring]]);
+    if (followsFunction && this.#choose(links, placed).place === this.monitoring) this.#move();
   }
 
   #move(): void {
@@ -108,9 +132,12 @@ export class RemoteAlarms {
   }
 }
 
+const withoutAlarms = (links: readonly Link[], all: readonly RemoteAlarms[]): Link[] =>
+  links.filter((link) => !all.some((alarms) => link.some((end) => alarms.contains(end))));
+
 function placeAll(stage: IConstruct, all: readonly RemoteAlarms[]): void {
   if (all.length === 0) return;
-  const links = linksOf(stage);
-  const placed = links.filter((link) => !all.some((alarms) => link.some((end) => alarms.contains(end))));
+  const links = linksOf(stage, allReferencesOf);
+  const placed = withoutAlarms(links, all);
   for (const alarms of all) alarms.place(links, placed);
 }
