@@ -107,15 +107,22 @@ export class Candidate {
   }
 
   /** Leads one term, unless another candidate appears to be leading. */
-  async tryRun(
+  async tryRun(work: Work, stop: ReadonlyLatch, options: ResolvedTryOptions): Promise<TryOutcome> {
+    const turns = Turns.of(this.context, options);
+    const outcome = await this.#tryRun(work, stop, turns, options);
+    if (!('term' in outcome)) turns?.refuseToSkip(this.context.view.latest);
+    return outcome;
+  }
+
+  async #tryRun(
     work: Work,
     stop: ReadonlyLatch,
+    turns: Turns | undefined,
     { successor, keepTrying, drainMs, ...limits }: ResolvedTryOptions,
   ): Promise<TryOutcome> {
     let found = await this.#preflight(limits, stop, keepTrying);
     if (found === undefined) throw this.#readFailure();
     const { verdict } = found;
-    const turns = Turns.of(this.context, limits);
     if (verdict.do === 'leave') {
       await turns?.keptOut(found.observation.record);
       return { why: verdict.why };

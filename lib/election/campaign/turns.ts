@@ -6,6 +6,7 @@
  */
 import { hash } from 'node:crypto';
 import type { CallOptions } from '../../base/call-options.js';
+import { TenureError } from '../../base/errors.js';
 import type { LeaseRecord } from '../../lease/record.js';
 import type { Context } from '../context.js';
 import { asTenureError, sendRequest } from '../request.js';
@@ -19,6 +20,8 @@ const MAX_WAITS = 4;
 
 /** Precedes the function's key in the owner token, so that release 0.5 still finds the key after the last dot. */
 const RETRY = 'retry.';
+/** Precedes that in the token of a run that has waited. */
+const DELAYED = 'delayed.';
 
 /** Wait this long for another function, then campaign with this suffix in the owner token. */
 interface Retry {
@@ -59,7 +62,21 @@ export class Turns {
     const isCounted = turn.waits < limitOf(turn) && (await this.#write({ ...turn, waits: turn.waits + 1 }));
     if (!isCounted) return retry;
     // `lateMs` counts from the start of the retry, which may have yielded first. The other may have to watch an expiry.
-    return { ...retry, waitMs: scheduled.maxYieldMs + turn.lateMs + (isFree(record) ? 0 : record.leaseMs) };
+    const waitMs = scheduled.maxYieldMs + turn.lateMs + (isFree(record) ? 0 : record.leaseMs);
+    return { waitMs, build: DELAYED + retry.build };
+  }
+
+  /**
+   * Called by a try that did not lead. A wait must not make the function skip its own next trigger.
+   * @throws TenureError `WorkFailed` if the holder is a run of this function that has waited
+   */
+  refuseToSkip(record: LeaseRecord | undefined): void {
+    if (record?.holder === undefined || !record.attempt.endsWith(`.${DELAYED}${RETRY}${this.#functionKey}`)) return;
+    throw new TenureError(
+      'WorkFailed',
+      `The work of election "${this.context.election}" has not started. An earlier invocation of this function is still ` +
+        'running, because it first waited for another function. The log has the failure that made it wait.',
+    );
   }
 
   /** Called by a try that did not lead. Records it if it is the first that another function's retry keeps out. */

@@ -278,6 +278,15 @@ describe('a function that keeps failing', () => {
     expect(logged('INFO').filter((line) => /^Waiting up to/.test(String(line)))).toHaveLength(1);
   });
 
+  test('fails instead of skipping a trigger into which its own wait has pushed a run', async ({ scene }) => {
+    const both = { a: [rejectOnAbort, 0], b: [healthy, 10_000] } as const;
+    await runsOf(scene, MINUTE, [both, both]);
+    vi.stubEnv('AWS_LAMBDA_FUNCTION_NAME', 'a');
+    const invoke = () => leaderOnly(candidateOf(scene, 'a').election, () => pass(15_000))({}, invocation(TIMEOUT_MS));
+    const results = await Promise.allSettled([invoke(), pass(20_000).then(invoke)]);
+    expect(results).toMatchObject([{ status: 'fulfilled' }, { reason: { code: 'WorkFailed' } }]);
+  });
+
   for (const [how, lateMs, error] of [
     ['no time', 29_000, /waited for that one until the end/],
     ['too little time', 20_000, /may be incomplete/],
