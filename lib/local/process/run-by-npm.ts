@@ -4,6 +4,7 @@ import { readFileSync } from 'node:fs';
 
 /** A script that puts something in the background. `&&` and redirections such as `2>&1` do not. */
 const DETACHES = /(?<![&<>])&(?![&>])|\b(nohup|setsid)\b/;
+const QUOTED = /\\.|'[^']*'|"(\\.|[^"\\])*"/g;
 
 interface ProcessInfo {
   readonly parent: number;
@@ -13,7 +14,7 @@ interface ProcessInfo {
 /** The pid of the npm or npx that runs this process in the foreground, directly or through its shell. */
 export function npmThatWaits(): number | undefined {
   const script = process.env.npm_lifecycle_script;
-  if (script === undefined || DETACHES.test(script)) return undefined;
+  if (script === undefined || DETACHES.test(script.replace(QUOTED, ''))) return undefined;
   const parent = infoOf(process.ppid);
   if (parent === undefined) return undefined;
   if (isNpm(parent)) return process.ppid;

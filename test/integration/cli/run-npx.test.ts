@@ -20,7 +20,7 @@ async function started(cli: Cli, scene: Scene, [program, ...args]: readonly stri
   script('node_modules/.bin/tenure', `exec "${process.execPath}" "${PROGRAM}" "$@"`);
   script('node_modules/.bin/deploy', `nohup tenure ${run} & until [ -e pid ]; do sleep 0.05; done`);
   script('worker.sh', WORKER);
-  writeFileSync(cli.file('package.json'), JSON.stringify({ scripts: { start: `true && tenure ${run} 2>&1` } }));
+  writeFileSync(cli.file('package.json'), JSON.stringify({ scripts: { start: `true 'a&b' && tenure ${run} 2>&1` } }));
   const words = args.flatMap((arg) => (arg === 'RUN' ? run.split(' ') : arg.replace('RUN', run)));
   const env = { ...cli.env, npm_config_offline: 'true', npm_config_update_notifier: 'false' };
   const npm = spawn(program!, words, { cwd: cli.file('.'), env, stdio: 'ignore', detached: true });
