@@ -25,8 +25,6 @@ export class JobTries {
   /** The time of the requests before the first try. Another invocation would need it too. */
   #requestsMs = 0;
   #longestTryMs = 0;
-  /** Whether the firing has one try left after this invocation's latest. */
-  #hasOneLeft = false;
 
   constructor(
     private readonly election: Election,
@@ -61,7 +59,6 @@ export class JobTries {
   readonly make: JobHandler = async (leadership, run) => {
     const { work, calendar, timeoutMs = Number.POSITIVE_INFINITY } = this.job;
     this.count += 1;
-    this.#hasOneLeft = run.tries + 2 === this.job.maxTries;
     const startedAt = realClock.now();
     const limitMs = Math.min(timeoutMs, this.context.getRemainingTimeInMillis());
     const report = { limitMs, nextAt: calendar.nextAfter(startedAt.wall), followsMissed: this.#followsMissed };
@@ -93,7 +90,6 @@ export class JobTries {
     if (this.#hasNextTick(at)) {
       return totalMs - leftMs - this.#requestsMs > Math.max(MIN_START_MS, this.#leftMs * START_FRACTION);
     }
-    if (!this.isTicked && this.#hasOneLeft && timeoutMs <= totalMs) return true; // only a new invocation gives the last try its `timeoutMs`
     return this.count > 0 && leftMs < Math.max(this.#longestTryMs, totalMs * MIN_RETRY_FRACTION);
   }
 

@@ -314,16 +314,6 @@ describe('the time of a try', () => {
     await expect(invoke(START)).rejects.toThrow('try 3');
   });
 
-  test.each([
-    [14 * MINUTE, "is left to Lambda's retry, because it no longer fits", [0, 3]],
-    [10 * MINUTE, 'starts at once, because it fits', [0, 2]],
-    [20 * MINUTE, 'starts at once, because it never fits', [0, 2]],
-  ])('without a tick, the last try with a `timeoutMs` of %i %s', async (timeoutMs, _, expected) => {
-    const invoke = fn.environment(failsAfter(2 * MINUTE), { ...HOURLY, maxTries: 2, timeoutMs });
-    await invoke(START).catch(() => sleep(MINUTE).then(() => invoke(START)));
-    expect(starts).toEqual(expected);
-  });
-
   test("without a tick, a retry with less time than the failed try took is left to Lambda's retry", async () => {
     const invoke = fn.environment(failsAfter(8 * MINUTE), { ...HOURLY, maxTries: 2 });
     await expect(invoke(START)).rejects.toMatchObject({ code: 'WorkFailed' });
