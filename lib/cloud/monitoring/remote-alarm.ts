@@ -1,5 +1,5 @@
 /** An alarm outside the stack of its monitoring. Another alarm may take its place at synthesis. */
-import { Alarm, type IAlarmAction } from 'aws-cdk-lib/aws-cloudwatch';
+import { Alarm, type CfnAlarm, type IAlarmAction } from 'aws-cdk-lib/aws-cloudwatch';
 import { type IResolveContext, Reference, Token, Tokenization } from 'aws-cdk-lib/core';
 import type { IConstruct } from 'constructs';
 import { actionFor } from './lambda-action.js';
@@ -34,6 +34,7 @@ export class RemoteAlarm extends Alarm {
   placement: Placement | undefined;
   #arn: string | undefined;
   #name: string | undefined;
+  readonly #ownLists = this.#actionLists();
 
   override get alarmArn(): string {
     this.#arn ??= this.#replaceable(super.alarmArn, 'alarmArn');
@@ -57,9 +58,16 @@ export class RemoteAlarm extends Alarm {
     super.addInsufficientDataAction(...this.#adapt('addInsufficientDataAction', actions));
   }
 
-  /** The targets of its actions. */
+  /** The targets of its actions. None if the user has removed it, or has replaced the actions of its resource. */
   get actionArns(): string[] {
+    const isRemoved = this.node.scope!.node.tryFindChild(this.node.id) !== this;
+    if (isRemoved || this.#actionLists().some((list, at) => list !== this.#ownLists[at])) return [];
     return [this.alarmActionArns, this.okActionArns, this.insufficientDataActionArns].flatMap((arns) => arns ?? []);
+  }
+
+  #actionLists(): unknown[] {
+    const { alarmActions, okActions, insufficientDataActions } = this.node.defaultChild as CfnAlarm;
+    return [alarmActions, okActions, insufficientDataActions];
   }
 
   #replaceable(own: string, attribute: 'alarmArn' | 'alarmName'): string {

@@ -1,7 +1,6 @@
 /** Finds out, before CDK does, which stacks will depend on which. */
 import { CfnElement, DefaultTokenResolver, Reference, Stack, StringConcat, Tokenization } from 'aws-cdk-lib/core';
 import { Dependable, type IConstruct } from 'constructs';
-import { guarded } from '../../base/thrown.js';
 import { constructsOf } from './after-aspects.js';
 import { templateOf } from './resolving.js';
 
@@ -25,11 +24,18 @@ export function allReferencesOf(construct: IConstruct): IConstruct[] {
   return [...resolver.targets];
 }
 
-/** The links that start in a stage. An element that cannot be read has none: CDK reports that, with its own context. */
+/** The links that start in a stage. */
 export function linksOf(stage: IConstruct, referencesOf: (construct: IConstruct) => IConstruct[]): Link[] {
+  const readable = (construct: IConstruct) => {
+    try {
+      return referencesOf(construct);
+    } catch {
+      return []; // CDK resolves the element again, and reports the error with its own context
+    }
+  };
   return constructsOf(stage).flatMap((construct) => {
     const targets = [
-      ...(guarded(() => referencesOf(construct)) ?? []),
+      ...readable(construct),
       ...(Stack.isStack(construct) ? construct.dependencies : []),
       ...construct.node.dependencies.flatMap((dependency) => Dependable.of(dependency).dependencyRoots),
     ];

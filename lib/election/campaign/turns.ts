@@ -74,8 +74,8 @@ export class Turns {
     if (record?.holder === undefined || !record.attempt.endsWith(`.${DELAYED}${RETRY}${this.#functionKey}`)) return;
     throw new TenureError(
       'WorkFailed',
-      `The work of election "${this.context.election}" has not started. An earlier invocation of this function is still ` +
-        'running, because it first waited for another function. The log has the failure that made it wait.',
+      `The work of election "${this.context.election}" has not started. An earlier invocation of this function still ` +
+        'holds the lease, because it first waited for another function. The log has the failure that made it wait.',
     );
   }
 

@@ -29,6 +29,8 @@ import { makeApp, makeStack } from './template.js';
 
 const SINGLE_PASS = { 'aws:cdk:bundling-stacks': [], '@aws-cdk/core:aspectStabilization': false };
 
+const NO_ACTIONS = { alarmActions: undefined, okActions: undefined };
+
 const ROOTS = [
   ['an app', () => makeApp()],
   ['a stage', () => new Stage(makeApp(), 'Prod')],
@@ -187,7 +189,14 @@ describe('aspects see only the final alarm, if plain references show that it mus
     "the election's stack declares its dependency"(core, service) {
       const table = new LeaseTable(new Stack(Stage.of(core), 'Data'), 'Leases');
       electionIn(core, { table, monitoring: { topic: new Topic(core, 'Pager') } }).connect(functionIn(service));
-      core.addDependency(service);
+      core.node.addDependency(service);
+    },
+    "the topic's stack refers to the function"(core, service) {
+      const [data, ops] = ['Data', 'Ops'].map((id) => new Stack(Stage.of(core), id));
+      const monitoring = { topic: new Topic(ops!, 'Pager') };
+      const fn = functionIn(service);
+      electionIn(core, { table: new LeaseTable(data!, 'Leases'), monitoring }).connect(fn);
+      new CfnOutput(ops!, 'Name', { value: fn.functionName });
     },
   };
 
@@ -214,6 +223,19 @@ test("an alarm stays in its function's stack if that depends on the election's t
   election.connect(functionIn(service!));
   new CompositeAlarm(core!, 'Any', { alarmRule: election.monitoring!.alarms.candidateErrors! });
   expect(textOf(service!)).toContain('CandidateErrors');
+});
+
+test.each([
+  ['has replaced its actions', (alarm: Alarm) => Object.assign(alarm.node.defaultChild!, NO_ACTIONS)],
+  ['has removed it', (alarm: Alarm) => alarm.node.scope!.node.tryRemoveChild(alarm.node.id)],
+])("an alarm does not move to the election's stack if the user %s", (_, edit) => {
+  const app = makeApp();
+  const [core, service] = ['Core', 'Service'].map((id) => new Stack(app, id));
+  const monitoring = { topic: new Topic(core!, 'Pager') };
+  const election = electionIn(core!, { table: new LeaseTable(service!, 'Leases'), monitoring });
+  election.connect(functionIn(service!));
+  edit(election.monitoring!.alarms.candidateErrors!);
+  expect(Object.keys(Template.fromStack(core!).toJSON().Resources).join()).not.toContain('CandidateErrors');
 });
 
 describe('a lazy name of an imported resource', () => {

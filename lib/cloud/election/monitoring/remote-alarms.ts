@@ -100,11 +100,11 @@ export class RemoteAlarms {
 
   #moveIfCyclic(stage: IConstruct, all: readonly RemoteAlarms[]): void {
     const actionArns = [...this.#alarms].flatMap((alarm) => alarm.actionArns);
-    const actions = plainReferencesOf(this.scope, actionArns).map((target): Link => [this.scope, target]);
-    const links = [...linksOf(stage, plainReferencesOf), ...actions];
+    const actionsAt = (place: IConstruct) => plainReferencesOf(place, actionArns).map((to): Link => [place, to]);
+    const links = [...linksOf(stage, plainReferencesOf), ...actionsAt(this.scope)];
     const placed = withoutAlarms(links, all);
     // Otherwise a lazy value may make the function's stack depend on the election's, which rules the move out.
-    const followsFunction = hasCycle([...placed, [this.scope, this.monitoring]]);
+    const followsFunction = hasCycle([...placed, ...actionsAt(this.monitoring), [this.scope, this.monitoring]]);
     if (followsFunction && this.#choose(links, placed).place === this.monitoring) this.#move();
   }
 
