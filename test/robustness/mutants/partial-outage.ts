@@ -61,8 +61,32 @@ export const PARTIAL_OUTAGE_MUTANTS: readonly Mutant[] = [
     number: 1668,
     name: 'every crash restarts an orphaned session',
     breaks: 'C19',
-    patches: [liveness('{ ...disruptions.ages, crash: Number.POSITIVE_INFINITY }', 'disruptions.ages')],
-    by: { scenario: 'the crash of another gateway does not restart an orphaned session' },
+    patches: [liveness("renewal: 'retried'", "renewal: 'single'")],
+    by: { scenario: 'a crash loop restarts an orphaned session only once' },
+  },
+  {
+    number: 1740,
+    name: 'only the crash of its own gateway restarts a session',
+    breaks: 'C18',
+    patches: [liveness('}, disruptions.ages,', '}, { ...disruptions.ages, crash: Number.POSITIVE_INFINITY },')],
+    by: { scenario: 'a crash during a deployment expires only dead clients, with an old gateway' },
+  },
+  {
+    number: 1741,
+    name: 'a crash restarts the sessions of a gateway that serves',
+    breaks: 'C19',
+    patches: [liveness('if (!isDisconnected && !isOrphaned)', 'if (false)')],
+    by: { scenario: 'the crash of another gateway does not restart a session whose own gateway serves' },
+  },
+  {
+    number: 1742,
+    name: 'a replacement gateway does not know that a crash has restarted a session',
+    breaks: 'C18',
+    patches: [disruptions('{ crash: crashMs,', '{ crash: undefined,')],
+    by: {
+      scenario:
+        'a crash during a deployment expires only dead clients, with a replacement that joins after the eviction',
+    },
   },
   {
     number: 1669,

@@ -127,10 +127,9 @@ export class FailureDetector {
     const endsAt = at + ttlMs * (1 + drift);
     // Another gateway's failure does not concern a client that is connected to this one.
     if (!isDisconnected && !isOrphaned) return disruptions.afterDelays(endsAt, this.#counted);
-    // A crash concerns only the sessions of that gateway, which start again when they are orphaned.
-    const ages = { ...disruptions.ages, crash: Number.POSITIVE_INFINITY };
+    // Any other client may be waiting for the gateway that has failed, whichever that is.
     const leftMs = endsAt - this.#counted;
-    const addedMs = extensionMs({ ttlMs, leftMs, renewal: 'retried' }, ages, this.timings);
+    const addedMs = extensionMs({ ttlMs, leftMs, renewal: 'retried' }, disruptions.ages, this.timings);
     if (leftMs < 0 && leftMs + addedMs > this.timings.leaseMs) disruptions.onHeldBack();
     return disruptions.afterDelays(endsAt + addedMs, this.#counted);
   }

@@ -15,6 +15,8 @@ const [DRIFT, HEALTHY_MS, RECOVERY_MS, UNRECORDED_MS, UNRECORDED_SHARE] = [1.02,
 const [NOTICE_MS, WRITE_MS] = [2_000, 500];
 const WRITES = ['put', 'save', 'present', 'trim', 'unblock', 'request repair'];
 
+const afterOneFailure = ({ lastsMs }: Holder) => DRIFT * lastsMs + RECOVERY_MS;
+
 type Access = 'reads' | 'writes';
 
 interface Replacements {
@@ -32,6 +34,14 @@ interface Denial {
   readonly hits: number | 'all';
 }
 
+interface DeadClient {
+  readonly holder: Holder;
+  /** The served time by which its holder must have ended. */
+  endsBy: number;
+  /** The time that a session has from when it is orphaned, if its bound starts again then. */
+  orphanMs: number | undefined;
+}
+
 /** The gateways of a cell by their positions, and clients that live or have died. */
 class Deployment<On extends Simulation> {
   readonly on: On;
@@ -39,12 +49,13 @@ class Deployment<On extends Simulation> {
   readonly denied = new Map<number, Access>();
   crashedAt = Number.NEGATIVE_INFINITY;
   crashedId = 0;
+  isCrashLoop = false;
   /** When the others had read the crashed gateway's last write, if that was after the crash. */
   #readAt = Number.NEGATIVE_INFINITY;
   /** The time in which any gateway has served. */
   #servedMs = 0;
   #live: Holder[] = [];
-  #dead: { readonly holder: Holder; readonly endsBy: number }[] = [];
+  #dead: DeadClient[] = [];
   #holderSets = 0;
 
   constructor(
@@ -76,8 +87,10 @@ class Deployment<On extends Simulation> {
 
   /** Creates holders whose clients die at once. */
   async addDead(boundOf: (holder: Holder) => number, at = this.on.world.random.pick(this.serving)): Promise<void> {
-    for (const holder of await this.protocol.holders(this.on, () => at, this.#holderSets++))
-      this.#dead.push({ holder, endsBy: this.#servedMs + boundOf(holder) + (holder.heldMs ?? 0) + STEP_MS });
+    for (const holder of await this.protocol.holders(this.on, () => at, this.#holderSets++)) {
+      const boundMs = boundOf(holder) + (holder.heldMs ?? 0) + STEP_MS;
+      this.#dead.push({ holder, endsBy: this.#servedMs + boundMs, orphanMs: this.isCrashLoop ? boundMs : undefined });
+    }
   }
 
   async pass(ms: number): Promise<void> {
@@ -92,6 +105,7 @@ class Deployment<On extends Simulation> {
       if (isUnnoticed) this.#live = this.#live.filter((one) => one.exists() || one.lastsMs - one.everyMs >= NOTICE_MS);
       for (const holder of this.#live) must(`C18: ${holder.name} is renewed and lasts, ${at}`, holder.exists());
       this.#dead = this.#dead.filter(({ holder }) => holder.exists());
+      for (const dead of this.#dead) this.#restartIfOrphaned(dead);
       for (const { holder, endsBy } of this.#dead) {
         must(`C19: ${holder.name} has ended, ${at}`, this.#servedMs <= endsBy);
         if (serving.length > 0 && on.world.random.withProbability(0.2)) holder.askAt?.(on.world.random.pick(serving));
@@ -131,6 +145,13 @@ class Deployment<On extends Simulation> {
     }
   }
 
+  /** In a crash loop, a session's bound counts from when it is orphaned. That adds at most its bound after one failure. */
+  #restartIfOrphaned(dead: DeadClient): void {
+    if (dead.orphanMs === undefined || !dead.holder.isOrphaned?.()) return;
+    dead.endsBy = Math.min(this.#servedMs + dead.orphanMs, dead.endsBy + afterOneFailure(dead.holder));
+    dead.orphanMs = undefined;
+  }
+
   #lacksLastWrite({ cell }: GatewayProcess): boolean {
     const logged = this.on.checker.replicated.gateways.get(this.crashedId);
     return logged !== undefined && cell!.replicated.slot < logged.slot;
@@ -163,6 +184,7 @@ function keepReplacing(deployment: Deployment<Simulation>, { how, hits, everyMs,
 
 async function replacements<On extends Simulation>(deployment: Deployment<On>, failure: Replacements): Promise<void> {
   const hitsAll = failure.hits === deployment.gateways.length;
+  deployment.isCrashLoop = failure.how === 'crash';
   await deployment.addDead(({ lastsMs, extensionMs, hasOneTry, heldMs = 0 }) => {
     const ms = DRIFT * (lastsMs + (hasOneTry && failure.how === 'crash' ? extensionMs : lastsMs)) + RECOVERY_MS;
     return hitsAll ? ms + UNRECORDED_SHARE * (ms + heldMs) + UNRECORDED_MS : ms;
@@ -170,8 +192,6 @@ async function replacements<On extends Simulation>(deployment: Deployment<On>, f
   keepReplacing(deployment, failure);
   await deployment.untilDeadAreGone();
 }
-
-const afterOneFailure = ({ lastsMs }: Holder) => DRIFT * lastsMs + RECOVERY_MS;
 
 async function denial<On extends Simulation>(deployment: Deployment<On>, { denies, hits }: Denial): Promise<void> {
   const { on, gateways, denied } = deployment;

@@ -21,6 +21,8 @@ export interface Holder {
   readonly heldMs?: number;
   /** Whether every crash restarts it, because its client has only one try in that time. */
   readonly hasOneTry?: boolean;
+  /** Whether it is a session whose gateway has left or was evicted. */
+  isOrphaned?(): boolean;
   /** Asks a gateway how long it will last. The checker holds all gateways to the answer. */
   askAt?(gateway: GatewayProcess): void;
   /** Resolves with whether it was renewed. It may never resolve. */

@@ -34,6 +34,7 @@ async function holderAt(on: CellSimulation, gatewayOf: () => Gateway, ttlMs: num
     // The gateway that finds it orphaned times it anew.
     extensionMs: ttlMs + 2 * extensionOf(ttlMs),
     renew,
+    isOrphaned: () => on.checker.replicated.sessions.get(session!.id)?.gateway === 0,
     exists: () => on.checker.replicated.sessions.has(session!.id),
   };
 }

@@ -125,14 +125,25 @@ export const SESSION_SCENARIOS = [
     await on.until('it ends', () => !on.checker.replicated.sessions.has(id), 0.1 * LEASE_MS);
   }),
 
-  scenario('the crash of another gateway does not restart an orphaned session', async () => {
+  scenario('the crash of a second gateway restarts an orphaned session', async () => {
     const on = new CellSimulation(1);
     const [own, other] = [await served(on), await served(on), await served(on)];
     const id = await session(on, own, 30_000);
     own.kill();
     await on.pass(20_000);
     other.kill();
-    await on.until('C19: it ends', () => !on.checker.replicated.sessions.has(id), 15_000);
+    await on.pass(31_000);
+    must('C18: its session lives', on.checker.replicated.sessions.has(id));
+    await on.until('C19: it ends', () => !on.checker.replicated.sessions.has(id), LEASE_MS);
+  }),
+
+  scenario('the crash of another gateway does not restart a session whose own gateway serves', async () => {
+    const on = new CellSimulation(1);
+    const [own, other] = [await served(on), await served(on)];
+    const id = await session(on, own, 30_000);
+    await on.pass(20_000);
+    other.kill();
+    await on.until('C19: it ends', () => !on.checker.replicated.sessions.has(id), 11_000);
   }),
 
   scenario('new gateways go on timing more orphaned sessions than a heartbeat lists', async () => {

@@ -13,6 +13,7 @@ import { LOST_TABLE_SCENARIOS } from './lost-table/scenarios.js';
 import { partialOutageScenarios } from './partial-outage.js';
 import { SESSIONS } from './partial-sessions.js';
 import { DAMAGE_SCENARIOS } from './scenarios-damage.js';
+import { DEPLOYMENT_SCENARIOS } from './scenarios-deployments.js';
 import { FORWARDING_SCENARIOS } from './scenarios-forwarding.js';
 import { MAINTENANCE_SCENARIOS } from './scenarios-maintenance.js';
 import { RELAY_SCENARIOS } from './scenarios-relay.js';
@@ -268,6 +269,7 @@ const SCENARIOS = [
 export const CELL_SCENARIOS: Readonly<Record<string, Scenario>> = Object.fromEntries([
   ...SCENARIOS,
   ...SESSION_SCENARIOS,
+  ...DEPLOYMENT_SCENARIOS,
   ...FORWARDING_SCENARIOS,
   ...RELAY_SCENARIOS,
   ...MAINTENANCE_SCENARIOS,
