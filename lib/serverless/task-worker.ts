@@ -5,7 +5,6 @@ import type { TenureError } from '../base/errors.js';
 import { badOption, checkKeys } from '../base/option-checks.js';
 import { variablesOf } from '../election/environment.js';
 import type { Cluster } from '../tasks/cluster/cluster.js';
-import type { Outages } from '../tasks/cluster/outages.js';
 import type { Handler } from '../tasks/workforce/tasks/claim.js';
 import type { Workforce } from '../tasks/workforce/workforce.js';
 import { createClientsNow, type LambdaContext } from './lambda.js';
@@ -54,17 +53,12 @@ export function taskWorker(
   if (typeof onError !== 'function') throw badOption('`onError`', 'a function', onError);
   hideFieldsOfUnhandled();
   createClientsNow(openPool);
-  let earlier: Outages | undefined;
   return async (_event, context) => {
     const { concurrency = variablesOf(process.env).number('concurrency') } = options;
     const leftMs = context.getRemainingTimeInMillis();
     const { cluster, pool } = await openPool();
     pool.dropIdleConnections(); // they may have died while the function was frozen
     cluster.on('error', onError);
-    // An outage may outlast an invocation, whose tasks must not be blamed for it in the next.
-    const { outages } = pool.context.cluster;
-    if (earlier !== undefined) outages.inherit(earlier);
-    earlier = outages;
     const draining = new AbortController();
     const cancel = realClock.after(leftMs * (1 - DRAIN_FRACTION), () => draining.abort());
     let begun = 0;
@@ -103,14 +97,6 @@ async function openPool(): Promise<{ cluster: Cluster; pool: Workforce }> {
 }
 
 async function hasWork(pool: Workforce): Promise<boolean> {
-  const { outages } = pool.context.cluster;
-  try {
-    const isPaused = (await pool.paused()) !== undefined;
-    const isDue = !isPaused && (await pool.lanes({ max: 1 })).some(({ oldestMs }) => oldestMs > 0);
-    outages.succeeded('poll');
-    return isDue;
-  } catch (error) {
-    outages.failed('poll');
-    throw error;
-  }
+  const isPaused = (await pool.paused()) !== undefined;
+  return !isPaused && (await pool.lanes({ max: 1 })).some(({ oldestMs }) => oldestMs > 0);
 }

@@ -32,15 +32,9 @@ export class Outages {
     private readonly quietMs: number,
   ) {}
 
-  /** When the last outage ended, in epoch ms. A failure that never ends is a misconfiguration, and no outage. */
+  /** When the last outage ended, in epoch ms. It delays takeovers briefly, and excuses no crash. */
   get endedAt(): number {
     return this.#endedAt;
-  }
-
-  /** Continues where an earlier `Cluster` of this process has stopped. */
-  inherit(earlier: Outages): void {
-    this.#endedAt = earlier.#endedAt;
-    for (const [probe, failures] of earlier.#failures) this.#failures.set(probe, failures);
   }
 
   failed(probe: Probe): void {

@@ -5,9 +5,11 @@ const claim = at('lib/tasks/workforce/tasks/claim.ts');
 const fence = at('lib/tasks/workforce/tasks/task-fence.ts');
 const session = at('lib/tasks/workforce/lanes/session.ts');
 const runningClaim = at('lib/tasks/workforce/tasks/running-claim.ts');
+const take = at('lib/tasks/workforce/tasks/take.ts');
 const blame = at('lib/tasks/workforce/tasks/blame.ts');
 
-const TROUBLES = { scenario: 'under random outages and neighbours, only the culprits are dead' };
+const TROUBLES = { scenario: 'under random outages and neighbours, the culprits are dead in time' };
+const ACCOMPANIED = { scenario: 'a culprit that always has a neighbour is dead after twice maxDeaths starts' };
 
 export const TASK_OUTCOME_MUTANTS: readonly Mutant[] = [
   {
@@ -98,22 +100,29 @@ export const TASK_OUTCOME_MUTANTS: readonly Mutant[] = [
     number: 905,
     name: 'a task is dead although a neighbour may have caused its last loss',
     breaks: 'S20',
-    patches: [blame(' || !isCounted(task, task.alone)', '')],
-    by: TROUBLES,
+    patches: [blame(' && isCounted(task, task.alone)', '')],
+    by: ACCOMPANIED,
   },
   {
     number: 906,
-    name: 'every crash is excused as an outage',
-    breaks: 'L7',
-    patches: [blame('(task.claimedAt ?? 0) < outageEndedAt', 'task.claims > 0')],
-    by: TROUBLES,
+    name: 'an outage that the successor has seen excuses a crash',
+    breaks: 'is dead in time',
+    patches: [take('task.token === token;', '(task.token === token || task.claimedAt! < cluster.outages.endedAt);')],
+    by: { scenario: 'an outage that only the successor sees excuses no crash' },
   },
   {
     number: 907,
-    name: 'a culprit with neighbours never gets its worker to itself',
-    breaks: 'is dead in time',
-    patches: [blame('claims > maxDeaths ? leaseMs', 'claims > maxDeaths + 1e9 ? leaseMs')],
-    by: { scenario: 'two culprits that always have neighbours are dead after one further start' },
+    name: 'a culprit with neighbours starts once too often',
+    breaks: 'L7',
+    patches: [blame('losses >= 2 * task.maxDeaths', 'losses > 2 * task.maxDeaths')],
+    by: ACCOMPANIED,
+  },
+  {
+    number: 909,
+    name: 'a task with neighbours is given up one start early',
+    breaks: 'S20',
+    patches: [blame('losses >= 2 * task.maxDeaths', 'losses >= 2 * task.maxDeaths - 1')],
+    by: ACCOMPANIED,
   },
   {
     number: 908,

@@ -181,10 +181,10 @@ export const WORKFORCE_MUTANTS: readonly Mutant[] = [
   },
   {
     number: 188,
-    name: 'a task on its last try runs alongside other suspects',
-    breaks: 'two at a time',
-    patches: [at('lib/tasks/workforce/tasks/suspects.ts')('other || isLast', 'other && false')],
-    by: { scenario: 'tasks on their last try start one after the other' },
+    name: 'tasks that were lost together restart together',
+    breaks: 'they do not restart together',
+    patches: [at('lib/tasks/workforce/tasks/blame.ts')('MAX_BACKOFF_LEASES = 4', 'MAX_BACKOFF_LEASES = 0')],
+    by: { scenario: 'tasks on their last try restart apart, within four leases' },
   },
   {
     number: 189,

@@ -1,66 +1,52 @@
 /**
- * The rule for blame: a task is `dead` only after a loss that neither the table nor another task can have caused.
+ * The rule for blame.
  *
- * - **Not the table.** A claim counts as a loss until someone excuses it: its own worker, unless the task may have
- *   blocked it or ran out of time, or the worker that takes it over, if that has seen an outage meanwhile.
- * - **Not another task.** From its last try on, a task is marked for as long as it runs alone. Unless it was alone or was
- *   seen to be at fault, a loss earns it a further try, with the worker to itself for longer.
+ * 1. A start is a loss if its worker vanishes, is blocked until its lease ends, or abandons it at a Lambda time limit.
+ * 2. Only that worker can clear it, by surviving and reporting an outage, a shutdown or a neighbour that it saw block.
+ * 3. A task is `dead` after `maxDeaths` losses if it ran alone in the last or was seen to cause one, and otherwise after
+ *    twice as many.
+ * 4. From start number `maxDeaths` on, it first backs off for up to four leases, so that tasks that were lost together
+ *    restart apart.
+ * 5. No task reserves a worker.
  */
-import type { TaskRecord } from './store.js';
+import { laneOf, type TaskRecord } from './store.js';
 
-/** By how much the time that a task gets a worker to itself grows with each further try. */
-const RESERVATION_FACTOR = 4;
+const MAX_BACKOFF_LEASES = 4;
+const BACKOFF_STEPS = 1_000;
 /** For how long a lost worker may still report, before its task is given up. */
 const VERDICT_LEASES = 3;
-/** After an outage, workers that have outlived it get this head start to record their results. */
-const HEAD_START_POLLS = 2;
 /** A task lists this many of its latest lost claims. */
 const MAX_LISTED = 5;
-
-/** What a worker knows when it finds a claim whose worker is gone. Times are in epoch ms. */
-export interface Witness {
-  readonly now: number;
-  /** When the last outage that this process has seen ended. */
-  readonly outageEndedAt: number;
-  /** The pool's token, which rises whenever a worker is lost without having confirmed its end. */
-  readonly token: number;
-  readonly leaseMs: number;
-  readonly pollMs: number;
-}
-
-/**
- * - `excuse`: take the task over, and do not count the lost claim.
- * - `count`: take it over, and count it.
- * - `note`: the loss would be the last, so note the time and wait.
- * - `wait`: its worker may still report.
- */
-type Takeover = 'excuse' | 'count' | 'note' | 'wait';
-
-export function judgeTakeover(task: TaskRecord, { now, outageEndedAt, token, leaseMs, pollMs }: Witness): Takeover {
-  const isWithin = (ms: number, at: number) => Math.abs(now - at) < ms; // clocks differ, and may be set back
-  if (isWithin(HEAD_START_POLLS * pollMs, outageEndedAt)) return 'wait';
-  const hasClosed = task.worker !== undefined && task.token === token;
-  if (hasClosed || (task.claimedAt ?? 0) < outageEndedAt) return 'excuse';
-  if (!isLastTry(task) || task.alone !== task.attempt) return 'count';
-  if (task.lostAt === undefined) return 'note';
-  return isWithin(VERDICT_LEASES * leaseMs, task.lostAt) ? 'wait' : 'count';
-}
 
 /** Whether the claim that has brought the count to `claims` may be the task's last. */
 export const isLastTry = ({ claims, maxDeaths }: Pick<TaskRecord, 'claims' | 'maxDeaths'>): boolean =>
   claims >= maxDeaths;
 
-/** For how long a claimed task waits for its worker to empty, and for how long it then keeps other tasks out. */
-export const reservationMs = ({ claims, maxDeaths }: TaskRecord, leaseMs: number): number =>
-  claims > maxDeaths ? leaseMs * RESERVATION_FACTOR ** (claims - maxDeaths) : 0;
-
 /** Why a task that was just claimed is dead. Undefined if it may run. */
 export function verdictOn(task: TaskRecord): string | undefined {
-  if (task.claims <= task.maxDeaths || !isCounted(task, task.alone)) return undefined;
-  return (
-    `Its worker crashed, stopped responding or ran out of time ${task.claims - 1} times. ` +
-    'No other task can have caused the last of them.'
-  );
+  const losses = task.claims - 1;
+  const summary = `Its worker crashed, stopped responding or ran out of time ${losses} times`;
+  if (losses >= task.maxDeaths && isCounted(task, task.alone))
+    return `${summary}. At least once, the task ran alone or was seen to be the cause.`;
+  if (losses >= 2 * task.maxDeaths) return `${summary}, twice its \`maxDeaths\`. Another task may have been the cause.`;
+  return undefined;
+}
+
+/** For how long a task's claim stays in place once its worker is found to be gone. */
+export function takeoverDelayMs(task: TaskRecord, leaseMs: number): number {
+  const next = { ...task, claims: task.claims + 1, losses: withLoss(task) };
+  return verdictOn(next) === undefined ? backoffMs(task, leaseMs) : VERDICT_LEASES * leaseMs;
+}
+
+/**
+ * The delay after the loss of a task's current claim. Every second delay mirrors the one before, so two tasks start in both
+ * orders, and the healthy one misses a crash of the other.
+ */
+export function backoffMs({ key, by, claims, maxDeaths }: TaskRecord, leaseMs: number): number {
+  const round = claims + 1 - maxDeaths;
+  if (round < 0 || round > maxDeaths) return 0;
+  const share = laneOf(`${key} ${by} ${Math.floor(round / 2)}`, BACKOFF_STEPS) / BACKOFF_STEPS;
+  return Math.round((round % 2 === 0 ? share : 1 - share) * MAX_BACKOFF_LEASES * leaseMs);
 }
 
 /** Whether this lost claim still counts against the task. */

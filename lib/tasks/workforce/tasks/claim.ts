@@ -9,7 +9,7 @@ import { firstOf, Latch, type ReadonlyLatch } from '../../../base/latch.js';
 import { plainText } from '../../../base/plain-text.js';
 import type { PoolContext } from '../context.js';
 import { workSignal } from '../work-signal.js';
-import { isCounted, verdictOn, withLoss, withoutLoss } from './blame.js';
+import { backoffMs, isCounted, verdictOn, withLoss, withoutLoss } from './blame.js';
 import { Due, delayKindOf } from './due.js';
 import { jsonText } from './dynamodb.js';
 import { describeFailure, encodeFailure, encodeStack, summaryOf, type TaskFailure } from './failure.js';
@@ -132,7 +132,6 @@ export class TaskClaim {
       return this.#reportEnd(found, { error, failure: describeFailure(error) });
     }
     const isolation = Isolation.of(context.cluster);
-    if (isolation.isReserved) return this.#handBack();
     await isolation.enter(lease, this.#returned, (isAlone) => this.#markAlone(isAlone));
     lease.checkClock();
     if (lease.session.lease.revoked.isSet || lease.over.isSet) {
@@ -200,9 +199,12 @@ export class TaskClaim {
       this.context.cluster.emitter.emit('error', new TenureError('WorkOverran', message, { details: this.#details() }));
       return this.#handBack();
     }
-    const { due, attempt } = this.#task;
+    const { key, due, attempt } = this.#task;
+    const { clock, timings } = this.context.cluster;
     const alone = this.#wasAlone || this.lease.loss !== 'unknown block' ? attempt : undefined;
-    this.#reportEnd(await this.#release({ due: due!, losses: withLoss(this.#task), alone }));
+    const delayMs = alone === undefined ? backoffMs(this.#task, timings.leaseMs) : 0;
+    const next = delayMs === 0 ? due! : Due.of(due!.priority, clock.now().wall + delayMs, key, delayKindOf(delayMs));
+    this.#reportEnd(await this.#release({ due: next, losses: withLoss(this.#task), alone }));
   }
 
   /** The new position differs from the old one, so that a duplicate of the claim cannot land. */
@@ -228,7 +230,7 @@ export class TaskClaim {
       revoked: session.lease.revoked,
       over,
       returned,
-      awaitsTask: lease.awaitsTask,
+      awaitsTask: new Latch(),
       noteWait: context.awaited.recorderOf(this.#task),
       startTiming: () => lease.startTiming(),
       isInterrupted: false,

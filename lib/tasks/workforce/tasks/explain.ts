@@ -4,6 +4,7 @@ import { isTenureError, show } from '../../../base/errors.js';
 import type { PoolContext } from '../context.js';
 import { unlessDenied } from '../overview.js';
 import { type PoolWorkers, readWorkers, watchWorkers } from '../worker-liveness.js';
+import { isLastTry } from './blame.js';
 import { taskAhead } from './operations.js';
 import { withRetries } from './requests.js';
 import type { TaskRecord } from './store.js';
@@ -33,11 +34,26 @@ export async function explain(context: PoolContext, key: string, { mayWait = fal
   return worker === undefined ? `${title} is due, and ${awaitedWorker(workers)}` : describeRun(context, task, workers);
 }
 
-function delayOf({ cluster }: PoolContext, { key, due, tries }: TaskRecord): string[] {
+function delayOf({ cluster }: PoolContext, task: TaskRecord): string[] {
+  const { key, due, tries, claims } = task;
   if (due!.isReached(cluster.clock.now().wall)) return [];
   const failures = tries === 1 ? 'a failed try' : `${tries} failed tries`;
-  const why = tries === 0 ? '' : `, as a backoff after ${failures}`;
+  const causes = [...(tries > 0 ? [failures] : []), ...(backsOff(task) ? [lostStarts(claims)] : [])];
+  const why = causes.length === 0 ? '' : `, as a backoff after ${causes.join(' and ')}`;
   return [`Task ${show(key)} waits until ${new Date(due!.at).toISOString()}${why}. To run it now, reschedule it.`];
+}
+
+const backsOff = (task: TaskRecord): boolean => isLastTry({ ...task, claims: task.claims + 1 });
+
+const lostStarts = (count: number): string => (count === 1 ? 'a lost start' : `${count} lost starts`);
+
+/** The next step for a task whose worker is gone. */
+function restartOf(task: TaskRecord): string {
+  if (!backsOff(task)) return RESTART;
+  return (
+    `After ${lostStarts(task.claims)}, with \`maxDeaths\` ${task.maxDeaths}, a live worker waits up to four leases ` +
+    'before it starts the task again or gives it up as dead. No other task waits for it, except in its ordered group.'
+  );
 }
 
 function awaitedWorker(workers: PoolWorkers | undefined): string {
@@ -56,9 +72,9 @@ async function describeRun(context: PoolContext, task: TaskRecord, workers: Pool
   const { is, id, silentMs = 0 } = workers?.of(task.worker!) ?? { is: 'unknown' };
   const name = id === undefined ? 'its worker' : `its worker ${show(id)}`;
   const silence = formatDuration(silentMs);
-  if (is === 'gone') return `${title} was running, but ${name} is dead or has lost its lease. ${RESTART}`;
+  if (is === 'gone') return `${title} was running, but ${name} is dead or has lost its lease. ${restartOf(task)}`;
   if (is === 'dead')
-    return `${title} was running, but ${name} is dead: it has sent no heartbeat for ${silence}. ${RESTART}`;
+    return `${title} was running, but ${name} is dead: it has sent no heartbeat for ${silence}. ${restartOf(task)}`;
   if (is === 'unconfirmed') {
     const doubt = 'Either the worker has stopped, and another must take the task over, or a clock is wrong.';
     return `${title} has started, but the last heartbeat of ${name} is dated ${silence} ago. ${doubt}`;

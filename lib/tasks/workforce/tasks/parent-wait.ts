@@ -20,6 +20,7 @@ export interface Parent {
   /** Set when it must stop. */
   readonly over: ReadonlyLatch;
   readonly returned: ReadonlyLatch;
+  /** Set when it waits for a task. Only earlier releases in the same process read it. */
   readonly awaitsTask: Latch;
   /** Records for operators which task it awaits. Absent if an earlier release in this process runs the handler. */
   readonly noteWait?: (awaited: Awaited) => void;

@@ -17,17 +17,14 @@ import { reportCounts } from '../overview.js';
 import { type HandlerOptions, TaskClaim } from './claim.js';
 import type { Due } from './due.js';
 import { instrumentations } from './instrumentation.js';
-import { Isolation } from './isolation.js';
 import { expiresAt } from './policy.js';
 import { untilAnswered } from './requests.js';
 import { RunningClaim } from './running-claim.js';
-import { Stalls } from './stalls.js';
-import { Suspects } from './suspects.js';
 import { isRunningElsewhere, type Taken, take } from './take.js';
 import { type QueuedTask, TaskQueue, titleOf, type WaitingTask } from './task-queue.js';
 import { parseHint } from './wake.js';
 
-/** For how many polls a task is skipped that is running elsewhere, is a blocked suspect, or has caused an unexpected error. */
+/** For how many polls a task is skipped that is running elsewhere or has caused an unexpected error. */
 const LONG_SKIP_POLLS = 60;
 /** For how many polls a slot stays empty after a permanent failure, which every other task would meet too. */
 const POLLS_AFTER_FAILURE = 10;
@@ -47,8 +44,6 @@ export class TaskRunner implements WorkerRole {
   readonly #claims = new Set<RunningClaim>();
   /** The tasks that are being claimed or run. */
   readonly #keys = new Set<string>();
-  readonly #suspects = new Suspects();
-  readonly #stalls: Stalls;
   /** See {@link HandlerOptions.closing}. */
   readonly #closing = new Latch();
   /** One listener on the member's signal serves all claims. */
@@ -75,7 +70,6 @@ export class TaskRunner implements WorkerRole {
     private readonly options: RunnerOptions,
   ) {
     this.#freeSlots = options.concurrency;
-    this.#stalls = new Stalls(context.cluster);
     this.#left = firstOf(member.signal);
     this.holder = new LaneHolder(context, member, this);
   }
@@ -174,10 +168,9 @@ export class TaskRunner implements WorkerRole {
     await Promise.all(lanes.map((lane) => laneLimiter.run(() => query(lane))));
   }
 
-  /** Whether tasks may start: the pool is neither paused nor the process reserved, and the last poll is recent enough to choose by. */
+  /** Whether tasks may start: the pool is not paused, and the last poll is recent enough to choose by. */
   get #mayStart(): boolean {
     const { clock, pollMs } = this.context.cluster;
-    if (Isolation.of(this.context.cluster).isReserved) return false;
     return !this.#isPaused && clock.now().mono < this.#pollAt + pollMs && !this.#current!.me.lease.revoked.isSet;
   }
 
@@ -185,7 +178,7 @@ export class TaskRunner implements WorkerRole {
     if (!this.#mayStart) return;
     const queue = this.#queue!;
     while (this.#freeSlots > 0) {
-      const task = this.#suspects.next((blocked) => !queue.isRunning(blocked)) ?? queue.next();
+      const task = queue.next();
       if (task === undefined) break;
       this.#freeSlots -= 1;
       queue.start(task);
@@ -205,7 +198,7 @@ export class TaskRunner implements WorkerRole {
     try {
       await me.lease.work(async () => {
         taken = await this.#run(me, task);
-        if (taken.is === 'elsewhere' || taken.is === 'suspect') skipPolls = LONG_SKIP_POLLS;
+        if (taken.is === 'elsewhere') skipPolls = LONG_SKIP_POLLS;
         else if (taken.is !== 'later' && task.group !== undefined) next = await this.#advance(me, task.group);
       });
     } catch (cause) {
@@ -217,7 +210,6 @@ export class TaskRunner implements WorkerRole {
     const until = clock.now().mono + skipPolls * pollMs;
     const holder = taken?.is === 'elsewhere' ? taken.worker : undefined;
     const isHolderGone = () => holder !== undefined && !this.#current!.me.plan?.claimants?.workers.has(holder);
-    this.#suspects.leave(task);
     queue.finish(task, () => clock.now().mono >= until || isHolderGone());
     // A group continues without the lagging index, but behind the tasks that are waiting.
     if (next?.isReached(clock.now().wall)) queue.offer({ lane: task.lane, group: task.group, due: next });
@@ -247,11 +239,10 @@ export class TaskRunner implements WorkerRole {
     if (this.#keys.has(key)) return { is: 'later' }; // a false hint has named it in another lane
     this.#keys.add(key);
     try {
-      const isOwn = waiting.isOwn && !this.#suspects.isBystander(waiting); // so that it is read and admitted first
-      const taken = await take(context, me, { ...waiting, isOwn }, (task) => this.#suspects.enter(waiting, task));
+      const taken = await take(context, me, waiting);
       if (taken.is !== 'claimed') return taken;
       if (!taken.task.rings && isImmediate) void context.doorbell.reportSilentSubmitter();
-      const running = new RunningClaim(context, me, waiting, taken.task, this.#stalls);
+      const running = new RunningClaim(context, me, waiting, taken.task);
       const claim = new TaskClaim(context, running, {
         ...this.options,
         abandoned,
@@ -259,11 +250,9 @@ export class TaskRunner implements WorkerRole {
         left: this.#left,
       });
       this.#claims.add(running);
-      running.awaitsTask.onceSet(() => this.#suspects.leave(waiting)); // or it could block the task that it awaits
       await claim.run().finally(() => {
         running.ended.set();
         this.#claims.delete(running);
-        this.#suspects.setBystander(waiting, running.isBystander);
       });
       return claim.isReleased ? { is: 'released' } : taken;
     } finally {

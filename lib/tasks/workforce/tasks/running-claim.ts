@@ -5,6 +5,7 @@ import type { PoolContext } from '../context.js';
 import { currentClaimants, hasOlderOwner, mayBeMixed, mayMoveToOlderWorker } from '../lanes/older-releases.js';
 import type { WorkerSession } from '../lanes/session.js';
 import { timeHandlers } from './handler-timing.js';
+import { Isolation } from './isolation.js';
 import { untilAnswered } from './requests.js';
 import type { Stalls } from './stalls.js';
 import { laneOf, type TaskRecord } from './store.js';
@@ -19,17 +20,14 @@ const CHECK_POLLS = 2;
  */
 type Loss = 'own block' | 'unknown block' | 'time';
 
-const LOSSES = { yes: 'own block', maybe: 'unknown block', neighbour: undefined, no: undefined } as const;
+const LOSSES = { yes: 'own block', maybe: 'unknown block', no: undefined } as const;
 
 export class RunningClaim {
   /** Set when the handler must stop: the claim is lost or is about to be, or the task is cancelled. */
   readonly over = new Latch();
-  /** Set when the handler waits for another task's result. */
-  readonly awaitsTask = new Latch();
   /** Set when the outcome has been recorded. */
   readonly ended = new Latch();
-  /** Whether it was stopped because another handler was seen to block. */
-  isBystander = false;
+  readonly #stalls: Stalls;
   #token: number;
   #loss: Loss | undefined;
   /** When its handler started, in monotonic ms. */
@@ -43,13 +41,13 @@ export class RunningClaim {
     readonly session: WorkerSession,
     readonly place: WaitingTask,
     readonly task: TaskRecord,
-    private readonly stalls: Stalls,
   ) {
     this.#token = task.token;
+    this.#stalls = Isolation.of(context.cluster).stalls;
     this.over.onceSet(() => {
       if (session.isLost) this.#loss = this.#causeOfLosing(context.cluster.timings.leaseMs);
     });
-    stalls.watch(firstOf(this.ended, this.over));
+    this.#stalls.watch(firstOf(this.ended, this.over));
     this.ended.onceSet(session.lease.over.onceSet(() => this.over.set()));
     this.ended.onceSet(() => this.#unpin?.set());
     this.followPlan();
@@ -63,19 +61,19 @@ export class RunningClaim {
 
   /** Why {@link over} was set. Undefined if this task cannot be at fault, as in a shutdown, a cancellation or an outage. */
   get loss(): Loss | undefined {
-    return this.#loss;
+    return this.#stalls.hasOutlastedLease(this) ? 'own block' : this.#loss;
   }
 
   /** Called when the handler starts. Nothing that has happened before is its fault. */
   start(): void {
     this.#startedAt = this.context.cluster.clock.now().mono;
     // A task that has had a loss needs to know whether a neighbour causes the next.
-    if (this.task.claims > 1) timeHandlers(firstOf(this.ended, this.over));
+    if (this.task.claims > 1) timeHandlers(this.ended);
   }
 
   /** Times the handler's synchronous code, until the returned function is called. */
   startTiming(): () => void {
-    return this.stalls.startTiming(this);
+    return this.#stalls.startTiming(this);
   }
 
   /** Stops the handler because its worker is closing. That is orderly unless it has run for longer than `allowedMs`. */
@@ -124,9 +122,7 @@ export class RunningClaim {
   }
 
   #causeOfLosing(leaseMs: number): Loss | undefined {
-    const verdict = this.stalls.hasCost(this, leaseMs, this.#startedAt);
-    this.isBystander = verdict === 'neighbour';
-    return LOSSES[verdict];
+    return LOSSES[this.#stalls.hasCost(this, leaseMs, this.#startedAt)];
   }
 
   /** The first reason counts. */

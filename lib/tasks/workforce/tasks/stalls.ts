@@ -20,6 +20,7 @@ export class Stalls {
   /** The long stretches of handlers' synchronous code, and the current one. */
   #stretches: Stretch[] = [];
   #current: Omit<Stretch, 'to'> | undefined;
+  readonly #culprits = new WeakSet<object>();
   #tick = { at: 0, idleMs: 0 };
   #watchers = 0;
   #cancel = () => {};
@@ -47,8 +48,14 @@ export class Stalls {
     return () => {
       const to = clock.now().mono;
       this.#current = undefined;
+      if (to - from >= this.cluster.timings.leaseMs) this.#culprits.add(owner);
       if (to - from > this.#tickMs) this.#stretches = [...this.#recent(this.#stretches, to), { owner, from, to }];
     };
+  }
+
+  /** Whether this owner has ever blocked for a whole lease. No neighbour that blocks before or after it excuses that. */
+  hasOutlastedLease(owner: object): boolean {
+    return this.#culprits.has(owner);
   }
 
   /**
@@ -56,7 +63,7 @@ export class Stalls {
    * half of its time without renewals.
    * @param since in monotonic ms; earlier stalls are ignored
    */
-  hasCost(owner: object, leaseMs: number, since: number): 'yes' | 'maybe' | 'neighbour' | 'no' {
+  hasCost(owner: object, leaseMs: number, since: number): 'yes' | 'maybe' | 'no' {
     this.#measure();
     const { timings } = this.cluster;
     const now = this.#tick.at;
@@ -70,8 +77,7 @@ export class Stalls {
     const worstMs = Math.max(0, ...stretches.map((stretch) => msOfOwner(stretch.owner)));
     // Only a neighbour that is to blame by itself counts, or two tasks could excuse each other for ever.
     const neighbourMs = worstMs >= fatalMs ? worstMs : 0;
-    if (msOf(this.#stalls) - neighbourMs >= fatalMs) return 'maybe';
-    return neighbourMs > 0 ? 'neighbour' : 'no';
+    return msOf(this.#stalls) - neighbourMs >= fatalMs ? 'maybe' : 'no';
   }
 
   #recent<T extends Stall>(all: readonly T[], now: number): T[] {

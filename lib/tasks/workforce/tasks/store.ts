@@ -33,7 +33,7 @@ export interface TaskRecord extends Placement, Policy, TraceContext {
   readonly losses?: string | undefined;
   /** The owner token of a claim whose loss no other task can cause, as when it runs alone. Other texts mean nothing. */
   readonly alone?: string | undefined;
-  /** When the current claim was made, and when its worker was found to be gone, in epoch ms. */
+  /** When the current claim was made, which release 0.6 reads, and when its worker was found to be gone, in epoch ms. */
   readonly claimedAt?: number | undefined;
   readonly lostAt?: number | undefined;
   /** The number of failed attempts. */

@@ -48,8 +48,8 @@ export interface SubmitOptions extends TraceContext {
   /** For how long the ended task and its key are kept, in ms, from a minute to a year. Default: the pool's. */
   readonly retentionMs?: number | undefined;
   /**
-   * The task is `dead` once its worker has crashed or been blocked in this many starts: 2 to 100. Default 5. Outages of the
-   * table do not count. If another task may have caused the last loss, it starts again with the worker to itself.
+   * The task is `dead` once its worker has crashed or been blocked in this many starts: 2 to 100. Default 5. If another task
+   * may be the cause, it gets up to twice as many. An outage of the table that the worker survives does not count.
    */
   readonly maxDeaths?: number | undefined;
 }

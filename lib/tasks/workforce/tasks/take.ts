@@ -7,30 +7,30 @@ import type { PoolContext } from '../context.js';
 import { mayClaim } from '../lanes/claimants.js';
 import { currentClaimants } from '../lanes/older-releases.js';
 import type { WorkerSession } from '../lanes/session.js';
-import { judgeTakeover, withLoss } from './blame.js';
+import { takeoverDelayMs, withLoss } from './blame.js';
 import { untilAnswered } from './requests.js';
 import type { TaskRecord } from './store.js';
 import type { QueuedTask } from './task-queue.js';
+
+/** After failed requests, workers that have outlived them get this head start to record their results. */
+const HEAD_START_POLLS = 2;
 
 /**
  * - `claimed`: this worker has the task.
  * - `released`: it has run the task, and left it open.
  * - `elsewhere`: another worker is running it.
  * - `gone`: it has ended or was rescheduled, and the index lags.
- * - `suspect`: it may not run beside this worker's other suspects.
  * - `later`: this worker may not take it now.
  */
 export type Taken =
   | { readonly is: 'claimed'; readonly task: TaskRecord }
   | { readonly is: 'elsewhere'; readonly worker: string }
-  | { readonly is: 'released' | 'gone' | 'suspect' | 'later' };
+  | { readonly is: 'released' | 'gone' | 'later' };
 
-/** @param admits whether this worker can run the task, as it would be once claimed */
 export async function take(
   context: PoolContext,
   me: WorkerSession,
   { lane, due, group, isOwn }: QueuedTask,
-  admits: (next: TaskRecord) => boolean,
 ): Promise<Taken> {
   const { tasks, cluster } = context;
   const send = <T>(request: () => Promise<T>) => untilAnswered(context, me.lease.revoked, request);
@@ -52,16 +52,15 @@ export async function take(
     if (me.lease.revoked.isSet || !mayClaim(me.plan, me.name, lane)) return { is: 'later' };
     const { token } = currentClaimants(me.plan)!;
     if (task !== undefined && task.token > token) return { is: 'later' };
-    const { clock, outages, timings, pollMs } = cluster;
-    const now = Math.round(clock.now().wall);
-    const witness = { now, outageEndedAt: outages.endedAt, token, leaseMs: timings.leaseMs, pollMs };
-    const takeover = task?.attempt === undefined ? undefined : judgeTakeover(task, witness);
-    if (takeover === 'note') await send(() => tasks.noteLoss(task!, now));
-    if (takeover === 'note' || takeover === 'wait') return { is: 'later' };
-    const excuses = takeover === 'excuse';
-    const losses = takeover === 'count' ? withLoss(task!) : undefined;
-    const next = task && { ...task, claims: task.claims + (excuses ? 0 : 1), losses: losses ?? task.losses };
-    if (next !== undefined && !admits(next)) return { is: 'suspect' };
+    const now = Math.round(cluster.clock.now().wall);
+    // The token rises whenever a worker is lost without having confirmed its end.
+    const excuses = task?.worker !== undefined && task.token === token;
+    const lost = task?.attempt === undefined || excuses ? undefined : task;
+    if (lost !== undefined && mustWait(cluster, lost, now)) {
+      if (lost.lostAt === undefined) await send(() => tasks.noteLoss(lost, now));
+      return { is: 'later' };
+    }
+    const losses = lost && withLoss(lost);
     // Without a read, only a task that no worker has died with is claimed. A refusal returns the task.
     const held = { maxClaims: task?.claims ?? 0, replaces: task?.attempt, excuses, losses };
     const write = { due, token, attempt, worker: me.name, inLane, claimedAt: now, ...held };
@@ -70,6 +69,13 @@ export async function take(
     isKnown = true;
     task = reply.task;
   }
+}
+
+/** Whether it is too early to take a lost claim over. Every wait counts from `lostAt`, so none can be extended. */
+function mustWait({ outages, timings, pollMs }: PoolContext['cluster'], lost: TaskRecord, now: number): boolean {
+  const isWithin = (ms: number, at: number) => Math.abs(now - at) < ms; // clocks differ, and may be set back
+  const headStartMs = isWithin(HEAD_START_POLLS * pollMs, outages.endedAt) ? HEAD_START_POLLS * pollMs : 0;
+  return isWithin(Math.max(headStartMs, takeoverDelayMs(lost, timings.leaseMs)), lost.lostAt ?? now);
 }
 
 /** Whether another worker has claimed the task and is still listed. Also true if the plan cannot be read to rule it out. */

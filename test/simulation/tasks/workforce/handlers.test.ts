@@ -4,7 +4,7 @@ import { type Context, context, ROOT_CONTEXT, trace } from '@opentelemetry/api';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { sleep } from '../../../../lib/base/clock.js';
 import type { TenureError } from '../../../../lib/base/errors.js';
-import { anySet } from '../../../../lib/base/latch.js';
+import { anySet, Latch } from '../../../../lib/base/latch.js';
 import { instrumentTasks } from '../../../../lib/opentelemetry/index.js';
 import {
   type Handler,
@@ -13,6 +13,7 @@ import {
   RetryAfterError,
   type SubmitOptions,
   type Task,
+  Workforce,
 } from '../../../../lib/tasks/workforce/index.js';
 import { workforceOf } from '../../../support/simulation/tasks/workforce/setup.js';
 
@@ -237,6 +238,39 @@ test.each([
   expect(await run({ maxDeaths: 2 })).toMatchObject({ state: 'dead', deaths: 2 });
   await sim.until('the other is done', () => sim.task('long').state === 'done');
   expect(sim.task('long').claims).toBe(claims);
+});
+
+test('tasks that block one after the other do not excuse each other', async () => {
+  let isOpen = new Latch();
+  const { sim, pool, starts } = await scene(async ({ signal }) => {
+    const gate = isOpen;
+    if (starts.length % 3 === 0) {
+      isOpen = new Latch();
+      gate.set();
+    }
+    await anySet(gate);
+    sim.workers[0]!.machine.stepMono(12_000);
+    signal.throwIfAborted();
+  });
+  sim.work.changed = () => {}; // the simulation's checker sees no block in a clock step
+  const keys = ['x', 'y', 'z'];
+  await sim.answer(pool.scatter(keys.map((key) => ({ key, payload: null, maxDeaths: 2 }))));
+  await sim.until('all are dead', () => keys.every((key) => sim.task(key).state === 'dead'));
+  expect(starts).toHaveLength(6);
+});
+
+test('a neighbour in another pool that is seen to block takes the blame', async () => {
+  const { sim, pool, starts } = await scene(({ signal }) => anySet(signal));
+  const node = sim.workers[0]!;
+  const other = new Workforce({ cluster: node.cluster, name: 'other', tableName: 'tasks', lanes: 1 }, sim.client(node));
+  sim.work.changed = () => {}; // the simulation's checker knows one pool
+  other.work(node.membership!, () => node.machine.stepMono(12_000));
+  await sim.answer(pool.submit(null, { key: 'long' }));
+  await sim.until('it runs', () => starts.length === 1);
+  await sim.answer(other.submit(null));
+  await sim.until('it runs again', () => starts.length === 2);
+  await sim.pass(1_000);
+  expect(sim.task('long').claims).toBe('1');
 });
 
 test('a task that ignores the time limit on its last try is dead, whatever runs beside it', async () => {

@@ -200,7 +200,7 @@ test('urgent tasks that share a lane all start before the others', async () => {
   expect([...sim.runs.keys()].findLastIndex((key) => key.startsWith('urgent'))).toBeLessThan(43);
 });
 
-test('a task on its last try waits for other suspects, but not for other tasks', async () => {
+test('tasks that have had losses hold up neither each other nor new tasks', async () => {
   const sim = new WorkforceSimulation(1);
   const node = sim.addWorker('a', { concurrency: 5 });
   const submitAfterDeaths = async (key: string, deaths: number, takesMs: number) => {
@@ -212,12 +212,9 @@ test('a task on its last try waits for other suspects, but not for other tasks',
   await submitAfterDeaths('suspect', 2, 30_000);
   await submitAfterDeaths('another', 3, 20_000);
   await submitAfterDeaths('last try', 4, 20_000);
-  expect([...sim.runs.keys()]).toEqual(['healthy', 'suspect', 'another']);
-  await sim.until('it starts', () => sim.runs.has('last try'));
-  expect(['healthy', 'suspect', 'another'].map((key) => sim.task(key).state)).toEqual(['open', 'done', 'done']);
-  await submitAfterDeaths('late suspect', 1, 10);
+  await submitAfterDeaths('further try', 7, 20_000);
   await submitAfterDeaths('short', 0, 10);
-  expect([sim.runs.has('late suspect'), sim.runs.has('short')]).toEqual([false, true]);
+  expect([...sim.runs.keys()]).toEqual(['healthy', 'suspect', 'another', 'last try', 'further try', 'short']);
 });
 
 test("a crashed worker's task restarts within lease + 1.5 s", async () => {

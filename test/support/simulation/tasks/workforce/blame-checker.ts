@@ -1,6 +1,6 @@
 /**
  * Checks "no early give-up" (S20) against what really happened: before a task is dead, a worker has died or stopped responding
- * while it ran that task and no other.
+ * while it ran that task and no other, or twice `maxDeaths` workers have while they ran it.
  */
 import type { Item } from '../../../../../lib/dynamo/item.js';
 import type { WorkerProcess } from './simulation.js';
@@ -15,6 +15,8 @@ interface Claim {
 export class BlameChecker {
   /** Each task's claims, from that of its latest start on. */
   readonly #claims = new Map<string, Claim[]>();
+  /** Each open task's claims, and the losses that a scenario has written by hand before them. */
+  readonly #history = new Map<string, { readonly before: number; readonly claims: Claim[] }>();
   /** When each process was last dead, frozen, cut off by itself or no member. */
   readonly #silentAt = new Map<WorkerProcess, number>();
 
@@ -51,14 +53,24 @@ export class BlameChecker {
     const attempt = is.attempt?.S;
     if (attempt !== undefined && attempt !== was?.attempt?.S) {
       const node = this.sim.workers.find(({ membership }) => is.worker!.S!.startsWith(`${membership?.incarnation}.`));
-      this.#claims.set(key, [...claims, { attempt, node, at: this.sim.world.now, isShared: false }]);
+      const claim = { attempt, node, at: this.sim.world.now, isShared: false };
+      this.#claims.set(key, [...claims, claim]);
+      if (!this.#history.has(key)) this.#history.set(key, { before: Number(is.claims!.N) - 1, claims: [] });
+      this.#history.get(key)!.claims.push(claim);
     }
+    const history = this.#history.get(key);
+    if (is.state!.S !== 'open') this.#history.delete(key);
     if (is.state!.S !== 'dead') return;
     if (Number(is.claims!.N) <= Number(is.maxDeaths!.N)) this.broken(`${key} is dead after ${is.claims!.N} claims`);
+    const losses =
+      (history?.before ?? 0) + (history?.claims.slice(0, -1).filter((one) => this.#isLost(one)).length ?? 0);
+    if (losses >= 2 * Number(is.maxDeaths!.N)) return;
     const lost = claims.slice(0, -1);
     // A scenario that writes a task's past by hand leaves no claims here.
     if (lost.length > 0 && !lost.some((claim) => !claim.isShared && this.#isLost(claim)))
-      this.broken(`${key} is dead, although the table or another task may have caused its last loss`);
+      this.broken(
+        `${key} is dead after ${losses} losses, although the table or another task may have caused its last loss`,
+      );
   }
 
   /** A claim that landed after its registration had ended has no process. */

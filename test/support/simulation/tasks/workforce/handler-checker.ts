@@ -4,6 +4,8 @@ import type { Item } from '../../../../../lib/dynamo/item.js';
 export class HandlerChecker {
   /** The starts of each task since {@link boundStarts}. */
   #starts: Map<string, number> | undefined;
+  /** How often each task has crashed or blocked its worker. */
+  readonly #troubles = new Map<string, number>();
   /** The claims whose handler has returned without ever reading its signal. */
   readonly #finished = new Set<string | undefined>();
 
@@ -17,6 +19,7 @@ export class HandlerChecker {
   /** A task was submitted or retried, and has all its tries. */
   opened(key: string): void {
     this.#starts?.delete(key);
+    this.#troubles.delete(key);
   }
 
   started(key: string, limit: number): void {
@@ -24,6 +27,14 @@ export class HandlerChecker {
     const starts = (this.#starts.get(key) ?? 0) + 1;
     this.#starts.set(key, starts);
     if (starts > limit) this.broken('L7', `${key} has started ${starts} times, but its limits allow ${limit}`);
+  }
+
+  /** A task crashes or blocks its worker. This limit holds under any fault. */
+  broughtDown(key: string, maxDeaths: number): void {
+    const count = (this.#troubles.get(key) ?? 0) + 1;
+    this.#troubles.set(key, count);
+    if (count > 2 * maxDeaths)
+      this.broken('L7', `${key} has brought ${count} workers down, with maxDeaths ${maxDeaths}`);
   }
 
   finished(attempt: string): void {

@@ -6,6 +6,8 @@ import { BLOCKS, KILLS, TABLES, TroubledPool, troubles } from './troubles.js';
 
 const HOUR: TaskScript = { takesMs: 3_600_000 };
 const OUTAGE_MS = 1.5 * LEASE_MS;
+/** Within this time, a worker with a free slot starts a due task. */
+const PROMPT_MS = 3_000;
 
 /** A pool whose task `t` runs alone on its last try. */
 async function onLastTry(workers: number, script = HOUR): Promise<TroubledPool> {
@@ -30,7 +32,7 @@ async function mustEnd({ sim }: TroubledPool, states: Record<string, string>): P
 }
 
 export const BLAME = [
-  scenario('under random outages and neighbours, only the culprits are dead', () =>
+  scenario('under random outages and neighbours, the culprits are dead in time', () =>
     runFirstSeeds('workforce', 8, troubles, 4),
   ),
 
@@ -46,12 +48,10 @@ export const BLAME = [
     }
   }),
 
-  scenario('a last try outlives outages, deployments during them, and pauses', async () => {
+  scenario('a last try outlives outages and pauses that its worker survives', async () => {
     const pool = await onLastTry(1);
     for (const tables of TABLES) {
       await pool.outage(tables, () => pool.sim.pass(OUTAGE_MS));
-      await mustRunWith(pool, 't', 2);
-      await pool.outage(tables, () => pool.redeploy(pool.living[0]!).then(() => pool.sim.pass(OUTAGE_MS)));
       await mustRunWith(pool, 't', 2);
     }
     await pool.pause(pool.living[0]!, OUTAGE_MS);
@@ -60,6 +60,7 @@ export const BLAME = [
 
   scenario('a worker that was cut off explains its loss after another has taken the task over', async () => {
     const pool = new TroubledPool(2);
+    pool.sim.maxDeaths = 3;
     await pool.start('t', HOUR);
     for (let n = 1; n <= 3; n += 1) {
       await pool.cutOff(pool.runnerOf('t')!, 5 * LEASE_MS);
@@ -74,40 +75,90 @@ export const BLAME = [
     await mustRunWith(pool, 't', 2);
   }),
 
-  scenario('a long task outlives many neighbours that each bring its worker down once', async () => {
-    for (const trouble of [BLOCKS, KILLS]) {
-      const pool = new TroubledPool(1);
-      await pool.start('long', { takesMs: 10 * LEASE_MS });
-      for (let n = 0; n < 5; n += 1) {
-        await pool.submit(`t${n}`, { ...trouble, troubles: 1 });
-        await pool.sim.pass(5 * LEASE_MS);
+  scenario(
+    'a long task outlives fewer than twice maxDeaths neighbours that each bring its worker down once',
+    async () => {
+      for (const trouble of [BLOCKS, KILLS]) {
+        const pool = new TroubledPool(1);
+        pool.sim.maxDeaths = 3;
+        await pool.start('long', { takesMs: 10 * LEASE_MS });
+        for (let n = 0; n < 5; n += 1) {
+          await pool.submit(`t${n}`, { ...trouble, troubles: 1 });
+          await pool.sim.pass(5 * LEASE_MS);
+        }
+        await mustEnd(pool, { long: 'done' });
       }
-      await mustEnd(pool, { long: 'done' });
+    },
+  ),
+
+  scenario('a culprit that always has a neighbour is dead after twice maxDeaths starts', async () => {
+    for (const trouble of [
+      { ...BLOCKS, takesMs: 3_000 },
+      { ...KILLS, killsAfterMs: 3_000 },
+    ]) {
+      const pool = new TroubledPool(1);
+      const { sim } = pool;
+      await pool.submit('culprit', trouble);
+      for (let n = 0; n < 200 && sim.task('culprit').state === 'open'; n += 1) {
+        await pool.submit(`t${n}`, { takesMs: 500 });
+        await sim.pass(2_000);
+      }
+      must('it is dead in time', sim.task('culprit').state === 'dead' && sim.runs.get('culprit') === 4);
+      must('the message has the count', sim.task('culprit').error!.includes(' 4 times'));
     }
   }),
 
-  scenario('two culprits that always have neighbours are dead after one further start', async () => {
+  scenario('a task that crashes alone is dead after maxDeaths starts, whichever table throttles', async () => {
+    for (const tables of TABLES) {
+      const pool = new TroubledPool(1);
+      await pool.submit('t', { ...KILLS, killsAfterMs: 1_000 });
+      const hasEnded = () => pool.sim.task('t').state !== 'open';
+      await pool.outage(tables, () => pool.sim.until('it has ended', hasEnded, 300 * LEASE_MS), 0.3);
+      must('it is dead in time', pool.sim.task('t').state === 'dead' && pool.sim.runs.get('t')! <= 2);
+    }
+  }),
+
+  scenario('an outage that only the successor sees excuses no crash', async () => {
     const pool = new TroubledPool(1);
     const { sim } = pool;
-    await pool.submit('blocks', { ...BLOCKS, takesMs: 3_000 });
-    await pool.submit('kills', { ...KILLS, killsAfterMs: 3_000 });
-    for (let n = 0; n < 100 && [sim.task('blocks'), sim.task('kills')].some(({ state }) => state === 'open'); n += 1) {
-      await pool.submit(`t${n}`, { takesMs: 500 });
-      await sim.pass(2_000);
+    await pool.submit('t', { ...KILLS, killsAfterMs: 1_000 });
+    for (let starts = 1; starts <= 2; starts += 1) {
+      await sim.until('it crashes', () => sim.workers.length === 2 + starts);
+      await pool.outage('both', () => sim.pass(3 * LEASE_MS));
     }
-    for (const key of ['blocks', 'kills'])
-      must(`${key} is dead in time`, sim.task(key).state === 'dead' && sim.runs.get(key) === 3);
-    must('the message has the count', sim.task('kills').error!.includes(' 3 times'));
+    await mustEnd(pool, { t: 'dead' });
+    must('it is dead in time', sim.runs.get('t') === 2);
   }),
 
-  scenario('a task that has its worker to itself keeps others waiting for four leases', async () => {
+  scenario('neighbours that never end outlive a task that keeps crashing', async () => {
+    const pool = new TroubledPool(1);
+    pool.sim.maxDeaths = 5;
+    const keys = ['x', 'y', 'z'];
+    for (const key of keys) await pool.start(key, HOUR);
+    await pool.submit('t', { ...KILLS, killsAfterMs: 1_000 });
+    await pool.sim.until('it is dead', () => pool.sim.task('t').state === 'dead', 100 * LEASE_MS);
+    await pool.sim.pass(6 * LEASE_MS);
+    for (const key of keys) must(`${key} is running`, pool.sim.task(key).state === 'open' && !!pool.runnerOf(key));
+  }),
+
+  scenario('a further try holds no task up, is explained, and does not start in a paused pool', async () => {
     const pool = await onLastTry(1);
-    await pool.start('neighbour', { ...BLOCKS, isUnaware: true });
-    await pool.sim.until('it starts again', () => pool.sim.runs.get('t') === 3);
-    await pool.submit('short', {});
-    await pool.sim.pass(3.5 * LEASE_MS);
-    must('it runs alone', !pool.sim.runs.has('short'));
-    await pool.sim.until('the other runs beside it', () => pool.sim.runs.has('short'), LEASE_MS);
+    const { sim } = pool;
+    const operator = sim.workers[0]!.pool;
+    const mustStartAtOnce = async (key: string) => {
+      await pool.submit(key, {});
+      await sim.until(`${key} starts at once`, () => sim.runs.has(key), PROMPT_MS);
+    };
+    await pool.start('neighbour', { ...KILLS, troubles: 1 });
+    await sim.until('the loss is noted', () => sim.task('t').lostAt !== undefined);
+    await sim.answer(operator.pause());
+    must('the wait is explained', (await sim.answer(operator.explain('t'))).includes('After 2 lost starts'));
+    await sim.pass(6 * LEASE_MS);
+    must('the pause stops it', sim.runs.get('t') === 2);
+    await sim.answer(operator.resume());
+    await mustStartAtOnce('before');
+    await sim.until('it starts again', () => sim.runs.get('t') === 3, PROMPT_MS);
+    await mustStartAtOnce('beside');
   }),
 
   scenario('results and failures are written after an outage that outlasts the lease', async () => {

@@ -129,14 +129,14 @@ const SCENARIOS = [
     const [sim, a] = await workforceOf(2, { concurrency: 5 });
     void sim.submit(a!, 'killer', { kills: true });
     for (let n = 0; n < 15; n += 1) void sim.submit(a!, `t${n}`, { takesMs: 20_000 });
-    for (let n = 0; n < 12; n += 1) {
+    for (let n = 0; n < 40 && !sim.isDone(); n += 1) {
       await sim.pass(LEASE_MS);
       const living = sim.workers.filter(({ machine }) => machine.alive);
       if (living.length < 2) sim.addWorker(`more-${n}`, { concurrency: 5 });
     }
     await done(sim);
     must('the killer is dead', sim.task('killer').state === 'dead');
-    must('it has crashed at most six workers', sim.runs.get('killer')! <= 6);
+    must('it has crashed at most ten workers', sim.runs.get('killer')! <= 10);
     const others = [...sim.submitted].filter((key) => key !== 'killer');
     must(
       'the others are done',
@@ -149,7 +149,7 @@ const SCENARIOS = [
     const others = ['t0', 't1', 't2', 't3'];
     void sim.submit(a!, 'killer', { kills: true, killsAfterMs: 10_000 });
     for (const key of others) void sim.submit(a!, key, { takesMs: 20_000 });
-    for (let n = 0; n < 40 && !sim.isDone(); n += 1) {
+    for (let n = 0; n < 80 && !sim.isDone(); n += 1) {
       await sim.pass(LEASE_MS);
       if (!sim.workers.some(({ machine }) => machine.alive)) sim.addWorker(`more-${n}`, { concurrency: 5 });
     }

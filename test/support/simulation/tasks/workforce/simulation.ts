@@ -15,6 +15,7 @@ import type { RetryableState } from '../../../../../lib/tasks/workforce/tasks/st
 import type { Worker } from '../../../../../lib/tasks/workforce/worker.js';
 import { Workforce } from '../../../../../lib/tasks/workforce/workforce.js';
 import { ClusterSimulation, type Process } from '../cluster/simulation.js';
+import { LEASE_MS } from '../cluster/table.js';
 import { BlameChecker } from './blame-checker.js';
 import { HandlerChecker } from './handler-checker.js';
 import { LaneChecker } from './lane-checker.js';
@@ -22,8 +23,6 @@ import { MemoryTable, requestsOf } from './memory-table.js';
 import { OvertakingChecker } from './overtaking-checker.js';
 
 export const LANES = 5;
-/** The further starts that a culprit with neighbours may need. The second has its worker for longer than any task here runs. */
-const FURTHER_STARTS = 2;
 
 /** The payload of a simulated task, which scripts its behavior. */
 export interface TaskScript {
@@ -231,7 +230,7 @@ export class WorkforceSimulation extends ClusterSimulation {
     this.#handlers.set(task.key, handler);
     const { isUnaware, postpones = 0 } = task.payload as TaskScript;
     const { maxTries, maxDeaths } = this.task(task.key);
-    this.handlerChecker.started(task.key, Number(maxTries) + Number(maxDeaths) + FURTHER_STARTS + postpones);
+    this.handlerChecker.started(task.key, Number(maxTries) + 2 * Number(maxDeaths) - 1 + postpones);
     try {
       const result = await this.#handle(node, task, run);
       if (isUnaware) this.handlerChecker.finished(task.fence.attempt);
@@ -258,14 +257,17 @@ export class WorkforceSimulation extends ClusterSimulation {
     if (payloadScript.readsToken) void fence.token;
     if (payloadScript.group !== undefined) this.#checkOrder(key, this.#groups.get(payloadScript.group)!);
     const troubles = run <= (payloadScript.troubles ?? run);
+    const bringDown = () => this.handlerChecker.broughtDown(key, Number(this.task(key).maxDeaths));
     if (troubles && payloadScript.kills) {
       if (payloadScript.killsAfterMs) await sleep(machine.clock, payloadScript.killsAfterMs);
+      bringDown();
       machine.alive = false;
       this.crashed();
       await new Promise(() => {});
     }
     if (payloadScript.hangs) await new Promise(() => {});
     await sleep(machine.clock, payloadScript.takesMs ?? 10, ...(payloadScript.isStubborn ? [] : [signal]));
+    if (troubles && (payloadScript.blocksMs ?? 0) > LEASE_MS && !signal.aborted) bringDown();
     if (troubles && payloadScript.blocksMs) await this.#block(node, payloadScript.blocksMs);
     if (signal.aborted && payloadScript.returnsEarly) return `unfinished by ${node.id}`;
     if (signal.aborted && !payloadScript.isStubborn) throw signal.reason;

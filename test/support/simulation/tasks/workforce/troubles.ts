@@ -88,7 +88,10 @@ export class TroubledPool {
   }
 }
 
-/** Random outages and neighbours. Every healthy task must end as done, and every culprit as dead. */
+/**
+ * Random outages and neighbours. Every culprit must end as dead. Every healthy task must end as done, unless processes end
+ * without a report: then the checker of S20 decides whether it may be dead.
+ */
 export async function troubles(seed: number): Promise<WorkforceSimulation> {
   const random = new SeededRandom(seed);
   const pool = new TroubledPool(random.pick([1, 1, 2, 3]), { concurrency: random.pick([1, 4, 8]) }, seed);
@@ -104,19 +107,24 @@ export async function troubles(seed: number): Promise<WorkforceSimulation> {
   const trouble = () => ({ ...random.pick([BLOCKS, KILLS]), killsAfterMs: random.pick([0, 5_000]) });
   const outage = (meanwhile: () => Promise<unknown>) =>
     pool.outage(random.pick(TABLES), () => meanwhile().then(() => sim.pass(LEASE_MS / 2)), random.pick([1, 1, 0.5]));
+  const deployInOutage = () => outage(() => pool.redeploy(random.pick(pool.living)).then(() => sim.pass(someMs())));
+  const troubleOnce = () => submit(undefined, { ...trouble(), troubles: 1 });
+  const troubleAlways = () => submit('dead', trouble());
   const incidents = [
     () => outage(() => sim.pass(someMs())),
-    // The successor has seen the outage only after three failures, and a request to join hangs for half a lease.
-    () => outage(() => pool.redeploy(random.pick(pool.living)).then(() => sim.pass(LEASE_MS + someMs()))),
+    deployInOutage,
     () => pool.cutOff(random.pick(pool.living), someMs()),
     () => pool.pause(random.pick(pool.living), someMs()),
-    () => submit(undefined, { ...trouble(), troubles: 1 }),
-    () => submit('dead', trouble()),
+    troubleOnce,
+    troubleAlways,
   ];
   // Few kinds in one run, so that each repeats.
   const kinds = [random.pick(incidents), random.pick(incidents)];
+  const healthyEnd = kinds.some((kind) => [deployInOutage, troubleOnce, troubleAlways].includes(kind))
+    ? undefined
+    : 'done';
   for (let n = 0; n < 6; n += 1) {
-    await submit('done', { takesMs: random.pick([300, 2 * LEASE_MS, 7 * LEASE_MS]), isUnaware: n % 3 === 2 });
+    await submit(healthyEnd, { takesMs: random.pick([300, 2 * LEASE_MS, 7 * LEASE_MS]), isUnaware: n % 3 === 2 });
     await sim.pass(random.between(1, 3) * LEASE_MS);
     await random.pick(kinds)();
   }
