@@ -56,6 +56,7 @@ export class Worker implements AsyncDisposable {
 
   /**
    * Stops taking work, and resolves when running work has ended and the lanes are released. Idempotent; never rejects.
+   * In an outage, it waits for the table for at most a lease, and then tries once more to record each result.
    *
    * @param options.graceMs the time after which running work is aborted through its `signal`, and its tasks are handed back
    * without counting as a failure. A handler that never read its signal completes its task if it returns within another

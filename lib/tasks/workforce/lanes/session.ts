@@ -10,6 +10,7 @@ import { asTenureError } from '../../../election/request.js';
 import type { Membership } from '../../cluster/membership.js';
 import type { PoolContext } from '../context.js';
 import { untilAnswered } from '../tasks/requests.js';
+import { CloseDeadline } from './close-deadline.js';
 import { HeldLane, laneRemainingMs, laneStatus } from './held-lane.js';
 import { currentClaimants } from './older-releases.js';
 import { type Lane, type LanePlan, STOPPED, type WorkerAck, workerName } from './plan.js';
@@ -35,6 +36,7 @@ export class WorkerSession {
   readonly name: string;
   /** The lease of its claims, which is that of the member's registration. It is revoked when the session is ending. */
   readonly lease: WorkLease;
+  readonly closeDeadline: CloseDeadline;
   readonly #incarnation: string;
   /** By lane number. A lane that has ended stays until its work has stopped. */
   readonly #lanes = new Map<number, HeldLane>();
@@ -54,7 +56,8 @@ export class WorkerSession {
     private readonly role: WorkerRole,
     private readonly isBusy: (lane: number) => boolean,
   ) {
-    const { chance, timings } = context.cluster;
+    const { clock, chance, timings } = context.cluster;
+    this.closeDeadline = new CloseDeadline(clock, timings.leaseMs);
     this.#incarnation = member.incarnation;
     this.name = workerName(member.incarnation, chance.id());
     this.lease = new WorkLease(this.#host(timings.stepDownMs), () => this.#memberMs());
@@ -157,6 +160,7 @@ export class WorkerSession {
       if (isEnding && this.#lanes.size === 0 && !lease.isBusy) break;
       this.#stopped = new Latch();
       let polls = 1;
+      this.closeDeadline.awaitAnswer(stop);
       try {
         if (lastAck === undefined) {
           await lanes(); // creates the plan of a new pool
@@ -177,6 +181,7 @@ export class WorkerSession {
           answered += 1;
           lastAck = ack;
         }
+        this.closeDeadline.reset();
         if (isEnding && lease.over.isSet) polls = Number.POSITIVE_INFINITY; // only work that hangs is left
       } catch (cause) {
         outages.failed('plan');
@@ -188,7 +193,10 @@ export class WorkerSession {
       else await sleep(clock, Math.min(polls * cluster.pollMs, leaseMs() / 5), this.#stopped, ...wakeUps);
     }
     lease.end();
-    if (seq > 0) await this.#acknowledgeStop(answered === seq); // otherwise no assigner knows this worker
+    this.closeDeadline.awaitAnswer(stop);
+    // No assigner knows a worker that has sent no acknowledgement.
+    if (seq > 0) await Promise.race([this.#acknowledgeStop(answered === seq), anySet(this.closeDeadline.reached)]);
+    this.closeDeadline.reset();
   }
 
   /** A later registration has none of this one's rights. */
@@ -261,14 +269,15 @@ export class WorkerSession {
       isLast,
       ...(this.role.tasks && { hasTasks: this.#hasUnfencedHandler }),
     };
+    const { reached } = this.closeDeadline;
     const until = clock.now().mono + timings.leaseMs;
     while (clock.now().mono < until) {
       try {
         return await plans.acknowledge(this.name, ack, STOPPED); // the highest sequence number
       } catch (cause) {
         emitter.emit('error', asTenureError(cause, 'Releasing the lanes'));
-        if (this.member.signal.aborted) return;
-        await sleep(clock, timings.renewMs, this.member.signal);
+        if (this.member.signal.aborted || reached.isSet) return;
+        await sleep(clock, timings.renewMs, this.member.signal, reached);
       }
     }
   }

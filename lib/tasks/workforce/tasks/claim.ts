@@ -410,6 +410,7 @@ export class TaskClaim {
     const giveUp = new Latch();
     giveUp.onceSet(options.left.onceSet(() => giveUp.set()));
     giveUp.onceSet(options.closing.onceSet(() => giveUp.onceSet(clock.after(timings.leaseMs, () => giveUp.set()))));
+    giveUp.onceSet(this.lease.session.closeDeadline.reached.onceSet(() => giveUp.set()));
     const whileHeld = firstOf(giveUp, this.lease.session.lease.over);
     try {
       let reply = await untilAnswered(context, whileHeld, send, timings.renewMs, mayPass);

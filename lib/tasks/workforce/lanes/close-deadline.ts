@@ -1,0 +1,35 @@
+/** The one deadline that all of a closing worker's last requests share in an outage, so that their waits do not add up. */
+import type { Clock } from '../../../base/clock.js';
+import { Latch, type ReadonlyLatch } from '../../../base/latch.js';
+
+export class CloseDeadline {
+  #reached = new Latch();
+  /** Set when the table answers. Undefined unless an answer is awaited. */
+  #answered: Latch | undefined;
+
+  constructor(
+    private readonly clock: Clock,
+    private readonly leaseMs: number,
+  ) {}
+
+  /** Set when the worker has been closing for a whole lease in which the table did not answer. */
+  get reached(): ReadonlyLatch {
+    return this.#reached;
+  }
+
+  /** Called before a request. The lease counts from the first unanswered one, or from `closing` if that is later. */
+  awaitAnswer(closing: ReadonlyLatch): void {
+    if (this.#answered !== undefined) return;
+    const answered = new Latch();
+    this.#answered = answered;
+    const startTimer = () => answered.onceSet(this.clock.after(this.leaseMs, () => this.#reached.set()));
+    answered.onceSet(closing.onceSet(startTimer));
+  }
+
+  /** Stops the count. A later outage gets a whole lease again. */
+  reset(): void {
+    this.#answered?.set();
+    this.#answered = undefined;
+    if (this.#reached.isSet) this.#reached = new Latch();
+  }
+}
