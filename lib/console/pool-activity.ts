@@ -8,7 +8,7 @@ import { laneNumbers, mapInBatches, unlessDenied } from '../tasks/workforce/over
 import { batchesOf } from '../tasks/workforce/tasks/batches.js';
 import type { Due } from '../tasks/workforce/tasks/due.js';
 import { withRetries } from '../tasks/workforce/tasks/requests.js';
-import { MAX_READ_BATCH, type TaskRecord } from '../tasks/workforce/tasks/store.js';
+import { type IndexEntry, MAX_READ_BATCH, type TaskRecord } from '../tasks/workforce/tasks/store.js';
 import { type PoolWorkers, readWorkers, type WorkerCounts } from '../tasks/workforce/worker-liveness.js';
 
 /** The index entries that are read of each priority: in the whole pool, and at least in each lane. */
@@ -41,48 +41,82 @@ export interface PoolActivity {
   readonly problem: 'noWorker' | 'deadWorkers' | 'stalled' | 'behind' | undefined;
 }
 
+/** The first entries of each priority of one lane, due or not. Each page has taken one query. */
+export type LanePages = readonly { readonly page: readonly IndexEntry[]; readonly isCut: boolean }[];
+
+/** The state of some due tasks. A task in neither list has ended or moved. */
+export interface TaskSample {
+  readonly workers: WorkerCounts;
+  readonly waiting: readonly Due[];
+  readonly running: readonly Due[];
+  /** False if the role may not read tasks, so that all count as waiting. */
+  readonly isRead: boolean;
+}
+
 export async function readDue(context: PoolContext): Promise<DueTasks> {
   const lanes = await laneNumbers(context);
-  const max = Math.max(ENTRIES.perLane, Math.ceil(ENTRIES.perPool / lanes.length));
   const now = context.cluster.clock.now().wall;
+  return dueOf(await mapInBatches(lanes, (lane) => readLane(context, lane, lanes.length)), now);
+}
+
+/** @param lanes the number of the pool's lanes */
+export async function readLane(context: PoolContext, lane: number, lanes: number): Promise<LanePages> {
+  const max = Math.max(ENTRIES.perLane, Math.ceil(ENTRIES.perPool / lanes));
+  const pages: LanePages[number][] = [];
+  for (let priority = 1; priority <= 3; ) {
+    const found = await withRetries(context, () => context.tasks.entries(lane, `${priority}#`, max));
+    pages.push(found);
+    if (!found.isCut) break;
+    priority = found.page.at(-1)!.due.priority + 1;
+  }
+  return pages;
+}
+
+export function dueOf(lanes: readonly LanePages[], now: number): DueTasks {
   const entries: { due: Due; rank: number }[] = [];
   let isMore = false;
-  await mapInBatches(lanes, async (lane) => {
-    for (let priority = 1; priority <= 3; ) {
-      const { page, isCut } = await withRetries(context, () => context.tasks.entries(lane, `${priority}#`, max));
-      const reached = page.filter(({ due }) => due.isReached(now));
-      for (const [n, { due, group }] of reached.entries()) {
-        entries.push({ due, rank: n - reached.findIndex((first) => first.due.priority === due.priority) });
-        isMore ||= group !== undefined; // only a group's first task is in the index
-      }
-      if (!isCut) break;
-      isMore ||= page.at(-1)!.due.isReached(now);
-      priority = page.at(-1)!.due.priority + 1;
+  for (const { page, isCut } of lanes.flat()) {
+    const reached = page.filter(({ due }) => due.isReached(now));
+    for (const [n, { due, group }] of reached.entries()) {
+      entries.push({ due, rank: n - reached.findIndex((first) => first.due.priority === due.priority) });
+      isMore ||= group !== undefined; // only a group's first task is in the index
     }
-  });
+    isMore ||= isCut && page.at(-1)?.due.isReached(now) !== false;
+  }
   return { lanes: lanes.length, entries, isMore };
 }
 
 /** @param earlier the previous reading, if it is recent */
 export async function readActivity(context: PoolContext, found: DueTasks, earlier?: DueTasks): Promise<PoolActivity> {
   const all = found.entries.map(({ due }) => due);
-  const sample = sampleOf(all);
-  const tasks = await readTasks(context, keysOf(sample)).catch(unlessDenied);
-  const workers = await readWorkers(context);
-  const byKey = new Map(tasks?.map((task) => [task.key, task]));
-  const isWaiting = (due: Due) => {
-    const task = byKey.get(due.key);
-    return task === undefined || (task.state === 'open' && due.equals(task.due) && !isRunning(task, workers));
-  };
-  const waiting = sample.filter(isWaiting);
-  const oldestAt = Math.min(...waiting.map(({ at }) => at));
-  const oldestMs = waiting.length === 0 ? undefined : Math.max(0, context.cluster.clock.now().wall - oldestAt);
+  const chosen = sampleOf(all);
+  const sample = await readSample(context, chosen);
   const listed = new Set(all.map(({ sortKey }) => sortKey));
   const hasMoved = earlier?.entries.some(({ due, rank }) => rank === 0 && !listed.has(due.sortKey)) === true;
-  const isWorking = tasks && (waiting.length < sample.length || hasMoved);
-  const { counts } = workers;
-  const problem = oldestMs === undefined ? undefined : problemOf(counts, oldestMs, isWorking);
-  return { workers: counts, due: all.length, isMore: found.isMore, oldestMs, problem };
+  return activityOf(found, sample, sample.waiting.length < chosen.length || hasMoved, context.cluster.clock.now().wall);
+}
+
+export async function readSample(context: PoolContext, chosen: readonly Due[]): Promise<TaskSample> {
+  const tasks = await readTasks(context, keysOf(chosen)).catch(unlessDenied);
+  const workers = await readWorkers(context);
+  const byKey = new Map(tasks?.map((task) => [task.key, task]));
+  const waiting: Due[] = [];
+  const running: Due[] = [];
+  for (const due of chosen) {
+    const task = byKey.get(due.key);
+    if (task !== undefined && isRunning(task, workers)) running.push(due);
+    else if (task === undefined || (task.state === 'open' && due.equals(task.due))) waiting.push(due);
+  }
+  return { workers: workers.counts, waiting, running, isRead: tasks !== undefined };
+}
+
+/** @param isWorking whether a task was seen to run, or to have ended lately */
+export function activityOf(found: DueTasks, sample: TaskSample, isWorking: boolean, now: number): PoolActivity {
+  const { workers, waiting, isRead } = sample;
+  const oldestAt = Math.min(...waiting.map(({ at }) => at));
+  const oldestMs = waiting.length === 0 ? undefined : Math.max(0, now - oldestAt);
+  const problem = oldestMs === undefined ? undefined : problemOf(workers, oldestMs, isRead ? isWorking : undefined);
+  return { workers, due: found.entries.length, isMore: found.isMore, oldestMs, problem };
 }
 
 /** @param isWorking undefined if the role may not read tasks, so that the oldest may be running */
@@ -112,7 +146,7 @@ const isRunning = (task: TaskRecord, workers: PoolWorkers): boolean => isClaimed
 
 const keysOf = (dues: readonly Due[]): string[] => [...new Set(dues.map(({ key }) => key))];
 
-function sampleOf(all: readonly Due[]): Due[] {
+export function sampleOf(all: readonly Due[]): Due[] {
   const byAge = all.toSorted((a, b) => a.at - b.at);
   const byUrgency = byAge.toSorted((a, b) => a.priority - b.priority);
   const step = Math.ceil(all.length / SAMPLED);

@@ -27,7 +27,7 @@ const SUMMARY_MS = 10_000;
 export class WatchedCluster {
   /** The pools for the overview. */
   readonly summary = new Sample({
-    load: async () => Promise.all((await listPools(this.#cluster)).map((pool) => this.#summaryOf(pool))),
+    load: () => this.#summaries(),
     freshMs: () => SUMMARY_MS,
     describe: (error) => tableTrouble(error, this.#cluster.context.tableName, 'the permissions of cluster-observer'),
   });
@@ -40,8 +40,14 @@ export class WatchedCluster {
   #reading: Promise<ClusterView> | undefined;
   #last: ClusterView | undefined;
 
-  /** @throws TenureError `BadOption` for an invalid cluster name */
-  constructor(options: { readonly name: string; readonly tableName: string; readonly client?: AnyDynamoDBClient }) {
+  /**
+   * @param poolCounts the number of pools in each cluster of the overview, which share its requests
+   * @throws TenureError `BadOption` for an invalid cluster name
+   */
+  constructor(
+    options: { readonly name: string; readonly tableName: string; readonly client?: AnyDynamoDBClient },
+    private readonly poolCounts = new Map<string, number>(),
+  ) {
     this.#cluster = new Cluster(options);
     // The registrar does not publish the brake's state, so the console applies the same rule to its own observations.
     this.#expiry = new Expiry(this.#cluster.context);
@@ -113,13 +119,19 @@ export class WatchedCluster {
     return pool;
   }
 
+  async #summaries(): Promise<PoolSummary[]> {
+    const pools = await listPools(this.#cluster);
+    this.poolCounts.set(this.#cluster.name, pools.length);
+    return Promise.all(pools.map((pool) => this.#summaryOf(pool)));
+  }
+
   async #summaryOf({ name, tableName }: { name: string; tableName: string }): Promise<PoolSummary> {
     try {
       const pool = this.#open({ name, tableName });
       const [counts, paused, activity] = await Promise.all([
         countFailures(pool.workforce.context, MAX_COUNTED),
         readPause(pool.workforce),
-        pool.activity(),
+        pool.activityAmong([...this.poolCounts.values()].reduce((sum, count) => sum + count)),
       ]);
       return { name, counts, paused, activity };
     } catch (error) {

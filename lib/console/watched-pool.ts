@@ -2,9 +2,10 @@
 import type { JsonText } from '../base/json-text.js';
 import { escapeInvisible } from '../base/plain-text.js';
 import type { TaskView, Workforce } from '../tasks/workforce/index.js';
-import { viewsOf } from '../tasks/workforce/overview.js';
+import { laneNumbers, viewsOf } from '../tasks/workforce/overview.js';
 import { reasonOf } from '../tasks/workforce/tasks/explain.js';
 import { readWorkers } from '../tasks/workforce/worker-liveness.js';
+import { ActivityTracker } from './activity-tracker.js';
 import { ImpossibleAction, type TaskAction } from './console-source.js';
 import { readPause } from './pause-view.js';
 import { actOnPool } from './pool-actions.js';
@@ -27,6 +28,10 @@ const ROWS_PER_PAGE = 25;
 const MAX_RUNNING_ROWS = 100;
 /** The activity is read again after this time for each 64 lanes, so that more lanes cost no more. */
 const ACTIVITY_MS = 10_000;
+/** An overview of more pools than `fullyRead` shares `queries` among their lanes, and reads each pool this often. */
+const OVERVIEW = { fullyRead: 4, queries: 300, minPerPool: 10, everyMs: 20_000 };
+/** What a tracker remembers is dropped if no overview has been open for this long. */
+const TRACKED_FOR_MS = 60_000;
 
 /** One reading of the activity, which all pages share. */
 interface Survey {
@@ -39,6 +44,9 @@ interface Survey {
 export class WatchedPool {
   #counted: { readonly at: number; readonly counts: Promise<TasksView['counts']> } | undefined;
   #survey: { readonly read: Promise<Survey>; expiresAt: number } | undefined;
+  #tracked: { readonly at: number; readonly tracker: ActivityTracker; readonly activity: PoolActivity } | undefined;
+  /** The number of lanes, which never changes. 0 until it is known. */
+  #lanes = 0;
   readonly #closed = new AbortController();
 
   constructor(readonly workforce: Workforce) {}
@@ -46,6 +54,26 @@ export class WatchedPool {
   /** @throws TenureError */
   async activity(): Promise<PoolActivity> {
     return (await this.#recentSurvey()).activity;
+  }
+
+  /**
+   * The activity for an overview, whose calls never overlap.
+   * @param pools the number of pools that it shows
+   * @throws TenureError
+   */
+  async activityAmong(pools: number): Promise<PoolActivity> {
+    const { context } = this.workforce;
+    this.#lanes ||= (await laneNumbers(context)).length;
+    const queries = Math.max(OVERVIEW.minPerPool, Math.floor(OVERVIEW.queries / pools));
+    if (pools <= OVERVIEW.fullyRead || this.#lanes === 0) return this.activity();
+    const now = () => context.cluster.clock.now().mono;
+    const last = this.#tracked;
+    if (last !== undefined && now() - last.at < OVERVIEW.everyMs) return last.activity;
+    const isRecent = last !== undefined && now() - last.at < TRACKED_FOR_MS;
+    const tracker = isRecent ? last.tracker : new ActivityTracker(context, this.#lanes);
+    const activity = await tracker.read(queries);
+    this.#tracked = { at: now(), tracker, activity };
+    return activity;
   }
 
   /** @throws TenureError if the tasks cannot be listed */
@@ -87,11 +115,12 @@ export class WatchedPool {
     } finally {
       this.#counted = undefined;
       this.#survey = undefined;
+      this.#tracked = undefined;
     }
   }
 
   close(): Promise<void> {
-    this.#closed.abort(new ImpossibleAction('The console closed before it had retried all tasks.'));
+    this.#closed.abort(new ImpossibleAction('The console closed before it had retried or dismissed all tasks.'));
     return this.workforce.close();
   }
 
