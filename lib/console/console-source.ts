@@ -40,9 +40,11 @@ export const actionSchema = z.discriminatedUnion('action', [
   z.strictObject({ action: z.literal('pauseJob'), election }),
   z.strictObject({ action: z.literal('resumeJob'), election }),
   z.strictObject({ action: z.literal('runJob'), election, firing: z.string().optional() }),
-  // `retries` is the count that the page showed, so that a stale page or a second click retries nothing.
+  // `retries` is the count that the page showed, so that a stale page or a second click acts on no later failure.
   z.strictObject({ action: z.literal('retry'), ...ofPool, key: z.string(), retries: z.number().int().min(0) }),
   z.strictObject({ action: z.literal('retryAll'), ...ofPool, state }),
+  z.strictObject({ action: z.literal('dismiss'), ...ofPool, key: z.string(), retries: z.number().int().min(0) }),
+  z.strictObject({ action: z.literal('dismissAll'), ...ofPool, state }),
   z.strictObject({ action: z.literal('cancel'), ...ofPool, key: z.string() }),
   z.strictObject({ action: z.literal('runNow'), ...ofPool, key: z.string() }),
   z.strictObject({ action: z.literal('pausePool'), ...ofPool }),

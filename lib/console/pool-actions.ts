@@ -1,7 +1,7 @@
 /** An operator's actions on a pool and its tasks. One that would have no effect is refused with the reason. */
 import { isDenied } from '../base/errors.js';
 import { escapeInvisible } from '../base/plain-text.js';
-import type { Workforce } from '../tasks/workforce/index.js';
+import type { RetryableState, Workforce } from '../tasks/workforce/index.js';
 import { reasonOf } from '../tasks/workforce/tasks/explain.js';
 import { ImpossibleAction, type TaskAction } from './console-source.js';
 
@@ -9,7 +9,7 @@ const DENIED =
   "The table denied a request. Check the console's credentials, and that its role has the permissions of pool-operator.";
 
 /**
- * @param signal stops `retryAll`
+ * @param signal stops `retryAll` and `dismissAll`
  * @returns a description of the result
  * @throws ImpossibleAction, TenureError
  */
@@ -34,11 +34,22 @@ async function perform(pool: Workforce, action: TaskAction, signal: AbortSignal)
     case 'retryAll': {
       const { state } = action;
       const { retried, malformed } = await pool.retryAll({ state, signal });
-      const skipped = malformed.length > 0 ? `, and skipped ${malformed.length} malformed` : '';
-      const done = `retried ${retried.toLocaleString('en-US')} ${state} ${retried === 1 ? 'task' : 'tasks'}${skipped}`;
+      const done = `retried ${describeTasks(retried, state, malformed.length)}`;
       return retried === 0 ? done : done + (await pauseNote(pool));
     }
+    case 'dismiss':
+      return report(pool, action.key, 'dismissed', await pool.dismiss(action.key, { retries: action.retries }));
+    case 'dismissAll': {
+      const { state } = action;
+      const { dismissed, malformed } = await pool.dismissAll({ state, signal });
+      return `dismissed ${describeTasks(dismissed, state, malformed.length)}`;
+    }
   }
+}
+
+function describeTasks(count: number, state: RetryableState, malformed: number): string {
+  const skipped = malformed > 0 ? `, and skipped ${malformed} malformed` : '';
+  return `${count.toLocaleString('en-US')} ${state} ${count === 1 ? 'task' : 'tasks'}${skipped}`;
 }
 
 async function pause(pool: Workforce): Promise<string> {

@@ -68,6 +68,8 @@ export class TableSource implements ConsoleSource {
     'runJob',
     'retry',
     'retryAll',
+    'dismiss',
+    'dismissAll',
     'cancel',
     'runNow',
     'pausePool',
@@ -86,6 +88,7 @@ export class TableSource implements ConsoleSource {
   readonly cell: WatchedCells | undefined;
   readonly #watches = new Map<string, WatchedElection>();
   readonly #clusters = new Map<string, WatchedCluster>();
+  readonly #poolCounts = new Map<string, number>();
   readonly #stop = new AbortController();
   readonly #clock: Clock = realClock;
   #emit: EmitEvent = () => {};
@@ -168,7 +171,7 @@ export class TableSource implements ConsoleSource {
   }
 
   #cluster(name: string): WatchedCluster {
-    const cluster = this.#clusters.get(name) ?? new WatchedCluster({ ...this.#table, name });
+    const cluster = this.#clusters.get(name) ?? new WatchedCluster({ ...this.#table, name }, this.#poolCounts);
     this.#clusters.set(name, cluster);
     return cluster;
   }

@@ -47,8 +47,10 @@ const refresh = startPolling({
     showTask(query.key, task);
     const canAct = last?.mayAct === true && why === undefined && !isActing;
     byId('readonly').hidden = last?.mayAct !== false;
-    enable(byId('retry-all'), canAct && query.state !== 'open' && view.counts[query.state] > 0);
-    enable(byId('retry'), canAct && ['failed', 'dead'].includes(task?.state));
+    for (const action of ['retry', 'dismiss']) {
+      enable(byId(`${action}-all`), canAct && query.state !== 'open' && view.counts[query.state] > 0);
+      enable(byId(action), canAct && ['failed', 'dead'].includes(task?.state));
+    }
     enable(byId('cancel'), canAct && task?.state === 'open');
     enable(byId('run-now'), canAct && task?.state === 'open' && task.worker === undefined);
     enable(byId('pause'), canAct && !isPaused(view.paused));
@@ -76,7 +78,7 @@ function showSummary(view, now, trouble) {
   byId('summary').dataset.state = !isKnown ? 'unknown' : status === 'up' ? 'led' : 'vacant';
   setText(byId('headline'), isKnown ? headline : seen);
   const meaning =
-    'The handler of a failed task threw. The workers of a dead task crashed. Neither runs again until you retry it.';
+    'The handler of a failed task threw. The workers of a dead task crashed. Neither runs again until you retry it. To accept a failure, dismiss it.';
   const notes = [describePause(view?.paused), failures && meaning];
   setText(byId('why'), trouble ?? notes.filter(Boolean).join(' '));
   if (view === undefined) return;
@@ -117,7 +119,9 @@ function showListHead(state) {
   list.ariaLabel = label;
   list.tHead.rows[0].replaceChildren(...columns.map((name) => element('th', { scope: 'col' }, name)));
   for (const button of byId('states').children) button.setAttribute('aria-pressed', `${button.value === state}`);
-  Object.assign(byId('retry-all'), { hidden: state === 'open', textContent: `Retry all ${state}` });
+  byId('bulk').hidden = state === 'open';
+  setText(byId('retry-all'), `Retry all ${state}`);
+  setText(byId('dismiss-all'), `Dismiss all ${state}`);
   setText(byId('newest'), paging[0]);
   setText(byId('older'), paging[1]);
 }
@@ -149,7 +153,13 @@ function openCells({ key, open: { worker, dueAt, tries, progress }, isDelayed, i
 }
 
 function endedCells({ key, endedAt, error, retries = 0 }) {
-  return [endedAt && moment(endedAt), error, rowButton('Retry', key, () => act({ action: 'retry', key, retries }))];
+  const buttons = element(
+    'div',
+    { className: 'acts' },
+    rowButton('Retry', key, () => act({ action: 'retry', key, retries })),
+    rowButton('Dismiss', key, () => act({ action: 'dismiss', key, retries })),
+  );
+  return [endedAt && moment(endedAt), error, buttons];
 }
 
 function rowButton(label, key, then) {
@@ -192,6 +202,11 @@ onPress(byId('retry'), () => act({ action: 'retry', key: query.key, retries: tas
 onPress(byId('retry-all'), () => {
   const { state } = query;
   confirmAction(`Retry all ${state} tasks of ${cluster}/${pool}?`, 'Retry all', { action: 'retryAll', state });
+});
+onPress(byId('dismiss'), () => act({ action: 'dismiss', key: query.key, retries: task.retries ?? 0 }));
+onPress(byId('dismiss-all'), () => {
+  const { state } = query;
+  confirmAction(`Dismiss all ${state} tasks of ${cluster}/${pool}?`, 'Dismiss all', { action: 'dismissAll', state });
 });
 for (const button of byId('states').children) onPress(button, () => go({ state: button.value, cursor: undefined }));
 onPress(byId('older'), () => go({ cursor: byId('older').value }));

@@ -8,6 +8,7 @@ export type { LaneWork, OwnedLane } from './lanes/owned-lane.js';
 export type { LaneView, ListedState, Paused, TaskCounts, TaskList, TaskView } from './overview.js';
 export type { Cancelled } from './tasks/cancel-all.js';
 export type { Handler, Task } from './tasks/claim.js';
+export type { Dismissed, DismissOptions } from './tasks/dismiss.js';
 export type { Priority } from './tasks/due.js';
 export type { TaskErrorEvent, TaskEvent, TaskEvents } from './tasks/events.js';
 export type { TaskFailure } from './tasks/failure.js';
@@ -25,6 +26,7 @@ export {
   type CancelAllOptions,
   type CountsOptions,
   type Decoded,
+  type DismissAllOptions,
   type LanesOptions,
   type ListOptions,
   listPools,

@@ -15,7 +15,7 @@ import { failureOf, stackOf, type TaskFailure } from './tasks/failure.js';
 import { instrumentations } from './tasks/instrumentation.js';
 import { type EarlierOutcome, earlierOutcomes } from './tasks/redrive.js';
 import { readEach, withRetries } from './tasks/requests.js';
-import type { RetryableState, TaskRecord, TaskState } from './tasks/store.js';
+import { isDismissed, type RetryableState, type TaskRecord, type TaskState } from './tasks/store.js';
 
 /** The current state of a lane. */
 export interface LaneView {
@@ -122,8 +122,10 @@ export async function listTasks(
   const keys = [...new Set(found.slice(0, max).map(({ key }) => key))];
   const read = await readEach(context, keys);
   const all = keys.map((key) => read.get(key));
-  // The index lags, so drop tasks whose state has changed since.
-  const records = all.filter((task): task is TaskRecord => !(task instanceof TenureError) && task?.state === state);
+  // The index lags, so drop tasks that have changed their state or been dismissed since.
+  const records = all.filter(
+    (task): task is TaskRecord => !(task instanceof TenureError) && task?.state === state && !isDismissed(task),
+  );
   const isMore = found.length > max;
   return {
     tasks: await viewsOf(context, records, raw),

@@ -37,6 +37,7 @@ import {
 import { AwaitedTasks } from './tasks/awaited.js';
 import { type Cancelled, cancelAll } from './tasks/cancel-all.js';
 import type { Handler } from './tasks/claim.js';
+import { type Dismissed, type DismissOptions, dismissAll, dismissTask } from './tasks/dismiss.js';
 import { Doorbell } from './tasks/doorbell.js';
 import { TaskStore } from './tasks/dynamodb.js';
 import { TASK_EVENTS, type TaskEvents } from './tasks/events.js';
@@ -135,6 +136,14 @@ export interface RetryAllOptions {
   /** Default `failed`. */
   readonly state?: RetryableState | undefined;
   /** Stops before the next hundred tasks. Those retried so far stay open. */
+  readonly signal?: AbortSignal | undefined;
+}
+
+/** Options of {@link Workforce.dismissAll}. */
+export interface DismissAllOptions {
+  /** Default `failed`. */
+  readonly state?: RetryableState | undefined;
+  /** Stops before the next hundred tasks. Those dismissed so far stay dismissed. */
   readonly signal?: AbortSignal | undefined;
 }
 
@@ -358,9 +367,34 @@ export class Workforce<Payload = unknown, Result = unknown> implements AsyncDisp
    */
   async retryAll(options: RetryAllOptions = {}): Promise<Retried> {
     const signal = checkSignal('retryAll()', options, ['state', 'signal']);
-    const { state = 'failed' } = options;
-    if (state !== 'failed' && state !== 'dead') throw badOption('`state`', '"failed" or "dead"', state);
+    const state = checkRetryableState(options.state);
     return retryAll(this.#open(), state, signal);
+  }
+
+  /**
+   * Takes a failed or dead task out of {@link list}, {@link counts}, {@link retryAll}, the metrics and the alarms. It keeps
+   * its state, its error and its key until it expires, and {@link retry} still opens it. Idempotent.
+   *
+   * @returns false if the task is not failed or dead, or does not exist; {@link explain} says which
+   * @throws TenureError `BadOption`, `RequestFailed` if the outcome is unknown, or a permanent failure
+   * @example await pool.dismiss('invoice-17');
+   */
+  async dismiss(key: string, options: DismissOptions = {}): Promise<boolean> {
+    checkKeys('dismiss()', options, ['retries']);
+    if (options.retries !== undefined) checkInteger('retries', options.retries, 0, Number.MAX_SAFE_INTEGER);
+    return dismissTask(this.#open(), checkTaskKey('key', key), options);
+  }
+
+  /**
+   * Dismisses every task that {@link list} shows in a state. One that fails meanwhile stays listed.
+   *
+   * @throws TenureError as {@link dismiss}; some tasks may have been dismissed. Rejects with the reason of `signal` if that aborts.
+   * @example const { dismissed } = await pool.dismissAll({ state: 'dead' });
+   */
+  async dismissAll(options: DismissAllOptions = {}): Promise<Dismissed> {
+    const signal = checkSignal('dismissAll()', options, ['state', 'signal']);
+    const state = checkRetryableState(options.state);
+    return dismissAll(this.#open(), state, signal);
   }
 
   /**
@@ -416,9 +450,10 @@ export class Workforce<Payload = unknown, Result = unknown> implements AsyncDisp
   }
 
   /**
-   * Cancels the tasks that are waiting now, due or not. Running tasks and those that arrive later are left alone. An
-   * ordered group is cancelled from its end, so that no task starts because an earlier one was cancelled. It reads every
-   * open task of the pool, and may miss one that was submitted in the last second.
+   * Cancels the tasks that are waiting now, due or not, and those of dead workers. Tasks that a live worker is running
+   * and those that arrive later are left alone. If a worker's last heartbeat seems too old, the call first waits up to 20 s
+   * for the next. An ordered group is cancelled from its end, so that no task starts because an earlier one was cancelled.
+   * It reads every open task of the pool, and may miss one that was submitted in the last second.
    *
    * @throws TenureError `BadOption`, `RequestFailed`, or a permanent failure; some tasks may have been cancelled, and it is
    * safe to retry. Rejects with the reason of `signal` if that aborts.
@@ -606,6 +641,11 @@ export class Workforce<Payload = unknown, Result = unknown> implements AsyncDisp
       `The Workforce of pool ${show(this.#context.pool)} is closed. Create a new Workforce.`,
     );
   }
+}
+
+function checkRetryableState(state: RetryableState = 'failed'): RetryableState {
+  if (state !== 'failed' && state !== 'dead') throw badOption('`state`', '"failed" or "dead"', state);
+  return state;
 }
 
 /**

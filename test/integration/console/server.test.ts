@@ -132,6 +132,8 @@ describe.concurrent('the stream', () => {
       'runJob',
       'retry',
       'retryAll',
+      'dismiss',
+      'dismissAll',
       'cancel',
       'runNow',
       'pausePool',

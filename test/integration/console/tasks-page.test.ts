@@ -210,7 +210,7 @@ describe.skipIf(chromium === undefined)('the page of tasks', () => {
     const page = await open({ key: KEY });
     await waitForText(page, '#details', 'Hidden on the read-only page.');
     expect(await page.isVisible('#readonly')).toBe(true);
-    expect(await page.locator('#retry:enabled, #retry-all:enabled, #list button:enabled').count()).toBe(0);
+    expect(await page.locator(':is(#retry, #dismiss, #bulk button, #list button):enabled').count()).toBe(0);
     const query = new URLSearchParams({ cluster: 'shop', pool: 'mail', key: KEY });
     expect(await (await fetch(`${shown.viewUrl}tasks?${query}`)).text()).not.toContain('1234567890');
     expect((await post({ action: 'retryAll', state: 'failed' }, 'a-wrong-token-0123456789')).status).toBe(401);
@@ -230,6 +230,7 @@ describe.skipIf(chromium === undefined)('the page of tasks', () => {
     expect(await statusOf('cluster=bank&pool=mail')).toBe(404);
     expect(await statusOf('cluster=shop&pool=mail&state=done')).toBe(400);
     expect((await post({ action: 'retry', key: KEY, retries: 1 })).status).toBe(409);
+    expect((await post({ action: 'dismiss', key: KEY, retries: 1 })).status).toBe(409);
     expect((await post({ action: 'retryAll', state: 'open' })).status).toBe(400);
     expect((await post({ action: 'retryAll', pool: 'none', state: 'failed' })).status).toBe(409);
   });
@@ -298,7 +299,28 @@ describe.skipIf(chromium === undefined)('the page of tasks', () => {
     isDown = true;
     await waitForText(page, '#why', 'the table does not answer');
     expect(await page.textContent('#headline')).toMatch(/^Unknown\. Last seen .*: 27 failed tasks$/);
-    expect(await page.locator(':is(#pause, #retry-all, #list button):enabled').count()).toBe(0);
+    expect(await page.locator(':is(#pause, #bulk button, #list button):enabled').count()).toBe(0);
+  });
+
+  test('dismisses one task, and all of them after a confirmation', async () => {
+    const spam = new Workforce({ cluster, name: 'spam', tableName: pool.context.tableName, lanes: 2 });
+    await spam.scatter([KEY, 'a', 'b', 'c'].map((key) => ({ key, payload: 0, maxTries: 1 })));
+    const worker = spam.work(await cluster.join({ id: 'ada-2' }), () => Promise.reject(new Error('No such address')));
+    await until('the failures', async () => (await spam.counts()).failed === 4);
+    await worker.close();
+    const page = await open({ pool: 'spam', token: TOKEN, key: 'a' });
+    await page.getByRole('button', { name: `Dismiss ${KEY}` }).click();
+    await waitForText(page, '#said', `Done: dismissed ${KEY}.`);
+    await page.click('#dismiss');
+    await waitForText(page, '#headline', '2 failed tasks');
+    await page.click('#dismiss-all');
+    expect(await page.textContent('#confirm-title')).toBe('Dismiss all failed tasks of shop/spam?');
+    await page.click('#confirm-yes');
+    await waitForText(page, '#said', 'Done: dismissed 2 failed tasks.');
+    await waitForText(page, '#headline', 'No failed or dead tasks');
+    expect(await page.textContent('#details')).toContain('No such address');
+    expect(await page.locator('main img, dialog img').count()).toBe(0);
+    await spam.close();
   });
 
   // This test is last, because it retries the tasks.

@@ -231,6 +231,7 @@ const SCENARIOS: Readonly<Record<string, Scenario>> = {
     await account.pool().pool.scatter([1, 2].map((payload) => ({ payload, group: 'g', ordered: true })));
     expect((await account.run('task cancel shop/sums --all --yes')).out).toContain('3 of 3');
   },
+  'task dismiss': after(pool, 'task dismiss shop/sums --failed'),
   'task reschedule': after(pool, 'task reschedule shop/sums open --delay 0s'),
   'task retry': after(pool, 'task retry shop/sums --failed'),
   submit: after(nothing, `submit shop/sums 1 --group g --ordered --tasks-table ${TABLES.tasks}`),

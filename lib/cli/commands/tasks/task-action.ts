@@ -1,9 +1,9 @@
-/** Reports the outcome of `tenure task cancel`, `reschedule` or `retry` for one task. */
+/** Reports the outcome of `tenure task cancel`, `reschedule`, `retry` or `dismiss` for one task. */
 import type { CommandCall } from '../../command.js';
 import { EXIT } from '../../failure.js';
 import type { OpenPool } from './pool.js';
 
-const VERBS = { cancelled: 'Cancelled', rescheduled: 'Rescheduled', retried: 'Retried' };
+const VERBS = { cancelled: 'Cancelled', rescheduled: 'Rescheduled', retried: 'Retried', dismissed: 'Dismissed' };
 
 /** Says why the action was refused, or has no effect yet. Returns the exit code. */
 export async function reportAction(

@@ -22,8 +22,9 @@ export function registerCancel(task: Command, toAction: ToAction): void {
     .summary('cancel a task, or all waiting tasks')
     .description(
       'Cancels a task. A worker that is running it is told to stop, and its result is rejected. With --all or ' +
-        '--group, it counts the waiting tasks, asks, and cancels those. Running tasks and those that arrive later ' +
-        'are left alone. If it is interrupted, it exits with 4, and can be run again.',
+        '--group, it counts the waiting tasks, asks, and cancels those. The tasks of a dead worker count as waiting. ' +
+        'Running tasks and those that arrive later are left alone. If it is interrupted, it exits with 4, and can be ' +
+        'run again.',
     )
     .argument('<pool>', POOL_HELP)
     .argument('[key]', KEY_HELP)

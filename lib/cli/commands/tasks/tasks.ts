@@ -1,4 +1,4 @@
-/** `tenure tasks <pool>` and `tenure task show|wait|cancel|reschedule|retry <pool> <key>`. */
+/** `tenure tasks <pool>` and `tenure task show|wait|cancel|reschedule|retry|dismiss <pool> <key>`. */
 import { type Command, Option } from 'commander';
 import { formatDuration, formatTime } from '../../../base/durations.js';
 import { show } from '../../../base/errors.js';
@@ -13,6 +13,7 @@ import { asTable, MAX_COLUMN_CHARS, shortened } from '../../output/style.js';
 import { pauseNotes, readPause } from './pause.js';
 import { KEY_HELP, type OpenPool, POOL_HELP, withPool } from './pool.js';
 import { registerCancel } from './task-cancel.js';
+import { registerDismiss } from './task-dismiss.js';
 import { registerReschedule } from './task-reschedule.js';
 import { printResults, type WaitFlags } from './task-results.js';
 import { registerRetry } from './task-retry.js';
@@ -38,7 +39,7 @@ export function registerTasks(program: Command, toAction: ToAction): void {
     .action(toAction(list));
   const task = program
     .command('task')
-    .summary('show, wait for, cancel, reschedule or retry tasks')
+    .summary('show, wait for, cancel, reschedule, retry or dismiss tasks')
     .description('Acts on tasks. By default, a finished task is kept for a week.');
   task
     .command('show')
@@ -66,6 +67,7 @@ export function registerTasks(program: Command, toAction: ToAction): void {
   registerCancel(task, toAction);
   registerReschedule(task, toAction);
   registerRetry(task, toAction);
+  registerDismiss(task, toAction);
 }
 
 const HEAD = ['KEY', 'STATE', 'FOR', 'PRIORITY', 'FAILED', 'DEATHS', 'WORKER', 'ERROR'];

@@ -1,10 +1,11 @@
 /**
  * Cancels the waiting tasks of a pool or a group. It finds them all first and then cancels only those, so it ends even if
- * tasks keep arriving, and an operator can confirm their number in between.
+ * tasks keep arriving, and an operator can confirm their number in between. A task whose worker is dead counts as waiting.
  */
 import { TenureError } from '../../../base/errors.js';
 import type { PoolContext } from '../context.js';
-import { laneNumbers, mapInBatches } from '../overview.js';
+import { laneNumbers, mapInBatches, unlessDenied } from '../overview.js';
+import { type PoolWorkers, watchWorkers } from '../worker-liveness.js';
 import { batchesOf, settleAll } from './batches.js';
 import { expiresAt } from './policy.js';
 import { readEach, updateGroupOf, withRetries } from './requests.js';
@@ -18,13 +19,13 @@ const CONCURRENT_WRITES = 32;
 export interface Cancelled {
   /** The number of tasks that were cancelled. */
   readonly cancelled: number;
-  /** The number of tasks that were left alone, because a worker had started them. */
+  /** The number of tasks that were left alone, because a worker that may be alive had started them. */
   readonly running: number;
   /** One error per malformed task, which was left as it is. */
   readonly malformed: readonly TenureError[];
 }
 
-type Target = Pick<TaskRecord, 'key' | 'by' | 'retentionMs'>;
+type Target = Pick<TaskRecord, 'key' | 'by' | 'retentionMs' | 'attempt' | 'worker'>;
 
 /** One bulk cancellation. Its counts show the progress. */
 export class BulkCancellation implements Cancelled {
@@ -34,8 +35,10 @@ export class BulkCancellation implements Cancelled {
   running = 0;
   readonly malformed: TenureError[] = [];
   readonly #unordered: Target[] = [];
-  /** The waiting tasks of each ordered group, from its last to its first. */
+  /** The open tasks of each ordered group, from its last to its first. */
   readonly #groups = new Map<string, Target[]>();
+  /** The claimed tasks, which are left alone. Those of dead workers are taken out. */
+  readonly #claimed = new Set<Target>();
 
   /** @throws TenureError `BadOption` */
   constructor(
@@ -58,10 +61,11 @@ export class BulkCancellation implements Cancelled {
       for (const batch of batchesOf(keys, MAX_READ_BATCH)) {
         const tasks = await this.#read(batch, signal);
         const wanted = tasks.filter((task) => !task.ordered && (group === undefined || task.group === group));
-        this.#unordered.push(...this.#waitingOf(wanted));
+        this.#unordered.push(...this.#targetsOf(wanted));
       }
     });
     await mapInBatches([...groups], (name) => this.#findInGroup(name, signal));
+    if (this.#claimed.size > 0) await this.#findOrphans(signal);
   }
 
   /** Cancels the tasks that were found, unless they have started since. */
@@ -106,9 +110,26 @@ export class BulkCancellation implements Cancelled {
       const tasks = await this.#read([...new Set(entries.map(({ key }) => key))], signal);
       // A retried or replaced task has left its earlier entry.
       const own = entries.flatMap(({ key, by }) => tasks.find((task) => task.key === key && task.by === by) ?? []);
-      targets.push(...this.#waitingOf(own));
+      targets.push(...this.#targetsOf(own));
     }
     this.#groups.set(name, targets);
+  }
+
+  /** Finds the claimed tasks whose worker is known to be dead. If in doubt, a task is left alone. */
+  async #findOrphans(signal: AbortSignal | undefined): Promise<void> {
+    const claimed = [...this.#claimed].filter(({ worker }) => worker !== undefined);
+    const isInDoubt = ({ of }: PoolWorkers) => {
+      signal?.throwIfAborted();
+      return claimed.some(({ worker }) => of(worker!).is === 'unconfirmed');
+    };
+    const workers = await watchWorkers(this.context, isInDoubt).catch(unlessDenied);
+    for (const target of claimed) {
+      const liveness = workers?.of(target.worker!).is;
+      if (liveness !== 'dead' && liveness !== 'gone') continue;
+      this.#claimed.delete(target);
+      this.running -= 1;
+      this.waiting += 1;
+    }
   }
 
   /** The open tasks among these keys. */
@@ -120,14 +141,23 @@ export class BulkCancellation implements Cancelled {
   }
 
   /** Counts open tasks. It keeps little of each, because there may be millions. */
-  #waitingOf(tasks: readonly TaskRecord[]): Target[] {
-    const waiting = tasks.filter(({ attempt }) => attempt === undefined);
-    this.waiting += waiting.length;
-    this.running += tasks.length - waiting.length;
-    return waiting.map(({ key, by, retentionMs }) => ({ key, by, retentionMs }));
+  #targetsOf(tasks: readonly TaskRecord[]): Target[] {
+    const targets = tasks.map(({ key, by, retentionMs, attempt, worker }) => ({
+      key,
+      by,
+      retentionMs,
+      attempt,
+      worker,
+    }));
+    const claimed = targets.filter(({ attempt }) => attempt !== undefined);
+    for (const target of claimed) this.#claimed.add(target);
+    this.waiting += targets.length - claimed.length;
+    this.running += claimed.length;
+    return targets;
   }
 
   async #cancelOne(target: Target, signal: AbortSignal | undefined): Promise<void> {
+    if (this.#claimed.has(target)) return;
     signal?.throwIfAborted();
     const { context } = this;
     const ending = {

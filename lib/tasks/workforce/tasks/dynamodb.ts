@@ -10,11 +10,11 @@
  *     excuse                open, and the same `losses` and `claims`
  *     reschedule            open, unclaimed, and same `due`
  *     cancel                open, and not replaced or retried since it was read
- *     cancel waiting        the same, and unclaimed
- *     reopen                failed or dead, and not retried since it was read
+ *     cancel waiting        the same, and no claim but that of a dead worker
+ *     reopen, dismiss       failed or dead, and not retried since it was read
  *
  * An ended task leaves its lane's index, and no delayed write can change it (exactly one result). Failed and dead tasks
- * move to index partitions of their own, so that they can be listed without a scan.
+ * move to index partitions of their own, so that they can be listed without a scan, until they are dismissed.
  */
 
 import type { BatchStatementError, BatchStatementRequest } from '@aws-sdk/client-dynamodb';
@@ -105,6 +105,7 @@ const DETAILS: Attributes = {
   home: optional(integer(0, 1023)),
   retries: optional(integer(0)),
   earlier: optional(text(1, MAX_JSON_BYTES)),
+  dismissed: optional(randomId),
   failure: optional(text(1, MAX_JSON_BYTES)),
   stack: optional(text(1, MAX_JSON_BYTES)),
   progress: optional(text(1, MAX_PROGRESS_BYTES)),
@@ -126,7 +127,7 @@ const READABLE = shapeOf(TASK);
 const isOpen = is('state', 'open');
 const sortKeyOf = ({ sortKey }: Due): string => sortKey;
 const ended = ['lane', 'due'];
-const OUTCOME = ['attempt', 'worker', 'error', 'failure', 'progress', 'expiresAt', 'stack'];
+const OUTCOME = ['attempt', 'worker', 'error', 'failure', 'progress', 'expiresAt', 'stack', 'dismissed'];
 const claimTimes = ['claimedAt', 'lostAt'];
 const evidence = [...claimTimes, 'losses', 'alone'];
 
@@ -216,6 +217,13 @@ export const reopen = (scope: TaskScope, seen: TaskRecord, { lane, due, ...field
     lane: fields.ordered ? undefined : partitionOf(scope, lane),
   },
   remove: [...OUTCOME, ...evidence, ...(fields.ordered ? ['lane'] : [])],
+});
+
+/** Takes a task out of the index. It keeps `due`, which is the time of its end. */
+const dismiss = (seen: TaskRecord): Update => ({
+  when: [is('by', seen.by), is('state', seen.state), ...READABLE],
+  set: { dismissed: seen.by },
+  remove: ['lane'],
 });
 
 const release = (attempt: string, { due, ...fields }: Release): Update => ({
@@ -352,6 +360,10 @@ export class TaskStore {
     return this.#update(seen.key, reopen(this.scope, seen, reopening));
   }
 
+  dismiss(seen: TaskRecord): Promise<TaskReply> {
+    return this.#update(seen.key, dismiss(seen));
+  }
+
   progress(key: string, attempt: string, progress: string): Promise<TaskReply> {
     return this.#update(key, { when: claimed(attempt), set: { progress }, remove: [] });
   }
@@ -383,9 +395,14 @@ export class TaskStore {
     return this.#update(key, cancel(by, ending));
   }
 
-  cancelWaiting({ key, by }: Pick<TaskRecord, 'key' | 'by'>, ending: Pick<Ending, 'expiresAt'>): Promise<TaskReply> {
+  /** Cancels a task that has no claim, or still this one of a dead worker. */
+  cancelWaiting(
+    { key, by, attempt }: Pick<TaskRecord, 'key' | 'by' | 'attempt'>,
+    ending: Pick<Ending, 'expiresAt'>,
+  ): Promise<TaskReply> {
     const update = cancel(by, ending);
-    return this.#update(key, { ...update, when: [absent('attempt'), ...update.when] });
+    const isWaiting = attempt === undefined ? absent('attempt') : oneOf('attempt', [attempt, undefined]);
+    return this.#update(key, { ...update, when: [isWaiting, ...update.when] });
   }
 
   /** Up to `max` entries of a lane, from this sort key on. */

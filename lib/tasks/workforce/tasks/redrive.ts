@@ -2,14 +2,15 @@
  * Explicit retries of failed and dead tasks. A retry gives the task a new `by`, and is conditional on the old one. So it
  * applies once however often it is delivered, and no claim or group entry of the earlier run matches the new one.
  */
-import { TenureError } from '../../../base/errors.js';
+import type { TenureError } from '../../../base/errors.js';
 import { tryParseJson } from '../../../base/json-text.js';
 import type { PoolContext } from '../context.js';
 import { settleAll } from './batches.js';
 import { Due } from './due.js';
 import { failureOf, type TaskFailure } from './failure.js';
-import { readEach, ringing, waitAfterRace, waitForHint, withRetries } from './requests.js';
-import { laneOf, MAX_READ_BATCH, type RetryableState, type TaskRecord } from './store.js';
+import { listedTasks } from './listed-tasks.js';
+import { ringing, waitAfterRace, waitForHint, withRetries } from './requests.js';
+import { laneOf, type RetryableState, type TaskRecord } from './store.js';
 
 /** How a task had ended before it was retried. */
 export interface EarlierOutcome {
@@ -59,32 +60,18 @@ export async function retryTask(context: PoolContext, key: string, options: Retr
 
 /** Retries the tasks that are in this state now, oldest first, and each at most once. */
 export async function retryAll(context: PoolContext, state: RetryableState, signal?: AbortSignal): Promise<Retried> {
-  const { tasks } = context;
-  const [newest] = await withRetries(context, () => tasks.page(state, { max: 1, lastFirst: true }));
   const result = { retried: 0, malformed: [] as TenureError[] };
-  const seen = new Set<string>(); // a task may fail again on a worker whose clock is behind
-  for (let after: Due | undefined; newest !== undefined; ) {
-    signal?.throwIfAborted();
-    const page = await withRetries(context, () => tasks.page(state, { after, max: MAX_READ_BATCH }));
-    const entries = page.filter(({ at }) => at <= newest.at);
-    const keys = [...new Set(entries.map(({ key }) => key))].filter((key) => !seen.has(key));
-    const found = await readEach(context, keys);
+  for await (const { tasks, malformed } of listedTasks(context, state, signal)) {
+    result.malformed.push(...malformed);
     const turns = new Map<unknown, Promise<void>>();
-    for (const key of keys) {
-      seen.add(key);
-      const task = found.get(key);
-      if (task instanceof TenureError) result.malformed.push(task);
-      else if (task?.state === state) {
-        const queue = task.ordered ? task.group : task; // the tasks of an ordered group keep their order
-        const turn = Promise.resolve(turns.get(queue)).then(async () => {
-          if (await reopen(context, task)) result.retried += 1;
-        });
-        turns.set(queue, turn);
-      }
+    for (const task of tasks) {
+      const queue = task.ordered ? task.group : task; // the tasks of an ordered group keep their order
+      const turn = Promise.resolve(turns.get(queue)).then(async () => {
+        if (await reopen(context, task)) result.retried += 1;
+      });
+      turns.set(queue, turn);
     }
     await settleAll([...turns.values()]);
-    if (entries.length < MAX_READ_BATCH) break;
-    after = page.at(-1);
   }
   return result;
 }

@@ -54,6 +54,8 @@ export interface TaskRecord extends Placement, Policy, TraceContext {
   readonly retries?: number | undefined;
   /** The outcomes before the latest explicit retries, as a JSON array. */
   readonly earlier?: string | undefined;
+  /** The task's `by` when it was dismissed. So a retry by an earlier release, which leaves this attribute, voids it. */
+  readonly dismissed?: string | undefined;
   readonly maxTries: number;
   readonly maxDeaths: number;
   /** Whether its submitter rings the doorbell. Release 0.2 does not. */
@@ -173,6 +175,9 @@ export function invalidAttribute(task: TaskRecord): [name: string, expected: str
   if (tryParseJson(payload) === undefined) return ['payload', 'JSON'];
   return due?.key === key ? undefined : ['due', `like ${Due.of(2, 0, key).sortKey}`];
 }
+
+/** Whether a failed or dead task has been taken off its list. */
+export const isDismissed = ({ dismissed, by }: TaskRecord): boolean => dismissed === by;
 
 /** Hashes a key or an ordered group to its lane. */
 export const laneOf = (name: string, lanes: number): number => hash('sha256', name, 'buffer').readUInt32BE() % lanes;

@@ -171,6 +171,8 @@ describe('without a worker', () => {
     for (const args of [
       ['tasks', title, '--failed', '--dead'],
       ['task', 'retry', title],
+      ['task', 'dismiss', title],
+      ['task', 'dismiss', title, 'a', '--dead'],
       ['task', 'retry', title, 'a', '--failed'],
     ]) {
       expect(await tenure(scene, args), args.join(' ')).toMatchObject({ code: 2, out: '' });
@@ -189,6 +191,27 @@ describe('without a worker', () => {
       err: '',
     });
     for (const key of keys) expect(await pool.get(key)).toMatchObject({ state: 'open', retries: 1 });
+  });
+
+  test('failed tasks are dismissed by key or all at once, and can still be shown', async ({ scene }) => {
+    const { cluster, pool, title } = await poolOf(scene);
+    await pool.scatter(['a', 'b', 'c'].map((key) => ({ key, payload: 0, maxTries: 1 })));
+    pool.on('failed', () => {});
+    const worker = pool.work(await cluster.join(), () => Promise.reject(new Error('no paper')));
+    await until('three failures', async () => (await pool.counts()).failed === 3);
+    await worker.close();
+    expect(await tenure(scene, ['task', 'dismiss', title, 'made', 'a'])).toEqual({
+      code: 3,
+      out: `Dismissed a in ${title}.\n`,
+      err: expect.stringMatching(/^made .* not dismissed/),
+    });
+    expect(await tenure(scene, ['task', 'dismiss', title, '--failed', '--dead', '--json'])).toEqual({
+      code: 0,
+      out: '{"state":"failed","dismissed":2,"malformed":0}\n{"state":"dead","dismissed":0,"malformed":0}\n',
+      err: '',
+    });
+    await until('no failures', async () => (await pool.counts()).failed === 0);
+    expect((await tenure(scene, ['task', 'show', title, 'b'])).out).toMatch(/state +failed.*no paper/s);
   });
 
   test('an edited file is refused as a whole, and a longer one adds only its new tasks', async ({ scene }) => {

@@ -100,6 +100,47 @@ describe('cancelAll()', () => {
     expect([bulk.waiting, bulk.cancelled, bulk.running, sim.task('long').state]).toEqual([1, 0, 1, 'open']);
   });
 
+  test.each([
+    ['still registered', false],
+    ['replaced', true],
+  ])('cancels the tasks of a dead worker that is %s, and their group stays usable', async (_, isReplaced) => {
+    const { sim, pool, addWorker, started } = operatedPool();
+    const first = { key: 'first', payload: DAY_MS, group: 'g', ordered: true };
+    await sim.answer(pool.scatter([{ key: 'long', payload: DAY_MS }, first, ...inOrder('g', 2)]));
+    sim.kill(await addWorker());
+    await sim.answer(pool.pause());
+    if (isReplaced) await addWorker();
+    await sim.pass(2 * LEASE_MS);
+    expect(await sim.answer(pool.cancelAll({ group: 'g' }))).toEqual({ cancelled: 3, running: 0, malformed: [] });
+    expect(await sim.answer(pool.cancelAll())).toEqual({ cancelled: 1, running: 0, malformed: [] });
+    await sim.answer(pool.resume());
+    await sim.answer(pool.submit(0, { key: 'fresh', group: 'g', ordered: true }));
+    if (!isReplaced) await addWorker();
+    await sim.answer(pool.result('fresh'));
+    expect(started.toSorted()).toEqual(['first', 'fresh', 'long']);
+  });
+
+  test('leaves the task of a live worker alone, although its clock makes it seem dead', async () => {
+    const { sim, pool, addWorker } = operatedPool();
+    await addWorker({ skewMs: -3_600_000 });
+    await sim.answer(pool.submit(DAY_MS, { key: 'long' }));
+    await sim.pass(LEASE_MS);
+    expect(await sim.answer(pool.cancelAll())).toEqual({ cancelled: 0, running: 1, malformed: [] });
+  });
+
+  test("leaves a dead worker's task alone that another takes over after it was counted", async () => {
+    const { sim, pool, addWorker, started } = operatedPool();
+    await sim.answer(pool.submit(DAY_MS, { key: 'long' }));
+    sim.kill(await addWorker());
+    await sim.pass(2 * LEASE_MS);
+    const bulk = new BulkCancellation(pool.context, undefined);
+    await sim.answer(bulk.find());
+    await addWorker();
+    await sim.until('it starts again', () => started.length === 2);
+    await sim.answer(bulk.cancel());
+    expect([bulk.waiting, bulk.cancelled, bulk.running, sim.task('long').state]).toEqual([1, 0, 1, 'open']);
+  });
+
   test("starts none of a group's later tasks, also if interrupted, and leaves the group usable", async () => {
     const { sim, pool, addWorker, started } = operatedPool();
     await addWorker({ handler: ({ key }) => (key === 'head' ? Promise.reject(new RetryAfterError(DAY_MS)) : 0) });
