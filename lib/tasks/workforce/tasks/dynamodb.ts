@@ -204,9 +204,12 @@ const endRetryable = (scope: TaskScope, attempt: string, ending: Ending): Update
   remove: evidence,
 });
 
+/** The condition that an ended task has not been retried or replaced since it was read. */
+const sameOutcome = (seen: TaskRecord) => [is('by', seen.by), is('state', seen.state), ...READABLE];
+
 /** The token stays, so that it never decreases. */
 export const reopen = (scope: TaskScope, seen: TaskRecord, { lane, due, ...fields }: Reopening): Update => ({
-  when: [is('by', seen.by), is('state', seen.state), ...READABLE],
+  when: sameOutcome(seen),
   set: {
     state: 'open',
     claims: 0,
@@ -221,7 +224,7 @@ export const reopen = (scope: TaskScope, seen: TaskRecord, { lane, due, ...field
 
 /** Takes a task out of the index. It keeps `due`, which is the time of its end. */
 const dismiss = (seen: TaskRecord): Update => ({
-  when: [is('by', seen.by), is('state', seen.state), ...READABLE],
+  when: sameOutcome(seen),
   set: { dismissed: seen.by },
   remove: ['lane'],
 });
