@@ -127,6 +127,13 @@ export interface Price {
 export const PRICES: readonly Price[] = [
   {
     releases: ['0.6'],
+    regression: /^a cell under faults, seed 32: mean wait for a dead client's lock, in s: 4[5-7]\b/,
+    reason:
+      'A disconnected ZooKeeper client may be waiting for a gateway that has crashed, so it has one more timeout.',
+    heading: 'Upgrading from 0.6',
+  },
+  {
+    releases: ['0.6'],
     regression: /^surrounded apps of 0\.5, seed (4|6|17): emitters of two series for each metric: /,
     reason: "Connected ECS tasks have their variables again, including the one that `series: 'both'` sets.",
     heading: 'Upgrading from 0.6',
