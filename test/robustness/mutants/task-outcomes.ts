@@ -8,7 +8,6 @@ const runningClaim = at('lib/tasks/workforce/tasks/running-claim.ts');
 const take = at('lib/tasks/workforce/tasks/take.ts');
 const blame = at('lib/tasks/workforce/tasks/blame.ts');
 
-const TROUBLES = { scenario: 'under random outages and neighbours, the culprits are dead in time' };
 const ACCOMPANIED = { scenario: 'a culprit that always has a neighbour is dead after twice maxDeaths starts' };
 
 export const TASK_OUTCOME_MUTANTS: readonly Mutant[] = [
@@ -78,9 +77,9 @@ export const TASK_OUTCOME_MUTANTS: readonly Mutant[] = [
   {
     number: 902,
     name: 'a start that an outage ends is counted',
-    breaks: 'S20',
+    breaks: 'no loss is counted',
     patches: [runningClaim('no: undefined', "no: 'unknown block'")],
-    by: TROUBLES,
+    by: { scenario: 'outages make no task a suspect' },
   },
   {
     number: 903,

@@ -134,6 +134,12 @@ export const PRICES: readonly Price[] = [
   },
   {
     releases: ['0.6'],
+    regression: /^tasks with troublesome neighbours, seed 5: healthy tasks given up: 1,/,
+    reason: 'Twice `maxDeaths` losses end a task, so that a crash loop ends although no worker is reserved for it.',
+    heading: 'Upgrading from 0.6',
+  },
+  {
+    releases: ['0.6'],
     regression: /^surrounded apps of 0\.5, seed (4|6|17): emitters of two series for each metric: /,
     reason: "Connected ECS tasks have their variables again, including the one that `series: 'both'` sets.",
     heading: 'Upgrading from 0.6',

@@ -202,7 +202,7 @@ test('urgent tasks that share a lane all start before the others', async () => {
 
 test('tasks that have had losses hold up neither each other nor new tasks', async () => {
   const sim = new WorkforceSimulation(1);
-  const node = sim.addWorker('a', { concurrency: 5 });
+  const node = sim.addWorker('a', { concurrency: 6 });
   const submitAfterDeaths = async (key: string, deaths: number, takesMs: number) => {
     await sim.answer(node.pool.submit({ takesMs }, { key, delayMs: 1_000 }));
     Object.assign(sim.work.items.get(`task#shop#work#${key} task`)!, { claims: { N: `${deaths}` } });
