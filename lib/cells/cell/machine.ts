@@ -68,6 +68,8 @@ export interface Machine<M extends MachineTypes = MachineTypes> {
    * @param keepsClients whether leases, sessions and watches go on. Otherwise they end
    */
   skip?(state: M['state'], count: number, keepsClients?: boolean): boolean;
+  /** The largest count that `skip` accepts. Only a machine with a counter that skips can exhaust needs it. */
+  maxSkip?(state: M['state']): number;
   /**
    * Serializes the state as JSON parts of up to about 100 KB, between which the gateway serves clients. Equal states
    * must yield equal parts in the same order. A delta leaves out the unchanged rows of a part that is a list, or an

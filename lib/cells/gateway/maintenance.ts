@@ -8,6 +8,7 @@ import type { Machine, MachineTypes } from '../cell/machine.js';
 import { type CellOptions, type CellTable, type OpenCell, observeCell, openCell } from '../cell/options.js';
 import { untilNoticed } from '../cell/peers/polling.js';
 import { isDamage } from '../cell/recovery/recovery.js';
+import { warnOfSkip } from '../cell/recovery/seed.js';
 import type { Entry } from '../cell/state/batch.js';
 import { type CellPlace, findHead, titleOf } from '../cell/storage/dynamodb.js';
 import { checkedHead, identityOf, writeIdentity } from '../cell/storage/identity.js';
@@ -65,6 +66,7 @@ export async function restoreCell<M extends MachineTypes>(
 ): Promise<{ index: number; state: M['state'] }> {
   const restore: Parameters<typeof withCell<M, { index: number; state: M['state'] }>>[2] = async (cell, submit) => {
     await untilAlone(cell, options);
+    warnOfSkip(machine.maxSkip?.(cell.state), skip, (message) => options.report(new TenureError('BadOption', message)));
     if (await submit({ do: 'restore', skip })) return { index: cell.index, state: cell.state };
     throw new TenureError(
       'BadOption',

@@ -3,6 +3,7 @@ import { at, type Mutant } from './mutant.js';
 
 const replicatedState = at('lib/cells/cell/state/replicated-state.ts');
 const guard = at('lib/cells/cell/storage/table-guard.ts');
+const plan = at('lib/cells/cell/recovery/plan.ts');
 const cellQuota = at('lib/cells/zookeeper/machine/cell-quota.ts');
 
 const FULL = { scenario: 'a full tree rejects growth, and lets clients free space' };
@@ -150,10 +151,7 @@ export const MAINTENANCE_MUTANTS: readonly Mutant[] = [
     number: 1661,
     name: 'a repair prefers any saved state to the cell in the table',
     breaks: 'no advice loses data',
-    patches: [
-      at('lib/cli/commands/cell/lost-table.ts')('states.some(occupant.precedes)', 'true'),
-      at('lib/cli/commands/cell/lost-table.ts')(', occupant.precedes);', ');'),
-    ],
+    patches: [plan('(cell === undefined ? latestOf(usable) : undefined)', 'latestOf(usable)')],
     by: LOST_TABLES,
   },
   {
@@ -162,6 +160,13 @@ export const MAINTENANCE_MUTANTS: readonly Mutant[] = [
     breaks: 'every claim is true',
     patches: [at('lib/cells/cell/storage/witness.ts')('> this.#maxGapMs) this.forget();', '< 0) this.forget();')],
     by: { scenario: 'a gateway sleeps through the loss of its table, within a long lease' },
+  },
+  {
+    number: 1692,
+    name: 'a repair becomes a restore without consent',
+    breaks: 'no lease ends without consent',
+    patches: [plan('hasLoss: doubt !== undefined || ', 'hasLoss: ')],
+    by: LOST_TABLES,
   },
   {
     number: 1690,

@@ -12,6 +12,8 @@ import { type Pace, UNPACED } from '../writing/pace.js';
 export interface Recovered<M extends MachineTypes> {
   /** The state that reaches furthest. */
   readonly replicated: ReplicatedState<M>;
+  /** When its last slot was written, in epoch ms. */
+  readonly at: number | undefined;
   /** Whether it has every slot of the log. */
   readonly isComplete: boolean;
   /** The current snapshot, unless something is damaged. */
@@ -54,21 +56,24 @@ export async function recover<M extends MachineTypes>(
   };
   const readPointer = () => pace.run(() => snapshots.pointer()).catch(noting);
   let furthest: ReplicatedState<M> | undefined;
+  let at: number | undefined;
   let gap: string | undefined;
   /** Returns whether the state is complete. */
-  const tryFrom = async (load: () => Promise<ReplicatedState<M>>): Promise<boolean> => {
+  const tryFrom = async (load: () => Promise<ReplicatedState<M>>, savedAt?: number): Promise<boolean> => {
     const replicated = await load().catch(noting);
     if (replicated === undefined || replicated.slot < (furthest?.slot ?? 0)) return false;
     furthest = replicated;
     gap = await replayAll(context, replicated, pace, onApplied);
+    at = replicated.at ?? savedAt;
     return gap === undefined;
   };
-  const trySnapshot = (snapshot?: RetainedSnapshot) => tryFrom(() => loadRetained(context, snapshot, pace));
+  const trySnapshot = (snapshot?: RetainedSnapshot) =>
+    tryFrom(() => loadRetained(context, snapshot, pace), snapshot?.at);
 
   let pointer = await readPointer();
   for (;;) {
     if (damage.size === 0 && (await trySnapshot(pointer)))
-      return { replicated: furthest!, isComplete: true, pointer, damage: [] };
+      return { replicated: furthest!, at, isComplete: true, pointer, damage: [] };
     const tried = pointer;
     pointer = await readPointer();
     if (pointer?.id === tried?.id) break;
@@ -83,7 +88,7 @@ export async function recover<M extends MachineTypes>(
     if (furthest === undefined || (snapshot?.slot ?? 0) > furthest.slot) isComplete ||= await trySnapshot(snapshot);
   if (!isComplete && held !== undefined) isComplete = await tryFrom(async () => held());
   if (gap !== undefined) damage.add(gap);
-  return { replicated: furthest!, isComplete, pointer: undefined, damage: [...damage] };
+  return { replicated: furthest!, at, isComplete, pointer: undefined, damage: [...damage] };
 }
 
 /** Applies the log to its end. Returns what is wrong if that is not the end of all slots that were written. */

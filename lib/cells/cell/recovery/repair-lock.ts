@@ -13,6 +13,7 @@ import type { Item } from '../../../dynamo/item.js';
 import { elapsedForHolder } from '../../../lease/timing.js';
 import { type CellPlace, deleteItem, keyIn, sent, titleOf } from '../storage/place.js';
 import type { Pace } from '../writing/pace.js';
+import type { Continuation } from './plan.js';
 
 export const LOCK_KEY = 'repairing';
 
@@ -23,12 +24,13 @@ const TAKE_OVER_MS = 10_000;
 
 type Conditions = Parameters<typeof sendUpdate>[3]['when'];
 
-export class RepairLock<Note> {
+export class RepairLock {
   /** Sends requests only while the lock is held. */
   readonly pace: Pace;
   readonly #owner = systemRandom.id();
   #renewedAt: Instant | undefined;
-  #note: Note | undefined;
+  /** The last note of this holder, or of an earlier one that did not finish. */
+  note: Continuation | undefined;
 
   constructor(
     private readonly place: CellPlace,
@@ -39,13 +41,8 @@ export class RepairLock<Note> {
     this.pace = { stepUnits: unlocked.stepUnits, run };
   }
 
-  /** The last note of this holder, or of an earlier one that did not finish. */
-  get note(): Note | undefined {
-    return this.#note;
-  }
-
-  async writeNote(note: Note): Promise<void> {
-    this.#note = note;
+  async writeNote(note: Continuation): Promise<void> {
+    this.note = note;
     await this.unlocked.run(() => this.#renew({ repairNote: JSON.stringify(note) }), 1);
   }
 
@@ -63,7 +60,7 @@ export class RepairLock<Note> {
       done.set();
       await renewing;
       const release = () => this.pace.run(() => deleteItem(this.place, keyIn(this.place, LOCK_KEY)), 1);
-      if (isFinished || this.#note === undefined) await release().catch(() => {}); // or else it expires
+      if (isFinished || this.note === undefined) await release().catch(() => {}); // or else it expires
     }
   }
 
@@ -75,7 +72,7 @@ export class RepairLock<Note> {
       const item = await this.unlocked.run(() => this.#write(when), 1);
       const [by, at] = [item?.by?.S ?? '', Number(item?.at?.N)];
       if (by === this.#owner) {
-        this.#note = tryParseJson(item!.repairNote?.S ?? '') as Note | undefined;
+        this.note = tryParseJson(item!.repairNote?.S ?? '') as Continuation | undefined;
         return;
       }
       if (seen === undefined) onWait();

@@ -1,5 +1,5 @@
 /** An operator's repairs of a cell on a table: those that lose nothing, and the one that gives up a part of the log. */
-import { type Clock, realClock, sleep } from '../../../base/clock.js';
+import { sleep } from '../../../base/clock.js';
 import { isTenureError, TenureError } from '../../../base/errors.js';
 import type { DynamoLogStore } from '../../../log/dynamodb.js';
 import type { Machine, MachineTypes } from '../machine.js';
@@ -11,7 +11,8 @@ import { effectsOf, type Head, logOf } from '../storage/dynamodb.js';
 import { checkedHead, halfDeleted, readIdentity, writeHead } from '../storage/identity.js';
 import { type CellPlace, titleOf } from '../storage/place.js';
 import type { Pace } from '../writing/pace.js';
-import { isDamage, type Recovered, recover } from './recovery.js';
+import { isDamage, type Recovered, recover, unlessDamaged } from './recovery.js';
+import type { Access } from './rescue.js';
 
 /** For how long a repair waits for running gateways to write a snapshot. */
 const MAX_WAIT_MS = 600_000;
@@ -55,16 +56,12 @@ export async function repairHead(
 
 export class CellRepair<M extends MachineTypes> {
   readonly #stored: Stored<M> & { readonly log: DynamoLogStore };
+  readonly #pace: Pace;
 
-  constructor(
-    place: CellPlace,
-    head: Head,
-    machine: Machine<M>,
-    private readonly pace: Pace,
-    clock: Clock = realClock,
-  ) {
+  constructor({ place, clock, pace }: Access, head: Head, machine: Machine<M>) {
     const log = logOf(place, head);
     this.#stored = { ...effectsOf(place, head, machine), log, clock, title: titleOf(place.name), machine };
+    this.#pace = pace;
   }
 
   /**
@@ -75,80 +72,62 @@ export class CellRepair<M extends MachineTypes> {
   async repair(
     onWait: (why: string) => void,
   ): Promise<{ damage: readonly string[]; loss?: Loss; skip?: () => Promise<void> }> {
-    const recovered = await recover(this.#stored, { pace: this.pace });
+    const { snapshots, clock } = this.#stored;
+    const idOf = async () => (await unlessDamaged(() => snapshots.pointer()))?.id;
+    let id = await idOf();
+    let recovered = await recover(this.#stored, { pace: this.#pace });
     const { damage, replicated } = recovered;
     if (recovered.isComplete) {
-      if (damage.length > 0) await saveState(this.#stored, replicated, this.pace, true);
+      if (damage.length > 0) await saveState(this.#stored, replicated, this.#pace, true);
       return { damage };
     }
-    const { snapshots, log, clock } = this.#stored;
-    const idOf = () =>
-      snapshots.pointer().then(
-        (pointer) => pointer?.id,
-        (error) => (isDamage(error) ? undefined : Promise.reject(error)),
-      );
-    let id = await idOf();
     await snapshots.requestRepair?.();
-    const { loss, present } = await this.#survey(recovered);
-    const leaseMs = Math.max(DEFAULT_LEASE_MS, ...[...replicated.gateways.values()].map((gateway) => gateway.leaseMs));
-    const { mono: startedAt, wall } = clock.now();
-    const isLongSilent = wall - (loss.lastAt ?? wall) > 3 * MAX_SILENCE_MS;
-    let stoppedAt = isLongSilent ? 0 : startedAt + MAX_SILENCE_MS;
     onWait(`${damage.join(' ')} Watching the log for a running gateway.`);
-    // A running gateway writes three slots in a lease.
-    for (let last = loss.lastSlot, hasWaited = false; ; ) {
-      await sleep(clock, leaseMs);
-      const before = id;
-      id = await idOf();
-      if (id !== before && (await recover(this.#stored)).isComplete) return { damage };
-      const later = await log.firstAfter(last);
-      if (later === undefined) {
-        if (clock.now().mono < stoppedAt) continue;
-        if (hasWaited) return this.repair(onWait); // the gateway has stopped, and more is lost
+    const leaseMs = Math.max(DEFAULT_LEASE_MS, longestLeaseMs(recovered));
+    const isReplaced = async () => (await idOf()) !== id;
+    for (const until = clock.now().mono + MAX_WAIT_MS; !recovered.isComplete; ) {
+      if (clock.now().mono > until) throw notRepaired(damage);
+      const { loss, present } = await this.#survey(recovered);
+      const isLongSilent = clock.now().wall - (loss.lastAt ?? Number.POSITIVE_INFINITY) > 3 * MAX_SILENCE_MS;
+      const isRunning = await this.#grows(loss.lastSlot, isLongSilent ? leaseMs : MAX_SILENCE_MS);
+      if (!isRunning && !(await isReplaced()))
         return { damage, loss, skip: () => this.#skip(recovered, loss, present) };
-      }
-      if (clock.now().mono - startedAt > MAX_WAIT_MS) throw notRepaired(damage);
-      if (!hasWaited) onWait('A gateway is running. Waiting until it has written a new snapshot.');
-      hasWaited = true;
-      stoppedAt = clock.now().mono + MAX_SILENCE_MS;
-      for (last = later; ; ) {
-        const { slots, isEnd } = await log.readOn(last + 1, 512);
-        last += slots.length;
-        if (isEnd || slots.length === 0) break;
-      }
+      onWait('A gateway is running. Waiting until it has written a new snapshot.');
+      await this.#within(MAX_SILENCE_MS, isReplaced);
+      id = await idOf();
+      recovered = await recover(this.#stored, { pace: this.#pace });
     }
+    return { damage };
   }
 
   /** Watches the log for as long as a running gateway can be silent. It writes nothing. */
   async isServed(onWait: (ms: number) => void): Promise<boolean> {
-    const { log, clock } = this.#stored;
-    const { last, silenceMs } = await this.#end();
+    const recovered = await recover(this.#stored, { pace: this.#pace }).catch((error) =>
+      isTenureError(error, 'NewerFormat') ? undefined : Promise.reject(error),
+    );
+    const silenceMs = recovered?.isComplete ? longestLeaseMs(recovered) : MAX_SILENCE_MS;
+    let last = recovered?.isComplete ? recovered.replicated.slot : 0;
+    if (!recovered?.isComplete) for await (const { number } of this.#stored.log.items()) last = Math.max(last, number);
     if (silenceMs > 0) onWait(silenceMs);
-    const hasGrown = async () => (await this.pace.run(() => log.firstAfter(last))) !== undefined;
-    for (const until = clock.now().mono + silenceMs; clock.now().mono < until; ) {
+    return this.#grows(last, silenceMs);
+  }
+
+  #grows(last: number, ms: number): Promise<boolean> {
+    return this.#within(ms, async () => (await this.#pace.run(() => this.#stored.log.firstAfter(last))) !== undefined);
+  }
+
+  async #within(ms: number, test: () => Promise<boolean>): Promise<boolean> {
+    const { clock } = this.#stored;
+    for (const until = clock.now().mono + ms; clock.now().mono < until; ) {
       await sleep(clock, WATCH_EVERY_MS);
-      if (await hasGrown()) return true;
+      if (await test()) return true;
     }
     return false;
   }
 
-  /** The log's last slot, and the longest lease that a gateway may have. */
-  async #end(): Promise<{ last: number; silenceMs: number }> {
-    const recovered = await recover(this.#stored, { pace: this.pace }).catch((error) =>
-      isTenureError(error, 'NewerFormat') ? undefined : Promise.reject(error),
-    );
-    if (recovered?.isComplete) {
-      const { slot, gateways } = recovered.replicated;
-      return { last: slot, silenceMs: Math.max(0, ...[...gateways.values()].map(({ leaseMs }) => leaseMs)) };
-    }
-    let last = 0;
-    for await (const { number } of this.#stored.log.items()) last = Math.max(last, number);
-    return { last, silenceMs: MAX_SILENCE_MS };
-  }
-
   /** Reads the whole ring. `present` has the slots whose items let the next lap overwrite them. */
-  async #survey({ replicated }: Recovered<M>): Promise<{ loss: Loss; present: Set<number> }> {
-    const { slot: keptSlot, at: keptAt } = replicated;
+  async #survey({ replicated, at: keptAt }: Recovered<M>): Promise<{ loss: Loss; present: Set<number> }> {
+    const keptSlot = replicated.slot;
     const present = new Set<number>();
     let lastSlot = keptSlot + 1;
     let commands = 0;
@@ -177,11 +156,14 @@ export class CellRepair<M extends MachineTypes> {
     present.delete(keptSlot + 1); // its content may be what is damaged
     for (let slot = oldest; slot <= lastSlot; slot += 1)
       if (!present.has(slot) && (slot > keptSlot || slot === lastSlot + 1 - log.ring))
-        await this.pace.run(() => log.fill(slot), 1);
+        await this.#pace.run(() => log.fill(slot), 1);
     Object.assign(replicated, { slot: lastSlot, at: Math.floor(clock.now().wall) });
-    await saveState(this.#stored, replicated, this.pace, true);
+    await saveState(this.#stored, replicated, this.#pace, true);
   }
 }
+
+const longestLeaseMs = <M extends MachineTypes>({ replicated }: Recovered<M>): number =>
+  Math.max(0, ...Array.from(replicated.gateways.values(), ({ leaseMs }) => leaseMs));
 
 const notRepaired = (damage: readonly string[]): TenureError =>
   new TenureError(

@@ -27,6 +27,9 @@ export interface Provenance {
   readonly isWitness: boolean;
   /** The table in which it saved the state, if the role may describe it. */
   readonly tableId?: string | undefined;
+  /** When the first table in which it saved the state was created, and its host and process. Release 0.6 records neither. */
+  readonly tableCreatedAt?: number | undefined;
+  readonly gateway?: string | undefined;
 }
 
 export interface Rescue extends Head {
@@ -41,6 +44,8 @@ export interface Rescue extends Head {
   /** Stored as JSON. Release 0.5 writes none. */
   readonly provenance?: Provenance | undefined;
 }
+
+export type Access = { readonly place: CellPlace; readonly clock: Clock; readonly pace: Pace };
 
 type Position = Pick<Rescue, 'incarnation' | 'slot'> & { readonly provenance?: Pick<Provenance, 'index'> | undefined };
 
@@ -85,13 +90,7 @@ export function saveRescue<M extends MachineTypes>(
   return snapshotsOf(place, head.ring).saveAside(keyIn(place, RESCUE_PREFIX + id), values, parts(), pace);
 }
 
-export function loadRescue<M extends MachineTypes>(
-  place: CellPlace,
-  rescue: Rescue,
-  machine: Machine<M>,
-  clock: Clock,
-  pace: Pace,
-): Promise<ReplicatedState<M>> {
+export function loadRescue({ place, clock, pace }: Access, rescue: Rescue, machine: Machine): Promise<ReplicatedState> {
   const snapshots = snapshotsOf(place, rescue.ring, clock);
   return loadRetained({ title: titleOf(place.name), machine, snapshots, clock }, rescue, pace);
 }

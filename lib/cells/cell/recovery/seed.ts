@@ -39,6 +39,14 @@ export function skipNumbers(replicated: ReplicatedState, machine: Machine, skip:
   replicated.index += skip;
 }
 
+/** Warns if a skip leaves the counters less room than one more default skip needs. */
+export function warnOfSkip(maxSkip: number | undefined, skip: number, warn: (message: string) => void): void {
+  const left = (maxSkip ?? Number.POSITIVE_INFINITY) - skip;
+  if (left >= 1_000_000_000) return;
+  const outcome = left < 0 ? 'passes that limit' : `leaves only ${left} before that limit`;
+  warn(`Sequence numbers end at 2147483647, and skipping ${skip} ${outcome}. A smaller --skip leaves more.`);
+}
+
 const overflow = (skip: number): TenureError =>
   new TenureError(
     'BadOption',

@@ -51,16 +51,24 @@ export const writeHead = (place: CellPlace, head: Head): Promise<void> =>
   putItem(place, { ...keyIn(place, 'head'), ...toItem({ format: FORMAT, ...head }) });
 
 /**
- * The identity of a cell that is served from this table. The replicas of a global table have different ids.
+ * The table's id and creation time, if the role may describe it. The replicas of a global table have different ids.
  * @param needsId whether to reject after a transient failure, instead of omitting the id
  */
-export async function identityOf(place: CellPlace, head: Head, needsId = false): Promise<Identity> {
-  const { client, tableName } = place;
-  const table = await sent(place, () => describeTable(client, tableName)).catch((error) => {
+export async function tableOf(
+  place: CellPlace,
+  needsId = false,
+): Promise<{ tableId: string | undefined; tableCreatedAt: number | undefined }> {
+  const table = await sent(place, () => describeTable(place.client, place.tableName)).catch((error) => {
     if (needsId && isTransient(error)) throw error;
     return undefined;
   });
-  return { head, table: plainTableName(tableName), tableId: table?.Replicas?.length ? undefined : table?.TableId };
+  const tableId = table?.Replicas?.length ? undefined : table?.TableId;
+  return { tableId, tableCreatedAt: table?.CreationDateTime?.getTime() };
+}
+
+/** The identity of a cell that is served from this table. */
+export async function identityOf(place: CellPlace, head: Head, needsId = false): Promise<Identity> {
+  return { head, table: plainTableName(place.tableName), tableId: (await tableOf(place, needsId)).tableId };
 }
 
 /**

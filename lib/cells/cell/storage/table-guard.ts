@@ -3,6 +3,7 @@
  * the first lap, and a restored copy nearly any slot. So the guard holds an answer back until it knows the table to be the same.
  * If it is not, the gateway stops serving, saves its state, and waits until `tenure cell repair` has continued the cell.
  */
+import { hostname } from 'node:os';
 import { isDeepStrictEqual } from 'node:util';
 import { DescribeTableCommand } from '@aws-sdk/client-dynamodb';
 import type { Clock, Instant } from '../../../base/clock.js';
@@ -19,15 +20,7 @@ import { continues, removeRescue, rescuesIn, saveRescue } from '../recovery/resc
 import { type Batch, isHeartbeat, type SlotBody } from '../state/batch.js';
 import { commandPace } from '../writing/command-pace.js';
 import { type Head, logOf } from './dynamodb.js';
-import {
-  audit,
-  type Identity,
-  identityOf,
-  needsRestore,
-  type OwnItems,
-  readOwnItems,
-  replacementOf,
-} from './identity.js';
+import { audit, type Identity, needsRestore, type OwnItems, readOwnItems, replacementOf, tableOf } from './identity.js';
 import { type CellPlace, commandFor, sent, titleOf } from './place.js';
 import { Witness } from './witness.js';
 
@@ -63,6 +56,8 @@ export class TableGuard {
   /** The state of an earlier log, which the gateway keeps until it has loaded the repaired cell, and that log's identity. */
   readonly #superseded = new WeakMap<object, Identity>();
   #rescueId = systemRandom.id();
+  /** When the table in which it first saved that state was created. */
+  #tableCreatedAt: number | undefined;
   readonly #witness: Witness;
   /** The gateway's last id as a member, which the cell forgets when it stops serving. */
   #memberId = 0;
@@ -113,6 +108,7 @@ export class TableGuard {
     this.#isMissing = false;
     this.#answeredAt = this.clock.now();
     this.#rescueId = systemRandom.id();
+    this.#tableCreatedAt = undefined;
     this.#witness.forget();
   }
 
@@ -122,7 +118,9 @@ export class TableGuard {
     try {
       if (this.#replacement === undefined)
         await this.#inspect().catch((error) => this.#replacement ?? Promise.reject(error));
-      if (this.#replacement !== undefined) await this.#saveUnlessRepaired(this.member);
+      if (this.#replacement === undefined || (await this.#saveUnlessRepaired(this.member)) !== undefined) return;
+      const message = `This gateway has stopped. The id of its state of ${this.#title} is ${this.#rescueId}.`;
+      this.report(new TenureError('StateDiverged', message));
     } catch (error) {
       if (!isTenureError(error)) throw error;
       const message = `This gateway has stopped without saving its copy of ${this.#title} (${error.code}). Keep the other gateways running.`;
@@ -150,13 +148,16 @@ export class TableGuard {
       return stored;
     }
     if (own?.chunks !== undefined || stored?.isDeleting) return undefined;
-    const { tableId } = await identityOf(unguarded, head);
+    const { tableId, tableCreatedAt } = await tableOf(unguarded);
+    this.#tableCreatedAt ??= tableCreatedAt;
     this.#witness.onGone();
     const saver = {
       member: this.#memberId,
       parent: origin?.incarnation,
       isWitness: this.#witness.vouchesFor(slot),
       tableId,
+      tableCreatedAt: this.#tableCreatedAt,
+      gateway: `${hostname()}/${process.pid}`,
     };
     await saveRescue(unguarded, this.#rescueId, head, replicated, saver, pace);
     this.#witness.forget(); // if this table is lost too, nothing shows what it had
@@ -304,8 +305,8 @@ export class TableGuard {
     return new TenureError(
       'StateDiverged',
       `Keep this gateway running: it may have the only current copy of ${this.#title}. In the cell's place, table ` +
-        `${show(this.unguarded.tableName)} now has ${this.#replacement}. The gateway has stopped serving, and ${progress}. ` +
-        `Run ${commandFor('repair', this.unguarded)}, which continues the cell or says how to go on.`,
+        `${show(this.unguarded.tableName)} now has ${this.#replacement}. The gateway has stopped serving, and ${progress}, ` +
+        `with the id ${this.#rescueId}. Run ${commandFor('repair', this.unguarded)}, which continues the cell or says how to go on.`,
     );
   }
 

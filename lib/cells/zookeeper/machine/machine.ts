@@ -38,6 +38,7 @@ export const zookeeper: ZooKeeperMachine<Tree> = {
       meta,
     ),
   skip,
+  maxSkip,
   save,
   freeze,
   restore,
@@ -88,10 +89,20 @@ function apply(tree: Tree, command: AnyCommand, meta: CommandMeta): Applied<Resu
  * Any node may have had sequential children since the backup. Sequence numbers have 32 bits, and a negative one would
  * sort first.
  */
-function skip(tree: Tree, count: number): boolean {
-  for (const [, { created }] of tree.entries()) if (created + count >= 2 ** 31) return false;
-  for (const [, node] of tree.entries()) tree.change(node, { created: node.created + count });
+function skip(tree: Tree, count: number, keepsClients = false): boolean {
+  if (count > maxSkip(tree)) return false;
+  for (const [, node] of tree.entries()) {
+    // An empty container is deleted once its counter says that it has had a child.
+    const isUnusedContainer = node.kind === 'container' && node.created === 0;
+    if (!(keepsClients && isUnusedContainer)) tree.change(node, { created: node.created + count });
+  }
   return true;
+}
+
+function maxSkip(tree: Tree): number {
+  let highest = Number.NEGATIVE_INFINITY;
+  for (const [, { created }] of tree.entries()) highest = Math.max(highest, created);
+  return 2 ** 31 - 1 - highest;
 }
 
 function reap(tree: Tree, { path, mzxid, pzxid }: Reap, { index }: CommandMeta): Applied<Result, TreeEvent> {

@@ -13,7 +13,7 @@ import { addImportCommand } from './import.js';
 import { addListCommand } from './list.js';
 import { addMaintenanceCommand, type Output, skipOption } from './protocol-cli.js';
 import { PROTOCOL_CLIS, type ProtocolFlags, protocolOf, protocolOption } from './protocols.js';
-import { giveUpLaterStates, repair, repairOrSkip } from './repair.js';
+import type { RepairFlags } from './repair.js';
 import { addUndoCommand } from './undo.js';
 import { type BudgetFlags, ownBudgetOption } from './write-budget.js';
 
@@ -44,7 +44,7 @@ export function registerCell(program: Command, toAction: ToAction): void {
   addMaintenanceCommand(cell, toAction, {
     name: 'repair',
     summary: 'replace a damaged item, or continue a cell whose table was lost from the memory of its gateways',
-    run: repair,
+    run: async ({ name }, call: CommandCall<RepairFlags>) => (await import('./repair.js')).repair(name, call),
   })
     .addOption(
       new Option('--list', 'only list the states that gateways have saved after they lost their table').conflicts([
@@ -52,7 +52,17 @@ export function registerCell(program: Command, toAction: ToAction): void {
         'discard',
       ]),
     )
-    .addOption(new Option('--discard <id>', 'only delete this saved state; stop its gateway first').conflicts('from'))
+    .addOption(
+      new Option('--discard <id>', 'only delete this saved state; stop its gateway first').conflicts([
+        'from',
+        'dryRun',
+      ]),
+    )
+    .option('--dry-run', 'only print the plan: the candidates, what is kept, and what ends')
+    .option(
+      '--accept-loss',
+      'follow a plan that ends leases or leaves newer data unused, or discard what may be the only copy; without it, the command asks',
+    )
     .option('--from <id>', 'continue from this saved state, and discard the cell or backup that has taken its name')
     .addOption(
       skipOption(
@@ -106,6 +116,7 @@ async function restore(
   options: MaintenanceOptions,
   call: Call<BudgetFlags & { readonly skip: number; readonly acceptLoss?: boolean }>,
 ): Promise<Output> {
+  const { giveUpLaterStates, repairOrSkip } = await import('./repair.js');
   const acceptsLoss = call.options.acceptLoss === true;
   const discardStates = await giveUpLaterStates(options.name, call, acceptsLoss);
   const lost = await repairOrSkip(options.name, call, acceptsLoss);

@@ -11,7 +11,6 @@ import { EXIT, Failure, usage } from '../../failure.js';
 import { withProgress } from '../../output/progress.js';
 import { scanItems } from '../../scan.js';
 import { checkCellTable } from './misplaced-cell.js';
-import { refuseIfServed } from './repair.js';
 import { type BudgetFlags, ownBudgetOption } from './write-budget.js';
 
 interface DeleteFlags extends BudgetFlags {
@@ -45,6 +44,7 @@ async function remove(call: CommandCall<DeleteFlags>): Promise<number> {
   const { itemsOf } = await import('../../../cells/cell/storage/dynamodb.js');
   const { pendingRescues } = await import('../../../cells/cell/recovery/rescue.js');
   const { deleteCell } = await import('../../../cells/cell/storage/delete.js');
+  const { refuseIfServed } = await import('./repair.js');
   checkName(name); // a `#` would match the keys of another cell
   await checkCellTable(call, name, 'refuse');
   const title = `cell ${show(name)} in table ${show(tableName)}`;

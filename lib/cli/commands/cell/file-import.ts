@@ -2,7 +2,7 @@
 import { realClock } from '../../../base/clock.js';
 import { show, TenureError } from '../../../base/errors.js';
 import { checkExport } from '../../../cells/cell/recovery/export-file.js';
-import { restoreState, seedCell } from '../../../cells/cell/recovery/seed.js';
+import { restoreState, seedCell, warnOfSkip } from '../../../cells/cell/recovery/seed.js';
 import { commandPace } from '../../../cells/cell/writing/command-pace.js';
 import type { Pace } from '../../../cells/cell/writing/pace.js';
 import { UNIT_BYTES } from '../../../log/store.js';
@@ -10,13 +10,15 @@ import { EXIT } from '../../failure.js';
 import { megabytes, withProgress } from '../../output/progress.js';
 import { openInput } from './import-input.js';
 import type { ImportCall } from './import-source.js';
-import { protocolOfMachine } from './protocols.js';
+import { PROTOCOL_CLIS, protocolOfMachine } from './protocols.js';
 import { storeTitle, withStore } from './store.js';
 
 export async function importFile(call: ImportCall): Promise<number> {
   const { args, options, print, json } = call;
   const { cell, skip, writeBudget } = options;
   const { header, protocol, replicated } = await readFile(args[0]!);
+  const { machine } = await PROTOCOL_CLIS[protocol].load();
+  warnOfSkip(machine.maxSkip?.(replicated.state), skip, call.warn);
   restoreState(replicated, skip, realClock);
   let units = 0;
   const paced = commandPace(realClock, writeBudget);

@@ -1,24 +1,26 @@
-/** The decision of `tenure cell repair` between the cell in the table, which comes first, and the states that gateways have saved. */
+/** The steps of `tenure cell repair`: make a plan, show it, get consent to any loss, and carry it out. */
 import { sleep } from '../../../base/clock.js';
-import { show } from '../../../base/errors.js';
+import { continueFrom, finishContinuation } from '../../../cells/cell/recovery/continuation.js';
 import {
   type Continuation,
-  type ContinuationLock,
-  continueFrom,
-  finishContinuation,
-  type Site,
-  type Skip,
-} from '../../../cells/cell/recovery/continuation.js';
-import { hasLaterRemains, occupantOf } from '../../../cells/cell/recovery/occupant.js';
+  evidenceFor,
+  latestOf,
+  type Plan,
+  planRepair,
+  type RepairRequest,
+} from '../../../cells/cell/recovery/plan.js';
 import { LOCK_KEY, RepairLock } from '../../../cells/cell/recovery/repair-lock.js';
-import { pendingRescues, type Rescue } from '../../../cells/cell/recovery/rescue.js';
-import { evidenceFor, latestOf } from '../../../cells/cell/recovery/saved-states.js';
-import { halfDeleted, identityOf, needsRestore, readOwnItems } from '../../../cells/cell/storage/identity.js';
-import { type CellPlace, commandFor } from '../../../cells/cell/storage/place.js';
+import { pendingRescues } from '../../../cells/cell/recovery/rescue.js';
+import { warnOfSkip } from '../../../cells/cell/recovery/seed.js';
+import { hasLaterRemains, type Site, surveyTable } from '../../../cells/cell/recovery/survey.js';
+import type { Head } from '../../../cells/cell/storage/dynamodb.js';
+import { halfDeleted, needsRestore, readOwnItems, tableOf } from '../../../cells/cell/storage/identity.js';
+import { commandFor } from '../../../cells/cell/storage/place.js';
 import { checkTableKind } from '../../../cells/cell/storage/table-kind.js';
-import type { Pace } from '../../../cells/cell/writing/pace.js';
 import { Failure } from '../../failure.js';
-import { describeState, listOf, summaryOf, unknownState } from './saved-states.js';
+import { describeChoices, describePlan, describePosition, summaryOf } from './plan-text.js';
+import type { Report } from './protocol-cli.js';
+import { type Dialog, findState, noCell, warnOfUnused } from './saved-states.js';
 
 /** A gateway with the default lease finds a new table within a second or two, and any other within the second time. */
 const NOTICE_MS = 5_000;
@@ -27,148 +29,112 @@ const LATE_NOTICE_MS = 10_000;
 const MAX_SAVE_MS = 600_000;
 const WATCH_EVERY_MS = 250;
 
-export interface RepairJob extends Site {
-  readonly pace: Pace;
-  readonly from: string | undefined;
-  readonly skip: Skip;
-  note(message: string): void;
-  warn(message: string): void;
+export interface RepairJob extends Site, Dialog, RepairRequest {
+  readonly isDryRun: boolean;
   /** The incarnations that have a log, if the role may search for them. */
   findLogs(): Promise<readonly string[]>;
+  guessHead(): Promise<Head | undefined>;
   refuseIfServed(): Promise<void>;
   /** Repairs the cell in the table, and returns the damage. */
   repairInPlace(): Promise<readonly string[]>;
 }
 
-export interface RepairOutput {
-  readonly result: {
-    readonly damage: readonly string[];
-    readonly continued?: Pick<Continuation, 'slot' | 'at' | 'absent' | 'skip'> & { readonly isRestore: boolean };
-    readonly saved?: readonly ReturnType<typeof summaryOf>[];
-  };
-  readonly text: string;
-}
-
-export async function repairOrContinue(job: RepairJob): Promise<RepairOutput> {
-  const continuation = await continueCell(job);
-  const { result, text } = continuation === undefined ? await repairOccupant(job) : outputOf(continuation);
-  const unused = await pendingRescues(job.place);
-  if (unused.length === 0) return { result, text };
-  job.warn(
-    `The cell does not use these states, which gateways have saved after they lost their table: ${listOf(unused)}. To put one ` +
-      `in the place of the cell and all its data, export the cell, stop the gateways that serve it, and add --from ${latestOf(unused)!.id} ` +
-      'or another id. If you do not need one, stop its gateway, and pass its id to --discard.',
-  );
-  return { result: { ...result, saved: unused.map(summaryOf) }, text };
-}
-
-async function repairOccupant(job: RepairJob): Promise<RepairOutput> {
-  const { place } = job;
-  const states = await pendingRescues(place);
-  const occupant = states.length === 0 ? undefined : await occupantOf(place);
-  if (occupant !== undefined && states.some(occupant.precedes))
-    throw await preferSaved(job, 'an earlier state, from a backup', occupant.precedes);
-  const damage = await job.repairInPlace();
-  if (occupant?.isUnused && damage.length === 0) throw await preferSaved(job, 'a cell that no client has used');
-  const found = damage.length === 0 ? 'Nothing that the cell needs is damaged.' : damage.join(' ');
-  if (await needsRestore(place, (await readOwnItems(place)).stored)) {
-    const advice =
-      'The cell is a copy or a backup, and may lack later writes. If a gateway from before is still running, keep it running, and ' +
-      `repeat this command once it has saved its state. Otherwise run ${commandFor('restore', place)}.`;
-    return { result: { damage }, text: `${found} ${advice}` };
-  }
-  const text = damage.length === 0 ? found : `${found} The cell is repaired, and has lost nothing.`;
-  return { result: { damage }, text };
-}
-
-/** Returns undefined if the cell in the table stays. */
-async function continueCell(job: RepairJob): Promise<Continuation | undefined> {
+export async function repairOrContinue(job: RepairJob): Promise<Report> {
   const { place, from } = job;
   const { items, head, stored } = await readOwnItems(place);
   if (stored?.isDeleting) throw halfDeleted(place);
-  if (items[LOCK_KEY] === undefined && from === undefined) {
-    const hasState = async () => (await pendingRescues(place)).length > 0;
-    if ((head ?? stored) !== undefined || !(await within(job, NOTICE_MS, hasState))) return undefined;
-  }
-  const lock: ContinuationLock = new RepairLock(place, job.clock, job.pace);
+  if (job.isDryRun) return dryRun(job, await makePlan(job));
+  const staysInPlace = items[LOCK_KEY] === undefined && from === undefined && (head ?? stored) !== undefined;
+  if (staysInPlace) return agree(job, await makePlan(job)).then(() => keepCell(job));
+  const lock = new RepairLock(place, job.clock, job.pace);
   const onWait = () => job.note('Another repair is running, or was interrupted. Waiting for it.');
   return lock.hold(onWait, async () => {
     const finished = await finishContinuation(place, lock);
     if (finished !== undefined && (from ?? finished.id) === finished.id) {
       await job.repairInPlace(); // the head may be missing, and the interruption may have been long ago
-      return finished;
+      return reportOf(job, finished);
     }
-    const state = await chosenState(job, lock.note !== undefined);
-    if (state === undefined) return undefined;
+    const plan = await makePlan(job, lock.note);
+    await agree(job, plan);
+    if (plan.continuation === undefined) return keepCell(job);
     await checkTableKind(place, ({ message }) => job.warn(message));
     await job.refuseIfServed();
-    return continueFrom(job, lock, state, job.skip);
+    await continueFrom({ ...job, pace: lock.pace }, lock, plan);
+    return reportOf(job, plan.continuation);
   });
 }
 
-/** @param wasInterrupted whether an earlier command has begun to replace the cell's items */
-async function chosenState(job: RepairJob, wasInterrupted: boolean): Promise<Rescue | undefined> {
+/** @param interrupted the note of an earlier command that has begun to replace the cell's items */
+async function makePlan(job: RepairJob, interrupted?: Continuation): Promise<Plan> {
   const { place, from } = job;
-  const hasOccupant = async () => {
-    const { head, stored } = await readOwnItems(place);
-    return (head ?? stored) !== undefined;
-  };
-  if (from === undefined && (await hasOccupant())) return undefined;
-  const pick = (states: readonly Rescue[]) =>
-    from === undefined ? latestOf(states) : states.find(({ id }) => id === from);
-  const { state, states, isProven } = await awaitState(job, pick);
-  if (from === undefined) {
-    if (state === undefined || (await hasOccupant())) return undefined;
-    if (!isProven && !wasInterrupted && (await hasLaterRemains(place, state, job.findLogs))) return undefined;
+  const { head, stored } = await readOwnItems(place);
+  let guessed: Head | undefined;
+  if (from !== undefined || (head ?? stored) === undefined) {
+    const { state, isProven } = await awaitState(job);
+    const isSettled = from !== undefined || isProven || interrupted !== undefined;
+    if (!isSettled && (!state || (await hasLaterRemains(place, state, job.findLogs)))) guessed = await job.guessHead();
   }
-  if (state === undefined) throw unknownState(place, '--from', from!, states);
-  if (state.chunks === undefined) throw unfinished(place, state, states);
-  return state;
+  const survey = await surveyTable(job, guessed);
+  const plan = planRepair({ ...survey, discardedIndex: interrupted?.discardedIndex }, job);
+  if (from === undefined ? (plan.continuation ?? plan.cell) : plan.continuation?.id === from) return plan;
+  const unusable = from === undefined ? survey.states[0] : findState(job, survey.states, '--from', from);
+  if (unusable === undefined) throw noCell(place);
+  throw new Failure(
+    `State ${unusable.id} is unfinished or unreadable. Keep its gateway running, and run the command again. If that has ` +
+      `ended, run \`${job.command(`--discard ${unusable.id}`)}\` first. Nothing was changed.`,
+  );
 }
 
-/** Waits for gateways that have yet to notice the new table, and until the state that `pick` selects is complete. */
-async function awaitState(job: RepairJob, pick: (states: readonly Rescue[]) => Rescue | undefined) {
-  const { place, clock } = job;
+/** Waits for gateways that have yet to notice the new table, and until the state to continue from is complete. */
+async function awaitState({ place, clock, from, isDryRun, note }: RepairJob) {
+  const { tableId } = await tableOf(place);
   const startedAt = clock.now().mono;
-  let table: { tableId?: string | undefined } | undefined;
   for (let hasWaited = false; ; hasWaited = true) {
     const states = await pendingRescues(place);
-    const state = pick(states);
-    if (state === undefined) return { state, states, isProven: false };
-    table ??= await identityOf(place, state);
-    const isProven = evidenceFor(state, states, table.tableId).doubt === undefined;
-    const waitMs = state.chunks === undefined ? MAX_SAVE_MS : Number(!isProven) * LATE_NOTICE_MS;
-    if (clock.now().mono - startedAt >= waitMs) return { state, states, isProven };
-    if (!hasWaited) job.note(`Waiting until the gateways have saved their states. So far: ${listOf(states)}.`);
+    const state = from === undefined ? latestOf(states) : states.find(({ id }) => id === from);
+    const isProven = state !== undefined && evidenceFor(state, states, tableId).doubt === undefined;
+    let waitMs = isProven ? 0 : LATE_NOTICE_MS;
+    if (state === undefined) waitMs = from === undefined ? NOTICE_MS : 0;
+    else if (state.chunks === undefined) waitMs = isDryRun ? LATE_NOTICE_MS : MAX_SAVE_MS;
+    if (clock.now().mono - startedAt >= waitMs) return { state, isProven };
+    if (!hasWaited) note('Waiting until the gateways have saved their states.');
     await sleep(clock, WATCH_EVERY_MS);
   }
 }
 
-async function within({ clock }: RepairJob, ms: number, test: () => Promise<boolean>): Promise<boolean> {
-  for (const until = clock.now().mono + ms; !(await test()); await sleep(clock, WATCH_EVERY_MS))
-    if (clock.now().mono >= until) return false;
-  return true;
+function dryRun(job: RepairJob, plan: Plan): Report {
+  const { cell, continuation: next, states, newer, hasLoss } = plan;
+  if (next !== undefined) warnOfSkip(next.state.content!.maxSkip, next.skip, job.warn);
+  const continues = next && { id: next.id, skip: next.skip, isRestore: next.doubt !== undefined };
+  const kept = cell && { keys: cell.content.keys, leases: cell.content.leases, slot: cell.slot, at: cell.at };
+  const summary = { cell: kept, continues, newer: newer.map(({ id }) => id), hasLoss };
+  const text = [...describePlan(plan), ...(hasLoss && !job.from ? describeChoices(plan, job.command) : [])];
+  return { result: { damage: cell?.damage ?? [], saved: states.map(summaryOf), plan: summary }, text };
 }
 
-/** The advice for a table whose cell has no data that a saved state lacks. */
-async function preferSaved(job: RepairJob, found: string, fits = (_: Rescue) => true): Promise<Failure> {
+async function agree(job: RepairJob, plan: Plan): Promise<void> {
+  const { continuation, hasLoss } = plan;
+  for (const line of describePlan(plan)) job.note(line);
+  if (continuation !== undefined) warnOfSkip(continuation.state.content!.maxSkip, continuation.skip, job.warn);
+  if (!hasLoss || job.from !== undefined || (await job.consents('Follow this plan, and accept the loss?'))) return;
+  for (const line of describeChoices(plan, job.command)) job.note(line);
+  throw new Failure('Nothing was changed. Keep the gateways running that have stopped serving, and choose a command.');
+}
+
+async function keepCell(job: RepairJob): Promise<Report> {
   const { place } = job;
-  const { state, states } = await awaitState(job, (all) => latestOf(all.filter(fits)));
-  if (state === undefined) return new Failure('Another command has changed the saved states. Run this one again.');
-  return new Failure(
-    `Keep the gateways running that have stopped serving: they lost their table, and have saved these states of cell ` +
-      `${show(place.name)}: ${listOf(states)}. Under that name, table ${show(place.tableName)} has ${found}. To discard that, and ` +
-      `continue from the latest state, run ${commandFor(`repair --from ${state.id}`, place)}. Nothing was changed.`,
-  );
+  const damage = await job.repairInPlace();
+  const sentences = damage.length === 0 ? ['Nothing that the cell needs is damaged.'] : [...damage];
+  if (await needsRestore(place, (await readOwnItems(place)).stored)) {
+    sentences.push(
+      'The cell is a copy or a backup, and may lack later writes. If a gateway from before is still running, keep it running, and ' +
+        `repeat this command once it has saved its state. Otherwise run ${commandFor('restore', place)}.`,
+    );
+  } else if (damage.length > 0) sentences.push('The cell is repaired, and has lost nothing.');
+  return { result: { damage, ...(await warnOfUnused(job)) }, text: sentences.join(' ') };
 }
 
-const unfinished = (place: CellPlace, { id }: Rescue, states: readonly Rescue[]): Failure =>
-  new Failure(
-    `A gateway has not finished saving state ${id}. Keep it running, and run the command again. If it has ended, run ` +
-      `${commandFor(`repair --discard ${id}`, place)} first. The saved states: ${listOf(states)}. Nothing was changed.`,
-  );
-
-function outputOf(continuation: Continuation): RepairOutput {
+async function reportOf(job: RepairJob, continuation: Continuation): Promise<Report> {
   const { slot, at, absent, doubt, skip } = continuation;
   const outcome =
     doubt === undefined
@@ -176,11 +142,9 @@ function outputOf(continuation: Continuation): RepairOutput {
         `In case one did, the counters have skipped ${skip}. Sessions and leases go on, and the gateways serve again by themselves.`
       : `Any later write is lost, and there may have been some, because ${doubt}. So this was a restore: all sessions and leases ` +
         `have ended, and the counters have skipped ${skip}. Gateways serve again by themselves, unless they have a state that the cell lacks.`;
+  const continued = { slot, at, absent, skip, isRestore: doubt !== undefined };
   return {
-    result: {
-      damage: ['The table was replaced.'],
-      continued: { slot, at, absent, skip, isRestore: doubt !== undefined },
-    },
-    text: `The cell continues from the state that a gateway has saved: ${describeState(continuation)}. ${outcome}`,
+    result: { damage: ['The table was replaced.'], continued, ...(await warnOfUnused(job)) },
+    text: `The cell continues from the state that a gateway has saved: ${describePosition(continuation)}. ${outcome}`,
   };
 }

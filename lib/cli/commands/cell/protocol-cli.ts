@@ -53,10 +53,13 @@ export interface Output {
   readonly text: string;
 }
 
+/** An output that may have several lines. */
+export type Report = Omit<Output, 'text'> & { readonly text: string | readonly string[] };
+
 interface MaintenanceCommand<Flags> {
   readonly name: string;
   readonly summary: string;
-  run(options: MaintenanceOptions, call: CommandCall<Flags>): Promise<Output>;
+  run(options: MaintenanceOptions, call: CommandCall<Flags>): Promise<Report>;
 }
 
 /** Adds a subcommand of `tenure cell` that works on an existing cell. */
@@ -75,7 +78,7 @@ export function addMaintenanceCommand<Flags>(
       const report = ({ message }: Error) => note(`tenure: ${message}`);
       const { result, text } = await run({ name: options.cell, tableName, client: connection.client, report }, call);
       if (options.json) json(result);
-      else print(text);
+      else for (const line of [text].flat()) print(line);
       return EXIT.done;
     }),
   );

@@ -1,6 +1,7 @@
 /** The protocols that the CLI offers. A new protocol adds its line here and in `lib/names/protocols.ts`. */
 import { Option } from 'commander';
 import { isTenureError, show, TenureError } from '../../../base/errors.js';
+import type { Site } from '../../../cells/cell/recovery/survey.js';
 import type { Sender } from '../../../dynamo/send.js';
 import { DEFAULT_PROTOCOL, type ProtocolName } from '../../../names/protocols.js';
 import type { CommandCall } from '../../command.js';
@@ -44,11 +45,29 @@ export async function storedProtocol(
 /** Finds a state machine by its name. */
 export async function protocolOfMachine(name: string) {
   for (const [protocol, { load }] of Object.entries(PROTOCOL_CLIS)) {
-    const { machine } = await load();
-    if (machine.name === name) return { protocol: protocol as ProtocolName, machine };
+    const { machine, inspector } = await load();
+    if (machine.name === name) return { protocol: protocol as ProtocolName, machine, inspector };
   }
   return undefined;
 }
+
+/** The state machine that a head item names, and a count of what clients have put into one of its states. */
+export const storedMachine: Site['protocolOf'] = async (head) => {
+  const known = await protocolOfMachine(head.machine);
+  const message = `The cell runs ${show(head.machine)}, which this release does not know. Update Tenure.`;
+  if (known === undefined) throw new TenureError('NewerFormat', message);
+  const { machine, inspector } = known;
+  const keysIn = (state: unknown): number =>
+    inspector.size(state).nodes + ('instances' in inspector ? inspector.instances(state).length : 0);
+  return {
+    machine,
+    contentOf({ state, sessions, index }) {
+      let leases = 'leases' in inspector ? inspector.leases(state).size : sessions.size;
+      if ('instances' in inspector) leases = inspector.sessions(state).length;
+      return { keys: keysIn(state) - keysIn(machine.create()), leases, index, maxSkip: machine.maxSkip?.(state) };
+    },
+  };
+};
 
 /** The protocol with which to open a cell: the flag if it is set, then the cell's own, then the default. */
 export async function protocolOf(call: CommandCall<ProtocolFlags>, name: string): Promise<ProtocolName> {

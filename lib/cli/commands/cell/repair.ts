@@ -1,64 +1,81 @@
 /** `tenure cell repair`, and the part of `tenure cell restore` that continues after a gap in the log. */
 import { realClock } from '../../../base/clock.js';
 import { formatDuration } from '../../../base/durations.js';
-import { show, TenureError } from '../../../base/errors.js';
-import type { Loss } from '../../../cells/cell/recovery/repair.js';
-import type { Head } from '../../../cells/cell/storage/dynamodb.js';
+import { show } from '../../../base/errors.js';
+import { CellRepair, type Loss, repairHead } from '../../../cells/cell/recovery/repair.js';
+import { removeRescue } from '../../../cells/cell/recovery/rescue.js';
+import { HEAD_DAMAGE, type Site } from '../../../cells/cell/recovery/survey.js';
+import { type Head, logPartitionOf, RING } from '../../../cells/cell/storage/dynamodb.js';
+import { identityOf, readOwnItems, writeIdentity } from '../../../cells/cell/storage/identity.js';
 import { type CellPlace, commandFor } from '../../../cells/cell/storage/place.js';
 import { commandPace } from '../../../cells/cell/writing/command-pace.js';
-import type { MaintenanceOptions } from '../../../cells/gateway/maintenance.js';
 import type { CommandCall } from '../../command.js';
+import { confirmed } from '../../confirm.js';
 import { Failure, usage } from '../../failure.js';
 import { scanItems } from '../../scan.js';
-import type { Output } from './protocol-cli.js';
-import { PROTOCOL_CLIS, type ProtocolFlags, protocolOf, protocolOfMachine } from './protocols.js';
+import { quoted } from '../tasks/task-results.js';
+import { type RepairJob, repairOrContinue } from './lost-table.js';
+import { describePosition } from './plan-text.js';
+import type { Output, Report } from './protocol-cli.js';
+import { PROTOCOL_CLIS, type ProtocolFlags, protocolOf, storedMachine } from './protocols.js';
+import { discardState, listStates, noCell, statesAhead } from './saved-states.js';
 import type { BudgetFlags } from './write-budget.js';
 
 type Call<Flags = unknown> = CommandCall<ProtocolFlags & BudgetFlags & Flags>;
 
-interface RepairFlags {
+export interface RepairFlags extends ProtocolFlags, BudgetFlags {
   readonly from?: string;
   readonly skip: number;
   readonly list?: boolean;
   readonly discard?: string;
+  readonly dryRun?: boolean;
+  readonly acceptLoss?: boolean;
 }
 
-const placeOf = ({ connection: { client, tableName } }: Call, name: string): CellPlace => ({ client, tableName, name });
-const paceOf = ({ options }: CommandCall<BudgetFlags>) => commandPace(realClock, options.writeBudget);
+/** The options that a suggested command repeats. */
+const REPEATED = ['endpoint', 'region', 'profile', 'skip', 'protocol', 'writeBudget'] as const;
 
-export async function repair({ name }: MaintenanceOptions, call: Call<RepairFlags>): Promise<Output> {
-  const { from, skip, list, discard } = call.options;
-  const place = placeOf(call, name);
-  const pace = paceOf(call);
-  const { listStates, discardState } = await import('./saved-states.js');
-  if (list) return listStates(place);
-  if (discard !== undefined) return discardState(place, discard, pace);
-  const { repairOrContinue } = await import('./lost-table.js');
-  return repairOrContinue({
-    place,
-    pace,
-    from,
-    skip: { count: skip, growsWithAge: call.isDefault('skip') },
-    clock: realClock,
-    machineOf,
-    note: (message) => call.note(`tenure: ${message}`),
+function siteOf({ connection: { client, tableName }, options }: CommandCall<BudgetFlags>, name: string): Site {
+  const pace = commandPace(realClock, options.writeBudget);
+  return { place: { client, tableName, name }, clock: realClock, pace, protocolOf: storedMachine };
+}
+
+export async function repair(name: string, call: CommandCall<RepairFlags>): Promise<Report> {
+  const { options } = call;
+  const site = siteOf(call, name);
+  const repeated = REPEATED.filter((key) => options[key] !== undefined && !call.isDefault(key)).map(
+    (key) => ` --${key.replace('B', '-b')} ${quoted(String(options[key]))}`,
+  );
+  const job: RepairJob = {
+    ...site,
+    from: options.from,
+    skip: options.skip,
+    skipGrowsWithAge: call.isDefault('skip'),
+    isDryRun: options.dryRun === true,
+    note: call.note,
     warn: call.warn,
+    consents: async (question) => options.acceptLoss || (process.stdin.isTTY && confirmed('The repair', question)),
+    command: (flags) =>
+      `tenure cell repair ${flags} --cell ${name} --table ${site.place.tableName}${repeated.join('')}`,
+    guessHead: () => guessHead(name, call),
     findLogs: async () => (await findLogs(name, call)) ?? [],
     refuseIfServed: () =>
-      refuseIfServed(call, place, 'Keep the gateways that have stopped serving. Nothing was changed.'),
+      refuseIfServed(call, site.place, 'Keep the gateways that have stopped serving. Nothing was changed.'),
     async repairInPlace() {
       const { damage, loss } = await repairCell(name, call);
       if (loss !== undefined) throw lost(call, name, damage, loss);
       return damage;
     },
-  });
+  };
+  if (options.list) return listStates(site);
+  return options.discard === undefined ? repairOrContinue(job) : discardState(job, options.discard);
 }
 
 /** Refuses to prefer a backup to later states that gateways have saved, unless it may. Returns a function that deletes those. */
 export async function giveUpLaterStates(name: string, call: Call, acceptsLoss: boolean): Promise<() => Promise<void>> {
-  const { removeRescue } = await import('../../../cells/cell/recovery/rescue.js');
-  const place = placeOf(call, name);
-  const states = await (await import('./saved-states.js')).statesAhead(place);
+  const site = siteOf(call, name);
+  const { place, pace } = site;
+  const states = await statesAhead(site);
   if (!acceptsLoss && states.length > 0) {
     throw new Failure(
       `A gateway that lost its table has saved a state of cell ${show(name)}, which may be later than the backup. Keep it ` +
@@ -67,7 +84,7 @@ export async function giveUpLaterStates(name: string, call: Call, acceptsLoss: b
     );
   }
   return async () => {
-    for (const state of states) await removeRescue(place, state, paceOf(call));
+    for (const state of states) await removeRescue(place, state, pace);
   };
 }
 
@@ -80,31 +97,20 @@ export async function repairOrSkip(
   const { damage, loss, skip, place, head } = await repairCell(name, call);
   if (loss === undefined) return undefined;
   if (!acceptsLoss) throw lost(call, name, damage, loss);
-  const { identityOf, writeIdentity } = await import('../../../cells/cell/storage/identity.js');
   await writeIdentity(place, { ...(await identityOf(place, head)), isRestoring: true });
   await skip!();
   return { result: loss, text: `${damage.join(' ')} ${describeLoss(loss)}` };
 }
 
-async function machineOf({ machine }: Head) {
-  const known = await protocolOfMachine(machine);
-  if (known !== undefined) return known.machine;
-  throw new TenureError(
-    'NewerFormat',
-    `The cell runs ${show(machine)}, which this release does not know. Update Tenure.`,
-  );
-}
-
 /** @throws Failure if a gateway writes to the log of the cell that the table has under this name */
 export async function refuseIfServed(call: CommandCall<BudgetFlags>, place: CellPlace, advice: string): Promise<void> {
-  const { readOwnItems } = await import('../../../cells/cell/storage/identity.js');
-  const { CellRepair } = await import('../../../cells/cell/recovery/repair.js');
   const found = await readOwnItems(place);
   const head = found.stored?.head ?? found.head;
   if (head === undefined || found.stored?.isDeleting) return;
   const onWait = (ms: number) =>
     call.note(`tenure: Watching the log for a running gateway, for ${formatDuration(ms)}.`);
-  if (!(await new CellRepair(place, head, await machineOf(head), paceOf(call)).isServed(onWait))) return;
+  const { machine } = await storedMachine(head);
+  if (!(await new CellRepair(siteOf(call, place.name), head, machine).isServed(onWait))) return;
   throw usage(
     `A gateway is serving cell ${show(place.name)} in table ${show(place.tableName)}. ${advice} If this is the cell to ` +
       'discard, stop the gateways that serve it, and run the command again.',
@@ -112,26 +118,15 @@ export async function refuseIfServed(call: CommandCall<BudgetFlags>, place: Cell
 }
 
 async function repairCell(name: string, call: Call) {
-  const { CellRepair, repairHead } = await import('../../../cells/cell/recovery/repair.js');
-  const { client, tableName } = call.connection;
-  const place = { client, tableName, name };
+  const site = siteOf(call, name);
+  const { place } = site;
   const found = await repairHead(place, () => guessHead(name, call));
-  if (found === undefined) {
-    throw usage(
-      `There is no cell ${show(name)} in table ${show(tableName)}. If its table was lost, keep its gateways running, and run ` +
-        '`tenure cell repair` once they report that they have saved their state.',
-    );
-  }
+  if (found === undefined) throw noCell(place);
   const { head, wasDamaged } = found;
   const { machine } = await PROTOCOL_CLIS[await protocolOf(call, name)].load();
   const onWait = (why: string) => call.note(`tenure: ${why}`);
-  const { damage, ...rest } = await new CellRepair(place, head, machine, paceOf(call)).repair(onWait);
-  return {
-    ...rest,
-    place,
-    head,
-    damage: [...(wasDamaged ? ['The head item was missing or damaged.'] : []), ...damage],
-  };
+  const { damage, ...rest } = await new CellRepair(site, head, machine).repair(onWait);
+  return { ...rest, place, head, damage: wasDamaged ? [HEAD_DAMAGE, ...damage] : damage };
 }
 
 /** The incarnations that have a log. Undefined if the role may not scan the table. */
@@ -151,7 +146,6 @@ async function findLogs(name: string, { connection: { client, tableName } }: Cal
 /** A cell that only releases 0.2 and 0.3 have served has no copy of its head, but the key of its log tells the incarnation. */
 async function guessHead(name: string, call: Call): Promise<Head | undefined> {
   const { tableName } = call.connection;
-  const { RING, logPartitionOf } = await import('../../../cells/cell/storage/dynamodb.js');
   const logs = await findLogs(name, call);
   if (logs === undefined) {
     throw new Failure(
@@ -175,13 +169,10 @@ async function guessHead(name: string, call: Call): Promise<Head | undefined> {
 }
 
 function describeLoss({ keptSlot, keptAt, lastSlot, lastAt, commands, unreadableSlots }: Loss): string {
-  const written = (at: number | undefined) => (at === undefined ? '' : `, written at ${new Date(at).toISOString()}`);
-  const kept =
-    keptSlot === 0
-      ? 'The last complete state is the empty one.'
-      : `The last complete state is that of slot ${keptSlot}${written(keptAt)}.`;
+  const kept = keptSlot === 0 ? 'the empty one' : `that of ${describePosition({ slot: keptSlot, at: keptAt })}`;
+  const span = keptAt && lastAt ? `: the writes of ${formatDuration(Math.max(0, lastAt - keptAt))}` : '';
   return (
-    `${kept} Everything after it is lost, up to slot ${lastSlot}${written(lastAt)}. ` +
+    `The last complete state is ${kept}. Everything after it is lost, up to ${describePosition({ slot: lastSlot, at: lastAt })}${span}. ` +
     `Slots that cannot be read: ${unreadableSlots}. Commands of clients in the others: ${commands}.`
   );
 }

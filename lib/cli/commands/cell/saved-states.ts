@@ -1,55 +1,71 @@
 /** Lists and discards the states that gateways have saved after they lost their table. */
 import { show } from '../../../base/errors.js';
-import { occupantOf } from '../../../cells/cell/recovery/occupant.js';
-import { pendingRescues, type Rescue, removeRescue } from '../../../cells/cell/recovery/rescue.js';
+import { mayBeOnlyCopy, precedes } from '../../../cells/cell/recovery/plan.js';
+import { pendingRescues, removeRescue } from '../../../cells/cell/recovery/rescue.js';
+import { readStates, type SavedState, type Site, surveyTable } from '../../../cells/cell/recovery/survey.js';
 import type { CellPlace } from '../../../cells/cell/storage/place.js';
-import type { Pace } from '../../../cells/cell/writing/pace.js';
 import { Failure, usage } from '../../failure.js';
-import type { Output } from './protocol-cli.js';
+import { describeState, summaryOf } from './plan-text.js';
+import type { Report } from './protocol-cli.js';
 
-export const describeState = ({ slot, at }: Pick<Rescue, 'slot' | 'at'>): string =>
-  `slot ${slot}${at === undefined ? '' : `, written at ${new Date(at).toISOString()}`}`;
-
-const lineOf = (state: Rescue): string =>
-  `${state.id} (${describeState(state)}${state.chunks === undefined ? ', unfinished' : ''})`;
-
-export const listOf = (states: readonly Rescue[]): string => states.map(lineOf).join(', ');
-
-/** A state in the `--json` output. */
-export const summaryOf = ({ id, incarnation, slot, at, chunks }: Rescue) => ({
-  id,
-  incarnation,
-  slot,
-  at,
-  isComplete: chunks !== undefined,
-});
+export interface Dialog {
+  note(line: string): void;
+  warn(message: string): void;
+  consents(question: string): Promise<boolean>;
+  /** The complete command line of this repair, with further flags. */
+  command(flags: string): string;
+}
 
 const noStates = ({ name }: CellPlace): string => `No gateway has saved a state of cell ${show(name)}`;
 
-export async function listStates(place: CellPlace): Promise<Output> {
-  const states = await pendingRescues(place);
-  return { result: { saved: states.map(summaryOf) }, text: states.map(lineOf).join('\n') || `${noStates(place)}.` };
+export const noCell = ({ name, tableName }: CellPlace): Failure =>
+  usage(
+    `There is no cell ${show(name)} in table ${show(tableName)}. If its table was lost, keep its gateways running, and run ` +
+      '`tenure cell repair` once they report that they have saved their state.',
+  );
+
+export async function listStates(site: Site): Promise<Report> {
+  const states = await readStates(site);
+  const text = states.length > 0 ? states.map(describeState) : `${noStates(site.place)}.`;
+  return { result: { saved: states.map(summaryOf) }, text };
 }
 
-export async function discardState(place: CellPlace, id: string, pace: Pace): Promise<Output> {
-  const states = await pendingRescues(place);
+export async function discardState(job: Site & Dialog, id: string): Promise<Report> {
+  const survey = await surveyTable(job);
+  const state = findState(job, survey.states, '--discard', id);
+  const risk = `State ${describeState(state)}, may be the only copy of its data.`;
+  if (mayBeOnlyCopy(state, survey) && !(await job.consents(`${risk} Delete it?`)))
+    throw new Failure(
+      `${risk} Nothing was changed. To delete it, run \`${job.command(`--discard ${id} --accept-loss`)}\`.`,
+    );
+  await removeRescue(job.place, state, job.pace);
+  const text = `Discarded ${describeState(state)}. If its gateway is still running, it saves the state again.`;
+  return { result: { discarded: summaryOf(state) }, text };
+}
+
+export function findState({ place }: Site, states: readonly SavedState[], flag: string, id: string): SavedState {
   const state = states.find((one) => one.id === id);
-  if (state === undefined) throw unknownState(place, '--discard', id, states);
-  await removeRescue(place, state, pace);
-  return {
-    result: { discarded: summaryOf(state) },
-    text: `Discarded ${lineOf(state)}. If its gateway is still running, it saves the state again.`,
-  };
+  if (state !== undefined) return state;
+  if (states.length === 0) throw usage(`${noStates(place)}, so omit ${flag}.`);
+  throw new Failure(
+    `There is no saved state ${show(id)}. Pass one of these to ${flag}: ${states.map((one) => one.id).join(', ')}.`,
+  );
 }
 
-export function unknownState(place: CellPlace, flag: string, id: string, states: readonly Rescue[]): Failure {
-  if (states.length === 0) return usage(`${noStates(place)}, so omit ${flag}.`);
-  return new Failure(`There is no saved state ${show(id)}. Pass one of these to ${flag}: ${listOf(states)}.`);
+/** Returns the field `saved` of a repair's `--json` output. */
+export async function warnOfUnused({ place, warn }: Site & Dialog): Promise<{ saved?: object[] }> {
+  const unused = await pendingRescues(place);
+  if (unused.length === 0) return {};
+  const ids = unused.map(({ id }) => id).join(', ');
+  warn(
+    `The cell does not use these states: ${ids}. If you do not need one, stop its gateway, and pass its id to --discard.`,
+  );
+  return { saved: unused.map(summaryOf) };
 }
 
 /** The saved states that a restore of the table's cell would give up. */
-export async function statesAhead(place: CellPlace): Promise<Rescue[]> {
-  const states = await pendingRescues(place);
-  const occupant = states.length === 0 ? undefined : await occupantOf(place);
-  return occupant === undefined ? states : states.filter(occupant.precedes);
+export async function statesAhead(site: Site): Promise<readonly SavedState[]> {
+  if ((await pendingRescues(site.place)).length === 0) return [];
+  const { cell, states } = await surveyTable(site);
+  return states.filter((state) => cell === undefined || precedes(cell, state));
 }

@@ -1,14 +1,16 @@
 /** An operator who runs `tenure cell repair`, does what its messages say, and checks what they claim. */
 import { isTenureError } from '../../../../../../lib/base/errors.js';
+import { precedes } from '../../../../../../lib/cells/cell/recovery/plan.js';
 import { CellRepair, repairHead } from '../../../../../../lib/cells/cell/recovery/repair.js';
 import { pendingRescues } from '../../../../../../lib/cells/cell/recovery/rescue.js';
+import { type Site, surveyTable } from '../../../../../../lib/cells/cell/recovery/survey.js';
 import { identityOf, readIdentity, writeIdentity } from '../../../../../../lib/cells/cell/storage/identity.js';
 import { commandPace } from '../../../../../../lib/cells/cell/writing/command-pace.js';
-import { repairOrContinue } from '../../../../../../lib/cli/commands/cell/lost-table.js';
+import { type RepairJob, repairOrContinue } from '../../../../../../lib/cli/commands/cell/lost-table.js';
 import { discardState, statesAhead } from '../../../../../../lib/cli/commands/cell/saved-states.js';
 import { Failure } from '../../../../../../lib/cli/failure.js';
 import { must } from '../../../tasks/cluster/scenarios.js';
-import type { LostTableSimulation } from './simulation.js';
+import { type LostTableSimulation, tokensIn } from './simulation.js';
 import type { Caller } from './table.js';
 
 const DEFAULT_SKIP = 1_000_000_000;
@@ -28,18 +30,21 @@ export interface Habits {
 export async function operate(sim: LostTableSimulation, habits: Habits = {}): Promise<string> {
   let { from, killedAfter } = habits;
   let base = DEFAULT_SKIP;
+  let acceptsLoss = false;
   let said = '';
   for (let commands = 0; commands < MAX_COMMANDS; commands += 1) {
     const unseen = habits.isForgetful ? 0 : await unseenSkips(sim);
     const skip = unseen > 0 ? unseen + SMALL_SKIP : base;
     const caller: Caller = { ...sim.newCaller(), ...(killedAfter !== undefined && { writesLeft: killedAfter }) };
     killedAfter = undefined;
-    said = await Promise.race([repair(sim, caller, from, skip), untilKilled(sim, caller)]);
+    said = await Promise.race([repair(sim, caller, { from, skip, acceptsLoss }), untilKilled(sim, caller)]);
     caller.host.alive = false;
     await checkClaims(sim, said);
-    const [, flag, id] = /`tenure cell repair --(from|discard) (\S+)/.exec(said) ?? [];
-    if (flag === 'from') from = id;
-    else if (flag === 'discard') await discardState(sim.place, id!, commandPace(sim.clock));
+    const [, discarded] = /`tenure cell repair --discard ([^\s`]+)/.exec(said) ?? [];
+    if (said.includes('choose a command')) {
+      from = await preferredState(sim, said);
+      acceptsLoss = from === undefined;
+    } else if (discarded !== undefined) await discardState(jobOf(sim, sim.newCaller(), { skip }, []), discarded);
     else if (/omit --from|no saved state/.test(said)) from = undefined;
     else if (/Choose a smaller --skip/.test(said)) base = SMALL_SKIP;
     else if (/stop the gateways that serve it, and run/.test(said))
@@ -48,6 +53,13 @@ export async function operate(sim: LostTableSimulation, habits: Habits = {}): Pr
     else if (!/Killed|again\.$|`tenure cell restore/.test(said)) return said;
   }
   throw new Error(`the advice leads nowhere: ${said}`);
+}
+
+/** Of the states that are offered, the first one that has all that the table's cell has. */
+async function preferredState(sim: LostTableSimulation, said: string): Promise<string | undefined> {
+  const { cell, states } = await surveyTable(siteOf(sim, sim.newCaller()));
+  const offered = states.filter(({ id }) => said.includes(`--from ${id}`));
+  return cell && offered.find((state) => !cell.isUsed || precedes(cell, state))?.id;
 }
 
 /** The manual: `--skip` must include earlier skips that the table does not show. */
@@ -62,55 +74,77 @@ async function untilKilled(sim: LostTableSimulation, { host }: Caller): Promise<
   return KILLED;
 }
 
-async function repair(
-  sim: LostTableSimulation,
-  caller: Caller,
-  from: string | undefined,
-  count: number,
-): Promise<string> {
-  const { clock } = caller.host;
-  const { machine } = sim.protocol;
-  const place = sim.placeOf(caller);
-  const pace = commandPace(clock);
-  const warnings: string[] = [];
+interface Flags {
+  readonly from?: string | undefined;
+  readonly skip: number;
+  readonly acceptsLoss?: boolean;
+}
+
+async function repair(sim: LostTableSimulation, caller: Caller, flags: Flags): Promise<string> {
+  const notes: string[] = [];
   try {
-    const { text } = await repairOrContinue({
-      place,
-      clock,
-      pace,
-      from,
-      skip: { count, growsWithAge: count === DEFAULT_SKIP },
-      machineOf: async () => machine,
-      note() {},
-      warn: (message) => void warnings.push(message),
-      findLogs: async () =>
-        sim.table.items.flatMap(({ pk, sk }) => (sk!.S === 'slot#00000' ? pk!.S!.split('#')[2]! : [])),
-      async refuseIfServed() {
-        const head = (await readIdentity(place))?.head;
-        if (head !== undefined && (await new CellRepair(place, head, machine, pace, clock).isServed(() => {})))
-          throw new Failure(
-            'If this is the cell to discard, stop the gateways that serve it, and run the command again.',
-          );
-      },
-      async repairInPlace() {
-        const found = await repairHead(place, async () => undefined);
-        if (found === undefined) throw new Failure('There is no cell.');
-        const { damage, loss } = await new CellRepair(place, found.head, machine, pace, clock).repair(() => {});
-        if (loss !== undefined) throw new Failure('The log has a gap.');
-        return [...(found.wasDamaged ? ['The head item was missing.'] : []), ...damage];
-      },
-    });
-    return [text, ...warnings].join(' ');
+    const { text } = await repairOrContinue(jobOf(sim, caller, flags, notes));
+    const hasConsent = flags.from !== undefined || flags.acceptsLoss === true;
+    must(`no lease ends without consent: ${text}`, hasConsent || !text.includes('this was a restore'));
+    return String(text);
   } catch (error) {
-    if (error instanceof Failure || isTenureError(error)) return error.message;
+    if (error instanceof Failure || isTenureError(error)) return [...notes, error.message].join(' ');
     throw error;
   }
+}
+
+function siteOf(sim: LostTableSimulation, caller: Caller): Site {
+  const { clock } = caller.host;
+  const protocolOf: Site['protocolOf'] = async () => ({
+    machine: sim.protocol.machine,
+    contentOf: (state) => ({ keys: tokensIn(state).length, leases: state.sessions.size, index: state.index }),
+  });
+  return { place: sim.placeOf(caller), clock, pace: commandPace(clock), protocolOf };
+}
+
+function jobOf(
+  sim: LostTableSimulation,
+  caller: Caller,
+  { from, skip, acceptsLoss }: Flags,
+  notes: string[],
+): RepairJob {
+  const site = siteOf(sim, caller);
+  const { place } = site;
+  const { machine } = sim.protocol;
+  return {
+    ...site,
+    from,
+    skip,
+    skipGrowsWithAge: skip === DEFAULT_SKIP,
+    isDryRun: false,
+    note: (line) => void notes.push(line),
+    warn() {},
+    consents: async () => acceptsLoss === true,
+    command: (flags) => `tenure cell repair ${flags}`,
+    guessHead: async () => undefined,
+    findLogs: async () =>
+      sim.table.items.flatMap(({ pk, sk }) => (sk!.S === 'slot#00000' ? pk!.S!.split('#')[2]! : [])),
+    async refuseIfServed() {
+      const head = (await readIdentity(place))?.head;
+      if (head !== undefined && (await new CellRepair(site, head, machine).isServed(() => {})))
+        throw new Failure(
+          'If this is the cell to discard, stop the gateways that serve it, and run the command again.',
+        );
+    },
+    async repairInPlace() {
+      const found = await repairHead(place, async () => undefined);
+      if (found === undefined) throw new Failure('There is no cell.');
+      const { damage, loss } = await new CellRepair(site, found.head, machine).repair(() => {});
+      if (loss !== undefined) throw new Failure('The log has a gap.');
+      return [...(found.wasDamaged ? ['The head item was missing.'] : []), ...damage];
+    },
+  };
 }
 
 /** The steps of `tenure cell restore`. Returns false if it refuses, or is cut off and says to run it again. */
 async function restore(sim: LostTableSimulation, beyond: number): Promise<boolean> {
   const { history, place } = sim;
-  if ((await statesAhead(place)).length > 0) return false;
+  if ((await statesAhead(siteOf(sim, sim.newCaller()))).length > 0) return false;
   const caller = sim.newCaller();
   let onHangUp = () => {};
   const cell = await sim.open(caller, true, () => onHangUp());

@@ -142,7 +142,9 @@ export class LostTableSimulation {
 
   async inSavedStates(): Promise<string[]> {
     const states = (await pendingRescues(this.place)).filter(({ chunks }) => chunks !== undefined);
-    const loaded = states.map((state) => loadRescue(this.place, state, this.protocol.machine, this.clock, UNPACED));
+    const loaded = states.map((state) =>
+      loadRescue({ place: this.place, clock: this.clock, pace: UNPACED }, state, this.protocol.machine),
+    );
     return (await Promise.all(loaded)).flatMap(tokensIn);
   }
 
@@ -182,7 +184,7 @@ export class LostTableSimulation {
   }
 }
 
-const tokensIn = (replicated: ReplicatedState): string[] => [
+export const tokensIn = (replicated: ReplicatedState): string[] => [
   ...(JSON.stringify([...replicated.save()]).match(/write_\d+_/g) ?? []),
   ...Array.from(replicated.sessions.values(), ({ ttlMs }) => `session ${ttlMs - SESSION_MS}`),
 ];
