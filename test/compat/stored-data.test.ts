@@ -394,7 +394,9 @@ describe.concurrent.each(releases())('taking over from the dead processes of rel
 
   if (hasSnapshot(release, 'rescued')) {
     test('`cell repair` continues a cell from the state that its gateway saved in a new table', async (context) => {
-      const line = 'cell repair --cell rescued';
+      // A state of release 0.5 cannot prove that it lacks no write, so its repair is a restore, which needs consent.
+      const isRestore = release === '4c43088c';
+      const line = `cell repair --cell rescued${isRestore ? ' --accept-loss' : ''}`;
       const outputs = await runCommands(current, [line]);
       expect(outputs[line]).toMatchObject({ exitCode: 0, json: { continued: { absent: 0 } } });
       await gatewayTurn(context);
@@ -403,8 +405,6 @@ describe.concurrent.each(releases())('taking over from the dead processes of rel
       type Keys = { kvs: { lease?: string }[]; header: { revision: string } };
       const stored: { keys: Keys; revision: number } = readSnapshot(release, 'rescued');
       const { kvs, header }: Keys = await gateway.call('POST', '/v3/kv/range', { key: 'AA==', range_end: 'AA==' });
-      // A state of release 0.5 cannot prove that it lacks no write, so its repair is a restore.
-      const isRestore = release === '4c43088c';
       expect(kvs).toEqual(stored.keys.kvs.filter(({ lease }) => !isRestore || lease === undefined));
       expect(Number(header.revision) - stored.revision).toEqual(isRestore ? expect.toSatisfy((n) => n > 1e9) : 1e6);
     });

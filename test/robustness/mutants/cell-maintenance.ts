@@ -169,6 +169,13 @@ export const MAINTENANCE_MUTANTS: readonly Mutant[] = [
     by: LOST_TABLES,
   },
   {
+    number: 1693,
+    name: 'a repair leaves a newer state unused without consent',
+    breaks: 'the operator is asked to choose',
+    patches: [plan('newer, hasLoss: newer.length > 0', 'newer, hasLoss: false')],
+    by: { scenario: 'clients use a new cell before the old gateway has saved its state' },
+  },
+  {
     number: 1690,
     name: 'a repair that keeps the sessions does not skip the numbers of an unnoticed gateway',
     breaks: 'no number is given out twice',

@@ -1,4 +1,5 @@
 /** A cell's table is deleted, or replaced under its name, while gateways serve it. */
+import { Readable } from 'node:stream';
 import {
   DeleteItemCommand,
   DeleteTableCommand,
@@ -6,10 +7,11 @@ import {
   ScanCommand,
   waitUntilTableNotExists,
 } from '@aws-sdk/client-dynamodb';
-import { expect, inject, onTestFinished, test } from 'vitest';
+import { expect, inject, onTestFinished, test, vi } from 'vitest';
 import { realClock, sleep } from '../../../../lib/base/clock.js';
 import { pendingRescues } from '../../../../lib/cells/cell/recovery/rescue.js';
 import { headOf } from '../../../../lib/cells/cell/storage/dynamodb.js';
+import { tableOf } from '../../../../lib/cells/cell/storage/identity.js';
 import { etcd } from '../../../../lib/cells/etcd/machine/machine.js';
 import { etcdProtocol } from '../../../../lib/cells/etcd/protocol.js';
 import { startGateway } from '../../../../lib/cells/gateway/gateway.js';
@@ -74,6 +76,43 @@ async function open(table: TestTable, options: { leaseMs?: number; peers?: { por
   return { ...joined, proxy, reports, acknowledged, put, has, stopped };
 }
 
+// First, because the clock's lag grows with each stall.
+test.each([
+  ['its head', ['head'], 'repair'],
+  ['its head and the copy', ['head', 'identity'], 'repair --protocol etcd'],
+])('the saved state of a deleted cell does not replace one that has lost %s', async (_, lost, repair) => {
+  const table = await freshTable();
+  const remove = async (isIt: (sk: string) => boolean) => {
+    for (const { pk, sk } of (await scan(table)).filter((item) => isIt(item.sk!.S!)))
+      await table.client.send(new DeleteItemCommand({ TableName: table.tableName, Key: { pk, sk } }));
+  };
+  const { tableCreatedAt } = await tableOf({ ...table, name: 'shop' });
+  await until("this file's clock, which lags, to pass the table's creation", () => Date.now() > tableCreatedAt!);
+  const forgotten = await open(table);
+  await forgotten.put('trial');
+  forgotten.proxy.partition(true);
+  await until('the lease to lapse', () => !forgotten.cell.isServing);
+  await remove(() => true);
+  const current = await open(table);
+  await current.put('real');
+  forgotten.proxy.partition(false);
+  await saved(table);
+  await Promise.all([forgotten.close(), current.close()]);
+  await remove((sk) => lost.includes(sk));
+
+  expect(await run(table, repair)).toMatchObject({
+    code: 0,
+    err: expect.stringContaining('does not use these states'),
+  });
+  expect(await run(table, 'restore')).toMatchObject({ code: 0 });
+  expect(['trial', 'real'].filter((await open(table)).has)).toEqual(['real']);
+  const list = async () => JSON.parse((await run(table, 'repair --list --json')).out).saved;
+  const [{ id }] = await list();
+  expect(await run(table, 'repair --discard other')).toMatchObject({ code: 1, err: expect.stringContaining(id) });
+  expect(await run(table, `repair --discard ${id}`)).toMatchObject({ code: 0 });
+  expect([await list(), (await scan(table)).filter(({ pk }) => pk!.S!.includes(id))]).toEqual([[], []]);
+});
+
 test.each([
   ['the first lap', 3],
   ['a later lap', RING + 5],
@@ -96,8 +135,18 @@ test.each([
   for (const line of ['restore', 'delete --yes', 'quota --mb 9'])
     expect(await run(table, line), line).toMatchObject({ code: 1, err: expect.stringMatching(/Keep .*running/) });
 
+  const listed = (await run(table, 'repair --list')).out.trimEnd().split('\n');
+  expect(listed).toEqual(Array(2).fill(expect.stringMatching(/^\S+ {2}\d+ keys, .*written at .*gateway \S+$/)));
+  const isLogged = (line: string) => [...behind.reports, ...ahead.reports].join().includes(line.split(' ')[0]!);
+  await until('both ids in the logs', () => listed.every(isLogged));
+  const before = await scan(table);
+  const plan = new RegExp(`${count} keys.*Keeps: state .*Ends: nothing`, 's');
+  expect(await run(table, 'repair --dry-run')).toMatchObject({ code: 0, out: expect.stringMatching(plan) });
+  expect(await scan(table)).toEqual(before);
+
   expect(await run(table, 'repair')).toMatchObject({
     code: 0,
+    err: expect.stringMatching(plan),
     out: expect.stringContaining('It has every write of its gateways.'),
   });
   await until('both to serve', () => ahead.cell.isServing && behind.cell.isServing);
@@ -129,7 +178,12 @@ test('a gateway does not serve beside a new cell, is not replaced for it, and ca
   expect([old.cell.isServing, old.acknowledged, old.isCutOffAlone()]).toEqual([false, ['old'], false]);
 
   const { code, err } = await run(table, 'repair');
-  expect([code, fresh.cell.isServing]).toEqual([0, true]);
+  expect([code, fresh.cell.isServing]).toEqual([1, true]);
+  expect(err).toMatch(/Cell in the table: 2 keys.*Saved state: \S+ {2}1 keys.*may have newer data/s);
+  expect(err).toContain(
+    `  tenure cell repair --accept-loss --cell shop --table ${table.tableName} --endpoint ${table.endpoint}\n`,
+  );
+  expect(await run(table, 'repair --accept-loss')).toMatchObject({ code: 0, err: expect.stringContaining('not use') });
   const repair = `repair ${/--from \S+/.exec(err)![0]}`;
   expect(await run(table, repair)).toMatchObject({ code: 2, err: expect.stringContaining('A gateway is serving') });
   await fresh.close();
@@ -138,38 +192,33 @@ test('a gateway does not serve beside a new cell, is not replaced for it, and ca
   expect(['old', 'new', 'never'].filter((await open(table)).has)).toEqual(['old']);
 });
 
-test.each([
-  ['its head', ['head'], 'repair'],
-  ['its head and the copy', ['head', 'identity'], 'repair --protocol etcd'],
-])('the saved state of a deleted cell does not replace one that has lost %s', async (_, lost, repair) => {
-  const table = await freshTable();
-  const remove = async (isIt: (sk: string) => boolean) => {
-    for (const { pk, sk } of (await scan(table)).filter((item) => isIt(item.sk!.S!)))
-      await table.client.send(new DeleteItemCommand({ TableName: table.tableName, Key: { pk, sk } }));
-  };
-  const forgotten = await open(table);
-  await forgotten.put('trial');
-  forgotten.proxy.partition(true);
-  await until('the lease to lapse', () => !forgotten.cell.isServing);
-  await remove(() => true);
-  const current = await open(table);
-  await current.put('real');
-  forgotten.proxy.partition(false);
-  await saved(table);
-  await Promise.all([forgotten.close(), current.close()]);
-  await remove((sk) => lost.includes(sk));
+/** Runs a command at a terminal, where the operator gives this answer. */
+async function answering(answer: string, table: TestTable, line: string) {
+  const stdin = Object.assign(Readable.from([`${answer}\n`]), { isTTY: true });
+  const spy = vi.spyOn(process, 'stdin', 'get').mockReturnValue(stdin as never);
+  return run(table, line).finally(() => spy.mockRestore());
+}
 
-  expect(await run(table, repair)).toMatchObject({
-    code: 0,
-    err: expect.stringContaining('does not use these states'),
-  });
-  expect(await run(table, 'restore')).toMatchObject({ code: 0 });
-  expect(['trial', 'real'].filter((await open(table)).has)).toEqual(['real']);
-  const list = async () => JSON.parse((await run(table, 'repair --list --json')).out).saved;
-  const [{ id }] = await list();
-  expect(await run(table, 'repair --discard other')).toMatchObject({ code: 1, err: expect.stringContaining(id) });
-  expect(await run(table, `repair --discard ${id}`)).toMatchObject({ code: 0 });
-  expect([await list(), (await scan(table)).filter(({ pk }) => pk!.S!.includes(id))]).toEqual([[], []]);
+test('a restore, and the deletion of the only copy, wait for consent', async () => {
+  const table = await freshTable();
+  const [kept, stopped] = [await open(table), await open(table)];
+  await kept.put('key');
+  await until('it to know both members', () => kept.cell.replicated.gateways.size === 2);
+  await drop(table);
+  await stopped.close();
+  await create(table);
+  await saved(table);
+  const [{ id }] = JSON.parse((await run(table, 'repair --list --json')).out).saved;
+  const before = await scan(table);
+  const refusal = /Ends: all sessions and leases.*--accept-loss .* --skip 5000\n/s;
+  expect(await run(table, 'repair --skip 5000')).toMatchObject({ code: 1, err: expect.stringMatching(refusal) });
+  const onlyCopy = { code: 1, err: expect.stringContaining(`--discard ${id} --accept-loss`) };
+  expect(await run(table, `repair --discard ${id}`)).toMatchObject(onlyCopy);
+  expect(await answering('n', table, `repair --discard ${id}`)).toMatchObject(onlyCopy);
+  expect(await scan(table)).toEqual(before);
+
+  expect(await answering('y', table, 'repair')).toMatchObject({ code: 0, out: expect.stringContaining('a restore') });
+  expect((await open(table)).has('key')).toBe(true);
 });
 
 // DynamoDB Local gives its tables no id.

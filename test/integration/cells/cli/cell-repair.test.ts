@@ -82,6 +82,22 @@ test('without a gateway, every command names the gap, and restore continues only
   expect((await open(table)).has(`next lap ${RING + 4}`)).toBe(true);
 });
 
+test('the loss of a chunk is given as a time, although the log does not reach the older snapshot', async () => {
+  const table = await freshTable();
+  await headOf({ ...table, name: 'shop' }, { machine: etcd.name, incarnation: 'first', ring: RING });
+  const gateway = await open(table);
+  await gateway.put(...Array.from({ length: 3 * RING }, (_, n) => `key ${n}`));
+  await gateway.close();
+  const attempts = (await scan(table)).filter(({ sk, chunks }) => sk!.S!.startsWith('attempt#') && chunks);
+  const [oldest] = attempts.sort((a, b) => Number(a.slot!.N) - Number(b.slot!.N));
+  const isOfLater = ({ pk }: Item) => pk!.S!.startsWith('snap#') && !pk!.S!.includes(oldest!.id!.S!);
+  const isNextSlot = ({ sk, slot }: Item) =>
+    sk!.S!.startsWith('slot#') && Number(slot!.N) === Number(oldest!.slot!.N) + 1;
+  await remove(table, (item) => isOfLater(item) || isNextSlot(item));
+  const loss = /that of slot \d+, written at \S+ Everything .*written at \S+ the writes of \d/;
+  expect(await run(table, REPAIR!)).toMatchObject({ code: 1, err: expect.stringMatching(loss) });
+});
+
 test.each([
   ['from its copy', ['head'], ''],
   ['of a cell of release 0.3, from the key of its log', ['head', 'identity'], ' --protocol etcd'],

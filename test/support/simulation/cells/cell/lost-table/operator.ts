@@ -80,7 +80,7 @@ interface Flags {
   readonly acceptsLoss?: boolean;
 }
 
-async function repair(sim: LostTableSimulation, caller: Caller, flags: Flags): Promise<string> {
+export async function repair(sim: LostTableSimulation, caller: Caller, flags: Flags): Promise<string> {
   const notes: string[] = [];
   try {
     const { text } = await repairOrContinue(jobOf(sim, caller, flags, notes));

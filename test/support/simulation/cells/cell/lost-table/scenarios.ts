@@ -2,7 +2,7 @@
 import { pendingRescues } from '../../../../../../lib/cells/cell/recovery/rescue.js';
 import { must, runFirstSeeds, scenario } from '../../../tasks/cluster/scenarios.js';
 import { chaosWithLostTables } from './chaos.js';
-import { keepingData, operate } from './operator.js';
+import { keepingData, operate, repair } from './operator.js';
 import { PROTOCOLS, type Protocol } from './protocols.js';
 import { type Gateway, LostTableSimulation } from './simulation.js';
 
@@ -105,6 +105,18 @@ export const LOST_TABLE_SCENARIOS = [
       });
     }
   }),
+
+  scenario('clients use a new cell before the old gateway has saved its state', () =>
+    withGateways(1, async (sim, old) => {
+      await sim.replaceTable(() => old!.host.freeze(false));
+      sim.start();
+      await sim.wait(5_000);
+      old!.host.thaw();
+      await sim.wait(5_000);
+      const said = await repair(sim, sim.newCaller(), { skip: 1 });
+      must(`the operator is asked to choose: ${said}`, /--from .*--accept-loss.*Nothing was changed/.test(said));
+    }),
+  ),
 
   scenario('a gateway wakes beside a backup of the cell that was repaired without it', () =>
     withGateways(2, async (sim, sleeper) => {
