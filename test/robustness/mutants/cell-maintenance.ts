@@ -151,7 +151,10 @@ export const MAINTENANCE_MUTANTS: readonly Mutant[] = [
     number: 1661,
     name: 'a repair prefers any saved state to the cell in the table',
     breaks: 'no advice loses data',
-    patches: [plan('(cell === undefined ? latestOf(usable) : undefined)', 'latestOf(usable)')],
+    patches: [
+      plan('(cell === undefined ? latestOf(usable) : undefined)', 'latestOf(usable)'),
+      at('lib/cli/commands/cell/lost-table.ts')('if (staysInPlace)', 'if (false)'),
+    ],
     by: LOST_TABLES,
   },
   {
