@@ -105,7 +105,8 @@ export class ActivityTracker {
     const open = [...sample.running, ...sample.waiting];
     const ended = new Set(chosen.filter((due) => !open.includes(due)).map(({ sortKey }) => sortKey));
     this.#forget(ended);
-    this.#witnesses = [...sample.running.slice(0, 1), ...sampleOf(sample.waiting)];
+    // A role that may not read tasks would never see a witness end.
+    this.#witnesses = sample.isRead ? [...sample.running.slice(0, 1), ...sampleOf(sample.waiting)] : [];
     // Any other task may have ended long ago.
     const isWorking = sample.running.length > 0 || [...witnesses, ...fresh].some(({ sortKey }) => ended.has(sortKey));
     const now = clock.now().wall;

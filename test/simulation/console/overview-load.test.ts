@@ -1,4 +1,5 @@
 /** An overview of 30 pools with 64 lanes sends at most 40 requests a second, and marks a stalled pool within a minute. */
+import { BatchGetItemCommand } from '@aws-sdk/client-dynamodb';
 import { expect, vi } from 'vitest';
 import { WatchedCluster } from '../../../lib/console/watched-cluster.js';
 import { Cluster } from '../../../lib/tasks/cluster/index.js';
@@ -10,7 +11,7 @@ import { test } from '../../support/virtual-scene.js';
 const MINUTE_MS = 60_000;
 const PAGE_POLL_MS = 2_000;
 
-async function overviewOf({ table: { client, tableName }, name }: Scene) {
+async function overviewOf({ table: { client, tableName }, name }: Scene, mayReadTasks = true) {
   await createWorkTable({ client, tableName: 'work' });
   const cluster = new Cluster({ name, tableName, client, pollMs: 6_000 });
   const pools = Array.from({ length: 30 }, (_, n) => new Workforce({ cluster, name: `p${n}`, tableName: 'work' }));
@@ -18,6 +19,8 @@ async function overviewOf({ table: { client, tableName }, name }: Scene) {
   let requests = 0;
   const send = (...args: Parameters<typeof client.send>) => {
     requests += 1;
+    const isDenied = !mayReadTasks && args[0] instanceof BatchGetItemCommand;
+    if (isDenied) return Promise.reject(Object.assign(new Error('not allowed'), { name: 'AccessDeniedException' }));
     return client.send(...args);
   };
   const watched = new WatchedCluster({ name, tableName, client: { send } as never });
@@ -70,6 +73,15 @@ test('pools with tasks in all lanes stay within the limit, and stay marked', asy
   const { rate, marked } = await watchFor(MINUTE_MS);
   expect(marked).toHaveLength(30);
   expect(rate).toBeLessThan(40);
+});
+
+test('a mark ends with its task, also if the role may not read tasks', async ({ scene }) => {
+  await using overview = await overviewOf(scene, false);
+  const { pools, watchFor } = overview;
+  const [key] = await submitOld(pools[3]!, 1);
+  expect((await watchFor(MINUTE_MS / 2)).marked).toEqual(['p3 noWorker']);
+  await pools[3]!.cancel(key!);
+  expect((await watchFor(MINUTE_MS)).marked).toEqual([]);
 });
 
 test.for([
