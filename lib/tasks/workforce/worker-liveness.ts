@@ -74,9 +74,10 @@ export async function readWorkers(context: PoolContext): Promise<PoolWorkers> {
 export async function watchWorkers(
   context: PoolContext,
   isInDoubt: (workers: PoolWorkers) => boolean,
+  maxMs: number = WATCH.maxMs,
 ): Promise<PoolWorkers> {
   const { clock } = context.cluster;
-  const deadline = clock.now().mono + WATCH.maxMs;
+  const deadline = clock.now().mono + maxMs;
   for (;;) {
     const workers = await readWorkers(context);
     if (!isInDoubt(workers) || clock.now().mono >= deadline) return workers;

@@ -450,9 +450,10 @@ export class Workforce<Payload = unknown, Result = unknown> implements AsyncDisp
   }
 
   /**
-   * Cancels the tasks that are waiting now, due or not, and those of dead workers. Tasks that a live worker is running
-   * and those that arrive later are left alone. If a worker's last heartbeat seems too old, the call first waits up to 20 s
-   * for the next. An ordered group is cancelled from its end, so that no task starts because an earlier one was cancelled.
+   * Cancels the tasks that are waiting now, due or not, and those of workers whose lease has ended, although their
+   * handlers may have run. Other started tasks and those that arrive later are left alone. If a worker's last heartbeat
+   * seems too old, the call first waits up to half its lease for the next.
+   * An ordered group is cancelled from its end, so that no task starts because an earlier one was cancelled.
    * It reads every open task of the pool, and may miss one that was submitted in the last second.
    *
    * @throws TenureError `BadOption`, `RequestFailed`, or a permanent failure; some tasks may have been cancelled, and it is

@@ -3,6 +3,7 @@
  * tasks keep arriving, and an operator can confirm their number in between. A task whose worker is dead counts as waiting.
  */
 import { TenureError } from '../../../base/errors.js';
+import { MAX_LEASE_MS } from '../../../lease/timing.js';
 import type { PoolContext } from '../context.js';
 import { laneNumbers, mapInBatches, unlessDenied } from '../overview.js';
 import { type PoolWorkers, watchWorkers } from '../worker-liveness.js';
@@ -122,7 +123,8 @@ export class BulkCancellation implements Cancelled {
       signal?.throwIfAborted();
       return claimed.some(({ worker }) => of(worker!).is === 'unconfirmed');
     };
-    const workers = await watchWorkers(this.context, isInDoubt).catch(unlessDenied);
+    // Half of a worker's lease ends the doubt.
+    const workers = await watchWorkers(this.context, isInDoubt, MAX_LEASE_MS).catch(unlessDenied);
     for (const target of claimed) {
       const liveness = workers?.of(target.worker!).is;
       if (liveness !== 'dead' && liveness !== 'gone') continue;

@@ -120,6 +120,16 @@ describe('cancelAll()', () => {
     expect(started.toSorted()).toEqual(['first', 'fresh', 'long']);
   });
 
+  test('cancels the task of a dead worker with a long lease, which no other process has noticed', async () => {
+    const { sim, pool, addWorker } = operatedPool();
+    await sim.answer(pool.submit(DAY_MS, { key: 'long' }));
+    const worker = await addWorker({ leaseMs: 60_000 });
+    await sim.until('it runs', () => sim.task('long').worker !== undefined);
+    sim.kill(worker);
+    await sim.pass(120_000);
+    expect(await sim.answer(pool.cancelAll())).toEqual({ cancelled: 1, running: 0, malformed: [] });
+  });
+
   test('leaves the task of a live worker alone, although its clock makes it seem dead', async () => {
     const { sim, pool, addWorker } = operatedPool();
     await addWorker({ skewMs: -3_600_000 });

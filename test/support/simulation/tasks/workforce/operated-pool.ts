@@ -11,6 +11,7 @@ interface WorkerSettings {
   readonly handler?: Handler;
   readonly concurrency?: number;
   readonly skewMs?: number;
+  readonly leaseMs?: number;
 }
 
 export function operatedPool(lanes = 2) {
@@ -27,8 +28,13 @@ export function operatedPool(lanes = 2) {
   };
   const pool = new Workforce({ cluster, name: 'work', tableName: 'tasks', lanes }, { send: serve } as never);
 
-  async function addWorker({ handler, concurrency = 3, skewMs = 0 }: WorkerSettings = {}): Promise<WorkerProcess> {
-    const node = sim.addWorker('ada', { does: 'nothing' });
+  async function addWorker({
+    handler,
+    concurrency = 3,
+    skewMs = 0,
+    leaseMs,
+  }: WorkerSettings = {}): Promise<WorkerProcess> {
+    const node = sim.addWorker('ada', { does: 'nothing', leaseMs });
     node.machine.stepWall(skewMs);
     await sim.until('the worker is a member', () => node.membership !== undefined);
     node.pool.on('failed', () => {});

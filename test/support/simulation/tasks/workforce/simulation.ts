@@ -70,6 +70,7 @@ export interface WorkerProcess extends Process {
 
 export interface WorkerOptions {
   readonly rate?: number;
+  readonly leaseMs?: number | undefined;
   /** `lanes` owns lanes directly, without tasks. Default `tasks`. */
   readonly does?: 'tasks' | 'lanes' | 'nothing';
   /** For how long its work continues after a lane is revoked. Default 200. */
@@ -127,8 +128,8 @@ export class WorkforceSimulation extends ClusterSimulation {
   }
 
   /** Starts a process that joins and then works. */
-  addWorker(id: string, { rate = 1, script = () => undefined, ...how }: WorkerOptions = {}): WorkerProcess {
-    const process = this.start(id, { rate, script });
+  addWorker(id: string, { rate = 1, leaseMs, script = () => undefined, ...how }: WorkerOptions = {}): WorkerProcess {
+    const process = this.start(id, { rate, leaseMs, script });
     const { cluster } = process;
     const { drainMs, lanes } = this;
     const options = { cluster, name: 'work', tableName: 'tasks', lanes, drainMs };
