@@ -53,17 +53,18 @@ export function planRepair(survey: Survey, request: RepairRequest): Plan {
   return { ...survey, continuation, newer, hasLoss: doubt !== undefined || newer.length > 0 };
 }
 
-/** Whether deleting this state may lose data that neither the cell nor another state has. */
-export function mayBeOnlyCopy(state: SavedState, survey: Survey): boolean {
-  const others = survey.states.filter((other) => other !== state && other.content !== undefined);
-  return state.chunks !== undefined && [survey.cell, ...others].every((kept) => mayBeNewer(state, kept, survey));
+/** Whether deleting this state may lose data that no other state has. A cell that seems deleted may have been lost. */
+export function mayBeOnlyCopy(state: SavedState, states: readonly SavedState[]): boolean {
+  const others = states.filter((other) => other !== state && other.incarnation === state.incarnation && other.content);
+  return state.chunks !== undefined && others.every((other) => byProgress(state, other) < 0);
 }
 
 function mayBeNewer(state: SavedState, kept: SavedState | TableCell | undefined, survey: Survey): boolean {
   if (kept === undefined) return true;
   if (kept.incarnation === state.incarnation) return !('id' in kept) || byProgress(state, kept) < 0;
   const isSuccessor = kept.parent !== state.incarnation && (kept.at ?? 0) > (state.at ?? 0);
-  return !(wasDeleted(state, survey) && isSuccessor && kept.content!.keys > 0);
+  const hasData = kept.content!.keys > 0 || ('hasWrites' in kept && kept.hasWrites);
+  return !(wasDeleted(state, survey) && isSuccessor && hasData);
 }
 
 /** Whether the state's cell ended while its table stayed. `tenure cell delete` leaves no witness, because it refuses while one serves. */

@@ -1,13 +1,15 @@
 /** Reads the facts for a repair's plan: the cell that the table has under a name, and the saved states. It writes nothing. */
 import { isTenureError } from '../../../base/errors.js';
+import { TRIMMED } from '../../../log/store.js';
 import type { Machine } from '../machine.js';
 import { snapshotsOf } from '../snapshot/dynamodb.js';
+import type { SlotBody } from '../state/batch.js';
 import type { ReplicatedState } from '../state/replicated-state.js';
 import { effectsOf, type Head, logOf } from '../storage/dynamodb.js';
 import { readOwnItems, tableOf } from '../storage/identity.js';
 import { type CellPlace, titleOf } from '../storage/place.js';
 import { isDamage, recover, unlessDamaged } from './recovery.js';
-import { type Access, loadRescue, pendingRescues, type Rescue } from './rescue.js';
+import { type Access, loadRescue, pendingRescues, type Rescue, rescuesIn } from './rescue.js';
 
 export interface Site extends Access {
   protocolOf(head: Head): Promise<{ machine: Machine; contentOf(replicated: ReplicatedState): Content }>;
@@ -26,6 +28,10 @@ export interface TableCell extends Candidate {
   readonly content: Content;
   /** Whether a client may have written to it or opened a session. */
   readonly isUsed: boolean;
+  /** Whether its log shows a client's write, which may have been undone since. */
+  readonly hasWrites: boolean;
+  /** False if the log has a gap, at which `content` ends. */
+  readonly isComplete: boolean;
   readonly damage: readonly string[];
 }
 
@@ -50,15 +56,31 @@ async function readCell({ place, clock, pace, protocolOf }: Site, guessed?: Head
   const head = stored?.head ?? found.head ?? guessed;
   if (head === undefined) return undefined;
   const { machine, contentOf } = await protocolOf(head);
-  let hasClients = false;
-  const { replicated, at, ...recovered } = await recover(
-    { ...effectsOf(place, head, machine), clock, machine, title: titleOf(place.name) },
-    { pace, onApplied: ({ entry }) => (hasClients ||= entry.do === 'run' || entry.do === 'open') },
-  );
+  const context = { ...effectsOf(place, head, machine), clock, machine, title: titleOf(place.name) };
+  const { replicated, at, isComplete, ...recovered } = await recover(context, { pace });
+  const { slot } = replicated;
   const damage = [...(found.head?.incarnation === head.incarnation ? [] : [HEAD_DAMAGE]), ...recovered.damage];
-  const isUsed = hasClients || found.items.snapshot !== undefined || !recovered.isComplete;
+  // Only a comparison with a saved state needs the whole log.
+  const hasStates = rescuesIn(found.items).length > 0;
+  const usage = hasStates && isComplete ? await usageOf(place, head, slot) : { isUsed: true, hasWrites: false };
   const parent = stored?.continues?.incarnation;
-  return { ...head, parent, slot: replicated.slot, at, content: contentOf(replicated), isUsed, damage };
+  return { ...head, parent, slot, at, content: contentOf(replicated), ...usage, isComplete, damage };
+}
+
+/** Heartbeats alone lead to a snapshot too, so a cell is unused only if each of its slots shows that. */
+async function usageOf(place: CellPlace, head: Head, lastSlot: number) {
+  let readableSlots = 0;
+  let hasSessions = false;
+  let hasWrites = false;
+  for await (const { number, slot } of logOf(place, head).items()) {
+    if (slot === undefined || slot.body === TRIMMED) continue;
+    const batches = [slot.body as SlotBody, ...((slot.body as SlotBody).forwarded ?? [])];
+    const has = (kind: string) => batches.some(({ entries }) => entries.some((entry) => entry.do === kind));
+    hasWrites ||= has('run') || batches.some(({ piece }) => piece !== undefined);
+    hasSessions ||= has('open');
+    if (number <= lastSlot) readableSlots += 1;
+  }
+  return { isUsed: hasWrites || hasSessions || readableSlots !== lastSlot, hasWrites };
 }
 
 export const HEAD_DAMAGE = 'The head item was missing or damaged.';

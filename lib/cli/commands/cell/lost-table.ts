@@ -10,7 +10,7 @@ import {
   type RepairRequest,
 } from '../../../cells/cell/recovery/plan.js';
 import { LOCK_KEY, RepairLock } from '../../../cells/cell/recovery/repair-lock.js';
-import { pendingRescues } from '../../../cells/cell/recovery/rescue.js';
+import { pendingRescues, type Rescue } from '../../../cells/cell/recovery/rescue.js';
 import { warnOfSkip } from '../../../cells/cell/recovery/seed.js';
 import { hasLaterRemains, type Site, surveyTable } from '../../../cells/cell/recovery/survey.js';
 import type { Head } from '../../../cells/cell/storage/dynamodb.js';
@@ -69,15 +69,23 @@ async function makePlan(job: RepairJob, interrupted?: Continuation): Promise<Pla
   const { place, from } = job;
   const { head, stored } = await readOwnItems(place);
   let guessed: Head | undefined;
-  if (from !== undefined || (head ?? stored) === undefined) {
+  const planNow = async () => {
+    const survey = await surveyTable(job, guessed);
+    return planRepair({ ...survey, discardedIndex: interrupted?.discardedIndex }, job);
+  };
+  if (from === undefined && (head ?? stored) !== undefined) {
+    const first = await planNow();
+    // An empty cell may be in the place of one whose gateways have yet to save their states.
+    if (!first.hasLoss && (first.states.length > 0 || first.cell!.content.keys > 0)) return first;
+    await awaitState(job);
+  } else {
     const { state, isProven } = await awaitState(job);
     const isSettled = from !== undefined || isProven || interrupted !== undefined;
     if (!isSettled && (!state || (await hasLaterRemains(place, state, job.findLogs)))) guessed = await job.guessHead();
   }
-  const survey = await surveyTable(job, guessed);
-  const plan = planRepair({ ...survey, discardedIndex: interrupted?.discardedIndex }, job);
+  const plan = await planNow();
   if (from === undefined ? (plan.continuation ?? plan.cell) : plan.continuation?.id === from) return plan;
-  const unusable = from === undefined ? survey.states[0] : findState(job, survey.states, '--from', from);
+  const unusable = from === undefined ? plan.states[0] : findState(job, plan.states, '--from', from);
   if (unusable === undefined) throw noCell(place);
   throw new Failure(
     `State ${unusable.id} is unfinished or unreadable. Keep its gateway running, and run the command again. If that has ` +
@@ -106,7 +114,13 @@ function dryRun(job: RepairJob, plan: Plan): Report {
   const { cell, continuation: next, states, newer, hasLoss } = plan;
   if (next !== undefined) warnOfSkip(next.state.content!.maxSkip, next.skip, job.warn);
   const continues = next && { id: next.id, skip: next.skip, isRestore: next.doubt !== undefined };
-  const kept = cell && { keys: cell.content.keys, leases: cell.content.leases, slot: cell.slot, at: cell.at };
+  const kept = cell && {
+    keys: cell.content.keys,
+    leases: cell.content.leases,
+    slot: cell.slot,
+    at: cell.at,
+    isComplete: cell.isComplete,
+  };
   const summary = { cell: kept, continues, newer: newer.map(({ id }) => id), hasLoss };
   const text = [...describePlan(plan), ...(hasLoss && !job.from ? describeChoices(plan, job.command) : [])];
   return { result: { damage: cell?.damage ?? [], saved: states.map(summaryOf), plan: summary }, text };
@@ -116,10 +130,24 @@ async function agree(job: RepairJob, plan: Plan): Promise<void> {
   const { continuation, hasLoss } = plan;
   for (const line of describePlan(plan)) job.note(line);
   if (continuation !== undefined) warnOfSkip(continuation.state.content!.maxSkip, continuation.skip, job.warn);
-  if (!hasLoss || job.from !== undefined || (await job.consents('Follow this plan, and accept the loss?'))) return;
-  for (const line of describeChoices(plan, job.command)) job.note(line);
-  throw new Failure('Nothing was changed. Keep the gateways running that have stopped serving, and choose a command.');
+  if (!hasLoss || job.from !== undefined) return;
+  if (!(await job.consents('Follow this plan, and accept the loss?'))) {
+    for (const line of describeChoices(plan, job.command)) job.note(line);
+    throw new Failure(
+      'Nothing was changed. Keep the gateways running that have stopped serving, and choose a command.',
+    );
+  }
+  // The question may have been open for minutes.
+  const { head, stored } = await readOwnItems(job.place);
+  const hasNewCell = plan.cell === undefined && (head ?? stored) !== undefined;
+  if (hasNewCell || versionOf(await pendingRescues(job.place)) !== versionOf(plan.states))
+    throw new Failure(
+      'A gateway has written to the table since this plan was made. Nothing was changed. Run the command again.',
+    );
 }
+
+const versionOf = (states: readonly Rescue[]): string =>
+  states.map(({ id, slot, chunks }) => [id, slot, chunks]).join();
 
 async function keepCell(job: RepairJob): Promise<Report> {
   const { place } = job;

@@ -31,10 +31,10 @@ export async function listStates(site: Site): Promise<Report> {
 }
 
 export async function discardState(job: Site & Dialog, id: string): Promise<Report> {
-  const survey = await surveyTable(job);
-  const state = findState(job, survey.states, '--discard', id);
+  const states = await readStates(job);
+  const state = findState(job, states, '--discard', id);
   const risk = `State ${describeState(state)}, may be the only copy of its data.`;
-  if (mayBeOnlyCopy(state, survey) && !(await job.consents(`${risk} Delete it?`)))
+  if (mayBeOnlyCopy(state, states) && !(await job.consents(`${risk} Delete it?`)))
     throw new Failure(
       `${risk} Nothing was changed. To delete it, run \`${job.command(`--discard ${id} --accept-loss`)}\`.`,
     );
@@ -58,7 +58,8 @@ export async function warnOfUnused({ place, warn }: Site & Dialog): Promise<{ sa
   if (unused.length === 0) return {};
   const ids = unused.map(({ id }) => id).join(', ');
   warn(
-    `The cell does not use these states: ${ids}. If you do not need one, stop its gateway, and pass its id to --discard.`,
+    `The cell does not use these states: ${ids}. --list shows them, and --from puts one in the cell's place. ` +
+      'If you do not need one, stop its gateway, and pass its id to --discard.',
   );
   return { saved: unused.map(summaryOf) };
 }

@@ -10,6 +10,7 @@ import {
 import { expect, inject, onTestFinished, test, vi } from 'vitest';
 import { realClock, sleep } from '../../../../lib/base/clock.js';
 import { pendingRescues } from '../../../../lib/cells/cell/recovery/rescue.js';
+import { snapshotsOf } from '../../../../lib/cells/cell/snapshot/dynamodb.js';
 import { headOf } from '../../../../lib/cells/cell/storage/dynamodb.js';
 import { tableOf } from '../../../../lib/cells/cell/storage/identity.js';
 import { etcd } from '../../../../lib/cells/etcd/machine/machine.js';
@@ -109,7 +110,7 @@ test.each([
   const list = async () => JSON.parse((await run(table, 'repair --list --json')).out).saved;
   const [{ id }] = await list();
   expect(await run(table, 'repair --discard other')).toMatchObject({ code: 1, err: expect.stringContaining(id) });
-  expect(await run(table, `repair --discard ${id}`)).toMatchObject({ code: 0 });
+  expect(await run(table, `repair --discard ${id} --accept-loss`)).toMatchObject({ code: 0 });
   expect([await list(), (await scan(table)).filter(({ pk }) => pk!.S!.includes(id))]).toEqual([[], []]);
 });
 
@@ -193,8 +194,12 @@ test('a gateway does not serve beside a new cell, is not replaced for it, and ca
 });
 
 /** Runs a command at a terminal, where the operator gives this answer. */
-async function answering(answer: string, table: TestTable, line: string) {
-  const stdin = Object.assign(Readable.from([`${answer}\n`]), { isTTY: true });
+async function answering(answer: string, table: TestTable, line: string, meanwhile?: () => Promise<unknown>) {
+  async function* typed() {
+    await meanwhile?.();
+    yield `${answer}\n`;
+  }
+  const stdin = Object.assign(Readable.from(typed()), { isTTY: true });
   const spy = vi.spyOn(process, 'stdin', 'get').mockReturnValue(stdin as never);
   return run(table, line).finally(() => spy.mockRestore());
 }
@@ -219,6 +224,53 @@ test('a restore, and the deletion of the only copy, wait for consent', async () 
 
   expect(await answering('y', table, 'repair')).toMatchObject({ code: 0, out: expect.stringContaining('a restore') });
   expect((await open(table)).has('key')).toBe(true);
+});
+
+/** The table is lost, and only the gateway that lacks the last write has saved its state. Returns a function that wakes the other. */
+async function withLateGateway(table: TestTable, meanwhile: () => Promise<unknown> = async () => {}) {
+  const [stale, late] = [await open(table), await open(table)];
+  await until('both members', () => stale.cell.replicated.gateways.size === 2);
+  stale.proxy.partition(true);
+  await late.put('last');
+  late.proxy.partition(true);
+  await drop(table);
+  await create(table);
+  await meanwhile();
+  stale.proxy.partition(false);
+  await saved(table);
+  return () => {
+    late.proxy.partition(false);
+    return saved(table, 2);
+  };
+}
+
+test('an answer does not apply to a plan that a later state has outdated', async () => {
+  const table = await freshTable();
+  const wake = await withLateGateway(table);
+  const outdated = { code: 1, err: expect.stringContaining('since this plan was made') };
+  expect(await answering('y', table, 'repair', wake)).toMatchObject(outdated);
+  expect(await run(table, 'repair --accept-loss')).toMatchObject({ code: 0 });
+  expect((await open(table)).has('last')).toBe(true);
+});
+
+test('beside an unused cell with a snapshot, the advice waits for the latest state, and ends no lease', async () => {
+  const table = await freshTable();
+  const place = { ...table, name: 'shop' };
+  const wake = await withLateGateway(table, async () => {
+    const head = await headOf(place, { machine: etcd.name, incarnation: 'idle', ring: RING });
+    const idle = await open(table);
+    await snapshotsOf(place, head.ring).requestRepair();
+    await until('a snapshot', () => snapshotsOf(place, head.ring).pointer());
+    await idle.close();
+  });
+  const via = await startProxy({ target: table.endpoint });
+  onTestFinished(via.stop);
+  const repairing = run({ ...table, endpoint: via.endpoint }, 'repair --dry-run --json');
+  await until('a first reading of the log', () => via.requests.DescribeTable);
+  await wake();
+  const { saved: states } = JSON.parse((await repairing).out);
+  expect(states).toHaveLength(2);
+  expect((await run(table, `repair --dry-run --from ${states[0].id}`)).out).not.toContain('clients have used');
 });
 
 // DynamoDB Local gives its tables no id.

@@ -14,7 +14,17 @@ function saved(id: string, fields: Partial<SavedState> = {}, facts: Partial<Prov
 }
 
 function cell(fields: Partial<TableCell> = {}): TableCell {
-  return { incarnation: 'new', slot: 20, at: 4_000, content: CONTENT, isUsed: true, damage: [], ...fields };
+  return {
+    incarnation: 'new',
+    slot: 20,
+    at: 4_000,
+    content: CONTENT,
+    isUsed: true,
+    hasWrites: false,
+    isComplete: true,
+    damage: [],
+    ...fields,
+  };
 }
 
 const surveyOf = (cell: TableCell | undefined, states: SavedState[], more: Partial<Survey> = {}): Survey => ({
@@ -61,6 +71,11 @@ const CASES: [string, Survey, string, string?][] = [
   [
     "a deleted cell's state of release 0.5",
     surveyOf(cell(), [{ ...DELETED, provenance: undefined }]),
+    'keeps the cell',
+  ],
+  [
+    "a deleted cell's state beside a cell of locks",
+    surveyOf({ ...EMPTY, hasWrites: true }, [DELETED]),
     'keeps the cell',
   ],
   ["a deleted cell's state beside an empty cell", surveyOf(EMPTY, [DELETED]), 'keeps the cell, leaves d, loss'],
@@ -117,7 +132,7 @@ test.each([
   ['a state whose successor is unfinished', surveyOf(undefined, [FIRST, UNFINISHED]), true],
   ['a state that another covers', surveyOf(undefined, [FIRST, SECOND]), false],
   ['an unfinished state', surveyOf(undefined, [UNFINISHED]), false],
-  ["a deleted cell's state", surveyOf(cell(), [DELETED]), false],
+  ["a deleted cell's state", surveyOf(cell(), [DELETED]), true],
 ])('whether %s may be the only copy', (_, survey, expected) => {
-  expect(mayBeOnlyCopy(survey.states[0]!, survey)).toBe(expected);
+  expect(mayBeOnlyCopy(survey.states[0]!, survey.states)).toBe(expected);
 });
