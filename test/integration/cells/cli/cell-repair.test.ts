@@ -66,7 +66,9 @@ test('without a gateway, every command names the gap, and restore continues only
   const { revision } = gateway.cell.state;
   await gateway.close();
   const named = { code: 1, err: expect.stringContaining(`Slot ${slot} `) };
-  expect((await run(table, 'repair --dry-run')).out).toMatch(/The log has a gap(?!.*Ends: nothing)/s);
+  expect((await run(table, 'tenure cell repair --cell shop --dry-run')).out).toMatch(
+    /The log has a gap(?!.*Ends: nothing)/s,
+  );
   for (const words of ['serve --cell shop --etcd 0', 'cell ls', 'cell quota --cell shop', 'cell upgrade --cell shop'])
     expect(await run(table, `tenure ${words}`), words).toMatchObject(named);
   const loss = /Slot \d+ .*Slots that cannot be read: 1\. Commands of clients in the others: 2\..*--accept-loss/;
