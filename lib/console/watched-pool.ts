@@ -30,7 +30,7 @@ const MAX_RUNNING_ROWS = 100;
 const ACTIVITY_MS = 10_000;
 /** An overview of more pools than `fullyRead` shares `queries` among their lanes, and reads each pool this often. */
 const OVERVIEW = { fullyRead: 4, queries: 300, minPerPool: 10, everyMs: 20_000 };
-/** What a tracker remembers is dropped if no overview has been open for this long. */
+/** A tracker is dropped if no overview has been open for this long. */
 const TRACKED_FOR_MS = 60_000;
 
 /** One reading of the activity, which all pages share. */

@@ -17,6 +17,7 @@ import { reportCounts } from '../overview.js';
 import { type HandlerOptions, TaskClaim } from './claim.js';
 import type { Due } from './due.js';
 import { instrumentations } from './instrumentation.js';
+import { Isolation } from './isolation.js';
 import { expiresAt } from './policy.js';
 import { untilAnswered } from './requests.js';
 import { RunningClaim } from './running-claim.js';
@@ -242,7 +243,7 @@ export class TaskRunner implements WorkerRole {
       const taken = await take(context, me, waiting);
       if (taken.is !== 'claimed') return taken;
       if (!taken.task.rings && isImmediate) void context.doorbell.reportSilentSubmitter();
-      const running = new RunningClaim(context, me, waiting, taken.task);
+      const running = new RunningClaim(context, me, waiting, taken.task, Isolation.of(context.cluster).stalls);
       const claim = new TaskClaim(context, running, {
         ...this.options,
         abandoned,

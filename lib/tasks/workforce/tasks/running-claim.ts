@@ -5,7 +5,6 @@ import type { PoolContext } from '../context.js';
 import { currentClaimants, hasOlderOwner, mayBeMixed, mayMoveToOlderWorker } from '../lanes/older-releases.js';
 import type { WorkerSession } from '../lanes/session.js';
 import { timeHandlers } from './handler-timing.js';
-import { Isolation } from './isolation.js';
 import { untilAnswered } from './requests.js';
 import type { Stalls } from './stalls.js';
 import { laneOf, type TaskRecord } from './store.js';
@@ -41,9 +40,10 @@ export class RunningClaim {
     readonly session: WorkerSession,
     readonly place: WaitingTask,
     readonly task: TaskRecord,
+    stalls: Stalls,
   ) {
     this.#token = task.token;
-    this.#stalls = Isolation.of(context.cluster).stalls;
+    this.#stalls = stalls;
     this.over.onceSet(() => {
       if (session.isLost) this.#loss = this.#causeOfLosing(context.cluster.timings.leaseMs);
     });
