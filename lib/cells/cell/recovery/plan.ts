@@ -63,8 +63,7 @@ function mayBeNewer(state: SavedState, kept: SavedState | TableCell | undefined,
   if (kept === undefined) return true;
   if (kept.incarnation === state.incarnation) return !('id' in kept) || byProgress(state, kept) < 0;
   const isSuccessor = kept.parent !== state.incarnation && (kept.at ?? 0) > (state.at ?? 0);
-  const hasData = kept.content!.keys > 0 || ('hasWrites' in kept && kept.hasWrites);
-  return !(wasDeleted(state, survey) && isSuccessor && hasData);
+  return !(wasDeleted(state, survey) && isSuccessor && kept.content!.keys > 0);
 }
 
 /** Whether the state's cell ended while its table stayed. `tenure cell delete` leaves no witness, because it refuses while one serves. */

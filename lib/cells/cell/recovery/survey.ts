@@ -28,8 +28,6 @@ export interface TableCell extends Candidate {
   readonly content: Content;
   /** Whether a client may have written to it or opened a session. */
   readonly isUsed: boolean;
-  /** Whether its log shows a client's write, which may have been undone since. */
-  readonly hasWrites: boolean;
   /** False if the log has a gap, at which `content` ends. */
   readonly isComplete: boolean;
   readonly damage: readonly string[];
@@ -62,26 +60,26 @@ async function readCell({ place, clock, pace, protocolOf }: Site, guessed?: Head
   const damage = [...(found.head?.incarnation === head.incarnation ? [] : [HEAD_DAMAGE]), ...recovered.damage];
   // Only a comparison with a saved state needs the whole log.
   const hasStates = rescuesIn(found.items).length > 0;
-  const usage = hasStates && isComplete ? await usageOf(place, head, slot) : { isUsed: true, hasWrites: false };
+  const isUsed = !(hasStates && isComplete && (await isIdle(place, head, slot)));
   const parent = stored?.continues?.incarnation;
-  return { ...head, parent, slot, at, content: contentOf(replicated), ...usage, isComplete, damage };
+  return { ...head, parent, slot, at, content: contentOf(replicated), isUsed, isComplete, damage };
 }
 
 /** Heartbeats alone lead to a snapshot too, so a cell is unused only if each of its slots shows that. */
-async function usageOf(place: CellPlace, head: Head, lastSlot: number) {
-  let readableSlots = 0;
-  let hasSessions = false;
-  let hasWrites = false;
+async function isIdle(place: CellPlace, head: Head, lastSlot: number): Promise<boolean> {
+  let idleSlots = 0;
   for await (const { number, slot } of logOf(place, head).items()) {
     if (slot === undefined || slot.body === TRIMMED) continue;
-    const batches = [slot.body as SlotBody, ...((slot.body as SlotBody).forwarded ?? [])];
-    const has = (kind: string) => batches.some(({ entries }) => entries.some((entry) => entry.do === kind));
-    hasWrites ||= has('run') || batches.some(({ piece }) => piece !== undefined);
-    hasSessions ||= has('open');
-    if (number <= lastSlot) readableSlots += 1;
+    if (hasClients(slot.body as SlotBody)) return false;
+    if (number <= lastSlot) idleSlots += 1;
   }
-  return { isUsed: hasWrites || hasSessions || readableSlots !== lastSlot, hasWrites };
+  return idleSlots === lastSlot;
 }
+
+const hasClients = (body: SlotBody): boolean =>
+  [body, ...(body.forwarded ?? [])].some(
+    ({ entries, piece }) => piece !== undefined || entries.some((one) => one.do === 'run' || one.do === 'open'),
+  );
 
 export const HEAD_DAMAGE = 'The head item was missing or damaged.';
 

@@ -77,9 +77,9 @@ async function makePlan(job: RepairJob, interrupted?: Continuation): Promise<Pla
     const first = await planNow();
     // An empty cell may be in the place of one whose gateways have yet to save their states.
     if (!first.hasLoss && (first.states.length > 0 || first.cell!.content.keys > 0)) return first;
-    await awaitState(job);
+    await awaitState(job, LATE_NOTICE_MS);
   } else {
-    const { state, isProven } = await awaitState(job);
+    const { state, isProven } = await awaitState(job, job.isDryRun ? LATE_NOTICE_MS : MAX_SAVE_MS);
     const isSettled = from !== undefined || isProven || interrupted !== undefined;
     if (!isSettled && (!state || (await hasLaterRemains(place, state, job.findLogs)))) guessed = await job.guessHead();
   }
@@ -94,7 +94,7 @@ async function makePlan(job: RepairJob, interrupted?: Continuation): Promise<Pla
 }
 
 /** Waits for gateways that have yet to notice the new table, and until the state to continue from is complete. */
-async function awaitState({ place, clock, from, isDryRun, note }: RepairJob) {
+async function awaitState({ place, clock, from, note }: RepairJob, maxSaveMs: number) {
   const { tableId } = await tableOf(place);
   const startedAt = clock.now().mono;
   for (let hasWaited = false; ; hasWaited = true) {
@@ -103,7 +103,7 @@ async function awaitState({ place, clock, from, isDryRun, note }: RepairJob) {
     const isProven = state !== undefined && evidenceFor(state, states, tableId).doubt === undefined;
     let waitMs = isProven ? 0 : LATE_NOTICE_MS;
     if (state === undefined) waitMs = from === undefined ? NOTICE_MS : 0;
-    else if (state.chunks === undefined) waitMs = isDryRun ? LATE_NOTICE_MS : MAX_SAVE_MS;
+    else if (state.chunks === undefined) waitMs = maxSaveMs;
     if (clock.now().mono - startedAt >= waitMs) return { state, isProven };
     if (!hasWaited) note('Waiting until the gateways have saved their states.');
     await sleep(clock, WATCH_EVERY_MS);

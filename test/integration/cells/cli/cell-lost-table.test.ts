@@ -273,6 +273,18 @@ test('beside an unused cell with a snapshot, the advice waits for the latest sta
   expect((await run(table, `repair --dry-run --from ${states[0].id}`)).out).not.toContain('clients have used');
 });
 
+test('a state that its gateway never finished does not hold up the repair of the cell in the table', async () => {
+  const table = await freshTable();
+  await withLateGateway(table, async () => (await open(table)).put('new'));
+  const { chunks: _, ...Item } = (await scan(table)).find(({ sk }) => sk!.S!.startsWith('rescue#'))!;
+  const unfinished = { ...Item, sk: { S: 'rescue#dead' }, id: { S: 'dead' }, slot: { N: '1000' } };
+  await table.client.send(new PutItemCommand({ TableName: table.tableName, Item: unfinished }));
+  expect(await run(table, 'repair --accept-loss')).toMatchObject({
+    code: 0,
+    err: expect.stringContaining('unfinished'),
+  });
+});
+
 // DynamoDB Local gives its tables no id.
 test.each([
   ['its last slot', 'main', 'after the backup'],

@@ -20,7 +20,6 @@ function cell(fields: Partial<TableCell> = {}): TableCell {
     at: 4_000,
     content: CONTENT,
     isUsed: true,
-    hasWrites: false,
     isComplete: true,
     damage: [],
     ...fields,
@@ -71,11 +70,6 @@ const CASES: [string, Survey, string, string?][] = [
   [
     "a deleted cell's state of release 0.5",
     surveyOf(cell(), [{ ...DELETED, provenance: undefined }]),
-    'keeps the cell',
-  ],
-  [
-    "a deleted cell's state beside a cell of locks",
-    surveyOf({ ...EMPTY, hasWrites: true }, [DELETED]),
     'keeps the cell',
   ],
   ["a deleted cell's state beside an empty cell", surveyOf(EMPTY, [DELETED]), 'keeps the cell, leaves d, loss'],
