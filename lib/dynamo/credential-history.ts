@@ -2,7 +2,7 @@
  * Records which credentials have worked. That fact decides whether a failure of credentials is permanent: a wrong key has
  * never worked, while an expired token or a provider's failure follows a success, and usually ends by itself.
  */
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import type { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { BoundedMap } from '../base/bounded-map.js';
 import { processWide } from '../base/process-wide.js';
@@ -83,7 +83,7 @@ async function fingerprintOf({ credentials, region, endpoint }: Config): Promise
   try {
     const { accessKeyId, secretAccessKey, sessionToken } = await credentials();
     const parts = [accessKeyId, secretAccessKey, sessionToken, await region?.(), await endpoint?.()];
-    return createHash('sha256').update(JSON.stringify(parts)).digest('base64');
+    return hash('sha256', JSON.stringify(parts), 'base64');
   } catch {
     return undefined; // requests report a provider that fails
   }
