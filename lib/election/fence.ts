@@ -6,12 +6,14 @@
 import { show, TenureError } from '../base/errors.js';
 import { badOption, checkFlag, warnOfUnknownKeys } from '../base/option-checks.js';
 import { warnOnce } from '../base/warnings.js';
-import { partitionKey } from '../lease/key.js';
+import { type LeaseKeys, partitionKey } from '../lease/key.js';
 
 /** The table, election and term that a fence is bound to. */
 export interface FenceScope {
   readonly tableName: string;
   readonly election: string;
+  /** The keys of the fence item. Default: the election's. */
+  readonly place?: LeaseKeys | undefined;
   readonly term: number;
   readonly attempt: string;
   readonly multiRegion: boolean;
@@ -55,7 +57,7 @@ export interface StampableInput {
 
 /** The options of {@link Fence.stamp}. */
 export interface StampOptions {
-  /** The attribute that stores the term in the item. Default `fence:<election>`. */
+  /** The attribute that stores the term in the item. Default `fence:<election>`, and for a keyed lock a hash of its key too. */
   readonly attribute?: string | undefined;
   /**
    * Set this for the input of a DeleteCommand. An UpdateCommand without `UpdateExpression` looks the same and would not
@@ -95,7 +97,7 @@ export class Fence {
    * await documents.send(new TransactWriteCommand({ TransactItems: [leadership.fence.check(), { Put: invoice }] }));
    */
   check(): FenceCheck {
-    const { tableName, election, term, attempt, multiRegion } = this.scope;
+    const { tableName, term, attempt, multiRegion } = this.scope;
     if (multiRegion) {
       throw new TenureError(
         'FenceUnsupported',
@@ -106,7 +108,7 @@ export class Fence {
     return {
       ConditionCheck: {
         TableName: tableName,
-        Key: { pk: partitionKey(election), sk: 'fence' },
+        Key: this.#key(),
         ConditionExpression: '#term = :term AND #attempt = :attempt',
         ExpressionAttributeNames: { '#term': 'term', '#attempt': 'attempt' },
         ExpressionAttributeValues: { ':term': term, ':attempt': attempt },
@@ -175,8 +177,9 @@ export class Fence {
   refused(error: unknown, options: { attribute?: string | undefined } = {}): boolean {
     warnOfUnknownKeys('fence.refused()', options, ['attribute']);
     const attribute = this.#attribute(options);
+    const { pk, sk } = this.#key();
     const later = refusedItems(error).flatMap((item) => {
-      const isFence = plainOf(item.pk) === partitionKey(this.scope.election) && plainOf(item.sk) === 'fence';
+      const isFence = plainOf(item.pk) === pk && plainOf(item.sk) === sk;
       const term = Number(plainOf(isFence ? item.term : item[attribute]));
       return term > this.term ? [term] : [];
     });
@@ -185,7 +188,14 @@ export class Fence {
     return true;
   }
 
-  #attribute({ attribute = `fence:${this.scope.election}` }: { attribute?: string | undefined }): string {
+  #key(): { pk: string; sk: string } {
+    const { election, place } = this.scope;
+    return { pk: place?.pk ?? partitionKey(election), sk: place?.fenceSk ?? 'fence' };
+  }
+
+  #attribute(options: { attribute?: string | undefined }): string {
+    const { election, place } = this.scope;
+    const { attribute = place?.stamp ?? `fence:${election}` } = options;
     if (typeof attribute === 'string' && attribute !== '') return attribute;
     throw badOption('`attribute`', 'the name of an attribute', attribute);
   }

@@ -84,6 +84,13 @@ export class RecordWatcher {
     this.#observe(record, now, now);
   }
 
+  /** Treats another's read as a poll. `since` is when this process first saw that version. */
+  adopt(record: LeaseRecord | undefined, since: Instant): Observation {
+    const now = this.context.clock.now();
+    this.#observation = { ...this.#observe(record, now, now), since };
+    return this.#observation;
+  }
+
   /** Discards observations made by the process that this one was cloned from. */
   reset(): void {
     this.#observation = undefined;

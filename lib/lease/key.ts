@@ -9,6 +9,8 @@ export interface LeaseKeys {
   readonly sk: string;
   /** The sort key of the fence. Undefined for a lease that fences no writes. */
   readonly fenceSk?: string | undefined;
+  /** The attribute in which `fence.stamp()` stores the term. Default `fence:<election>`. */
+  readonly stamp?: string | undefined;
   /** Whether the value stays in the record when the lease ends. */
   readonly keepsValue?: boolean | undefined;
 }

@@ -9,7 +9,12 @@ import { type AnyDynamoDBClient, acquireClient } from '../dynamo/client.js';
 import type { Sender } from '../dynamo/send.js';
 import { checkId, defaultId } from '../election/candidate-id.js';
 import { Emitter } from '../election/events.js';
+import type { LeaseKeys } from '../lease/key.js';
+import type { LeaseRecord } from '../lease/record.js';
+import type { LeaseStore } from '../lease/store.js';
 import { resolveTimings, type Timings } from '../lease/timing.js';
+import { isLockName } from '../names/locks.js';
+import { checkLockKey } from './lock-keys.js';
 
 /** Options common to all recipes. Only `name` and `tableName` are required. */
 export interface RecipeOptions {
@@ -33,6 +38,11 @@ export interface RecipeOptions {
 
 /** Options of the recipes that hold leases: {@link Mutex}, {@link Semaphore} and {@link ReadWriteLock}. */
 export interface LockOptions extends RecipeOptions {
+  /**
+   * Gives each customer, order or message a lock of its own: any text of 1 to 1,024 bytes in UTF-8. Keys are compared
+   * exactly. Default: the name's lock without a key, which is independent of those with one.
+   */
+  readonly key?: string | undefined;
   /** The display name of this process: 1 to 128 bytes. Default: the host name, the process id and four random bytes. */
   readonly id?: string | undefined;
   /**
@@ -40,6 +50,21 @@ export interface LockOptions extends RecipeOptions {
    * is held, so it need not cover the work.
    */
   readonly leaseMs?: number | undefined;
+  /**
+   * Called when a wait ends because others hold the lock, with an error of the code `Busy`. Its `details.holders` has
+   * the `id` and the `token` of each holder that was last seen. Default: none.
+   */
+  readonly onBusy?: ((error: TenureError) => void) | undefined;
+}
+
+/** The options that locks accept besides those of all recipes. */
+export const LOCK_OPTIONS = ['key', 'id', 'leaseMs', 'onBusy'];
+
+/** The leases of locks. */
+export interface LockTable {
+  storeAt(place: LeaseKeys): LeaseStore;
+  /** Reads all leases `<sk>#<number>` of a partition with strong consistency. */
+  leasesAt(place: LeaseKeys): Promise<{ number: number; record: LeaseRecord }[]>;
 }
 
 /** The I/O, time and randomness that simulations and tests replace. */
@@ -47,11 +72,14 @@ export interface RecipeEffects {
   readonly client: Sender;
   readonly clock: Clock;
   readonly chance: GivenRandom;
+  /** Default: DynamoDB, through `client`. */
+  readonly lockTable?: LockTable | undefined;
 }
 
 /** The dependencies with which a lock queues its callers. */
 export interface LockContext extends RecipeEffects {
   readonly name: string;
+  readonly key?: string | undefined;
   readonly tableName: string;
   readonly id: string;
   readonly timings: Timings;
@@ -61,6 +89,7 @@ export interface LockContext extends RecipeEffects {
   /** The application's client, by which the objects of one lock recognize each other. Undefined for the default one. */
   readonly givenClient?: object | undefined;
   readonly onError: (error: TenureError) => void;
+  readonly onBusy?: ((error: TenureError) => void) | undefined;
 }
 
 export interface RecipeContext extends LockContext {
@@ -86,8 +115,8 @@ export function recipeContext(
   effects: RecipeEffects | undefined,
 ): RecipeContext {
   checkKeys(what, options, ['name', 'tableName', 'client', 'pollMs', 'onError', ...more]);
-  const { name, tableName, client, pollMs = 500, onError, id, leaseMs } = options;
-  if (typeof name !== 'string' || !/^[A-Za-z0-9._-]{1,48}$/.test(name)) {
+  const { name, key, tableName, client, pollMs = 500, onError, onBusy, id, leaseMs } = options;
+  if (!isLockName(name)) {
     throw badOption('`name`', '1 to 48 letters, digits, `.`, `_` or `-`', name);
   }
   if (typeof tableName !== 'string' || tableName === '') {
@@ -96,12 +125,14 @@ export function recipeContext(
   if (client !== undefined && typeof (client as { send?: unknown } | null)?.send !== 'function') {
     throw badOption('`client`', 'a DynamoDBClient or DynamoDBDocumentClient', client);
   }
-  if (onError !== undefined && typeof onError !== 'function') throw badOption('`onError`', 'a function', onError);
   const timings = resolveTimings({ leaseMs });
-  const emitter = new Emitter(); // contains exceptions from `onError`
-  if (onError !== undefined) emitter.on('error', onError);
   const common = {
-    ...{ name, tableName, timings, onError: (error: TenureError) => emitter.emit('error', error) },
+    name,
+    key: key === undefined ? undefined : checkLockKey(key),
+    tableName,
+    timings,
+    onError: contained('onError', onError),
+    onBusy: contained('onBusy', onBusy),
     pollMs: checkMs('pollMs', pollMs, 10, 60_000),
     id: id === undefined ? defaultId() : checkId('id', id),
   };
@@ -126,4 +157,13 @@ export function recipeContext(
   };
   const defaults = { client: clientHandle.client, clock: realClock, chance: randomOf(systemRandom) };
   return { ...common, ...defaults, gate: clientHandle.limiter, givenClient: client, tableTime };
+}
+
+/** Wraps a callback so that its exceptions do not reach the recipe. */
+function contained(option: string, callback: RecipeOptions['onError']): (error: TenureError) => void {
+  if (callback !== undefined && typeof callback !== 'function')
+    throw badOption(`\`${option}\``, 'a function', callback);
+  const emitter = new Emitter();
+  if (callback !== undefined) emitter.on('error', callback);
+  return (error) => emitter.emit('error', error);
 }

@@ -11,9 +11,10 @@ import { keyOf } from '../dynamo/item.js';
 import { DynamoLeaseStore } from '../lease/dynamodb.js';
 import type { LeaseKeys } from '../lease/key.js';
 import type { LeaseRecord } from '../lease/record.js';
-import type { ExpireWrite, Reply, ResignWrite } from '../lease/store.js';
+import type { ExpireWrite, Reply, ResignWrite, RevokeWrite } from '../lease/store.js';
 import * as writes from '../lease/writes.js';
-import type { RecipeContext } from './context.js';
+import type { LockTable, RecipeContext } from './context.js';
+import { leasesAt } from './dynamodb.js';
 
 /** How long an unused lock or a barrier is kept: 30 days. */
 const RETENTION_MS = 30 * 86_400_000;
@@ -34,10 +35,16 @@ export const canExpire = (token: number): boolean => token >= 1e12;
 export const mayHaveExpired = (seen: LeaseRecord, now: number): boolean =>
   canExpire(seen.term) && (seen.holder === undefined || now - seen.renewedAt > RETENTION_MS / 2);
 
+export const lockTableOf = (context: RecipeContext): LockTable =>
+  context.lockTable ?? {
+    storeAt: (place) => new ExpiringLeaseStore(context, place),
+    leasesAt: (place) => leasesAt(context.client, context.tableName, place),
+  };
+
 /** Sets the TTL when a lease ends. Acquiring the lease and raising the fence remove it, so a held lock has none. */
 export class ExpiringLeaseStore extends DynamoLeaseStore {
   constructor(
-    private readonly context: RecipeContext,
+    private readonly context: Pick<RecipeContext, 'client' | 'tableName' | 'tableTime'>,
     private readonly place: LeaseKeys,
   ) {
     super(context.client, context.tableName, place);
@@ -47,6 +54,13 @@ export class ExpiringLeaseStore extends DynamoLeaseStore {
     const { term } = write.office;
     const released = this.update(this.#withTtl(writes.resign(write), term), options);
     const [reply] = await Promise.all([released, this.#expireFence(term, options)]);
+    return reply;
+  }
+
+  override async revoke(write: RevokeWrite, options?: CallOptions): Promise<Reply> {
+    const { term } = write.seen;
+    const reply = await this.update(this.#withTtl(writes.revoke(write), term), options);
+    if (reply.applied) await this.#expireFence(term, options);
     return reply;
   }
 

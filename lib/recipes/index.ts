@@ -8,7 +8,7 @@ export { Barrier, type BarrierOptions } from './barrier.js';
 export { Configuration, type ConfigurationValue, type SetOptions, type SetResult } from './configuration.js';
 export type { LockOptions, RecipeOptions } from './context.js';
 export { FencedLease, Lease } from './lease.js';
-export { type AcquireOptions, Lock, type TryAcquireOptions } from './lock.js';
+export { type AcquireOptions, Lock, type RunOptions, type TryAcquireOptions } from './lock.js';
 export { Mutex } from './mutex.js';
 export { ReadWriteLock } from './read-write-lock.js';
 export { Semaphore, type SemaphoreOptions } from './semaphore.js';

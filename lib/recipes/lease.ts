@@ -6,6 +6,9 @@ import type { Leadership } from '../election/term/leadership.js';
 /** The basis of a lease: a term of an election, or a share in one. */
 export type Grant = Pick<Leadership, 'signal' | 'remainingMs' | 'assertHeld'> & { resign(): Promise<unknown> };
 
+/** The grants whose release found that the lease had already ended. */
+export const refusedReleases = new WeakSet<Grant>();
+
 /**
  * A held lock, returned by `acquire()` and `tryAcquire()`. The lease is renewed automatically until it is released.
  *

@@ -5,6 +5,7 @@
 
 import { processWide } from '../base/process-wide.js';
 import type { LockContext } from './context.js';
+import type { Holder } from './holders.js';
 import type { Grant } from './lease.js';
 import type { ReadShare } from './read-share.js';
 import { Turns } from './turns.js';
@@ -21,6 +22,8 @@ export class LocalLock {
   /** The calls in progress. */
   readonly waiters = new Set<Waiter>();
   readonly held = new Set<Grant>();
+  /** The holders that any of the callers last found in its way. */
+  holders: readonly Holder[] | undefined;
   /** For a read lock: the lease that the readers share, and when they last found no writer, in monotonic ms. */
   reading: { readonly share: ReadShare; readonly clearAt: number } | undefined;
   /** The monotonic times at which the current run of acquisitions began, and at which a pause would end it. */
@@ -64,7 +67,8 @@ const DEFAULT_CLIENT = processWide('local-locks.default-client', () => ({}));
 const locksByClient = processWide('local-locks', () => new WeakMap<object, LocksOfClient>());
 
 /** The state of a lock. Look it up for each call, and add a waiter before yielding: an idle lock may be forgotten. */
-export function localLock({ givenClient, tableName, clock }: LockContext, title: string, count: number): LocalLock {
+export function localLock(context: LockContext, title: string, count: number): LocalLock {
+  const { givenClient, tableName, key, clock } = context;
   const client = givenClient ?? DEFAULT_CLIENT;
   const locks = locksByClient.get(client) ?? { byName: new Map<string, LocalLock>(), sweepAt: 0 };
   locksByClient.set(client, locks);
@@ -74,7 +78,7 @@ export function localLock({ givenClient, tableName, clock }: LockContext, title:
     for (const [name, lock] of byName) if (lock.isIdle(now)) byName.delete(name);
     locks.sweepAt = 2 * byName.size + 16;
   }
-  const name = `${tableName} ${count} ${title}`;
+  const name = `${tableName} ${count} ${title}${key ?? ''}`; // the title has only the start of a long key
   const lock = byName.get(name) ?? new LocalLock(count);
   byName.set(name, lock);
   return lock;

@@ -1,14 +1,16 @@
 /** The base class of the mutex, the semaphore and both sides of the read-write lock. */
 
 import { sleep } from '../base/clock.js';
-import type { TenureError } from '../base/errors.js';
+import { TenureError } from '../base/errors.js';
 import { firstOf, onceSet } from '../base/latch.js';
-import { badOption, checkMs } from '../base/option-checks.js';
+import { badOption, checkFlag, checkMs } from '../base/option-checks.js';
 import { checkSignal } from '../election/election-calls.js';
 import type { Leadership } from '../election/term/leadership.js';
 import type { LockContext } from './context.js';
-import type { FencedLease, Grant, Lease } from './lease.js';
+import { busyError, explainTimeout } from './holders.js';
+import { type FencedLease, type Grant, type Lease, refusedReleases } from './lease.js';
 import { type LocalLock, localLock } from './local-lock.js';
+import { ReadShare } from './read-share.js';
 import { Waiter } from './waiting.js';
 
 /** Options for waiting on a lock or a barrier. */
@@ -21,6 +23,15 @@ export interface AcquireOptions {
 export interface TryAcquireOptions extends AcquireOptions {
   /** How long to wait while others hold the lock, in ms: 0 to 86,400,000. Default 0. */
   readonly waitMs?: number | undefined;
+}
+
+/** Options of {@link Lock.run}. */
+export interface RunOptions extends AcquireOptions {
+  /**
+   * Rejects with `LeadershipLost` if the lock was lost or revoked during the work, although the work has returned. Its
+   * result is then in `details.result`. Default `false`.
+   */
+  readonly throwIfLost?: boolean | undefined;
 }
 
 /** One day. */
@@ -38,7 +49,7 @@ interface Sharing {
 
 /**
  * A distributed lock: a mutex, a semaphore, or one side of a read-write lock. Callers in one process that use the same
- * name, table and client wait in one queue.
+ * name, key, table and client wait in one queue.
  */
 export class Lock<L extends Lease = FencedLease> {
   readonly #context: LockContext;
@@ -68,8 +79,9 @@ export class Lock<L extends Lease = FencedLease> {
   /**
    * Waits until the lock is free, and acquires it.
    *
-   * @param options.signal cancels the wait, which then rejects with the signal's reason. If requests are failing, it
-   * rejects with the last failure instead, and the signal's reason is in `details.reason`
+   * @param options.signal cancels the wait, which then rejects with the signal's reason. The `cause` of a timeout names
+   * the holder. If requests are failing, it rejects with the last failure instead, and the signal's reason is in
+   * `details.reason`
    * @returns the lease, to be released explicitly or by `await using`
    * @throws TenureError `BadOption`, `MalformedRecord`, or a permanent failure such as `TableMissing` or `AccessDenied`
    * @example
@@ -105,21 +117,40 @@ export class Lock<L extends Lease = FencedLease> {
    * Acquires the lock, runs `work`, and releases the lock when the work has ended.
    *
    * @param work receives the lease, and should stop when `lease.signal` aborts
-   * @param options as for {@link acquire}
+   * @param options see {@link RunOptions}
    * @returns the result of `work`
-   * @throws as {@link acquire}, and any error from `work`
+   * @throws as {@link acquire}, any error from `work`, and with `throwIfLost` TenureError `LeadershipLost`
    * @example
    * const total = await mutex.run(({ signal }) => addUp(signal));
    */
-  async run<T>(work: (lease: L) => T | Promise<T>, options: AcquireOptions = {}): Promise<T> {
+  async run<T>(work: (lease: L) => T | Promise<T>, options: RunOptions = {}): Promise<T> {
     if (typeof work !== 'function') throw badOption('The work of run()', 'a function that receives the lease', work);
-    const lease = await this.acquire(options);
+    const signal = checkSignal('run()', options, ['signal', 'throwIfLost']);
+    const throwIfLost = checkFlag('throwIfLost', options.throwIfLost);
+    const lease = await this.acquire({ signal });
+    const grant = grants.get(lease)!;
+    let result: T;
+    let lost: string | undefined;
     try {
       const { enclose = (_grant, call) => call() } = this.#sharing;
-      return await enclose(grants.get(lease)!, () => work(lease));
+      result = await enclose(grant, () => work(lease));
+      lost = lossOf(grant);
     } finally {
       await lease.release();
     }
+    if (refusedReleases.has(grant instanceof ReadShare ? grant.lease : grant)) lost ??= 'revoked';
+    if (throwIfLost && lost !== undefined) throw lostError(this.#title, lost, result);
+    return result;
+  }
+
+  /** Reports who held the lock when a wait ended without it. */
+  #reportHolders(local: LocalLock, signal: AbortSignal | undefined): void {
+    const own = [...local.held].flatMap((grant) => (grant instanceof ReadShare ? [] : [grant as Leadership]));
+    const holders = local.holders?.length ? local.holders : own.map(({ id, term }) => ({ id, token: term }));
+    if (holders.length === 0) return;
+    const error = busyError(this.#title, this.#context, holders);
+    explainTimeout(signal?.reason, error);
+    this.#context.onBusy?.(error);
   }
 
   async #acquire(signal: AbortSignal | undefined, waitMs?: number): Promise<{ lease?: L; waiting: Waiter }> {
@@ -127,21 +158,26 @@ export class Lock<L extends Lease = FencedLease> {
     const local = localLock(this.#context, this.#title, this.#sharing.permits);
     const restMs = Number.isFinite(local.count) ? 1.5 * pollMs : 0; // readers keep nobody from asking
     const stop = firstOf(signal);
-    const waiting = new Waiter(this.#context, stop, waitMs, local.polling);
+    const waiting = new Waiter(this.#context, stop, waitMs, local);
     local.waiters.add(waiting);
     // Without a turn at its deadline, a caller asks the table: those ahead may be waiting for a crashed holder.
     const endTurn = await local.permits.take(clock, stop, waiting.leftMs());
     let grant: Grant | undefined;
     try {
-      if (endTurn === undefined && local.isFull) return { waiting };
+      if (endTurn === undefined && local.isFull) {
+        this.#reportHolders(local, signal);
+        return { waiting };
+      }
       await sleep(clock, local.backoffMs(clock.now().mono, restMs), stop);
       grant = stop.isSet ? undefined : await this.#take(waiting, local);
       if (grant === undefined) {
         // A queued caller has sent no request, so it reports the failure of those ahead.
         if (stop.isSet) waiting.failure ??= [...local.waiters].find(({ failure }) => failure)?.failure;
+        if (waiting.failure === undefined) this.#reportHolders(local, signal);
         return { waiting };
       }
       const held = grant;
+      local.holders = undefined;
       local.held.add(held);
       const ended = () => {
         local.released(held, clock.now().mono, restMs);
@@ -156,7 +192,22 @@ export class Lock<L extends Lease = FencedLease> {
       if (grant === undefined) endTurn?.();
       waiting.turn?.end();
       local.waiters.delete(waiting);
+      if (local.waiters.size === 0) local.holders = undefined;
       stop.release();
     }
   }
 }
+
+/** Why a lease has ended or is ending, unless its holder released it. */
+function lossOf({ signal }: Grant): string | undefined {
+  const reason = signal.aborted ? ((signal.reason as TenureError).details.reason as string) : undefined;
+  return reason === 'resigned' ? undefined : reason;
+}
+
+const lostError = (title: string, reason: string, result: unknown): TenureError =>
+  new TenureError(
+    'LeadershipLost',
+    `The lease of ${title} was lost during the work (${reason}). Another holder may have run beside it, so check or ` +
+      'repeat the work.',
+    { details: { reason, result } },
+  );

@@ -1,16 +1,16 @@
 /** A mutex, implemented as a single permit. */
-import { show } from '../base/errors.js';
-import { type LockOptions, type RecipeEffects, recipeContext } from './context.js';
+import { LOCK_OPTIONS, type LockOptions, type RecipeEffects, recipeContext } from './context.js';
 import { FencedLease } from './lease.js';
 import { Lock } from './lock.js';
+import { lockTitle, mutexKeys } from './lock-keys.js';
 import { Permit, takeAny } from './permit.js';
 
 /**
- * A lock held by one process at a time. It is the election `mutex.<name>`, so `tenure status` shows its holder. The
- * constructor sends no request, and there is nothing to close.
+ * A lock held by one process at a time. With `key`, each key has a lock of its own. The constructor sends no request,
+ * and there is nothing to close, so create one for each use.
  *
  * @example
- * const mutex = new Mutex({ name: 'invoices', tableName: 'tenure' });
+ * const mutex = new Mutex({ name: 'orders', key: order.id, tableName: 'tenure' });
  * await using lease = await mutex.acquire();
  * await documents.send(new UpdateCommand(lease.fence.stamp(input)));
  */
@@ -23,9 +23,9 @@ export class Mutex extends Lock {
   /** @internal For simulations. */
   constructor(options: LockOptions, effects: RecipeEffects);
   constructor(options: LockOptions, effects?: RecipeEffects) {
-    const context = recipeContext('A Mutex', options, ['id', 'leaseMs'], effects);
-    const permit = new Permit(context, `mutex.${context.name}`);
-    const poll = async () => [{ permit, record: await permit.read() }];
-    super(context, `mutex ${show(context.name)}`, (waiting) => takeAny(context, waiting, poll), FencedLease);
+    const context = recipeContext('A Mutex', options, LOCK_OPTIONS, effects);
+    const permit = new Permit(context, mutexKeys(context));
+    const poll = async () => [await permit.read()];
+    super(context, lockTitle('mutex', context), (waiting) => takeAny(context, waiting, poll), FencedLease);
   }
 }

@@ -9,25 +9,23 @@ import { type Context, contextOf } from '../election/context.js';
 import { readNow } from '../election/request.js';
 import { isFree } from '../election/takeover-plan.js';
 import type { Leadership } from '../election/term/leadership.js';
-import { electionKeys, type LeaseKeys } from '../lease/key.js';
+import type { LeaseKeys } from '../lease/key.js';
 import { type LeaseRecord, versionKey } from '../lease/record.js';
 import type { RecipeContext } from './context.js';
-import { canExpire, ExpiringLeaseStore, mayHaveExpired } from './expiry.js';
+import { canExpire, lockTableOf, mayHaveExpired } from './expiry.js';
+import { refusedReleases } from './lease.js';
+import type { PermitKeys } from './lock-keys.js';
+import { type Sighting, sightingsOf } from './sightings.js';
 import { pollUntil, type Waiter } from './waiting.js';
 
 /** One permit. Taking it is winning an election, with the same candidate, writes and clocks. */
 export class Permit {
   readonly #context: Context;
 
-  /** @param place the key of its lease. Default: the election's, where operators' tools find it */
-  constructor(
-    context: RecipeContext,
-    readonly election: string,
-    readonly place: LeaseKeys = electionKeys(election),
-  ) {
+  constructor(context: RecipeContext, { election, place }: PermitKeys) {
     const { tableName, id, timings, clock, gate: limiter, onError, tableTime } = context;
     const chance = randomOf(context.chance);
-    const store = new ExpiringLeaseStore(context, place);
+    const store = lockTableOf(context).storeAt(place);
     const base = contextOf({ name: election, tableName, id, ...timings }, { store, clock, chance });
     // Both the holder's write and the next read find a deleted item.
     let reportedTerm: number | undefined;
@@ -41,9 +39,15 @@ export class Permit {
     this.#context = { ...base, place, limiter, termFloor: tableTime };
   }
 
-  /** Reads its lease with strong consistency; undefined if it was never taken. */
-  read(): Promise<LeaseRecord | undefined> {
-    return readNow(this.#context);
+  /** Reads its lease with strong consistency. There is no record if it was never taken. */
+  async read(): Promise<SeenPermit> {
+    return this.see(await readNow(this.#context));
+  }
+
+  /** Takes note of its lease, which was just read. */
+  see(record: LeaseRecord | undefined): SeenPermit {
+    const { clock, tableName, place, timings } = this.#context;
+    return { permit: this, ...sightingsOf(clock).see(tableName, place, record, timings.drift) };
   }
 
   /** The term to which the fence was last raised. No write of an earlier term passes it. */
@@ -52,19 +56,22 @@ export class Permit {
   }
 
   /**
-   * Expires a lease that was observed unchanged for its whole duration. Returns the current record, still held if its
-   * holder is alive.
+   * Frees a held or revoked lease that was observed unchanged for its whole duration. Returns the current record, still
+   * held if its holder is alive.
    */
   async expire(seen: LeaseRecord): Promise<LeaseRecord | undefined> {
     const { store, clock } = this.#context;
-    return (await store.expire({ seen, at: Math.round(clock.now().wall) })).record;
+    const write = { seen, at: Math.round(clock.now().wall) };
+    const reply = await (seen.holder === undefined ? store.revoke({ ...write, dead: true }) : store.expire(write));
+    return reply.record;
   }
 
   /**
    * Takes the permit unless another process does so first. Resolves once the lease is stored and the fence is raised.
    */
-  async take(seen: LeaseRecord | undefined, waiting: Waiter): Promise<Leadership | undefined> {
-    const found = seen?.holder === undefined ? seen : await this.expire(seen);
+  async take(seen: Sighting, waiting: Waiter): Promise<Leadership | undefined> {
+    const read = seen.record?.holder === undefined ? seen : this.see(await this.expire(seen.record));
+    const found = read.record;
     if (found?.holder !== undefined) return undefined;
     const { clock, timings } = this.#context;
     const since = { key: versionKey(found), reservedMs: undefined };
@@ -72,9 +79,25 @@ export class Permit {
     const longestMs = Math.max(0, waiting.leftMs()) + tryTimeoutMs(found?.leaseMs ?? 0, timings);
     const cancel = Number.isFinite(longestMs) ? clock.after(longestMs, () => giveUp.set()) : () => {};
     const candidate = new Candidate(this.#context, undefined);
-    const won = await candidate.elect({ stop: waiting.stop, keepTrying: false, since }, giveUp).finally(cancel);
+    const won = await candidate.elect({ stop: waiting.stop, keepTrying: false, since, read }, giveUp).finally(cancel);
     waiting.failure = won === undefined ? candidate.failure : undefined;
+    if (won !== undefined) this.#watchRelease(won.leadership);
     return won?.leadership;
+  }
+
+  /** A revocation or a deletion since the last heartbeat shows only in the response to the release. */
+  #watchRelease(leadership: Leadership): void {
+    const { emitter, view } = this.#context;
+    let firstOutcome: string | undefined;
+    const offRequest = emitter.on('request', ({ operation, outcome }) => {
+      if (operation === 'resign') firstOutcome ??= outcome;
+    });
+    const offReleased = emitter.on('released', () => {
+      const isOwnRelease = view.latest?.term === leadership.term && view.latest.reason === 'resigned';
+      if (firstOutcome === 'refused' && !isOwnRelease) refusedReleases.add(leadership);
+      offRequest();
+      offReleased();
+    });
   }
 }
 
@@ -88,9 +111,8 @@ const deletedError = ({ title }: LeaseKeys, term: number): TenureError =>
   );
 
 /** A permit and its lease, as just read. */
-export interface SeenPermit {
+export interface SeenPermit extends Sighting {
   readonly permit: Permit;
-  readonly record: LeaseRecord | undefined;
 }
 
 /** Whether a process may still be working under this lease. */
@@ -107,18 +129,16 @@ export function takeAny(
   waiting: Waiter,
   poll: () => Promise<readonly SeenPermit[]>,
 ): Promise<Leadership | undefined> {
-  const { clock, chance } = context;
-  return pollUntil(context, waiting, async (waits) => {
+  const { chance } = context;
+  return pollUntil(context, waiting, async () => {
     const seen = await poll();
-    const waited = waits.beginRead(clock.now());
-    const hasDied = ({ permit: { place }, record }: SeenPermit) =>
-      record?.holder !== undefined && waited(`${place.pk} ${place.sk} ${versionKey(record)}`, record.leaseMs);
-    const free = seen.filter((one) => !isHeld(one.record) || hasDied(one));
+    const free = seen.filter(({ record, hasExpired }) => !isHeld(record) || hasExpired);
+    waiting.blockedBy(free.length > 0 ? [] : seen.map(({ record }) => record!));
     // An operator revoked these. A candidate for one first waits for its lease to run out.
     const revoked = seen.filter(({ record }) => record !== undefined && record.holder === undefined);
     const open = free.length > 0 ? free : revoked;
     const choice = open[Math.floor(chance.unit() * open.length)];
-    if (choice !== undefined) return (await choice.permit.take(choice.record, waiting)) ?? 'again';
+    if (choice !== undefined) return (await choice.permit.take(choice, waiting)) ?? 'again';
     return waiting.isOver(seen.map(({ permit, record }) => [permit, record!])) ? undefined : 'wait';
   });
 }

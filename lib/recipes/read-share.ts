@@ -14,7 +14,7 @@ export class ReadShare implements Grant {
 
   /** @param hasOvertaken whether it was granted without regard to a waiting writer */
   constructor(
-    private readonly lease: Grant,
+    readonly lease: Grant,
     readonly hasOvertaken = false,
     /** The shares of this lease that have not been released. */
     private readonly all = new Set<ReadShare>(),

@@ -3,17 +3,17 @@
  * when a reader and a writer race, at least one sees the other.
  */
 
-import { show, TenureError } from '../base/errors.js';
+import { TenureError } from '../base/errors.js';
 import { firstOf, Latch } from '../base/latch.js';
 import { warnOnce } from '../base/warnings.js';
 import type { Leadership } from '../election/term/leadership.js';
-import type { LeaseKeys } from '../lease/key.js';
-import { type LeaseRecord, versionKey } from '../lease/record.js';
-import { type LockOptions, type RecipeContext, type RecipeEffects, recipeContext } from './context.js';
-import { leasesAt } from './dynamodb.js';
+import type { LeaseRecord } from '../lease/record.js';
+import { LOCK_OPTIONS, type LockOptions, type RecipeContext, type RecipeEffects, recipeContext } from './context.js';
+import { lockTableOf } from './expiry.js';
 import { FencedLease, Lease } from './lease.js';
 import type { LocalLock } from './local-lock.js';
 import { Lock } from './lock.js';
+import { lockTitle, readerKeys, readersPlace, writerKeys } from './lock-keys.js';
 import { isHeld, Permit, type SeenPermit, takeAny } from './permit.js';
 import { enclosingReads, ReadShare } from './read-share.js';
 import { pollUntil, Waiter } from './waiting.js';
@@ -34,12 +34,10 @@ const heldEnclosingReads = () => (enclosingReads.getStore() ?? []).filter(({ gra
 export class ReadWriteLock {
   /** The shared lock. Its leases have no fence, so call `assertHeld()` after reading. */
   readonly readLock: Lock<Lease>;
-  /** The exclusive lock, which is the election `lock.<name>`. */
+  /** The exclusive lock. */
   readonly writeLock: Lock;
   readonly #context: RecipeContext;
   readonly #writer: Permit;
-  /** The readers' leases share the writer's partition, with numbered sort keys. */
-  readonly #readersPlace: LeaseKeys;
   readonly #readers: Permit[] = [];
   /** Identifies the lock among the enclosing calls of `readLock.run()`. */
   readonly #key: string;
@@ -52,12 +50,11 @@ export class ReadWriteLock {
   /** @internal For simulations. */
   constructor(options: LockOptions, effects: RecipeEffects);
   constructor(options: LockOptions, effects?: RecipeEffects) {
-    const context = recipeContext('A ReadWriteLock', options, ['id', 'leaseMs'], effects);
-    const title = `read-write lock ${show(context.name)}`;
+    const context = recipeContext('A ReadWriteLock', options, LOCK_OPTIONS, effects);
+    const title = lockTitle('read-write lock', context);
     this.#context = context;
-    this.#writer = new Permit(context, `lock.${context.name}`);
-    this.#readersPlace = { title: `readers of ${title}`, pk: this.#writer.place.pk, sk: 'reader' };
-    this.#key = `${context.tableName} ${context.name}`;
+    this.#writer = new Permit(context, writerKeys(context));
+    this.#key = `${context.tableName} ${context.name}${context.key === undefined ? '' : `#${context.key}`}`;
     this.readLock = new Lock(
       context,
       `the read lock of ${title}`,
@@ -88,7 +85,7 @@ export class ReadWriteLock {
       else if ([...earlier, ...enclosing].some(({ signal }) => !signal.aborted)) this.#warnOfDeadlock();
     });
     const stop = firstOf(waiting.stop, presumed);
-    const queued = new Waiter(this.#context, stop, waiting.leftMs(), local.polling);
+    const queued = new Waiter(this.#context, stop, waiting.leftMs(), local);
     local.waiters.add(queued);
     try {
       const own = await this.#readInTurn(queued, local);
@@ -141,7 +138,7 @@ export class ReadWriteLock {
   }
 
   async #write(waiting: Waiter): Promise<Leadership | undefined> {
-    const poll = async () => [{ permit: this.#writer, record: await this.#writer.read() }];
+    const poll = async () => [await this.#writer.read()];
     for (;;) {
       const lease = await takeAny(this.#context, waiting, poll);
       if (lease === undefined) return undefined;
@@ -157,39 +154,41 @@ export class ReadWriteLock {
 
   /** Waits until there is no writer. Undefined if the wait ends first. */
   #writerHasGone(waiting: Waiter): Promise<true | undefined> {
-    return pollUntil(this.#context, waiting, async (waits) => {
-      const { record, isClear } = await this.#readWriter();
+    return pollUntil(this.#context, waiting, async () => {
+      const { seen, isClear } = await this.#readWriter();
+      const { record } = seen;
+      waiting.blockedBy(isHeld(record) ? [record] : []);
       if (isClear) return true;
-      const waited = waits.beginRead(this.#context.clock.now());
-      if (record?.holder !== undefined && !waited(versionKey(record), record.leaseMs)) {
+      if (record?.holder !== undefined && !seen.hasExpired) {
         return waiting.isOver([[this.#writer, record]]) ? undefined : 'wait';
       }
       // The writer did not resign, so its writes may still land. Raise the fence before anyone reads.
-      await (await this.#writer.take(record, waiting))?.resign();
+      await (await this.#writer.take(seen, waiting))?.resign();
       return 'again';
     });
   }
 
   /** `isClear` means that there is no writer, and the last one resigned. */
-  async #readWriter(): Promise<{ record: LeaseRecord | undefined; isClear: boolean }> {
-    const record = await this.#writer.read();
+  async #readWriter(): Promise<{ seen: SeenPermit; isClear: boolean }> {
+    const seen = await this.#writer.read();
+    const { record } = seen;
     const hasEnded = record === undefined || (record.holder === undefined && record.reason === 'resigned');
-    return { record, isClear: hasEnded && (await this.#writer.fencedTerm()) === (record?.term ?? 0) };
+    return { seen, isClear: hasEnded && (await this.#writer.fencedTerm()) === (record?.term ?? 0) };
   }
 
   /** Waits for the readers that preceded the writer. Later readers see the writer and withdraw. */
   #readersHaveGone(writer: Leadership, waiting: Waiter): Promise<'gone' | 'lost' | undefined> {
     let before: ReadonlySet<string> | undefined;
-    return pollUntil(this.#context, waiting, async (waits) => {
+    return pollUntil(this.#context, waiting, async () => {
       if (writer.remainingMs() === 0) return 'lost';
       const readers = (await this.#readerLeases()).filter(({ record }) => isHeld(record));
-      const waited = waits.beginRead(this.#context.clock.now());
       before ??= new Set(readers.map(({ record }) => record.attempt));
       const left: [Permit, LeaseRecord][] = [];
-      for (const { permit, record } of readers.filter(({ record }) => before!.has(record.attempt))) {
-        const now = waited(versionKey(record), record.leaseMs) ? await permit.expire(record) : record;
-        if (isHeld(now)) left.push([permit, now]);
+      for (const seen of readers.filter(({ record }) => before!.has(record.attempt))) {
+        const now = seen.hasExpired ? await seen.permit.expire(seen.record) : seen.record;
+        if (isHeld(now)) left.push([seen.permit, now]);
       }
+      waiting.blockedBy(left.map(([, record]) => record));
       if (left.length === 0) return writer.remainingMs() > 0 ? 'gone' : 'lost';
       return waiting.isOver(left) ? undefined : 'wait';
     });
@@ -198,29 +197,26 @@ export class ReadWriteLock {
   /** Always offers free permits, so that no reader waits for another. */
   async #readerPermits(): Promise<SeenPermit[]> {
     // The first permits usually have a free one, and a list would include all that a past burst of readers has left.
-    const permit = this.#reader(Math.floor(this.#context.chance.unit() * MIN_FREE_PERMITS));
-    const record = await permit.read();
-    if (!isHeld(record)) return [{ permit, record }];
+    const first = await this.#reader(Math.floor(this.#context.chance.unit() * MIN_FREE_PERMITS)).read();
+    if (!isHeld(first.record)) return [first];
     const seen = await this.#readerLeases();
     const known = new Set(seen.map(({ permit }) => permit));
     const choice: SeenPermit[] = seen.filter(({ record }) => !isHeld(record));
     const held = seen.length - choice.length; // not all ever used, since items outlast their readers
     for (let n = 0; choice.length < Math.max(MIN_FREE_PERMITS, held); n += 1) {
       const permit = this.#reader(n);
-      if (!known.has(permit)) choice.push({ permit, record: undefined });
+      if (!known.has(permit)) choice.push(permit.see(undefined));
     }
     return choice;
   }
 
-  async #readerLeases(): Promise<{ permit: Permit; record: LeaseRecord }[]> {
-    const { client, tableName } = this.#context;
-    const leases = await leasesAt(client, tableName, this.#readersPlace);
-    return leases.map(({ number, record }) => ({ permit: this.#reader(number), record }));
+  async #readerLeases(): Promise<(SeenPermit & { record: LeaseRecord })[]> {
+    const leases = await lockTableOf(this.#context).leasesAt(readersPlace(this.#context));
+    return leases.map(({ number, record }) => ({ ...this.#reader(number).see(record), record }));
   }
 
   #reader(number: number): Permit {
-    const place = { ...this.#readersPlace, sk: `${this.#readersPlace.sk}#${number}` };
-    this.#readers[number] ??= new Permit(this.#context, this.#writer.election, place);
+    this.#readers[number] ??= new Permit(this.#context, readerKeys(this.#context, number));
     return this.#readers[number];
   }
 }

@@ -1,10 +1,11 @@
 /** A semaphore, implemented as a fixed set of permits. */
 
-import { isTenureError, show } from '../base/errors.js';
+import { isTenureError } from '../base/errors.js';
 import { checkInteger } from '../base/option-checks.js';
-import { type LockOptions, type RecipeContext, type RecipeEffects, recipeContext } from './context.js';
+import { LOCK_OPTIONS, type LockOptions, type RecipeContext, type RecipeEffects, recipeContext } from './context.js';
 import { FencedLease } from './lease.js';
 import { Lock } from './lock.js';
+import { lockTitle, permitKeys } from './lock-keys.js';
 import { Permit, type SeenPermit, takeAny } from './permit.js';
 
 /** Options of a {@link Semaphore}. */
@@ -17,8 +18,8 @@ export interface SemaphoreOptions extends LockOptions {
 }
 
 /**
- * A lock held by up to `permits` processes at a time. Each permit is the election `semaphore.<name>.<n>`, with its own
- * tokens. The constructor sends no request, and there is nothing to close.
+ * A lock held by up to `permits` processes at a time. Each permit has its own tokens. With `key`, each key has its own
+ * permits. The constructor sends no request, and there is nothing to close.
  *
  * @example
  * const semaphore = new Semaphore({ name: 'old-database', permits: 5, tableName: 'tenure' });
@@ -33,12 +34,11 @@ export class Semaphore extends Lock {
   /** @internal For simulations. */
   constructor(options: SemaphoreOptions, effects: RecipeEffects);
   constructor(options: SemaphoreOptions, effects?: RecipeEffects) {
-    const context = recipeContext('A Semaphore', options, ['id', 'leaseMs', 'permits'], effects);
-    const { name } = context;
+    const context = recipeContext('A Semaphore', options, [...LOCK_OPTIONS, 'permits'], effects);
     const count = checkInteger('permits', options.permits, 1, 100);
-    const permits = Array.from({ length: count }, (_, n) => new Permit(context, `semaphore.${name}.${n}`));
+    const permits = Array.from({ length: count }, (_, n) => new Permit(context, permitKeys(context, n)));
     const poll = () => readAll(context, permits);
-    super(context, `semaphore ${show(name)}`, (waiting) => takeAny(context, waiting, poll), FencedLease, {
+    super(context, lockTitle('semaphore', context), (waiting) => takeAny(context, waiting, poll), FencedLease, {
       permits: count,
     });
   }
@@ -46,7 +46,7 @@ export class Semaphore extends Lock {
 
 /** Skips unreadable permits, so that they do not block the others. */
 async function readAll({ onError }: RecipeContext, permits: readonly Permit[]): Promise<SeenPermit[]> {
-  const answers = await Promise.allSettled(permits.map(async (permit) => ({ permit, record: await permit.read() })));
+  const answers = await Promise.allSettled(permits.map((permit) => permit.read()));
   const seen = answers.flatMap((answer) => (answer.status === 'fulfilled' ? [answer.value] : []));
   const failures = answers.flatMap((answer) => (answer.status === 'rejected' ? [answer.reason] : []));
   if (seen.length === 0) throw failures[0];

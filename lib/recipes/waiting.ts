@@ -4,9 +4,9 @@ import { type Clock, sleep } from '../base/clock.js';
 import { isTenureError, isTransient, TenureError } from '../base/errors.js';
 import type { ReadonlyLatch } from '../base/latch.js';
 import { backoffMs } from '../base/retry.js';
-import { AgeTracker } from '../lease/observed-age.js';
 import { type LeaseRecord, versionKey } from '../lease/record.js';
 import type { RecipeContext } from './context.js';
+import { type Holder, holderOf } from './holders.js';
 import type { Turns } from './turns.js';
 
 /** After how many consecutive failures a call past its deadline rejects. */
@@ -50,21 +50,26 @@ export class Waiter {
 
   /**
    * @param timeoutMs how long to wait for live holders
-   * @param polling shared with the other callers in this process that wait for the same thing
+   * @param shared shared with the other callers in this process that wait for the same thing
    */
   constructor(
     private readonly context: Pick<RecipeContext, 'clock'>,
     readonly stop: ReadonlyLatch,
     timeoutMs = Number.POSITIVE_INFINITY,
-    polling?: Turns,
+    private readonly shared?: { readonly polling: Turns; holders: readonly Holder[] | undefined },
   ) {
     this.#until = context.clock.now().mono + timeoutMs;
-    if (polling !== undefined) this.turn = new PollingTurn(polling, context.clock, this);
+    if (shared !== undefined) this.turn = new PollingTurn(shared.polling, context.clock, this);
   }
 
   /** The ms until the deadline; zero or less once it has passed. */
   leftMs(): number {
     return this.#until - this.context.clock.now().mono;
+  }
+
+  /** Notes the leases that a poll found in the way. */
+  blockedBy(leases: readonly LeaseRecord[]): void {
+    if (this.shared !== undefined) this.shared.holders = leases.map(holderOf);
   }
 
   /**
@@ -104,13 +109,12 @@ export class Waiter {
 export async function pollUntil<T>(
   { clock, chance, timings, pollMs, onError }: RecipeContext,
   waiting: Waiter,
-  poll: (waits: AgeTracker) => Promise<T | 'wait' | 'again'>,
+  poll: () => Promise<T | 'wait' | 'again'>,
 ): Promise<T | undefined> {
-  const waits = new AgeTracker(timings.drift);
   for (let failures = 0; !waiting.stop.isSet; ) {
     let pauseMs = 0;
     try {
-      const found = await poll(waits);
+      const found = await poll();
       failures = 0;
       if (found !== 'again') waiting.failure = undefined;
       if (found !== 'wait' && found !== 'again') return found;

@@ -32,6 +32,8 @@ export interface CampaignConditions {
   readonly keepTrying: boolean;
   /** For `tryRun`: give up if another candidate has taken the lease since this version. */
   readonly since?: { readonly key: string } & Pick<TryHints, 'reservedMs' | 'scheduled'>;
+  /** What the caller has just read. A free lease is then acquired at once, unless others may be waiting for it too. */
+  readonly read?: (Pick<Observation, 'record' | 'since'> & { readonly isContended: boolean }) | undefined;
   /** Replaces the option `build` in the owner token. */
   readonly build?: string | undefined;
 }
@@ -119,12 +121,18 @@ export class Acquisition {
    * lease after `since`.
    * @throws TenureError a permanent failure, unless `keepTrying` is set
    */
-  async win({ stop, keepTrying, since, build }: CampaignConditions): Promise<WonTerm | undefined> {
+  async win({ stop, keepTrying, since, read, build }: CampaignConditions): Promise<WonTerm | undefined> {
     this.#staggeredFor = undefined;
     this.#since = since;
     this.#build = build;
     this.onState('standby');
     let fatal: TenureError | undefined;
+    const given = read && this.#watcher.adopt(read.record, read.since);
+    if (given !== undefined && !read?.isContended && this.#plan()?.do === 'contend') {
+      const taken = await this.#acquire(given, stop);
+      if (taken !== undefined) return taken;
+      fatal = this.#fatal(keepTrying);
+    }
     while (!stop.isSet && fatal === undefined) {
       // 1. Fast path: a wake-up datagram named a released version. Try to acquire it without reading.
       const named = this.#fastPath.takeNamed();
@@ -249,9 +257,11 @@ export class Acquisition {
 
   /** A fence can outlive a deleted record. Terms continue above it, so that no fencing token is issued twice. */
   async #survivingFence(): Promise<number> {
-    const { store } = this.context;
+    const { store, termFloor } = this.context;
+    // The floor is above the fence unless a clock is wrong. Raising the fence then fails, and corrects the term.
+    if (termFloor !== undefined) return Math.max(termFloor(), this.#fenceTerm);
     const fence = await sendRequest(this.context, 'readFence', (options) => store.readFence(options));
-    return Math.max(fence?.term ?? 0, this.#fenceTerm, this.context.termFloor?.() ?? 0);
+    return Math.max(fence?.term ?? 0, this.#fenceTerm);
   }
 
   #findWin(record: LeaseRecord | undefined): WonTerm | undefined {

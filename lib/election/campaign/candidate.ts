@@ -160,9 +160,9 @@ export class Candidate {
     this.#fenceFailure = undefined;
     this.#acquisition.clearFailure();
     try {
-      for (;;) {
+      for (let { read } = conditions; ; read = undefined) {
         // 1. Win the record.
-        const won = await this.#acquisition.win({ ...conditions, stop: until });
+        const won = await this.#acquisition.win({ ...conditions, read, stop: until });
         if (won === undefined) break;
         // 2. Raise the fence and start leading. If that fails, go back to being a standby.
         const leadership = await this.#startTerm(won, conditions);
@@ -231,10 +231,10 @@ export class Candidate {
   }
 
   #leadershipOf(term: Term): Leadership {
-    const { election, tableName, multiRegion, emitter } = this.context;
+    const { election, place, tableName, multiRegion, emitter } = this.context;
     const { attempt } = term.ownership;
     const onRefused = (laterTerm: number) => emitter.emit('fenced', { term: term.term, laterTerm });
-    const fence = new Fence({ tableName, election, term: term.term, attempt, multiRegion, onRefused });
+    const fence = new Fence({ tableName, election, place, term: term.term, attempt, multiRegion, onRefused });
     this.#monitor(term);
     return new Leadership(term, fence);
   }

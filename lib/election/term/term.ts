@@ -243,12 +243,12 @@ export class Term implements RenewalTarget {
 
   /** The error for using this leadership after its end. */
   lostError(what: string): TenureError {
-    const { election } = this.context;
+    const { election, place } = this.context;
     const { term } = this;
     const reason = this.#reason ?? this.#quit?.reason ?? 'expired';
     return new TenureError(
       'LeadershipLost',
-      `${what}: term ${term} of election "${election}" is over for this candidate; ${REASONS[reason].sentence}. ` +
+      `${what}: term ${term} of ${place.title} is over for this candidate; ${REASONS[reason].sentence}. ` +
         'Stop the work of this term.',
       { details: { election, term, reason } },
     );

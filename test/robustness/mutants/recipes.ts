@@ -15,7 +15,7 @@ export const RECIPE_MUTANTS: readonly Mutant[] = [
     number: 220,
     name: 'a permit is taken from a live holder',
     breaks: 'hold 2 permits',
-    patches: [permit('record?.holder !== undefined && waited(', 'record?.holder !== undefined || waited(')],
+    patches: [permit('!isHeld(record) || hasExpired);', '!isHeld(record) || !hasExpired);')],
     by: SEMAPHORES,
   },
   {
@@ -37,7 +37,7 @@ export const RECIPE_MUTANTS: readonly Mutant[] = [
           'this.#readerLeases = async () => early;\n',
       ),
       readWrite(
-        'async #readerLeases(): Promise<{ permit: Permit; record: LeaseRecord }[]> {',
+        'async #readerLeases(): Promise<(SeenPermit & { record: LeaseRecord })[]> {',
         '#readerLeases = async () => {',
       ),
     ],
@@ -49,7 +49,7 @@ export const RECIPE_MUTANTS: readonly Mutant[] = [
     breaks: 'a transaction under its fence is refused',
     patches: [
       readWrite("record.reason === 'resigned')", 'record.reason !== "")'),
-      readWrite('(await this.#writer.take(record, waiting))?.resign()', 'this.#writer.expire(record!)'),
+      readWrite('(await this.#writer.take(seen, waiting))?.resign()', 'this.#writer.expire(record!)'),
     ],
     by: { scenario: 'a paused writer is fenced off once readers start' },
   },
@@ -78,7 +78,7 @@ export const RECIPE_MUTANTS: readonly Mutant[] = [
     number: 227,
     name: 'a lease is released before the work has ended',
     breaks: 'it is held while the work runs',
-    patches: [lock('return await enclose(', 'return enclose(')],
+    patches: [lock('result = await enclose(', 'result = enclose(')],
     by: { scenario: 'a mutex is released when the work has ended, and not before' },
   },
   {

@@ -1,0 +1,34 @@
+/** Tells a caller who held the lock when its wait ended. */
+
+import { show, TenureError } from '../base/errors.js';
+import type { LeaseRecord } from '../lease/record.js';
+import type { LockId } from './lock-keys.js';
+
+/** A holder of a lock, as last seen. */
+export interface Holder {
+  readonly id: string;
+  readonly token: number;
+  /** An operator has revoked it, and its lease has yet to run out. */
+  readonly revoked?: true;
+}
+
+/** A semaphore may have a hundred holders. `details.holders` has them all. */
+const MAX_NAMED = 3;
+
+export const holderOf = ({ holder, previous = 'unknown', term }: LeaseRecord): Holder =>
+  holder === undefined ? { id: previous, token: term, revoked: true } : { id: holder, token: term };
+
+export function busyError(title: string, { name, key }: LockId, holders: readonly Holder[]): TenureError {
+  const named = holders
+    .slice(0, MAX_NAMED)
+    .map(({ id, token, revoked }) => `${show(id)} with token ${token}${revoked ? ' (revoked)' : ''}`);
+  const more = holders.length > MAX_NAMED ? ` and ${holders.length - MAX_NAMED} more` : '';
+  const message = `The wait for ${title} has ended. The lock was last seen held by ${named.join(', ')}${more}.`;
+  return new TenureError('Busy', message, { details: { name, ...(key !== undefined && { key }), holders } });
+}
+
+/** Gives the error of `AbortSignal.timeout()` its cause, which logs show. A reason of the caller's own is left alone. */
+export function explainTimeout(reason: unknown, cause: TenureError): void {
+  if (!(reason instanceof DOMException) || reason.name !== 'TimeoutError' || 'cause' in reason) return;
+  Reflect.defineProperty(reason, 'cause', { value: cause, writable: true, configurable: true });
+}

@@ -1,0 +1,60 @@
+/**
+ * When this process first saw the current version of each lease that kept it waiting. The memory outlasts the calls, so
+ * that callers who each wait for less than a lease still see a crashed holder's lease expire. Versions never repeat, so
+ * one that is read twice was not renewed in between, however long nobody read it.
+ */
+
+import { hash } from 'node:crypto';
+import type { Clock, Instant } from '../base/clock.js';
+import { isFree } from '../election/takeover-plan.js';
+import type { LeaseKeys } from '../lease/key.js';
+import { type LeaseRecord, versionKey } from '../lease/record.js';
+import { checkExpiry } from '../lease/timing.js';
+
+/** How many leases are remembered. Forgetting one only starts the wait for its expiry again. */
+export const MAX_SIGHTINGS = 10_000;
+
+/** A read of a lease, in the light of the earlier ones. */
+export interface Sighting {
+  readonly record: LeaseRecord | undefined;
+  /** When this version was first seen. */
+  readonly since: Instant;
+  /** Whether it is held or revoked, and has been unchanged for a whole lease. */
+  readonly hasExpired: boolean;
+  /** Whether the previous read found it taken, so that other processes may be waiting too. */
+  readonly isContended: boolean;
+}
+
+export class Sightings {
+  /** In order of their last read. */
+  readonly #byLease = new Map<string, { readonly version: string; readonly since: Instant }>();
+
+  constructor(private readonly clock: Clock) {}
+
+  /** Call it after the read has returned. */
+  see(tableName: string, { pk, sk }: LeaseKeys, record: LeaseRecord | undefined, drift: number): Sighting {
+    const now = this.clock.now();
+    const lease = hash('sha256', `${tableName} ${sk} ${pk}`, 'base64url'); // a key may be long
+    const before = this.#byLease.get(lease);
+    const isContended = this.#byLease.delete(lease);
+    if (record === undefined || (isFree(record) && record.successor === undefined)) {
+      return { record, since: now, hasExpired: false, isContended };
+    }
+    const version = versionKey(record);
+    const first = before?.version === version ? before.since : now;
+    const verdict = checkExpiry(first, now, record.leaseMs, drift);
+    const since = verdict === 'restart' ? now : first;
+    this.#byLease.set(lease, { version, since });
+    if (this.#byLease.size > MAX_SIGHTINGS) this.#byLease.delete(this.#byLease.keys().next().value!);
+    return { record, since, hasExpired: verdict === 'expired', isContended };
+  }
+}
+
+const byClock = new WeakMap<Clock, Sightings>();
+
+/** The memory of the process with this clock. All of its clients share it. */
+export function sightingsOf(clock: Clock): Sightings {
+  const sightings = byClock.get(clock) ?? new Sightings(clock);
+  byClock.set(clock, sightings);
+  return sightings;
+}
