@@ -80,7 +80,7 @@ export type { Connectable, ConnectOptions } from './shared/connect.js';
 export type { ExistingTableOptions } from './shared/existing-table.js';
 export type { FunctionSettings, PassedProps } from './shared/function-settings.js';
 export { LeaseTable, type LeaseTableProps } from './shared/lease-table.js';
-export type { ILeaseTable, SharedSettings } from './shared/lease-table-grants.js';
+export type { ILeaseTable, ILockTable, SharedSettings } from './shared/lease-table-grants.js';
 export { MinuteTick, type MinuteTickProps } from './shared/minute-tick.js';
 export type { NagPackName } from './shared/nag-packs.js';
 export type { MultiRegion } from './shared/regions.js';

@@ -2,6 +2,7 @@
  * The DynamoDB permissions of each role, from which the constructs' grants and `tenure table print` derive. A name may
  * be `*`, for all.
  */
+import { lockPartition } from './locks.js';
 import { TABLES, type TableKind } from './tables.js';
 
 /** Actions on some partitions of a table or of its index. */
@@ -9,7 +10,7 @@ export interface Access {
   readonly table: TableKind;
   readonly index?: string;
   readonly actions: string[];
-  /** Partition keys, in which `*` matches any text. */
+  /** Partition keys, in which `*` matches any text and `?` one character. */
   readonly keys: string[];
 }
 
@@ -30,6 +31,23 @@ export const ELECTION_ROLES = {
   operator: (name: string): Access[] => [allow('elections', UPDATE, `election#${name}`)],
   roster: (name: string): Access[] => [allow('elections', ['Query', 'UpdateItem', 'DeleteItem'], `roster#${name}`)],
   'roster-reader': (name: string): Access[] => [allow('elections', ['Query'], `roster#${name}`)],
+};
+
+/** The permits 0 to 99. `*` would also match the permits of the name `NAME.x`, and `??` those of `NAME.`. */
+const PERMIT_NUMBERS = ['?', '1?', '2?', '3?', '4?', '5?', '6?', '7?', '8?', '9?'];
+
+export const LOCK_ROLES = {
+  /** The mutex, the semaphore and the read-write lock of a name, with any key or none. `Query` lists the readers. */
+  lock: (name: string): Access[] => [
+    allow(
+      'elections',
+      [...READ, 'UpdateItem', 'ConditionCheckItem'],
+      lockPartition(name, '*'),
+      `election#mutex.${name}`,
+      `election#lock.${name}`,
+      ...PERMIT_NUMBERS.map((number) => `election#semaphore.${name}.${number}`),
+    ),
+  ],
 };
 
 export const CLUSTER_ROLES = {

@@ -1,7 +1,7 @@
 /** Checks that a role may use the resources named in its function's environment, or in its schedule's target. */
 import { ENVIRONMENT } from '../../names/environment.js';
 import { type Deployment, isTenureFunction, type StackResource } from './deployment.js';
-import { type IamRequest, isAllowed } from './policies.js';
+import { type IamRequest, isAllowed, leadingKeysOf } from './policies.js';
 
 /** A function or container, with its environment and its role. */
 interface Process {
@@ -53,10 +53,12 @@ function missingOfProcesses(deployment: Deployment): Missing[] {
     return REQUIREMENTS.flatMap(({ variable, action, attribute }) => {
       const used = deployment.resolveResource(resource.stack, variables[variable]);
       if (used === undefined) return [];
-      const keys = variable === ENVIRONMENT.table ? partitionsOf(variables) : [undefined];
+      const use = { by: role.id, action, on: `{${used.id}!${attribute}}` };
+      const keys =
+        variable === ENVIRONMENT.table ? partitionsOf(variables, leadingKeysOf(deployment, use)) : [undefined];
       const isDenied = keys.some((key) => {
         const context = { 'dynamodb:LeadingKeys': key === undefined ? [] : [key] };
-        const request: IamRequest = { by: role.id, action, on: `{${used.id}!${attribute}}`, context };
+        const request: IamRequest = { ...use, context };
         return !isAllowed(deployment, request);
       });
       if (!isDenied) return [];
@@ -72,14 +74,16 @@ function missingOfProcesses(deployment: Deployment): Missing[] {
 
 /**
  * The partitions that a process must be able to read in its lease table: those of its election and its cluster. If the
- * two are in different tables, one of them is not in the table that the environment names.
+ * two are in different tables, one of them is not in the table that the environment names. No variable names a
+ * lock, so a process with neither may instead read one that it was granted.
  */
-function partitionsOf(variables: Readonly<Record<string, unknown>>): string[] {
+function partitionsOf(variables: Readonly<Record<string, unknown>>, granted: readonly string[]): string[] {
   const { election, elections, cluster } = ENVIRONMENT;
   const name = variables[election] ?? variables[elections];
   const ofCluster = variables[cluster] === undefined ? [] : [`cluster#${variables[cluster]}`];
-  if (name === undefined && ofCluster.length > 0) return ofCluster;
-  return [`election#${String(name ?? 'any').split(',')[0]}`, ...ofCluster];
+  if (name !== undefined) return [`election#${String(name).split(',')[0]}`, ...ofCluster];
+  if (ofCluster.length > 0) return ofCluster;
+  return [granted.find((key) => key.startsWith('election#lock#')) ?? 'election#any'];
 }
 
 function processesOf(deployment: Deployment): Process[] {

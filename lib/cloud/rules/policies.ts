@@ -38,6 +38,15 @@ export function isAllowed(deployment: Deployment, request: IamRequest): boolean 
   return effects.includes('Allow') && !effects.includes('Deny');
 }
 
+/** The partition keys and patterns that the policies of the role and of the table name. */
+export function leadingKeysOf(deployment: Deployment, { by, on }: Pick<IamRequest, 'by' | 'on'>): string[] {
+  return [...policiesOfRole(deployment, by), ...policiesOfResource(deployment, on)].flatMap(({ statement, stack }) =>
+    Object.values(statement.Condition ?? {})
+      .flatMap((condition) => condition['dynamodb:LeadingKeys'] ?? [])
+      .map((key) => deployment.text(stack, key)),
+  );
+}
+
 /** The statements of the resource's own policies. Empty if it has none, in which case the service's default applies. */
 export function policiesOfResource(deployment: Deployment, arn: string): readonly Applied[] {
   const self = deployment.resources.find(({ id }) => arn === `{${id}}` || arn.startsWith(`{${id}!`));

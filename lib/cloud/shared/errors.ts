@@ -3,6 +3,7 @@
 import { Token } from 'aws-cdk-lib/core';
 import type { IConstruct } from 'constructs';
 import { isInRange } from '../../base/option-checks.js';
+import { isLockName } from '../../names/locks.js';
 
 /** Creates an error that names the construct. `message` gives the expected value, the actual value and the fix. */
 export function synthesisError(scope: IConstruct, message: string): Error {
@@ -23,6 +24,16 @@ export function checkName(scope: IConstruct, what: string, name: string): string
   throw synthesisError(
     scope,
     `the name of ${what} must be a literal of 1 to 64 letters, digits, \`.\`, \`_\` or \`-\`, but is ${show(name)}.`,
+  );
+}
+
+/** Validates the name of a lock as the runtime does. That also rejects wildcards and unresolved tokens. */
+export function checkLockName(scope: IConstruct, name: string): string {
+  if (isLockName(name)) return name;
+  throw synthesisError(
+    scope,
+    `the name of a lock must be a literal of 1 to 48 letters, digits, \`.\`, \`_\` or \`-\`, but is ${show(name)}. ` +
+      'Pass only its `name`: the grant covers every key.',
   );
 }
 

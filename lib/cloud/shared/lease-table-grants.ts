@@ -10,13 +10,15 @@ import type {
 } from 'aws-cdk-lib/aws-iam';
 import type { IKey } from 'aws-cdk-lib/aws-kms';
 import type { IQueue } from 'aws-cdk-lib/aws-sqs';
+import { Annotations } from 'aws-cdk-lib/core';
 import { Construct, type IConstruct } from 'constructs';
-import { type Access, ELECTION_ROLES, onItemsOf } from '../../names/access.js';
-import { checkName } from './errors.js';
+import { type Access, ELECTION_ROLES, LOCK_ROLES, onItemsOf } from '../../names/access.js';
+import { checkLockName, checkName } from './errors.js';
 import { FUNCTION_SETTINGS, type FunctionSettings } from './function-settings.js';
 import { combine, grantTableKey } from './grants.js';
 import { noteCandidate } from './known-candidates.js';
 import { permit } from './permit.js';
+import { whyLocksStay } from './table-rules.js';
 import type { Known } from './unknown-props.js';
 
 const READS = ['dynamodb:GetItem', 'dynamodb:Query'];
@@ -79,6 +81,16 @@ export interface ILeaseTable extends IConstruct {
   grantItems(grantee: IGrantable, actions: string[], keys: string[]): Grant;
 }
 
+/** A lease table that can also grant access to locks, as every new or imported one can. */
+export interface ILockTable extends ILeaseTable {
+  /**
+   * Lets `grantee` take the `Mutex`, the `Semaphore` and the `ReadWriteLock` called `lockName`, with any key or without
+   * one. Allows `GetItem`, `Query`, `UpdateItem`, and `ConditionCheckItem` for `fence.check()`, in every Region of the
+   * table. Synthesis warns if the table is known to have no TTL, because unused keys would then stay.
+   */
+  grantLock(grantee: IGrantable, lockName: string): Grant;
+}
+
 /** The table in one Region. */
 interface Replica {
   readonly tableArn: string;
@@ -86,13 +98,14 @@ interface Replica {
 }
 
 /** The implementation that new and existing lease tables share. */
-export abstract class LeaseTableBase extends Construct implements ILeaseTable {
+export abstract class LeaseTableBase extends Construct implements ILockTable {
   abstract readonly table: ITable | ITableV2;
   abstract readonly multiRegion: boolean;
   abstract readonly isNew: boolean;
   abstract readonly shared: SharedSettings;
   /** The table in each Region. Grants must name them all; CDK's `grant()` covers only the first. */
   protected abstract readonly replicas: readonly Replica[];
+  #hasLocks = false;
 
   get tableName(): string {
     return this.table.tableName;
@@ -127,6 +140,13 @@ export abstract class LeaseTableBase extends Construct implements ILeaseTable {
     return this.#grant(grantee, 'operator', electionName);
   }
 
+  grantLock(grantee: IGrantable, lockName: string): Grant {
+    const access = LOCK_ROLES.lock(checkLockName(this, lockName));
+    if (!this.#hasLocks) this.node.addValidation({ validate: () => this.#warnIfLocksStay() });
+    this.#hasLocks = true;
+    return grantOnLeases(this, grantee, access);
+  }
+
   grantItems(grantee: IGrantable, actions: string[], keys: string[]): Grant {
     const use = actions.every((action) => READS.includes(action)) ? 'read' : 'write';
     for (const { encryptionKey } of this.replicas) grantTableKey(encryptionKey, grantee, use);
@@ -145,6 +165,13 @@ export abstract class LeaseTableBase extends Construct implements ILeaseTable {
   protected addToResourcePolicy(statement: PolicyStatement): AddToResourcePolicyResult {
     const table: ITable & Partial<IResourceWithPolicyV2> = this.table;
     return table.addToResourcePolicy?.(statement) ?? { statementAdded: false };
+  }
+
+  /** Runs as a validation, so that it sees a TTL that an aspect or an override has set. */
+  #warnIfLocksStay(): string[] {
+    const warning = whyLocksStay(this.table, this);
+    if (warning !== undefined) Annotations.of(this).addWarningV2('tenure:locks-never-expire', warning);
+    return [];
   }
 
   #grant(grantee: IGrantable, role: keyof typeof ELECTION_ROLES, electionName?: string): Grant {

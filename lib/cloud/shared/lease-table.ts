@@ -19,7 +19,7 @@ import { REPLICAS_EXIST } from '../rules/metadata.js';
 import { synthesisError } from './errors.js';
 import { ExistingLeaseTable, type ExistingTableOptions } from './existing-table.js';
 import { schemaProps } from './keyed-table.js';
-import { type ILeaseTable, LeaseTableBase, SHARED, type SharedSettings } from './lease-table-grants.js';
+import { type ILockTable, LeaseTableBase, SHARED, type SharedSettings } from './lease-table-grants.js';
 import { checkRegionKnown, checkRegions, MULTI_REGION, type MultiRegion } from './regions.js';
 import { problemsOf, protectRecords } from './table-rules.js';
 import { type Known, warnOfUnknownProps } from './unknown-props.js';
@@ -51,7 +51,7 @@ export interface LeaseTableProps {
    * `false`.
    */
   readonly expireLocks?: boolean;
-  /** Whether the table has a stream. Elections and clusters need it, and scheduled jobs do not. Default `true`. */
+  /** Whether the table has a stream. Elections and clusters need it, and scheduled jobs and locks do not. Default `true`. */
   readonly stream?: boolean;
   /**
    * Settings of the resources that its elections share: the publisher, the watchdog and the dead-letter queue. Default:
@@ -103,7 +103,7 @@ export class LeaseTable extends LeaseTableBase {
     id: string,
     table: ITable | ITableV2,
     options: ExistingTableOptions = {},
-  ): ILeaseTable {
+  ): ILockTable {
     return new ExistingLeaseTable(scope, id, table, options);
   }
 

@@ -22,16 +22,14 @@ export function problemsOf(table: ITable | ITableV2, multiRegion: boolean): stri
   const replicated =
     (shape.Replicas?.length ?? 0) > 1 || table.node.children.some(({ node }) => /^Replica/.test(node.id));
   const key = describeKey(shape);
-  const ttl = shape.TimeToLiveSpecification;
-  const hasTtl = ttl?.Enabled !== undefined && ttl.Enabled !== false;
   const problems: [boolean, string][] = [
     [
-      hasTtl && ttl.AttributeName !== TABLES.elections.ttlAttribute,
+      hasTtl(shape) && shape.TimeToLiveSpecification?.AttributeName !== TABLES.elections.ttlAttribute,
       'A lease table must not have a TTL on another attribute than `expiresAt`: deleting a record would reset its term, and so ' +
         'the fencing token, to 1. Remove the TTL, or give the elections their own table.',
     ],
     [
-      hasTtl && strong,
+      hasTtl(shape) && strong,
       'A strongly consistent global table does not support a TTL. Omit `expireLocks`, or keep locks in a table of their own.',
     ],
     [
@@ -52,6 +50,27 @@ export function problemsOf(table: ITable | ITableV2, multiRegion: boolean): stri
     [key !== KEY, `A lease table needs the key pk (HASH, S) and sk (RANGE, S), but this one has ${key}.`],
   ];
   return problems.filter(([wrong]) => wrong).map(([, problem]) => problem);
+}
+
+const hasTtl = ({ TimeToLiveSpecification: ttl }: Shape['Properties']): boolean =>
+  ttl?.Enabled !== undefined && ttl.Enabled !== false;
+
+/** A warning if the table is known to have no TTL. Of an imported table, that is known only if it is `multiRegion`. */
+export function whyLocksStay(
+  table: ITable | ITableV2,
+  { multiRegion, isNew }: { readonly multiRegion: boolean; readonly isNew: boolean },
+): string | undefined {
+  const harm = 'so the items of every lock key that was ever used will stay';
+  if (multiRegion) {
+    return (
+      `A strongly consistent global table cannot have a TTL, ${harm}. If your locks have many keys, give them a table ` +
+      "in one Region: `new LeaseTable(this, 'Locks', { stream: false, expireLocks: true })`."
+    );
+  }
+  const shape = shapeOf(table);
+  if (shape === undefined || hasTtl(shape)) return undefined;
+  const setting = isNew ? '`expireLocks: true` to the LeaseTable' : "`timeToLiveAttribute: 'expiresAt'` to the table";
+  return `This table has no TTL, ${harm}. Pass ${setting}.`;
 }
 
 /** Validates the template of a cell's table that is defined in this app. */

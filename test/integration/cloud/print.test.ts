@@ -4,7 +4,7 @@ import { type IGrantable, Role, ServicePrincipal } from 'aws-cdk-lib/aws-iam';
 import { beforeAll, describe, expect, test } from 'vitest';
 import { parse as parseYaml } from 'yaml';
 import { Cell, LeaseTable, TenureCluster } from '../../../lib/cloud/index.js';
-import { CELL_ROLES, CLUSTER_ROLES, ELECTION_ROLES, POOL_ROLES } from '../../../lib/names/access.js';
+import { CELL_ROLES, CLUSTER_ROLES, ELECTION_ROLES, LOCK_ROLES, POOL_ROLES } from '../../../lib/names/access.js';
 import { tenure } from '../cli/in-process.js';
 import { makeStack, type Statement, Synthesised } from './template.js';
 
@@ -31,6 +31,7 @@ const GRANTS: [string, Kind, (parts: Parts, to: IGrantable) => unknown][] = [
   ['operator=billing', 'elections', ({ leases }, to) => leases.grantRevoke(to, 'billing')],
   ['roster=billing', 'elections', ({ leases }, to) => leases.grantRoster(to, 'billing')],
   ['roster-reader=billing', 'elections', ({ leases }, to) => leases.grantReadRoster(to, 'billing')],
+  ['lock=orders', 'elections', ({ leases }, to) => leases.grantLock(to, 'orders')],
   ['member=shop', 'elections', ({ cluster }, to) => cluster.grantMember(to)],
   ['cluster-observer=shop', 'elections', ({ cluster }, to) => cluster.grantObserve(to)],
   ['worker=shop/sums', 'tasks', ({ cluster }, to) => cluster.pools[0]!.grantWork(to)],
@@ -177,7 +178,7 @@ test.each(GRANTS.map(([grant, kind], at) => [grant, kind, at] as const))(
 );
 
 test('every role is compared', () => {
-  const roles = Object.keys({ ...ELECTION_ROLES, ...CLUSTER_ROLES, ...POOL_ROLES, ...CELL_ROLES });
+  const roles = Object.keys({ ...ELECTION_ROLES, ...LOCK_ROLES, ...CLUSTER_ROLES, ...POOL_ROLES, ...CELL_ROLES });
   expect([...new Set(GRANTS.map(([grant]) => grant.split('=')[0]))]).toEqual(roles);
 });
 
@@ -217,6 +218,7 @@ test.each([
   [['--grant', 'candidate='], 'must be 1 to 64 letters'],
   [['--grant', 'candidate=bill*'], 'must be 1 to 64 letters'],
   [['--grant', `candidate=\${AWS::Region}`], 'must be 1 to 64 letters'],
+  [['--grant', 'lock=orders*'], 'must be 1 to 48 letters'],
   [['--tasks', '--grant', 'worker=shop'], 'a cluster and a pool, as in shop/sums'],
   [['--grant', 'gateway'], 'Print it separately, with --cells'],
   [['--tasks', '--grant', 'candidate'], 'Print it separately, without --tasks'],

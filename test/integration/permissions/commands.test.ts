@@ -12,7 +12,7 @@ import { makeProgram } from '../../../lib/cli/program.js';
 import { createTable, Election } from '../../../lib/index.js';
 import { engineClient } from '../../../lib/local/engine/engine.js';
 import type { Subprocess } from '../../../lib/local/process/subprocess.js';
-import { CELL_ROLES, CLUSTER_ROLES, ELECTION_ROLES, POOL_ROLES } from '../../../lib/names/access.js';
+import { CELL_ROLES, CLUSTER_ROLES, ELECTION_ROLES, LOCK_ROLES, POOL_ROLES } from '../../../lib/names/access.js';
 import { Cluster } from '../../../lib/tasks/cluster/index.js';
 import { NonRetryableError } from '../../../lib/tasks/workforce/index.js';
 import { CONTAINER_RUN } from '../../compat/stored/container-run.js';
@@ -395,7 +395,9 @@ function withArn({ Resource, ...statement }: { Resource?: unknown }, table: stri
 }
 
 test.each([
-  ...Object.keys({ ...ELECTION_ROLES, ...CLUSTER_ROLES }).map((role) => [`${role}=shop`, 'elections'] as const),
+  ...Object.keys({ ...ELECTION_ROLES, ...LOCK_ROLES, ...CLUSTER_ROLES }).map(
+    (role) => [`${role}=shop`, 'elections'] as const,
+  ),
   ...Object.keys(POOL_ROLES).map((role) => [`${role}=shop/sums`, 'tasks'] as const),
   ...Object.keys(CELL_ROLES).map((role) => [`${role}=shop`, 'cells'] as const),
 ])('the page has the policy that `table print --grant %s` prints', async (grant, kind) => {

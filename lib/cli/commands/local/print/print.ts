@@ -31,7 +31,7 @@ export function registerPrint(table: Command, toAction: ToAction): void {
     )
     .option(
       '--grant <role[=name]>',
-      'add a policy for this role, in one election, cluster, pool or cell, or in all; repeatable (default: candidate; ' +
+      'add a policy for this role, in one election, lock, cluster, pool or cell, or in all; repeatable (default: candidate; ' +
         'worker and submitter with --tasks; gateway with --cells)',
       (grant: string, earlier: readonly string[] = []) => [...earlier, grant],
     )

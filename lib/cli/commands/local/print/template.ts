@@ -7,9 +7,11 @@ import {
   CELL_ROLES,
   CLUSTER_ROLES,
   ELECTION_ROLES,
+  LOCK_ROLES,
   onItemsOf,
   POOL_ROLES,
 } from '../../../../names/access.js';
+import { isLockName } from '../../../../names/locks.js';
 import type { Statement, TableKind } from '../../../../names/tables.js';
 import { usage } from '../../../failure.js';
 
@@ -43,6 +45,10 @@ const NAME = '1 to 64 letters, digits, ".", "_" or "-"';
 
 export const ROLE_GROUPS: readonly RoleGroup[] = [
   { subject: 'election', table: 'elections', roles: ELECTION_ROLES, expected: NAME, isValid: isElectionName },
+  {
+    ...{ subject: 'lock', table: 'elections', roles: LOCK_ROLES },
+    ...{ expected: '1 to 48 letters, digits, ".", "_" or "-"', isValid: isLockName },
+  },
   {
     ...{ subject: 'cluster', table: 'elections', roles: CLUSTER_ROLES },
     ...{ expected: '1 to 56 letters, digits, ".", "_" or "-"', isValid: isClusterName },
