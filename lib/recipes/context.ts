@@ -52,7 +52,7 @@ export interface LockOptions extends RecipeOptions {
   readonly leaseMs?: number | undefined;
   /**
    * Called when a wait ends because others hold the lock, with an error of the code `Busy`. Its `details.holders` has
-   * the `id` and the `token` of each holder that was last seen. Default: none.
+   * the `id` and the `term`, which is the token, of each holder that was last seen. Default: none.
    */
   readonly onBusy?: ((error: TenureError) => void) | undefined;
 }

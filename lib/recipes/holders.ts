@@ -7,7 +7,8 @@ import type { LockId } from './lock-keys.js';
 /** A holder of a lock, as last seen. */
 export interface Holder {
   readonly id: string;
-  readonly token: number;
+  /** Its fencing token. An error's details would hide a field of that name. */
+  readonly term: number;
   /** An operator has revoked it, and its lease has yet to run out. */
   readonly revoked?: true;
 }
@@ -16,12 +17,12 @@ export interface Holder {
 const MAX_NAMED = 3;
 
 export const holderOf = ({ holder, previous = 'unknown', term }: LeaseRecord): Holder =>
-  holder === undefined ? { id: previous, token: term, revoked: true } : { id: holder, token: term };
+  holder === undefined ? { id: previous, term, revoked: true } : { id: holder, term };
 
 export function busyError(title: string, { name, key }: LockId, holders: readonly Holder[]): TenureError {
   const named = holders
     .slice(0, MAX_NAMED)
-    .map(({ id, token, revoked }) => `${show(id)} with token ${token}${revoked ? ' (revoked)' : ''}`);
+    .map(({ id, term, revoked }) => `${show(id)} with token ${term}${revoked ? ' (revoked)' : ''}`);
   const more = holders.length > MAX_NAMED ? ` and ${holders.length - MAX_NAMED} more` : '';
   const message = `The wait for ${title} has ended. The lock was last seen held by ${named.join(', ')}${more}.`;
   return new TenureError('Busy', message, { details: { name, ...(key !== undefined && { key }), holders } });

@@ -28,8 +28,8 @@ export interface TryAcquireOptions extends AcquireOptions {
 /** Options of {@link Lock.run}. */
 export interface RunOptions extends AcquireOptions {
   /**
-   * Rejects with `LeadershipLost` if the lock was lost or revoked during the work, although the work has returned. Its
-   * result is then in `details.result`. Default `false`.
+   * Rejects with `LeadershipLost` if the lock was lost or revoked during the work, although the work has returned.
+   * Default `false`.
    */
   readonly throwIfLost?: boolean | undefined;
 }
@@ -139,14 +139,14 @@ export class Lock<L extends Lease = FencedLease> {
       await lease.release();
     }
     if (refusedReleases.has(grant instanceof ReadShare ? grant.lease : grant)) lost ??= 'revoked';
-    if (throwIfLost && lost !== undefined) throw lostError(this.#title, lost, result);
+    if (throwIfLost && lost !== undefined) throw lostError(this.#title, lost);
     return result;
   }
 
   /** Reports who held the lock when a wait ended without it. */
   #reportHolders(local: LocalLock, signal: AbortSignal | undefined): void {
     const own = [...local.held].flatMap((grant) => (grant instanceof ReadShare ? [] : [grant as Leadership]));
-    const holders = local.holders?.length ? local.holders : own.map(({ id, term }) => ({ id, token: term }));
+    const holders = local.holders?.length ? local.holders : own.map(({ id, term }) => ({ id, term }));
     if (holders.length === 0) return;
     const error = busyError(this.#title, this.#context, holders);
     explainTimeout(signal?.reason, error);
@@ -204,10 +204,10 @@ function lossOf({ signal }: Grant): string | undefined {
   return reason === 'resigned' ? undefined : reason;
 }
 
-const lostError = (title: string, reason: string, result: unknown): TenureError =>
+const lostError = (title: string, reason: string): TenureError =>
   new TenureError(
     'LeadershipLost',
     `The lease of ${title} was lost during the work (${reason}). Another holder may have run beside it, so check or ` +
       'repeat the work.',
-    { details: { reason, result } },
+    { details: { reason } },
   );

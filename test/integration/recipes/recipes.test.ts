@@ -47,26 +47,62 @@ onEachEngine('recipes', (endpoint) => {
     expect(tokens.map((token) => token - tokens[0]!)).toEqual([0, 1, 2]);
   });
 
-  test('an isolated holder loses the mutex after its lease, and its late writes are refused', async () => {
-    const documents = DynamoDBDocumentClient.from(table.client);
-    const lost = await new Mutex({ ...faulty(), leaseMs: 3_000 }).acquire();
-    const write = (value: string) => ({
-      ...{ TableName: table.tableName, Key: { pk: `work#${name}`, sk: 'x' }, UpdateExpression: 'SET #value = :value' },
-      ...{ ExpressionAttributeNames: { '#value': 'value' }, ExpressionAttributeValues: { ':value': value } },
-    });
-    await documents.send(new UpdateCommand(lost.fence.stamp(write('first'))));
-    proxy.partition(true);
-    const held = await new Mutex(options()).acquire();
-    expect(lost.signal.aborted).toBe(true);
-    expect(() => lost.assertHeld()).toThrow(expect.objectContaining({ code: 'LeadershipLost' }));
-    await documents.send(new UpdateCommand(held.fence.stamp(write('second'))));
-    const late = await documents.send(new UpdateCommand(lost.fence.stamp(write('late')))).catch((error) => error);
-    expect(lost.fence.refused(late)).toBe(true);
-    const together = new TransactWriteCommand({ TransactItems: [lost.fence.check(), { Update: write('late') }] });
-    expect(lost.fence.refused(await documents.send(together).catch((error) => error))).toBe(true);
-    proxy.partition(false);
-    await Promise.all([lost.release(), held.release()]);
+  test('any two texts are different keys, and each has one holder', async () => {
+    const long = 'é'.repeat(511);
+    const keys = [
+      'a',
+      'A',
+      'a ',
+      ' ',
+      'a#b',
+      'a*',
+      'a\0',
+      'a\0b',
+      'a\n',
+      '\u00e9',
+      'e\u0301',
+      '🔒',
+      `${long}aa`,
+      `${long}ab`,
+    ];
+    const tryAll = (given: ReturnType<typeof options>) =>
+      Promise.all([undefined, ...keys].map((key) => new Mutex({ ...given, key }).tryAcquire()));
+    const held = await tryAll(options());
+    expect(held).not.toContain(undefined);
+    expect(new Set(await tryAll(faulty()))).toEqual(new Set([undefined]));
+    await Promise.all(held.map((lease) => lease!.release()));
   });
+
+  test.each([undefined, 'order:17'])(
+    'an isolated holder of key %s loses the mutex after its lease, and its late writes are refused',
+    async (key) => {
+      const documents = DynamoDBDocumentClient.from(table.client);
+      const lost = await new Mutex({ ...faulty(), key, leaseMs: 3_000 }).acquire();
+      const write = (value: string) => ({
+        ...{
+          TableName: table.tableName,
+          Key: { pk: `work#${name}`, sk: 'x' },
+          UpdateExpression: 'SET #value = :value',
+        },
+        ...{ ExpressionAttributeNames: { '#value': 'value' }, ExpressionAttributeValues: { ':value': value } },
+      });
+      await documents.send(new UpdateCommand(lost.fence.stamp(write('first'))));
+      proxy.partition(true);
+      const held = await new Mutex({ ...options(), key }).acquire();
+      expect(lost.signal.aborted).toBe(true);
+      expect(() => lost.assertHeld()).toThrow(expect.objectContaining({ code: 'LeadershipLost' }));
+      await documents.send(new UpdateCommand(held.fence.stamp(write('second'))));
+      const late = await documents.send(new UpdateCommand(lost.fence.stamp(write('late')))).catch((error) => error);
+      expect(lost.fence.refused(late)).toBe(true);
+      const together = new TransactWriteCommand({ TransactItems: [lost.fence.check(), { Update: write('late') }] });
+      expect(lost.fence.refused(await documents.send(together).catch((error) => error))).toBe(true);
+      await documents.send(
+        new TransactWriteCommand({ TransactItems: [held.fence.check(), { Update: write('third') }] }),
+      );
+      proxy.partition(false);
+      await Promise.all([lost.release(), held.release()]);
+    },
+  );
 
   test('the documented costs are correct', async () => {
     const page = readFileSync(new URL('../../../docs/elections/costs.md', import.meta.url), 'utf8').replace(/ +/g, ' ');

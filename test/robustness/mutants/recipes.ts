@@ -4,10 +4,12 @@ import { at, type Mutant } from './mutant.js';
 const permit = at('lib/recipes/permit.ts');
 const lock = at('lib/recipes/lock.ts');
 const readWrite = at('lib/recipes/read-write-lock.ts');
+const sightings = at('lib/recipes/sightings.ts');
 const items = at('lib/recipes/dynamodb.ts');
 
 const SEMAPHORES = { scenario: 'semaphores under random faults' };
 const READ_WRITE_LOCKS = { scenario: 'read-write locks under random faults' };
+const KEYED_LOCKS = { scenario: 'keyed locks with short waits under random faults' };
 const EXPIRY = { scenario: 'tokens increase whichever items of a released mutex expire, and a held one has no TTL' };
 
 export const RECIPE_MUTANTS: readonly Mutant[] = [
@@ -108,5 +110,25 @@ export const RECIPE_MUTANTS: readonly Mutant[] = [
     breaks: 'the nested reader does not wait',
     patches: [readWrite('if (nested !== undefined) return nested;', 'await nested?.resign();')],
     by: { scenario: 'a nested read lock is granted at once while a writer waits' },
+  },
+  {
+    number: 1743,
+    name: 'a process times a lease from its first sight of the term, whatever heartbeats follow',
+    breaks: 'has two holders',
+    patches: [
+      sightings('const version = versionKey(record);', 'const version = record.attempt;'),
+      at('lib/lease/writes.ts')("[...atVersion(seen), present('holder'), ...WELL_FORMED]", "[present('holder')]"),
+    ],
+    by: KEYED_LOCKS,
+  },
+  {
+    number: 1744,
+    name: 'each lock object has a memory of its own',
+    breaks: 'short waits get every key',
+    patches: [
+      permit('  readonly #context: Context;', '  readonly #context: Context;\n  #own?: Context["clock"];'),
+      permit('sightingsOf(clock)', 'sightingsOf((this.#own ??= { ...clock, now: () => clock.now() }))'),
+    ],
+    by: KEYED_LOCKS,
   },
 ];
