@@ -7,7 +7,7 @@ import { Topic } from 'aws-cdk-lib/aws-sns';
 import { Queue } from 'aws-cdk-lib/aws-sqs';
 import { HIPAASecurityChecks, NIST80053R5Checks } from 'cdk-nag';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
-import { ScheduledJob, ServerlessElection } from '../../../lib/cloud/index.js';
+import { LeaseTable, ScheduledJob, ServerlessElection } from '../../../lib/cloud/index.js';
 import { makeApp, makeDemo, makeStack, Synthesised, withNag } from './template.js';
 
 // Only this file validates templates against CloudFormation's rules. Findings are errors, as in cdk.json.
@@ -39,6 +39,7 @@ function everything(app?: App) {
   });
   const task = new FargateTaskDefinition(stack, 'Task');
   election.connect(task);
+  new LeaseTable(stack, 'Locks', { stream: false, expireLocks: true }).grantLock(task.taskRole, 'orders');
   task.addContainer('app', {
     image: ContainerImage.fromRegistry('app'),
     logging: LogDrivers.awsLogs({ streamPrefix: 'app' }),

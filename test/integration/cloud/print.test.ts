@@ -46,6 +46,7 @@ let constructs: Synthesised;
 beforeAll(() => {
   const stack = makeStack();
   const leases = new LeaseTable(stack, 'Leases', { expireLocks: true });
+  new LeaseTable(stack, 'Locks', { stream: false, expireLocks: true });
   const cluster = new TenureCluster(stack, 'Shop', { cluster: 'shop', table: leases, monitoring: false });
   cluster.addPool('sums');
   const cell = new Cell(stack, 'Cell', { cell: 'main', monitoring: false });
@@ -122,8 +123,12 @@ function comparable(resource: object): Table {
   return { ...rest, Properties: properties };
 }
 
-describe.each(Object.keys(KINDS) as Kind[])('the %s table', (kind) => {
-  const { flags, path, id } = KINDS[kind];
+const LOCKS = { flags: ['--table', 'locks', '--no-stream'], path: 'Locks/Table', id: 'ElectionsTable' };
+
+describe.each([
+  ...Object.entries(KINDS).map(([kind, table]) => [kind, kind as Kind, table] as const),
+  ['locks', 'elections', LOCKS] as const,
+])('the %s table', (_, kind, { flags, path, id }) => {
   const name = flags[flags.indexOf('--table') + 1];
 
   test("in CloudFormation equals the construct's, as YAML and as JSON", async () => {

@@ -166,6 +166,7 @@ const work =
 /** A scenario for each command line of the page. */
 const SCENARIOS: Readonly<Record<string, Scenario>> = {
   'table create': after(nothing, 'table create --table new'),
+  'table create --no-stream': after(nothing, 'table create --no-stream --table new'),
   'table create --tasks': after(nothing, 'table create --tasks --table new'),
   'table create --cells': after(nothing, 'table create --cells --table new'),
   'table create --stream': after(

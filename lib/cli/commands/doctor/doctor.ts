@@ -24,12 +24,13 @@ export function registerDoctor(program: Command, toAction: ToAction): void {
         'with 1 if a check fails (see docs/reference/doctor.md).',
     )
     .option('--election <name>', 'check for this election')
+    .option('--lock <name>', 'check for the locks of this name, with any key')
     .option('--cluster <name>', 'check for this cluster')
     .option('--pool <cluster/pool>', 'check for this worker pool, as in shop/sums')
     .option('--cell <name>', 'check this cell')
     .option(
       '--role <role>',
-      'the role that the caller should have, as for `table print --grant`; repeatable (default: candidate, member, ' +
+      'the role that the caller should have, as for `table print --grant`; repeatable (default: candidate, lock, member, ' +
         'worker or gateway)',
       (role: string, earlier: readonly string[] = []) => [...earlier, role],
     )
@@ -41,6 +42,7 @@ export function registerDoctor(program: Command, toAction: ToAction): void {
       `
 Examples:
   $ tenure doctor --election billing --failover
+  $ tenure doctor --lock orders --table locks
   $ tenure doctor --pool shop/sums --role submitter
   $ tenure doctor --cell shop --json`,
     )

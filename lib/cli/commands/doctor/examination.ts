@@ -31,11 +31,12 @@ export async function examine({
   onFinding,
 }: Examination): Promise<WrittenItem[]> {
   const { client, clockOffsetsMs } = doctorClient(connection);
+  const isForLocks = subject.kind === 'lock';
   const tables = subject.tables.map(({ kind, name }) => {
     let description: ReturnType<ExaminedTable['describe']> | undefined;
     const describe = () => (description ??= describeTable(client, name).then((found) => found ?? {}));
     const access = subject.access.filter(({ table }) => table === kind);
-    return { table: { kind, name, describe }, scratch: new Scratch(client, name, access) };
+    return { table: { kind, name, isForLocks, describe }, scratch: new Scratch(client, name, access, isForLocks) };
   });
   const leases = tables[0]!.scratch;
   const usesTransactions = ({ access }: Scratch) =>
@@ -71,7 +72,7 @@ const ALL_DENIED = 'the role may not read, write or describe the table, so nothi
 const ROLE_DENIED = failed(ALL_DENIED, 'Check the name of the table, and see role.allowed.');
 const NO_ROLE_DENIED = failed(
   ALL_DENIED,
-  'Check the name of the table. If the role is limited to its own items, pass --election, --cluster, --pool or --cell.',
+  'Check the name of the table. If the role is limited to its own items, pass --election, --lock, --cluster, --pool or --cell.',
 );
 
 /** Passes if any kind of request is allowed. IAM denies a request before anything looks for the table. */

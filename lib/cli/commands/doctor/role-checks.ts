@@ -81,6 +81,8 @@ const REQUESTS: Readonly<Record<string, (target: Target) => Command<unknown>>> =
   },
 };
 const CREATING = ['UpdateItem', 'PutItem', 'PartiQLInsert'];
+/** The role of a lock has over fifty kinds of request. */
+const MAX_NAMED = 15;
 
 export function roleChecks(scratch: Scratch, kind: TableKind, subject: Subject): Check[] {
   const checks: Record<string, Check['run']> = {
@@ -93,7 +95,7 @@ export function roleChecks(scratch: Scratch, kind: TableKind, subject: Subject):
 async function allowed(scratch: Scratch, subject: Subject): Promise<Result | undefined> {
   const { roles, name, tables } = subject;
   if (name === undefined)
-    return unchecked('no role was named', 'Pass --election, --cluster, --pool or --cell with your own name.');
+    return unchecked('no role was named', 'Pass --election, --lock, --cluster, --pool or --cell with your own name.');
   const denied: string[] = [];
   const tried = new Set<string>();
   for (const { index, actions, keys } of scratch.access) {
@@ -111,8 +113,9 @@ async function allowed(scratch: Scratch, subject: Subject): Promise<Result | und
   if (denied.length === 0) return passed(`${role} needs ${countOf(tried.size, 'kind')} of request, and none is denied`);
   const { kind } = tables.at(-1)!;
   const flags = [...(kind === 'elections' ? [] : [`--${kind}`]), ...roles.map((one) => `--grant ${one}=${name}`)];
+  const more = denied.length > MAX_NAMED ? ` and ${denied.length - MAX_NAMED} more` : '';
   return failed(
-    `${role} needs, but is denied: ${denied.join(', ')}`,
+    `${role} needs, but is denied: ${denied.slice(0, MAX_NAMED).join(', ')}${more}`,
     `Attach the policy of \`tenure table print ${flags.join(' ')}\`. If it is attached, look for a deny in ` +
       "the table's, the VPC endpoint's or the organization's policies.",
   );

@@ -28,11 +28,15 @@ export class Scratch {
   readonly #keys = new Set<string>();
   #partition: Promise<string> | undefined;
 
-  /** @param access what the role should be allowed on this table */
+  /**
+   * @param access what the role should be allowed on this table
+   * @param leavesNothing whether to write only where the role may also delete
+   */
   constructor(
     readonly client: Sender,
     readonly tableName: string,
     readonly access: readonly Access[],
+    private readonly leavesNothing: boolean,
   ) {}
 
   /** The attribute that lets the TTL delete an item. */
@@ -42,7 +46,7 @@ export class Scratch {
 
   /** A partition key that matches a policy's pattern. */
   partitionLike(pattern: string): string {
-    return pattern.replace('*', `doctor-${this.#id}`);
+    return pattern.replace('*', `doctor-${this.#id}`).replace('?', '0');
   }
 
   /** The key of an item that does not exist until the doctor writes it. */
@@ -84,14 +88,19 @@ export class Scratch {
       const record = (deleted: boolean) =>
         written.push({ table: this.tableName, pk: Key.pk!.S!, sk: Key.sk!.S!, deleted });
       try {
-        const command = new DeleteItemCommand({ TableName: this.tableName, Key, ReturnValues: 'ALL_OLD' });
-        if ((await sendCommand(this.client, command)).Attributes !== undefined) record(true);
+        if (await this.#delete(Key)) record(true);
       } catch {
         const expiry = await this.update(Key, [present('pk')], {}).catch(() => undefined);
         if (expiry?.applied !== false) record(false);
       }
     }
     return written;
+  }
+
+  /** @returns whether the item existed */
+  async #delete(Key: Item): Promise<boolean> {
+    const command = new DeleteItemCommand({ TableName: this.tableName, Key, ReturnValues: 'ALL_OLD' });
+    return (await sendCommand(this.client, command)).Attributes !== undefined;
   }
 
   async #findPartition(): Promise<string> {
@@ -101,6 +110,7 @@ export class Scratch {
       const pk = partitions.shift()!;
       const key = this.keyIn(pk, 'probe');
       try {
+        if (this.leavesNothing) await this.#delete(key);
         if ((await this.update(key, [present('pk')], {})).applied) this.track(key);
         return pk;
       } catch (error) {

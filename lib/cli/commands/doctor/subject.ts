@@ -1,4 +1,4 @@
-/** The subject of the doctor's checks: an election, a cluster, a pool, a cell, or only the elections table. */
+/** The subject of the doctor's checks: an election, a lock, a cluster, a pool, a cell, or only the elections table. */
 import { show } from '../../../base/errors.js';
 import { MAX_LEASE_MS } from '../../../lease/timing.js';
 import type { Access } from '../../../names/access.js';
@@ -11,6 +11,7 @@ import { ROLE_GROUPS } from '../local/print/template.js';
 
 export interface SubjectFlags {
   readonly election?: string;
+  readonly lock?: string;
   readonly cluster?: string;
   readonly pool?: string;
   readonly cell?: string;
@@ -22,6 +23,7 @@ export interface SubjectFlags {
 /** The default role and lease of each kind. */
 const KINDS = {
   election: { role: 'candidate', leaseMs: 10_000 },
+  lock: { role: 'lock', leaseMs: 10_000 },
   cluster: { role: 'member', leaseMs: 30_000 },
   pool: { role: 'worker', leaseMs: 30_000 },
   cell: { role: 'gateway', leaseMs: 3_000 },
@@ -49,7 +51,7 @@ export async function subjectOf(flags: SubjectFlags, connection: Connection): Pr
   const leaseMs = flags.lease === undefined ? KINDS[kind ?? 'election'].leaseMs : leaseOf(flags.lease);
   const tables = [{ kind: connection.tableKind, name: connection.tableName }];
   if (kind === undefined) {
-    if (flags.role !== undefined) throw usage('--role needs --election, --cluster, --pool or --cell.');
+    if (flags.role !== undefined) throw usage('--role needs --election, --lock, --cluster, --pool or --cell.');
     return { kind, name: undefined, roles: [], access: [], leaseMs, tables };
   }
   const name = flags[kind]!;

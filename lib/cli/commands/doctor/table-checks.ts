@@ -16,12 +16,14 @@ import { type Check, failed, passed, type Result, warning } from './findings.js'
 export interface ExaminedTable {
   readonly kind: TableKind;
   readonly name: string;
+  /** Whether it is examined for locks, which need a TTL and no stream. */
+  readonly isForLocks: boolean;
   /** Rejects if the role may not describe it. */
   describe(): Promise<TableDescription>;
 }
 
 export function tableChecks(client: Sender, table: ExaminedTable): Check[] {
-  const { kind, name, describe } = table;
+  const { kind, name, isForLocks, describe } = table;
   const described = (judge: (description: TableDescription, kind: TableKind) => Result) => async () =>
     judge(await describe(), kind);
   const checks: Record<string, Check['run']> = {
@@ -29,7 +31,7 @@ export function tableChecks(client: Sender, table: ExaminedTable): Check[] {
     replicas: described(replicas),
     ttl: () => ttl(client, table),
     ...(kind === 'tasks' && { index: described(index) }),
-    ...(kind === 'elections' && { stream: described(stream) }),
+    ...(kind === 'elections' && !isForLocks && { stream: described(stream) }),
     backups: () => backups(client, name),
     'deletion-protection': described(deletionProtection),
     throughput: described(throughput),
@@ -61,7 +63,11 @@ function replicas(table: TableDescription): Result {
 async function ttl(client: Sender, table: ExaminedTable): Promise<Result> {
   const expected = TABLES.elections.ttlAttribute;
   const { MultiRegionConsistency } = await table.describe().catch((): TableDescription => ({}));
-  if (MultiRegionConsistency === 'STRONG') return passed('a multi-Region strongly consistent table has no TTL');
+  if (MultiRegionConsistency === 'STRONG') {
+    const fact = 'a multi-Region strongly consistent table has no TTL';
+    const remedy = 'Unused locks will stay. If they have many keys, give them a table in one Region.';
+    return table.isForLocks ? warning(fact, remedy) : passed(fact);
+  }
   const found = await ttlAttributeOf(client, table.name);
   if (found === expected) return passed(`the TTL is on ${expected}`);
   if (found !== undefined)

@@ -28,11 +28,12 @@ export function registerTable(program: Command, toAction: ToAction): void {
         'constructs, which add backups and deletion protection (see docs/reference/deployment.md).',
     )
     .option('--stream', 'enable the stream of an existing table, for `tenure history`')
+    .option('--no-stream', 'create it without a stream, as for a table that holds only locks')
     .option('--tasks', 'create the tasks table instead, without a stream')
     .option('--cells', 'create the cells table instead, without a stream')
     .addHelpText(
       'after',
-      `\nExamples:\n  $ tenure table create --endpoint http://127.0.0.1:8000\n  $ tenure table create --table tenure --stream\n  $ tenure table create --tasks`,
+      `\nExamples:\n  $ tenure table create --endpoint http://127.0.0.1:8000\n  $ tenure table create --table tenure --stream\n  $ tenure table create --table locks --no-stream\n  $ tenure table create --tasks`,
     );
   creation.action(
     toAction<CreateOptions>((call) => {
@@ -60,7 +61,7 @@ async function createForCells(call: CommandCall<CreateOptions>): Promise<number>
 async function create(call: CommandCall<CreateOptions>): Promise<number> {
   const { options, connection } = call;
   const { client, tableName } = connection;
-  const warning = await ensureLeaseTable(client, tableName, true);
+  const warning = await ensureLeaseTable(client, tableName, options.stream !== false);
   let stream = await streamOf(connection);
   if (stream === undefined && options.stream) {
     const StreamSpecification = { StreamEnabled: true, StreamViewType: 'NEW_AND_OLD_IMAGES' } as const;

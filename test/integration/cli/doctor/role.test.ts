@@ -2,9 +2,10 @@
 import { describe, expect } from 'vitest';
 import { Election } from '../../../../lib/election/election.js';
 import { engineEnv } from '../../../../lib/local/engine/engine.js';
+import { Mutex } from '../../../../lib/recipes/index.js';
 import { Cluster } from '../../../../lib/tasks/cluster/index.js';
 import { Workforce } from '../../../../lib/tasks/workforce/index.js';
-import { losesConditions, refuses } from '../../../support/dynamo-rules/defects.js';
+import { describedAs, GLOBAL_TABLE, losesConditions, refuses } from '../../../support/dynamo-rules/defects.js';
 import { Tenure } from '../cli.js';
 import { tenure } from '../in-process.js';
 import { type Account, type Conditions, summaryOf, test } from './doctor.js';
@@ -81,6 +82,52 @@ describe.concurrent('under exactly the printed policy', () => {
     expect(tasks!.remedy).toContain(
       '`tenure table print --tasks --grant worker=shop/sums --grant submitter=shop/sums`',
     );
+  });
+});
+
+describe.concurrent('--lock', () => {
+  const LOCK = ['--lock', 'orders'];
+
+  test('passes under the printed policy, names no item of a lock, and leaves nothing', async ({ account }) => {
+    await account.createTables();
+    const { client, table: tableName } = account;
+    await using _held = await new Mutex({ name: 'orders', key: '17', tableName, client, leaseMs: 900_000 }).acquire();
+    const live = await account.items();
+    const policy = account.printedPolicy('elections', 'lock=orders');
+    const { code, report, findings, found } = await account.doctor(LOCK, { policy });
+    expect([code, report.written, await account.items()]).toEqual([0, [], live]);
+    expect(found('role.allowed')).toMatch(/none is denied/);
+    expect(found('safety.one-winner')).toBe('the role may not use dynamodb:DeleteItem');
+    expect(Object.keys(findings).filter((id) => !/^(table|safety)\./.test(id))).toEqual([]);
+    const named = account.requests.flatMap(({ accesses }) => accesses.flatMap(({ item }) => item.sk?.S ?? []));
+    expect(named.filter((sk) => !sk.startsWith('doctor#'))).toEqual([]);
+  });
+
+  test.for([
+    ['candidate=mutex.orders', 'GetItem on election#lock#orders#*, GetItem on election#lock.orders'],
+    ['lock=orders2', 'and 37 more'],
+  ] as const)('fails under %s', async ([grant, denied], { account }) => {
+    await account.createTables();
+    const { code, report } = await account.doctor(LOCK, { policy: account.printedPolicy('elections', grant) });
+    expect([code, report.checks.find(({ id }) => id === 'role.allowed')]).toMatchObject([
+      1,
+      { found: expect.stringContaining(denied), remedy: expect.stringContaining('table print --grant lock=orders`') },
+    ]);
+  });
+
+  test("passes every check with an administrator's role, and asks for no stream", async ({ account }) => {
+    await account.createTables();
+    const { findings, found } = await account.doctor(LOCK);
+    expect([findings, found('table.stream'), await account.items()]).toEqual([{}, undefined, []]);
+  });
+
+  test.for([
+    [{}, 'the TTL is off'],
+    [{ ...GLOBAL_TABLE, MultiRegionConsistency: 'STRONG' }, 'a multi-Region strongly consistent table has no TTL'],
+  ] as const)('warns of a missing TTL: %j', async ([description, text], { account }) => {
+    await account.createOther(account.table, 'elections');
+    const { findings, found } = await account.doctor(LOCK, { defects: [describedAs(() => description)] });
+    expect([findings, found('table.ttl')]).toEqual([{ 'table.ttl': 'warning' }, text]);
   });
 });
 
@@ -186,6 +233,7 @@ describe.concurrent('the report', () => {
 
   test.for([
     [['--election', 'a', '--cell', 'b'], '--election and --cell cannot be combined'],
+    [['--lock', 'orders*'], '--lock must be 1 to 48 letters'],
     [['--pool', 'sums'], '--pool must be a cluster and a pool, as in shop/sums'],
     [['--election', 'a', '--role', 'worker'], '--role must be one of candidate, observer,'],
     [['--role', 'candidate'], '--role needs --election'],

@@ -1,6 +1,6 @@
 /** `tenure table create` calls no table ready that is unsafe, or that an earlier run left unfinished. */
 import { describe, expect } from 'vitest';
-import { createTable, ttlAttributeOf } from '../../../../lib/dynamo/table.js';
+import { createTable, describeTable, ttlAttributeOf } from '../../../../lib/dynamo/table.js';
 import { engineClient } from '../../../../lib/local/engine/engine.js';
 import { createWorkTable } from '../../../../lib/tasks/workforce/tasks/work-table.js';
 import { describedAs, GLOBAL_TABLE, refuses } from '../../../support/dynamo-rules/defects.js';
@@ -9,6 +9,14 @@ import { type Account, type Conditions, test } from './doctor.js';
 
 const create = async (account: Account, flags: readonly string[], conditions?: Conditions) =>
   tenure('table', 'create', ...flags, '--table', account.table, '--endpoint', await account.endpoint(conditions));
+
+test('--no-stream creates a table for locks: with the TTL, and without a stream', async ({ account }) => {
+  const { client, table, engine } = account;
+  const created = await tenure('table', 'create', '--no-stream', '--table', table, '--endpoint', engine);
+  expect(created).toEqual({ code: 0, out: expect.stringContaining('is ready; it has no stream'), err: '' });
+  expect((await describeTable(client, table))!.StreamSpecification?.StreamEnabled).toBeFalsy();
+  expect(await ttlAttributeOf(client, table)).toBe('expiresAt');
+});
 
 describe.concurrent('global tables', () => {
   test.for([[[]], [['--tasks']], [['--cells']]])('an ordinary one is refused: %j', async ([flags], { account }) => {

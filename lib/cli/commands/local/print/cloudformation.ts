@@ -1,11 +1,11 @@
 /** A table and its policies as a CloudFormation template. It uses no short-form tags, so any YAML parser reads it. */
-import { TABLES, type TableDefinition, type TableKind, tableSchema } from '../../../../names/tables.js';
+import { type TableDefinition, type TableKind, tableSchema } from '../../../../names/tables.js';
 import { policyDocument, statementsOf, type Template } from './template.js';
 
 const logicalId = (words: readonly string[]): string =>
   words.map((word) => word.charAt(0).toUpperCase() + word.slice(1)).join('');
 
-export function cloudFormationOf({ kind, tableName, electionsTable, policies }: Template): object {
+export function cloudFormationOf({ kind, definition, tableName, electionsTable, policies }: Template): object {
   const tableId = logicalId([kind, 'table']);
   const arnOf = (table: TableKind, suffix: string) => {
     if (table === kind && suffix === '') return { 'Fn::GetAtt': [tableId, 'Arn'] };
@@ -13,7 +13,7 @@ export function cloudFormationOf({ kind, tableName, electionsTable, policies }: 
     if (electionsTable.startsWith('arn:')) return electionsTable;
     return { 'Fn::Sub': `arn:\${AWS::Partition}:dynamodb:\${AWS::Region}:\${AWS::AccountId}:table/${electionsTable}` };
   };
-  const resources: Record<string, object> = { [tableId]: tableResource(tableName, TABLES[kind]) };
+  const resources: Record<string, object> = { [tableId]: tableResource(tableName, definition) };
   for (const policy of policies) {
     resources[logicalId(policy.id)] = {
       Type: 'AWS::IAM::ManagedPolicy',

@@ -1,6 +1,7 @@
 /** `tenure table print`: a production table and its policies, for deployments without the CDK. It sends no request. */
 import { type Command, Option } from 'commander';
 import { plainTableName } from '../../../../dynamo/table-name.js';
+import { TABLES } from '../../../../names/tables.js';
 import type { ToAction } from '../../../command.js';
 import { EXIT, usage } from '../../../failure.js';
 import { checkTableName, defaultTable } from '../../../tables.js';
@@ -11,6 +12,7 @@ import { terraformLines } from './terraform.js';
 interface PrintOptions {
   readonly format: 'cloudformation' | 'terraform';
   readonly grant?: readonly string[];
+  readonly stream: boolean;
   readonly tasks?: boolean;
   readonly cells?: boolean;
   readonly electionsTable?: string;
@@ -35,6 +37,7 @@ export function registerPrint(table: Command, toAction: ToAction): void {
         'worker and submitter with --tasks; gateway with --cells)',
       (grant: string, earlier: readonly string[] = []) => [...earlier, grant],
     )
+    .option('--no-stream', 'leave out the stream, as for a table that holds only locks')
     .option('--tasks', 'print the tasks table instead')
     .option('--cells', 'print the cells table instead')
     .option(
@@ -47,14 +50,16 @@ export function registerPrint(table: Command, toAction: ToAction): void {
 Examples:
   $ tenure table print --grant candidate=billing > tenure.yaml
   $ tenure table print --format terraform --grant candidate=billing --grant observer > tenure.tf
+  $ tenure table print --table locks --no-stream --grant lock=orders
   $ tenure table print --tasks --grant worker=shop/sums --grant submitter=shop/sums`,
     )
     .action(
       toAction<PrintOptions>(async ({ options, connection: { tableKind: kind, tableName }, print, json }) => {
-        const { format, tasks, cells, grant = DEFAULT_GRANTS[kind] } = options;
+        const { format, stream, tasks, cells, grant = DEFAULT_GRANTS[kind] } = options;
         if (tasks && cells) throw usage('--tasks and --cells cannot be combined: each prints its own table.');
         const template: Template = {
           kind,
+          definition: { ...TABLES[kind], ...(!stream && { stream: undefined }) },
           tableName: plainTableName(tableName),
           electionsTable: tasks ? electionsTableOf(options, tableName) : tableName,
           policies: [...new Set(grant)].map((one) => policyOf(one, kind)),

@@ -12,11 +12,12 @@ import {
   POOL_ROLES,
 } from '../../../../names/access.js';
 import { isLockName } from '../../../../names/locks.js';
-import type { Statement, TableKind } from '../../../../names/tables.js';
+import type { Statement, TableDefinition, TableKind } from '../../../../names/tables.js';
 import { usage } from '../../../failure.js';
 
 export interface Template {
   readonly kind: TableKind;
+  readonly definition: TableDefinition;
   readonly tableName: string;
   /** The name or ARN of the elections table, which the policies of a pool also cover. */
   readonly electionsTable: string;

@@ -2,7 +2,7 @@
  * A table and its policies as Terraform, laid out as `terraform fmt` would. It declares no provider, and its names
  * depend on the kind of table, so the files of all three kinds fit in one existing module.
  */
-import { TABLE_KEY, TABLES, type TableDefinition, type TableKind, tableSchema } from '../../../../names/tables.js';
+import { TABLE_KEY, type TableDefinition, type TableKind, tableSchema } from '../../../../names/tables.js';
 import { policyDocument, statementsOf, type Template } from './template.js';
 
 /** An expression, written as it is. */
@@ -10,7 +10,7 @@ class Expression {
   constructor(readonly text: string) {}
 }
 
-export function terraformLines({ kind, tableName, electionsTable, policies }: Template): string[] {
+export function terraformLines({ kind, definition, tableName, electionsTable, policies }: Template): string[] {
   const name = `tenure_${kind}`;
   const arn = `aws_dynamodb_table.${name}.arn`;
   const arnOf = (table: TableKind, suffix: string) => {
@@ -19,7 +19,6 @@ export function terraformLines({ kind, tableName, electionsTable, policies }: Te
     // The same account and Region. A data source would need the table to exist when the plan is made.
     return new Expression(`"\${split("/", ${arn})[0]}/${electionsTable}"`);
   };
-  const definition: TableDefinition = TABLES[kind];
   const resources = [tableResource(name, tableName, definition)];
   if (definition.resourcePolicy) {
     const policy = jsonencode(policyDocument(definition.resourcePolicy));
