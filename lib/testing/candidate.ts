@@ -1,10 +1,20 @@
+import { checkMs } from '../base/option-checks.js';
+import { randomOf } from '../base/random.js';
 import { type Wait, waitOn } from '../base/wait.js';
 import { Election } from '../election/election.js';
 import type { ElectionOptions } from '../election/options.js';
+import type { LockOptions, RecipeEffects } from '../recipes/context.js';
+import { Mutex } from '../recipes/mutex.js';
+import { ReadWriteLock } from '../recipes/read-write-lock.js';
+import { Semaphore, type SemaphoreOptions } from '../recipes/semaphore.js';
 import { SimulatedStore } from '../simulation/election/store.js';
 import { SimulatedHost } from '../simulation/kernel/machine.js';
 import { type Link, type Networked, SimulatedConnection } from '../simulation/kernel/network.js';
+import type { MemoryLocks } from './lock-table.js';
 import type { MemoryRuns } from './run-store.js';
+
+/** The options of a test candidate's lock: those of the real one, without its id and AWS resources. */
+export type TestLockOptions = Omit<LockOptions, 'id' | 'tableName' | 'client'>;
 
 /** A simulated candidate process, and the faults that a test can inject into it. Create it with `world.candidate()`. */
 export class TestCandidate {
@@ -15,27 +25,88 @@ export class TestCandidate {
    * @example await wait(1_000, undefined, { signal: leadership.signal });
    */
   readonly wait: Wait;
+  /**
+   * `AbortSignal.timeout()` on the virtual clock.
+   * @example await mutex.acquire({ signal: timeout(5_000) });
+   */
+  readonly timeout: (ms: number) => AbortSignal;
   readonly #machine: SimulatedHost;
   readonly #link: Link = { sends: true, hears: true };
-  readonly #store: SimulatedStore;
+  /** One for all of its locks, whose callers share a queue and a memory of holders as those of a process do. */
+  readonly #lockEffects: RecipeEffects;
+  #losesReply = false;
 
   /** @internal */
-  constructor(network: Networked, memoryRuns: MemoryRuns, options: ElectionOptions) {
+  constructor(network: Networked, memoryRuns: MemoryRuns, locks: MemoryLocks, options: ElectionOptions) {
     this.#machine = new SimulatedHost(network.world, 1, 0);
-    this.#store = new SimulatedStore(network, this.#machine, this.#link);
+    const store = this.#storeOn(network);
     const { clock, chance } = this.#machine;
     const reads = new SimulatedConnection(network, this.#machine, this.#link); // which `loseReply()` does not affect
     const runs = memoryRuns.storeOver(
       (serve) => reads.request('read', undefined, serve),
-      (serve) => this.#store.send(serve),
+      (serve) => store.send(serve),
     );
-    this.election = new Election(options, { store: this.#store, roster: this.#store.roster, runs, clock, chance });
+    this.election = new Election(options, { store, roster: store.roster, runs, clock, chance });
     this.wait = waitOn(clock);
+    this.timeout = (ms) => {
+      const controller = new AbortController();
+      const reason = new DOMException('The operation was aborted due to timeout', 'TimeoutError');
+      clock.after(checkMs('timeout()', ms, 0, 2 ** 32 - 1), () => controller.abort(reason));
+      return controller.signal;
+    };
+    this.#lockEffects = {
+      clock,
+      chance: randomOf(chance),
+      client: { send: () => Promise.reject(new Error('A test candidate has no DynamoDB client.')) },
+      lockTable: {
+        storeAt: (place) => this.#storeOn({ ...network, table: locks.tableAt(place) }),
+        leasesAt: (place) => reads.request('read', undefined, () => locks.leasesAt(place)),
+      },
+    };
+  }
+
+  #storeOn(network: Networked): SimulatedStore {
+    const store = new SimulatedStore(network, this.#machine, this.#link);
+    store.script = (kind) => {
+      if (kind === 'read' || !this.#losesReply) return undefined;
+      this.#losesReply = false;
+      return { landsAfterMs: 1, answers: false, breaksAfterMs: 2 };
+    };
+    return store;
   }
 
   /** The candidate's id. */
   get id(): string {
     return this.election.id;
+  }
+
+  /**
+   * The real `Mutex` in this process, on the simulated table and clock.
+   * @param options see {@link TestLockOptions}
+   * @throws TenureError `BadOption`
+   */
+  mutex(options: TestLockOptions): Mutex {
+    return new Mutex({ ...options, ...this.#identity }, this.#lockEffects);
+  }
+
+  /**
+   * The real `Semaphore`, as for {@link mutex}.
+   * @param options those of a mutex, and `permits`
+   */
+  semaphore(options: TestLockOptions & Pick<SemaphoreOptions, 'permits'>): Semaphore {
+    return new Semaphore({ ...options, ...this.#identity }, this.#lockEffects);
+  }
+
+  /**
+   * The real `ReadWriteLock`, as for {@link mutex}.
+   * @param options see {@link TestLockOptions}
+   */
+  readWriteLock(options: TestLockOptions): ReadWriteLock {
+    return new ReadWriteLock({ ...options, ...this.#identity }, this.#lockEffects);
+  }
+
+  get #identity(): Pick<LockOptions, 'id' | 'tableName'> {
+    return { id: this.id, tableName: 'in-memory' };
   }
 
   /** Kills the process, as SIGKILL does. It sends nothing more, and its promises never settle. */
@@ -65,11 +136,7 @@ export class TestCandidate {
 
   /** Applies the next write, such as an acquisition or a heartbeat, but drops its reply. */
   loseReply(): void {
-    this.#store.script = (kind) => {
-      if (kind === 'read') return undefined;
-      this.#store.script = () => undefined;
-      return { landsAfterMs: 1, answers: false, breaksAfterMs: 2 };
-    };
+    this.#losesReply = true;
   }
 
   /**

@@ -1,7 +1,7 @@
 /**
- * `tenure/testing`: in-memory elections on a virtual clock, for unit tests of your own code.
+ * `tenure/testing`: in-memory elections and locks on a virtual clock, for unit tests of your own code.
  * @module
  */
 
-export { TestCandidate } from './candidate.js';
+export { TestCandidate, type TestLockOptions } from './candidate.js';
 export { type TestOptions, TestWorld, type TestWorldOptions } from './world.js';

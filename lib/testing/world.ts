@@ -6,6 +6,7 @@ import { Table } from '../simulation/election/table.js';
 import type { Networked } from '../simulation/kernel/network.js';
 import { Scheduler } from '../simulation/kernel/scheduler.js';
 import { TestCandidate } from './candidate.js';
+import { MemoryLocks } from './lock-table.js';
 import { MemoryRuns } from './run-store.js';
 
 /** The interval at which `until()` checks its condition, in virtual ms. */
@@ -22,8 +23,8 @@ export interface TestWorldOptions {
 export type TestOptions = Omit<Partial<ElectionOptions>, 'id' | 'tableName' | 'client' | 'noticeQueueUrl'>;
 
 /**
- * One in-memory election for unit tests. The candidates run the real code, and a ten-second failover takes
- * milliseconds. Virtual time advances only while you await {@link pass}, {@link until} or {@link nextLeader}.
+ * One in-memory election, and any number of locks, for unit tests. The candidates run the real code, and a ten-second failover takes
+ * milliseconds. Virtual time advances only while you await {@link pass}, {@link until}, {@link settle} or {@link nextLeader}.
  *
  * @example
  * const world = new TestWorld();
@@ -36,12 +37,14 @@ export class TestWorld {
   readonly #world: Scheduler;
   readonly #network: Networked & { readonly table: Table };
   readonly #runs = new MemoryRuns();
+  readonly #locks: MemoryLocks;
   #term = 0;
   #newest: { readonly term: number; readonly leader: TestCandidate } | undefined;
 
   /** @param options see {@link TestWorldOptions} */
   constructor({ seed = 1 }: TestWorldOptions = {}) {
     this.#world = new Scheduler(new SeededRandom(seed));
+    this.#locks = new MemoryLocks(this.#world);
     const table = new Table(this.#world, () => {});
     const settings = faultFree(USUAL_LEASE_MS);
     this.#network = { world: this.#world, table, settings, ceased: { faults: true }, injected: {} };
@@ -59,6 +62,7 @@ export class TestWorld {
   /** Starts or ends an outage. */
   set outage(isOn: boolean) {
     this.#network.table.outage = isOn;
+    this.#locks.setOutage(isOn);
   }
 
   /**
@@ -69,7 +73,7 @@ export class TestWorld {
    * @throws TenureError `BadOption`
    */
   candidate(id: string, options: TestOptions = {}): TestCandidate {
-    const candidate = new TestCandidate(this.#network, this.#runs, {
+    const candidate = new TestCandidate(this.#network, this.#runs, this.#locks, {
       name: 'test',
       ...options,
       id,
@@ -102,6 +106,23 @@ export class TestWorld {
       if (this.#world.now >= end) throw new Error(`Timed out after ${limitMs} virtual ms: ${holds} is still false.`);
       await this.pass(STEP_MS);
     }
+  }
+
+  /**
+   * Advances virtual time until a promise settles, and returns its result. Awaiting a lock by itself would hang.
+   *
+   * @param promise a call that waits for the simulated table or clock
+   * @param limitMs the timeout, in virtual ms. Default 600 000
+   * @throws the promise's rejection, or Error on timeout
+   * @example const lease = await world.settle(ada.mutex({ name: 'orders', key: '17' }).acquire());
+   */
+  async settle<T>(promise: Promise<T>, limitMs?: number): Promise<T> {
+    let hasSettled = false;
+    void Promise.allSettled([promise]).then(() => {
+      hasSettled = true;
+    });
+    await this.until(() => hasSettled, limitMs);
+    return promise;
   }
 
   /**

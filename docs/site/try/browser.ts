@@ -39,6 +39,7 @@ export class AsyncResource {
     return run();
   }
 }
+export { Unavailable as AsyncLocalStorage };
 export const hostname = () => 'browser';
 /** The simulation uses the result only to measure sizes. */
 export const marshall = (item: object) =>

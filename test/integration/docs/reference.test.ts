@@ -64,7 +64,10 @@ const IMPORTS: Record<string, string> = {
   'opentelemetry.md':
     "import { instrumentElections, instrumentTasks } from 'tenure/opentelemetry';\n" +
     'declare const me: any, handler: any;\n',
-  'testing.md': "import { TestWorld } from 'tenure/testing';\n",
+  'testing.md':
+    "import { type TestCandidate, TestWorld } from 'tenure/testing';\n" +
+    "declare const world: TestWorld, ada: TestCandidate, mutex: import('tenure/recipes').Mutex;\n" +
+    "declare const timeout: TestCandidate['timeout'];\n",
   'http.md': "import { leaseApi, openApiDocument, startAgent } from 'tenure/http';\n",
 };
 

@@ -6,6 +6,7 @@ import { TestWorld } from 'tenure/testing';
 import { describe, expect, test } from 'vitest';
 import { sendInvoices } from '../../../examples/testing/invoices.js';
 import '../../../examples/testing/job.js';
+import '../../../examples/testing/locks.js';
 import '../../../examples/testing/vitest.js';
 
 test('with node:test', async () => {

@@ -39,6 +39,7 @@ test.each([
   ['lib/serverless/index.js', 10, [CLIENT]],
   ['lib/tasks/workforce/index.js', 25, [CLIENT]],
   ['lib/cloud/index.js', 15, ['aws-cdk-lib', 'constructs']],
+  ['lib/testing/index.js', 15, [CLIENT]],
   ['lib/opentelemetry/index.js', 10, ['@opentelemetry/api']],
   ['lib/cli/process/deadline-enforcer.js', 3, []],
   ['bin/tenure.js', 30, [CLIENT, 'commander']],

@@ -1,0 +1,104 @@
+/** The locks of `tenure/testing`, under each of its faults. */
+import { expect, test } from 'vitest';
+import type { TenureError } from '../../../lib/base/errors.js';
+import { type TestCandidate, TestWorld } from '../../../lib/testing/index.js';
+
+const ORDER = { name: 'orders', key: 'user:42' };
+
+function scene() {
+  const world = new TestWorld();
+  return { world, ada: world.candidate('ada'), ben: world.candidate('ben'), cy: world.candidate('cy') };
+}
+
+test('a mutex excludes only callers with the same name and key in the same world', async () => {
+  const { world, ada, ben } = scene();
+  await world.settle(ada.mutex(ORDER).acquire());
+  expect(await world.settle(ben.mutex(ORDER).tryAcquire())).toBeUndefined();
+  for (const other of [{ ...ORDER, key: 'user:43' }, { ...ORDER, name: 'users' }, { name: 'orders' }]) {
+    expect(await world.settle(ben.mutex(other).tryAcquire())).toBeDefined();
+  }
+  const second = scene();
+  expect(await second.world.settle(second.ada.mutex(ORDER).tryAcquire())).toBeDefined();
+});
+
+test('a semaphore admits as many holders as it has permits', async () => {
+  const { world, ada, ben, cy } = scene();
+  const take = (one: TestCandidate) => world.settle(one.semaphore({ ...ORDER, permits: 2 }).tryAcquire());
+  const first = await take(ada);
+  expect(await take(ben)).toBeDefined();
+  expect(await take(cy)).toBeUndefined();
+  await world.settle(first!.release());
+  expect(await take(cy)).toBeDefined();
+});
+
+test('a writer waits for every reader, and for a killed one until its lease expires', async () => {
+  const { world, ada, ben, cy } = scene();
+  await world.settle(ada.readWriteLock(ORDER).readLock.acquire());
+  const second = await world.settle(ben.readWriteLock(ORDER).readLock.acquire());
+  await world.settle(second.release());
+  expect(await world.settle(cy.readWriteLock(ORDER).writeLock.tryAcquire({ waitMs: 30_000 }))).toBeUndefined();
+  ada.kill();
+  const killedAt = world.nowMs;
+  await world.settle(cy.readWriteLock(ORDER).writeLock.acquire(), 12_000);
+  expect(world.nowMs - killedAt).toBeGreaterThan(6_000);
+});
+
+test.each(['kill', 'pause', 'cutOff'] as const)('after %s(), short waits get the lock in one lease', async (fault) => {
+  const { world, ada, ben } = scene();
+  const first = await world.settle(ada.mutex(ORDER).acquire());
+  ada[fault]();
+  const faultAt = world.nowMs;
+  const attempt = () => ben.mutex(ORDER).acquire({ signal: ben.timeout(1_000) });
+  let token: number | undefined;
+  while (token === undefined && world.nowMs - faultAt < 13_000) {
+    token = (await world.settle(attempt()).catch(() => undefined))?.token;
+  }
+  expect(token).toBe(first.token + 1);
+  expect(world.nowMs - faultAt).toBeGreaterThan(10_000);
+  expect(first.remainingMs()).toBe(0);
+});
+
+test('an outage ends a held lease, and also affects keys that are first used during it', async () => {
+  const { world, ada, ben } = scene();
+  const lease = await world.settle(ada.mutex(ORDER).acquire());
+  world.outage = true;
+  const fresh = ben.mutex({ ...ORDER, key: 'new' });
+  await expect(world.settle(fresh.tryAcquire())).rejects.toMatchObject({ code: 'RequestFailed' });
+  await world.pass(10_000);
+  expect(lease.signal.aborted).toBe(true);
+  world.outage = false;
+  expect(await world.settle(fresh.tryAcquire())).toBeDefined();
+});
+
+test("loseReply() drops the reply to one of a lock's writes", async () => {
+  const { world, ada } = scene();
+  const errors: string[] = [];
+  const lease = await world.settle(ada.mutex({ ...ORDER, onError: ({ code }) => errors.push(code) }).acquire());
+  ada.loseReply();
+  await world.pass(30_000);
+  expect(errors).toEqual(['RequestFailed']);
+  expect(lease.signal.aborted).toBe(false);
+});
+
+test('timeout() ends a wait in virtual time with the error of AbortSignal.timeout(), which names the holder', async () => {
+  const { world, ada, ben } = scene();
+  const { token } = await world.settle(ada.mutex(ORDER).acquire());
+  const startedAt = world.nowMs;
+  const waiting = ben.mutex(ORDER).acquire({ signal: ben.timeout(90_000) });
+  const error = await world.settle(waiting).catch((reason) => reason);
+  expect(error.name).toBe('TimeoutError');
+  expect((error.cause as TenureError).details.holders).toEqual([{ id: 'ada', term: token }]);
+  expect(world.nowMs - startedAt).toBeCloseTo(90_000, -2);
+});
+
+test('the callers of one candidate get the lock in the order of their calls', async () => {
+  const { world, ada } = scene();
+  const order: number[] = [];
+  const callers = [0, 1, 2, 3, 4, 5, 6, 7];
+  await world.settle(Promise.all(callers.map((n) => ada.mutex(ORDER).run(() => order.push(n)))));
+  expect(order).toEqual(callers);
+});
+
+test('settle() rejects if the promise stays pending', async () => {
+  await expect(new TestWorld().settle(new Promise(() => {}), 1_000)).rejects.toThrow('Timed out after 1000 virtual ms');
+});
