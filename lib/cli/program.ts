@@ -29,6 +29,7 @@ import { registerConsole } from './commands/local/console.js';
 import { registerDev } from './commands/local/dev.js';
 import { registerSimulate } from './commands/local/simulate/simulate.js';
 import { registerTable } from './commands/local/table.js';
+import { registerLock } from './commands/lock/lock.js';
 import { registerPause } from './commands/tasks/pause.js';
 import { registerPools } from './commands/tasks/pools.js';
 import { registerSubmit } from './commands/tasks/submit.js';
@@ -54,6 +55,7 @@ const COMMANDS: Readonly<Record<string, readonly RegisterCommand[]>> = {
     registerTransfer,
     registerRevoke,
     registerFailover,
+    registerLock,
   ],
   'Cluster Commands:': [registerMembers, registerMember, registerBrake],
   'Worker Pool Commands:': [registerSubmit, registerWork, registerPools, registerPause, registerTasks],

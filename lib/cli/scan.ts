@@ -9,6 +9,8 @@ import { unexpectedKey } from '../dynamo/table.js';
 interface ItemKind {
   /** The start of the partition key, or several. */
   readonly prefix: string | readonly string[];
+  /** Leaves out the partition keys that start with this. */
+  readonly except?: string;
   /** The sort key, or several. Default: any. */
   readonly sk?: string | readonly string[];
   /** Returns only the keys. */
@@ -21,12 +23,13 @@ interface ItemKind {
 export async function* scanItems(
   client: DynamoDBClient,
   tableName: string,
-  { prefix, sk = [], keysOnly, also = [] }: ItemKind,
+  { prefix, except, sk = [], keysOnly, also = [] }: ItemKind,
 ): AsyncGenerator<Item> {
   const sortKeys = Object.fromEntries([sk].flat().map((S, n) => [`:sk${n}`, { S }]));
   const prefixes = Object.fromEntries([prefix].flat().map((S, n) => [`:prefix${n}`, { S }]));
   const others = Object.fromEntries(also.map((name) => [`#${name}`, name]));
-  const ofPartition = Object.keys(prefixes).map((name) => `begins_with(#pk, ${name})`);
+  const exception = except === undefined ? '' : ' AND NOT begins_with(#pk, :except)';
+  const ofPartition = Object.keys(prefixes).map((name) => `begins_with(#pk, ${name})${exception}`);
   const ofSortKey = Object.keys(sortKeys).join(', ');
   // AND binds more tightly than OR, and DynamoDB rejects redundant parentheses.
   const filter = ofPartition.map((test) => (ofSortKey ? `#sk IN (${ofSortKey}) AND ${test}` : test)).join(' OR ');
@@ -38,7 +41,11 @@ export async function* scanItems(
         FilterExpression: filter,
         ...(keysOnly && { ProjectionExpression: ['#pk', '#sk', ...Object.keys(others)].join(', ') }),
         ExpressionAttributeNames: { '#pk': 'pk', ...((keysOnly || ofSortKey) && { '#sk': 'sk' }), ...others },
-        ExpressionAttributeValues: { ...sortKeys, ...prefixes },
+        ExpressionAttributeValues: {
+          ...sortKeys,
+          ...prefixes,
+          ...(except !== undefined && { ':except': { S: except } }),
+        },
         ExclusiveStartKey: from,
       }),
     ),

@@ -10,5 +10,8 @@ export const MAX_LOCK_KEY_BYTES = 1_024;
 export const isLockName = (name: unknown): name is string =>
   typeof name === 'string' && /^[A-Za-z0-9._-]{1,48}$/.test(name);
 
+/** The start of the partition keys of all keyed locks. */
+export const KEYED_LOCK_PREFIX = 'election#lock#';
+
 /** The partition of a keyed lock. A name has no `#`, so different names and keys never share one. */
-export const lockPartition = (name: string, key: string): string => `election#lock#${name}#${key}`;
+export const lockPartition = (name: string, key: string): string => `${KEYED_LOCK_PREFIX}${name}#${key}`;

@@ -19,6 +19,9 @@ export interface PermitKeys {
   readonly place: LeaseKeys;
 }
 
+/** The maximum number of permits of a semaphore. */
+export const MAX_PERMITS = 100;
+
 /** DynamoDB stores UTF-8, in which all unpaired surrogates would become the same character. */
 const UNPAIRED_SURROGATE = /\p{Surrogate}/u;
 

@@ -5,7 +5,7 @@ import { checkInteger } from '../base/option-checks.js';
 import { LOCK_OPTIONS, type LockOptions, type RecipeContext, type RecipeEffects, recipeContext } from './context.js';
 import { FencedLease } from './lease.js';
 import { Lock } from './lock.js';
-import { lockTitle, permitKeys } from './lock-keys.js';
+import { lockTitle, MAX_PERMITS, permitKeys } from './lock-keys.js';
 import { Permit, type SeenPermit, takeAny } from './permit.js';
 
 /** Options of a {@link Semaphore}. */
@@ -35,7 +35,7 @@ export class Semaphore extends Lock {
   constructor(options: SemaphoreOptions, effects: RecipeEffects);
   constructor(options: SemaphoreOptions, effects?: RecipeEffects) {
     const context = recipeContext('A Semaphore', options, [...LOCK_OPTIONS, 'permits'], effects);
-    const count = checkInteger('permits', options.permits, 1, 100);
+    const count = checkInteger('permits', options.permits, 1, MAX_PERMITS);
     const permits = Array.from({ length: count }, (_, n) => new Permit(context, permitKeys(context, n)));
     const poll = () => readAll(context, permits);
     super(context, lockTitle('semaphore', context), (waiting) => takeAny(context, waiting, poll), FencedLease, {

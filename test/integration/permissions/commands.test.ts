@@ -13,6 +13,7 @@ import { createTable, Election } from '../../../lib/index.js';
 import { engineClient } from '../../../lib/local/engine/engine.js';
 import type { Subprocess } from '../../../lib/local/process/subprocess.js';
 import { CELL_ROLES, CLUSTER_ROLES, ELECTION_ROLES, LOCK_ROLES, POOL_ROLES } from '../../../lib/names/access.js';
+import { Mutex } from '../../../lib/recipes/index.js';
 import { Cluster } from '../../../lib/tasks/cluster/index.js';
 import { NonRetryableError } from '../../../lib/tasks/workforce/index.js';
 import { CONTAINER_RUN } from '../../compat/stored/container-run.js';
@@ -84,6 +85,13 @@ async function openContainer({ client }: Account): Promise<void> {
 async function pauseJob({ client }: Account): Promise<void> {
   await using operator = new Election({ name: 'nightly', tableName: TABLES.elections, client });
   await operator.pauseJob();
+}
+
+/** Holds the mutex `orders`, and returns its token. */
+async function holdLock(account: Account, key?: string): Promise<number> {
+  const lease = await new Mutex({ name: 'orders', key, tableName: TABLES.elections, client: account.client }).acquire();
+  account.afterwards(() => lease.release());
+  return lease.token;
 }
 
 /** `shop/sums` has a worker `ada`, and the tasks `done`, `failed` and `open`. */
@@ -201,6 +209,8 @@ const SCENARIOS: Readonly<Record<string, Scenario>> = {
   revoke: after(election, 'revoke billing --term 1 --dead --yes'),
   failover: after(election, 'failover billing --yes'),
   transfer: after(election, 'transfer billing --to ben --timeout 1m'),
+  'lock status': after(holdLock, 'lock status orders'),
+  'lock revoke': async (account) => account.run(`lock revoke orders 17 --token ${await holdLock(account, '17')} --yes`),
   members: after(pool, 'members shop'),
   'members --watch': untilPrinted(pool, 'members shop --watch', 'ada'),
   'member down': after(pool, 'member down shop ada'),

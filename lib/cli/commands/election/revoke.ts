@@ -44,7 +44,7 @@ export function registerRevoke(program: Command, toAction: ToAction): void {
 async function revoke(call: CommandCall<RevokeOptions>): Promise<number> {
   const { options, connection, args } = call;
   const { dead = false } = options;
-  const term = termOf(options.term);
+  const term = termOf(options.term, '--term', 'tenure status');
   await using election = connection.election(args[0]!);
   const before = await election.leader();
   const printOutcome = outcomePrinter(call, 'revoked');
@@ -71,10 +71,11 @@ async function revoke(call: CommandCall<RevokeOptions>): Promise<number> {
   return EXIT.done;
 }
 
-function termOf(text: string): number {
+/** @param shownBy the command that shows the value of this flag */
+export function termOf(text: string, flag: string, shownBy: string): number {
   const term = /^\d+$/.test(text) ? Number(text) : 0;
   if (Number.isSafeInteger(term) && term > 0) return term;
-  throw usage(`--term must be a positive integer, as shown by \`tenure status\`, but is ${show(text)}.`);
+  throw usage(`${flag} must be a positive integer, as shown by \`${shownBy}\`, but is ${show(text)}.`);
 }
 
 const termNotActive = (term: number, status: LeaderStatus) => `term ${term} is not active; ${changeLine(status)}`;

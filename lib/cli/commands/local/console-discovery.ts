@@ -3,6 +3,7 @@ import { isClusterName, isElectionName } from '../../../base/option-checks.js';
 import type { Discovered } from '../../../console/table-source.js';
 import type { CellCatalog } from '../../../console/watched-cells.js';
 import { clusterKey, partitionKey } from '../../../lease/key.js';
+import { KEYED_LOCK_PREFIX } from '../../../names/locks.js';
 import type { Connection } from '../../connection.js';
 import { scanItems } from '../../scan.js';
 import { scanCellNames } from '../cell/list.js';
@@ -18,6 +19,7 @@ export async function discover({ client, tableName }: Connection): Promise<Disco
   const clusters = new Set<string>();
   for await (const item of scanItems(client, tableName, {
     prefix: [ELECTION, CLUSTER],
+    except: KEYED_LOCK_PREFIX,
     keysOnly: true,
     also: RETIREMENT,
   })) {
