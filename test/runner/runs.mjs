@@ -91,15 +91,15 @@ export const SUITES = {
       ...['lib/cloud/', 'lib/serverless/', 'lib/dynamo/', 'lambda/', 'bin/app', 'bin/config', 'bin/stack'],
       ...['bin/ecs-candidate', 'bin/printed-commands', 'cdk.json', 'README.md', 'docs/elections/app.md'],
       ...['test/e2e/aws/', 'test/e2e/contract/', 'test/robustness/alarms/', 'test/support/account/'],
-      'test/e2e/cdk-versions/',
+      ...['test/e2e/cdk-versions/', 'examples/order-locks/', 'lib/recipes/'],
     ],
     steps: [
       ...tests('aws'),
       script('functions and their alarms, in short', ALARMS, '--short'),
       endToEnd(
-        "the README's steps, the printed template, a crash and a job on the emulator",
+        "the README's steps, the printed template, a crash, a job and locks on the emulator",
         '--only',
-        '3,13,14,15,16,17',
+        '3,13,14,15,16,17,18',
       ),
       script('the examples across the peer range of the CDK', 'test/e2e/cdk-versions/main.ts'),
       requestLayer('lowest'),

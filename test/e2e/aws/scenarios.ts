@@ -17,6 +17,7 @@ import { firstByCall, firstByTick, strangersAreRefused } from './scenarios/first
 import { handOver } from './scenarios/hand-over.js';
 import { deployJobs, jobs } from './scenarios/job.js';
 import { type DeployedApi, deployLeaseApi, leaseApi } from './scenarios/lease-api.js';
+import { orderLocks } from './scenarios/order-lock-faults.js';
 import { poison } from './scenarios/poison.js';
 import { printed } from './scenarios/printed.js';
 import { readme } from './scenarios/readme.js';
@@ -44,6 +45,7 @@ export const SCENARIOS = [
   'scheduled jobs, from the packed package',
   "the README's steps, from a fresh clone",
   'a container as a job, from the packed package',
+  'a lock for each order, from the packed package',
 ] as const;
 
 type Run = (title: string, number: number, run: () => Promise<void>) => Promise<void>;
@@ -83,6 +85,7 @@ export async function runScenarios(world: Environment, only: ReadonlySet<number>
     await run('printed tables, without the CDK', 13, () => printed(world));
     await run('the contract tests on an account', 14, () => contract(world));
     await run('a container as a job', 17, () => containerJob(world));
+    await run('a lock for each order', 18, () => orderLocks(world));
   };
   await Promise.all([
     steady && watchSteady(world, steady, run),

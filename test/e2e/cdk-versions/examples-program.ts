@@ -17,6 +17,7 @@ import { ServerlessElection } from 'tenure/cloud';
 import * as elections from '../../../examples/cdk-app.js';
 import { OrdersStack } from '../../../examples/ecs-service/stack.js';
 import { withEtcd } from '../../../examples/etcd/stack.js';
+import { OrderLocksStack } from '../../../examples/order-locks/stack.js';
 import { BillingServiceStack } from '../../../examples/production/stack.js';
 import { withDns, withEureka, withRegistry } from '../../../examples/registry/stack.js';
 import { StatementsStack } from '../../../examples/scheduled/stack.js';
@@ -46,6 +47,7 @@ function serviceStack(app: App, id: string) {
 function addElections(app: App): void {
   new elections.BillingStack(app, 'Billing', { env });
   new OrdersStack(app, 'Orders', { env });
+  new OrderLocksStack(app, 'OrderLocks', { env });
   new StatementsStack(app, 'Statements', { env });
   elections.threeRegions(new Stack(app, 'Global', { env }));
 

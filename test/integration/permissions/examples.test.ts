@@ -79,11 +79,12 @@ const SCENARIOS: Readonly<Record<string, Scenario>> = {
 /** The examples that are not run here, by the reason. */
 const WITHOUT_POLICY: Readonly<Record<string, RegExp>> = {
   'a CDK app':
-    /(^|\/)stack\.ts$|^(cdk-app|upgrade-stacks|(scheduled-job|container-job|ecs-service)\/app)\.ts$|^python-stack\//,
+    /(^|\/)stack\.ts$|^(cdk-app|upgrade-stacks|(scheduled-job|container-job|ecs-service|order-locks)\/app)\.ts$|^python-stack\//,
   'a part of another example':
     /^(heartbeater-work|metrics|billing\/charge|nestjs\/invoice-job|scheduled-job\/report|schedulers\/on-one-host|workforce\/lambda)\.ts$/,
   'runs on a local engine or in memory': /^billing\/(run|story|thousand)\.ts$|^testing\//,
   'a client of an agent or a gateway': /^(http|sidecar|etcd|zookeeper|registry)\//,
+  'runs under the policy of its stack in e2e/aws/scenarios/order-locks.ts': /^order-locks\/handler\.ts$/,
   'needs PostgreSQL, and runs under its policy in docs/production.test.ts': /^production\//,
 };
 

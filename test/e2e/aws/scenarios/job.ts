@@ -16,22 +16,29 @@ const POLL_MS = 3_000;
 
 export const deployJobs = (world: Environment): Promise<DeployedApp> => deployPacked(world, 'job', STACK);
 
-/** @param app a folder in `test/e2e/aws`, whose `app.mjs` has the stack */
+/**
+ * @param app a folder in `test/e2e/aws`, whose `app.mjs` has the stack. It may import the installed package's `./examples`
+ * @param more further packages to install. With `tsx`, the app can import TypeScript
+ */
 export async function deployPacked(
   { cloud, report }: Environment,
   app: string,
   stackName: string,
+  more: readonly string[] = [],
 ): Promise<DeployedApp> {
   const folder = join(cloud.folder, app);
   mkdirSync(folder);
   report.log('npm pack, and npm install in a new app ...');
   const { file } = await pack(ROOT, folder);
   const project = emptyProject(join(folder, 'app'));
-  const peers = ['aws-cdk-lib', 'constructs', 'esbuild'].map((name) => `${name}@${MANIFEST.devDependencies[name]}`);
+  const names = ['aws-cdk-lib', 'constructs', 'esbuild', ...more];
+  const peers = names.map((name) => `${name}@${MANIFEST.devDependencies[name]}`);
   await add(project, file, ...peers);
   cpSync(join(ROOT, 'test', 'e2e', 'aws', app), project, { recursive: true });
+  cpSync(join(project, 'node_modules', 'tenure', 'examples'), join(project, 'examples'), { recursive: true });
   report.log(`cdk deploy ${stackName} ...`);
-  await cloud.cdk('deploy', ['--require-approval', 'never', '--app', 'node app.mjs'], { stackName }, project);
+  const command = more.includes('tsx') ? 'node --import tsx app.mjs' : 'node app.mjs';
+  await cloud.cdk('deploy', ['--require-approval', 'never', '--app', command], { stackName }, project);
   return {
     stack: await Stack.of(cloud, stackName),
     outputs: await cloud.outputsOf(stackName),
