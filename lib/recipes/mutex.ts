@@ -10,7 +10,7 @@ import { Permit, takeAny } from './permit.js';
  * and there is nothing to close, so create one for each use.
  *
  * @example
- * const mutex = new Mutex({ name: 'orders', key: order.id, tableName: 'tenure' });
+ * const mutex = new Mutex({ name: 'orders', key: 'order-17', tableName: 'tenure' });
  * await using lease = await mutex.acquire();
  * await documents.send(new UpdateCommand(lease.fence.stamp(input)));
  */

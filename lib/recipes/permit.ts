@@ -106,7 +106,7 @@ const deletedError = ({ title }: LeaseKeys, term: number): TenureError =>
   new TenureError(
     'RecordVanished',
     `The lock item of ${title} was deleted while token ${term} held it. That holder stops at its next heartbeat, and ` +
-      'another may start before then. To free a lock safely, use `tenure revoke`.',
+      'another may start before then. To free a lock safely, use `tenure lock revoke`.',
     { details: { term } },
   );
 
