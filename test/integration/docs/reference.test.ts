@@ -58,7 +58,7 @@ const IMPORTS: Record<string, string> = {
     'declare const cluster: Cluster, me: Membership, saved: number | undefined;\n',
   'recipes.md':
     "import { Agreement, Barrier, Configuration, Mutex, ReadWriteLock, Semaphore } from 'tenure/recipes';\n" +
-    "import { UpdateCommand } from '@aws-sdk/lib-dynamodb';\n" +
+    "import { TransactWriteCommand, UpdateCommand } from '@aws-sdk/lib-dynamodb';\n" +
     'declare const mutex: Mutex, lock: ReadWriteLock, limits: Configuration<{ perSecond: number }>;\n' +
     'declare const readPrices: any, replacePrices: any, addUp: any, limiter: any, query: any;\n',
   'opentelemetry.md':
