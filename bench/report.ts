@@ -1,11 +1,10 @@
 /** Formats the results as Markdown tables, for the terminal and the docs. */
 import { etcdTable } from './etcd/report.js';
 import { registryTable } from './registry/report.js';
-import type { Parts, PerSystem, Results, ZooKeeperServer } from './results.js';
+import type { Parts, PerSystem, Results, TargetRow, ZooKeeperServer } from './results.js';
 import { type Spread, spread } from './statistics.js';
 import { SYSTEMS, type SystemName, TITLES } from './systems/system.js';
 import { ms, type Section, table } from './table.js';
-import type { TargetRow } from './task-targets.js';
 import { LEASE_MS } from './team.js';
 
 /** The tables of all measured parts, below one line that says where they come from. */

@@ -5,7 +5,7 @@ import type { BesideRegistries } from './registry/report.js';
 import type { Setting } from './setup.js';
 import type { Spread } from './statistics.js';
 import type { SystemName } from './systems/system.js';
-import type { TargetRow } from './task-targets.js';
+import type { Usage } from './task-target-program.js';
 
 export type PerSystem<T> = Partial<Record<SystemName, T>>;
 
@@ -20,6 +20,12 @@ export interface Failovers {
 export interface HeartbeatCpu {
   readonly heartbeatMs: number[];
   readonly bareMs: number[];
+}
+
+/** The measurements of one task queue. */
+export interface TargetRow extends Usage {
+  readonly startMs: Spread;
+  readonly perSecond: number;
 }
 
 export interface ZooKeeperServer {

@@ -12,16 +12,10 @@ import { MAX_SUBMIT_BATCH } from '../lib/tasks/workforce/tasks/store.js';
 import type { Options } from './options.js';
 import { type Server, startRedis, startTables } from './queues/servers.js';
 import { TABLES } from './queues/tenure.js';
-import type { Parts } from './results.js';
+import type { Parts, TargetRow } from './results.js';
 import { bundle, installPeers } from './setup.js';
 import { type Spread, spread } from './statistics.js';
 import type { Actions, Call, TargetTask, Usage } from './task-target-program.js';
-
-/** The measurements of one system. */
-export interface TargetRow extends Usage {
-  readonly startMs: Spread;
-  readonly perSecond: number;
-}
 
 const FULL = { starts: 100, polledStarts: 20, tasks: 2_000, runs: 3, backlog: 2_000, settleMs: 15_000 };
 const QUICK = { starts: 5, polledStarts: 2, tasks: 100, runs: 1, backlog: 200, settleMs: 5_000 };
