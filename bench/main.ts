@@ -5,6 +5,7 @@ import { etcd } from './etcd/etcd.js';
 import { guardian } from './guardian.js';
 import { heartbeatCpu } from './heartbeat-cpu.js';
 import { imports } from './imports.js';
+import { locks } from './locks/locks.js';
 import { type Options, PARTS, type Part, readOptions } from './options.js';
 import { publish, publishedParts } from './publish.js';
 import { registry } from './registry/registry.js';
@@ -21,6 +22,7 @@ const MEASURE: { readonly [Name in Part]: (options: Options) => Promise<Parts[Na
   'lost-replies': lostReplies,
   cpu: heartbeatCpu,
   import: imports,
+  locks,
   tasks: taskTargets,
   zookeeper,
   etcd,

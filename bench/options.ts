@@ -9,6 +9,7 @@ export const PARTS = [
   'lost-replies',
   'cpu',
   'import',
+  'locks',
   'tasks',
   'zookeeper',
   'etcd',

@@ -1,5 +1,6 @@
 /** Formats the results as Markdown tables, for the terminal and the docs. */
 import { etcdTable } from './etcd/report.js';
+import { locksTable } from './locks/report.js';
 import { registryTable } from './registry/report.js';
 import type { Parts, PerSystem, Results, TargetRow, ZooKeeperServer } from './results.js';
 import { type Spread, spread } from './statistics.js';
@@ -17,6 +18,7 @@ export function tables(results: Results): string {
     results['lost-replies'] && lostRepliesTable(results['lost-replies']),
     cpu && heartbeatTable(cpu),
     results.import && importTable(results.import),
+    results.locks && locksTable(results.locks),
     tasks && tasksTable(tasks),
     zookeeper && zooKeeperTable(zookeeper),
     etcd && etcdTable(etcd),

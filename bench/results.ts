@@ -1,6 +1,7 @@
 /** The results of a run, as stored in `bench/results.json`. All times are in milliseconds. */
 import type { BesideEtcd } from './etcd/report.js';
 import type { Crash, LostReply, Traffic } from './failovers.js';
+import type { BesideLockClient } from './locks/report.js';
 import type { BesideRegistries } from './registry/report.js';
 import type { Setting } from './setup.js';
 import type { Spread } from './statistics.js';
@@ -51,6 +52,7 @@ export interface Parts {
   readonly cpu: HeartbeatCpu;
   /** The CPU time of a process that imports a module and exits, for each start. */
   readonly import: readonly { readonly module: string; readonly cpuMs: readonly number[] }[];
+  readonly locks: BesideLockClient;
   readonly tasks: {
     readonly tenure: TargetRow;
     readonly bullmq: TargetRow;

@@ -21,13 +21,15 @@ interface Sdk2 {
   readonly DynamoDB: { readonly DocumentClient: new (config: object) => object };
 }
 
-export const dynamodbLockClient: System = ({ name, tableName, endpoint, leaseMs, heartbeatMs, peers }, on) => {
+type Settings = Pick<Parameters<System>[0], 'tableName' | 'endpoint' | 'leaseMs' | 'heartbeatMs' | 'peers'>;
+
+export function failOpenClient({ tableName, endpoint, leaseMs, heartbeatMs, peers }: Settings): Client {
   process.env.AWS_SDK_JS_SUPPRESS_MAINTENANCE_MODE_MESSAGE = '1';
   const require = createRequire(join(peers, 'package.json'));
   const { FailOpen }: Package = require('dynamodb-lock-client');
   const { DynamoDB }: Sdk2 = require('aws-sdk');
   const dynamodb = new DynamoDB.DocumentClient({ endpoint, region: process.env.AWS_REGION });
-  const client = new FailOpen({
+  return new FailOpen({
     dynamodb,
     lockTable: tableName,
     partitionKey: 'pk',
@@ -36,6 +38,11 @@ export const dynamodbLockClient: System = ({ name, tableName, endpoint, leaseMs,
     heartbeatPeriodMs: heartbeatMs,
     retryCount: 1_000_000,
   });
+}
+
+export const dynamodbLockClient: System = (settings, on) => {
+  const { name, leaseMs } = settings;
+  const client = failOpenClient(settings);
   let lock: Lock | undefined;
   let closed = false;
   const stand = () =>
