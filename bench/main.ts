@@ -7,7 +7,7 @@ import { heartbeatCpu } from './heartbeat-cpu.js';
 import { imports } from './imports.js';
 import { locks } from './locks/locks.js';
 import { type Options, PARTS, type Part, readOptions } from './options.js';
-import { publish, publishedParts } from './publish.js';
+import { publish, publishedResults } from './publish.js';
 import { registry } from './registry/registry.js';
 import { tables } from './report.js';
 import type { Parts, Results } from './results.js';
@@ -33,13 +33,15 @@ const MEASURE: { readonly [Name in Part]: (options: Options) => Promise<Parts[Na
 async function main(options: Options): Promise<Part[]> {
   const setting = await describeSetting();
   const addsToLastRun = options.save && options.only.length < PARTS.length;
-  let results: Results = { setting, ...(addsToLastRun && (await publishedParts(setting))) };
+  const lastRun = addsToLastRun ? await publishedResults() : undefined;
+  let results: Results = lastRun ?? { setting };
   const failed: Part[] = [];
   for (const part of options.only) {
     console.log(`${part} ...`);
     const began = performance.now();
     try {
       results = { ...results, [part]: await MEASURE[part](options) };
+      if (lastRun !== undefined) results = { ...results, partSettings: { ...results.partSettings, [part]: setting } };
       if (options.save) await publish(results);
     } catch (error) {
       console.error(error);

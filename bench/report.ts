@@ -1,33 +1,43 @@
 /** Formats the results as Markdown tables, for the terminal and the docs. */
 import { etcdTable } from './etcd/report.js';
 import { locksTable } from './locks/report.js';
+import { PARTS, type Part } from './options.js';
 import { registryTable } from './registry/report.js';
 import type { Parts, PerSystem, Results, TargetRow, ZooKeeperServer } from './results.js';
+import type { Setting } from './setup.js';
 import { type Spread, spread } from './statistics.js';
 import { SYSTEMS, type SystemName, TITLES } from './systems/system.js';
 import { ms, type Section, table } from './table.js';
 import { LEASE_MS } from './team.js';
 
-/** The tables of all measured parts, below one line that says where they come from. */
+/** The tables of all measured parts, below a line that says where they come from. A later part has its own line. */
 export function tables(results: Results): string {
-  const { setting, failover, guardian, requests, cpu, tasks, zookeeper, etcd, registry } = results;
-  const sections = [
-    failover && failoverTable(failover),
-    guardian && guardianTable(guardian),
-    requests && requestsTable(requests),
-    results['lost-replies'] && lostRepliesTable(results['lost-replies']),
-    cpu && heartbeatTable(cpu),
-    results.import && importTable(results.import),
-    results.locks && locksTable(results.locks),
-    tasks && tasksTable(tasks),
-    zookeeper && zooKeeperTable(zookeeper),
-    etcd && etcdTable(etcd),
-    registry && registryTable(registry),
-  ].filter((section) => section !== undefined);
-  const { release, machine, node, load } = setting;
-  const origin = `Release ${release}, on ${machine}, Node ${node}. The load average before the run was ${load}.`;
-  return [origin, ...sections.flatMap(([title, ...paragraphs]) => [`### ${title}`, ...paragraphs])].join('\n\n');
+  const { setting, partSettings, failover, guardian, requests, cpu, locks, tasks, zookeeper, etcd, registry } = results;
+  const sections: Record<Part, Section | undefined> = {
+    failover: failover && failoverTable(failover),
+    guardian: guardian && guardianTable(guardian),
+    requests: requests && requestsTable(requests),
+    'lost-replies': results['lost-replies'] && lostRepliesTable(results['lost-replies']),
+    cpu: cpu && heartbeatTable(cpu),
+    import: results.import && importTable(results.import),
+    locks: locks && locksTable(locks),
+    tasks: tasks && tasksTable(tasks),
+    zookeeper: zookeeper && zooKeeperTable(zookeeper),
+    etcd: etcd && etcdTable(etcd),
+    registry: registry && registryTable(registry),
+  };
+  const body = PARTS.flatMap((part) => {
+    const section = sections[part];
+    if (section === undefined) return [];
+    const [title, ...paragraphs] = section;
+    const own = partSettings?.[part];
+    return [`### ${title}`, ...(own === undefined ? [] : [`Measured separately. ${origin(own)}`]), ...paragraphs];
+  });
+  return [origin(setting), ...body].join('\n\n');
 }
+
+const origin = ({ release, machine, node, load }: Setting): string =>
+  `Release ${release}, on ${machine}, Node ${node}. The load average before the run was ${load}.`;
 
 const median = (values: readonly number[]): number => spread(values)!.p50;
 

@@ -73,4 +73,6 @@ export interface Parts {
 
 export interface Results extends Partial<Parts> {
   readonly setting: Setting;
+  /** The settings of the parts that were measured later, by themselves. */
+  readonly partSettings?: Partial<Record<keyof Parts, Setting>>;
 }
