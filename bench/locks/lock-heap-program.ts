@@ -1,6 +1,10 @@
-/** Tries the locks of many keys, and prints the heap at two points as one line of JSON. The table is in another process. */
+/** Tries the locks of many keys, and prints the heap at two points as one line of JSON. */
+import { setImmediate } from 'node:timers/promises';
+import type { DynamoDBClient, GetItemCommand, UpdateItemCommand } from '@aws-sdk/client-dynamodb';
 import { givenTask } from '../../lib/local/process/supervisor-channel.js';
+import { lockPartition } from '../../lib/names/locks.js';
 import { Mutex } from '../../lib/recipes/index.js';
+import { MemoryTable } from '../../test/support/simulation/tasks/workforce/memory-table.js';
 import type { HeapGrowth } from './report.js';
 
 export interface HeapTask {
@@ -17,13 +21,29 @@ const IN_FLIGHT = 32;
 const { tableName, name, areHeld, few, many } = givenTask<HeapTask>();
 let tried = 0;
 
+/**
+ * Free keys take five requests each, which would keep an engine busy for many minutes. So their items are in memory, and
+ * only while the key is in use. Held keys are read from the engine, with the default client.
+ */
+const partitions = new Map<string, MemoryTable>();
+const inMemory = {
+  async send(command: GetItemCommand | UpdateItemCommand): Promise<unknown> {
+    await setImmediate();
+    return partitions.get(command.input.Key!.pk!.S!)!.serve(command);
+  },
+};
+const client = areHeld ? undefined : (inMemory as unknown as DynamoDBClient);
+
 async function tryKeysUpTo(count: number): Promise<void> {
   while (tried < count) {
     const key = `${tried}`;
     tried += 1;
-    const lease = await new Mutex({ name, key, tableName }).tryAcquire();
+    const partition = lockPartition(name, key);
+    partitions.set(partition, new MemoryTable());
+    const lease = await new Mutex({ name, key, tableName, client }).tryAcquire();
     if ((lease === undefined) !== areHeld) throw new Error(`Key ${key} should be ${areHeld ? 'held' : 'free'}.`);
     await lease?.release();
+    partitions.delete(partition);
   }
 }
 
