@@ -168,7 +168,8 @@ export class Lock<L extends Lease = FencedLease> {
         this.#reportHolders(local, signal);
         return { waiting };
       }
-      await sleep(clock, local.backoffMs(clock.now().mono, restMs), stop);
+      const backoffMs = local.backoffMs(clock.now().mono, restMs);
+      if (backoffMs > 0) await sleep(clock, backoffMs, stop); // even a timer of 0 ms takes 1 ms
       grant = stop.isSet ? undefined : await this.#take(waiting, local);
       if (grant === undefined) {
         // A queued caller has sent no request, so it reports the failure of those ahead.

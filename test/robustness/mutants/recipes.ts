@@ -66,7 +66,7 @@ export const RECIPE_MUTANTS: readonly Mutant[] = [
     number: 225,
     name: 'a lock is reacquired without ever backing off',
     breaks: 'the other acquires it soon',
-    patches: [lock('await sleep(clock, local.backoffMs(clock.now().mono, restMs), stop);', '')],
+    patches: [lock('if (backoffMs > 0) await sleep(clock, backoffMs, stop);', '')],
     by: { scenario: 'a process that keeps reacquiring a mutex does not starve others' },
   },
   {
