@@ -7,7 +7,7 @@ import { checkExpiry, waitMs } from '../lease/timing.js';
 import { endingOf } from '../names/reasons.js';
 
 /** The maximum random part of the stagger delay. It keeps standbys from writing at the same moment. */
-const JITTER_MS = 50;
+export const JITTER_MS = 50;
 /** The limit on stagger steps, because the candidates ahead may all be gone. */
 export const MAX_STAGGER_STEPS = 5;
 

@@ -28,8 +28,20 @@ export function busyError(title: string, { name, key }: LockId, holders: readonl
   return new TenureError('Busy', message, { details: { name, ...(key !== undefined && { key }), holders } });
 }
 
-/** Gives the error of `AbortSignal.timeout()` its cause, which logs show. A reason of the caller's own is left alone. */
-export function explainTimeout(reason: unknown, cause: TenureError): void {
-  if (!(reason instanceof DOMException) || reason.name !== 'TimeoutError' || 'cause' in reason) return;
+/** The lock that each signal was passed to; undefined if there were several. */
+const lockBySignal = new WeakMap<AbortSignal, object | undefined>();
+
+export function noteSignal(signal: AbortSignal, lock: object): void {
+  lockBySignal.set(signal, !lockBySignal.has(signal) || lockBySignal.get(signal) === lock ? lock : undefined);
+}
+
+/**
+ * Gives the error of `AbortSignal.timeout()` its cause, which logs show. A reason of the caller's own is left alone, and
+ * so is one that the waits for several locks reject with.
+ */
+export function explainTimeout(signal: AbortSignal, cause: TenureError): void {
+  const { reason } = signal;
+  const isTimeout = reason instanceof DOMException && reason.name === 'TimeoutError';
+  if (!isTimeout || 'cause' in reason || lockBySignal.get(signal) === undefined) return;
   Reflect.defineProperty(reason, 'cause', { value: cause, writable: true, configurable: true });
 }

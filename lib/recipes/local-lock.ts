@@ -22,6 +22,8 @@ export class LocalLock {
   /** The calls in progress. */
   readonly waiters = new Set<Waiter>();
   readonly held = new Set<Grant>();
+  /** When this process last released the lock, in monotonic ms. */
+  releasedAt: number | undefined;
   /** The holders that any of the callers last found in its way. */
   holders: readonly Holder[] | undefined;
   /** For a read lock: the lease that the readers share, and when they last found no writer, in monotonic ms. */

@@ -7,7 +7,7 @@ import { badOption, checkFlag, checkMs } from '../base/option-checks.js';
 import { checkSignal } from '../election/election-calls.js';
 import type { Leadership } from '../election/term/leadership.js';
 import type { LockContext } from './context.js';
-import { busyError, explainTimeout } from './holders.js';
+import { busyError, explainTimeout, noteSignal } from './holders.js';
 import { type FencedLease, type Grant, type Lease, refusedReleases } from './lease.js';
 import { type LocalLock, localLock } from './local-lock.js';
 import { ReadShare } from './read-share.js';
@@ -28,8 +28,8 @@ export interface TryAcquireOptions extends AcquireOptions {
 /** Options of {@link Lock.run}. */
 export interface RunOptions extends AcquireOptions {
   /**
-   * Rejects with `LeadershipLost` if the lock was lost or revoked during the work, although the work has returned.
-   * Default `false`.
+   * Rejects with `LeadershipLost` if the lock was lost or revoked during the work, although the work has returned. Of
+   * the readers in one process, only the last learns of a revocation since the last heartbeat. Default `false`.
    */
   readonly throwIfLost?: boolean | undefined;
 }
@@ -80,7 +80,7 @@ export class Lock<L extends Lease = FencedLease> {
    * Waits until the lock is free, and acquires it.
    *
    * @param options.signal cancels the wait, which then rejects with the signal's reason. The `cause` of a timeout names
-   * the holder. If requests are failing, it rejects with the last failure instead, and the signal's reason is in
+   * the holder, unless the signal was also passed to another lock. If requests are failing, it rejects with the last failure instead, and the signal's reason is in
    * `details.reason`
    * @returns the lease, to be released explicitly or by `await using`
    * @throws TenureError `BadOption`, `MalformedRecord`, or a permanent failure such as `TableMissing` or `AccessDenied`
@@ -145,18 +145,19 @@ export class Lock<L extends Lease = FencedLease> {
 
   /** Reports who held the lock when a wait ended without it. */
   #reportHolders(local: LocalLock, signal: AbortSignal | undefined): void {
-    const own = [...local.held].flatMap((grant) => (grant instanceof ReadShare ? [] : [grant as Leadership]));
+    const own = local.isFull ? ([...local.held] as Leadership[]) : [];
     const holders = local.holders?.length ? local.holders : own.map(({ id, term }) => ({ id, term }));
     if (holders.length === 0) return;
     const error = busyError(this.#title, this.#context, holders);
-    explainTimeout(signal?.reason, error);
+    if (signal !== undefined) explainTimeout(signal, error);
     this.#context.onBusy?.(error);
   }
 
   async #acquire(signal: AbortSignal | undefined, waitMs?: number): Promise<{ lease?: L; waiting: Waiter }> {
-    const { clock, pollMs } = this.#context;
+    const { clock, pollMs, key } = this.#context;
     const local = localLock(this.#context, this.#title, this.#sharing.permits);
     const restMs = Number.isFinite(local.count) ? 1.5 * pollMs : 0; // readers keep nobody from asking
+    if (signal !== undefined) noteSignal(signal, local);
     const stop = firstOf(signal);
     const waiting = new Waiter(this.#context, stop, waitMs, local);
     local.waiters.add(waiting);
@@ -170,6 +171,9 @@ export class Lock<L extends Lease = FencedLease> {
       }
       const backoffMs = local.backoffMs(clock.now().mono, restMs);
       if (backoffMs > 0) await sleep(clock, backoffMs, stop); // even a timer of 0 ms takes 1 ms
+      // A schedule or a deployment starts many processes at once, but rarely for one key, or right after this one's release.
+      waiting.staggers =
+        key === undefined && clock.now().mono - (local.releasedAt ?? Number.NEGATIVE_INFINITY) > restMs;
       grant = stop.isSet ? undefined : await this.#take(waiting, local);
       if (grant === undefined) {
         // A queued caller has sent no request, so it reports the failure of those ahead.
@@ -181,7 +185,8 @@ export class Lock<L extends Lease = FencedLease> {
       local.holders = undefined;
       local.held.add(held);
       const ended = () => {
-        local.released(held, clock.now().mono, restMs);
+        local.releasedAt = clock.now().mono;
+        local.released(held, local.releasedAt, restMs);
         endTurn?.();
       };
       // A lost lease may never be released. After a release, the next caller waits until that is stored.

@@ -1,5 +1,6 @@
 /** Permits are exclusive leases. A mutex has one, and a semaphore several. */
 
+import { sleep } from '../base/clock.js';
 import { TenureError } from '../base/errors.js';
 import { Latch } from '../base/latch.js';
 import { randomOf } from '../base/random.js';
@@ -7,7 +8,7 @@ import { Candidate } from '../election/campaign/candidate.js';
 import { tryTimeoutMs } from '../election/campaign/try-run.js';
 import { type Context, contextOf } from '../election/context.js';
 import { readNow } from '../election/request.js';
-import { isFree } from '../election/takeover-plan.js';
+import { isFree, JITTER_MS } from '../election/takeover-plan.js';
 import type { Leadership } from '../election/term/leadership.js';
 import type { LeaseKeys } from '../lease/key.js';
 import { type LeaseRecord, versionKey } from '../lease/record.js';
@@ -46,8 +47,8 @@ export class Permit {
 
   /** Takes note of its lease, which was just read. */
   see(record: LeaseRecord | undefined): SeenPermit {
-    const { clock, tableName, place, timings } = this.#context;
-    return { permit: this, ...sightingsOf(clock).see(tableName, place, record, timings.drift) };
+    const { clock, place, timings } = this.#context;
+    return { permit: this, ...sightingsOf(clock).see(place, record, timings.drift) };
   }
 
   /** The term to which the fence was last raised. No write of an earlier term passes it. */
@@ -56,21 +57,21 @@ export class Permit {
   }
 
   /**
-   * Frees a held or revoked lease that was observed unchanged for its whole duration. Returns the current record, still
-   * held if its holder is alive.
+   * Expires a lease that was observed unchanged for its whole duration. Returns the current record, still held if its
+   * holder is alive.
    */
   async expire(seen: LeaseRecord): Promise<LeaseRecord | undefined> {
     const { store, clock } = this.#context;
-    const write = { seen, at: Math.round(clock.now().wall) };
-    const reply = await (seen.holder === undefined ? store.revoke({ ...write, dead: true }) : store.expire(write));
-    return reply.record;
+    return (await store.expire({ seen, at: Math.round(clock.now().wall) })).record;
   }
 
   /**
    * Takes the permit unless another process does so first. Resolves once the lease is stored and the fence is raised.
+   * @param isContended whether the caller has had to wait. It then pauses and reads again, so that few waiters write
    */
-  async take(seen: Sighting, waiting: Waiter): Promise<Leadership | undefined> {
-    const read = seen.record?.holder === undefined ? seen : this.see(await this.expire(seen.record));
+  async take(seen: Sighting, waiting: Waiter, isContended = true): Promise<Leadership | undefined> {
+    const sighting = seen.record?.holder === undefined ? seen : this.see(await this.expire(seen.record));
+    const read = { ...sighting, isContended };
     const found = read.record;
     if (found?.holder !== undefined) return undefined;
     const { clock, timings } = this.#context;
@@ -88,18 +89,21 @@ export class Permit {
   /** A revocation or a deletion since the last heartbeat shows only in the response to the release. */
   #watchRelease(leadership: Leadership): void {
     const { emitter, view } = this.#context;
-    let firstOutcome: string | undefined;
+    let wasRefused = false;
     const offRequest = emitter.on('request', ({ operation, outcome }) => {
-      if (operation === 'resign') firstOutcome ??= outcome;
+      wasRefused ||= operation === 'resign' && outcome === 'refused';
     });
     const offReleased = emitter.on('released', () => {
-      const isOwnRelease = view.latest?.term === leadership.term && view.latest.reason === 'resigned';
-      if (firstOutcome === 'refused' && !isOwnRelease) refusedReleases.add(leadership);
+      if (wasRefused && !showsRelease(view.latest, leadership.term)) refusedReleases.add(leadership);
       offRequest();
       offReleased();
     });
   }
 }
+
+/** Whether the holder of this term has released it, as an earlier try whose response was lost may have. */
+const showsRelease = (record: LeaseRecord | undefined, term: number): boolean =>
+  record?.reason === 'resigned' && record.term === (record.holder === undefined ? term : term + 1);
 
 /** Unlike an election's, the tokens of a lock that can expire keep increasing after a deletion. */
 const deletedError = ({ title }: LeaseKeys, term: number): TenureError =>
@@ -124,21 +128,24 @@ export const isHeld = (record: LeaseRecord | undefined): record is LeaseRecord =
  * @param poll reads the candidate permits
  * @returns undefined if the wait ends first
  */
-export function takeAny(
+export async function takeAny(
   context: RecipeContext,
   waiting: Waiter,
   poll: () => Promise<readonly SeenPermit[]>,
 ): Promise<Leadership | undefined> {
-  const { chance } = context;
+  const { clock, chance } = context;
+  if (waiting.staggers) await sleep(clock, chance.unit() * JITTER_MS, waiting.stop);
+  let polls = 0;
   return pollUntil(context, waiting, async () => {
     const seen = await poll();
+    polls += 1;
     const free = seen.filter(({ record, hasExpired }) => !isHeld(record) || hasExpired);
     waiting.blockedBy(free.length > 0 ? [] : seen.map(({ record }) => record!));
     // An operator revoked these. A candidate for one first waits for its lease to run out.
     const revoked = seen.filter(({ record }) => record !== undefined && record.holder === undefined);
     const open = free.length > 0 ? free : revoked;
     const choice = open[Math.floor(chance.unit() * open.length)];
-    if (choice !== undefined) return (await choice.permit.take(choice, waiting)) ?? 'again';
+    if (choice !== undefined) return (await choice.permit.take(choice, waiting, polls > 1)) ?? 'again';
     return waiting.isOver(seen.map(({ permit, record }) => [permit, record!])) ? undefined : 'wait';
   });
 }

@@ -86,6 +86,7 @@ export class ReadWriteLock {
     });
     const stop = firstOf(waiting.stop, presumed);
     const queued = new Waiter(this.#context, stop, waiting.leftMs(), local);
+    queued.staggers = waiting.staggers;
     local.waiters.add(queued);
     try {
       const own = await this.#readInTurn(queued, local);
@@ -185,13 +186,20 @@ export class ReadWriteLock {
       before ??= new Set(readers.map(({ record }) => record.attempt));
       const left: [Permit, LeaseRecord][] = [];
       for (const seen of readers.filter(({ record }) => before!.has(record.attempt))) {
-        const now = seen.hasExpired ? await seen.permit.expire(seen.record) : seen.record;
+        const now = seen.hasExpired ? await this.#free(seen, waiting) : seen.record;
         if (isHeld(now)) left.push([seen.permit, now]);
       }
       waiting.blockedBy(left.map(([, record]) => record));
       if (left.length === 0) return writer.remainingMs() > 0 ? 'gone' : 'lost';
       return waiting.isOver(left) ? undefined : 'wait';
     });
+  }
+
+  /** Frees a reader's lease that has run out, and returns its record. A revoked one has no holder to expire. */
+  async #free(seen: SeenPermit, waiting: Waiter): Promise<LeaseRecord | undefined> {
+    if (seen.record?.holder !== undefined) return seen.permit.expire(seen.record);
+    await (await seen.permit.take(seen, waiting))?.resign();
+    return undefined; // whoever has taken it since came after the writer
   }
 
   /** Always offers free permits, so that no reader waits for another. */

@@ -11,7 +11,7 @@ import type { LeaseKeys } from '../lease/key.js';
 import { type LeaseRecord, versionKey } from '../lease/record.js';
 import { checkExpiry } from '../lease/timing.js';
 
-/** How many leases are remembered. Forgetting one only starts the wait for its expiry again. */
+/** How many terms are remembered. Forgetting one only starts the wait for its expiry again. */
 export const MAX_SIGHTINGS = 10_000;
 
 /** A read of a lease, in the light of the earlier ones. */
@@ -21,32 +21,31 @@ export interface Sighting {
   readonly since: Instant;
   /** Whether it is held or revoked, and has been unchanged for a whole lease. */
   readonly hasExpired: boolean;
-  /** Whether the previous read found it taken, so that other processes may be waiting too. */
-  readonly isContended: boolean;
 }
 
 export class Sightings {
   /** In order of their last read. */
-  readonly #byLease = new Map<string, { readonly version: string; readonly since: Instant }>();
+  readonly #byTerm = new Map<string, { readonly version: string; readonly since: Instant }>();
 
   constructor(private readonly clock: Clock) {}
 
   /** Call it after the read has returned. */
-  see(tableName: string, { pk, sk }: LeaseKeys, record: LeaseRecord | undefined, drift: number): Sighting {
+  see({ pk, sk }: LeaseKeys, record: LeaseRecord | undefined, drift: number): Sighting {
     const now = this.clock.now();
-    const lease = hash('sha256', `${tableName} ${sk} ${pk}`, 'base64url'); // a key may be long
-    const before = this.#byLease.get(lease);
-    const isContended = this.#byLease.delete(lease);
     if (record === undefined || (isFree(record) && record.successor === undefined)) {
-      return { record, since: now, hasExpired: false, isContended };
+      return { record, since: now, hasExpired: false };
     }
+    // The owner token tells tables apart, even if they have the same name. A lock's key may be long.
+    const term = hash('sha256', `${record.attempt} ${sk} ${pk}`, 'base64url');
+    const before = this.#byTerm.get(term);
     const version = versionKey(record);
     const first = before?.version === version ? before.since : now;
     const verdict = checkExpiry(first, now, record.leaseMs, drift);
     const since = verdict === 'restart' ? now : first;
-    this.#byLease.set(lease, { version, since });
-    if (this.#byLease.size > MAX_SIGHTINGS) this.#byLease.delete(this.#byLease.keys().next().value!);
-    return { record, since, hasExpired: verdict === 'expired', isContended };
+    this.#byTerm.delete(term);
+    this.#byTerm.set(term, { version, since });
+    if (this.#byTerm.size > MAX_SIGHTINGS) this.#byTerm.delete(this.#byTerm.keys().next().value!);
+    return { record, since, hasExpired: verdict === 'expired' };
   }
 }
 

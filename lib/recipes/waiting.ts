@@ -42,6 +42,8 @@ export class Waiter {
   failure: TenureError | undefined;
   /** Whether to retry permanent failures too, in case their cause is fixed. */
   keepsTrying = false;
+  /** Whether to pause for a moment before the first read, so that processes that start together do not all write. */
+  staggers = false;
   readonly #until: number;
   /** The first version of each lease observed after the deadline. */
   readonly #seen = new Map<unknown, string>();

@@ -250,7 +250,7 @@ export class Candidate {
       if (!(await term.stillHeld())) return term.end('superseded', true);
       const message =
         `The fence of election "${election}" is at term ${fenceTerm}, but its record was behind: term ${term.term} was ` +
-        'just acquired. The record was restored or edited; the lease will be acquired again above the fence.';
+        'just acquired. The record was restored, deleted or edited; the lease will be acquired again above the fence.';
       emitter.emit('error', new TenureError('TermFell', message, { details: { fenceTerm, term: term.term } }));
     } catch (cause) {
       // We may still hold the lease. Releasing it is harmless if we do not.

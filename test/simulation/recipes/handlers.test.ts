@@ -1,11 +1,12 @@
 /** Locks as request handlers use them: their keys, their requests, and what a caller learns when things go wrong. */
-import { DeleteItemCommand } from '@aws-sdk/client-dynamodb';
-import { expect } from 'vitest';
+import { DeleteItemCommand, UpdateItemCommand } from '@aws-sdk/client-dynamodb';
+import { expect, vi } from 'vitest';
 import { realClock } from '../../../lib/base/clock.js';
 import { Election, type TenureError } from '../../../lib/index.js';
 import { type FencedLease, Mutex, ReadWriteLock, Semaphore } from '../../../lib/recipes/index.js';
 import { MAX_SIGHTINGS, Sightings } from '../../../lib/recipes/sightings.js';
 import type { Scene } from '../../support/scene.js';
+import { OPTIONS, RecipeSimulation } from '../../support/simulation/recipes/simulation.js';
 import { sleep } from '../../support/until.js';
 import { test } from '../../support/virtual-scene.js';
 
@@ -61,16 +62,34 @@ test('a free mutex takes one read and two writes, and a held one no write', asyn
   await new Mutex({ ...ben.options, key: 'a' }).tryAcquire({ waitMs: 2 * LEASE_MS });
   expect(ben.count().writes).toBe(0);
   await held.release();
-  // Others may be waiting too, so it pauses and reads again before it writes.
-  const { reads } = ben.count();
-  expect(await new Mutex({ ...ben.options, key: 'a' }).run(ben.count)).toEqual({ reads: reads + 2, writes: 2 });
 });
 
-test('a process remembers the leases that it has read last, up to a limit', async () => {
-  const sightings = new Sightings(realClock);
-  const record = { term: 1, beat: 0, attempt: 'x', holder: 'ada', leaseMs: LEASE_MS };
-  const isKnown = (n: number) =>
-    sightings.see('x', { title: '', pk: `${n}`, sk: '' }, record as never, 0.01).isContended;
+test('processes that want a lock without a key at the same moment do not all write', async () => {
+  const sim = new RecipeSimulation(1);
+  const serve = vi.spyOn(sim.table, 'serve');
+  const locks = Array.from({ length: 50 }, () => new Mutex(OPTIONS, sim.start().effects));
+  await sim.answer(Promise.all(locks.map((lock) => lock.tryAcquire())));
+  expect(serve.mock.calls.filter(([command]) => command instanceof UpdateItemCommand).length).toBeLessThan(25);
+});
+
+test('neither a keyed lock nor one that the process has just released pauses before its first request', async () => {
+  const sim = new RecipeSimulation(1);
+  const { effects } = sim.start();
+  await sim.answer(new Mutex(OPTIONS, effects).run(() => {}));
+  const send = vi.spyOn(effects.client, 'send');
+  for (const key of [undefined, 'a']) void new Mutex({ ...OPTIONS, key }, effects).acquire();
+  await sim.pass(0.001);
+  expect(send).toHaveBeenCalledTimes(2);
+});
+
+test('a process remembers the terms that it has read last, up to a limit, also in two tables of one name', () => {
+  let mono = 0;
+  const sightings = new Sightings({ ...realClock, now: () => ({ mono, wall: mono }) });
+  const isKnown = (n: number) => {
+    mono += 1;
+    const record = { term: 1, beat: 0, attempt: `${n}`, holder: 'ada', leaseMs: LEASE_MS };
+    return sightings.see({ title: '', pk: 'x', sk: 'x' }, record as never, 0.01).since.mono < mono;
+  };
   for (let n = 0; n < MAX_SIGHTINGS; n += 1) isKnown(n);
   expect([isKnown(0), isKnown(MAX_SIGHTINGS), isKnown(0), isKnown(1)]).toEqual([true, false, true, false]);
 });
@@ -112,6 +131,25 @@ test('a wait that saw no holder names none', async ({ scene }) => {
   expect(reports).toHaveLength(1);
 });
 
+test('a timeout that several locks share names none of their holders', async ({ scene }) => {
+  const [ada, ben] = [await processIn(scene, 'ada'), await processIn(scene, 'ben')];
+  const held = await Promise.all(['a', 'b'].map((key) => new Mutex({ ...ada.options, key }).acquire()));
+  const signal = AbortSignal.timeout(1_000);
+  await Promise.allSettled(['a', 'b'].map((key) => new Mutex({ ...ben.options, key }).acquire({ signal })));
+  expect(signal.reason).not.toHaveProperty('cause');
+  await Promise.all(held.map((lease) => lease.release()));
+});
+
+test('a slow table is not reported as a holder', async ({ scene }) => {
+  const { options, proxy } = await processIn(scene, 'ada');
+  const onBusy = vi.fn();
+  const semaphore = new Semaphore({ ...options, permits: 2, onBusy });
+  await using _held = await semaphore.acquire();
+  proxy.next(() => true, { kind: 'delay', beforeMs: 400 }, { times: 2 });
+  await expect(semaphore.acquire({ signal: AbortSignal.timeout(200) })).rejects.toThrow();
+  expect(onBusy).not.toHaveBeenCalled();
+});
+
 type Trouble = (scene: Scene, ada: Awaited<ReturnType<typeof processIn>>, lease: FencedLease) => Promise<unknown>;
 
 const revoke: Trouble = async (scene, { options: { name, tableName } }, { token }) => {
@@ -126,6 +164,10 @@ const LOSSES: Record<string, Trouble> = {
     proxy.partition(false);
   },
   'it is revoked after the last heartbeat': revoke,
+  'it is revoked, and the release is throttled': async (scene, ada, lease) => {
+    await revoke(scene, ada, lease);
+    ada.proxy.next(({ op }) => op === 'UpdateItem', { kind: 'throttle' }, { times: 2 });
+  },
   'another has held it since the last heartbeat': async (scene, ada, lease) => {
     await revoke(scene, ada, lease);
     await new Mutex((await processIn(scene, 'ben')).options).run(() => {});
