@@ -28,20 +28,19 @@ export function busyError(title: string, { name, key }: LockId, holders: readonl
   return new TenureError('Busy', message, { details: { name, ...(key !== undefined && { key }), holders } });
 }
 
-/** The lock that each signal was passed to; undefined if there were several. */
-const lockBySignal = new WeakMap<AbortSignal, object | undefined>();
-
-export function noteSignal(signal: AbortSignal, lock: object): void {
-  lockBySignal.set(signal, !lockBySignal.has(signal) || lockBySignal.get(signal) === lock ? lock : undefined);
-}
+/** The timeouts that have got their cause here, with the lock that it names. */
+const explained = new WeakMap<DOMException, object>();
 
 /**
- * Gives the error of `AbortSignal.timeout()` its cause, which logs show. A reason of the caller's own is left alone, and
- * so is one that the waits for several locks reject with.
+ * Gives the error of `AbortSignal.timeout()` its cause, which logs show. A reason of the caller's own is left alone. If
+ * the wait for another lock ends with the same error, the cause is removed again.
  */
-export function explainTimeout(signal: AbortSignal, cause: TenureError): void {
-  const { reason } = signal;
-  const isTimeout = reason instanceof DOMException && reason.name === 'TimeoutError';
-  if (!isTimeout || 'cause' in reason || lockBySignal.get(signal) === undefined) return;
-  Reflect.defineProperty(reason, 'cause', { value: cause, writable: true, configurable: true });
+export function explainTimeout(reason: unknown, lock: object, cause: TenureError | undefined): void {
+  if (!(reason instanceof DOMException) || reason.name !== 'TimeoutError') return;
+  if (explained.has(reason)) {
+    if (explained.get(reason) !== lock) Reflect.deleteProperty(reason, 'cause');
+  } else if (!('cause' in reason)) {
+    explained.set(reason, lock);
+    if (cause) Reflect.defineProperty(reason, 'cause', { value: cause, writable: true, configurable: true });
+  }
 }

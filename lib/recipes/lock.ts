@@ -7,7 +7,7 @@ import { badOption, checkFlag, checkMs } from '../base/option-checks.js';
 import { checkSignal } from '../election/election-calls.js';
 import type { Leadership } from '../election/term/leadership.js';
 import type { LockContext } from './context.js';
-import { busyError, explainTimeout, noteSignal } from './holders.js';
+import { busyError, explainTimeout } from './holders.js';
 import { type FencedLease, type Grant, type Lease, refusedReleases } from './lease.js';
 import { type LocalLock, localLock } from './local-lock.js';
 import { ReadShare } from './read-share.js';
@@ -80,7 +80,7 @@ export class Lock<L extends Lease = FencedLease> {
    * Waits until the lock is free, and acquires it.
    *
    * @param options.signal cancels the wait, which then rejects with the signal's reason. The `cause` of a timeout names
-   * the holder, unless the signal was also passed to another lock. If requests are failing, it rejects with the last failure instead, and the signal's reason is in
+   * the holder, unless it also ends the wait for another lock. If requests are failing, it rejects with the last failure instead, and the signal's reason is in
    * `details.reason`
    * @returns the lease, to be released explicitly or by `await using`
    * @throws TenureError `BadOption`, `MalformedRecord`, or a permanent failure such as `TableMissing` or `AccessDenied`
@@ -138,8 +138,8 @@ export class Lock<L extends Lease = FencedLease> {
     } finally {
       await lease.release();
     }
-    if (refusedReleases.has(grant instanceof ReadShare ? grant.lease : grant)) lost ??= 'revoked';
-    if (throwIfLost && lost !== undefined) throw lostError(this.#title, lost);
+    const wasRefused = refusedReleases.has(grant instanceof ReadShare ? grant.lease : grant);
+    if (throwIfLost && (lost !== undefined || wasRefused)) throw lostError(this.#title, lost);
     return result;
   }
 
@@ -147,17 +147,15 @@ export class Lock<L extends Lease = FencedLease> {
   #reportHolders(local: LocalLock, signal: AbortSignal | undefined): void {
     const own = local.isFull ? ([...local.held] as Leadership[]) : [];
     const holders = local.holders?.length ? local.holders : own.map(({ id, term }) => ({ id, term }));
-    if (holders.length === 0) return;
-    const error = busyError(this.#title, this.#context, holders);
-    if (signal !== undefined) explainTimeout(signal, error);
-    this.#context.onBusy?.(error);
+    const error = holders.length === 0 ? undefined : busyError(this.#title, this.#context, holders);
+    explainTimeout(signal?.reason, local, error);
+    if (error !== undefined) this.#context.onBusy?.(error);
   }
 
   async #acquire(signal: AbortSignal | undefined, waitMs?: number): Promise<{ lease?: L; waiting: Waiter }> {
     const { clock, pollMs, key } = this.#context;
     const local = localLock(this.#context, this.#title, this.#sharing.permits);
     const restMs = Number.isFinite(local.count) ? 1.5 * pollMs : 0; // readers keep nobody from asking
-    if (signal !== undefined) noteSignal(signal, local);
     const stop = firstOf(signal);
     const waiting = new Waiter(this.#context, stop, waitMs, local);
     local.waiters.add(waiting);
@@ -171,7 +169,7 @@ export class Lock<L extends Lease = FencedLease> {
       }
       const backoffMs = local.backoffMs(clock.now().mono, restMs);
       if (backoffMs > 0) await sleep(clock, backoffMs, stop); // even a timer of 0 ms takes 1 ms
-      // A schedule or a deployment starts many processes at once, but rarely for one key, or right after this one's release.
+      // The pause saves writes if many processes start together. Keyed locks and a process's next use prefer speed.
       waiting.staggers =
         key === undefined && clock.now().mono - (local.releasedAt ?? Number.NEGATIVE_INFINITY) > restMs;
       grant = stop.isSet ? undefined : await this.#take(waiting, local);
@@ -210,10 +208,15 @@ function lossOf({ signal }: Grant): string | undefined {
   return reason === 'resigned' ? undefined : reason;
 }
 
-const lostError = (title: string, reason: string): TenureError =>
-  new TenureError(
+/** @param reason undefined if only the release has shown the loss */
+function lostError(title: string, reason: string | undefined): TenureError {
+  const what =
+    reason === undefined
+      ? 'had already ended at its release. Unless the response to an earlier try was lost, it was revoked or deleted during the work'
+      : `was lost during the work (${reason})`;
+  return new TenureError(
     'LeadershipLost',
-    `The lease of ${title} was lost during the work (${reason}). Another holder may have run beside it, so check or ` +
-      'repeat the work.',
-    { details: { reason } },
+    `The lease of ${title} ${what}. Another holder may have run beside it, so check the work's result.`,
+    { details: { reason: reason ?? 'superseded' } },
   );
+}

@@ -199,7 +199,8 @@ export class ReadWriteLock {
   async #free(seen: SeenPermit, waiting: Waiter): Promise<LeaseRecord | undefined> {
     if (seen.record?.holder !== undefined) return seen.permit.expire(seen.record);
     await (await seen.permit.take(seen, waiting))?.resign();
-    return undefined; // whoever has taken it since came after the writer
+    // Otherwise it is free, or whoever has taken it came after the writer.
+    return waiting.stop.isSet || waiting.failure !== undefined ? seen.record : undefined;
   }
 
   /** Always offers free permits, so that no reader waits for another. */

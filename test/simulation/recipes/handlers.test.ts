@@ -3,7 +3,10 @@ import { DeleteItemCommand, UpdateItemCommand } from '@aws-sdk/client-dynamodb';
 import { expect, vi } from 'vitest';
 import { realClock } from '../../../lib/base/clock.js';
 import { Election, type TenureError } from '../../../lib/index.js';
+import { DynamoLeaseStore } from '../../../lib/lease/dynamodb.js';
+import { leasesAt } from '../../../lib/recipes/dynamodb.js';
 import { type FencedLease, Mutex, ReadWriteLock, Semaphore } from '../../../lib/recipes/index.js';
+import { readerKeys, readersPlace } from '../../../lib/recipes/lock-keys.js';
 import { MAX_SIGHTINGS, Sightings } from '../../../lib/recipes/sightings.js';
 import type { Scene } from '../../support/scene.js';
 import { OPTIONS, RecipeSimulation } from '../../support/simulation/recipes/simulation.js';
@@ -135,7 +138,8 @@ test('a timeout that several locks share names none of their holders', async ({ 
   const [ada, ben] = [await processIn(scene, 'ada'), await processIn(scene, 'ben')];
   const held = await Promise.all(['a', 'b'].map((key) => new Mutex({ ...ada.options, key }).acquire()));
   const signal = AbortSignal.timeout(1_000);
-  await Promise.allSettled(['a', 'b'].map((key) => new Mutex({ ...ben.options, key }).acquire({ signal })));
+  const wait = (key: string) => new Mutex({ ...ben.options, key }).acquire({ signal: AbortSignal.any([signal]) });
+  await Promise.allSettled(['a', 'b'].map(wait));
   expect(signal.reason).not.toHaveProperty('cause');
   await Promise.all(held.map((lease) => lease.release()));
 });
@@ -207,3 +211,19 @@ for (const [when, trouble] of Object.entries(NO_LOSSES)) {
     expect(await new Mutex(ada.options).run(work, { throwIfLost: true })).toBe('done');
   });
 }
+
+test("a writer whose wait ends while it frees a revoked reader's lease does not start", async ({ scene }) => {
+  const [ada, ben] = [await processIn(scene, 'ada'), await processIn(scene, 'ben')];
+  await new ReadWriteLock(ada.options).readLock.acquire();
+  const { client, tableName } = scene.table;
+  const [{ number, record }] = await leasesAt(client, tableName, readersPlace(ada.options));
+  const store = new DynamoLeaseStore(client, tableName, readerKeys(ada.options, number).place);
+  await store.revoke({ seen: record, dead: false, at: Date.now() });
+  const isReadersWrite = (request: { op: string }) =>
+    request.op === 'UpdateItem' && JSON.stringify(request).includes('reader#');
+  ben.proxy.next(isReadersWrite, { kind: 'throttle' }, { times: 1_000 });
+  const work = vi.fn();
+  const signal = AbortSignal.timeout(2 * LEASE_MS);
+  await expect(new ReadWriteLock(ben.options).writeLock.run(work, { signal })).rejects.toThrow();
+  expect(work).not.toHaveBeenCalled();
+});
