@@ -10,6 +10,8 @@ export interface ContainerSettings {
   readonly cluster: string;
   /** The name of the container that does the work. */
   readonly name: string;
+  /** The other containers that may be the work, if the app has not said which is. Their failure fails the try too. */
+  readonly alternatives?: readonly string[] | undefined;
   readonly timeoutMs: number;
   readonly command?: readonly string[] | undefined;
   readonly environment?: Readonly<Record<string, string>> | undefined;
