@@ -33,6 +33,7 @@ export type Context = Readonly<Record<string, string>>;
 interface Access {
   readonly client: Pick<DynamoDBClientConfig, 'endpoint' | 'region' | 'credentials' | 'requestHandler'>;
   readonly env: NodeJS.ProcessEnv;
+  readonly region: string;
 }
 
 export class Cloud {
@@ -41,11 +42,13 @@ export class Cloud {
   readonly lambda: LambdaClient;
   readonly events: EventBridgeClient;
   readonly formation: CloudFormationClient;
+  /** For requests to services that no SDK client is installed for. */
+  readonly account: Account;
 
   private constructor(
     readonly folder: string,
     private readonly access: Access,
-    private readonly emulated?: { readonly emulator: Emulator; readonly account: Account },
+    private readonly emulated?: Emulator,
   ) {
     const config = access.client;
     this.dynamodb = new DynamoDBClient(config);
@@ -53,6 +56,12 @@ export class Cloud {
     this.lambda = new LambdaClient(config);
     this.events = new EventBridgeClient(config);
     this.formation = new CloudFormationClient(config);
+    this.account = {
+      endpoint: access.env.AWS_ENDPOINT_URL || undefined,
+      agent: emulated?.agent,
+      region: access.region,
+      credentials: () => this.formation.config.credentials(),
+    };
   }
 
   /** Creates an administrator, because the root user cannot assume roles. */
@@ -67,26 +76,24 @@ export class Cloud {
       for (const name of ['AWS_ACCESS_KEY_ID', 'AWS_SECRET_ACCESS_KEY', 'AWS_SESSION_TOKEN']) delete process.env[name];
     }
     const env = { ...process.env, AWS_REGION: region, CDK_DISABLE_CLI_TELEMETRY: 'true', NO_COLOR: '1' };
-    return new Cloud(folder, { client: { region }, env });
+    return new Cloud(folder, { client: { region }, env, region });
   }
 
   static #emulated(emulator: Emulator, folder: string, credentials: Credentials): Cloud {
     const { endpoint, agent } = emulator;
     const client = { endpoint, region: REGION, credentials, requestHandler: { httpsAgent: agent } };
-    const access = { client, env: environmentOf(emulator, credentials) };
-    return new Cloud(folder, access, { emulator, account: { endpoint, agent, credentials } });
+    const access = { client, env: environmentOf(emulator, credentials), region: REGION };
+    return new Cloud(folder, access, emulator);
   }
 
+  /** Whether the account is emulated. Use it to say why a check is `unchecked`, and never to pass one. */
+  get isEmulated(): boolean {
+    const { endpoint } = this.account;
+    return endpoint !== undefined && new URL(endpoint).hostname === '127.0.0.1';
+  }
+
+  /** The emulator's processes and files. The run for an account has no access to them, even on the emulator. */
   get emulator(): Emulator {
-    return this.#inside.emulator;
-  }
-
-  /** For requests to services that no SDK client is installed for. */
-  get account(): Account {
-    return this.#inside.account;
-  }
-
-  get #inside() {
     if (this.emulated === undefined) throw new Error('This can be asked of the emulator, and not of a real account.');
     return this.emulated;
   }
@@ -134,6 +141,12 @@ export class Cloud {
     const log = join(this.folder, `cdk-${name}.log`);
     const limitMs = this.emulated ? CDK_LIMIT_MS : AWS_CDK_LIMIT_MS;
     return runGroup(`cdk ${command}`, CDK, all, { cwd, env: this.env(), log, limitMs });
+  }
+
+  /** Synthesises an app, and returns the folder of its assembly. */
+  async synth(app: string, context: Context): Promise<string> {
+    await this.cdk('synth', ['--quiet', '--app', app], context);
+    return this.#assembly(`synth-${context.stackName}`);
   }
 
   /** Runs `cdk destroy` on the deployed assembly, which avoids another synthesis. */
@@ -200,7 +213,8 @@ const environmentOf = ({ endpoint, ca }: Emulator, credentials: Credentials): No
 });
 
 async function makeUser(emulator: Emulator, name: string, policy?: object): Promise<Credentials> {
-  const root: Account = { endpoint: emulator.endpoint, agent: emulator.agent, credentials: ROOT };
+  const { endpoint, agent } = emulator;
+  const root: Account = { endpoint, agent, region: REGION, credentials: async () => ROOT };
   const iam = (input: Record<string, string>) => query(root, 'iam', '2010-05-08', { ...input, UserName: name });
   await iam({ Action: 'CreateUser' });
   if (policy !== undefined) {

@@ -7,6 +7,7 @@ import { quietSdk } from '../../../lib/local/engine/client.js';
 import { isolateFromAws } from '../../../lib/local/engine/isolate-from-aws.js';
 import { watchNpmParent } from '../../../lib/local/process/npm-parent.js';
 import { ensurePython, UnavailableError } from '../../support/python.js';
+import { PARTS } from './account/parts.js';
 import { type AwsOptions, runOnAws } from './aws.js';
 import { Cloud } from './cloud.js';
 import { EMULATOR, startEmulator } from './emulator.js';
@@ -15,13 +16,17 @@ import { stopAll } from './processes.js';
 import { Report } from './report.js';
 import { runScenarios, SCENARIOS } from './scenarios.js';
 
-const USAGE = `Usage: npm run e2e -- [--only 1,3] [--keep]
-       npm run e2e -- --aws --region REGION [--profile NAME] [--yes]
+const PART_NAMES = PARTS.map(({ name }) => name);
+const USAGE = `Usage: npm run e2e -- [--only 1,3] [--parts NAME,...] [--keep]
+       npm run e2e -- --aws --region REGION [--profile NAME] [--parts NAME,...] [--id ID] [--remove] [--yes]
 
   --only N,...  these scenarios alone: ${SCENARIOS.map((title, at) => `${at + 1} ${title}`).join('; ')}
   --keep        leaves the emulator running at the end, until Ctrl-C, and prints how to talk to it
-  --aws         in a real account: deploys a stack of its own, has a leader die, and removes all again. Without --yes it only
-                says what it would make, and what that costs`;
+  --aws         in a real account: deploys stacks of its own, checks them, and removes them. Without --yes it only
+                says what it would create, and what that costs. Scenario 19 runs the same on the emulator
+  --parts       only these parts of that run: ${PART_NAMES.join(', ')}
+  --id ID       names the stacks Tenure-e2e-ID-PART: 1 to 12 lower-case letters or digits. Default: random
+  --remove      only removes the stacks of that --id, after a run that was killed`;
 
 /** @returns the exit code: 1 if anything failed */
 export async function main(args: readonly string[]): Promise<number> {
@@ -31,18 +36,16 @@ export async function main(args: readonly string[]): Promise<number> {
     console.error(options);
     return 1;
   }
-  if (!options.aws) isolateFromAws();
+  // The checks of an interrupted run may still be waiting, and would keep the process alive.
+  if (options.aws) return exit(await runOnAws(options.aws));
+  isolateFromAws();
   const folder = mkdtempSync(join(tmpdir(), 'tenure-e2e-'));
   const report = new Report();
-  // A run in a real account has its own handler, which always removes the stack.
-  const stopListening = options.aws
-    ? () => {}
-    : onInterrupt((why) => {
-        console.error(`\n${why}: stopping the emulator and its functions; the logs are in ${folder}`);
-      });
+  const stopListening = onInterrupt((why) => {
+    console.error(`\n${why}: stopping the emulator and its functions; the logs are in ${folder}`);
+  });
   try {
-    if (options.aws) await runOnAws(report, folder, options.aws);
-    else await run(report, folder, options);
+    await run(report, folder, options);
   } catch (error) {
     if (error instanceof UnavailableError) {
       rmSync(folder, { recursive: true, force: true });
@@ -60,7 +63,14 @@ export async function main(args: readonly string[]): Promise<number> {
   return report.failed ? 1 : 0;
 }
 
+/** Exits once the output has been written. */
+function exit(code: number): Promise<never> {
+  return new Promise(() => process.stdout.write('', () => process.exit(code)));
+}
+
 interface Options {
+  /** The parts of the run for an account. */
+  readonly parts: readonly string[];
   readonly only: ReadonlySet<number>;
   readonly keep: boolean;
   /** Uses a real account instead of the emulator. */
@@ -70,29 +80,36 @@ interface Options {
 function parse(args: readonly string[]): Options | string {
   try {
     const [text, flag] = [{ type: 'string' }, { type: 'boolean' }] as const;
-    const options = { only: text, keep: flag, aws: flag, region: text, profile: text, yes: flag };
+    const ofAccount = { aws: flag, region: text, profile: text, id: text, remove: flag, yes: flag };
+    const options = { only: text, parts: text, keep: flag, ...ofAccount };
     const { values } = parseArgs({ args: [...args], options });
-    const { region, profile, yes = false } = values;
+    const { region, profile, id, remove = false, yes = false } = values;
     if (values.aws && region === undefined) return `--aws needs a --region.\n${USAGE}`;
+    if (values.aws && values.only !== undefined) return `--aws takes --parts, and not --only.\n${USAGE}`;
+    if (id !== undefined && !/^[a-z0-9]{1,12}$/.test(id)) return `"${id}" is not a valid --id.\n${USAGE}`;
+    if (remove && !(values.aws && id)) return `--remove needs --aws and the --id of the run.\n${USAGE}`;
+    const parts = values.parts?.split(',') ?? PART_NAMES;
+    const strange = parts.filter((name) => !PART_NAMES.includes(name));
+    if (strange.length > 0) return `There is no part "${strange.join(', ')}".\n${USAGE}`;
     const all = SCENARIOS.map((_, at) => at + 1);
     const only = values.only === undefined ? all : values.only.split(',').map(Number);
     const unknown = only.filter((number) => !all.includes(number));
     if (unknown.length > 0) return `There is no scenario ${unknown.join(', ')}.\n${USAGE}`;
-    const aws = values.aws && region !== undefined ? { region, profile, yes } : undefined;
-    return { only: new Set(only), keep: values.keep ?? false, aws };
+    const aws = values.aws && region !== undefined ? { region, profile, parts, id, remove, yes } : undefined;
+    return { only: new Set(only), parts, keep: values.keep ?? false, aws };
   } catch (error) {
     return `${(error as Error).message}\n${USAGE}`;
   }
 }
 
-async function run(report: Report, folder: string, { only, keep }: Options): Promise<void> {
+async function run(report: Report, folder: string, { only, parts, keep }: Options): Promise<void> {
   const python = await ensurePython(EMULATOR, (line) => report.log(line));
   report.log('starting the AWS emulator, with IAM enforced ...');
   const emulator = await startEmulator(python, folder);
   const cloud = await Cloud.open(emulator, folder);
   report.log(`it answers at ${emulator.endpoint}`);
   const world = new Environment(cloud, report);
-  await runScenarios(world, only);
+  await runScenarios(world, only, parts);
   if (!keep) return;
   const names = ['AWS_ENDPOINT_URL', 'AWS_REGION', 'AWS_ACCESS_KEY_ID', 'AWS_SECRET_ACCESS_KEY', 'NODE_EXTRA_CA_CERTS'];
   const env = { ...cloud.env() };

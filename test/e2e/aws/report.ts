@@ -10,29 +10,48 @@ interface Timed {
   readonly limitMs: number | undefined;
 }
 
+/** The result of one check. */
+export interface Line {
+  readonly outcome: 'passed' | 'failed' | 'unchecked';
+  readonly what: string;
+  /** What came instead, or why the check did not run. */
+  readonly detail?: string | undefined;
+}
+
 export class Report {
-  #passed = 0;
-  readonly #failed: string[] = [];
+  readonly lines: Line[] = [];
+  /** The titles of the scenarios that have run to their end. */
+  readonly #ended = new Set<string>();
   readonly #times: Timed[] = [];
   readonly #startedAt = performance.now();
+
+  /** @param print receives each line as it happens */
+  constructor(private readonly print: (line: string) => void = console.log) {}
 
   /** Prints a progress message. */
   log(line: string): void {
     const seconds = ((performance.now() - this.#startedAt) / 1000).toFixed(0).padStart(3);
-    console.log(`${seconds} s  ${line}`);
+    this.print(`${seconds} s  ${line}`);
   }
 
   /** Counts one check. `came` is shown where it fails. */
   check(what: string, passed: boolean, came?: unknown): boolean {
-    if (passed) {
-      this.#passed += 1;
-      this.log(`  ok      ${what}`);
-    } else {
-      const failure = came === undefined ? what : `${what}\ncame: ${show(came)}`.replaceAll('\n', '\n    ');
-      this.#failed.push(failure);
-      this.log(`  FAILED  ${failure}`);
-    }
+    const detail = passed || came === undefined ? undefined : show(came);
+    const line: Line = { outcome: passed ? 'passed' : 'failed', what, detail };
+    this.lines.push(line);
+    this.log(passed ? `  ok      ${what}` : `  FAILED  ${failureOf(line)}`);
     return passed;
+  }
+
+  /** Records a check that could not run, and so has neither passed nor failed. */
+  unchecked(what: string, why: string): void {
+    this.lines.push({ outcome: 'unchecked', what, detail: why });
+    this.log(`  unchecked  ${what}: ${why}`);
+  }
+
+  /** Whether a check has this name, or a scenario with this title has ended. */
+  has(name: string): boolean {
+    return this.#ended.has(name) || this.lines.some(({ what }) => what === name);
   }
 
   /** Checks that two values are equal. */
@@ -57,10 +76,11 @@ export class Report {
     } catch (error) {
       this.check(`${title}: runs to completion`, false, error instanceof Error ? error.stack : error);
     }
+    this.#ended.add(title);
   }
 
   get failed(): boolean {
-    return this.#failed.length > 0;
+    return this.lines.some(({ outcome }) => outcome === 'failed');
   }
 
   /** Prints the times, the failures and the totals. */
@@ -73,9 +93,21 @@ export class Report {
         console.log(`${what.padEnd(width)}  ${formatSeconds(ms, 2).padStart(8)}${limit}`);
       }
     }
-    if (this.#failed.length > 0) console.log(`\nfailed:\n${this.#failed.map((what) => `- ${what}`).join('\n')}`);
-    console.log(`\n${this.#passed} passed, ${this.#failed.length} failed`);
+    const failed = this.lines.filter(({ outcome }) => outcome === 'failed');
+    if (failed.length > 0) console.log(`\nfailed:\n${failed.map((line) => `- ${failureOf(line)}`).join('\n')}`);
+    console.log(`\n${totalsOf(this.lines)}`);
   }
+}
+
+/** Such as `3 passed, 0 failed, 1 unchecked`. */
+export function totalsOf(lines: readonly Line[]): string {
+  const count = (wanted: Line['outcome']) => lines.filter(({ outcome }) => outcome === wanted).length;
+  const unchecked = count('unchecked') === 0 ? '' : `, ${count('unchecked')} unchecked`;
+  return `${count('passed')} passed, ${count('failed')} failed${unchecked}`;
+}
+
+function failureOf({ what, detail }: Line): string {
+  return detail === undefined ? what : `${what}\ncame: ${detail}`.replaceAll('\n', '\n    ');
 }
 
 function show(value: unknown): string {

@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import type { Deployed, Environment } from './environment.js';
 import { inventory } from './inventory.js';
 import { saveLogs } from './logs.js';
+import { accountRun } from './scenarios/account-run.js';
 import { cell, deployCell } from './scenarios/cell.js';
 import { chain } from './scenarios/chain.js';
 import { cluster, deployCluster } from './scenarios/cluster.js';
@@ -46,11 +47,17 @@ export const SCENARIOS = [
   "the README's steps, from a fresh clone",
   'a container as a job, from the packed package',
   'a lock for each order, from the packed package',
+  'the run for an account',
 ] as const;
 
 type Run = (title: string, number: number, run: () => Promise<void>) => Promise<void>;
 
-export async function runScenarios(world: Environment, only: ReadonlySet<number>): Promise<void> {
+/** @param parts the parts of the run for an account */
+export async function runScenarios(
+  world: Environment,
+  only: ReadonlySet<number>,
+  parts: readonly string[],
+): Promise<void> {
   const { report } = world;
   const chosen = (...numbers: number[]) => numbers.some((number) => only.has(number));
   const run: Run = async (title, number, scenario) => {
@@ -123,6 +130,8 @@ export async function runScenarios(world: Environment, only: ReadonlySet<number>
     scheduled && run('the stack of the jobs is destroyed', 15, () => scheduled.destroy()),
   ]);
   await run('cdk destroy', 8, () => destroy(world, before));
+  // Last, because it compares the account's resources before and after.
+  await run('the run for an account', 19, () => accountRun(world, parts));
 }
 
 async function firstCall(world: Environment, failing: Deployed, run: Run): Promise<void> {

@@ -10,12 +10,13 @@ export interface Credentials {
 }
 
 export interface Account {
-  readonly endpoint: string;
-  readonly agent: Agent;
-  readonly credentials: Credentials;
+  /** The emulator's address, which receives every request. Without it, a request goes to its own host. */
+  readonly endpoint?: string | undefined;
+  readonly agent?: Agent | undefined;
+  readonly region: string;
+  credentials(): Promise<Credentials>;
 }
 
-/** A request to whatever answers at the account's endpoint. */
 interface Asked {
   readonly method: string;
   readonly path: string;
@@ -29,11 +30,13 @@ export interface Answer {
   readonly text: string;
 }
 
+/** The emulator's Region. */
 export const REGION = 'us-east-1';
 
 /** A service of the JSON protocol, e.g. `json(account, 'logs', 'Logs_20140328.DescribeLogGroups', {})`. */
 export async function json<T>(account: Account, service: string, target: string, input: object): Promise<T> {
-  const headers = { 'content-type': 'application/x-amz-json-1.1', 'x-amz-target': target };
+  const version = service === 'monitoring' ? '1.0' : '1.1';
+  const headers = { 'content-type': `application/x-amz-json-${version}`, 'x-amz-target': target };
   return JSON.parse(await send(account, service, headers, JSON.stringify(input))) as T;
 }
 
@@ -60,15 +63,20 @@ async function send(
   body: string,
   to = { method: 'POST', path: '/' },
 ): Promise<string> {
-  const headers = { ...given, host: new URL(account.endpoint).host };
+  const headers = { ...given, host: hostOf(account, service) };
   const asked = { ...to, headers, body };
-  const { status, text } = await exchange(account, sign(asked, service, account.credentials));
+  const { status, text } = await exchange(account, sign(asked, service, await account.credentials(), account.region));
   if (status === 200) return text;
   throw new Error(`${service} answered ${status}: ${text.slice(0, 500)}`);
 }
 
+/** Right for the regional services of the standard partition and of GovCloud. */
+function hostOf({ endpoint, region }: Account, service: string): string {
+  return endpoint === undefined ? `${service}.${region}.amazonaws.com` : new URL(endpoint).host;
+}
+
 /** The same request, signed. */
-export function sign(asked: Asked, service: string, credentials: Credentials): Asked {
+export function sign(asked: Asked, service: string, credentials: Credentials, region: string): Asked {
   const { accessKeyId, secretAccessKey, sessionToken } = credentials;
   const time = new Date().toISOString().replace(/[-:]|\.\d+/g, '');
   const headers: Record<string, string> = {
@@ -80,7 +88,7 @@ export function sign(asked: Asked, service: string, credentials: Credentials): A
   const [path, query = ''] = asked.path.split('?');
   const lines = signed.map((name) => `${name}:${headers[name]}`);
   const canonical = [asked.method, path, query, ...lines, '', signed.join(';'), sha256(asked.body)];
-  const scope = `${time.slice(0, 8)}/${REGION}/${service}/aws4_request`;
+  const scope = `${time.slice(0, 8)}/${region}/${service}/aws4_request`;
   const toSign = ['AWS4-HMAC-SHA256', time, scope, sha256(canonical.join('\n'))].join('\n');
   const key = [...scope.split('/')].reduce<string | Buffer>((k, part) => hmac(k, part), `AWS4${secretAccessKey}`);
   const authorization = [
@@ -91,12 +99,12 @@ export function sign(asked: Asked, service: string, credentials: Credentials): A
   return { ...asked, headers: { ...headers, authorization } };
 }
 
-/** Sends a request to the account's endpoint, whatever its `host` header says. */
+/** Sends a request to the emulator, whatever its `host` header says, or on AWS to that host. */
 export function exchange({ endpoint, agent }: Account, { method, path, headers, body }: Asked): Promise<Answer> {
   return new Promise((resolve, reject) => {
-    // No SNI, because the certificate is for the endpoint's address and not for the requested host.
-    const options = { method, agent, headers, timeout: 60_000, servername: '' };
-    const sent = request(new URL(path, endpoint), options, (response) => {
+    // No SNI on the emulator, because the certificate is for the endpoint's address and not for the requested host.
+    const options = { method, agent, headers, timeout: 60_000, ...(endpoint !== undefined && { servername: '' }) };
+    const sent = request(new URL(path, endpoint ?? `https://${headers.host}`), options, (response) => {
       let text = '';
       response.setEncoding('utf8').on('data', (part: string) => {
         text += part;

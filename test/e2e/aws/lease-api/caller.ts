@@ -41,8 +41,9 @@ export class Caller {
     const { host } = new URL(this.url);
     const headers = { host, ...(body !== undefined && { 'content-type': 'application/json' }) };
     const asked = { method, path, headers, body: body === undefined ? '' : JSON.stringify(body) };
-    const sent = this.credentials === undefined ? asked : sign(asked, 'lambda', this.credentials);
-    const { status, text } = await exchange(this.cloud.account, sent);
+    const { account } = this.cloud;
+    const sent = this.credentials === undefined ? asked : sign(asked, 'lambda', this.credentials, account.region);
+    const { status, text } = await exchange(account, sent);
     try {
       return { status, body: JSON.parse(text) };
     } catch {

@@ -1,0 +1,71 @@
+/** The closing report of the run for an account, which is safe to paste into a public issue. */
+import { homedir, hostname, tmpdir, userInfo } from 'node:os';
+import { packageRoot } from '../../../../lib/base/package-root.js';
+import { type Line, totalsOf } from '../report.js';
+
+const MAX_DETAIL = 600;
+const LABELS = { passed: 'passed   ', failed: 'FAILED   ', unchecked: 'unchecked' };
+
+/** In this order: an earlier pattern may contain a later one. */
+const PATTERNS: readonly (readonly [RegExp, string])[] = [
+  [/(arn:[\w-]+:(?:iam|sts)::)\d{12}:[^\s"'`]+/g, '$1<identity>'],
+  [/\b[a-z][a-z0-9+]*:\/\/[^\s"'`]+/gi, '<url>'],
+  [/[\w-]+\.lambda-url\.[\w.-]+|[\w.-]+\.(?:internal|local)\b/g, '<host>'],
+  [/(?<![\w:/.*<>-])(?:\/[\w@.~+-]+){2,}|\b[A-Z]:\\[^\s"'`]+/g, '<path>'],
+  [/[\w.+-]+@[\w-]+(?:\.[\w-]+)*\.[a-z]{2,}/gi, '<address>'],
+  [/\b(?:AKIA|ASIA|AROA|AIDA)[A-Z0-9]{12,}/g, '<key>'],
+  // Secret keys, session tokens and signatures.
+  [/(?<![\w/+-])[A-Za-z0-9/+]{40,}={0,2}(?![\w/+-])/g, '<secret>'],
+  [/(?<!\d)\d{12}(?!\d)/g, '<account>'],
+  [/\b\d{1,3}(?:\.\d{1,3}){3}\b|(?:\b[0-9a-f]{1,4}:){7}[0-9a-f]{1,4}\b|\b[0-9a-f:]+::[0-9a-f:]*[0-9a-f]\b/g, '<ip>'],
+];
+
+/** The names of this machine and its user, and the credentials in the environment. */
+export function privateWords(env: NodeJS.ProcessEnv): string[] {
+  const settings = ['AWS_PROFILE', 'AWS_ACCESS_KEY_ID', 'AWS_SECRET_ACCESS_KEY', 'AWS_SESSION_TOKEN'];
+  const folders = [packageRoot(), homedir(), tmpdir()].filter((folder) => folder.length > 1);
+  return [...folders, hostname(), userName(), ...settings.map((name) => env[name] ?? '')].filter(Boolean);
+}
+
+function userName(): string {
+  try {
+    return userInfo().username;
+  } catch {
+    return ''; // a container's user may have no name
+  }
+}
+
+/** Removes whatever identifies an account, a person or a machine, or gives access. */
+export function redact(text: string, words: readonly string[]): string {
+  let safe = text;
+  for (const word of [...words].sort((a, b) => b.length - a.length)) {
+    const literal = word.replace(/[^\w]/g, '\\$&');
+    // With the rest of a path that starts with it.
+    safe = safe.replace(
+      new RegExp(`(?<![A-Za-z0-9])${literal}(?![A-Za-z0-9])(?:[/\\\\][^\\s"'\`]*)?`, 'g'),
+      '<private>',
+    );
+  }
+  for (const [pattern, replacement] of PATTERNS) safe = safe.replace(pattern, replacement);
+  return safe;
+}
+
+/** One line for each check, under the name of its part. */
+export function summarise(
+  heading: string,
+  parts: ReadonlyMap<string, readonly Line[]>,
+  words: readonly string[],
+): string {
+  const lineOf = ({ outcome, what, detail }: Line) => {
+    const withoutFrames = detail?.replace(/\n\s+at .*/g, '').replace(/\s+/g, ' ');
+    const more = withoutFrames === undefined ? '' : `: ${shorten(redact(withoutFrames, words))}`;
+    return `  ${LABELS[outcome]}  ${redact(what.replace(/\s+/g, ' '), [])}${more}`;
+  };
+  const sections = [...parts].flatMap(([name, lines]) => [name, ...lines.map(lineOf)]);
+  return [heading, ...sections, totalsOf([...parts.values()].flat())].join('\n');
+}
+
+/** Keeps both ends, because AWS and the CDK put the cause last. */
+function shorten(text: string): string {
+  return text.length <= MAX_DETAIL ? text : `${text.slice(0, MAX_DETAIL / 2)} ... ${text.slice(-MAX_DETAIL / 2)}`;
+}
