@@ -14,6 +14,7 @@ export const CONTAINERS: unique symbol = Symbol.for('tenure.containers');
 export interface ContainerCall {
   readonly context: Context;
   readonly calendar: Calendar;
+  readonly startingDeadlineMs?: number | undefined;
   readonly requests: RunRequests;
   readonly reports: RunReports;
   readonly stop: ReadonlyLatch;
@@ -27,9 +28,15 @@ export interface Containers {
   advance(call: ContainerCall): Promise<void>;
 }
 
-/** When the container's time is up. */
-export const timeoutAt = ({ run, launchedAt = run.startedAt!, timeoutMs }: JobContainer): number =>
-  launchedAt + timeoutMs;
+/**
+ * For how long after the start of a try its launch is repeated. A request that is signed by then arrives within the hour
+ * for which ECS remembers every client token.
+ */
+export const LAUNCH_MS = 30 * 60_000;
+
+/** When the time of the container is up, or that of its launch. */
+export const timeoutAt = ({ run, launchedAt, timeoutMs }: JobContainer): number =>
+  launchedAt === undefined ? run.startedAt! + Math.max(LAUNCH_MS, timeoutMs) : launchedAt + timeoutMs;
 
 /** The record with a new state of its container, whose try is also in the history. */
 export function withContainer(record: RunRecord, container: JobContainer): RunRecord {

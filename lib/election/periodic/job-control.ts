@@ -29,6 +29,7 @@ const MAX_RERUNS = 12;
 
 /** The rest of the job's situation, for the actions that need it. */
 interface Situation {
+  readonly election: string;
   readonly isRunning: boolean;
   /** The election's latest term. */
   readonly term: number;
@@ -98,9 +99,9 @@ export function rerunOf(firing: string | Date): Action {
   };
 }
 
-export const UNBLOCK: IdleAction = (last, wall, { isRunning, mark }) => {
+export const UNBLOCK: IdleAction = (last, wall, { election, isRunning, mark }) => {
   if (blockedUntil(last, wall) === undefined) return undefined;
-  if (isRunning) throw runningError('unblocked');
+  if (isRunning) throw runningError('unblocked', election, last);
   return { ...unblocked(last, wall), mark };
 };
 
@@ -114,9 +115,9 @@ export const ABANDON: IdleAction = (last, _wall, { mark }) => {
 };
 
 /** The record forgets all but the time up to which nothing may run, in case a host is left. The lease keeps its term. */
-const REMOVE: IdleAction = (last, wall, { isRunning, term, mark }) => {
+const REMOVE: IdleAction = (last, wall, { election, isRunning, term, mark }) => {
   if (last === NO_RUN || isRemoved(last)) return undefined;
-  if (isRunning) throw runningError('removed');
+  if (isRunning) throw runningError('removed', election, last);
   const settledAt = last.pausedAt === undefined ? last.periodAt : Math.max(last.periodAt, wall);
   return {
     ...Object.fromEntries(Object.keys(last).map((name) => [name, undefined])),
@@ -127,8 +128,14 @@ const REMOVE: IdleAction = (last, wall, { isRunning, term, mark }) => {
   };
 };
 
-const runningError = (what: string): TenureError =>
-  new TenureError('Busy', `The job cannot be ${what} while a try is running. Wait for its end, and try again.`);
+/** The record does not show whether anything still watches a container. */
+function runningError(what: string, election: string, { container }: RunRecord): TenureError {
+  const message = `The job cannot be ${what} while a try is running. Wait for its end, and try again.`;
+  const unwatched =
+    ' If its ScheduledJob is gone, nothing records that end: wait until the ECS task has stopped, and run ' +
+    `\`tenure job abandon ${election}\`.`;
+  return new TenureError('Busy', container === undefined ? message : message + unwatched);
+}
 
 /** @returns whether there was a job */
 export async function removeJob(context: Context, store: RunStore): Promise<boolean> {
@@ -155,7 +162,8 @@ export async function actOnJob(context: Context, store: RunStore, action: Action
       const wall = Math.floor(context.clock.now().wall);
       const { state, container } = jobStatusOf(found.last, lease, wall);
       const isRunning = state === 'running' || container !== undefined;
-      changes = action(found.last, wall, { isRunning, term: lease?.term ?? 0, mark: context.chance.id() });
+      const { election, chance } = context;
+      changes = action(found.last, wall, { election, isRunning, term: lease?.term ?? 0, mark: chance.id() });
       if (changes === undefined) return found.last;
       const amended = await requests.amend(found, changes, until);
       if (amended !== undefined) return checkStored(changes, amended);

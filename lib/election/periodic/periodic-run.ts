@@ -59,7 +59,8 @@ export class PeriodicRun {
   /** @param superseded set when a call for a later firing is waiting, which ends a backoff */
   async run(superseded: ReadonlyLatch): Promise<CallOutcome> {
     const { context, job, requests, stop } = this;
-    const call = { context, calendar: job.calendar, requests, reports: this.#reports, stop };
+    const { calendar, startingDeadlineMs } = job;
+    const call = { context, calendar, startingDeadlineMs, requests, reports: this.#reports, stop };
     await job.containers?.advance(call);
     const outcome = await this.#run(superseded);
     if (outcome.is === 'done') await job.containers?.advance(call);
@@ -116,7 +117,8 @@ export class PeriodicRun {
     const { last } = found;
     if (last.container && !this.job.containers) this.#reports.heldBy(last.container);
     if (why === 'superseded' && isAhead(last, periodAt, this.context.clock.now().wall)) this.#reports.ahead(last);
-    const late = why === 'late' ? this.plan.late(last, periodAt) : undefined;
+    const lateUntil = why === 'late' ? periodAt : this.plan.lateBehindContainer(last);
+    const late = lateUntil === undefined ? undefined : this.plan.late(last, lateUntil);
     if (late === undefined) return;
     // With a new nonce, only one of the hosts that notice together reports it. A running try still needs the old one.
     const isIdle = unfinishedRun(found.stored ?? last) === undefined;

@@ -108,6 +108,14 @@ export class Plan {
     this.#hasRecordedSuspension = true;
   }
 
+  /** The latest firing that has waited for a container beyond its deadline. */
+  lateBehindContainer(last: RunRecord): number | undefined {
+    const { calendar, startingDeadlineMs } = this.job;
+    if (last.container === undefined || last.pausedAt !== undefined || startingDeadlineMs === undefined)
+      return undefined;
+    return calendar.latestAt(this.#wall() - startingDeadlineMs - 1);
+  }
+
   /** The firings up to `periodAt` that have passed their deadline, and the changes that record them. */
   late(last: RunRecord, periodAt: number): { missed: JobRun; changes: Partial<RunRecord> } | undefined {
     const schedule = this.#schedule(last, periodAt);

@@ -8,6 +8,12 @@ const TIMEOUT_MS = 10_000;
 
 export type EcsOperation = 'RunTask' | 'DescribeTasks' | 'ListTasks' | 'StopTask';
 
+export interface EcsContainer {
+  readonly name: string;
+  readonly exitCode?: number;
+  readonly reason?: string;
+}
+
 export interface EcsTask {
   readonly taskArn: string;
   readonly lastStatus?: string;
@@ -15,7 +21,7 @@ export interface EcsTask {
   readonly stoppedReason?: string;
   /** In epoch seconds. */
   readonly stoppedAt?: number;
-  readonly containers?: readonly { readonly name: string; readonly exitCode?: number; readonly reason?: string }[];
+  readonly containers?: readonly EcsContainer[];
 }
 
 /** The members of all responses that are read, including those of errors. */

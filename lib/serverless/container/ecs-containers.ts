@@ -1,11 +1,10 @@
 /** Runs each try of a job as one ECS task. */
-import { createHash } from 'node:crypto';
 import type { Context } from '../../election/context.js';
 import type { Containers } from '../../election/periodic/container.js';
 import type { JobContainer } from '../../election/periodic/run-record.js';
 import { type ContainerSettings, JOB_TAG, type TASK_VARIABLES } from '../../names/job-container.js';
 import type { Ecs } from './ecs-client.js';
-import { OpenTry } from './open-try.js';
+import { clientToken, OpenTry } from './open-try.js';
 
 export function ecsContainers(ecs: Ecs, settings: ContainerSettings): Containers {
   const { cluster, name, timeoutMs } = settings;
@@ -13,12 +12,13 @@ export function ecsContainers(ecs: Ecs, settings: ContainerSettings): Containers
     open({ tableName, election }, run) {
       // With the time, because a new table of the same name counts its terms from 1 again.
       const identity = JSON.stringify([tableName, election, run.term, run.startedAt]);
-      return { run, cluster, name, timeoutMs, token: createHash('sha256').update(identity).digest('hex').slice(0, 32) };
+      return { run, cluster, name, timeoutMs, token: clientToken(identity) };
     },
     async advance(call) {
       const record = (await call.requests.read(call.stop))?.stored;
       if (record?.container === undefined) return;
-      await new OpenTry(call, ecs, runTaskInput(call.context, settings, record.container), record).advance();
+      const request = runTaskInput(call.context, settings, record.container);
+      await new OpenTry(call, ecs, { request, alternatives: settings.alternatives }, record).advance();
     },
   };
 }

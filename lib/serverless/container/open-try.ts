@@ -2,34 +2,54 @@
  * One step of a try whose container is recorded. It needs no lease: each write is conditional on the version that was read.
  * docs/internals/election.md has the argument for "one task for each try, and never two at once".
  */
+import { createHash } from 'node:crypto';
 import { formatDuration } from '../../base/durations.js';
 import { TenureError } from '../../base/errors.js';
-import { plainText } from '../../base/plain-text.js';
+import { plainText, truncateText } from '../../base/plain-text.js';
 import { TASK_PREFIX } from '../../election/environment.js';
-import { type ContainerCall, timeoutAt, withContainer } from '../../election/periodic/container.js';
+import { type ContainerCall, LAUNCH_MS, timeoutAt, withContainer } from '../../election/periodic/container.js';
 import type { JobContainer, RunRecord } from '../../election/periodic/run-record.js';
 import { describeError } from '../../election/periodic/run-reports.js';
 import { MAX_TICK_DELAY_MS } from '../../names/job-metrics.js';
 import type { Ecs, EcsOperation, EcsReply } from './ecs-client.js';
-import { type Ending, endingOf, errorNameOf, exitCodeOf, type Launch, launchOf, reasonOf } from './replies.js';
+import {
+  type Ending,
+  endingOf,
+  errorNameOf,
+  exitCodeOf,
+  isShortage,
+  type Launch,
+  launchOf,
+  reasonOf,
+  wasNeverPlaced,
+} from './replies.js';
 
 const MINUTE_MS = 60_000;
 /** ECS may not show a new task for this long. */
 const CONSISTENT_MS = 5 * MINUTE_MS;
 /** AWS accepts no signature that is older. */
 const SIGNATURE_MS = 15 * MINUTE_MS;
-/** A request that is signed by then arrives within the hour for which ECS remembers every client token. */
-const RESEND_MS = 30 * MINUTE_MS;
+/** How long a try waits for capacity. It is less than `LAUNCH_MS`, so that the try ends with the reason from ECS. */
+const SHORTAGE_MS = 25 * MINUTE_MS;
 /** A deployment changes the role before the function, so a denial is final only at a later tick. */
 const DENIAL_MS = MINUTE_MS / 2;
 const MAX_ERROR_CHARS = 200;
 
+export const clientToken = (identity: string): string =>
+  createHash('sha256').update(identity).digest('hex').slice(0, 32);
+
+interface TaskSettings {
+  /** The parameters of `RunTask`. */
+  readonly request: object;
+  /** The other containers that may be the work. */
+  readonly alternatives: readonly string[] | undefined;
+}
+
 export class OpenTry {
-  /** @param request the parameters of `RunTask` */
   constructor(
     private readonly call: ContainerCall,
     private readonly ecs: Ecs,
-    private readonly request: object,
+    private readonly settings: TaskSettings,
     /** The latest version that this step knows. */
     private record: RunRecord,
   ) {}
@@ -48,18 +68,39 @@ export class OpenTry {
     const { run, sentAt: earlier } = this.#container;
     const sentAt = this.#wall();
     const ageMs = sentAt - run.startedAt!;
-    if (ageMs > RESEND_MS) return this.#giveUp('ECS never confirmed the launch, and no task is running.');
+    if (ageMs > LAUNCH_MS) return this.#giveUp('ECS never confirmed the launch, and no task is running.');
     // Recorded first, so that nobody closes the try while this request can still arrive.
     if (!(await this.#update({ sentAt }))) return;
-    const launch = await this.ecs('RunTask', this.request, sentAt).then(
+    const launch = await this.ecs('RunTask', this.settings.request, sentAt).then(
       launchOf,
       (error): Launch => ({ is: 'unknown', reason: describeError(error) }),
     );
     if (launch.is === 'started') return this.#adopt(launch.task);
     if (launch.is === 'unknown') throw this.#failure('RunTask', launch.reason);
+    if (isShortage(launch.reason) && this.#mayWait()) return this.#launchLater(launch.reason, earlier);
     if (!(await this.#update({ sentAt: earlier }))) return;
     if (isDenial(launch.reason) && ageMs < DENIAL_MS) throw this.#failure('RunTask', launch.reason);
     return this.#giveUp(`The task did not start: ${launch.reason}`);
+  }
+
+  /** Whether the next tick may still launch the try. Only a firing's first try has a starting deadline. */
+  #mayWait(): boolean {
+    const { periodAt, startedAt, try: number, requested } = this.#container.run;
+    const { startingDeadlineMs = Number.POSITIVE_INFINITY } = this.call;
+    const wall = this.#wall();
+    const isLate = number === 1 && !requested && wall + MINUTE_MS - periodAt > startingDeadlineMs;
+    return !isLate && wall - startedAt! < SHORTAGE_MS;
+  }
+
+  /**
+   * Leaves a try that has found no capacity to the next tick. ECS may answer a client token as it did before, so that
+   * gets a new one, unless a request with the old one has had no answer.
+   * @param sentAt when such a request was signed
+   */
+  async #launchLater(reason: string, sentAt?: number): Promise<void> {
+    const { token } = this.#container;
+    const next = { token: sentAt === undefined ? clientToken(token) : token, sentAt };
+    if (await this.#update({ ...next, task: undefined, launchedAt: undefined })) throw this.#failure('RunTask', reason);
   }
 
   /** Fails a try that has no known task, unless a request without an answer has started one, or still can. */
@@ -90,13 +131,19 @@ export class OpenTry {
       if (askedAt - launchedAt <= CONSISTENT_MS) return;
       return this.#close({ outcome: 'failed', error: 'ECS no longer knows the task, so its exit code is lost.' });
     }
+    const { alternatives } = this.settings;
     if (task.lastStatus === 'STOPPED' || task.lastStatus === 'DELETED') {
-      return this.#close(endingOf(task, name), task.stoppedAt ? Math.round(1_000 * task.stoppedAt) : askedAt);
+      const isOpen = this.#container.run.outcome === 'running';
+      if (isOpen && wasNeverPlaced(task) && this.#mayWait()) return this.#launchLater(task.stoppedReason!);
+      return this.#close(
+        endingOf(task, name, alternatives),
+        task.stoppedAt ? Math.round(1_000 * task.stoppedAt) : askedAt,
+      );
     }
     if (askedAt < timeoutAt(this.#container)) return;
     const reason = `The container did not end within its timeout of ${formatDuration(timeoutMs)}.`;
     const ending: Ending =
-      exitCodeOf(task, name) === undefined ? { outcome: 'timeout', error: reason } : endingOf(task, name);
+      exitCodeOf(task, name) === undefined ? { outcome: 'timeout', error: reason } : endingOf(task, name, alternatives);
     // The outcome comes first, so that its alarm fires even if the task never stops.
     if (this.#container.run.outcome === 'running' && !(await this.#end(ending, askedAt))) return;
     await this.#ask('StopTask', { cluster, task: arn, reason });
@@ -113,9 +160,9 @@ export class OpenTry {
   async #end({ outcome, error }: Ending, endedAt: number, changes?: Partial<RunRecord>): Promise<boolean> {
     const { run: started } = this.#container;
     const durationMs = Math.max(0, endedAt - started.startedAt!);
-    const run = { ...started, outcome, durationMs, ...(error && { error: plainText(error, MAX_ERROR_CHARS) }) };
+    const run = { ...started, outcome, durationMs, ...(error && { error: shortened(error) }) };
     if (!(await this.#write({ ...withContainer(this.record, { ...this.#container, run }), ...changes }))) return false;
-    this.call.reports.ended(run);
+    this.call.reports.ended({ ...run, ...(error && { error }) }); // ECS soon forgets the task, so the log has it all
     return true;
   }
 
@@ -169,3 +216,11 @@ export class OpenTry {
 }
 
 const isDenial = (reason: string): boolean => reason.startsWith('AccessDenied');
+
+/** Cuts out the middle, because ECS puts the cause at the end. */
+function shortened(error: string): string {
+  const text = plainText(error, Number.POSITIVE_INFINITY);
+  if (text.length <= MAX_ERROR_CHARS) return text;
+  const start = `${truncateText(text, MAX_ERROR_CHARS / 4)} ... `;
+  return start + text.slice(start.length - MAX_ERROR_CHARS).replace(/^[\udc00-\udfff]/, '');
+}

@@ -1,6 +1,6 @@
 /** Derives the state of a try from the replies of ECS. */
 import type { JobRun } from '../../election/periodic/run-record.js';
-import type { EcsReply, EcsTask } from './ecs-client.js';
+import type { EcsContainer, EcsReply, EcsTask } from './ecs-client.js';
 
 export type Ending = Pick<JobRun, 'outcome' | 'error'>;
 
@@ -12,11 +12,28 @@ export type Launch =
 /** The error's name, without the namespace that some replies have. */
 export const errorNameOf = ({ body }: EcsReply): string | undefined => body.__type?.split('#').at(-1);
 
+/** A cluster of EC2 instances can have a failure for each. */
 export function reasonOf(reply: EcsReply): string {
-  const { failures: [failure] = [], Message, message = Message } = reply.body;
-  const parts = failure ? [failure.reason, failure.detail] : [errorNameOf(reply) ?? `HTTP ${reply.status}`, message];
-  return parts.filter(Boolean).join(': ');
+  const { failures = [], Message, message = Message } = reply.body;
+  if (failures.length === 0) return joined([errorNameOf(reply) ?? `HTTP ${reply.status}`, message]);
+  return [...new Set(failures.map(({ reason, detail }) => joined([reason, detail])))].join('; ');
 }
+
+const joined = (parts: readonly (string | undefined)[]): string => parts.filter(Boolean).join(': ');
+
+/** The reasons for which ECS starts nothing now, but may later. It has no error codes for them. */
+const SHORTAGES = [
+  /Capacity is unavailable/, // Fargate and Spot
+  /reached the limit on the number of (vCPUs|tasks)/, // the account's quota
+  /(^|[:;] )(RESOURCE:|AGENT\b)/, // the instances are full, or disconnected
+  /No Container Instances were found|NO ACTIVE INSTANCES|EMPTY CAPACITY PROVIDER/,
+];
+
+export const isShortage = (reason: string): boolean => SHORTAGES.some((pattern) => pattern.test(reason));
+
+/** Whether ECS accepted the task, but then found no capacity for it. */
+export const wasNeverPlaced = ({ stopCode, stoppedReason = '', containers = [] }: EcsTask): boolean =>
+  stopCode === 'TaskFailedToStart' && isShortage(stoppedReason) && containers.every(({ exitCode }) => exitCode == null);
 
 export function launchOf(reply: EcsReply): Launch {
   const { status, body } = reply;
@@ -31,13 +48,31 @@ export function launchOf(reply: EcsReply): Launch {
 export const exitCodeOf = ({ containers }: EcsTask, name: string): number | undefined =>
   containers?.find((container) => container.name === name)?.exitCode ?? undefined;
 
-/** A container that was told to stop may exit with 0 before its work is done, so the task must have ended by itself. */
-export function endingOf(task: EcsTask, name: string): Ending {
-  const { stopCode, stoppedReason, containers } = task;
+/** The exit codes of a container that ECS has stopped: after SIGTERM, or SIGKILL. */
+const STOPPED_CODES = [0, 143, 137];
+
+/** Lack of memory also ends in SIGKILL, but with a reason. */
+const hasFailed = ({ exitCode, reason }: EcsContainer): boolean =>
+  exitCode != null && (!STOPPED_CODES.includes(exitCode) || /OutOfMemory/.test(reason ?? ''));
+
+/**
+ * A container that was told to stop may exit with 0 before its work is done, so the task must have ended by itself.
+ * @param alternatives the other containers that may be the work
+ */
+export function endingOf(task: EcsTask, name: string, alternatives: readonly string[] = []): Ending {
+  const { stopCode, stoppedReason, containers = [] } = task;
   const exitCode = exitCodeOf(task, name);
-  const hasExited = stopCode === 'EssentialContainerExited' && exitCode !== undefined;
-  if (hasExited && exitCode === 0) return { outcome: 'done' };
-  const causes = hasExited ? [`Exit code ${exitCode}`] : [stopCode || 'The task stopped', stoppedReason];
-  const reason = containers?.find((container) => container.name === name)?.reason;
-  return { outcome: 'failed', error: [...causes, reason].filter(Boolean).join(': ') };
+  const reasons = containers.flatMap((one) =>
+    one.name === name ? one.reason : one.reason && `${one.name}: ${one.reason}`,
+  );
+  const failed = (...causes: (string | undefined)[]): Ending => ({
+    outcome: 'failed',
+    error: joined([...causes, ...reasons]),
+  });
+  if (stopCode !== 'EssentialContainerExited' || exitCode === undefined) {
+    return failed(stopCode || 'The task stopped', stoppedReason);
+  }
+  const other = containers.find((one) => alternatives.includes(one.name) && hasFailed(one));
+  if (other !== undefined) return failed(`Exit code ${other.exitCode} of ${other.name}, and ${exitCode} of ${name}`);
+  return exitCode === 0 ? { outcome: 'done' } : failed(`Exit code ${exitCode}`);
 }

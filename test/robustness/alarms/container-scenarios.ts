@@ -74,8 +74,8 @@ const FAULTS: readonly SingleFault[] = [
   {
     title: 'ECS has no capacity',
     inject: scripted({ failure: 'Capacity is unavailable at this time' }),
-    fires: { failed: 4 },
-    logged: [/did not start: Capacity is unavailable/],
+    fires: { didNotRun: 9 },
+    logged: [/RunTask failed.*Capacity is unavailable/],
   },
   {
     title: 'the image cannot be pulled',

@@ -16,6 +16,13 @@ export const CONTAINER_MUTANTS: readonly Mutant[] = [
     name: 'a refused launch ends the try while an earlier request can still arrive',
     breaks: 'ran beside',
     patches: [openTry('if (!isSettled) throw', 'if (false) throw')],
+    by: { scenario: 'a container job is paused at each request, while no instance fits at first' },
+  },
+  {
+    number: 1745,
+    name: 'a launch gets a new client token while an earlier request can still arrive',
+    breaks: 'has two tasks',
+    patches: [openTry('sentAt === undefined ? clientToken(token) : token', 'clientToken(token)')],
     by: { scenario: 'a container job is paused at each request, while capacity comes and goes' },
   },
   {

@@ -1,5 +1,5 @@
 /** A job whose work is an ECS task, on virtual time. The rehearsal of the alarms runs its bundle and its role. */
-import { describe, expect, test } from 'vitest';
+import { describe, expect, test, vi } from 'vitest';
 import { jobMetricsOf } from '../../../lib/serverless/scheduled-job-metrics.js';
 import { HEALTHY } from '../../support/account/services/ecs-tasks.js';
 import { CONTAINER_SCENARIOS } from '../../support/simulation/container/scenarios.js';
@@ -69,6 +69,37 @@ describe('a healthy run', () => {
     ]);
   });
 
+  test.each([
+    ['*/10 * * * *', 3],
+    ['*/2 * * * *', 5],
+  ])(
+    'at %s is overdue once a firing has waited for its deadline of %d minutes, and recovers',
+    async (cron, minutes) => {
+      const job = jobWith({ runsMs: 25 * MINUTE }, { cron, startingDeadlineMs: minutes * MINUTE });
+      const lateAfter = (cron.includes('10') ? 10 : 2) + minutes;
+      await job.tick(1 + lateAfter);
+      expect(await metricsOf(job)).toEqual(QUIET);
+      job.ecs.script = { ...HEALTHY, runsMs: 10_000, stopsMs: 0 };
+      for (let minute = lateAfter; minute < 25; minute += 1) {
+        await job.tick(1);
+        expect([(await job.status()).state, await metricsOf(job)]).toEqual([
+          'running',
+          { JobFailed: 0, JobOverdue: 1 },
+        ]);
+      }
+      await job.tick(15);
+      expect([await metricsOf(job), job.ecs.violations]).toEqual([QUIET, []]);
+    },
+  );
+
+  test('misses no firing while the job is paused', async () => {
+    const job = jobWith({ runsMs: 10 * MINUTE }, { cron: '*/2 * * * *', startingDeadlineMs: 3 * MINUTE });
+    await job.tick(2);
+    await job.settle(job.operator.pauseJob());
+    await job.tick(13);
+    expect(await outcomesOf(job)).toEqual(['done']);
+  });
+
   test('has succeeded if its container has exited in time, and the task is still stopping at the timeout', async () => {
     const job = jobWith({ runsMs: MINUTE, stopsMs: 4 * MINUTE });
     job.settings = { ...job.settings, timeoutMs: 2 * MINUTE };
@@ -80,7 +111,7 @@ describe('a healthy run', () => {
 describe('a failed try', () => {
   test.each([
     [{ exitCode: 3 }, 'Exit code 3'],
-    [{ failure: 'RESOURCE:CPU' }, 'The task did not start: RESOURCE:CPU'],
+    [{ failure: 'ATTRIBUTE' }, 'The task did not start: ATTRIBUTE'],
     [{ stopCode: 'TaskFailedToStart', stoppedReason: 'No image', exitCode: undefined }, 'TaskFailedToStart: No image'],
     [{ stopCode: 'SpotInterruption', stoppedReason: 'Interrupted', exitCode: 0 }, 'SpotInterruption: Interrupted'],
     [{ invisibleMs: Number.POSITIVE_INFINITY }, 'ECS no longer knows the task, so its exit code is lost.'],
@@ -100,6 +131,86 @@ describe('a failed try', () => {
     expect((await job.status()).state).toBe('failed');
     await job.tick(1);
     expect([(await job.status()).runs[0].error, job.tries]).toEqual([expect.stringMatching(/no longer/), ['10:00#1']]);
+  });
+});
+
+test("a long reason is whole in the run's event, and keeps its cause in the record", async () => {
+  const stoppedReason = `ResourceInitializationError: ${'unable to pull secrets: '.repeat(20)}no such secret`;
+  const job = jobWith({ stopCode: 'TaskFailedToStart', stoppedReason, exitCode: undefined });
+  const reported: unknown[] = [];
+  job.between = ({ election }) => election.on('run', report);
+  const report = ({ error }) => reported.push(error);
+  await job.tick(5);
+  expect(reported).toEqual([`TaskFailedToStart: ${stoppedReason}`]);
+  expect((await job.status()).runs[0].error).toMatch(/^(?=.{200}$)TaskFailedToStart: Res.* \.\.\. .*no such secret$/);
+});
+
+test.each([
+  [{ exitCode: 1 }, ['sidecar'], 'failed'],
+  [{ exitCode: 137, reason: 'OutOfMemoryError: Container killed due to memory usage' }, ['sidecar'], 'failed'],
+  [{ exitCode: 137 }, ['sidecar'], 'done'],
+  [{ exitCode: 143 }, ['sidecar'], 'done'],
+  [{ exitCode: 1 }, undefined, 'done'],
+])(
+  'if another container ends with %o, and %o may be the work, the run is %s',
+  async (sidecar, alternatives, outcome) => {
+    const job = jobWith({ sidecar });
+    job.settings = { ...job.settings, alternatives };
+    await job.tick(5);
+    expect(await outcomesOf(job)).toEqual([outcome]);
+  },
+);
+
+describe('a lack of capacity', () => {
+  const DAILY = { cron: '0 10 * * *' };
+
+  test.each([
+    { failures: [{ reason: 'Capacity is unavailable at this time. Please try again later' }] },
+    { failures: [{ reason: 'ATTRIBUTE' }, { reason: 'RESOURCE:MEMORY' }] },
+    { failures: [{ reason: 'You’ve reached the limit on the number of vCPUs you can run concurrently' }] },
+    { __type: 'InvalidParameterException', message: 'No Container Instances were found in your cluster.' },
+  ])('costs no try, and the try stays running beyond its timeout: %j', async (body) => {
+    const job = jobWith({}, DAILY);
+    job.settings = { ...job.settings, timeoutMs: 5 * MINUTE };
+    job.intercept = () => ({ status: body.failures ? 200 : 400, body });
+    await job.tick(21);
+    expect([await outcomesOf(job), job.failures.length]).toEqual([['running'], 20]);
+    job.intercept = (_, serve) => serve();
+    await job.tick(4);
+    expect([await outcomesOf(job), job.tries]).toEqual([['done'], ['10:00#1']]);
+  });
+
+  test('is asked about with a new client token, in case ECS repeats its answer to the old one', async () => {
+    const job = jobWith({ failure: 'RESOURCE:CPU' }, DAILY);
+    const serve = vi.spyOn(job.ecs, 'serve');
+    await job.tick(4);
+    expect(new Set(serve.mock.calls.map(([, { clientToken }]) => clientToken)).size).toBe(3);
+  });
+
+  test('costs no try if ECS finds it only after accepting the task', async () => {
+    const script = {
+      stopCode: 'TaskFailedToStart',
+      stoppedReason: 'TaskFailedToStart: RESOURCE:CPU',
+      exitCode: undefined,
+    };
+    const job = jobWith({ ...script, sidecar: { exitCode: undefined } }, DAILY);
+    await job.tick(2);
+    job.ecs.script = HEALTHY;
+    await job.tick(8);
+    expect([await outcomesOf(job), job.tries]).toEqual([['done'], ['10:00#1', '10:00#1']]);
+  });
+
+  test.each([
+    ['25 minutes', {}, 25],
+    ['the starting deadline', { startingDeadlineMs: 5 * MINUTE }, 4],
+  ])('fails the try with its reason after %s', async (_, options, minutes) => {
+    const job = jobWith({ failure: 'RESOURCE:CPU' }, { ...DAILY, ...options });
+    await job.tick(1 + minutes);
+    expect(await outcomesOf(job)).toEqual(['running']);
+    await job.tick(2);
+    expect((await job.status()).runs).toMatchObject([
+      { outcome: 'failed', error: 'The task did not start: RESOURCE:CPU' },
+    ]);
   });
 });
 
@@ -168,7 +279,10 @@ describe('while a container runs', () => {
   test('the job cannot be removed, and a rerun waits and gets its own firing', async () => {
     const job = jobWith({ runsMs: 3 * MINUTE });
     await job.tick(2);
-    await expect(job.settle(job.operator.removeJob())).rejects.toMatchObject({ code: 'Busy' });
+    await expect(job.settle(job.operator.removeJob())).rejects.toMatchObject({
+      code: 'Busy',
+      message: expect.stringContaining('tenure job abandon test'),
+    });
     await job.settle(job.operator.rerunJob('2030-01-07T08:00:00Z'));
     await job.tick(10);
     expect([job.tries, await outcomesOf(job), job.ecs.violations]).toEqual([

@@ -40,6 +40,8 @@ export interface Script {
   readonly stopCode: string;
   readonly stoppedReason: string;
   readonly exitCode: number | undefined;
+  /** How the sidecar ends. Default: it is killed. */
+  readonly sidecar?: { readonly exitCode: number | undefined; readonly reason?: string };
 }
 
 export const HEALTHY: Script = {
@@ -157,7 +159,7 @@ export class EcsTasks {
     const hasExited = stopCode === HEALTHY.stopCode || this.now() >= stoppedAt(task);
     const containers = hasExited
       ? [
-          { name: 'sidecar', exitCode: 137 },
+          { name: 'sidecar', exitCode: 137, ...task.script.sidecar },
           { name, exitCode },
         ]
       : running.containers;

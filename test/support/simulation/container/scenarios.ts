@@ -61,9 +61,11 @@ const pauseFor = (ms: number) => (host: TestCandidate, job: TickedJob) => {
     .then(() => host.resume());
 };
 
-/** The first two ticks of the firing find no capacity, so only a late request can start a task for their tries. */
-function scarce({ ecs }: TickedJob, minute: number): void {
-  ecs.script = { ...HEALTHY, runsMs: 4 * MINUTE, ...(minute <= 2 && { failure: 'RESOURCE:MEMORY' }) };
+/** ECS refuses the first two ticks of the firing, so only a late request can start a task for them. */
+function refusedAtFirst(failure: string): Course['prepare'] {
+  return ({ ecs }, minute) => {
+    ecs.script = { ...HEALTHY, runsMs: 4 * MINUTE, ...(minute <= 2 && { failure }) };
+  };
 }
 
 export const CONTAINER_SCENARIOS = {
@@ -87,7 +89,13 @@ export const CONTAINER_SCENARIOS = {
     outcome: 'timeout',
   }),
   'a container job is paused at each request, while capacity comes and goes': atEachRequest({
-    prepare: scarce,
+    prepare: refusedAtFirst('RESOURCE:MEMORY'),
+    interrupt: pauseFor(3.5 * MINUTE),
+    minutes: 14,
+    outcome: 'done',
+  }),
+  'a container job is paused at each request, while no instance fits at first': atEachRequest({
+    prepare: refusedAtFirst('ATTRIBUTE'),
     interrupt: pauseFor(3.5 * MINUTE),
     minutes: 14,
     outcome: 'done',
