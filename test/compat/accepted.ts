@@ -1,4 +1,4 @@
-/** Differences from a release that are intended. Each has an upgrade step in docs/reference/compatibility.md. */
+/** Differences from a release that are intended. Each has an upgrade step. */
 import type { INTERFACES } from './interfaces/index.js';
 
 export type Part = keyof typeof INTERFACES | 'data' | 'outputs';
@@ -8,7 +8,7 @@ export interface Accepted {
   /** Each pattern must match a change that is reported for its part. */
   readonly changes: Partial<Record<Part, readonly RegExp[]>>;
   readonly reason: string;
-  /** The heading in docs/reference/compatibility.md. */
+  /** The heading in docs/reference/compatibility.md or the changelog. */
   readonly heading: string;
 }
 

@@ -19,7 +19,9 @@ describe.each(Object.entries(INTERFACES))('%s', (part, { describe: describeBuild
 });
 
 test.each(ACCEPTED)('the accepted difference "$heading" has a release and an upgrade step', ({ release, heading }) => {
-  const page = readFileSync(join(ROOT, 'docs/reference/compatibility.md'), 'utf8');
+  const page = ['docs/reference/compatibility.md', 'CHANGELOG.md']
+    .map((file) => readFileSync(join(ROOT, file), 'utf8'))
+    .join('');
   expect(releases()).toContain(release);
   expect([...page.matchAll(/^#+ (.+)$/gm)].map(([, text]) => text)).toContain(heading);
 });

@@ -10,7 +10,7 @@ export interface Correction {
   readonly was: Outcome;
   readonly now: Outcome;
   readonly reason: string;
-  /** The heading in docs/reference/compatibility.md. */
+  /** The heading in docs/reference/compatibility.md or the changelog. */
   readonly heading: string;
 }
 
@@ -120,7 +120,7 @@ export interface Price {
   /** Matches `<family>, seed <n>: <fact>: <how it got worse>`. */
   readonly regression: RegExp;
   readonly reason: string;
-  /** The heading in docs/reference/compatibility.md. */
+  /** The heading in docs/reference/compatibility.md or the changelog. */
   readonly heading: string;
 }
 

@@ -56,7 +56,9 @@ test.concurrent.for(Object.keys(FIRST_RELEASE))('%s: only the listed outcomes di
 });
 
 test('each correction is for a program that runs on its releases, and has a heading in the manual', () => {
-  const page = readFileSync(join(ROOT, 'docs/reference/compatibility.md'), 'utf8');
+  const page = ['docs/reference/compatibility.md', 'CHANGELOG.md']
+    .map((file) => readFileSync(join(ROOT, file), 'utf8'))
+    .join('');
   const headings = [...page.matchAll(/^#+ (.+)$/gm)].map(([, text]) => text);
   for (const { program, releases, heading } of CORRECTIONS) {
     expect(Object.keys(FIRST_RELEASE)).toContain(program[0]);

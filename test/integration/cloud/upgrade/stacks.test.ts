@@ -1,4 +1,4 @@
-/** The upgrade of an app of several stacks from release 8c5b21f, as docs/reference/compatibility.md describes it. */
+/** The upgrade of an app of several stacks from release 8c5b21f, as the changelog describes it. */
 import { readFileSync } from 'node:fs';
 import * as cdk from 'aws-cdk-lib';
 import { describe, expect, test } from 'vitest';
