@@ -2,13 +2,13 @@
 import { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { Election } from '../lib/election/election.js';
 import { ENVIRONMENT } from '../lib/names/environment.js';
-import type { ContainerSettings } from '../lib/names/job-container.js';
+import { parseContainerSettings } from '../lib/names/job-container.js';
 import { containerJob } from '../lib/serverless/container/container-job.js';
 import { ecsClient } from '../lib/serverless/container/ecs-client.js';
 import { ecsContainers } from '../lib/serverless/container/ecs-containers.js';
 import { required } from './shared/environment.js';
 
-const settings: ContainerSettings = JSON.parse(required(ENVIRONMENT.jobContainer));
+const settings = parseContainerSettings(required(ENVIRONMENT.jobContainer), process.env);
 const endpoint = process.env.AWS_ENDPOINT_URL_ECS ?? process.env.AWS_ENDPOINT_URL ?? settings.endpoint;
 
 export const handler: ReturnType<typeof containerJob> = containerJob(

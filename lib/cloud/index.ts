@@ -66,7 +66,7 @@ export {
   type StandbyCounterProps as RollCallProps,
 } from './election/standby-counter.js';
 export { Watchdog, type WatchdogProps } from './election/watchdog.js';
-export type { ContainerWork } from './job/container.js';
+export type { ContainerFamilyWork, ContainerWork } from './job/container-work.js';
 export type { JobAlarmName, JobMonitoring, JobMonitoringOptions } from './job/monitoring.js';
 export type { ScheduleLike } from './job/schedule.js';
 export { ScheduledJob, type ScheduledJobProps } from './job/scheduled-job.js';

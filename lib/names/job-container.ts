@@ -27,3 +27,24 @@ export const TASK_VARIABLES = [
   'TENURE_TRY',
   'TENURE_TERM',
 ] as const;
+
+/**
+ * The function's variable for a value of `command` or `environment` that is known only at deployment. CloudFormation
+ * cannot escape it for JSON, so the settings have `[index]` in its place.
+ */
+export const valueVariable = (index: number): string => `TENURE_VALUE_${index}`;
+
+/** Parses the settings, and fills in those values. One that has resolved to nothing is left out. */
+export function parseContainerSettings(
+  json: string,
+  variables: Readonly<Record<string, string | undefined>>,
+): ContainerSettings {
+  const { command, environment, ...rest } = JSON.parse(json);
+  const fill = (value: unknown): unknown => (Array.isArray(value) ? variables[valueVariable(value[0])] : value);
+  const entries = Object.entries(environment ?? {}).map(([name, value]) => [name, fill(value)]);
+  return {
+    ...rest,
+    command: command?.map(fill).filter((value: unknown) => value !== undefined),
+    environment: Object.fromEntries(entries.filter(([, value]) => value !== undefined)),
+  };
+}

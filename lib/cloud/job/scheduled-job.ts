@@ -19,14 +19,10 @@ import { acknowledgePacks, type NagPackName } from '../shared/nag-packs.js';
 import { resolveTimings, timeoutSeconds } from '../shared/timings.js';
 import { type Known, warnOfUnknownProps } from '../shared/unknown-props.js';
 import { outputCommands } from './commands.js';
-import {
-  CONTAINER_WORK,
-  type ContainerWork,
-  containerFunction,
-  containerLogGroup,
-  isContainerWork,
-} from './container.js';
+import { ContainerTask } from './container.js';
 import { grantContainer } from './container-grants.js';
+import { type ContainerFamilyWork, type ContainerWork, isContainerWork, knownPropsOf } from './container-work.js';
+import { checkEnvironmentSize } from './environment-size.js';
 import { JOB_MONITORING, JobMonitoring, type JobMonitoringOptions } from './monitoring.js';
 import { millisecondsOf, resolveSchedule, type ScheduleLike } from './schedule.js';
 
@@ -35,7 +31,7 @@ export interface ScheduledJobProps extends FunctionSettings {
   /** The name of the job and of its election: 1 to 64 letters, digits, `.`, `_` or `-`. It is unique in its table. */
   readonly job: string;
   /** The module that exports `lead(leadership, { firing, period, tries })`, which is called once per firing, or an ECS task. */
-  readonly work: Work | ContainerWork;
+  readonly work: Work | ContainerWork | ContainerFamilyWork;
   /** When the job fires, at most once a minute. A run starts within two minutes of its firing. */
   readonly schedule: ScheduleLike;
   /** The time zone of a cron expression, such as `Europe/London`. Default: UTC. */
@@ -121,12 +117,14 @@ export class ScheduledJob extends Construct implements IGrantable {
 
   constructor(scope: Construct, id: string, props: ScheduledJobProps) {
     super(scope, id);
-    const container = isContainerWork(props.work) ? props.work : undefined;
-    warnOfUnknownProps(this, props, { ...SCHEDULED_JOB, ...(container && { work: CONTAINER_WORK }) });
+    const { work } = props;
+    warnOfUnknownProps(this, props, { ...SCHEDULED_JOB, ...(isContainerWork(work) && { work: knownPropsOf(work) }) });
     this.job = checkName(this, 'a job', props.job);
     this.table = props.table ?? this.#makeTable(props);
-    this.function = this.#makeFunction(props);
-    this.grantPrincipal = container?.taskDefinition.taskRole ?? this.function.grantPrincipal;
+    const container = isContainerWork(work) ? new ContainerTask(this, work) : undefined;
+    this.function = this.#makeFunction(props, container);
+    if (container) checkEnvironmentSize(this, this.function);
+    this.grantPrincipal = container?.definition.principal ?? this.function.grantPrincipal;
     this.table.grantCandidate(this.function, this.job);
     if (container) grantContainer(this.function.role!, container, `${this.table.tableName}/${this.job}`);
     const schedule = new MinuteTick(this, 'Ticks', { ...settingsOf(props), election: this.job }).wake(this);
@@ -137,12 +135,7 @@ export class ScheduledJob extends Construct implements IGrantable {
       logGroupName: this.function.logGroup.logGroupName,
       region: Stack.of(this).region,
     };
-    outputCommands(
-      this,
-      this.function.node.defaultChild as CfnResource,
-      names,
-      container && containerLogGroup(container),
-    );
+    outputCommands(this, this.function.node.defaultChild as CfnResource, names, container?.definition.logGroup);
     if (props.monitoring !== false) {
       this.monitoring = new JobMonitoring(this, 'Monitoring', { ...props.monitoring, ...names });
       this.monitoring.node.addDependency(schedule); // the warm-up starts when the ticks do
@@ -156,11 +149,11 @@ export class ScheduledJob extends Construct implements IGrantable {
     return new LeaseTable(this, 'Leases', { stream: false, removalPolicy, encryption });
   }
 
-  #makeFunction(props: ScheduledJobProps): LambdaFunction {
+  #makeFunction(props: ScheduledJobProps, container: ContainerTask | undefined): LambdaFunction {
     const { work, timeout: given = Duration.minutes(15), memorySize = 256 } = props;
-    const { timeout, environment, ...code } = isContainerWork(work)
-      ? containerFunction(this, work, given, props.leaseMs)
-      : this.#functionOf(work, given);
+    const { timeout, environment, ...code } = container
+      ? container.functionOf(given, props.leaseMs)
+      : this.#functionOf(work as Work, given);
     const timeoutMs = 1000 * timeoutSeconds(this, '`timeout`', timeout, 10);
     const { leaseMs = Math.min(DEFAULT_LEASE_MS, Math.floor(timeoutMs / 3)) } = props;
     const timings = resolveTimings(this, { leaseMs });

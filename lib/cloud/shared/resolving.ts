@@ -1,5 +1,5 @@
 /** Reads values that may be the user's lazy values, without making CDK keep a result that is not final. */
-import { Annotations, type CfnElement, Stack } from 'aws-cdk-lib/core';
+import { Annotations, type CfnElement, type CfnResource, Stack } from 'aws-cdk-lib/core';
 import type { IConstruct } from 'constructs';
 
 /**
@@ -8,6 +8,12 @@ import type { IConstruct } from 'constructs';
  */
 export const templateOf = (element: CfnElement): object =>
   (element as unknown as { _toCloudFormation(): object })._toCloudFormation();
+
+/** A resource's resolved properties, with its overrides. Call it only in a validation. */
+export function propertiesOf(resource: CfnResource): Readonly<Record<string, object | undefined>> {
+  const { Resources } = Stack.of(resource).resolve(templateOf(resource));
+  return Object.values<{ Properties?: Record<string, object> }>(Resources)[0]?.Properties ?? {};
+}
 
 /** Adds a warning at synthesis, when all aspects have run. `json` renders a value with its tokens resolved. */
 export function warnAtSynthesis(

@@ -45,7 +45,7 @@ export function linksOf(stage: IConstruct, referencesOf: (construct: IConstruct)
 }
 
 /** A nested stack is deployed with its outermost parent. */
-const deployedWith = ({ node }: IConstruct): Stack =>
+export const deployedWith = ({ node }: IConstruct): Stack =>
   node.scopes.findLast((scope): scope is Stack => Stack.isStack(scope) && !scope.nested)!;
 
 /** Whether stacks with these links would depend on each other. */

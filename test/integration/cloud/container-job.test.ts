@@ -1,7 +1,6 @@
 /** The template of a `ScheduledJob` whose work is a container, and what it refuses. */
 import { Duration, type Stack } from 'aws-cdk-lib';
 import { Annotations, Match } from 'aws-cdk-lib/assertions';
-import { SubnetType } from 'aws-cdk-lib/aws-ec2';
 import {
   Cluster,
   ContainerImage,
@@ -21,7 +20,11 @@ function jobWith(work: Partial<ContainerWork> = {}, props: Partial<ScheduledJobP
   const taskDefinition = new FargateTaskDefinition(stack, 'Task');
   taskDefinition.addContainer('export', { image, logging: LogDrivers.awsLogs({ streamPrefix: 'job' }) });
   taskDefinition.addContainer('sidecar', { image, essential: false });
-  const given = { taskDefinition, cluster: new Cluster(stack, 'Cluster'), ...work };
+  const given = {
+    taskDefinition,
+    cluster: new Cluster(stack, 'Cluster', { enableFargateCapacityProviders: true }),
+    ...work,
+  };
   const job = new ScheduledJob(stack, 'Export', { job: 'export', schedule: '@daily', work: given, ...props });
   return { stack, job, taskDefinition };
 }
@@ -63,10 +66,9 @@ test('a task on EC2 needs no network, and an essential sidecar gets a warning', 
   Annotations.fromStack(stack).hasWarning('*', Match.stringLikeRegexp('essential: false'));
 });
 
-test('a misspelt property and a public subnet without an address get warnings', () => {
-  const { stack } = jobWith({ comand: ['export'], vpcSubnets: { subnetType: SubnetType.PUBLIC } } as object);
-  for (const text of ['Did you mean `work.command`', 'Set `work.assignPublicIp`'])
-    Annotations.fromStack(stack).hasWarning('*', Match.stringLikeRegexp(text));
+test('a misspelt property gets a warning', () => {
+  const { stack } = jobWith({ comand: ['export'] } as object);
+  Annotations.fromStack(stack).hasWarning('*', Match.stringLikeRegexp('Did you mean `work.command`'));
 });
 
 test.each<[object, Partial<ScheduledJobProps>, RegExp]>([

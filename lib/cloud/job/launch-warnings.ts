@@ -1,0 +1,106 @@
+/**
+ * Warns of a task that can never start. These are no errors, because a provider or a route may be added outside the app.
+ * They are checked at synthesis, when the app is complete.
+ */
+import { CfnRoute, CfnVPCEndpoint, type ISubnet, type IVpc, PublicSubnet, Subnet, Vpc } from 'aws-cdk-lib/aws-ec2';
+import { type CapacityProviderStrategy, CfnCapacityProvider, Cluster, type ICluster } from 'aws-cdk-lib/aws-ecs';
+import { Annotations, CfnResource, Stack, Token } from 'aws-cdk-lib/core';
+import type { Construct, IConstruct } from 'constructs';
+import { stageOf } from '../shared/after-aspects.js';
+import { show } from '../shared/errors.js';
+import { plainReferencesOf } from '../shared/plain-references.js';
+import { propertiesOf } from '../shared/resolving.js';
+
+export function warnOfCapacity(
+  job: Construct,
+  cluster: ICluster,
+  strategies: readonly CapacityProviderStrategy[],
+): void {
+  warnIf(job, 'noWeight', () => {
+    if (strategies.length === 0 || strategies.some(({ weight }) => weight) || Token.isUnresolved(strategies)) return;
+    return 'ECS refuses `work.capacityProviderStrategies` unless one has a `weight` above 0, and the default is 0. Add `weight: 1`.';
+  });
+  warnIf(job, 'noCapacityProvider', () => {
+    // The aspects of another stage may not have run yet.
+    if (!Cluster.isCluster(cluster) || stageOf(cluster) !== stageOf(job)) return;
+    const missing = strategies.map((one) => one.capacityProvider).filter((name) => lacksProvider(cluster, name));
+    if (missing.length === 0) return;
+    return (
+      `ECS starts no task, because the cluster ${cluster.node.path} lacks the capacity providers ${show(missing)}. Set ` +
+      'its `enableFargateCapacityProviders`, or call its `addAsgCapacityProvider()`.'
+    );
+  });
+}
+
+function lacksProvider(cluster: Cluster, name: string): boolean {
+  if (typeof name !== 'string' || Token.isUnresolved(name)) return false;
+  const providers = resourcesOf(cluster, 'ECS::CapacityProvider');
+  // The name of a provider that an app creates cannot start with this.
+  const isFargate = name.startsWith('FARGATE');
+  if (!isFargate && providers.some((one) => one instanceof CfnCapacityProvider && one.clusterName)) return false;
+  const isCreated = (entry: { Ref?: string }) =>
+    providers.some((one) => Stack.of(one).resolve(one.logicalId) === entry.Ref);
+  const mayBeIt = (entry: string | object) =>
+    typeof entry === 'string' ? entry === name : !(isFargate && isCreated(entry));
+  return !resourcesOf(cluster, 'ECS::ClusterCapacityProviderAssociations')
+    .filter((one) => mayBelongTo(one, 'ECS::Cluster', cluster))
+    .concat(cluster.node.defaultChild as CfnResource)
+    .flatMap((one) => (stageOf(one) === stageOf(cluster) ? (propertiesOf(one).CapacityProviders ?? []) : {}))
+    .some(mayBeIt);
+}
+
+export function warnOfRoutes(job: Construct, vpc: IVpc, subnets: ISubnet[], hasAddress: boolean): void {
+  const cutOff = () => (vpc instanceof Vpc && !hasEndpoint(vpc) ? subnets.filter((one) => !mayHaveRoute(one)) : []);
+  const mayHaveRoute = (subnet: ISubnet) =>
+    !(subnet instanceof Subnet) ||
+    resourcesOf(vpc, 'EC2::Route', 'EC2::VPNGatewayRoutePropagation')
+      .filter((route) => mayBelongTo(route, 'EC2::RouteTable', subnet))
+      .some((route) => hasAddress || !needsAddress(route));
+  warnIf(job, 'noPublicIp', () => {
+    if (hasAddress || !cutOff().some((one) => one instanceof PublicSubnet)) return;
+    return 'In a public subnet, a task without a public address can pull its image only through VPC endpoints. Set `work.assignPublicIp`.';
+  });
+  warnIf(job, 'noRoute', () => {
+    const isolated = cutOff().find((one) => !(one instanceof PublicSubnet));
+    if (isolated === undefined) return;
+    return (
+      `The subnet ${isolated.node.path} has no route out of its VPC, so a task cannot pull its image. Add a NAT gateway ` +
+      'or VPC endpoints for ECR and S3, or use public subnets with `work.assignPublicIp`.'
+    );
+  });
+}
+
+/** A gateway endpoint alone reaches no registry. */
+const hasEndpoint = (vpc: Vpc): boolean =>
+  resourcesOf(vpc, 'EC2::VPCEndpoint')
+    .filter((one) => mayBelongTo(one, 'EC2::VPC', vpc))
+    .some((one) => !(one instanceof CfnVPCEndpoint) || (one.vpcEndpointType ?? 'Gateway') !== 'Gateway');
+
+/** Whether it is an IPv4 route to an internet gateway. */
+const needsAddress = (route: CfnResource): boolean =>
+  route instanceof CfnRoute &&
+  route.destinationIpv6CidrBlock === undefined &&
+  plainReferencesOf(route).some((target) => isOfType(target, 'EC2::InternetGateway'));
+
+/** False only if the resource refers to resources of this type, and none of them is part of `owner`. */
+function mayBelongTo(resource: CfnResource, type: string, owner: IConstruct): boolean {
+  const targets = plainReferencesOf(resource).filter((target) => isOfType(target, type));
+  return targets.length === 0 || targets.some(({ node }) => node.scopes.includes(owner));
+}
+
+const isOfType = (construct: IConstruct, type: string): construct is CfnResource =>
+  CfnResource.isCfnResource(construct) && construct.cfnResourceType === `AWS::${type}`;
+
+/** The resources of these types in the whole app. */
+const resourcesOf = ({ node }: IConstruct, ...types: string[]): CfnResource[] =>
+  node.root.node.findAll().filter((one): one is CfnResource => types.some((type) => isOfType(one, type)));
+
+function warnIf(job: Construct, id: string, problem: () => string | undefined): void {
+  job.node.addValidation({
+    validate: () => {
+      const message = problem();
+      if (message !== undefined) Annotations.of(job).addWarningV2(`tenure:${id}`, message);
+      return [];
+    },
+  });
+}

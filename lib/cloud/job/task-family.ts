@@ -1,0 +1,86 @@
+/**
+ * The family of a task definition in another stack. A job must not import the revision: each image changes it, and
+ * CloudFormation refuses to change an export that is in use.
+ */
+import { type CfnTaskDefinition, TaskDefinition } from 'aws-cdk-lib/aws-ecs';
+import { Annotations, CfnOutput, Fn, Lazy, Names, Stack, Token } from 'aws-cdk-lib/core';
+import type { Construct } from 'constructs';
+import { afterAspects, stageOf } from '../shared/after-aspects.js';
+import { show } from '../shared/errors.js';
+import { deployedWith } from '../shared/stack-links.js';
+
+const OUTPUT_ID = 'TenureFamily';
+
+/** The family, as a value for the job's stack. */
+export function familyInOtherStack(job: Construct, taskDefinition: TaskDefinition): string {
+  let family = portableFamily(taskDefinition);
+  // An aspect or an escape hatch may still change it.
+  afterAspects(job, () => {
+    family = portableFamily(taskDefinition);
+  });
+  // CDK allows no dependency between stages, and so release 0.6 could not import from one.
+  if (stageOf(job) === stageOf(taskDefinition)) {
+    job.node.addDependency(taskDefinition);
+    explainUpgrade(job, taskDefinition);
+  }
+  job.node.addValidation({
+    validate: () => {
+      warnOfSharing(job, taskDefinition);
+      return [];
+    },
+  });
+  return Lazy.uncachedString({ produce: () => family });
+}
+
+/** Reads the override directly, because resolving the resource would freeze its containers. */
+function familyOf(taskDefinition: TaskDefinition): string {
+  const resource = taskDefinition.node.defaultChild as CfnTaskDefinition;
+  const { rawOverrides } = resource as unknown as { rawOverrides?: { Properties?: { Family?: unknown } } };
+  return Token.asString(rawOverrides?.Properties?.Family ?? resource.family ?? taskDefinition.family);
+}
+
+/** A token such as `Aws.STACK_NAME` has another value in the job's stack, so its own stack evaluates and exports it. */
+function portableFamily(taskDefinition: TaskDefinition): string {
+  const value = familyOf(taskDefinition);
+  if (!Token.isUnresolved(value)) return value;
+  const exportName = `${deployedWith(taskDefinition).stackName}:Family${taskDefinition.node.addr}`;
+  const existing = taskDefinition.node.tryFindChild(OUTPUT_ID) as CfnOutput | undefined;
+  const output = existing ?? new CfnOutput(taskDefinition, OUTPUT_ID, { value, exportName });
+  output.value = value;
+  return Fn.importValue(exportName);
+}
+
+/** Synthesis cannot see what is deployed. This is no warning, so that `--strict` accepts a new app. */
+function explainUpgrade(job: Construct, taskDefinition: TaskDefinition): void {
+  const [jobs, app] = [job, taskDefinition].map((one) => deployedWith(one).node.path);
+  const step = Token.isUnresolved(familyOf(taskDefinition))
+    ? 'keep those exports for one deployment: see "Upgrading" in docs/elections/container-job.md'
+    : `run \`cdk deploy --exclusively ${jobs}\` once, and then deploy as usual`;
+  Annotations.of(job).addInfoV2(
+    'tenure:task-definition-export',
+    `If Tenure 0.6 deployed this job, it imports the task definition's revision and log group, and ${app} cannot delete ` +
+      `their exports. In that case, ${step}.`,
+  );
+}
+
+function warnOfSharing(job: Construct, taskDefinition: TaskDefinition): void {
+  const family = familyOf(taskDefinition);
+  if (Token.isUnresolved(family)) return;
+  const stack = deployedWith(taskDefinition);
+  const namesake = job.node.root.node
+    .findAll()
+    .filter((other): other is TaskDefinition => other instanceof TaskDefinition && other !== taskDefinition)
+    .find((other) => familyOf(other) === family && Stack.of(other).environment === stack.environment);
+  // The default family comes from the construct path, and so ignores a `stackName` that tells deployments apart.
+  const ignoresStackName =
+    family === Names.uniqueId(taskDefinition) &&
+    stack.stackName !== stack.artifactId &&
+    !family.toLowerCase().includes(stack.stackName.replaceAll('-', '').toLowerCase());
+  if (namesake === undefined && !ignoresStackName) return;
+  const rival = namesake?.node.path ?? 'a deployment of this app under another stack name';
+  Annotations.of(job).addWarningV2(
+    'tenure:sharedFamily',
+    `The job starts the latest revision of the family ${show(family)}, which ${rival} would also register in the same ` +
+      `account and Region. Give the task definition ${taskDefinition.node.path} a \`family\` of its own.`,
+  );
+}
