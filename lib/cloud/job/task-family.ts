@@ -18,7 +18,7 @@ export function familyInOtherStack(job: Construct, taskDefinition: TaskDefinitio
   afterAspects(job, () => {
     family = portableFamily(taskDefinition);
   });
-  // CDK allows no dependency between stages, and so release 0.6 could not import from one.
+  // CDK allows no dependency between stages.
   if (stageOf(job) === stageOf(taskDefinition)) {
     job.node.addDependency(taskDefinition);
     explainUpgrade(job, taskDefinition);
