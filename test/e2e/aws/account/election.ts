@@ -1,4 +1,4 @@
-/** The part with an election in Lambda: its first leader, a crash, a hand-over and its events. */
+/** The part with an election in Lambda: its first leader, a crash, a hand-over, its events and its monitoring. */
 import { DEMO_STACK, PRICES } from '../../../support/costs.js';
 import { Hearing } from '../bus.js';
 import type { Deployed, Environment } from '../environment.js';
@@ -8,6 +8,7 @@ import { firstByTick } from '../scenarios/first-leader.js';
 import { handOver } from '../scenarios/hand-over.js';
 import { leaderDies } from '../scenarios/shared-table.js';
 import { Watch } from '../watch.js';
+import { checkMonitoring, MONITORING_CHECKS, MONITORING_COST } from './election-monitoring.js';
 import type { Part } from './part.js';
 
 const SCENARIOS: Readonly<Record<string, (world: Environment, deployed: Deployed) => Promise<void>>> = {
@@ -22,9 +23,9 @@ const READS_PER_HOUR = 20 * 3600;
 export const ELECTION: Part = {
   name: 'election',
   app: appIn('elections'),
-  context: (run) => ({ elections: `${run}=${run}-1,${run}-2,${run}-3` }),
-  cost: { run: DEMO_STACK / 730 + READS_PER_HOUR * PRICES.read, month: DEMO_STACK },
-  checks: Object.keys(SCENARIOS),
+  context: (run) => ({ elections: `${run}=${run}-1,${run}-2,${run}-3`, dashboard: 'true' }),
+  cost: { run: DEMO_STACK / 730 + READS_PER_HOUR * PRICES.read + MONITORING_COST, month: DEMO_STACK },
+  checks: [...Object.keys(SCENARIOS), ...MONITORING_CHECKS],
   async run(world, { stack }) {
     const { cloud, report } = world;
     const at = performance.now();
@@ -37,5 +38,6 @@ export const ELECTION: Part = {
     }
     await watch.stop();
     await hearing.stop();
+    await checkMonitoring(world, deployed);
   },
 };

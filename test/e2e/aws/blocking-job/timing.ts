@@ -1,0 +1,3 @@
+/** The default lease of a job. */
+export const LEASE_MS = 30_000;
+export const BLOCK_MS = 40_000;
