@@ -97,9 +97,9 @@ export const SUITES = {
       ...tests('aws'),
       script('functions and their alarms, in short', ALARMS, '--short'),
       endToEnd(
-        "the README's steps, the printed template, a crash, a job and locks on the emulator",
+        "the README's steps, the printed template, a crash, a job, locks and an account run's removal on the emulator",
         '--only',
-        '3,13,14,15,16,17,18',
+        '3,13,14,15,16,17,18,20',
       ),
       script('the examples across the peer range of the CDK', 'test/e2e/cdk-versions/main.ts'),
       requestLayer('lowest'),

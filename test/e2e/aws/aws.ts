@@ -10,7 +10,6 @@ import { packageRoot } from '../../../lib/base/package-root.js';
 import { watchNpmParent } from '../../../lib/local/process/npm-parent.js';
 import type { Part } from './account/part.js';
 import { printerOf, runPart } from './account/part-run.js';
-import { PARTS } from './account/parts.js';
 import { describePlan, type Planned } from './account/plan.js';
 import { findStack, remove } from './account/removal.js';
 import { privateWords, summarise } from './account/summary.js';
@@ -23,8 +22,7 @@ export interface AwsOptions {
   readonly region: string;
   /** An AWS profile. Default: the environment's credentials. */
   readonly profile?: string | undefined;
-  /** The names of the parts to run. */
-  readonly parts: readonly string[];
+  readonly parts: readonly Part[];
   /** Distinguishes this run's stacks. Default: random. */
   readonly id?: string | undefined;
   /** Whether to remove the stacks of `id`, and do nothing else. */
@@ -45,27 +43,35 @@ interface Run {
 
 const stackOf = ({ name }: Run, part: Part): string => `Tenure-${name}-${part.name}`;
 
-/** @returns the exit code: 1 if a check failed, or the run was interrupted or could not start */
-export async function runOnAws(options: AwsOptions): Promise<number> {
+/** Ends the process, with 1 if a check failed, or the run was interrupted or could not start. */
+export async function runOnAws(options: AwsOptions): Promise<never> {
   const { region, profile, id = randomBytes(3).toString('hex'), yes } = options;
   const folder = mkdtempSync(join(tmpdir(), 'tenure-e2e-'));
   const account = `--region ${region}${profile === undefined ? '' : ` --profile ${profile}`}`;
   const run: Run = {
     cloud: Cloud.ofAws(folder, region, profile),
-    parts: PARTS.filter(({ name }) => options.parts.includes(name)),
+    parts: options.parts,
     name: `e2e-${id}`,
     removal: `npm run e2e -- --aws ${account} --id ${id} --remove --yes`,
     yes,
   };
   let isGood = false;
   try {
+    refuseOtherEndpoints(process.env);
     isGood = await (options.remove ? removeAll(run) : checkAll(run));
   } catch (error) {
     console.error(`${(error as Error).message}\nNothing was created.`);
   }
   await stopAll();
   if (isGood) rmSync(folder, { recursive: true, force: true });
-  return isGood ? 0 : 1;
+  // Abandoned checks may still be waiting, and would keep the process alive.
+  return new Promise(() => process.stdout.write('', () => process.exit(isGood ? 0 : 1)));
+}
+
+/** With a local engine's endpoint, the checks would look for the account's table on this machine. */
+function refuseOtherEndpoints(env: NodeJS.ProcessEnv): void {
+  const set = Object.keys(env).filter((name) => name.startsWith('AWS_ENDPOINT_URL_') && env[name]);
+  if (set.length > 0) throw new Error(`Every service must be the account's own. Unset ${set.join(' and ')}.`);
 }
 
 async function removeAll(run: Run): Promise<boolean> {

@@ -15,7 +15,7 @@ import {
   SetQueueAttributesCommand,
 } from '@aws-sdk/client-sqs';
 import { EVENT_SOURCE } from '../../../lib/names/leadership-events.js';
-import { until } from '../../support/until.js';
+import { sleep, until } from '../../support/until.js';
 import type { Cloud } from './cloud.js';
 
 /** One received event. */
@@ -31,7 +31,7 @@ export interface Heard {
 }
 
 /** The source of probe events, which show when a new rule has become active. */
-const PROBE = 'tenure-e2e';
+export const PROBE = 'tenure-e2e';
 
 export class Hearing {
   readonly heard: Heard[] = [];
@@ -41,11 +41,11 @@ export class Hearing {
 
   private constructor(
     private readonly cloud: Cloud,
-    private readonly bus: string,
-    private readonly name: string,
     private readonly queueUrl: string,
+    private readonly remove?: () => Promise<void>,
   ) {}
 
+  /** Creates a rule and a queue of this name, which `stop()` removes. */
   static async of(cloud: Cloud, bus: string, name: string): Promise<Hearing> {
     const { QueueUrl = '' } = await cloud.sqs.send(new CreateQueueCommand({ QueueName: name }));
     const { Attributes } = await cloud.sqs.send(
@@ -66,7 +66,16 @@ export class Hearing {
     await cloud.events.send(
       new PutTargetsCommand({ Rule: name, EventBusName: bus, Targets: [{ Id: 'queue', Arn: arn }] }),
     );
-    const hearing = new Hearing(cloud, bus, name, QueueUrl);
+    return Hearing.on(cloud, bus, QueueUrl, async () => {
+      await cloud.events.send(new RemoveTargetsCommand({ Rule: name, EventBusName: bus, Ids: ['queue'] }));
+      await cloud.events.send(new DeleteRuleCommand(rule));
+      await cloud.sqs.send(new DeleteQueueCommand({ QueueUrl }));
+    });
+  }
+
+  /** Reads a queue to which a rule sends the bus's events, including those of `PROBE`. */
+  static async on(cloud: Cloud, bus: string, queueUrl: string, remove?: () => Promise<void>): Promise<Hearing> {
+    const hearing = new Hearing(cloud, queueUrl, remove);
     hearing.#done = hearing.#run();
     const probe = { EventBusName: bus, Source: PROBE, DetailType: 'Probe', Detail: '{}' };
     const isProbed = async () => {
@@ -85,22 +94,20 @@ export class Hearing {
   async stop(): Promise<void> {
     this.#stop.abort();
     await this.#done;
-    const { name, bus } = this;
-    await this.cloud.events.send(new RemoveTargetsCommand({ Rule: name, EventBusName: bus, Ids: ['queue'] }));
-    await this.cloud.events.send(new DeleteRuleCommand({ Name: name, EventBusName: bus }));
-    await this.cloud.sqs.send(new DeleteQueueCommand({ QueueUrl: this.queueUrl }));
+    await this.remove?.();
   }
 
   async #run(): Promise<void> {
     const QueueUrl = this.queueUrl;
     const ask = new ReceiveMessageCommand({ QueueUrl, MaxNumberOfMessages: 10, WaitTimeSeconds: 1 });
     while (!this.#stop.signal.aborted) {
-      const { Messages = [] } = await this.cloud.sqs.send(ask).catch(() => ({ Messages: [] }));
+      const { Messages = [] } = await this.cloud.sqs.send(ask).catch(() => sleep(1_000).then(() => ({ Messages: [] })));
       for (const { Body = '{}', ReceiptHandle } of Messages) {
         const { source, detail, 'detail-type': type } = JSON.parse(Body);
         if (source === PROBE) this.#isProbed = true;
         else this.heard.push({ at: performance.now(), type, source, detail });
-        await this.cloud.sqs.send(new DeleteMessageCommand({ QueueUrl, ReceiptHandle }));
+        // A message that stays comes again, as a duplicate.
+        await this.cloud.sqs.send(new DeleteMessageCommand({ QueueUrl, ReceiptHandle })).catch(() => {});
       }
     }
   }

@@ -36,8 +36,7 @@ export async function main(args: readonly string[]): Promise<number> {
     console.error(options);
     return 1;
   }
-  // The checks of an interrupted run may still be waiting, and would keep the process alive.
-  if (options.aws) return exit(await runOnAws(options.aws));
+  if (options.aws) return runOnAws(options.aws);
   isolateFromAws();
   const folder = mkdtempSync(join(tmpdir(), 'tenure-e2e-'));
   const report = new Report();
@@ -63,11 +62,6 @@ export async function main(args: readonly string[]): Promise<number> {
   return report.failed ? 1 : 0;
 }
 
-/** Exits once the output has been written. */
-function exit(code: number): Promise<never> {
-  return new Promise(() => process.stdout.write('', () => process.exit(code)));
-}
-
 interface Options {
   /** The parts of the run for an account. */
   readonly parts: readonly string[];
@@ -85,6 +79,8 @@ function parse(args: readonly string[]): Options | string {
     const { values } = parseArgs({ args: [...args], options });
     const { region, profile, id, remove = false, yes = false } = values;
     if (values.aws && region === undefined) return `--aws needs a --region.\n${USAGE}`;
+    if (region !== undefined && !/^[a-z]{2}(-[a-z]+)+-\d+$/.test(region))
+      return `"${region}" is not a Region, such as eu-west-1.\n${USAGE}`;
     if (values.aws && values.only !== undefined) return `--aws takes --parts, and not --only.\n${USAGE}`;
     if (id !== undefined && !/^[a-z0-9]{1,12}$/.test(id)) return `"${id}" is not a valid --id.\n${USAGE}`;
     if (remove && !(values.aws && id)) return `--remove needs --aws and the --id of the run.\n${USAGE}`;
@@ -95,7 +91,8 @@ function parse(args: readonly string[]): Options | string {
     const only = values.only === undefined ? all : values.only.split(',').map(Number);
     const unknown = only.filter((number) => !all.includes(number));
     if (unknown.length > 0) return `There is no scenario ${unknown.join(', ')}.\n${USAGE}`;
-    const aws = values.aws && region !== undefined ? { region, profile, parts, id, remove, yes } : undefined;
+    const chosen = PARTS.filter(({ name }) => parts.includes(name));
+    const aws = values.aws && region !== undefined ? { region, profile, parts: chosen, id, remove, yes } : undefined;
     return { only: new Set(only), parts, keep: values.keep ?? false, aws };
   } catch (error) {
     return `${(error as Error).message}\n${USAGE}`;

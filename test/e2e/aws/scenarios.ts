@@ -7,6 +7,7 @@ import type { Deployed, Environment } from './environment.js';
 import { inventory } from './inventory.js';
 import { saveLogs } from './logs.js';
 import { accountRun } from './scenarios/account-run.js';
+import { accountRunFaults } from './scenarios/account-run-faults.js';
 import { cell, deployCell } from './scenarios/cell.js';
 import { chain } from './scenarios/chain.js';
 import { cluster, deployCluster } from './scenarios/cluster.js';
@@ -48,6 +49,7 @@ export const SCENARIOS = [
   'a container as a job, from the packed package',
   'a lock for each order, from the packed package',
   'the run for an account',
+  'the run for an account, when it fails or is interrupted',
 ] as const;
 
 type Run = (title: string, number: number, run: () => Promise<void>) => Promise<void>;
@@ -130,8 +132,9 @@ export async function runScenarios(
     scheduled && run('the stack of the jobs is destroyed', 15, () => scheduled.destroy()),
   ]);
   await run('cdk destroy', 8, () => destroy(world, before));
-  // Last, because it compares the account's resources before and after.
+  // Last, because they compare the account's resources before and after.
   await run('the run for an account', 19, () => accountRun(world, parts));
+  await run('the run for an account, when it fails or is interrupted', 20, () => accountRunFaults(world));
 }
 
 async function firstCall(world: Environment, failing: Deployed, run: Run): Promise<void> {

@@ -22,15 +22,15 @@ const READS_PER_HOUR = 20 * 3600;
 
 export const ELECTION: Part = {
   name: 'election',
-  app: appIn('elections'),
-  context: (run) => ({ elections: `${run}=${run}-1,${run}-2,${run}-3`, dashboard: 'true' }),
+  app: appIn('account/election'),
+  context: (run) => ({ election: run }),
   cost: { run: DEMO_STACK / 730 + READS_PER_HOUR * PRICES.read + MONITORING_COST, month: DEMO_STACK },
   checks: [...Object.keys(SCENARIOS), ...MONITORING_CHECKS],
-  async run(world, { stack }) {
+  async run(world, { stack, outputs }) {
     const { cloud, report } = world;
     const at = performance.now();
     const watch = new Watch(cloud.dynamodb, stack.table, stack.election);
-    const hearing = await Hearing.of(cloud, stack.bus, stack.election);
+    const hearing = await Hearing.on(cloud, stack.bus, outputs.HeardUrl!);
     const heardFrom = ((await watch.fresh())?.record.term ?? 0) + 1;
     const deployed = { context: {}, at, stack, watch, hearing, heardFrom };
     for (const [title, scenario] of Object.entries(SCENARIOS)) {

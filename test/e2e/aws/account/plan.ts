@@ -15,6 +15,7 @@ export const COVERED: readonly Scenario[] = [
   'scheduled jobs, from the packed package',
   'a container as a job, from the packed package',
   'the run for an account',
+  'the run for an account, when it fails or is interrupted',
 ];
 
 /** Why each other scenario is skipped, wholly or in part. */

@@ -1,6 +1,6 @@
 /**
  * A test app: several elections on one table, with alarms delivered to a queue. Its settings are `stackName`,
- * `elections` (such as `north=n1,n2 south=s1`), `dashboard=true`, and `table` and `stream` for an existing table.
+ * `elections` (such as `north=n1,n2 south=s1`), and `table` and `stream` for an existing table.
  */
 import { fileURLToPath } from 'node:url';
 import { App, CfnOutput, Duration, RemovalPolicy, Stack } from 'aws-cdk-lib';
@@ -37,7 +37,7 @@ for (const one of setting('elections').split(' ')) {
     candidates: ids.split(',').map((id) => ({ id })),
     timeout: Duration.seconds(150),
     work: { entry: fileURLToPath(new URL('work.ts', import.meta.url)) },
-    monitoring: { topic: pager, ...(setting('dashboard') !== 'true' && { dashboard: false }) },
+    monitoring: { topic: pager, dashboard: false },
     removalPolicy,
   });
 }

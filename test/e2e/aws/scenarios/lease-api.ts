@@ -14,7 +14,7 @@ import type { Stack } from '../stack.js';
 import { deployApp } from './deployed-app.js';
 
 const STACK = 'Tenure-lease-api';
-const ELECTION = 'by-http';
+export const ELECTION = 'by-http';
 /** The candidates' lease. Waiting for the dead leader's is the longest step. */
 const WISHES = { leaseMs: 10_000, renewMs: 3_000 };
 const EXAMPLES = join(packageRoot(), 'examples', 'http');
@@ -30,6 +30,9 @@ export interface DeployedApi {
   readonly rollCall: string;
   destroy(): Promise<void>;
 }
+
+/** The API's address, and its callers. */
+export type Called = Pick<DeployedApi, 'url' | 'worker' | 'other' | 'workerArn'>;
 
 export async function deployLeaseApi(world: Environment): Promise<DeployedApi> {
   const { cloud } = world;
@@ -52,17 +55,18 @@ export async function leaseApi(world: Environment, api: DeployedApi): Promise<vo
   await pythonTakesOver(world, api, dead);
 }
 
-async function onlyWhoMay({ report, cloud }: Environment, { url, worker, other }: DeployedApi): Promise<void> {
+export async function onlyWhoMay({ report, cloud }: Environment, api: Called): Promise<void> {
+  const { url, worker, other, workerArn } = api;
   report.check(
     'its URL has the shape of a function URL',
-    /^https:\/\/[a-z0-9]+\.lambda-url\.us-east-1\.on\.aws\/$/.test(url),
+    new RegExp(`^https://[a-z0-9]+\\.lambda-url\\.${cloud.account.region}\\.on\\.aws/$`).test(url),
     url,
   );
   const path = `/elections/${ELECTION}/leader`;
   const refused = (what: string, { status, body }: Answer) =>
     report.check(`${what} is refused`, status === 403 && body.election === undefined, { status, body });
   refused('an unsigned request', await new Caller(cloud, url).get(path));
-  const credentials = await cloud.assume((await cloud.outputsOf(STACK)).WorkerArn ?? '');
+  const credentials = await cloud.assume(workerArn);
   const forged = { ...credentials, secretAccessKey: `${credentials.secretAccessKey.slice(1)}x` };
   refused('a request that is signed with another key', await new Caller(cloud, url, forged).get(path));
   refused('a role that was not granted it', await other.get(path));
@@ -73,7 +77,7 @@ async function onlyWhoMay({ report, cloud }: Environment, { url, worker, other }
 }
 
 /** @returns the final leader, which then stops sending heartbeats */
-async function wholeLife({ report }: Environment, { worker }: DeployedApi): Promise<Candidate> {
+export async function wholeLife({ report }: Environment, { worker }: Called): Promise<Candidate> {
   const [a, b] = ['a', 'b'].map((id) => new Candidate(worker, ELECTION, id)) as [Candidate, Candidate];
   const acquired = await a.acquire(WISHES);
   report.equal('acquire: a leads', [acquired.status, acquired.body.term], [200, 1]);

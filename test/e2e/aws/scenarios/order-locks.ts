@@ -19,6 +19,9 @@ const BATCH = 10;
 /** Enough for every delivery of a message, up to the dead-letter queue. */
 const LIMIT_MS = 240_000;
 
+type App = Omit<DeployedApp, 'destroy'>;
+type Fault = (orderIds: readonly string[]) => Promise<void>;
+
 export async function deployOrderLocks(world: Environment, stackName = 'Tenure-order-locks'): Promise<DeployedApp> {
   const app = await deployPacked(world, 'order-locks', stackName, ['tsx', '@aws-sdk/lib-dynamodb']);
   // The shortest that Lambda allows, so that a failed message returns sooner.
@@ -32,12 +35,17 @@ export async function deployOrderLocks(world: Environment, stackName = 'Tenure-o
  * @param round a name that no earlier round on this stack had
  * @param fault runs while the messages are handled
  */
-export async function updateOrders(
-  world: Environment,
-  app: DeployedApp,
-  round: string,
-  fault?: (orderIds: readonly string[]) => Promise<void>,
-): Promise<void> {
+export async function updateOrders(world: Environment, app: App, round: string, fault?: Fault): Promise<void> {
+  const waits = await addLines(world, app, round, fault);
+  const isContended = waits.every((count) => count > 0);
+  world.report.check(`${round}: in each order, lines waited for another invocation (${waits.join(', ')})`, isContended);
+}
+
+/**
+ * The same, without requiring contention, which depends on how Lambda batches the messages.
+ * @returns for each order, the number of lines that waited for another invocation
+ */
+export async function addLines(world: Environment, app: App, round: string, fault?: Fault): Promise<number[]> {
   const { report } = world;
   const orderIds = ORDERS.map((id) => `${id} ${round}`);
   const lines = Array.from({ length: LINES }, (_, at) => ({ lineId: `line ${at}`, cents: 100 * (at + 1) }));
@@ -46,10 +54,14 @@ export async function updateOrders(
   );
   const startedAt = performance.now();
   await Promise.all([send(world, app.outputs.QueueUrl!, messages), fault?.(orderIds)]);
+  const read = () => Promise.all(orderIds.map((id) => readOrder(world, app, id)));
+  // The counts of SQS can lag by a minute, so an empty queue alone proves nothing. The checks below report a timeout.
+  const areComplete = async () => (await read()).every((order) => order.lines.length >= LINES);
+  await until('every line', areComplete, { limitMs: LIMIT_MS, everyMs: 1_000 }).catch(() => {});
   await drained(world, app.outputs.QueueUrl!);
   report.time(`${round}: ${messages.length} messages for ${orderIds.length} orders`, performance.now() - startedAt);
 
-  const orders = await Promise.all(orderIds.map((id) => readOrder(world, app, id)));
+  const orders = await read();
   const lineIds = lines.map(({ lineId }) => lineId).sort();
   const totalCents = lines.reduce((sum, { cents }) => sum + Math.round(cents * 1.2), 0);
   for (const order of orders) {
@@ -57,13 +69,11 @@ export async function updateOrders(
     report.equal(`${round}: "${order.id}" has each line once, and their total`, came, [lineIds, totalCents]);
   }
   report.equal(`${round}: no message is a dead letter`, await countIn(world, app.outputs.DeadLettersUrl!), 0);
-  const waits = orders.map(overtaken);
-  const isContended = waits.every((count) => count > 0);
-  report.check(`${round}: in each order, lines waited for another invocation (${waits.join(', ')})`, isContended);
+  return orders.map(overtaken);
 }
 
-export async function readOrder({ cloud }: Environment, { stack }: DeployedApp, id: string): Promise<Order> {
-  const TableName = stack.functions[0]!.environment.ORDERS_TABLE;
+export async function readOrder({ cloud }: Environment, { stack }: App, id: string): Promise<Order> {
+  const TableName = stack.functions.map(({ environment }) => environment.ORDERS_TABLE).find(Boolean);
   const command = new GetCommand({ TableName, Key: { id }, ConsistentRead: true });
   const { Item } = await DynamoDBDocumentClient.from(cloud.dynamodb).send(command);
   return (Item as Order | undefined) ?? { id, lines: [], totalCents: 0 };

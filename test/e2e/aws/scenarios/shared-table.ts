@@ -19,7 +19,7 @@ import { type Sighting, Watch } from '../watch.js';
 
 const STACK = 'Tenure-shared';
 const TABLE = 'was-there-before';
-export const APP = `${process.execPath} --import tsx ${join(packageRoot(), 'test', 'e2e', 'aws', 'elections', 'app.ts')}`;
+const APP = `${process.execPath} --import tsx ${join(packageRoot(), 'test', 'e2e', 'aws', 'elections', 'app.ts')}`;
 const BEFORE = 'north=north-1,north-2,north-3 south=south-1';
 /** The updated settings: without the first of three candidates, and with a third election. */
 const AFTER = 'north=north-2,north-3 south=south-1 west=west-1';
