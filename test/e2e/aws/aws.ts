@@ -10,7 +10,7 @@ import { packageRoot } from '../../../lib/base/package-root.js';
 import { watchNpmParent } from '../../../lib/local/process/npm-parent.js';
 import type { Part } from './account/part.js';
 import { printerOf, runPart } from './account/part-run.js';
-import { describePlan, type Planned } from './account/plan.js';
+import { describePlan, keptBy, type Planned } from './account/plan.js';
 import { findStack, remove } from './account/removal.js';
 import { privateWords, summarise } from './account/summary.js';
 import { Cloud } from './cloud.js';
@@ -126,7 +126,14 @@ async function plan(run: Run, part: Part): Promise<Planned> {
   if (await findStack(cloud, stackName)) {
     throw new Error(`The stack ${stackName} exists. Choose another --id, or remove it: ${run.removal}`);
   }
-  return { part, stackName, assembly: await cloud.synth(part.app, { ...part.context?.(run.name, cloud), stackName }) };
+  const planned = {
+    part,
+    stackName,
+    assembly: await cloud.synth(part.app, { ...part.context?.(run.name, cloud), stackName }),
+  };
+  const kept = keptBy(planned);
+  if (kept.length > 0) throw new Error(`${stackName} could not be removed: it retains or protects ${kept.join(', ')}.`);
+  return planned;
 }
 
 /** Resolves at the first signal or uncaught error. From now on, neither ends the process before the stacks are removed. */

@@ -56,10 +56,25 @@ export function describePlan(planned: readonly Planned[], where: string): string
   ].join('\n');
 }
 
-function resourcesOf({ assembly, stackName }: Planned): string[] {
-  const template = readFileSync(join(assembly, `${stackName}.template.json`), 'utf8');
-  const { Resources } = JSON.parse(template) as { Resources: Record<string, { Type: string }> };
+interface Resource {
+  readonly Type: string;
+  readonly DeletionPolicy?: string;
+}
+
+function readResources({ assembly, stackName }: Planned): Record<string, Resource> {
+  return JSON.parse(readFileSync(join(assembly, `${stackName}.template.json`), 'utf8')).Resources;
+}
+
+/** The logical ids of the resources that would outlive the stack, or block its deletion. */
+export function keptBy(planned: Planned): string[] {
+  const isKept = (resource: Resource) =>
+    (resource.DeletionPolicy ?? 'Delete') !== 'Delete' ||
+    JSON.stringify(resource).includes('"DeletionProtectionEnabled":true');
+  return Object.entries(readResources(planned)).flatMap(([id, resource]) => (isKept(resource) ? [id] : []));
+}
+
+function resourcesOf(planned: Planned): string[] {
   const counts = new Map<string, number>();
-  for (const { Type } of Object.values(Resources)) counts.set(Type, (counts.get(Type) ?? 0) + 1);
+  for (const { Type } of Object.values(readResources(planned))) counts.set(Type, (counts.get(Type) ?? 0) + 1);
   return [...counts].map(([type, count]) => `    ${String(count).padStart(2)} ${type}`);
 }

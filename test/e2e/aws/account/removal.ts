@@ -11,7 +11,7 @@ const DELETION = { limitMs: 30 * 60_000, everyMs: 3_000 };
 /** Outlasts throttling, or a short loss of the network. */
 const REQUEST = { limitMs: 120_000, everyMs: 3_000 };
 
-export const REMOVED = 'nothing is left of its stack';
+const REMOVED = 'nothing is left of its stack';
 
 /** @returns undefined only if CloudFormation says that there is no such stack */
 export async function findStack({ formation }: Cloud, StackName: string): Promise<Stack | undefined> {

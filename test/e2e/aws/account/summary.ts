@@ -10,12 +10,12 @@ const LABELS = { passed: 'passed   ', failed: 'FAILED   ', unchecked: 'unchecked
 const PATTERNS: readonly (readonly [RegExp, string])[] = [
   [/(arn:[\w-]+:(?:iam|sts)::)\d{12}:[^\s"'`]+/g, '$1<identity>'],
   [/\b[a-z][a-z0-9+]*:\/\/[^\s"'`]+/gi, '<url>'],
-  [/[\w-]+\.lambda-url\.[\w.-]+|[\w.-]+\.(?:internal|local)\b/g, '<host>'],
+  [/[\w-]+\.lambda-url\.[\w.-]+|[\w.-]+\.(?:internal|local)\b|(?<=ENOTFOUND |EAI_AGAIN )[\w.-]+/g, '<host>'],
+  // Secret keys, session tokens and signatures.
+  [/(?<![\w/+-])[A-Za-z0-9/+]{40,}={0,2}(?![\w/+-])/g, '<secret>'],
   [/(?<![\w:/.*<>-])(?:\/[\w@.~+-]+){2,}|\b[A-Z]:\\[^\s"'`]+/g, '<path>'],
   [/[\w.+-]+@[\w-]+(?:\.[\w-]+)*\.[a-z]{2,}/gi, '<address>'],
   [/\b(?:AKIA|ASIA|AROA|AIDA)[A-Z0-9]{12,}/g, '<key>'],
-  // Secret keys, session tokens and signatures.
-  [/(?<![\w/+-])[A-Za-z0-9/+]{40,}={0,2}(?![\w/+-])/g, '<secret>'],
   [/(?<!\d)\d{12}(?!\d)/g, '<account>'],
   [/\b\d{1,3}(?:\.\d{1,3}){3}\b|(?:\b[0-9a-f]{1,4}:){7}[0-9a-f]{1,4}\b|\b[0-9a-f:]+::[0-9a-f:]*[0-9a-f]\b/g, '<ip>'],
 ];
@@ -56,6 +56,7 @@ export function summarise(
   parts: ReadonlyMap<string, readonly Line[]>,
   words: readonly string[],
 ): string {
+  // A check's name keeps the private words: a user called `test` or `run` would garble it, and so be revealed.
   const lineOf = ({ outcome, what, detail }: Line) => {
     const withoutFrames = detail?.replace(/\n\s+at .*/g, '').replace(/\s+/g, ' ');
     const more = withoutFrames === undefined ? '' : `: ${shorten(redact(withoutFrames, words))}`;

@@ -1,5 +1,4 @@
 /** Scenario 20: the run for an account removes its stacks and reports every check, whatever goes wrong. */
-import { DeleteQueueCommand } from '@aws-sdk/client-sqs';
 import type { Environment } from '../environment.js';
 import { inventory } from '../inventory.js';
 import type { Group } from '../processes.js';
@@ -66,8 +65,6 @@ export async function accountRunFaults(world: Environment): Promise<void> {
   await endsClean('--remove removes it', start(world, 'waits', 'throws', '--remove', '--yes'), 0);
 
   const retains = start(world, 'retains', '--yes');
-  const left = await leftBy(world, retains, before);
-  const isReported = outcomesOf(retains).includes('FAILED nothing is left of its stack');
-  report.check('a resource that outlives its stack is reported', left.length === 1 && isReported, [left, retains.out]);
-  for (const one of left) await cloud.sqs.send(new DeleteQueueCommand({ QueueUrl: one.split(' ')[1] }));
+  await endsClean('a stack that would retain a resource is not deployed', retains, 1);
+  report.check('the error names the resource', retains.output.includes('retains or protects Queue'), retains.output);
 }

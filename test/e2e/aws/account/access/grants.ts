@@ -12,7 +12,7 @@ const KEY = 'Bestellung #17/ü*?';
  * Sends one request for a granted name and for another. The granted one is also sent afterwards, because a role that may
  * do nothing is refused too.
  */
-export async function checkConfined(
+async function checkConfined(
   { cloud, report }: Environment,
   what: string,
   granted: string,

@@ -1,12 +1,12 @@
 /** Checks a value against a shape of an AWS service's model. The SDKs leave most of these constraints to the service. */
 
-export interface Member {
+interface Member {
   readonly shape: string;
   readonly location?: string;
   readonly locationName?: string;
 }
 
-export interface Shape {
+interface Shape {
   readonly type: string;
   readonly required?: readonly string[];
   readonly members?: Readonly<Record<string, Member>>;

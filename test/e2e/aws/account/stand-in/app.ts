@@ -7,7 +7,8 @@ const stack = new Stack(app, name);
 const queue = new CfnResource(stack, 'Queue', { type: 'AWS::SQS::Queue' });
 if (name.endsWith('retains')) queue.applyRemovalPolicy(RemovalPolicy.RETAIN);
 if (name.endsWith('broken')) {
-  // It fails after the queue has been created, because the bus does not exist.
-  const properties = { EventBusName: 'missing', EventPattern: { source: ['none'] } };
-  new CfnResource(stack, 'Rule', { type: 'AWS::Events::Rule', properties }).addDependency(queue);
+  // It fails after the queue has been created, because the emulator has no metric math.
+  const Metrics = [{ Id: 'one', Expression: 'TIME_SERIES(1)' }];
+  const properties = { ComparisonOperator: 'GreaterThanThreshold', EvaluationPeriods: 1, Threshold: 1, Metrics };
+  new CfnResource(stack, 'Alarm', { type: 'AWS::CloudWatch::Alarm', properties }).node.addDependency(queue);
 }
