@@ -1,4 +1,5 @@
 /** Snippets of the election API. The docs show them, and the tests run them. */
+import { once } from 'node:events';
 import {
   type DynamoDBDocumentClient,
   TransactWriteCommand,
@@ -17,6 +18,17 @@ export async function byHand(election: Election, charge: (leadership: Leadership
   }
   const { released } = await leadership.resign({ to: 'worker-2' }); // reserves the lease for worker-2
   return { term: leadership.term, released };
+}
+
+/** A consumer that runs in the background, for as long as this process leads. */
+export async function consuming(election: Election, startConsumer: () => Promise<{ stop(): Promise<void> }>) {
+  // #region consumer
+  await election.run(async ({ signal }) => {
+    const consumer = await startConsumer();
+    if (!signal.aborted) await once(signal, 'abort'); // `once` is from node:events
+    await consumer.stop();
+  });
+  // #endregion
 }
 
 /** Fenced writes. */

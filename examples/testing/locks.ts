@@ -1,5 +1,4 @@
 /** A unit test of a lock whose holder crashes. */
-// #region testing-locks
 import { type TestCandidate, TestWorld } from 'tenure/testing';
 import { expect, test } from 'vitest';
 import { shipOrder } from './orders.js';
@@ -21,4 +20,3 @@ test('a crashed worker blocks only its own order, for one lease', async () => {
   expect(await world.settle(ship(ben, '18'))).toBe('shipped');
   expect(await world.settle(ship(ben, '17'))).toBe('shipped');
 });
-// #endregion

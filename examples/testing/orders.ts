@@ -1,5 +1,4 @@
 /** Code that takes a lock for each order. It gets its locks from its caller, so a test can pass simulated ones. */
-// #region testing-orders
 import type { Lock } from 'tenure/recipes';
 
 // In production, `lockOf` is (key) => new Mutex({ name: 'orders', key, tableName }).
@@ -9,4 +8,3 @@ export async function shipOrder(lockOf: (key: string) => Lock, order: string, sh
   await ship();
   return 'shipped';
 }
-// #endregion

@@ -221,11 +221,12 @@ export class Election implements AsyncDisposable {
    * The job runs under the lease, so a firing waits for the run before it. Its start is recorded first, and a firing
    * never starts after a later one. If the firing needs no run, the call serves a pending {@link requestRun}.
    *
-   * A try fails if its process crashes, if the job throws or times out, or if it has read `leadership.signal` and that
-   * aborts before it returns. By default the firing is then not run again. With `maxTries`, the other callers wait as
-   * standbys and try again. A failure that is not thrown is emitted as `error` with the code `WorkFailed`; a crash is
-   * reported by the host that runs next. `RunMissed` reports firings that never ran, and `RunOverran` a run that outlasts
-   * its period.
+   * A try fails if its process crashes, or if the job throws or times out. A job that uses `leadership.signal` also fails
+   * if the signal aborts, because it may have stopped early. By default the firing is then not run again. With `maxTries`,
+   * the other callers wait as standbys and try again.
+   *
+   * A failure that is not thrown is emitted as `error` with the code `WorkFailed`; a crash is reported by the host that
+   * runs next. `RunMissed` reports firings that never ran, and `RunOverran` a run that outlasts its period.
    *
    * Transient failures of requests are retried until `signal` aborts or the election is closed. That includes the write
    * of the try's outcome, so a call lasts until the end of an outage.
@@ -271,8 +272,7 @@ export class Election implements AsyncDisposable {
   }
 
   /**
-   * Keeps all hosts from starting the job, until {@link resumeJob}. A try that is running continues. Hosts of release 0.4
-   * ignore a pause.
+   * Keeps all hosts from starting the job, until {@link resumeJob}. A try that is running continues.
    * @throws TenureError as {@link leader}
    * @example await election.pauseJob();
    */
@@ -292,7 +292,7 @@ export class Election implements AsyncDisposable {
   /**
    * Asks the hosts to run the job now, even during a pause. The next call of {@link schedule}, {@link runDue} or
    * {@link runOnce} that sees the request makes one try, after any run in progress. A firing that starts first serves the
-   * request too. Hosts of release 0.4 ignore it.
+   * request too.
    * @throws TenureError as {@link leader}
    * @example await election.requestRun();
    */
@@ -302,7 +302,7 @@ export class Election implements AsyncDisposable {
 
   /**
    * Asks the hosts to run a past firing again, as {@link requestRun} does, but the job receives that `firing`. It gets one
-   * try, when no regular firing is due. Up to 12 firings can wait. Hosts before release 0.6 leave the request pending.
+   * try, when no regular firing is due. Up to 12 firings can wait.
    *
    * @param firing its time, as a `Date` or in ISO 8601 with a zone
    * @throws TenureError `BadOption`, with the nearest firings, if the time is not a past firing; `Busy` if too many
@@ -324,7 +324,7 @@ export class Election implements AsyncDisposable {
   }
 
   /**
-   * Records the try of a container job as failed, so that other work or an earlier release can take the job over. It does
+   * Records the try of a container job as failed, so that a deployment without that container can run the job. It does
    * not stop the ECS task: call it once that has stopped, or the next try runs beside it.
    * @throws TenureError as {@link leader}
    * @example await election.abandonContainer();

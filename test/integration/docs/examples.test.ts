@@ -2,10 +2,11 @@
 
 import { DynamoDBDocumentClient, GetCommand } from '@aws-sdk/lib-dynamodb';
 import { afterEach, beforeAll, expect, test, vi } from 'vitest';
-import { byHand, fenced, guarded, observing, operating, withSuccession } from '../../../examples/api.js';
+import { byHand, consuming, fenced, guarded, observing, operating, withSuccession } from '../../../examples/api.js';
 import { Election } from '../../../lib/index.js';
 import { engineEnv } from '../../../lib/local/engine/engine.js';
 import { Subprocess } from '../../../lib/local/process/subprocess.js';
+import { TestWorld } from '../../../lib/testing/index.js';
 import { built } from '../../support/built.js';
 import { ignoreStalls } from '../../support/ignore-stalls.js';
 import { freshTable, type TestTable } from '../../support/table.js';
@@ -107,4 +108,22 @@ test('api.ts: the roster shows the order of succession', async () => {
   stop.abort();
   await running;
   expect(await outside.roster()).toEqual([]);
+});
+
+test.each([
+  ['while it runs', 0],
+  ['while it starts', 120_000],
+])('api.ts: a consumer keeps one term, and is stopped by a shutdown %s', async (_, startMs) => {
+  const world = new TestWorld();
+  const { election, wait } = world.candidate('ada', { drainMs: 300_000 });
+  const calls: string[] = [];
+  void consuming(election, async () => {
+    calls.push('start');
+    await wait(startMs);
+    return { stop: async () => void calls.push('stop') };
+  });
+  await world.pass(60_000);
+  expect(calls).toEqual(['start']);
+  await world.settle(election.close());
+  expect(calls).toEqual(['start', 'stop']);
 });
