@@ -57,7 +57,9 @@ export function warnOfRoutes(job: Construct, vpc: IVpc, subnets: ISubnet[], hasA
       .filter((route) => mayBelongTo(route, 'EC2::RouteTable', subnet))
       .some((route) => hasAddress || !needsAddress(route));
   warnIf(job, 'noPublicIp', () => {
-    if (hasAddress || !cutOff().some((one) => one instanceof PublicSubnet)) return;
+    // An imported VPC says which subnets are public, but not which endpoints it has.
+    const isPublic = (one: ISubnet) => vpc.publicSubnets.includes(one) || one instanceof PublicSubnet;
+    if (hasAddress || !(vpc instanceof Vpc ? cutOff() : subnets).some(isPublic)) return;
     return 'In a public subnet, a task without a public address can pull its image only through VPC endpoints. Set `work.assignPublicIp`.';
   });
   warnIf(job, 'noRoute', () => {

@@ -119,6 +119,18 @@ describe('capacity', () => {
 });
 
 describe('the route to the image', () => {
+  test.each([
+    [false, ['noPublicIp']],
+    [true, []],
+  ])('in the public subnet of an imported VPC, with assignPublicIp: %s', (assignPublicIp, warnings) => {
+    const { job } = jobWith((stack) => {
+      const attributes = { vpcId: 'vpc-1', availabilityZones: ['a'], publicSubnetIds: ['subnet-1'] };
+      const vpc = ec2.Vpc.fromVpcAttributes(stack, 'Vpc', attributes);
+      return { cluster: new ecs.Cluster(stack, 'Shared', { vpc }), assignPublicIp };
+    });
+    expect(warningsOf(job)).toEqual(warnings);
+  });
+
   const PUBLIC = { vpcSubnets: { subnetType: ec2.SubnetType.PUBLIC } };
   const nothing = () => {};
   const addEcr = (vpc: ec2.Vpc) => vpc.addInterfaceEndpoint('Ecr', { service: ec2.InterfaceVpcEndpointAwsService.ECR });
