@@ -17,6 +17,8 @@ const FIGURES_WIDTH = 52;
 const BARS_WIDTH = 160;
 const OURS = '#1b7f4b';
 const THEIRS = '#8a93a6';
+const CAVEATS =
+  "The guardian helps only if the leader's machine survives the crash. The two loops only imitate those clients' timings.";
 
 interface Panel {
   readonly x: number;
@@ -55,7 +57,7 @@ export function picture(found: Parts['failover'], { release, machine }: Setting)
         ...PANELS.map(({ x, times }) => bar(x + FIGURES_WIDTH, y, spread(times(found[system]!))!, scaleMs, isOurs)),
       ];
     }),
-    text(MARGIN, BOTTOM + 46, 'note', "The guardian helps only if the leader's machine survives the crash."),
+    text(MARGIN, BOTTOM + 46, 'note', CAVEATS),
     text(MARGIN, BOTTOM + 64, 'note', `Release ${release}, with DynamoDB Local and single servers, on ${machine}.`),
   ];
   return `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 ${WIDTH} ${HEIGHT}" width="${WIDTH}" height="${HEIGHT}" role="img" aria-labelledby="t d" font-family="system-ui, -apple-system, 'Segoe UI', Roboto, 'DejaVu Sans', sans-serif">
