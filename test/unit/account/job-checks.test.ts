@@ -48,6 +48,13 @@ describe('a run of a job', () => {
     expect(outcomesOf(lines)).toEqual([outcome]);
   });
 
+  it('that blocks is not failed for looking crashed to a clock that is ahead', async () => {
+    const endsAt = inMinutes(1);
+    const jobStatus = async () => ({ runs: [Date.now() < endsAt ? { outcome: 'crashed' } : blocked] }) as never;
+    const lines = await linesOf(denied, (checking) => checkBlockingJob(checking, { ...jobWith(), jobStatus }));
+    expect(outcomesOf(lines)).toEqual(['passed']);
+  });
+
   it.each([
     ['succeeds', { outcome: 'done' }, 'passed'],
     ['succeeds', { outcome: 'failed', error: 'Exit code 1' }, 'failed'],

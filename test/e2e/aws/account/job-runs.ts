@@ -37,7 +37,11 @@ const failuresOf = (job: Job, run: JobRun | undefined): Provoked[] =>
 export async function checkBlockingJob({ report }: Checking, job: Job): Promise<Provoked[]> {
   let run: JobRun | undefined;
   await attempt(report, KEEPS_LEASE, async () => {
-    const hasEnded = (status: JobStatus | undefined) => firstEnded(status) !== undefined;
+    const hasEnded = (status: JobStatus | undefined) => {
+      const first = firstEnded(status);
+      // Until the next try has recorded it, a crash is only inferred from this machine's clock.
+      return first !== undefined && (first.outcome !== 'crashed' || first !== status?.runs[0]);
+    };
     const status = await settle(() => job.jobStatus(), hasEnded, RUN_LIMIT_MS);
     run = firstEnded(status);
     const hasKept = run?.outcome === 'done' && (run.durationMs ?? 0) > LEASE_MS;
