@@ -124,6 +124,7 @@ export async function runScenarios(
   const functions = stacks.flatMap((stack) => stack.functions);
   await saveLogs(world.cloud.account, functions, join(world.cloud.folder, 'functions'));
   await world.quiet();
+  const destroyedAt = Date.now();
   await Promise.all([
     api && run('the stack of the lease API is destroyed', 9, () => api.destroy()),
     shared && run('the stack of the shared table is destroyed', 10, () => shared.destroy()),
@@ -131,7 +132,7 @@ export async function runScenarios(
     zookeeper && run('the stack of the cell is destroyed', 12, () => zookeeper.destroy()),
     scheduled && run('the stack of the jobs is destroyed', 15, () => scheduled.destroy()),
   ]);
-  await run('cdk destroy', 8, () => destroy(world, before));
+  await run('cdk destroy', 8, () => destroy(world, before, destroyedAt));
   // Last, because they compare the account's resources before and after.
   await run('the run for an account', 19, () => accountRun(world, parts));
   await run('the run for an account, when it fails or is interrupted', 20, () => accountRunFaults(world));

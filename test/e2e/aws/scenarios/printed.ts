@@ -1,6 +1,7 @@
 /** Scenario 13: the output of `tenure table print`, deployed by CloudFormation alone, and used with its own policies. */
-import { execFileSync } from 'node:child_process';
+import { execFile } from 'node:child_process';
 import { join } from 'node:path';
+import { promisify } from 'node:util';
 import {
   CreateStackCommand,
   DeleteStackCommand,
@@ -85,7 +86,8 @@ export async function printed(world: Environment): Promise<void> {
 async function deploy(cloud: Cloud, StackName: string, ...flags: string[]): Promise<Record<string, string>> {
   const args = ['--import', 'tsx', PROGRAM, 'table', 'print', '--table', StackName, ...flags];
   const env = { ...withoutAws(), AWS_EC2_METADATA_DISABLED: 'true' };
-  const TemplateBody = execFileSync(process.execPath, args, { cwd: packageRoot(), env, encoding: 'utf8' });
+  // A synchronous call would pause the relay's poll, which runs in this process meanwhile.
+  const { stdout: TemplateBody } = await promisify(execFile)(process.execPath, args, { cwd: packageRoot(), env });
   await cloud.formation.send(new CreateStackCommand({ StackName, TemplateBody, Capabilities: ['CAPABILITY_IAM'] }));
   await waitUntilStackCreateComplete({ client: cloud.formation, ...WAITING }, { StackName });
   return cloud.outputsOf(StackName);

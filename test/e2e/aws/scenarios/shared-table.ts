@@ -21,8 +21,8 @@ const STACK = 'Tenure-shared';
 const TABLE = 'was-there-before';
 const APP = `${process.execPath} --import tsx ${join(packageRoot(), 'test', 'e2e', 'aws', 'elections', 'app.ts')}`;
 const BEFORE = 'north=north-1,north-2,north-3 south=south-1';
-/** The updated settings: without the first of three candidates, and with a third election. */
-const AFTER = 'north=north-2,north-3 south=south-1 west=west-1';
+/** The updated settings: without one of three candidates, and with a third election. */
+const without = (candidate: string) => `${BEFORE.replace(`${candidate},`, '')} west=west-1`;
 
 /** The deployed elections, and a function that destroys them. */
 export interface SharedTable {
@@ -71,9 +71,12 @@ export async function sharedTable(world: Environment, shared: SharedTable): Prom
   const north = watches.get('north')!;
   const [since, led] = [north.sightings.length, (await north.leader()).record];
   const before = await revisions(cloud, stack);
-  const after = await deploy(world, 'a third election, one candidate less', { ...shared.context, elections: AFTER });
+  // A tick may have elected the first candidate before the call did.
+  const removed = led.holder === 'north-1' ? 'north-2' : 'north-1';
+  const elections = without(removed);
+  const after = await deploy(world, 'a third election, one candidate less', { ...shared.context, elections });
   await leads(world, shared, after, 'west-1');
-  report.equal('the candidate that was removed is gone', after.candidates.has('north-1'), false);
+  report.equal('the candidate that was removed is gone', after.candidates.has(removed), false);
   const now = await revisions(cloud, after);
   const touched = [...before].filter(([name, revision]) => now.has(name) && now.get(name) !== revision);
   report.equal(

@@ -50,14 +50,16 @@ const SEEN_KINDS =
   'stack table queue function mapping bus rule schedule schedule-group log-group alarm dashboard role'.split(' ');
 const kindOf = (thing: string): string => thing.split(' ')[0] ?? '';
 
-/** @param before the inventory before the first deployment */
-export async function destroy(world: Environment, before: readonly string[]): Promise<void> {
+/**
+ * @param before the inventory before the first deployment
+ * @param destroyedAt when the destruction of the other scenarios' stacks started
+ */
+export async function destroy(world: Environment, before: readonly string[], destroyedAt: number): Promise<void> {
   const { report, cloud } = world;
   // A resource type that the inventory never sees could not be found left over.
   const kinds = new Set((await inventory(cloud)).filter((thing) => !before.includes(thing)).map(kindOf));
   const unseen = SEEN_KINDS.filter((kind) => !kinds.has(kind));
   report.equal('what the stacks hold is seen', unseen, []);
-  const destroyedAt = Date.now();
   for (const [place, { context }] of world.all.entries()) {
     const startedAt = performance.now();
     // The first is destroyed as the docs describe, which synthesises the app again.
