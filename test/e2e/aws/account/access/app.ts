@@ -1,7 +1,8 @@
 /** The app of the part `access`: examples/order-locks, the lease API on the same table, and a role for each grant. */
 import { App, CfnOutput, RemovalPolicies, RemovalPolicy } from 'aws-cdk-lib';
 import { CfnGlobalTable } from 'aws-cdk-lib/aws-dynamodb';
-import { AccountRootPrincipal, Role } from 'aws-cdk-lib/aws-iam';
+import { AccountRootPrincipal, Effect, PolicyStatement, Role } from 'aws-cdk-lib/aws-iam';
+import type { IFunction } from 'aws-cdk-lib/aws-lambda';
 import { OrderLocksStack } from '../../../../../examples/order-locks/stack.js';
 import { LeaseApi, type LeaseTable } from '../../../../../lib/cloud/index.js';
 
@@ -22,6 +23,9 @@ table.grantLock(role('Locker'), app.node.getContext('lock'));
 new CfnOutput(stack, 'Url', { value: api.url });
 new CfnOutput(stack, 'TableName', { value: table.tableName });
 
+// Otherwise a late log line would recreate the example's log group after the stack has gone.
+const noLogGroups = new PolicyStatement({ effect: Effect.DENY, actions: ['logs:CreateLogGroup'], resources: ['*'] });
+(stack.node.findChild('AddLines') as IFunction).addToRolePolicy(noLogGroups);
 // The example keeps its data.
 RemovalPolicies.of(stack).destroy();
 const resource = table.node.findAll().find((one) => one instanceof CfnGlobalTable)!;
