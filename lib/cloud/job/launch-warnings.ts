@@ -72,11 +72,18 @@ export function warnOfRoutes(job: Construct, vpc: IVpc, subnets: ISubnet[], hasA
   });
 }
 
-/** A gateway endpoint alone reaches no registry. */
+/** Whether an endpoint may reach a registry. */
 const hasEndpoint = (vpc: Vpc): boolean =>
   resourcesOf(vpc, 'EC2::VPCEndpoint')
     .filter((one) => mayBelongTo(one, 'EC2::VPC', vpc))
-    .some((one) => !(one instanceof CfnVPCEndpoint) || (one.vpcEndpointType ?? 'Gateway') !== 'Gateway');
+    .some((one) => !(one instanceof CfnVPCEndpoint) || mayReachRegistry(one));
+
+/** A gateway endpoint alone reaches none, and nor does that of another AWS service than ECR. */
+function mayReachRegistry(endpoint: CfnVPCEndpoint): boolean {
+  const service = JSON.stringify(Stack.of(endpoint).resolve(endpoint.serviceName ?? ''));
+  const isOtherService = service.includes('com.amazonaws.') && !/\.ecr|\.vpce\./.test(service);
+  return (endpoint.vpcEndpointType ?? 'Gateway') !== 'Gateway' && !isOtherService;
+}
 
 /** Whether it is an IPv4 route to an internet gateway. */
 const needsAddress = (route: CfnResource): boolean =>

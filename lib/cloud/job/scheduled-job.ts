@@ -26,12 +26,15 @@ import { checkEnvironmentSize } from './environment-size.js';
 import { JOB_MONITORING, JobMonitoring, type JobMonitoringOptions } from './monitoring.js';
 import { millisecondsOf, resolveSchedule, type ScheduleLike } from './schedule.js';
 
-/** Properties of {@link ScheduledJob}. `job`, `work` and `schedule` are required. */
-export interface ScheduledJobProps extends FunctionSettings {
+/**
+ * Properties of {@link ScheduledJob}. `job`, `work` and `schedule` are required. For a task definition that CI
+ * registers, the type is `ScheduledJobProps<ContainerFamilyWork>`.
+ */
+export interface ScheduledJobProps<W = Work | ContainerWork> extends FunctionSettings {
   /** The name of the job and of its election: 1 to 64 letters, digits, `.`, `_` or `-`. It is unique in its table. */
   readonly job: string;
   /** The module that exports `lead(leadership, { firing, period, tries })`, which is called once per firing, or an ECS task. */
-  readonly work: Work | ContainerWork | ContainerFamilyWork;
+  readonly work: W;
   /** When the job fires, at most once a minute. A run starts within two minutes of its firing. */
   readonly schedule: ScheduleLike;
   /** The time zone of a cron expression, such as `Europe/London`. Default: UTC. */
@@ -69,7 +72,9 @@ export interface ScheduledJobProps extends FunctionSettings {
   readonly nagPacks?: readonly NagPackName[];
 }
 
-const SCHEDULED_JOB: Known<ScheduledJobProps> = {
+type AnyProps = ScheduledJobProps<Work | ContainerWork | ContainerFamilyWork>;
+
+const SCHEDULED_JOB: Known<AnyProps> = {
   job: true,
   work: WORK,
   schedule: true,
@@ -115,7 +120,7 @@ export class ScheduledJob extends Construct implements IGrantable {
   /** The alarms. `undefined` if disabled. */
   readonly monitoring: JobMonitoring | undefined;
 
-  constructor(scope: Construct, id: string, props: ScheduledJobProps) {
+  constructor(scope: Construct, id: string, props: ScheduledJobProps<Work | ContainerWork | ContainerFamilyWork>) {
     super(scope, id);
     const { work } = props;
     warnOfUnknownProps(this, props, { ...SCHEDULED_JOB, ...(isContainerWork(work) && { work: knownPropsOf(work) }) });
@@ -144,12 +149,12 @@ export class ScheduledJob extends Construct implements IGrantable {
     this.node.addValidation({ validate: () => this.#namesakes() });
   }
 
-  #makeTable({ encryptionKey, removalPolicy }: ScheduledJobProps): LeaseTable {
+  #makeTable({ encryptionKey, removalPolicy }: AnyProps): LeaseTable {
     const encryption = encryptionKey && TableEncryptionV2.customerManagedKey(encryptionKey);
     return new LeaseTable(this, 'Leases', { stream: false, removalPolicy, encryption });
   }
 
-  #makeFunction(props: ScheduledJobProps, container: ContainerTask | undefined): LambdaFunction {
+  #makeFunction(props: AnyProps, container: ContainerTask | undefined): LambdaFunction {
     const { work, timeout: given = Duration.minutes(15), memorySize = 256 } = props;
     const { timeout, environment, ...code } = container
       ? container.functionOf(given, props.leaseMs)
@@ -193,7 +198,7 @@ export class ScheduledJob extends Construct implements IGrantable {
     return { file: 'job', work: workEntry(this, entry), timeout, environment, bundling } as const;
   }
 
-  #runOptions(props: ScheduledJobProps): object {
+  #runOptions(props: AnyProps): object {
     const { schedule, timeZone, suspended = false, maxTries = 1, backoff, startingDeadline } = props;
     if (typeof suspended !== 'boolean') {
       throw synthesisError(this, `\`suspended\` must be true or false, but is ${show(suspended)}.`);

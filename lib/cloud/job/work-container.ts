@@ -22,7 +22,7 @@ const namesOf = (containers: ContainerDefinition[]): string[] => containers.map(
 
 /** The results are lazy, because containers may be added after the job. CDK adds FireLens' router as it renders them. */
 export function workContainerOf(job: Construct, work: ContainerWork): WorkContainer {
-  const { taskDefinition, containerName, command } = work;
+  const { taskDefinition, containerName } = work;
   const essential = () => containersOf(taskDefinition).filter((one) => one.essential);
   const given = containerName ? taskDefinition.findContainer(containerName) : taskDefinition.defaultContainer;
   if (!given?.essential) {
@@ -42,7 +42,7 @@ export function workContainerOf(job: Construct, work: ContainerWork): WorkContai
       return [];
     },
   });
-  const alternatives = () => (command === undefined && candidates().length > 0 ? candidates() : undefined);
+  const alternatives = () => (candidates().length > 0 ? candidates() : undefined);
   return {
     containerName: Lazy.uncachedString({ produce: () => chosen().containerName }),
     alternatives: Lazy.uncachedList({ produce: alternatives }),

@@ -37,6 +37,8 @@ export interface JobContainer {
   readonly cluster: string;
   /** The name of the container whose exit code is the outcome. */
   readonly name: string;
+  /** The other containers that may be the work. */
+  readonly alternatives?: readonly string[] | undefined;
   /** The client token of `RunTask`, and the task's `startedBy`. */
   readonly token: string;
   readonly timeoutMs: number;

@@ -7,18 +7,19 @@ import type { Ecs } from './ecs-client.js';
 import { clientToken, OpenTry } from './open-try.js';
 
 export function ecsContainers(ecs: Ecs, settings: ContainerSettings): Containers {
-  const { cluster, name, timeoutMs } = settings;
+  const { cluster, name, alternatives, timeoutMs } = settings;
+  const deployed = { cluster, name, alternatives, timeoutMs };
   return {
     open({ tableName, election }, run) {
       // With the time, because a new table of the same name counts its terms from 1 again.
       const identity = JSON.stringify([tableName, election, run.term, run.startedAt]);
-      return { run, cluster, name, timeoutMs, token: clientToken(identity) };
+      return { run, ...deployed, token: clientToken(identity) };
     },
     async advance(call) {
       const record = (await call.requests.read(call.stop))?.stored;
       if (record?.container === undefined) return;
-      const request = runTaskInput(call.context, settings, record.container);
-      await new OpenTry(call, ecs, { request, alternatives: settings.alternatives }, record).advance();
+      const requestFor = (container: JobContainer) => runTaskInput(call.context, settings, container);
+      await new OpenTry(call, ecs, { deployed, requestFor }, record).advance();
     },
   };
 }

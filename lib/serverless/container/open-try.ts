@@ -39,10 +39,10 @@ export const clientToken = (identity: string): string =>
   createHash('sha256').update(identity).digest('hex').slice(0, 32);
 
 interface TaskSettings {
-  /** The parameters of `RunTask`. */
-  readonly request: object;
-  /** The other containers that may be the work. */
-  readonly alternatives: readonly string[] | undefined;
+  /** The settings of this deployment. */
+  readonly deployed: Pick<JobContainer, 'cluster' | 'name' | 'alternatives' | 'timeoutMs'>;
+  /** Returns the parameters of `RunTask`. */
+  requestFor(container: JobContainer): object;
 }
 
 export class OpenTry {
@@ -65,20 +65,22 @@ export class OpenTry {
   }
 
   async #launch(): Promise<void> {
-    const { run, sentAt: earlier } = this.#container;
+    const { run, token, sentAt: earlier } = this.#container;
     const sentAt = this.#wall();
     const ageMs = sentAt - run.startedAt!;
     if (ageMs > LAUNCH_MS) return this.#giveUp('ECS never confirmed the launch, and no task is running.');
+    // Only a request without an answer must be repeated as it was. ECS may repeat its refusal of a token.
+    const fresh = earlier === undefined && { ...this.settings.deployed, token: clientToken(token) };
     // Recorded first, so that nobody closes the try while this request can still arrive.
-    if (!(await this.#update({ sentAt }))) return;
-    const launch = await this.ecs('RunTask', this.settings.request, sentAt).then(
+    if (!(await this.#update({ ...fresh, sentAt }))) return;
+    const launch = await this.ecs('RunTask', this.settings.requestFor(this.#container), sentAt).then(
       launchOf,
       (error): Launch => ({ is: 'unknown', reason: describeError(error) }),
     );
     if (launch.is === 'started') return this.#adopt(launch.task);
     if (launch.is === 'unknown') throw this.#failure('RunTask', launch.reason);
-    if (isShortage(launch.reason) && this.#mayWait()) return this.#launchLater(launch.reason, earlier);
     if (!(await this.#update({ sentAt: earlier }))) return;
+    if (isShortage(launch.reason) && this.#mayWait()) throw this.#failure('RunTask', launch.reason);
     if (isDenial(launch.reason) && ageMs < DENIAL_MS) throw this.#failure('RunTask', launch.reason);
     return this.#giveUp(`The task did not start: ${launch.reason}`);
   }
@@ -89,18 +91,16 @@ export class OpenTry {
     const { startingDeadlineMs = Number.POSITIVE_INFINITY } = this.call;
     const wall = this.#wall();
     const isLate = number === 1 && !requested && wall + MINUTE_MS - periodAt > startingDeadlineMs;
-    return !isLate && wall - startedAt! < SHORTAGE_MS;
+    const isPaused = this.record.pausedAt !== undefined && !requested;
+    return !isLate && !isPaused && wall - startedAt! < SHORTAGE_MS;
   }
 
-  /**
-   * Leaves a try that has found no capacity to the next tick. ECS may answer a client token as it did before, so that
-   * gets a new one, unless a request with the old one has had no answer.
-   * @param sentAt when such a request was signed
-   */
-  async #launchLater(reason: string, sentAt?: number): Promise<void> {
-    const { token } = this.#container;
-    const next = { token: sentAt === undefined ? clientToken(token) : token, sentAt };
-    if (await this.#update({ ...next, task: undefined, launchedAt: undefined })) throw this.#failure('RunTask', reason);
+  /** Replaces a task that has never run. It throws even so, for the alarm. */
+  async #launchAgain(reason: string): Promise<void> {
+    if (!(await this.#update({ task: undefined, launchedAt: undefined }))) return;
+    await this.#launch();
+    const message = `ECS found no capacity for a task of job "${this.call.context.election}", so it was asked again. ${reason}`;
+    throw new TenureError('RequestFailed', message);
   }
 
   /** Fails a try that has no known task, unless a request without an answer has started one, or still can. */
@@ -121,7 +121,7 @@ export class OpenTry {
   }
 
   async #watch(arn: string): Promise<void> {
-    const { cluster, name, launchedAt = 0, timeoutMs } = this.#container;
+    const { cluster, name, alternatives, launchedAt = 0, timeoutMs } = this.#container;
     const askedAt = this.#wall();
     const reply = await this.#ask('DescribeTasks', { cluster, tasks: [arn] });
     const task = reply?.body.tasks?.[0];
@@ -131,10 +131,9 @@ export class OpenTry {
       if (askedAt - launchedAt <= CONSISTENT_MS) return;
       return this.#close({ outcome: 'failed', error: 'ECS no longer knows the task, so its exit code is lost.' });
     }
-    const { alternatives } = this.settings;
     if (task.lastStatus === 'STOPPED' || task.lastStatus === 'DELETED') {
       const isOpen = this.#container.run.outcome === 'running';
-      if (isOpen && wasNeverPlaced(task) && this.#mayWait()) return this.#launchLater(task.stoppedReason!);
+      if (isOpen && wasNeverPlaced(task) && this.#mayWait()) return this.#launchAgain(task.stoppedReason!);
       return this.#close(
         endingOf(task, name, alternatives),
         task.stoppedAt ? Math.round(1_000 * task.stoppedAt) : askedAt,
@@ -157,12 +156,13 @@ export class OpenTry {
   }
 
   /** Records the outcome, in one write with `changes`. */
-  async #end({ outcome, error }: Ending, endedAt: number, changes?: Partial<RunRecord>): Promise<boolean> {
+  async #end({ outcome, error, others }: Ending, endedAt: number, changes?: Partial<RunRecord>): Promise<boolean> {
     const { run: started } = this.#container;
     const durationMs = Math.max(0, endedAt - started.startedAt!);
     const run = { ...started, outcome, durationMs, ...(error && { error: shortened(error) }) };
     if (!(await this.#write({ ...withContainer(this.record, { ...this.#container, run }), ...changes }))) return false;
-    this.call.reports.ended({ ...run, ...(error && { error }) }); // ECS soon forgets the task, so the log has it all
+    // ECS soon forgets the task, so the log has all that it said.
+    this.call.reports.ended({ ...run, ...(error && { error: others ? `${error} (${others})` : error }) });
     return true;
   }
 

@@ -2,7 +2,10 @@
 import type { JobRun } from '../../election/periodic/run-record.js';
 import type { EcsContainer, EcsReply, EcsTask } from './ecs-client.js';
 
-export type Ending = Pick<JobRun, 'outcome' | 'error'>;
+export interface Ending extends Pick<JobRun, 'outcome' | 'error'> {
+  /** The reasons that ECS gave for the other containers. */
+  readonly others?: string;
+}
 
 /** `refused` means that this request has started no task. After `unknown`, it may have. */
 export type Launch =
@@ -53,7 +56,7 @@ const STOPPED_CODES = [0, 143, 137];
 
 /** Lack of memory also ends in SIGKILL, but with a reason. */
 const hasFailed = ({ exitCode, reason }: EcsContainer): boolean =>
-  exitCode != null && (!STOPPED_CODES.includes(exitCode) || /OutOfMemory/.test(reason ?? ''));
+  !STOPPED_CODES.includes(exitCode ?? 0) || /^(OutOfMemory|Cannot(Start|Create|Pull)Container)/.test(reason ?? '');
 
 /**
  * A container that was told to stop may exit with 0 before its work is done, so the task must have ended by itself.
@@ -62,17 +65,21 @@ const hasFailed = ({ exitCode, reason }: EcsContainer): boolean =>
 export function endingOf(task: EcsTask, name: string, alternatives: readonly string[] = []): Ending {
   const { stopCode, stoppedReason, containers = [] } = task;
   const exitCode = exitCodeOf(task, name);
-  const reasons = containers.flatMap((one) =>
-    one.name === name ? one.reason : one.reason && `${one.name}: ${one.reason}`,
-  );
+  const ownReason = containers.find((one) => one.name === name)?.reason;
+  const others = containers.filter((one) => one.name !== name && one.reason).map((one) => `${one.name}: ${one.reason}`);
   const failed = (...causes: (string | undefined)[]): Ending => ({
     outcome: 'failed',
-    error: joined([...causes, ...reasons]),
+    error: joined([...causes, ownReason]),
+    others: others.join('; '),
   });
   if (stopCode !== 'EssentialContainerExited' || exitCode === undefined) {
     return failed(stopCode || 'The task stopped', stoppedReason);
   }
   const other = containers.find((one) => alternatives.includes(one.name) && hasFailed(one));
-  if (other !== undefined) return failed(`Exit code ${other.exitCode} of ${other.name}, and ${exitCode} of ${name}`);
+  if (other !== undefined)
+    return failed(
+      `${name} exited with ${exitCode}, and ${other.name} failed`,
+      other.reason ?? `Exit code ${other.exitCode}`,
+    );
   return exitCode === 0 ? { outcome: 'done' } : failed(`Exit code ${exitCode}`);
 }

@@ -55,7 +55,7 @@ describe('sidecars', () => {
   test.each<[Added, Added, Partial<ContainerWork>, string, string[] | undefined, string[]]>([
     [['export', 'optional'], [], {}, 'export', undefined, []],
     [['collector'], ['export'], {}, 'collector', ['export'], BOTH],
-    [['collector', 'export'], [], { command: ['run'] }, 'collector', undefined, BOTH],
+    [['collector', 'export'], [], { command: ['run'] }, 'collector', ['export'], BOTH],
     [['collector', 'export'], [], { containerName: 'export' }, 'export', undefined, ['essentialSidecar']],
     [['router'], ['export'], {}, 'export', undefined, ['essentialSidecar']],
     [['router', 'optional'], [], {}, 'optional', undefined, BOTH],
@@ -143,6 +143,12 @@ describe('the route to the image', () => {
 
   test.each<[string, Partial<ContainerWork>, (vpc: ec2.Vpc) => unknown, string[]]>([
     ['isolated', {}, nothing, ['noRoute']],
+    [
+      'isolated, with an endpoint of another service',
+      {},
+      (vpc) => vpc.addInterfaceEndpoint('Sqs', { service: ec2.InterfaceVpcEndpointAwsService.SQS }),
+      ['noRoute'],
+    ],
     ['isolated, with only a gateway endpoint', {}, addS3, ['noRoute']],
     ['isolated, beside a VPC with endpoints', {}, ({ stack }) => addEcr(new ec2.Vpc(stack, 'Other')), ['noRoute']],
     ['isolated, with a later endpoint', {}, addEcr, []],

@@ -22,7 +22,7 @@ export const CONTAINER_MUTANTS: readonly Mutant[] = [
     number: 1745,
     name: 'a launch gets a new client token while an earlier request can still arrive',
     breaks: 'has two tasks',
-    patches: [openTry('sentAt === undefined ? clientToken(token) : token', 'clientToken(token)')],
+    patches: [openTry('const fresh = earlier === undefined && ', 'const fresh = ')],
     by: { scenario: 'a container job is paused at each request, while capacity comes and goes' },
   },
   {

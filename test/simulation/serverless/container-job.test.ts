@@ -136,18 +136,20 @@ describe('a failed try', () => {
 
 test("a long reason is whole in the run's event, and keeps its cause in the record", async () => {
   const stoppedReason = `ResourceInitializationError: ${'unable to pull secrets: '.repeat(20)}no such secret`;
-  const job = jobWith({ stopCode: 'TaskFailedToStart', stoppedReason, exitCode: undefined });
+  const sidecar = { exitCode: undefined, reason: 'not started' };
+  const job = jobWith({ stopCode: 'TaskFailedToStart', stoppedReason, exitCode: undefined, sidecar });
   const reported: unknown[] = [];
   job.between = ({ election }) => election.on('run', report);
   const report = ({ error }) => reported.push(error);
   await job.tick(5);
-  expect(reported).toEqual([`TaskFailedToStart: ${stoppedReason}`]);
+  expect(reported).toEqual([`TaskFailedToStart: ${stoppedReason} (sidecar: not started)`]);
   expect((await job.status()).runs[0].error).toMatch(/^(?=.{200}$)TaskFailedToStart: Res.* \.\.\. .*no such secret$/);
 });
 
 test.each([
   [{ exitCode: 1 }, ['sidecar'], 'failed'],
   [{ exitCode: 137, reason: 'OutOfMemoryError: Container killed due to memory usage' }, ['sidecar'], 'failed'],
+  [{ exitCode: undefined, reason: 'CannotStartContainerError: no such file' }, ['sidecar'], 'failed'],
   [{ exitCode: 137 }, ['sidecar'], 'done'],
   [{ exitCode: 143 }, ['sidecar'], 'done'],
   [{ exitCode: 1 }, undefined, 'done'],
@@ -156,7 +158,9 @@ test.each([
   async (sidecar, alternatives, outcome) => {
     const job = jobWith({ sidecar });
     job.settings = { ...job.settings, alternatives };
-    await job.tick(5);
+    await job.tick(2);
+    job.settings = { ...job.settings, alternatives: undefined }; // a deployment during the run
+    await job.tick(3);
     expect(await outcomesOf(job)).toEqual([outcome]);
   },
 );
@@ -187,6 +191,19 @@ describe('a lack of capacity', () => {
     expect(new Set(serve.mock.calls.map(([, { clientToken }]) => clientToken)).size).toBe(3);
   });
 
+  test('ends with a deployment to another cluster, or with a pause', async () => {
+    const [moved, paused] = [jobWith({ failure: 'RESOURCE:CPU' }, DAILY), jobWith({ failure: 'RESOURCE:CPU' }, DAILY)];
+    await moved.tick(3);
+    moved.settings = { ...moved.settings, cluster: 'cluster/green' };
+    moved.ecs.script = HEALTHY;
+    await moved.tick(1);
+    expect(moved.ecs.tasks.map(({ input }) => input.cluster)).toEqual(['cluster/green']);
+    await paused.tick(3);
+    await paused.settle(paused.operator.pauseJob());
+    await paused.tick(1);
+    expect(await paused.status()).toMatchObject({ state: 'paused', runs: [{ outcome: 'failed' }] });
+  });
+
   test('costs no try if ECS finds it only after accepting the task', async () => {
     const script = {
       stopCode: 'TaskFailedToStart',
@@ -198,6 +215,7 @@ describe('a lack of capacity', () => {
     job.ecs.script = HEALTHY;
     await job.tick(8);
     expect([await outcomesOf(job), job.tries]).toEqual([['done'], ['10:00#1', '10:00#1']]);
+    expect(job.failures).toMatchObject([{ message: expect.stringMatching(/no capacity.*RESOURCE:CPU/) }]);
   });
 
   test.each([
