@@ -81,7 +81,8 @@ const hasEndpoint = (vpc: Vpc): boolean =>
 /** A gateway endpoint alone reaches none, and nor does that of another AWS service than ECR. */
 function mayReachRegistry(endpoint: CfnVPCEndpoint): boolean {
   const service = JSON.stringify(Stack.of(endpoint).resolve(endpoint.serviceName ?? ''));
-  const isOtherService = service.includes('com.amazonaws.') && !/\.ecr|\.vpce\./.test(service);
+  const endsInLiteral = /\.[a-z][a-z0-9.-]*"(\]\]\})?$/.test(service); // a string, or the last part of `Fn::Join`
+  const isOtherService = service.includes('com.amazonaws.') && endsInLiteral && !/\.ecr|\.vpce\./.test(service);
   return (endpoint.vpcEndpointType ?? 'Gateway') !== 'Gateway' && !isOtherService;
 }
 

@@ -15,6 +15,7 @@ export interface ContainerCall {
   readonly context: Context;
   readonly calendar: Calendar;
   readonly startingDeadlineMs?: number | undefined;
+  readonly suspended?: boolean | undefined;
   readonly requests: RunRequests;
   readonly reports: RunReports;
   readonly stop: ReadonlyLatch;

@@ -59,8 +59,8 @@ export class PeriodicRun {
   /** @param superseded set when a call for a later firing is waiting, which ends a backoff */
   async run(superseded: ReadonlyLatch): Promise<CallOutcome> {
     const { context, job, requests, stop } = this;
-    const { calendar, startingDeadlineMs } = job;
-    const call = { context, calendar, startingDeadlineMs, requests, reports: this.#reports, stop };
+    const { calendar, startingDeadlineMs, suspended } = job;
+    const call = { context, calendar, startingDeadlineMs, suspended, requests, reports: this.#reports, stop };
     await job.containers?.advance(call);
     const outcome = await this.#run(superseded);
     if (outcome.is === 'done') await job.containers?.advance(call);

@@ -69,6 +69,7 @@ export class OpenTry {
     const sentAt = this.#wall();
     const ageMs = sentAt - run.startedAt!;
     if (ageMs > LAUNCH_MS) return this.#giveUp('ECS never confirmed the launch, and no task is running.');
+    if (earlier === undefined && this.#isPaused()) return this.#giveUp('The job was paused before its task started.');
     // Only a request without an answer must be repeated as it was. ECS may repeat its refusal of a token.
     const fresh = earlier === undefined && { ...this.settings.deployed, token: clientToken(token) };
     // Recorded first, so that nobody closes the try while this request can still arrive.
@@ -80,9 +81,17 @@ export class OpenTry {
     if (launch.is === 'started') return this.#adopt(launch.task);
     if (launch.is === 'unknown') throw this.#failure('RunTask', launch.reason);
     if (!(await this.#update({ sentAt: earlier }))) return;
-    if (isShortage(launch.reason) && this.#mayWait()) throw this.#failure('RunTask', launch.reason);
+    const mayPass = launch.is === 'throttled' || (isShortage(launch.reason) && this.#mayWait());
+    if (mayPass) throw this.#failure('RunTask', launch.reason);
     if (isDenial(launch.reason) && ageMs < DENIAL_MS) throw this.#failure('RunTask', launch.reason);
     return this.#giveUp(`The task did not start: ${launch.reason}`);
+  }
+
+  /** A run that was requested during a pause still starts. */
+  #isPaused(): boolean {
+    const { requested, startedAt } = this.#container.run;
+    const { pausedAt } = this.record;
+    return requested ? (pausedAt ?? 0) > startedAt! : pausedAt !== undefined || this.call.suspended === true;
   }
 
   /** Whether the next tick may still launch the try. Only a firing's first try has a starting deadline. */
@@ -91,14 +100,14 @@ export class OpenTry {
     const { startingDeadlineMs = Number.POSITIVE_INFINITY } = this.call;
     const wall = this.#wall();
     const isLate = number === 1 && !requested && wall + MINUTE_MS - periodAt > startingDeadlineMs;
-    const isPaused = this.record.pausedAt !== undefined && !requested;
-    return !isLate && !isPaused && wall - startedAt! < SHORTAGE_MS;
+    return !isLate && wall - startedAt! < SHORTAGE_MS;
   }
 
   /** Replaces a task that has never run. It throws even so, for the alarm. */
   async #launchAgain(reason: string): Promise<void> {
     if (!(await this.#update({ task: undefined, launchedAt: undefined }))) return;
     await this.#launch();
+    if (this.record.container?.task === undefined) return;
     const message = `ECS found no capacity for a task of job "${this.call.context.election}", so it was asked again. ${reason}`;
     throw new TenureError('RequestFailed', message);
   }

@@ -7,10 +7,10 @@ export interface Ending extends Pick<JobRun, 'outcome' | 'error'> {
   readonly others?: string;
 }
 
-/** `refused` means that this request has started no task. After `unknown`, it may have. */
+/** `refused` and `throttled` mean that this request has started no task. After `unknown`, it may have. */
 export type Launch =
   | { readonly is: 'started'; readonly task: string }
-  | { readonly is: 'refused' | 'unknown'; readonly reason: string };
+  | { readonly is: 'refused' | 'throttled' | 'unknown'; readonly reason: string };
 
 /** The error's name, without the namespace that some replies have. */
 export const errorNameOf = ({ body }: EcsReply): string | undefined => body.__type?.split('#').at(-1);
@@ -44,6 +44,7 @@ export function launchOf(reply: EcsReply): Launch {
   // A conflict names the task that the token has started with the parameters of an earlier deployment.
   const task = name === 'ConflictException' ? body.resourceIds?.[0] : body.tasks?.[0]?.taskArn;
   if (task !== undefined) return { is: 'started', task };
+  if (name === 'ThrottlingException') return { is: 'throttled', reason: reasonOf(reply) };
   const isFinal = name !== undefined && status < 500 && !/Throttl|Conflict|Signature|Expired/.test(name);
   return { is: isFinal || body.failures?.length ? 'refused' : 'unknown', reason: reasonOf(reply) };
 }

@@ -149,6 +149,15 @@ describe('the route to the image', () => {
       (vpc) => vpc.addInterfaceEndpoint('Sqs', { service: ec2.InterfaceVpcEndpointAwsService.SQS }),
       ['noRoute'],
     ],
+    [
+      'isolated, with an endpoint whose service is a token',
+      {},
+      (vpc) =>
+        vpc.addInterfaceEndpoint('Any', {
+          service: { name: `com.amazonaws.eu-west-1.${new CfnParameter(vpc, 'Service').valueAsString}`, port: 443 },
+        }),
+      [],
+    ],
     ['isolated, with only a gateway endpoint', {}, addS3, ['noRoute']],
     ['isolated, beside a VPC with endpoints', {}, ({ stack }) => addEcr(new ec2.Vpc(stack, 'Other')), ['noRoute']],
     ['isolated, with a later endpoint', {}, addEcr, []],

@@ -191,17 +191,30 @@ describe('a lack of capacity', () => {
     expect(new Set(serve.mock.calls.map(([, { clientToken }]) => clientToken)).size).toBe(3);
   });
 
-  test('ends with a deployment to another cluster, or with a pause', async () => {
-    const [moved, paused] = [jobWith({ failure: 'RESOURCE:CPU' }, DAILY), jobWith({ failure: 'RESOURCE:CPU' }, DAILY)];
-    await moved.tick(3);
-    moved.settings = { ...moved.settings, cluster: 'cluster/green' };
-    moved.ecs.script = HEALTHY;
-    await moved.tick(1);
-    expect(moved.ecs.tasks.map(({ input }) => input.cluster)).toEqual(['cluster/green']);
-    await paused.tick(3);
-    await paused.settle(paused.operator.pauseJob());
-    await paused.tick(1);
-    expect(await paused.status()).toMatchObject({ state: 'paused', runs: [{ outcome: 'failed' }] });
+  /** A try that has been throttled once, and refused twice. ECS has capacity again. */
+  async function waitingJob() {
+    const job = jobWith({ failure: 'RESOURCE:CPU' }, DAILY);
+    job.intercept = () => refusal('ThrottlingException');
+    await job.tick(2);
+    job.intercept = (_, serve) => serve();
+    await job.tick(2);
+    job.ecs.script = HEALTHY;
+    return job;
+  }
+
+  test('ends with a deployment to another cluster', async () => {
+    const job = await waitingJob();
+    job.settings = { ...job.settings, cluster: 'cluster/green' };
+    await job.tick(1);
+    expect(job.ecs.tasks.map(({ input }) => input.cluster)).toEqual(['cluster/green']);
+  });
+
+  test.each(['pause', 'suspension'])('starts no task during a %s', async (how) => {
+    const job = await waitingJob();
+    if (how === 'pause') await job.settle(job.operator.pauseJob());
+    else job.options = { ...job.options, suspended: true };
+    await job.tick(2);
+    expect([await job.status(), job.tries]).toMatchObject([{ state: 'paused', runs: [{ outcome: 'failed' }] }, []]);
   });
 
   test('costs no try if ECS finds it only after accepting the task', async () => {
