@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import type { Deployed, Environment } from './environment.js';
 import { inventory } from './inventory.js';
 import { saveLogs } from './logs.js';
-import { accountRun } from './scenarios/account-run.js';
+import { accountRun, inNewAccount } from './scenarios/account-run.js';
 import { accountRunFaults } from './scenarios/account-run-faults.js';
 import { cell, deployCell } from './scenarios/cell.js';
 import { chain } from './scenarios/chain.js';
@@ -133,9 +133,8 @@ export async function runScenarios(
     scheduled && run('the stack of the jobs is destroyed', 15, () => scheduled.destroy()),
   ]);
   await run('cdk destroy', 8, () => destroy(world, before, destroyedAt));
-  // Last, because they compare the account's resources before and after.
-  await run('the run for an account', 19, () => accountRun(world, parts));
-  await run('the run for an account, when it fails or is interrupted', 20, () => accountRunFaults(world));
+  await run('the run for an account', 19, () => inNewAccount(world, (own) => accountRun(own, parts)));
+  await run('the run for an account, when it fails or is interrupted', 20, () => inNewAccount(world, accountRunFaults));
 }
 
 async function firstCall(world: Environment, failing: Deployed, run: Run): Promise<void> {

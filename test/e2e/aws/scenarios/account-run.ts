@@ -1,11 +1,13 @@
 /** Scenario 19: `npm run e2e -- --aws`, with the emulator as the account. */
 import { execFileSync } from 'node:child_process';
-import { readFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { packageRoot } from '../../../../lib/base/package-root.js';
 import { examine, nameOf, readModel, type Sent } from '../account/requests/models.js';
-import type { Environment } from '../environment.js';
+import { Cloud } from '../cloud.js';
+import { startEmulator } from '../emulator.js';
+import { Environment } from '../environment.js';
 import { inventory } from '../inventory.js';
 import { type Group, startGroup } from '../processes.js';
 import { REGION } from '../signed.js';
@@ -16,6 +18,19 @@ const ACTIONS: Readonly<Record<string, string>> = {
   'sqs:SendMessageBatch': 'sqs:SendMessage',
   'lambda:Invoke': 'lambda:InvokeFunction',
 };
+
+/** Runs a scenario on a new emulator. In the shared one, other scenarios' metrics fire its alarms, and their logs reappear. */
+export async function inNewAccount(shared: Environment, scenario: (own: Environment) => Promise<void>): Promise<void> {
+  const folder = mkdtempSync(join(shared.cloud.folder, 'account-'));
+  const emulator = await startEmulator(shared.cloud.emulator.python, folder);
+  try {
+    const cloud = await Cloud.open(emulator, folder);
+    await cloud.bootstrap();
+    await scenario(new Environment(cloud, shared.report));
+  } finally {
+    await emulator.stop();
+  }
+}
 
 export async function accountRun(world: Environment, parts: readonly string[]): Promise<void> {
   const { cloud, report } = world;
