@@ -10,7 +10,7 @@ import { packageRoot } from '../../../lib/base/package-root.js';
 import { watchNpmParent } from '../../../lib/local/process/npm-parent.js';
 import type { Part } from './account/part.js';
 import { printerOf, runPart } from './account/part-run.js';
-import { describePlan, keptBy, type Planned } from './account/plan.js';
+import { describePlan, keptBy, type Planned, resourcesOf } from './account/plan.js';
 import { findStack, remove } from './account/removal.js';
 import { privateWords, summarise } from './account/summary.js';
 import { Cloud } from './cloud.js';
@@ -57,7 +57,7 @@ export async function runOnAws(options: AwsOptions): Promise<never> {
   };
   let isGood = false;
   try {
-    refuseOtherEndpoints(process.env);
+    refuseOtherEndpoints(process.env, run.cloud);
     isGood = await (options.remove ? removeAll(run) : checkAll(run));
   } catch (error) {
     console.error(`${(error as Error).message}\nNothing was created.`);
@@ -69,8 +69,9 @@ export async function runOnAws(options: AwsOptions): Promise<never> {
 }
 
 /** With a local engine's endpoint, the checks would look for the account's table on this machine. */
-function refuseOtherEndpoints(env: NodeJS.ProcessEnv): void {
-  const set = Object.keys(env).filter((name) => name.startsWith('AWS_ENDPOINT_URL_') && env[name]);
+function refuseOtherEndpoints(env: NodeJS.ProcessEnv, { isEmulated }: Cloud): void {
+  const prefix = isEmulated ? 'AWS_ENDPOINT_URL_' : 'AWS_ENDPOINT_URL';
+  const set = Object.keys(env).filter((name) => name.startsWith(prefix) && env[name]);
   if (set.length > 0) throw new Error(`Every service must be the account's own. Unset ${set.join(' and ')}.`);
 }
 
@@ -105,9 +106,11 @@ async function checkAll(run: Run): Promise<boolean> {
   if (own.lines.length > 0) sections.set('run', own.lines);
 
   const isGood = [...sections.values()].flat().every(({ outcome }) => outcome !== 'failed');
-  if (!isGood) console.log(`\nThe logs of the CDK are in ${cloud.folder}`);
+  if (!isGood) console.log(`\nThe logs of the CDK, and those of a failed part's functions, are in ${cloud.folder}`);
   if (results.some(({ isRemoved }) => !isRemoved)) console.log(`Resources may be left, and cost money: ${run.removal}`);
-  printSummary(cloud, sections, performance.now() - startedAt);
+  const templates = JSON.stringify(planned.map(resourcesOf));
+  const times = results.flatMap((result) => result.times);
+  printSummary(cloud, sections, performance.now() - startedAt, { templates, times });
   return isGood;
 }
 
@@ -116,7 +119,10 @@ async function bootstrappedAccount(cloud: Cloud): Promise<string | undefined> {
   const toolkit = await findStack(cloud, 'CDKToolkit').catch((error: Error) => {
     throw new Error(`CloudFormation in ${region} cannot be read. Check the credentials: ${error.message}`);
   });
-  if (toolkit === undefined) throw new Error(`${region} has no stack CDKToolkit. Run \`npx cdk bootstrap\` first.`);
+  if (toolkit === undefined) {
+    const command = `npx cdk bootstrap aws://ACCOUNT/${region}`;
+    throw new Error(`${region} has no stack CDKToolkit. Run \`${command}\` first, with the same profile.`);
+  }
   return toolkit.StackId?.split(':')[4];
 }
 
@@ -153,11 +159,16 @@ function interruption(report: Report): Promise<void> {
   });
 }
 
-function printSummary(cloud: Cloud, sections: ReadonlyMap<string, readonly Line[]>, ms: number): void {
+function printSummary(
+  cloud: Cloud,
+  sections: ReadonlyMap<string, readonly Line[]>,
+  ms: number,
+  more: Parameters<typeof summarise>[3],
+): void {
   const { version } = JSON.parse(readFileSync(join(packageRoot(), 'package.json'), 'utf8')) as { version: string };
   const where = cloud.isEmulated ? 'the emulator' : `AWS, ${cloud.account.region}`;
   const heading = `Tenure ${version} on ${where}, Node ${process.versions.node}, ${Math.ceil(ms / 60_000)} min`;
-  const summary = summarise(heading, sections, privateWords(cloud.env()));
+  const summary = summarise(heading, sections, privateWords(cloud.env()), more);
   console.log(`\nThe report from here on is safe to paste. The lines above are not.\n\n${summary}`);
   const page = process.env.GITHUB_STEP_SUMMARY;
   if (page && !cloud.isEmulated) appendFileSync(page, `~~~~\n${summary}\n~~~~\n`);

@@ -55,7 +55,9 @@ export class Cloud {
     this.sqs = new SQSClient(config);
     this.lambda = new LambdaClient(config);
     this.events = new EventBridgeClient(config);
-    this.formation = new CloudFormationClient(config);
+    // Nothing else limits the time of a removal, which Ctrl-C does not end.
+    const limits = { connectionTimeout: 10_000, requestTimeout: 30_000, throwOnRequestTimeout: true };
+    this.formation = new CloudFormationClient({ requestHandler: limits, ...config });
     this.account = {
       endpoint: access.env.AWS_ENDPOINT_URL || undefined,
       agent: emulated?.agent,

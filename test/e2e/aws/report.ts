@@ -4,7 +4,7 @@ import { inspect } from 'node:util';
 import { formatSeconds } from '../../../lib/base/durations.js';
 
 /** One measured time, and its limit if it has one. */
-interface Timed {
+export interface Timed {
   readonly what: string;
   readonly ms: number;
   readonly limitMs: number | undefined;
@@ -20,9 +20,9 @@ export interface Line {
 
 export class Report {
   readonly lines: Line[] = [];
+  readonly times: Timed[] = [];
   /** The titles of the scenarios that have run to their end. */
   readonly #ended = new Set<string>();
-  readonly #times: Timed[] = [];
   readonly #startedAt = performance.now();
 
   /** @param print receives each line as it happens */
@@ -62,7 +62,7 @@ export class Report {
 
   /** Records a time. With a limit, it counts as a check. */
   time(what: string, ms: number, limitMs?: number): void {
-    this.#times.push({ what, ms, limitMs });
+    this.times.push({ what, ms, limitMs });
     const limit = limitMs === undefined ? '' : ` (at most ${formatSeconds(limitMs, 2)})`;
     if (limitMs === undefined) this.log(`  time    ${what}: ${formatSeconds(ms, 2)}`);
     else this.check(`${what}: ${formatSeconds(ms, 2)}${limit}`, ms <= limitMs);
@@ -85,10 +85,10 @@ export class Report {
 
   /** Prints the times, the failures and the totals. */
   close(): void {
-    if (this.#times.length > 0) {
-      const width = Math.max(...this.#times.map(({ what }) => what.length));
+    if (this.times.length > 0) {
+      const width = Math.max(...this.times.map(({ what }) => what.length));
       console.log(`\n${'time'.padEnd(width)}  measured     limit`);
-      for (const { what, ms, limitMs } of this.#times) {
+      for (const { what, ms, limitMs } of this.times) {
         const limit = limitMs === undefined ? '' : formatSeconds(limitMs, 2).padStart(10);
         console.log(`${what.padEnd(width)}  ${formatSeconds(ms, 2).padStart(8)}${limit}`);
       }

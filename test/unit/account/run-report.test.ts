@@ -15,6 +15,7 @@ test.each([
   ['cdk-hnb659fds-assets-123456789012-eu-west-1', 'cdk-hnb659fds-assets-<account>-eu-west-1'],
   ['arn:aws:dynamodb:eu-west-1:123456789012:table/Locks', 'arn:aws:dynamodb:eu-west-1:<account>:table/Locks'],
   ['User: arn:aws:sts::123456789012:assumed-role/Admin/bo@corp.example is', 'User: arn:aws:sts::<identity> is'],
+  ['by arn:aws:organizations::123456789012:policy/o-a1b2c3d4e5/scp/p-1', 'by arn:aws:organizations::<identity>'],
   ["at 'https://abc123.lambda-url.eu-west-1.on.aws/'", "at '<url>'"],
   ['ENOTFOUND abc123.lambda-url.eu-west-1.on.aws', 'ENOTFOUND <host>'],
   ['getaddrinfo ENOTFOUND proxy.corp.example', 'getaddrinfo ENOTFOUND <host>'],
@@ -33,6 +34,13 @@ test.each([
   'Tenure-e2e-1f3a9c-access-LocksTable4A1B2C3D-1X2Y3Z4W5V6U',
 ])('%s stays readable', (text) => {
   expect(redact(text, ['ann'])).toBe(text);
+});
+
+test("a resource's path stays readable, and a measured time is shown", () => {
+  const [path, secret] = ['Leases/Shared/Events/Publisher/Function/Role', 'wJalrXUtnFEMI/K7MDENG/bPxRfiCYEXAMPLEKEY'];
+  const parts = new Map([['job', [{ outcome: 'failed', what: 'deploys', detail: `${path} ${secret}` } as const]]]);
+  const more = { templates: `"Stack/${path}/Resource"`, times: [{ what: 'failover', ms: 10_850, limitMs: undefined }] };
+  expect(summarise('', parts, [], more)).toContain(`${path} <secret>\ntime  failover: 10.85 s\n`);
 });
 
 test('a check takes one line, without stack frames, and a long reason keeps its end', () => {

@@ -1,18 +1,23 @@
 /** Takes one part from its deployment through its checks to its removal. */
+import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Cloud } from '../cloud.js';
 import { Environment } from '../environment.js';
-import { type Line, Report } from '../report.js';
+import { saveLogs } from '../logs.js';
+import { type Line, Report, type Timed } from '../report.js';
 import { Stack } from '../stack.js';
 import type { Planned } from './plan.js';
 import { remove } from './removal.js';
 
 const CHECKS_LIMIT_MS = 25 * 60_000;
+const LOGS_LIMIT_MS = 60_000;
 const DEPLOYS = 'its stack deploys';
 const COMPLETES = 'its checks run to their end';
 
 export interface PartResult {
   readonly lines: readonly Line[];
+  /** The times that are measured without a limit, and so are no checks. */
+  readonly times: readonly Timed[];
   readonly isRemoved: boolean;
 }
 
@@ -33,10 +38,22 @@ export async function runPart(cloud: Cloud, planned: Planned, interrupted: Promi
 
   // Abandoned checks go on, and fail as their stack disappears. That says nothing about Tenure.
   const lines = [...report.lines];
+  const times = report.times.filter(({ limitMs }) => limitMs === undefined);
   print = () => {};
+  if (report.failed) await Promise.race([keepLogs(cloud, stackName), sleep(LOGS_LIMIT_MS, undefined, { ref: false })]);
   const removal = new Report(printerOf(part.name));
   const isRemoved = await remove(new Environment(cloud, removal), part, stackName);
-  return { lines: [...lines, ...removal.lines], isRemoved };
+  return { lines: [...lines, ...removal.lines], times, isRemoved };
+}
+
+/** The functions' logs go with their stack. */
+async function keepLogs(cloud: Cloud, stackName: string): Promise<void> {
+  try {
+    const { functions } = await Stack.of(cloud, stackName);
+    await saveLogs(cloud.account, functions, join(cloud.folder, 'functions'));
+  } catch (error) {
+    console.log(`The logs of ${stackName} were not saved: ${(error as Error).message}`);
+  }
 }
 
 async function deploy({ cloud, report }: Environment, { stackName, assembly }: Planned): Promise<boolean> {

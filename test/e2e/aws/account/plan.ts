@@ -73,7 +73,7 @@ export function keptBy(planned: Planned): string[] {
   return Object.entries(readResources(planned)).flatMap(([id, resource]) => (isKept(resource) ? [id] : []));
 }
 
-function resourcesOf(planned: Planned): string[] {
+export function resourcesOf(planned: Planned): string[] {
   const counts = new Map<string, number>();
   for (const { Type } of Object.values(readResources(planned))) counts.set(Type, (counts.get(Type) ?? 0) + 1);
   return [...counts].map(([type, count]) => `    ${String(count).padStart(2)} ${type}`);

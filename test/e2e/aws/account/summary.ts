@@ -1,18 +1,21 @@
 /** The closing report of the run for an account, which is safe to paste into a public issue. */
 import { homedir, hostname, tmpdir, userInfo } from 'node:os';
+import { formatSeconds } from '../../../../lib/base/durations.js';
 import { packageRoot } from '../../../../lib/base/package-root.js';
-import { type Line, totalsOf } from '../report.js';
+import { type Line, type Timed, totalsOf } from '../report.js';
 
 const MAX_DETAIL = 600;
 const LABELS = { passed: 'passed   ', failed: 'FAILED   ', unchecked: 'unchecked' };
 
+/** Secret keys, session tokens and signatures. */
+const SECRET = /(?<![\w/+-])[A-Za-z0-9/+]{40,}={0,2}(?![\w/+-])/g;
+
 /** In this order: an earlier pattern may contain a later one. */
 const PATTERNS: readonly (readonly [RegExp, string])[] = [
-  [/(arn:[\w-]+:(?:iam|sts)::)\d{12}:[^\s"'`]+/g, '$1<identity>'],
+  [/(arn:[\w-]+:(?:iam|sts|organizations)::)\d{12}:[^\s"'`]+/g, '$1<identity>'],
   [/\b[a-z][a-z0-9+]*:\/\/[^\s"'`]+/gi, '<url>'],
   [/[\w-]+\.lambda-url\.[\w.-]+|[\w.-]+\.(?:internal|local)\b|(?<=ENOTFOUND |EAI_AGAIN )[\w.-]+/g, '<host>'],
-  // Secret keys, session tokens and signatures.
-  [/(?<![\w/+-])[A-Za-z0-9/+]{40,}={0,2}(?![\w/+-])/g, '<secret>'],
+  [SECRET, '<secret>'],
   [/(?<![\w:/.*<>-])(?:\/[\w@.~+-]+){2,}|\b[A-Z]:\\[^\s"'`]+/g, '<path>'],
   [/[\w.+-]+@[\w-]+(?:\.[\w-]+)*\.[a-z]{2,}/gi, '<address>'],
   [/\b(?:AKIA|ASIA|AROA|AIDA)[A-Z0-9]{12,}/g, '<key>'],
@@ -35,8 +38,11 @@ function userName(): string {
   }
 }
 
-/** Removes whatever identifies an account, a person or a machine, or gives access. */
-export function redact(text: string, words: readonly string[]): string {
+/**
+ * Removes whatever identifies an account, a person or a machine, or gives access.
+ * @param templates the text of the stacks' templates, whose logical ids and paths look like secrets
+ */
+export function redact(text: string, words: readonly string[], templates = ''): string {
   let safe = text;
   for (const word of [...words].sort((a, b) => b.length - a.length)) {
     const literal = word.replace(/[^\w]/g, '\\$&');
@@ -46,7 +52,10 @@ export function redact(text: string, words: readonly string[]): string {
       '<private>',
     );
   }
-  for (const [pattern, replacement] of PATTERNS) safe = safe.replace(pattern, replacement);
+  const unlessKnown = (match: string) => (templates.includes(match) ? match : '<secret>');
+  for (const [pattern, replacement] of PATTERNS) {
+    safe = pattern === SECRET ? safe.replace(pattern, unlessKnown) : safe.replace(pattern, replacement);
+  }
   return safe;
 }
 
@@ -55,15 +64,17 @@ export function summarise(
   heading: string,
   parts: ReadonlyMap<string, readonly Line[]>,
   words: readonly string[],
+  { templates = '', times = [] }: { templates?: string; times?: readonly Timed[] } = {},
 ): string {
   // A check's name keeps the private words: a user called `test` or `run` would garble it, and so be revealed.
   const lineOf = ({ outcome, what, detail }: Line) => {
     const withoutFrames = detail?.replace(/\n\s+at .*/g, '').replace(/\s+/g, ' ');
-    const more = withoutFrames === undefined ? '' : `: ${shorten(redact(withoutFrames, words))}`;
+    const more = withoutFrames === undefined ? '' : `: ${shorten(redact(withoutFrames, words, templates))}`;
     return `  ${LABELS[outcome]}  ${redact(what.replace(/\s+/g, ' '), [])}${more}`;
   };
   const sections = [...parts].flatMap(([name, lines]) => [name, ...lines.map(lineOf)]);
-  return [heading, ...sections, totalsOf([...parts.values()].flat())].join('\n');
+  const measured = times.map(({ what, ms }) => `time  ${redact(what, [])}: ${formatSeconds(ms, 2)}`);
+  return [heading, ...sections, ...measured, totalsOf([...parts.values()].flat())].join('\n');
 }
 
 /** Keeps both ends, because AWS and the CDK put the cause last. */

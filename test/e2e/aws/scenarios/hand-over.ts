@@ -23,14 +23,16 @@ export async function handOver(world: Environment, deployed: Deployed): Promise<
     leaseMs: stack.leaseMs,
   });
   try {
-    const inOffice = new Promise<Leadership>((resolve) => {
+    const inOffice = new Promise<Leadership>((resolve, reject) => {
+      setTimeout(() => reject(new Error('The challenger did not lead within a minute.')), 60_000).unref();
       election
         .run((leadership) => {
           resolve(leadership);
           return new Promise<void>((end) => leadership.signal.addEventListener('abort', () => end()));
         })
-        .catch(() => {});
+        .catch(reject);
     });
+    inOffice.catch(() => {}); // it is awaited after the challenge
     const askedAt = performance.now();
     const { challenged } = await election.challenge({ why: 'the test asks' });
     report.check(`${record.holder} is challenged by an operator that campaigns`, challenged);
