@@ -10,7 +10,7 @@ import { packageRoot } from '../../../lib/base/package-root.js';
 import { watchNpmParent } from '../../../lib/local/process/npm-parent.js';
 import type { Part } from './account/part.js';
 import { printerOf, runPart } from './account/part-run.js';
-import { describePlan, keptBy, type Planned, resourcesOf } from './account/plan.js';
+import { describePlan, keptBy, type Planned, readResources } from './account/plan.js';
 import { findStack, remove } from './account/removal.js';
 import { privateWords, summarise } from './account/summary.js';
 import { Cloud } from './cloud.js';
@@ -108,7 +108,7 @@ async function checkAll(run: Run): Promise<boolean> {
   const isGood = [...sections.values()].flat().every(({ outcome }) => outcome !== 'failed');
   if (!isGood) console.log(`\nThe logs of the CDK, and those of a failed part's functions, are in ${cloud.folder}`);
   if (results.some(({ isRemoved }) => !isRemoved)) console.log(`Resources may be left, and cost money: ${run.removal}`);
-  const templates = JSON.stringify(planned.map(resourcesOf));
+  const templates = JSON.stringify(planned.map(readResources));
   const times = results.flatMap((result) => result.times);
   printSummary(cloud, sections, performance.now() - startedAt, { templates, times });
   return isGood;

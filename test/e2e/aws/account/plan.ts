@@ -61,7 +61,7 @@ interface Resource {
   readonly DeletionPolicy?: string;
 }
 
-function readResources({ assembly, stackName }: Planned): Record<string, Resource> {
+export function readResources({ assembly, stackName }: Planned): Record<string, Resource> {
   return JSON.parse(readFileSync(join(assembly, `${stackName}.template.json`), 'utf8')).Resources;
 }
 
@@ -73,7 +73,7 @@ export function keptBy(planned: Planned): string[] {
   return Object.entries(readResources(planned)).flatMap(([id, resource]) => (isKept(resource) ? [id] : []));
 }
 
-export function resourcesOf(planned: Planned): string[] {
+function resourcesOf(planned: Planned): string[] {
   const counts = new Map<string, number>();
   for (const { Type } of Object.values(readResources(planned))) counts.set(Type, (counts.get(Type) ?? 0) + 1);
   return [...counts].map(([type, count]) => `    ${String(count).padStart(2)} ${type}`);
