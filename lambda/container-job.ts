@@ -3,9 +3,9 @@ import { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { Election } from '../lib/election/election.js';
 import { ENVIRONMENT } from '../lib/names/environment.js';
 import { parseContainerSettings } from '../lib/names/job-container.js';
-import { containerJob } from '../lib/serverless/container/container-job.js';
-import { ecsClient } from '../lib/serverless/container/ecs-client.js';
-import { ecsContainers } from '../lib/serverless/container/ecs-containers.js';
+import { containerJob } from '../lib/serverless/jobs/container/container-job.js';
+import { ecsClient } from '../lib/serverless/jobs/container/ecs-client.js';
+import { ecsContainers } from '../lib/serverless/jobs/container/ecs-containers.js';
 import { required } from './shared/environment.js';
 
 const settings = parseContainerSettings(required(ENVIRONMENT.jobContainer), process.env);

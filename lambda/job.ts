@@ -3,9 +3,9 @@
 import { Election } from '../lib/election/election.js';
 import type { JobHandler } from '../lib/index.js';
 import { ENVIRONMENT } from '../lib/names/environment.js';
+import { writeJobMetrics } from '../lib/serverless/jobs/metrics.js';
+import { scheduledJob } from '../lib/serverless/jobs/scheduled-job.js';
 import { hideFieldsOfUnhandled } from '../lib/serverless/logged-error.js';
-import { scheduledJob } from '../lib/serverless/scheduled-job.js';
-import { writeJobMetrics } from '../lib/serverless/scheduled-job-metrics.js';
 import { loggerOf } from '../lib/serverless/telemetry.js';
 import { required } from './shared/environment.js';
 

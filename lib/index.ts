@@ -14,10 +14,7 @@ export { Election } from './election/election.js';
 export type { CampaignOptions, Challenged, UntilOptions } from './election/election-calls.js';
 export type { CandidateState, ElectionEvents, EventName, Listener, Operation } from './election/events.js';
 export type { Fence, FenceCheck, StampableInput, Stamped, StampOptions } from './election/fence.js';
-export type { Challenger, LeaderStatus, Office } from './election/leader-status.js';
-export type { ChallengeOptions, Revocation } from './election/operator.js';
-export type { ElectionOptions, HealthCheck, WakeOptions, YieldTo } from './election/options.js';
-export type { JobSchedule } from './election/periodic/calendar.js';
+export type { JobSchedule } from './election/jobs/calendar.js';
 export type {
   CronJobOptions,
   CronRunOnceOptions,
@@ -28,8 +25,8 @@ export type {
   RunOnceOptions,
   RunOnceResult,
   RunOptions,
-} from './election/periodic/job-options.js';
-export type { JobStatus } from './election/periodic/job-status.js';
+} from './election/jobs/job-options.js';
+export type { JobStatus } from './election/jobs/job-status.js';
 export type {
   FiringRange,
   JobContainer,
@@ -37,7 +34,10 @@ export type {
   RecordedSchedule,
   RunRecord,
   RunStore,
-} from './election/periodic/run-record.js';
+} from './election/jobs/run-record.js';
+export type { Challenger, LeaderStatus, Office } from './election/leader-status.js';
+export type { ChallengeOptions, Revocation } from './election/operator.js';
+export type { ElectionOptions, HealthCheck, WakeOptions, YieldTo } from './election/options.js';
 export type { Member, RosterStore } from './election/roster/roster-store.js';
 export type { RosterMember } from './election/roster/succession.js';
 export type { Leadership } from './election/term/leadership.js';

@@ -59,7 +59,7 @@ async function inlinePackages(compiled) {
   // Programs without a cron expression should not pay for loading croner, and the others need it synchronously. An ES
   // module cannot import it that way in a form that users' bundlers follow.
   const licence = readFileSync(join(ROOT, 'node_modules/croner/LICENSE'), 'utf8');
-  await bundle('lib/election/periodic/croner.js', {
+  await bundle('lib/election/jobs/croner.js', {
     stdin: { contents: "export const loadCroner = () => require('croner');", resolveDir: ROOT },
     banner: { js: `/*! croner\n\n${licence}*/` },
   });

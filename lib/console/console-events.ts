@@ -3,7 +3,7 @@
  * in order, so after a disconnect it needs only the events that it missed.
  */
 
-import type { JobView } from '../election/periodic/job-view.js';
+import type { JobView } from '../election/jobs/job-view.js';
 import type { LostReason } from '../lease/outcome.js';
 
 /** The kind of a leader change. */

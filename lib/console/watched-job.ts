@@ -4,7 +4,7 @@ import { realClock, sleep } from '../base/clock.js';
 import { isTenureError, isTransient } from '../base/errors.js';
 import { Latch } from '../base/latch.js';
 import type { Election } from '../election/election.js';
-import type { JobStatus } from '../election/periodic/job-status.js';
+import type { JobStatus } from '../election/jobs/job-status.js';
 import {
   AFTER_ACTION,
   healthText,
@@ -13,8 +13,8 @@ import {
   runText,
   scheduleText,
   stateText,
-} from '../election/periodic/job-view.js';
-import { decisiveRun } from '../election/periodic/run-history.js';
+} from '../election/jobs/job-view.js';
+import { decisiveRun } from '../election/jobs/run-history.js';
 import type { EmitEvent, ShownJob } from './console-events.js';
 import { ImpossibleAction, type JobAction } from './console-source.js';
 

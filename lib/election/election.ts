@@ -11,10 +11,6 @@ import { type AcceptedEffects, type Context, contextOf, type GivenEffects } from
 import { type CampaignOptions, type Challenged, checkSignal, type UntilOptions } from './election-calls.js';
 import { optionsFromEnvironment } from './environment.js';
 import type { CandidateState, EventName, Listener } from './events.js';
-import { type LeaderStatus, leaderStatusOf } from './leader-status.js';
-import { Observer } from './observer.js';
-import { type ChallengeOptions, challenge, type Revocation, resolveChallenge, revoke } from './operator.js';
-import type { ElectionOptions } from './options.js';
 import {
   ABANDON,
   actOnJob,
@@ -25,7 +21,7 @@ import {
   removeJob,
   rerunOf,
   UNBLOCK,
-} from './periodic/job-control.js';
+} from './jobs/job-control.js';
 import {
   type CronRunOnceOptions,
   type JobHandler,
@@ -33,9 +29,13 @@ import {
   type RunOnceOptions,
   type RunOnceResult,
   resolveJob,
-} from './periodic/job-options.js';
-import type { JobStatus } from './periodic/job-status.js';
-import { Jobs } from './periodic/jobs.js';
+} from './jobs/job-options.js';
+import type { JobStatus } from './jobs/job-status.js';
+import { Jobs } from './jobs/jobs.js';
+import { type LeaderStatus, leaderStatusOf } from './leader-status.js';
+import { Observer } from './observer.js';
+import { type ChallengeOptions, challenge, type Revocation, resolveChallenge, revoke } from './operator.js';
+import type { ElectionOptions } from './options.js';
 import { readNow } from './request.js';
 import { listRoster, Roster } from './roster/roster.js';
 import type { RosterMember } from './roster/succession.js';

@@ -8,8 +8,8 @@ import { isCredentialLapse, show, TenureError } from '../base/errors.js';
 import { messageOf } from '../base/thrown.js';
 import { warnOnce } from '../base/warnings.js';
 import type { LostReason } from '../lease/outcome.js';
+import type { JobRun } from './jobs/run-record.js';
 import type { Challenger, LeaderStatus } from './leader-status.js';
-import type { JobRun } from './periodic/run-record.js';
 
 /**
  * The state of a candidate.

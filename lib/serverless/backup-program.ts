@@ -4,7 +4,7 @@
  */
 import { SEND_PROGRAM } from '../dynamo/send-program.js';
 import type { SignedRequest } from '../dynamo/signed-request.js';
-import type { TimedLine } from './scheduled-job-metrics.js';
+import type { TimedLine } from './jobs/metrics.js';
 
 /** The indexes of the integers that both threads share. Times are in ms since {@link BackupOrders.origin}. */
 export const SHARED = {

@@ -4,7 +4,7 @@ import type { TenureError } from '../base/errors.js';
 import { fieldOf, isObject, messageOf } from '../base/thrown.js';
 import type { Election } from '../election/election.js';
 import { logSinkOf } from './candidate-sink.js';
-import { isFailure } from './scheduled-job-metrics.js';
+import { isFailure } from './jobs/metrics.js';
 import { loggerOf, type OwnSink } from './telemetry.js';
 
 /** How many errors of a chain of causes are logged. The chain may be circular. */

@@ -11,6 +11,7 @@ export {
   heartbeater,
   type Wake,
 } from './heartbeater.js';
+export { type ScheduledJobOptions, scheduledJob } from './jobs/scheduled-job.js';
 export type { InvocationContext, LambdaContext } from './lambda.js';
 export { type LeaderHandler, type LeaderOnlyOptions, leaderOnly } from './leader-only.js';
 export type {
@@ -19,5 +20,4 @@ export type {
   LeadershipEvent as OfficeEvent,
 } from './leadership-event.js';
 export { type MetricSink, meter } from './meter.js';
-export { type ScheduledJobOptions, scheduledJob } from './scheduled-job.js';
 export { type TaskWorkerOptions, taskWorker } from './task-worker.js';

@@ -1,9 +1,9 @@
 /** The record of a running container: the current code continues it, and release 0.5 refuses it until its try has ended. */
 import { expect, test } from 'vitest';
-import { CONTAINERS } from '../../lib/election/periodic/container.js';
+import { CONTAINERS } from '../../lib/election/jobs/container.js';
 import { Election } from '../../lib/index.js';
-import type { Ecs } from '../../lib/serverless/container/ecs-client.js';
-import { ecsContainers } from '../../lib/serverless/container/ecs-containers.js';
+import type { Ecs } from '../../lib/serverless/jobs/container/ecs-client.js';
+import { ecsContainers } from '../../lib/serverless/jobs/container/ecs-containers.js';
 import { ignoreStalls } from '../support/ignore-stalls.js';
 import { freshTable } from '../support/table.js';
 import { buildRelease, load } from './builds.js';

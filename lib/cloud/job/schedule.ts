@@ -2,7 +2,7 @@
 import { Annotations, Duration, type TimeZone, Token } from 'aws-cdk-lib/core';
 import type { IConstruct } from 'constructs';
 import { isTenureError } from '../../base/errors.js';
-import { calendarOf, type JobSchedule } from '../../election/periodic/calendar.js';
+import { calendarOf, type JobSchedule } from '../../election/jobs/calendar.js';
 import { show, synthesisError } from '../shared/errors.js';
 
 /**

@@ -112,9 +112,9 @@ test('the constructs import only the CDK and runtime modules without dependencie
     'lib/base/process-wide.ts',
     'lib/base/redaction.ts',
     'lib/base/warnings.ts',
-    'lib/election/periodic/calendar.ts',
-    'lib/election/periodic/croner.ts',
-    'lib/election/periodic/local-time.ts',
+    'lib/election/jobs/calendar.ts',
+    'lib/election/jobs/croner.ts',
+    'lib/election/jobs/local-time.ts',
     'lib/lease/timing.ts',
   ]);
 });

@@ -15,7 +15,7 @@ import { sqsTimerSender } from '../../../lib/election/timers/sqs-queue.js';
 import { isHealthy } from '../../../lib/http/agent/health-url.js';
 import { engineEnv } from '../../../lib/local/engine/client.js';
 import { endWithParent } from '../../../lib/local/process/end-with-parent.js';
-import { ecsClient } from '../../../lib/serverless/container/ecs-client.js';
+import { ecsClient } from '../../../lib/serverless/jobs/container/ecs-client.js';
 import { certificate } from '../../support/certificate.js';
 import { ignoreStalls } from '../../support/ignore-stalls.js';
 import { ON_LINUX, onlyIf } from '../../support/skips.js';

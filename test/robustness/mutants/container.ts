@@ -1,14 +1,14 @@
 /** Mutants of a job whose work is a container. */
 import { at, type Mutant } from './mutant.js';
 
-const openTry = at('lib/serverless/container/open-try.ts');
+const openTry = at('lib/serverless/jobs/container/open-try.ts');
 
 export const CONTAINER_MUTANTS: readonly Mutant[] = [
   {
     number: 1001,
     name: 'a task is launched without a client token',
     breaks: 'has two tasks',
-    patches: [at('lib/serverless/container/ecs-containers.ts')('clientToken: token,', '')],
+    patches: [at('lib/serverless/jobs/container/ecs-containers.ts')('clientToken: token,', '')],
     by: { scenario: 'a container job is killed at each request' },
   },
   {

@@ -1,7 +1,7 @@
 /** `schedule()` and its options on simulated hosts: what runs, and what the hosts and an operator are told. */
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { SeededRandom } from '../../../lib/base/seeded-random.js';
-import { jobMetricsOf } from '../../../lib/serverless/scheduled-job-metrics.js';
+import { jobMetricsOf } from '../../../lib/serverless/jobs/metrics.js';
 import { TestWorld } from '../../../lib/testing/index.js';
 
 const SECOND = 1_000;

@@ -1,6 +1,6 @@
 /** A job whose work is an ECS task, on virtual time. The rehearsal of the alarms runs its bundle and its role. */
 import { describe, expect, test, vi } from 'vitest';
-import { jobMetricsOf } from '../../../lib/serverless/scheduled-job-metrics.js';
+import { jobMetricsOf } from '../../../lib/serverless/jobs/metrics.js';
 import { HEALTHY } from '../../support/account/services/ecs-tasks.js';
 import { CONTAINER_SCENARIOS } from '../../support/simulation/container/scenarios.js';
 import { MINUTE, TickedJob } from '../../support/simulation/container/ticked-job.js';

@@ -1,6 +1,6 @@
 /** The firings of cron expressions, against the local clock read minute by minute. */
 import { describe, expect, test } from 'vitest';
-import { calendarOf } from '../../../lib/election/periodic/calendar.js';
+import { calendarOf } from '../../../lib/election/jobs/calendar.js';
 
 const MINUTE = 60_000;
 const DAY = 86_400_000;

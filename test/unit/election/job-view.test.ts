@@ -1,8 +1,8 @@
 /** The health of a job, and the words for it. */
 import { expect, test } from 'vitest';
-import { jobStatusOf } from '../../../lib/election/periodic/job-status.js';
-import { healthText, jobViewOf, stateText } from '../../../lib/election/periodic/job-view.js';
-import type { JobRun, RunRecord } from '../../../lib/election/periodic/run-record.js';
+import { jobStatusOf } from '../../../lib/election/jobs/job-status.js';
+import { healthText, jobViewOf, stateText } from '../../../lib/election/jobs/job-view.js';
+import type { JobRun, RunRecord } from '../../../lib/election/jobs/run-record.js';
 
 const HOUR = 3_600_000;
 

@@ -1,6 +1,6 @@
 /** `tenure history <election>`: the leadership changes that are still in the table's stream, and a job's last runs. */
 import type { Command } from 'commander';
-import type { JobView } from '../../../election/periodic/job-view.js';
+import type { JobView } from '../../../election/jobs/job-view.js';
 import type { CommandCall, ToAction } from '../../command.js';
 import { EXIT, Failure } from '../../failure.js';
 import { inColumns } from '../../output/style.js';

@@ -10,8 +10,8 @@ import {
   lastEnded,
   scheduleText,
   stateText,
-} from '../../../election/periodic/job-view.js';
-import type { JobRun } from '../../../election/periodic/run-record.js';
+} from '../../../election/jobs/job-view.js';
+import type { JobRun } from '../../../election/jobs/run-record.js';
 import { asTable, factLines, MAX_COLUMN_CHARS, type Style } from '../../output/style.js';
 import type { Terminal } from '../../output/terminal.js';
 

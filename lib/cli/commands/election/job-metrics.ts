@@ -1,8 +1,8 @@
 /** The gauges that `tenure run` serves for its job. They come from the run record, so all hosts show the same. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Election } from '../../../election/election.js';
+import { JOB_HEALTHS, type JobView, lastEnded } from '../../../election/jobs/job-view.js';
 import type { Attributes } from '../../../election/metrics.js';
-import { JOB_HEALTHS, type JobView, lastEnded } from '../../../election/periodic/job-view.js';
 import type { MetricFamily } from '../../../http/server/prometheus.js';
 import { readJob } from './job-lines.js';
 

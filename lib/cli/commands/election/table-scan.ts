@@ -3,11 +3,11 @@
 import type { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { checkName, isElectionName } from '../../../base/option-checks.js';
 import type { Item } from '../../../dynamo/item.js';
+import { jobStatusOf } from '../../../election/jobs/job-status.js';
+import { type JobView, jobViewOf } from '../../../election/jobs/job-view.js';
+import { isRemoved, REVIVING } from '../../../election/jobs/run-record.js';
+import { parseRun } from '../../../election/jobs/run-store.js';
 import { type LeaderStatus, leaderStatusOf } from '../../../election/leader-status.js';
-import { jobStatusOf } from '../../../election/periodic/job-status.js';
-import { type JobView, jobViewOf } from '../../../election/periodic/job-view.js';
-import { isRemoved, REVIVING } from '../../../election/periodic/run-record.js';
-import { parseRun } from '../../../election/periodic/run-store.js';
 import { parseRecord } from '../../../lease/attributes.js';
 import { electionKeys, partitionKey } from '../../../lease/key.js';
 import { scanItems } from '../../scan.js';

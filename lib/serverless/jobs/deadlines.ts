@@ -1,11 +1,11 @@
 /** Limits how long one invocation of a scheduled job waits for the lease, and how long it runs the job. */
-import { realClock } from '../base/clock.js';
-import { formatSeconds } from '../base/durations.js';
-import { TenureError } from '../base/errors.js';
-import { deadHolder } from '../election/campaign/try-run.js';
-import type { Election } from '../election/election.js';
-import type { JobHandler } from '../election/periodic/job-options.js';
-import { END_MARGIN_MS, shutdownMarginMs } from '../names/limits.js';
+import { realClock } from '../../base/clock.js';
+import { formatSeconds } from '../../base/durations.js';
+import { TenureError } from '../../base/errors.js';
+import { deadHolder } from '../../election/campaign/try-run.js';
+import type { Election } from '../../election/election.js';
+import type { JobHandler } from '../../election/jobs/job-options.js';
+import { END_MARGIN_MS, shutdownMarginMs } from '../../names/limits.js';
 
 /** The drift only refines a message here. */
 const DEFAULT_DRIFT = 0.01;

@@ -3,14 +3,14 @@
  * docs/internals/election.md has the argument for "one task for each try, and never two at once".
  */
 import { createHash } from 'node:crypto';
-import { formatDuration } from '../../base/durations.js';
-import { TenureError } from '../../base/errors.js';
-import { plainText, truncateText } from '../../base/plain-text.js';
-import { TASK_PREFIX } from '../../election/environment.js';
-import { type ContainerCall, LAUNCH_MS, timeoutAt, withContainer } from '../../election/periodic/container.js';
-import type { JobContainer, RunRecord } from '../../election/periodic/run-record.js';
-import { describeError } from '../../election/periodic/run-reports.js';
-import { MAX_TICK_DELAY_MS } from '../../names/job-metrics.js';
+import { formatDuration } from '../../../base/durations.js';
+import { TenureError } from '../../../base/errors.js';
+import { plainText, truncateText } from '../../../base/plain-text.js';
+import { TASK_PREFIX } from '../../../election/environment.js';
+import { type ContainerCall, LAUNCH_MS, timeoutAt, withContainer } from '../../../election/jobs/container.js';
+import type { JobContainer, RunRecord } from '../../../election/jobs/run-record.js';
+import { describeError } from '../../../election/jobs/run-reports.js';
+import { MAX_TICK_DELAY_MS } from '../../../names/job-metrics.js';
 import type { Ecs, EcsOperation, EcsReply } from './ecs-client.js';
 import {
   type Ending,

@@ -1,11 +1,11 @@
 /** Derives the metrics of a scheduled job from its status, and writes them. */
-import type { JobStatus } from '../election/periodic/job-status.js';
-import { decisiveRun } from '../election/periodic/run-history.js';
-import type { JobRun } from '../election/periodic/run-record.js';
-import { ENVIRONMENT } from '../names/environment.js';
-import { JOB_METRICS, type JobMetricName, MAX_TICK_DELAY_MS, OVERDUE_MINUTES } from '../names/job-metrics.js';
-import { metricLine } from './metric-line.js';
-import { metricsText } from './telemetry.js';
+import type { JobStatus } from '../../election/jobs/job-status.js';
+import { decisiveRun } from '../../election/jobs/run-history.js';
+import type { JobRun } from '../../election/jobs/run-record.js';
+import { ENVIRONMENT } from '../../names/environment.js';
+import { JOB_METRICS, type JobMetricName, MAX_TICK_DELAY_MS, OVERDUE_MINUTES } from '../../names/job-metrics.js';
+import { metricLine } from '../metric-line.js';
+import { metricsText } from '../telemetry.js';
 
 /** A missed firing counts for this long after the job has resumed, so that its alarm has the time to fire. */
 const MISSED_COUNTS_MS = (OVERDUE_MINUTES + 2) * 60_000;

@@ -1,12 +1,12 @@
 /** The tries of one invocation of a scheduled job: whether one may still start, and what runs beside it. */
-import { realClock, sleep } from '../base/clock.js';
-import type { Election } from '../election/election.js';
-import type { Job, JobHandler } from '../election/periodic/job-options.js';
-import { MAX_TICK_DELAY_MS } from '../names/job-metrics.js';
-import { shutdownMarginMs } from '../names/limits.js';
-import type { LambdaContext } from './lambda.js';
-import { isFailure, reportsOfTry } from './scheduled-job-metrics.js';
-import { TryBackup } from './try-backup.js';
+import { realClock, sleep } from '../../base/clock.js';
+import type { Election } from '../../election/election.js';
+import type { Job, JobHandler } from '../../election/jobs/job-options.js';
+import { MAX_TICK_DELAY_MS } from '../../names/job-metrics.js';
+import { shutdownMarginMs } from '../../names/limits.js';
+import type { LambdaContext } from '../lambda.js';
+import { TryBackup } from '../try-backup.js';
+import { isFailure, reportsOfTry } from './metrics.js';
 
 /** The part of an invocation in which a try may start, if the next tick can make it instead. Of 15 minutes, that outlasts the default lease. */
 const START_FRACTION = 0.05;

@@ -1,8 +1,8 @@
 /** The Lambda handler of a scheduled job whose work is an ECS task. */
-import type { Election } from '../../election/election.js';
-import { CONTAINERS, type Containers } from '../../election/periodic/container.js';
+import type { Election } from '../../../election/election.js';
+import { CONTAINERS, type Containers } from '../../../election/jobs/container.js';
+import { writeJobMetrics } from '../metrics.js';
 import { type ScheduledJobOptions, scheduledJob } from '../scheduled-job.js';
-import { writeJobMetrics } from '../scheduled-job-metrics.js';
 
 /** Each invocation looks at the task that is running, and starts one if a try is due. None waits for a task. */
 export function containerJob(

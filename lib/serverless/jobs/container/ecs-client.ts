@@ -1,8 +1,8 @@
 /** Requests to ECS. They borrow the signer of a DynamoDB client, so that the package needs no client for ECS. */
 import type { DynamoDBClient } from '@aws-sdk/client-dynamodb';
-import { tryParseJson } from '../../base/json-text.js';
-import { nodeProxyAgent } from '../../base/node-proxy.js';
-import { exchange } from '../../dynamo/direct/exchange.js';
+import { tryParseJson } from '../../../base/json-text.js';
+import { nodeProxyAgent } from '../../../base/node-proxy.js';
+import { exchange } from '../../../dynamo/direct/exchange.js';
 
 const TIMEOUT_MS = 10_000;
 

@@ -1,23 +1,23 @@
 /** The Lambda handler of a scheduled job. */
 
-import { TenureError } from '../base/errors.js';
-import { badOption, checkFlag, checkKeys } from '../base/option-checks.js';
-import { messageOf } from '../base/thrown.js';
-import type { Election } from '../election/election.js';
+import { TenureError } from '../../base/errors.js';
+import { badOption, checkFlag, checkKeys } from '../../base/option-checks.js';
+import { messageOf } from '../../base/thrown.js';
+import type { Election } from '../../election/election.js';
 import {
   type CronJobOptions,
   type JobHandler,
   type PeriodJobOptions,
   type RunOnceResult,
   resolveJob,
-} from '../election/periodic/job-options.js';
-import type { JobRun } from '../election/periodic/run-record.js';
-import type { LambdaContext } from './lambda.js';
-import { hideFields, hideFieldsOfUnhandled } from './logged-error.js';
-import { JobDeadlines } from './scheduled-job-deadlines.js';
-import { isFailure, jobMetricsOf, writeJobMetrics } from './scheduled-job-metrics.js';
-import { JobTries } from './scheduled-job-tries.js';
-import { loggerOf } from './telemetry.js';
+} from '../../election/jobs/job-options.js';
+import type { JobRun } from '../../election/jobs/run-record.js';
+import type { LambdaContext } from '../lambda.js';
+import { hideFields, hideFieldsOfUnhandled } from '../logged-error.js';
+import { loggerOf } from '../telemetry.js';
+import { JobDeadlines } from './deadlines.js';
+import { isFailure, jobMetricsOf, writeJobMetrics } from './metrics.js';
+import { JobTries } from './tries.js';
 
 /** The options of {@link scheduledJob}: the schedule and the limits of `Election.runOnce`, and the kind of trigger. */
 export type ScheduledJobOptions = (
