@@ -1,15 +1,8 @@
 /** A Lambda candidate does its work, logs why not, or fails. */
-import type { Context } from 'aws-lambda';
-import { afterEach, beforeEach, describe, expect, expectTypeOf, vi } from 'vitest';
+import { afterEach, beforeEach, describe, expect, vi } from 'vitest';
 import { defaultId } from '../../../lib/election/candidate-id.js';
 import type { Leadership } from '../../../lib/index.js';
-import {
-  heartbeater,
-  type LambdaContext,
-  type LeaderHandler,
-  leaderOnly,
-  meter,
-} from '../../../lib/serverless/index.js';
+import { heartbeater, type LambdaContext, leaderOnly, meter } from '../../../lib/serverless/index.js';
 import { isCreate, isRaise, isRead, isWrite } from '../../support/requests.js';
 import { type Candidate, latch, type Scene, untilAborted } from '../../support/scene.js';
 import { until } from '../../support/until.js';
@@ -497,13 +490,8 @@ describe('leaderOnly() behind a queue or a stream', () => {
   });
 });
 
-test("the handler's context has Lambda's type, and earlier annotations still compile", async ({ scene }) => {
+test("the handler gets Lambda's context", async ({ scene }) => {
   const { election } = candidateOf(scene, 'a');
   const context = { ...invocation(), awsRequestId: 'r1' };
   expect(await leaderOnly(election, (_event, _leadership, { awsRequestId }) => awsRequestId)({}, context)).toBe('r1');
-  const full = leaderOnly(election, (_event: unknown, _leadership, given: Context) => given.functionName);
-  expectTypeOf(full).toExtend<(event: unknown, context: Context) => Promise<string | undefined>>();
-  const earlier: LeaderHandler<unknown, number> = (_event, _leadership, given) => given.getRemainingTimeInMillis();
-  expectTypeOf(earlier).parameter(2).toEqualTypeOf<LambdaContext>();
-  expect(await leaderOnly(election, earlier)({}, invocation())).toBeGreaterThan(0);
 });

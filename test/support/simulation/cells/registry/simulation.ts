@@ -23,11 +23,19 @@ export class RegistrySimulation extends GatewaySimulation<RegistryTypes, Registr
   readonly #checkNetwork: CheckNetwork = {
     resolve: async () => [this.#lookups++ % 2 === 0 ? CALLERS[0] : STRANGER],
     connect: async (address) => {
-      if (address !== CALLERS[0]) this.checker.violated(`D6: a check that ${CALLERS[0]} registered called ${address}`);
-      this.probes += 1;
+      this.#probe(address);
       return { statusCode: this.probes % 2 === 0 ? 302 : 200, headers: { location: `http://${STRANGER}/` } };
     },
+    checkGrpc: async (address) => {
+      this.#probe(address);
+      return 'SERVING';
+    },
   };
+
+  #probe(address: string): void {
+    if (address !== CALLERS[0]) this.checker.violated(`D6: a check that ${CALLERS[0]} registered called ${address}`);
+    this.probes += 1;
+  }
 
   protected stateMachine() {
     return registry;
