@@ -12,7 +12,9 @@ export class Gateway {
   static start(program: string, endpoint: string, task: GatewayTask): Promise<Gateway> {
     return new Promise((resolve, reject) => {
       const child: SupervisedProcess<GatewayReady, never> = new SupervisedProcess<GatewayReady, never>({
-        ...{ program, endpoint, task },
+        program,
+        endpoint,
+        task,
         onReport: ({ port, eurekaPort }) => resolve(new Gateway(child, port, eurekaPort)),
         onExit: () => reject(new Error(`A gateway exited. ${child.lastOutput}`)),
       });

@@ -112,7 +112,9 @@ class Bench {
           pending = { resolve, reject };
         });
       const one: (typeof running)[number] = new SupervisedProcess({
-        ...{ program: files.program, endpoint, task },
+        program: files.program,
+        endpoint,
+        task,
         onReport: ({ result }) => pending.resolve(result),
         onExit: () => pending.reject(new Error(`A process of ${system} exited. ${one.lastOutput}`)),
       });

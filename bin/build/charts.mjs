@@ -16,7 +16,12 @@ export async function writeCharts(dist) {
     const names = [...new Set([...used].map(([, one]) => one))].sort();
     await build({
       stdin: { contents: `export { ${names} } from '${library}'`, resolveDir: ROOT },
-      ...{ bundle: true, minify: true, format: 'iife', globalName: global, target: 'es2022', logLevel: 'warning' },
+      bundle: true,
+      minify: true,
+      format: 'iife',
+      globalName: global,
+      target: 'es2022',
+      logLevel: 'warning',
       outfile: join(folder, `${name}.min.js`),
     });
     copyFileSync(join(ROOT, 'node_modules', library, 'LICENSE'), join(folder, `${name.split('.')[0]}.LICENSE`));

@@ -47,7 +47,11 @@ export async function writeModules(dist, { commonJs = true } = {}) {
 async function inlinePackages(compiled) {
   const bundle = (path, options) =>
     build({
-      ...{ bundle: true, format: 'esm', platform: 'node', mainFields: ['module'], logLevel: 'warning' },
+      bundle: true,
+      format: 'esm',
+      platform: 'node',
+      mainFields: ['module'],
+      logLevel: 'warning',
       absWorkingDir: ROOT,
       preserveSymlinks: true,
       sourcemap: true,

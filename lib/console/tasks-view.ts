@@ -83,7 +83,11 @@ export function detailsOf(task: RawTask, withData: boolean): TaskDetails {
     })),
   ];
   return {
-    ...{ state, dueAt: task.dueAt, tries, deaths, worker: worker && plainText(worker) },
+    state,
+    dueAt: task.dueAt,
+    tries,
+    deaths,
+    worker: worker && plainText(worker),
     ...(endedAt !== undefined && { endedAt }),
     ...(retries !== undefined && { retries }),
     texts: all.flatMap(({ text, ...rest }) => (text === undefined ? [] : { ...rest, text: visible(text) })),

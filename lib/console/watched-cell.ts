@@ -71,7 +71,15 @@ function viewOf(
   for (const { gateway } of sessions.values()) served.set(gateway, (served.get(gateway) ?? 0) + 1);
   const { nodes, bytes, usedBytes, quotaBytes } = inspector.size(state);
   const common = {
-    ...{ name, slot, index, nodes, bytes, usedBytes, quotaBytes, path, isServed },
+    name,
+    slot,
+    index,
+    nodes,
+    bytes,
+    usedBytes,
+    quotaBytes,
+    path,
+    isServed,
     readAt: realClock.now().wall,
     gateways: [...gateways].map(([id, { pokedAt }]) => ({
       id,

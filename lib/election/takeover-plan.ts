@@ -49,6 +49,10 @@ export function planTakeover(
   return { do: 'contend', delayMs: Math.min(MAX_STAGGER_STEPS, before) * me.staggerMs + jitterMs };
 }
 
+/**
+ * The rule for expiry: from when, in monotonic ms, this candidate may try to acquire. A lease that is held or revoked
+ * must first stay unchanged for its whole duration. A free one waits only for a reservation and a hold-off.
+ */
 function contendableFrom(record: LeaseRecord | undefined, since: Instant, now: Instant, me: Contender): number {
   if (record === undefined) return now.mono;
   const watched = since.mono + waitMs(record.leaseMs, me.drift);

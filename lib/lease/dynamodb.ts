@@ -38,8 +38,8 @@ export class DynamoLeaseStore implements LeaseStore {
     return this.update(writes.renew(write), options);
   }
 
-  extend(office: write.TermOwnership, at: number) {
-    return this.update(writes.extend(office, at));
+  extend(ownership: write.TermOwnership, at: number) {
+    return this.update(writes.extend(ownership, at));
   }
 
   resign(write: write.ResignWrite, options?: CallOptions) {

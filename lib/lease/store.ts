@@ -23,7 +23,10 @@ export interface TermSettings {
   readonly value?: unknown;
 }
 
-/** A holder's ownership of one term, which each of its writes compares. Writes carry it in the field `office`. */
+/**
+ * A holder's ownership of one term, which each of its writes compares. Writes carry it in the field `office`, which
+ * keeps that name because users' own stores read it.
+ */
 export interface TermOwnership {
   readonly term: number;
   readonly attempt: string;

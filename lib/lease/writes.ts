@@ -46,9 +46,9 @@ const WELL_FORMED = shapeOf(RECORD);
 /** Includes the owner token: after a delete or a restore the numbers repeat, and a delayed write could match them. */
 const atVersion = (seen: LeaseRecord) => [is('term', seen.term), is('beat', seen.beat), is('attempt', seen.attempt)];
 const held = (by: { term: number; holder: string }) => [is('term', by.term), is('holder', by.holder)];
-const ofTerm = (office: TermOwnership) => [...held(office), is('attempt', office.attempt)];
-const ownedBy = (office: TermOwnership, marks: Pick<WriteNonces, 'known'>) => [
-  ...ofTerm(office),
+const ofTerm = (ownership: TermOwnership) => [...held(ownership), is('attempt', ownership.attempt)];
+const ownedBy = (ownership: TermOwnership, marks: Pick<WriteNonces, 'known'>) => [
+  ...ofTerm(ownership),
   oneOf('mark', marks.known),
 ];
 
@@ -116,8 +116,8 @@ export const renew = ({ office, marks, beat, unread, at, declare, proclaim }: Re
  * A heartbeat from the holder's second thread. It leaves the nonce as it is, so that the holder's own writes still pass,
  * and DynamoDB increments the counter, because the threads do not know of each other's writes.
  */
-export const extend = (office: TermOwnership, at: number): Update => ({
-  when: [...ofTerm(office), ...WELL_FORMED],
+export const extend = (ownership: TermOwnership, at: number): Update => ({
+  when: [...ofTerm(ownership), ...WELL_FORMED],
   set: { beat: INCREMENT, renewedAt: at },
   remove: ['transition'],
 });

@@ -7,8 +7,8 @@ import { processWide } from '../base/process-wide.js';
 import type { LockContext } from './context.js';
 import type { Holder } from './holders.js';
 import type { Grant } from './lease.js';
+import { LocalSemaphore } from './local-semaphore.js';
 import type { ReadShare } from './read-share.js';
-import { Turns } from './turns.js';
 import type { Waiter } from './waiting.js';
 
 /** After holding a lock almost continuously for this long, a process backs off so that others can acquire it. */
@@ -16,9 +16,9 @@ const MAX_STREAK_MS = 2_000;
 
 export class LocalLock {
   /** One turn per permit, from before the first request until the lease has ended. */
-  readonly permits: Turns;
+  readonly permits: LocalSemaphore;
   /** Of the callers that wait for other processes, one polls. */
-  readonly polling = new Turns(1);
+  readonly polling = new LocalSemaphore(1);
   /** The calls in progress. */
   readonly waiters = new Set<Waiter>();
   readonly held = new Set<Grant>();
@@ -32,7 +32,7 @@ export class LocalLock {
   readonly #streak = { began: Number.NEGATIVE_INFINITY, lapses: Number.NEGATIVE_INFINITY };
 
   constructor(readonly count: number) {
-    this.permits = new Turns(count);
+    this.permits = new LocalSemaphore(count);
   }
 
   /** Whether this process holds every permit. */

@@ -7,7 +7,7 @@ import { backoffMs } from '../base/retry.js';
 import { type LeaseRecord, versionKey } from '../lease/record.js';
 import type { RecipeContext } from './context.js';
 import { type Holder, holderOf } from './holders.js';
-import type { Turns } from './turns.js';
+import type { LocalSemaphore } from './local-semaphore.js';
 
 /** After how many consecutive failures a call past its deadline rejects. */
 const MAX_FAILURES = 3;
@@ -17,7 +17,7 @@ class PollingTurn {
   #end: (() => void) | undefined;
 
   constructor(
-    private readonly polling: Turns,
+    private readonly polling: LocalSemaphore,
     private readonly clock: Clock,
     private readonly waiter: Waiter,
   ) {}
@@ -58,7 +58,7 @@ export class Waiter {
     private readonly context: Pick<RecipeContext, 'clock'>,
     readonly stop: ReadonlyLatch,
     timeoutMs = Number.POSITIVE_INFINITY,
-    private readonly shared?: { readonly polling: Turns; holders: readonly Holder[] | undefined },
+    private readonly shared?: { readonly polling: LocalSemaphore; holders: readonly Holder[] | undefined },
   ) {
     this.#until = context.clock.now().mono + timeoutMs;
     if (shared !== undefined) this.turn = new PollingTurn(shared.polling, context.clock, this);

@@ -172,7 +172,12 @@ export class TenureCluster extends Construct {
     const variables = this.#variables;
     this.#workTable ??= makeWorkTable(this, this.#props);
     const made = new WorkPool(this, pool, {
-      ...{ cluster, table, variables, workTable: this.#workTable, settings: settingsOf(this.#props), tick: this.#tick },
+      cluster,
+      table,
+      variables,
+      workTable: this.#workTable,
+      settings: settingsOf(this.#props),
+      tick: this.#tick,
       grantMember: (grantee) => this.grantMember(grantee),
       expect: (target) => {
         this.#expectMembers(target);

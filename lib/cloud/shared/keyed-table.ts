@@ -71,7 +71,10 @@ export function grantOnTable(
 ): Grant {
   grantTableKey(table.encryptionKey, grantee, actions.includes('dynamodb:UpdateItem') ? 'write' : 'read');
   return permit({
-    ...{ scope, grantee, actions, conditions: onItemsOf(keys) },
+    scope,
+    grantee,
+    actions,
+    conditions: onItemsOf(keys),
     resourceArns: [index === undefined ? table.tableArn : `${table.tableArn}/index/${index}`],
     resource: {
       env: table.env,

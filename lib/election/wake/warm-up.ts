@@ -9,10 +9,10 @@ import { isSecretOf } from '../campaign/claims.js';
 
 /** Builds the two writes of a takeover, and discards them. */
 export function warmUp(): void {
-  const office = { term: 2, attempt: 'next', holder: 'standby' };
+  const ownership = { term: 2, attempt: 'next', holder: 'standby' };
   const seen = { term: 1, beat: 1, attempt: 'last' } as LeaseRecord;
   const write = {
-    office,
+    office: ownership,
     seen,
     mark: 'mark',
     at: 0,
@@ -20,5 +20,5 @@ export function warmUp(): void {
   };
   isSecretOf(seen.attempt, 'secret');
   updateInput('table', {}, acquire({ ...write, freeAfter: ['resigned'], ended: { beat: 0, reason: 'resigned' } }));
-  updateInput('table', {}, raise({ ...office, mark: 'mark' }));
+  updateInput('table', {}, raise({ ...ownership, mark: 'mark' }));
 }

@@ -77,8 +77,12 @@ export class Expiry {
     const braked = (some: readonly MemberEntry[]) => some.filter((entry) => !looping.has(entry));
     const waiting = braked(unresponsive).sort((a, b) => silentMs(b) - silentMs(a));
     const counts = {
-      ...{ silent: waiting.length, missing: braked(missing).length, held: braked(held).length },
-      ...{ spent: braked(expired).length, now: now.mono, waitMs: longestWaitMs(waiting, this.context) },
+      silent: waiting.length,
+      missing: braked(missing).length,
+      held: braked(held).length,
+      spent: braked(expired).length,
+      now: now.mono,
+      waitMs: longestWaitMs(waiting, this.context),
     };
     const { allowed, since } = brake(counts, this.#brakedSince ?? now.mono - (this.#inheritedBrakeMs ?? 0));
     this.#inheritedBrakeMs = undefined;

@@ -242,7 +242,7 @@ export const CELL_MUTANTS: readonly Mutant[] = [
     number: 351,
     name: 'the winner of a slot waits until the others have read it and written the next one',
     breaks: 'together they write',
-    patches: [at('lib/cells/cell/writing/turns.ts')('(missed + 1 / 8) * tookMs', '2 * tookMs')],
+    patches: [at('lib/cells/cell/writing/fairness.ts')('(missed + 1 / 8) * tookMs', '2 * tookMs')],
     by: { scenario: 'two saturated gateways reach nearly the throughput of one' },
   },
   {

@@ -8,7 +8,7 @@ import type { CellContext } from '../context.js';
 import type { MachineTypes } from '../machine.js';
 import type { SlotBody } from '../state/batch.js';
 import type { Replica } from '../state/replica.js';
-import { Turns } from './turns.js';
+import { WriteFairness } from './fairness.js';
 
 /** After finding slots that it did not know of, a gateway reads before it writes for this many leases. */
 const READ_FIRST_LEASES = 3;
@@ -29,13 +29,13 @@ export class Contention<M extends MachineTypes> {
   #behindAt = Number.NEGATIVE_INFINITY;
   /** The read before a put that is still unanswered. */
   #read: { readonly at: number; readonly isToEnd: boolean } | undefined;
-  readonly #turns: Turns;
+  readonly #turns: WriteFairness;
 
   constructor(
     private readonly context: CellContext<M>,
     private readonly replica: Replica<M>,
   ) {
-    this.#turns = new Turns(context.timings.leaseMs);
+    this.#turns = new WriteFairness(context.timings.leaseMs);
   }
 
   /** The latency of the latest put. */

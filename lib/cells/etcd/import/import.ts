@@ -224,10 +224,10 @@ export class Import implements Migration {
     );
   }
 
-  #imported(): Imported {
+  #imported(): Imported & Record<'leases' | 'revision' | 'sourceRevision', number> {
     const { copied, removed } = this.#copier;
     const { size, leases, revision } = this.target.state;
-    return { nodes: size, copied, removed, ...{ leases: leases.size, revision, sourceRevision: this.#copy.revision } };
+    return { nodes: size, copied, removed, leases: leases.size, revision, sourceRevision: this.#copy.revision };
   }
 }
 

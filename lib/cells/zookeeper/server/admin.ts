@@ -67,7 +67,11 @@ function serverStats(context: ServerContext): object {
     version: VERSION,
     read_only: false,
     server_stats: {
-      ...{ packets_sent, packets_received, min_latency, avg_latency, max_latency },
+      packets_sent,
+      packets_received,
+      min_latency,
+      avg_latency,
+      max_latency,
       server_state: others.server_state,
       outstanding_requests: others.outstanding_requests,
       num_alive_client_connections: others.num_alive_connections,

@@ -63,7 +63,11 @@ async function serve(call: CommandCall<AgentFlags>): Promise<number> {
   // Loaded lazily, to keep the start-up of other commands short.
   const { startAgent } = await import('../../../http/agent/agent.js');
   const agent = await startAgent({
-    ...{ tableName: connection.tableName, client: connection.client, port, host, beyondThisMachine },
+    tableName: connection.tableName,
+    client: connection.client,
+    port,
+    host,
+    beyondThisMachine,
     ...(options.token ? { tokenFile } : { token: false }),
     allowedHosts: allowHost,
     elections: args.length > 0 ? [...args] : undefined,

@@ -254,7 +254,13 @@ export class TaskClaim {
     /** Whether the handler must stop, and has had a way to know it. */
     const mayHaveStopped = () => over.isSet && (isWatching || parent.isInterrupted);
     const task: Task = {
-      ...{ key, payload: JSON.parse(payload), payloadJson: payload, tries, traceparent, tracestate, fence },
+      key,
+      payload: JSON.parse(payload),
+      payloadJson: payload,
+      tries,
+      traceparent,
+      tracestate,
+      fence,
       get signal() {
         isWatching = true;
         return signal();

@@ -162,7 +162,14 @@ const hasAttempt = (attempt: string | undefined) =>
 /** An ordered task is in the index only through its group. */
 export function submit(scope: TaskScope, { lane, due, at, ...fields }: Submission, replaced?: TaskRecord): Update {
   const set: Update['set'] = {
-    ...{ format: FORMAT, state: 'open', token: 0, claims: 0, tries: 0, submittedAt: at, rings: true, ...fields },
+    format: FORMAT,
+    state: 'open',
+    token: 0,
+    claims: 0,
+    tries: 0,
+    submittedAt: at,
+    rings: true,
+    ...fields,
     due: due.sortKey,
     lane: fields.ordered ? undefined : partitionOf(scope, lane),
   };

@@ -19,8 +19,6 @@ const CHECK_POLLS = 2;
  */
 type Loss = 'own block' | 'unknown block' | 'time';
 
-const LOSSES = { yes: 'own block', maybe: 'unknown block', no: undefined } as const;
-
 export class RunningClaim {
   /** Set when the handler must stop: the claim is lost or is about to be, or the task is cancelled. */
   readonly over = new Latch();
@@ -122,7 +120,7 @@ export class RunningClaim {
   }
 
   #causeOfLosing(leaseMs: number): Loss | undefined {
-    return LOSSES[this.#stalls.hasCost(this, leaseMs, this.#startedAt)];
+    return this.#stalls.fatalBlock(this, leaseMs, this.#startedAt);
   }
 
   /** The first reason counts. */

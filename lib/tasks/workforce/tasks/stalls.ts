@@ -59,11 +59,11 @@ export class Stalls {
   }
 
   /**
-   * Whether this owner has blocked the event loop for long enough to lose a lease that has just ended. A lease survives
-   * half of its time without renewals.
+   * Who has blocked the event loop for long enough to lose a lease that has just ended: this owner, or code that is not
+   * known. Undefined if nobody has, or only a neighbour. A lease survives half of its time without renewals.
    * @param since in monotonic ms; earlier stalls are ignored
    */
-  hasCost(owner: object, leaseMs: number, since: number): 'yes' | 'maybe' | 'no' {
+  fatalBlock(owner: object, leaseMs: number, since: number): 'own block' | 'unknown block' | undefined {
     this.#measure();
     const { timings } = this.cluster;
     const now = this.#tick.at;
@@ -73,11 +73,11 @@ export class Stalls {
     const fatalMs = Math.min(leaseMs, timings.leaseMs) * (0.5 - timings.drift);
     const stretches = [...this.#stretches, ...(this.#current ? [{ ...this.#current, to: now }] : [])];
     const msOfOwner = (one: object) => msOf(stretches.filter((stretch) => stretch.owner === one));
-    if (msOfOwner(owner) >= fatalMs) return 'yes';
+    if (msOfOwner(owner) >= fatalMs) return 'own block';
     const worstMs = Math.max(0, ...stretches.map((stretch) => msOfOwner(stretch.owner)));
     // Only a neighbour that is to blame by itself counts, or two tasks could excuse each other for ever.
     const neighbourMs = worstMs >= fatalMs ? worstMs : 0;
-    return msOf(this.#stalls) - neighbourMs >= fatalMs ? 'maybe' : 'no';
+    return msOf(this.#stalls) - neighbourMs >= fatalMs ? 'unknown block' : undefined;
   }
 
   #recent<T extends Stall>(all: readonly T[], now: number): T[] {

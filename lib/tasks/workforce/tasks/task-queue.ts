@@ -217,7 +217,9 @@ export class TaskQueue {
     const found = entries
       .filter((entry) => lane.isWorthTrying(entry) && !offered.some((task) => titleOf(task) === titleOf(entry)))
       .map(({ due, group }) => ({
-        ...{ lane: number, due, group },
+        lane: number,
+        due,
+        group,
         isOwn:
           share !== undefined && (share.count === 1 || laneOf(`#${group ?? due.key}`, share.count) === share.index),
         since: sinceOf(due),

@@ -47,15 +47,23 @@ const NAME = '1 to 64 letters, digits, ".", "_" or "-"';
 export const ROLE_GROUPS: readonly RoleGroup[] = [
   { subject: 'election', table: 'elections', roles: ELECTION_ROLES, expected: NAME, isValid: isElectionName },
   {
-    ...{ subject: 'lock', table: 'elections', roles: LOCK_ROLES },
-    ...{ expected: '1 to 48 letters, digits, ".", "_" or "-"', isValid: isLockName },
+    subject: 'lock',
+    table: 'elections',
+    roles: LOCK_ROLES,
+    expected: '1 to 48 letters, digits, ".", "_" or "-"',
+    isValid: isLockName,
   },
   {
-    ...{ subject: 'cluster', table: 'elections', roles: CLUSTER_ROLES },
-    ...{ expected: '1 to 56 letters, digits, ".", "_" or "-"', isValid: isClusterName },
+    subject: 'cluster',
+    table: 'elections',
+    roles: CLUSTER_ROLES,
+    expected: '1 to 56 letters, digits, ".", "_" or "-"',
+    isValid: isClusterName,
   },
   {
-    ...{ subject: 'pool', table: 'tasks', roles: POOL_ROLES },
+    subject: 'pool',
+    table: 'tasks',
+    roles: POOL_ROLES,
     expected: 'a cluster and a pool, as in shop/sums, of at most 58 characters together',
     isValid(name) {
       const [cluster = '', pool = '', ...rest] = name.split('/');

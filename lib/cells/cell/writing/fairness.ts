@@ -20,7 +20,7 @@ interface Rival {
   readonly tookMs: number;
 }
 
-export class Turns {
+export class WriteFairness {
   /** The other gateways that have recently written for their clients. */
   readonly #rivals = new Map<number, Rival>();
   /** When this gateway last paused long enough for any other gateway to write. */

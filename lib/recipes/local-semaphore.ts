@@ -2,7 +2,7 @@ import { type Clock, sleep } from '../base/clock.js';
 import { anySet, Latch, type ReadonlyLatch } from '../base/latch.js';
 
 /** Gives a limited number of turns, in order of arrival. Unlike a `Limiter`, it lets a caller stop waiting. */
-export class Turns {
+export class LocalSemaphore {
   readonly #queue = new Set<Latch>();
   #free: number;
 
