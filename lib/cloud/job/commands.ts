@@ -25,7 +25,7 @@ export function outputCommands(job: Construct, resource: CfnResource, names: Job
   const scope = new Construct(job, 'Commands');
   const tail = (group: string) => `aws logs tail ${group} --since 1d --follow --region ${names.region}`;
   const commands = {
-    Status: `npx ${statusCommand(names)}`,
+    Status: `npx --no-install ${statusCommand(names)}`,
     Logs: tail(names.logGroupName),
     ...(containerLogs && { ContainerLogs: tail(containerLogs) }),
   };

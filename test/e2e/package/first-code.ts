@@ -2,7 +2,7 @@
  * Follows a page as a new user would: pastes its commands into an empty folder, saves its program and runs it, as
  * JavaScript and as TypeScript.
  */
-import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { cpSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { delimiter, dirname, join } from 'node:path';
 import { transformSync } from 'esbuild';
 import type { Engine } from '../../../lib/local/engine/engine.js';
@@ -59,6 +59,31 @@ export async function installAsPrinted(project: string, spec: string): Promise<s
   const commands = pasted('README.md').install.replace(PACKAGE, spec);
   await must(`the README's commands, with ${spec},`, run('sh', ['-ec', commands], project));
   return project;
+}
+
+/** The README's install on the oldest Node, and then its install for production. */
+export async function checkProductionInstall(
+  checks: Checks,
+  oldest: NodeRelease,
+  project: string,
+  tarball: string,
+  engine: Engine,
+): Promise<void> {
+  mkdirSync(project);
+  // npm then refuses any package that does not support this Node.
+  const env = { ...environmentWith(oldest, engine), npm_config_engine_strict: 'true' };
+  const sh = (commands: string) => must(commands, run('sh', ['-ec', commands], project, env));
+  const hasEngine = () => existsSync(join(project, 'node_modules', '@dynoxide', `${process.platform}-${process.arch}`));
+  await sh(pasted('README.md').install.replace(PACKAGE, tarball));
+  const hadEngine = hasEngine();
+  await sh(/```sh\n(npm ci --omit.*)\n/.exec(readFileSync(join(ROOT, 'README.md'), 'utf8'))![1]!);
+  checks.that('only the install for production lacks the local engine', hadEngine && !hasEngine() ? undefined : 'no');
+  const { file, code } = pasted('README.md');
+  writeFileSync(join(project, file), code.replace("tableName: 'tenure'", "tableName: 'production'"));
+  await sh('npx --no-install tenure table create --table production');
+  await checks.passes(`Node ${oldest.version}: the README's program leads in a production install`, () =>
+    startsAndEnds(`node ${file}`, project, env, /leading term 1/),
+  );
 }
 
 /** @param empty a project made by {@link installAsPrinted} */

@@ -12,9 +12,9 @@ export function checkFailover(checks: Checks, how: string, project: string): Pro
   return checks.passes(`installed from ${how}: the README's first program fails over on \`tenure dev\``, async () => {
     const { file, code } = pasted('README.md');
     writeFileSync(join(project, file), code);
-    await using dev = new Background('npx tenure dev --port 0', project);
+    await using dev = new Background('npx --no-install tenure dev --port 0', project);
     const [, port] = await dev.waitFor(/AWS_ENDPOINT_URL_DYNAMODB=http:\/\/127\.0\.0\.1:(\d+)\n/);
-    const command = `set -e; settings=$(npx tenure dev --env --port ${port}); eval "$settings"; node ${file}`;
+    const command = `set -e; settings=$(npx --no-install tenure dev --env --port ${port}); eval "$settings"; node ${file}`;
     await using leader = new Background(command, project);
     await leader.waitFor(/leading term 1\n/);
     await using standby = new Background(command, project);
@@ -29,14 +29,22 @@ export function checkFailover(checks: Checks, how: string, project: string): Pro
 
 export function checkServeFile(checks: Checks, project: string): Promise<void> {
   return checks.passes('`tenure serve --file` serves, and keeps its data in the file', async () => {
-    await startsAndEnds('npx tenure serve --file state.db --zookeeper 0', project, {}, /127\.0\.0\.1:\d+.*state\.db/);
+    await startsAndEnds(
+      'npx --no-install tenure serve --file state.db --zookeeper 0',
+      project,
+      {},
+      /127\.0\.0\.1:\d+.*state\.db/,
+    );
     assert.ok(statSync(join(project, 'state.db')).size > 0, 'the file is empty');
   });
 }
 
 export function checkServeRegistry(checks: Checks, project: string): Promise<void> {
   return checks.passes('`tenure serve --consul --eureka` answers both APIs', async () => {
-    await using gateway = new Background('npx tenure serve --consul 0 --eureka 0 --lease 20s --json', project);
+    await using gateway = new Background(
+      'npx --no-install tenure serve --consul 0 --eureka 0 --lease 20s --json',
+      project,
+    );
     await gateway.waitFor(/"eureka":.*\n/, 'out');
     const { consul, eureka } = JSON.parse(gateway.out);
     await fetch(`http://${consul}/v1/kv/greeting`, { method: 'PUT', body: 'hello' });

@@ -17,7 +17,7 @@ import { Checks, run } from './checks.js';
 import { checkBundles, checkTypes } from './consumers.js';
 import { checkContents, checkEntries } from './contents.js';
 import { electionOn, engineOfAUser, NOTICE_OF_THE_SDK } from './elections.js';
-import { checkExamples, checkFirstCode, checkJest, installAsPrinted } from './first-code.js';
+import { checkExamples, checkFirstCode, checkJest, checkProductionInstall, installAsPrinted } from './first-code.js';
 import {
   checkFailover,
   checkGlobalInstall,
@@ -102,7 +102,9 @@ async function fromTarball(folder: string, clone: string, releases: NodeRelease[
   const packed = await pack(clone, folder);
   checkContents(checks, packed, clone);
   await together(
-    inCdkApp(folder, packed.file, releases, engine),
+    inCdkApp(folder, packed.file, releases, engine).then(() =>
+      checkProductionInstall(checks, releases[0]!, join(folder, 'production'), packed.file, engine),
+    ),
     inPlainProject(folder, packed.file, releases, engine).then(async () => {
       await checkEntries(checks, packed);
       await checkGlobalInstall(checks, folder, packed.file);

@@ -37,7 +37,7 @@ test.concurrent('docs/elections/tutorial.md', () =>
     await reader.killNext('kill -CONT', paused);
     reader.matchesNext((await second.prints('term 2 is over')).output);
 
-    const leader = pidIn(await reader.start('npx tenure status billing').succeeds());
+    const leader = pidIn(await reader.start('npx --no-install tenure status billing').succeeds());
     await reader.killNext('kill', leader);
     const farewell = await third.succeeds();
     await second.prints('leading term 4\n');

@@ -24,3 +24,8 @@ test('no other page, example, help text or message names the commit of a release
 test("the changelog begins with the package's version", () => {
   expect(/^## (\d.*)$/m.exec(read('CHANGELOG.md'))?.[1]).toBe(JSON.parse(read('package.json')).version);
 });
+
+test('no page, help text or stack output lets npx download the package of that name', () => {
+  const files = [...PAGES, ...['lib', 'demo', 'examples'].flatMap(filesIn)];
+  expect(files.filter((file) => /npx (tenure|\$\{)/.test(read(file)))).toEqual([]);
+});
