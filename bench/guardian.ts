@@ -5,7 +5,7 @@
 import { execFileSync, spawn } from 'node:child_process';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { createTable } from '../lib/dynamo/table.js';
-import { GUARDIAN_PROGRAM } from '../lib/election/guardian/guardian-program.js';
+import { GUARDIAN_PROGRAM } from '../lib/election/guardian/guardian-program.generated.js';
 import { engineClient, startEngine } from '../lib/local/engine/engine.js';
 import { hostMs } from '../lib/local/process/host-clock.js';
 import { SupervisedProcess } from '../lib/local/process/supervised-process.js';

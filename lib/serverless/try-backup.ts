@@ -8,7 +8,8 @@ import { signedRequest } from '../dynamo/signed-request.js';
 import { backUp, type Leadership } from '../election/term/leadership.js';
 import type { StartBackup } from '../election/term/term.js';
 import { DynamoLeaseStore } from '../lease/dynamodb.js';
-import { BACKUP_PROGRAM, type BackupOrders, SHARED } from './backup-program.js';
+import { type BackupOrders, SHARED } from './backup-orders.js';
+import { BACKUP_PROGRAM } from './backup-program.generated.js';
 import { loggerOf } from './telemetry.js';
 
 /** A time that occurs nowhere else in a heartbeat. */
@@ -62,7 +63,7 @@ export class TryBackup {
     const request = await signedRequest(client, (sender) =>
       new DynamoLeaseStore(sender, tableName, place).extend(ownership, PLACEHOLDER_AT),
     );
-    const { accessKeyId, secretAccessKey, sessionToken: token } = await client.config.credentials();
+    const { accessKeyId, secretAccessKey, sessionToken } = await client.config.credentials();
     const { renewMs, requestTimeoutMs } = timings;
     const { mono, wall } = this.#startedAt;
     const shared = this.#shared;
@@ -72,7 +73,7 @@ export class TryBackup {
       origin: { hrtime: this.#hrtime, wall },
       request,
       placeholder: `"${PLACEHOLDER_AT}"`,
-      credentials: { accessKeyId, secretAccessKey, token },
+      credentials: { accessKeyId, secretAccessKey, sessionToken },
       renewAfterMs: renewMs + requestTimeoutMs / 2,
       requestTimeoutMs,
       lines: this.lines,

@@ -1,7 +1,7 @@
 /** Finds guardian processes through `/proc`. Finds none on systems without it. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { GUARDIAN_PROGRAM } from '../../lib/election/guardian/guardian-program.js';
+import { GUARDIAN_PROGRAM } from '../../lib/election/guardian/guardian-program.generated.js';
 
 /** The pids of guardians started by these processes, even if those have exited. */
 export function guardiansOf(pids: ReadonlySet<number>): number[] {

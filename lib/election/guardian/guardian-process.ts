@@ -6,21 +6,10 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { readlinkSync } from 'node:fs';
 import { basename } from 'node:path';
 import { networkHelperSettings, reap, unrefChild } from '../../base/helper-process.js';
-import type { SignedRequest } from '../../dynamo/signed-request.js';
-import { EXIT_PARENT_INVISIBLE, GUARDIAN_PROGRAM } from './guardian-program.js';
+import { type CrashOrders, EXIT_PARENT_INVISIBLE, type InputLine } from './crash-orders.js';
+import { GUARDIAN_PROGRAM } from './guardian-program.generated.js';
 
-/**
- * The guardian's instructions for one election: the request to send if this process dies, and how long it stays useful.
- */
-interface CrashOrders {
-  readonly request: SignedRequest;
-  readonly leaseMs: number;
-  /** The candidates to wake after sending the request. */
-  readonly wake: {
-    readonly election: string;
-    readonly to: readonly { readonly host: string; readonly port: number }[];
-  };
-}
+const textOf = (line: InputLine): string => `${JSON.stringify(line)}\n`;
 
 /** Why a guardian cannot work here, as far as is known before starting one. */
 function whyUnsupported(): string | undefined {
@@ -65,7 +54,7 @@ class GuardianProcess {
 
   /** Sets the request to send for this election if this process dies. Undefined clears it. */
   setOrders(key: number, orders: CrashOrders | undefined): void {
-    const line = `${JSON.stringify({ key, ...orders })}\n`;
+    const line = textOf(orders === undefined ? { key } : { key, ...orders });
     if (orders === undefined) this.#orders.delete(key);
     else this.#orders.set(key, line);
     if (this.#child !== undefined) this.#child.stdin?.write(line);
@@ -74,7 +63,7 @@ class GuardianProcess {
 
   /** Sets a process group that the guardian must kill before it releases any lease. Undefined clears it. */
   killFirst(group: number | undefined): void {
-    this.#group = `${JSON.stringify({ group })}\n`;
+    this.#group = textOf({ group });
     this.#child?.stdin?.write(this.#group);
   }
 

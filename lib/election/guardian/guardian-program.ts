@@ -1,116 +1,119 @@
 /**
- * The source of the guardian process. It receives presigned requests, sends them when its parent dies, and exits within
- * seconds.
- *
- * It is a string that imports only Node's modules, because a bundled application has no other file to run, and a
- * function that has been through a bundler may not run on its own. For the same reason it does not use `base/clock.ts`.
- * Simulations use a model of it; integration tests and the nemesis run this code.
- */
-
-import { SEND_PROGRAM } from '../../dynamo/send-program.js';
-
-/** The exit code of a guardian that was started in another PID namespace and cannot see its parent. */
-export const EXIT_PARENT_INVISIBLE = 3;
-
-/**
- * The arguments are the parent's pid and PID namespace. Each input line is one of:
- *
- * - `{key, request, leaseMs, wake}`: replaces the request for that election. Without `request`, clears it.
- * - `{group}`: a process group to kill before sending anything.
+ * The guardian process. It receives presigned requests, sends them when its parent dies, and exits within seconds. Its
+ * arguments are the parent's pid and PID namespace.
  *
  * **Only reparenting proves that the parent is dead.** The kernel reparents when the parent's last thread has ended,
  * and never for a process that is stopped, is traced, closes its files or calls exec. The end of the input proves
  * nothing; it only triggers a check.
+ *
+ * It runs as a string: after a change, run `npm run programs`. To stay small, it loads the network's modules only when
+ * it has a request. Simulations use a model of it; integration tests and the nemesis run this code.
  */
-export const GUARDIAN_PROGRAM = String.raw`
-'use strict';
+import type * as Dgram from 'node:dgram';
+import { existsSync, readdirSync, readFileSync, readlinkSync } from 'node:fs';
+import { Duplex } from 'node:stream';
+import { exchange, loadTls, send, transportOf } from '../../dynamo/send-signed.js';
+import type { SignedRequest } from '../../dynamo/signed-request.js';
+import { type CrashOrders, EXIT_PARENT_INVISIBLE, type InputLine } from './crash-orders.js';
+
 const CHECK_EVERY_MS = 250;
 /** After this long without reaching the table, give up and let the lease expire. */
-const GIVE_UP_MS = 5000;
-const TRY_MS = 1000;
+const GIVE_UP_MS = 5_000;
+const TRY_MS = 1_000;
 
 const parent = Number(process.argv[1]);
-const requests = new Map();
-let group;
+const orders = new Map<number, CrashOrders & { readonly usefulUntil: number }>();
+let group: number | undefined;
+let partialLine = '';
 let inputEnded = false;
-let timer;
+let isWarm = false;
+let timer: NodeJS.Timeout | undefined;
 
 // A different parent at startup means that ours has already died, unless we are in another PID namespace.
-if (process.ppid !== parent && process.platform === 'linux') {
-  let namespace;
-  try {
-    namespace = require('node:fs').readlinkSync('/proc/self/ns/pid');
-  } catch {}
-  if (namespace === undefined || namespace !== process.argv[2]) process.exit(${EXIT_PARENT_INVISIBLE});
+if (process.ppid !== parent && process.platform === 'linux' && !isInPidNamespace(process.argv[2])) {
+  process.exit(EXIT_PARENT_INVISIBLE);
 }
 // Survive the signals that kill the parent. The guardian cannot linger, because it keeps checking the parent.
-for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGQUIT']) process.on(signal, () => {});
+for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGQUIT']) process.on(signal, ignore);
 
-let text = '';
 process.stdin.setEncoding('utf8');
-process.stdin.on('data', (chunk) => {
-  const lines = (text + chunk).split('\n');
-  text = lines.pop();
-  for (const line of lines) {
-    const { key, request, leaseMs, wake, group: first } = JSON.parse(line);
-    if (key === undefined) group = first;
-    else if (request) requests.set(key, { ...request, wake, usefulUntil: performance.now() + leaseMs });
-    else requests.delete(key);
-    if (request) warmUp(request);
-  }
+process.stdin.on('data', (chunk: string) => {
+  const lines = (partialLine + chunk).split('\n');
+  partialLine = lines.pop()!;
+  for (const line of lines) obey(JSON.parse(line));
 });
-process.stdin.on('error', () => {});
+process.stdin.on('error', ignore);
 process.stdin.on('close', () => {
   inputEnded = true;
   checkParent(1);
 });
+checkParent(CHECK_EVERY_MS);
 
-function checkParent(againMs) {
+function ignore(): void {}
+
+function isInPidNamespace(namespace: string | undefined): boolean {
+  try {
+    return readlinkSync('/proc/self/ns/pid') === namespace;
+  } catch {
+    return false;
+  }
+}
+
+function obey(line: InputLine): void {
+  if (line.key === undefined) {
+    group = line.group;
+  } else if (line.request === undefined) {
+    orders.delete(line.key);
+  } else {
+    orders.set(line.key, { ...line, usefulUntil: performance.now() + line.leaseMs });
+    warmUp(line.request);
+  }
+}
+
+function checkParent(againMs: number): void {
   clearTimeout(timer);
   if (process.ppid !== parent) {
     // Read the parent's last lines first. At startup the timer can fire before any I/O, so also wait for an immediate.
     if (inputEnded) void releaseAll();
-    else timer = setTimeout(setImmediate, 20, releaseAll);
+    else timer = setTimeout(() => setImmediate(releaseAll), 20);
     return;
   }
   if (inputEnded) {
     // The parent is alive but has closed the pipe. After one lease, its requests are obsolete.
-    for (const [key, { usefulUntil }] of requests) if (performance.now() > usefulUntil) requests.delete(key);
-    if (requests.size === 0) process.exit();
+    for (const [key, { usefulUntil }] of orders) if (performance.now() > usefulUntil) orders.delete(key);
+    if (orders.size === 0) process.exit();
   }
   timer = setTimeout(checkParent, againMs, Math.min(CHECK_EVERY_MS, 2 * againMs));
 }
-checkParent(CHECK_EVERY_MS);
 
-async function releaseAll() {
+async function releaseAll(): Promise<void> {
   setTimeout(() => process.exit(), GIVE_UP_MS); // if anything hangs, let the lease expire
   for (let tries = 0; group && killGroup(group) && !(tries > 1 && hasOnlyZombies(group)); tries += 1) await pause(5);
-  await Promise.allSettled([...requests.values()].map(deliver));
+  await Promise.allSettled([...orders.values()].map(deliver));
   process.exit();
 }
 
-function pause(ms) {
-  return new Promise((resolve) => setTimeout(resolve, ms));
+function pause(ms: number): Promise<undefined> {
+  return new Promise((resolve) => setTimeout(resolve, ms, undefined));
 }
 
 /** Kills a process group, and returns whether any of it is left. */
-function killGroup(group) {
+function killGroup(id: number): boolean {
   try {
-    return process.kill(-group, 'SIGKILL');
+    return process.kill(-id, 'SIGKILL');
   } catch (error) {
-    return error.code !== 'ESRCH';
+    return (error as NodeJS.ErrnoException).code !== 'ESRCH';
   }
 }
 
 /** Without an init process nobody reaps the group, so it never disappears. As in lib/cli/process/zombies.ts. */
-function hasOnlyZombies(group) {
-  const { existsSync, readdirSync, readFileSync } = require('node:fs');
+function hasOnlyZombies(id: number): boolean {
   if (!existsSync('/proc/self/stat')) return false;
   const members = readdirSync('/proc').flatMap((pid) => {
     try {
-      const stat = /^\d+$/.test(pid) ? readFileSync('/proc/' + pid + '/stat', 'latin1') : '';
+      const stat = /^\d+$/.test(pid) ? readFileSync(`/proc/${pid}/stat`, 'latin1') : '';
       const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
-      return Number(fields[2]) === group ? [fields[0] === 'Z' && fields[17] === '1'] : [];
+      return Number(fields[2]) === id ? [fields[0] === 'Z' && fields[17] === '1'] : [];
     } catch {
       return [];
     }
@@ -118,42 +121,48 @@ function hasOnlyZombies(group) {
   return members.length > 0 && members.every(Boolean);
 }
 
-let isWarm = false;
-/** Loads and runs the code of a release once, against a stream in memory. Otherwise that would be most of a failover. */
-function warmUp({ protocol, headers, body, tls }) {
-  if (isWarm) return;
-  isWarm = true;
-  const ignore = () => {};
-  try {
-    const { Duplex } = require('node:stream');
-    const connection = new Duplex({ read: ignore, write: (chunk, encoding, written) => written() });
-    connection.push('HTTP/1.1 200 OK\r\nconnection: close\r\ncontent-length: 2\r\n\r\n{}');
-    exchange(require('node:http'), { method: 'POST', headers, createConnection: () => connection }, body).catch(ignore);
-    require('node:dgram').createSocket('udp4').close();
-    require('node:dns');
-    if (protocol === 'https:') require('node:https'), require('node:tls').createSecureContext(tls); // parses the root certificates
-  } catch {}
+function udpSocket(type: Dgram.SocketType): Dgram.Socket {
+  const { createSocket }: typeof Dgram = require('node:dgram');
+  return createSocket(type);
 }
 
-async function deliver(request) {
+/** Loads and runs the code of a release once, against a stream in memory. Otherwise that would be most of a failover. */
+function warmUp({ protocol, headers, body, tls }: SignedRequest): void {
+  if (isWarm) return;
+  isWarm = true;
+  try {
+    const connection = new Duplex({ read: ignore, write: (_chunk, _encoding, written) => written() });
+    connection.push('HTTP/1.1 200 OK\r\nconnection: close\r\ncontent-length: 2\r\n\r\n{}');
+    exchange(transportOf('http:'), { method: 'POST', headers, createConnection: () => connection }, body).catch(ignore);
+    udpSocket('udp4').close();
+    require('node:dns');
+    transportOf(protocol);
+    if (protocol === 'https:') loadTls().createSecureContext(tls); // parses the root certificates
+  } catch {
+    // The release works without a warm-up.
+  }
+}
+
+async function deliver({ request, wake }: CrashOrders): Promise<void> {
   for (let pauseMs = 25; ; pauseMs *= 2) {
     // Use our own timer: after a connection reset, Node may report neither an error nor a timeout.
     const response = await Promise.race([send(request).catch(() => undefined), pause(TRY_MS)]);
-    if (response?.status === 200) await wakeOthers(request.wake, JSON.parse(response.text).Attributes);
+    if (response?.status === 200) await wakeOthers(wake, JSON.parse(response.text).Attributes);
     if (response !== undefined) return; // applied, or refused because the term is already over
     await pause(pauseMs);
   }
 }
 
 /** The format is that of lib/election/wake/hint.ts. */
-async function wakeOthers({ election, to }, { term, beat }) {
-  const wakeOne = ({ host, port }, turn) =>
+async function wakeOthers(
+  { election, to }: CrashOrders['wake'],
+  { term, beat }: Record<'term' | 'beat', { readonly N: string }>,
+): Promise<void> {
+  const wakeOne = ({ host, port }: (typeof to)[number], turn: number) =>
     new Promise((sent) => {
-      const socket = require('node:dgram').createSocket(host.includes(':') ? 'udp6' : 'udp4');
+      const socket = udpSocket(host.includes(':') ? 'udp6' : 'udp4');
       const text = ['tenure-wake', election, term.N, beat.N, turn].join(' ');
       socket.on('error', sent).send(text, port, host, sent);
     });
   await Promise.allSettled(to.map(wakeOne));
 }
-
-${SEND_PROGRAM}`;

@@ -10,7 +10,7 @@ import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } fro
 import { Connection } from '../../../lib/cli/connection.js';
 import { type AnyDynamoDBClient, acquireClient } from '../../../lib/dynamo/client.js';
 import { signedRequest } from '../../../lib/dynamo/signed-request.js';
-import { GUARDIAN_PROGRAM } from '../../../lib/election/guardian/guardian-program.js';
+import { GUARDIAN_PROGRAM } from '../../../lib/election/guardian/guardian-program.generated.js';
 import { sqsTimerSender } from '../../../lib/election/timers/sqs-queue.js';
 import { isHealthy } from '../../../lib/http/agent/health-url.js';
 import { engineEnv } from '../../../lib/local/engine/client.js';

@@ -9,7 +9,7 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { describe, expect } from 'vitest';
 import { openUdp } from '../../../lib/base/udp.js';
-import { GUARDIAN_PROGRAM } from '../../../lib/election/guardian/guardian-program.js';
+import { GUARDIAN_PROGRAM } from '../../../lib/election/guardian/guardian-program.generated.js';
 import { engineEnv } from '../../../lib/local/engine/engine.js';
 import { endWithParent } from '../../../lib/local/process/end-with-parent.js';
 import { bundled } from '../../support/bundled.js';

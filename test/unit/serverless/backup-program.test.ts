@@ -3,10 +3,12 @@ import { EventEmitter } from 'node:events';
 import { createRequire } from 'node:module';
 import { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import type { RawResponse } from '../../../lib/dynamo/send-signed.js';
 import { type SignedRequest, signedRequest } from '../../../lib/dynamo/signed-request.js';
 import { DynamoLeaseStore } from '../../../lib/lease/dynamodb.js';
 import { electionKeys } from '../../../lib/lease/key.js';
-import { BACKUP_PROGRAM, type BackupOrders, SHARED } from '../../../lib/serverless/backup-program.js';
+import { type BackupOrders, SHARED } from '../../../lib/serverless/backup-orders.js';
+import { BACKUP_PROGRAM } from '../../../lib/serverless/backup-program.generated.js';
 
 const START = Date.UTC(2030, 0, 1);
 const CREDENTIALS = { accessKeyId: 'id', secretAccessKey: 'secret', sessionToken: 'token' };
@@ -33,18 +35,38 @@ function heartbeat(): Promise<SignedRequest> {
   );
 }
 
-async function start(untilMs: number, respond: () => object | undefined = () => RENEWED) {
+/** Stands in for `node:https`. Without a response, the connection fails. */
+function fakeHttps(respond: (request: object) => RawResponse | undefined): object {
+  const request = (options: object, onResponse: (response: EventEmitter) => void) => {
+    const outgoing = new EventEmitter();
+    const end = (body: string) => {
+      const response = respond({ ...options, body });
+      if (response === undefined) return void outgoing.emit('error', new Error('reset'));
+      const incoming = Object.assign(new EventEmitter(), { statusCode: response.status, setEncoding: () => {} });
+      onResponse(incoming);
+      incoming.emit('data', response.text);
+      incoming.emit('end');
+    };
+    return Object.assign(outgoing, { end });
+  };
+  return { request, Agent: class {} };
+}
+
+async function start(untilMs: number, respond: () => RawResponse | undefined = () => RENEWED) {
   const parentPort = new EventEmitter();
   const written: string[] = [];
-  const sent: SignedRequest[] = [];
+  const sent: object[] = [];
   const modules: Record<string, object> = {
     'node:worker_threads': { parentPort },
+    'node:https': fakeHttps((request) => {
+      sent.push(request);
+      return respond();
+    }),
     'node:fs': { writeSync: (_: number, text: string) => written.push(text) },
   };
   const load = (name: string) => modules[name] ?? createRequire(import.meta.url)(name);
   const hrtime = { bigint: () => BigInt(Date.now() - START) * 1_000_000n };
-  const send = async (request: SignedRequest) => sent.push(request) && respond();
-  new Function('require', 'process', 'fakeSend', `${BACKUP_PROGRAM}; send = fakeSend;`)(load, { hrtime }, send);
+  new Function('require', 'process', BACKUP_PROGRAM)(load, { hrtime });
   const shared = new Int32Array(4);
   shared[SHARED.until] = untilMs;
   parentPort.emit('message', {
@@ -52,7 +74,7 @@ async function start(untilMs: number, respond: () => object | undefined = () => 
     origin: { hrtime: 0n, wall: START },
     request: await heartbeat(),
     placeholder: `"${START}"`,
-    credentials: { ...CREDENTIALS, token: CREDENTIALS.sessionToken },
+    credentials: CREDENTIALS,
     renewAfterMs: 10_000,
     requestTimeoutMs: 4_000,
     lines: ['first', 'second', 'third'].map((text, index) => ({ afterMs: (index + 1) * 60_000, text })),
@@ -64,7 +86,7 @@ test('after ten minutes, its heartbeat has the time and the signature that the S
   const { sent, shared } = await start(900_000);
   await vi.advanceTimersByTimeAsync(600_000);
   const { body, headers } = await heartbeat();
-  expect(sent.at(-1)).toMatchObject({ body, headers: { authorization: headers.authorization } });
+  expect(sent.at(-1)).toMatchObject({ body, headers });
   expect(shared[SHARED.backupRenewed]).toBe(600_000);
 });
 
