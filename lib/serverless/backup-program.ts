@@ -6,7 +6,7 @@ import { createHash, createHmac, type Hash, type Hmac } from 'node:crypto';
 import { writeSync } from 'node:fs';
 import { parentPort } from 'node:worker_threads';
 import { SignatureV4 } from '@smithy/signature-v4';
-import { errorName, send } from '../dynamo/send-signed.js';
+import { errorName, type RawResponse, send } from '../dynamo/send-signed.js';
 import type { SignedRequest } from '../dynamo/signed-request.js';
 import { type BackupOrders, SHARED } from './backup-orders.js';
 
@@ -23,6 +23,7 @@ const pause = (ms: number): Promise<undefined> => new Promise((resolve) => setTi
 
 async function renew(orders: BackupOrders): Promise<void> {
   const { shared, origin, renewAfterMs, requestTimeoutMs } = orders;
+  const logged = new Set<string>();
   while (!isOver(orders)) {
     const at = now(orders);
     const renewed = Math.max(Atomics.load(shared, SHARED.mainRenewed), Atomics.load(shared, SHARED.backupRenewed));
@@ -32,10 +33,29 @@ async function renew(orders: BackupOrders): Promise<void> {
     }
     const sending = send(await signed(orders, origin.wall + at)).catch(() => undefined);
     const response = await Promise.race([sending, pause(requestTimeoutMs)]);
-    if (response?.status === 200) Atomics.store(shared, SHARED.backupRenewed, at);
-    else if (response && errorName(response.text) === 'ConditionalCheckFailedException') return;
-    else await pause(requestTimeoutMs / 4);
+    if (response?.status === 200) {
+      Atomics.store(shared, SHARED.backupRenewed, at);
+      continue;
+    }
+    if (response && errorName(response.text) === 'ConditionalCheckFailedException') return;
+    if (response) logRefusal(response, logged);
+    await pause(requestTimeoutMs / 4);
   }
+}
+
+/**
+ * Writes a line like those of `loggerOf()`, once for each kind of refusal. It omits the response's message, which can
+ * quote the request with its session token.
+ */
+function logRefusal({ status, text }: RawResponse, logged: Set<string>): void {
+  const name = errorName(text)?.match(/^\w{1,100}/)?.[0];
+  const kind = `${status} ${name}`;
+  if (logged.has(kind)) return;
+  logged.add(kind);
+  const error = { name, $metadata: { httpStatusCode: status } };
+  const message =
+    'A heartbeat of the backup thread was refused, so work that blocks the event loop for most of `leaseMs` may fail';
+  write(`${JSON.stringify({ error, level: 'WARN', message, timestamp: new Date().toISOString(), service: 'job' })}\n`);
 }
 
 async function writeLines(orders: BackupOrders): Promise<void> {

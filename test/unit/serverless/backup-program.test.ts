@@ -103,8 +103,41 @@ test.each([
   ['repeats a heartbeat that failed', undefined, 6],
   ['stops when the term is over', { status: 400, text: '{"__type":"#ConditionalCheckFailedException"}' }, 1],
 ])('it %s, and extends nothing', async (_, response, requests) => {
-  const { sent, shared } = await start(900_000, () => response);
+  const { sent, shared, written } = await start(900_000, () => response);
   await vi.advanceTimersByTimeAsync(15_000);
   expect(sent).toHaveLength(requests);
   expect(shared[SHARED.backupRenewed]).toBe(0);
+  expect(written).toEqual([]);
+});
+
+test('it logs each kind of refusal once, without the response’s message, and goes on renewing', async () => {
+  const refusal = (name: string) => ({
+    status: 400,
+    text: JSON.stringify({ __type: `aws#${name}`, message: `x-amz-security-token:${CREDENTIALS.sessionToken}` }),
+  });
+  const names = [
+    'InvalidSignatureException',
+    'ThrottlingException',
+    'AccessDeniedException',
+    'InvalidSignatureException',
+  ];
+  const ofProxy = { status: 403, text: '<html>' };
+  const responses = [...names.map(refusal), ofProxy, ofProxy];
+  const { shared, written } = await start(900_000, () => responses.shift() ?? RENEWED);
+  await vi.advanceTimersByTimeAsync(20_000);
+  const line = (afterMs: number, httpStatusCode: number, name?: string) => ({
+    error: { name, $metadata: { httpStatusCode } },
+    level: 'WARN',
+    message: expect.stringContaining('was refused'),
+    timestamp: new Date(START + afterMs).toISOString(),
+    service: 'job',
+  });
+  expect(written.map((text) => JSON.parse(text))).toEqual([
+    line(10_000, 400, 'InvalidSignatureException'),
+    line(12_000, 400, 'AccessDeniedException'),
+    line(14_000, 403),
+  ]);
+  expect(written.join('')).toMatch(/^(.+\n){3}$/);
+  expect(written.join('')).not.toContain(CREDENTIALS.sessionToken);
+  expect(shared[SHARED.backupRenewed]).toBe(16_000);
 });
