@@ -85,9 +85,19 @@ class Deployment<On extends Simulation> {
     for (let position = 0; position < count; position += 1) await this.#addLive(position);
   }
 
+  crash(gateway: GatewayProcess): void {
+    this.crashedId = gateway.cell?.gateway ?? 0;
+    gateway.kill();
+    this.crashedAt = this.on.world.now;
+  }
+
+  newHolders(gateway: () => GatewayProcess): Promise<Holder[]> {
+    return this.protocol.holders(this.on, gateway, this.#holderSets++);
+  }
+
   /** Creates holders whose clients die at once. */
   async addDead(boundOf: (holder: Holder) => number, at = this.on.world.random.pick(this.serving)): Promise<void> {
-    for (const holder of await this.protocol.holders(this.on, () => at, this.#holderSets++)) {
+    for (const holder of await this.newHolders(() => at)) {
       const boundMs = boundOf(holder) + (holder.heldMs ?? 0) + STEP_MS;
       this.#dead.push({ holder, endsBy: this.#servedMs + boundMs, orphanMs: this.isCrashLoop ? boundMs : undefined });
     }
@@ -124,7 +134,7 @@ class Deployment<On extends Simulation> {
    */
   async #addLive(position: number): Promise<void> {
     let gateway = this.gateways[position]!;
-    for (const holder of await this.protocol.holders(this.on, () => gateway, this.#holderSets++)) {
+    for (const holder of await this.newHolders(() => gateway)) {
       let wasRenewed = true;
       let used = gateway;
       const renew = async () => {
@@ -168,9 +178,7 @@ function keepReplacing(deployment: Deployment<Simulation>, { how, hits, everyMs,
   const replace = (position: number) => {
     const old = gateways[position]!;
     if (how === 'crash') {
-      deployment.crashedId = old.cell?.gateway ?? 0;
-      old.kill();
-      deployment.crashedAt = world.now;
+      deployment.crash(old);
       world.after(downMs, () => gateways.splice(position, 1, deployment.start(position)));
     } else {
       const next = deployment.start(position);
@@ -223,6 +231,29 @@ async function denial<On extends Simulation>(deployment: Deployment<On>, { denie
   must('all serve again', deployment.serving.length === gateways.length && !gateways.some(isOut));
 }
 
+/** Clients go on calling a crashed gateway, while the others find its replacement. C18 gives them one restart of their timers, and no more. */
+async function loyalClients<On extends Simulation>(protocol: Protocol<On>): Promise<void> {
+  const deployment = new Deployment(protocol, 1, true);
+  await deployment.open(2);
+  const { on } = deployment;
+  const gateway = deployment.gateways[0]!;
+  const loyal = await deployment.newHolders(() => gateway);
+  for (const holder of loyal) keepRenewing(on, holder);
+  await deployment.pass(LEASE_MS);
+  deployment.crash(gateway);
+  deployment.gateways[0] = deployment.start(0);
+  while (loyal.some((holder) => holder.exists())) {
+    await deployment.pass(STEP_MS);
+    const ms = on.world.now - deployment.crashedAt;
+    for (const holder of loyal) {
+      const at = `${Math.round(ms)} ms after the crash`;
+      if (ms < holder.lastsMs / DRIFT) must(`C18: ${holder.name} lasts, ${at}`, holder.exists());
+      if (ms > afterOneFailure(holder) + (holder.heldMs ?? 0))
+        must(`C19: ${holder.name} has ended, ${at}`, !holder.exists());
+    }
+  }
+}
+
 async function run<On extends Simulation>(
   protocol: Protocol<On>,
   seed: number,
@@ -270,6 +301,9 @@ export function lastingFailureScenarios<On extends Simulation>(name: string, pro
     scenario(`${name}: dead clients go although the only gateway crashes every 5 s`, async () => {
       await run(protocol, 1, { gateways: 1 }, { how: 'crash', hits: 1, everyMs: 5_000, downMs: 1_000 });
     }),
+    scenario(`${name}: a client that keeps calling a dead gateway expires after one more timeout`, () =>
+      loyalClients(protocol),
+    ),
     scenario(`${name}: a gateway that may not write holds up no expiry, and is out of service`, async () => {
       await run(protocol, 1, { gateways: 2 }, { denies: 'writes', hits: 0 });
     }),

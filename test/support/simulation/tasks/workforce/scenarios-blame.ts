@@ -130,6 +130,21 @@ export const BLAME = [
     must('it is dead in time', sim.runs.get('t') === 2);
   }),
 
+  scenario('a healthy task is dead after maxDeaths deployments during outages, however soon these end', async () => {
+    for (const remainingMs of [0.2 * LEASE_MS, 3 * LEASE_MS]) {
+      const pool = new TroubledPool(1);
+      const { sim } = pool;
+      const deployInOutage = () =>
+        pool.outage('both', () => pool.redeploy(pool.runnerOf('t')!).then(() => sim.pass(remainingMs)));
+      await pool.start('t', HOUR);
+      await deployInOutage();
+      await sim.until('it starts again', () => sim.runs.get('t') === 2);
+      await deployInOutage();
+      await mustEnd(pool, { t: 'dead' });
+      must('it has started maxDeaths times', sim.runs.get('t') === 2);
+    }
+  }),
+
   scenario('neighbours that never end outlive a task that keeps crashing', async () => {
     const pool = new TroubledPool(1);
     pool.sim.maxDeaths = 5;
