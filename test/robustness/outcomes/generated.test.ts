@@ -1,10 +1,10 @@
 /** Gives two builds the same generated inputs. A worse result of the newer one fails, unless it is the price of a listed correction. */
 import { beforeAll, test } from 'vitest';
 import { buildRelease } from '../../compat/builds.js';
-import { PRICES } from './corrections.js';
+import { PRICES } from './prices.js';
 import type { Result } from './programs/generated.js';
 import { outcomesOf, RELEASES, type Release, type Version } from './project.js';
-import { regressionsOf } from './regressions.js';
+import { needs, type Pair, regressionsOf, regressionsOfSums } from './regressions.js';
 
 /** The files of `programs` that call `runFamilies()`. */
 const FILES = ['stacks/main', 'workloads/elections', 'workloads/jobs', 'workloads/tasks', 'workloads/cells'];
@@ -18,14 +18,23 @@ function setting<T extends string>(name: string, choices: readonly T[], fallback
 const ALL_RELEASES = Object.keys(RELEASES) as Release[];
 const OLD = setting('TENURE_OLD', ALL_RELEASES, ALL_RELEASES.at(-1)!);
 const NEW = setting<Version>('TENURE_NEW', [...ALL_RELEASES, 'working tree'], 'working tree');
+const FORM = setting('TENURE_FORM', ['one', 'short', 'full'], 'short');
+/** The prices are those of the working tree against the last release. */
+const PRICED = OLD === ALL_RELEASES.at(-1) && NEW === 'working tree' ? PRICES : [];
+const EXEMPLIFIED =
+  FORM === 'one' ? [] : PRICED.filter(({ family }) => family.includes(process.env.TENURE_FAMILY ?? ''));
 const INPUTS = {
   TENURE_OLD: OLD,
-  TENURE_FORM: setting('TENURE_FORM', ['one', 'short', 'full'], 'short'),
+  TENURE_FORM: FORM,
+  TENURE_EXAMPLES: JSON.stringify(EXEMPLIFIED.map(({ family, example }) => [family, example])),
   TENURE_SEED: process.env.TENURE_SEED || '1',
 };
 
-const isListed = (regression: string) =>
-  PRICES.some(({ releases, regression: pattern }) => releases.includes(OLD) && pattern.test(regression));
+/** The inputs of all files so far. */
+const compared: Pair[] = [];
+
+const reportOf = (heading: string, lines: readonly string[]) =>
+  lines.length === 0 ? [] : [[heading, ...lines].join('\n    ')];
 
 beforeAll(async () => {
   console.log(`Comparing ${NEW} with ${OLD}: the ${INPUTS.TENURE_FORM} form, from seed ${INPUTS.TENURE_SEED}`);
@@ -37,9 +46,27 @@ test.for(FILES)('%s: nothing is worse than in the old build', async (file, conte
   const [older, newer] = await Promise.all([OLD, NEW].map((one) => outcomesOf<Result>(context, file, one, INPUTS)));
   expect([...newer!.keys()]).toEqual([...older!.keys()]);
   if (!process.env.TENURE_FAMILY) expect(newer!.size).toBeGreaterThan(0);
-  const reports = [...newer!].flatMap(([title, now]) => {
-    const unlisted = regressionsOf(older!.get(title)!, now).filter((one) => !isListed(`${title}: ${one}`));
-    return unlisted.length === 0 ? [] : [[`${title}: ${now.input}`, ...unlisted].join('\n    ')];
+  const pairs = [...newer!].map(([title, now]): Pair => {
+    const [family, seed] = title.split(', seed ');
+    return { family: family!, seed: Number(seed), was: older!.get(title)!, now };
   });
-  if (reports.length > 0) expect.fail(`${reports.length} of ${newer!.size} inputs got worse:\n${reports.join('\n')}`);
+  compared.push(...pairs);
+  const ofInputs = pairs.flatMap((pair) =>
+    reportOf(`${pair.family}, seed ${pair.seed}: ${pair.now.input}`, regressionsOf(pair, PRICED)),
+  );
+  const ofSums = [...new Set(pairs.map(({ family }) => family))].flatMap((name) => {
+    const ofFamily = pairs.filter(({ family }) => family === name);
+    return reportOf(`${name}, the sum of ${ofFamily.length} seeds`, regressionsOfSums(ofFamily, PRICED));
+  });
+  const reports = [...ofInputs, ...ofSums];
+  if (reports.length > 0)
+    expect.fail(
+      `${ofInputs.length} of ${pairs.length} inputs and ${ofSums.length} families got worse:\n${reports.join('\n')}`,
+    );
+});
+
+test.for(EXEMPLIFIED)('$family: the example of the price still needs it', (price, { expect }) => {
+  const example = compared.find(({ family, seed }) => family === price.family && seed === price.example);
+  const advice = `Seed ${price.example} does not show this price. Give it another example, or delete it: ${price.reason}`;
+  expect(example !== undefined && needs(example, price), advice).toBe(true);
 });

@@ -4,7 +4,8 @@ import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { beforeAll, expect, test } from 'vitest';
 import { buildRelease, ROOT } from '../../compat/builds.js';
-import { CORRECTIONS, PRICES } from './corrections.js';
+import { CORRECTIONS } from './corrections.js';
+import { PRICES } from './prices.js';
 import type { Outcome } from './programs/report.js';
 import { outcomesOf, RELEASES, type Release, type Version } from './project.js';
 

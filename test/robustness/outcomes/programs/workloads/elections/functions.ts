@@ -80,7 +80,7 @@ export function functions(inputs: Inputs): Workload {
         'failed invocations of healthy functions, per election': perElection((one) => one.failedInvocations),
         'billed metric series': { amount: series.length },
         'elections that report failed work although every function is healthy': { amount: falseAlarms.length },
-        ...(served > 0 && { 'requests for each trigger with a good run': cost(tables.requests / served) }),
+        'requests for each trigger with a good run': served > 0 ? cost(tables.requests / served) : undefined,
       };
     },
   };

@@ -79,9 +79,8 @@ function underFaults(inputs: Inputs, { text, hosts: size, leaseMs, compete }: Co
       return {
         'time without a holder in s': duration(vacantMs, leaseMs),
         'longest time without a holder in s': duration(longestVacancyMs, leaseMs / 2),
-        ...(failoverMs !== undefined && {
-          'mean time from the death of a holder to the next in s': duration(failoverMs, leaseMs / 10),
-        }),
+        'mean time from the death of a holder to the next in s':
+          failoverMs === undefined ? undefined : duration(failoverMs, leaseMs / 10),
         'holdings that were interrupted': count(interruptions),
         'holdings that began beside another': { amount: overlaps },
         'requests a minute': cost(tables.requests / (endMs / MINUTE_MS)),

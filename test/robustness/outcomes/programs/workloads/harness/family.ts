@@ -1,5 +1,5 @@
 /** Makes a family from a generator of workloads, and keeps chance from passing for a regression. */
-import type { Fact, Family } from '../../generated.js';
+import type { Amount, Fact, Family } from '../../generated.js';
 import { Inputs } from './inputs.js';
 import { World } from './world.js';
 
@@ -7,8 +7,9 @@ import { World } from './world.js';
 const RUNS = 3;
 
 /** An amount of one run, of which less is better, and by how much it may grow. */
-export type Measure = Extract<Fact, { amount: number }>;
-export type Measures = Record<string, Measure>;
+export type Measure = Amount;
+/** A measure is undefined if the run had nothing to measure. */
+export type Measures = Record<string, Measure | undefined>;
 
 export interface Workload {
   readonly text: string;
@@ -36,8 +37,7 @@ export function familyOf(seeds: Family['seeds'], generate: (inputs: Inputs, seed
       const runs: Measures[] = [];
       for (let run = 0; run < (workload.runs ?? RUNS); run++)
         runs.push(await workload.run(new World(-(seed * RUNS + run))));
-      const names = Object.keys(runs[0]!).filter((name) => runs.every((run) => name in run));
-      const facts = names.map((name) => [name, worstOf(runs.map((run) => run[name]!))]);
+      const facts = Object.keys(runs[0]!).map((name) => [name, worstOf(runs.map((run) => run[name]))]);
       return { input: workload.text, facts: Object.fromEntries(facts) };
     },
   };
@@ -47,7 +47,8 @@ export function familyOf(seeds: Family['seeds'], generate: (inputs: Inputs, seed
  * The worst run, with the range of all runs added to its slack. So a build is worse only if even its best run exceeds
  * the tolerance around the old build's worst.
  */
-function worstOf(measures: readonly Measure[]): Measure {
+function worstOf(measures: readonly (Measure | undefined)[]): Fact {
+  if (!measures.every((one) => one !== undefined)) return { unmeasured: true };
   const amounts = measures.map(({ amount }) => amount);
   const { factor = 1, slack = 0 } = measures[0]!;
   const worst = Math.max(...amounts);
