@@ -1,4 +1,4 @@
-/** What the main thread and the backup thread tell each other. */
+/** The messages and the memory that the main thread and the backup thread share. */
 import type { SignedRequest } from '../dynamo/signed-request.js';
 import type { TimedLine } from './jobs/metrics.js';
 

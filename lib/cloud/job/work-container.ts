@@ -1,6 +1,6 @@
 /** Decides which container of a task definition does the work, and warns of the others. */
-import { type ContainerDefinition, FirelensLogRouter, type TaskDefinition } from 'aws-cdk-lib/aws-ecs';
-import { Annotations, Lazy } from 'aws-cdk-lib/core';
+import { ContainerDefinition, FirelensLogRouter, type TaskDefinition } from 'aws-cdk-lib/aws-ecs';
+import { Annotations, Lazy, Stack } from 'aws-cdk-lib/core';
 import type { Construct } from 'constructs';
 import { show, synthesisError } from '../shared/errors.js';
 import type { ContainerWork } from './container-work.js';
@@ -13,9 +13,13 @@ export interface WorkContainer {
   readonly logGroup?: string | undefined;
 }
 
-/** The list is protected, but the children would lack a container that has another scope. */
+/** A container may have another scope than its task definition. */
 const containersOf = (taskDefinition: TaskDefinition): ContainerDefinition[] =>
-  (taskDefinition as unknown as { containers: ContainerDefinition[] }).containers;
+  Stack.of(taskDefinition)
+    .node.findAll()
+    .filter(
+      (one): one is ContainerDefinition => one instanceof ContainerDefinition && one.taskDefinition === taskDefinition,
+    );
 
 const isNoRouter = (container: ContainerDefinition): boolean => !(container instanceof FirelensLogRouter);
 const namesOf = (containers: ContainerDefinition[]): string[] => containers.map((one) => one.containerName);

@@ -32,7 +32,7 @@ export interface CampaignConditions {
   readonly keepTrying: boolean;
   /** For `tryRun`: give up if another candidate has taken the lease since this version. */
   readonly since?: { readonly key: string } & Pick<TryHints, 'reservedMs' | 'scheduled'>;
-  /** What the caller has just read. A free lease is then acquired at once, unless others may be waiting for it too. */
+  /** The result of the caller's own read. A free lease is then acquired at once, unless others may be waiting for it too. */
   readonly read?: (Pick<Observation, 'record' | 'since'> & { readonly isContended: boolean }) | undefined;
   /** Replaces the option `build` in the owner token. */
   readonly build?: string | undefined;

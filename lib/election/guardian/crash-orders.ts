@@ -1,4 +1,4 @@
-/** What the guardian process and its parent tell each other. */
+/** The messages between the guardian process and its parent. */
 import type { SignedRequest } from '../../dynamo/signed-request.js';
 
 /** The exit code of a guardian that was started in another PID namespace and cannot see its parent. */
