@@ -1,6 +1,6 @@
 /**
- * The models' mutants, each of which omits one rule. They share their numbers with the simulator's mutants; 101 to 115
- * exist only here. Spin must catch each within its bounds, and Quint's random traces where they can.
+ * The models' mutants, each of which omits one rule. They share their numbers with the simulator's mutants; 101 to 115,
+ * 1752 and 1760 exist only here. Spin must catch each within its bounds, and Quint's random traces where they can.
  */
 
 /** Spin's models: the election, the movement of a lane between workers, the claims on a task, and gateways appending to a cell's log. */
@@ -19,6 +19,10 @@ const CHALLENGED: Bounds = { ...PLAIN, CHALLENGES: 1 };
 const CLONED: Bounds = { ...PLAIN, CLONES: 1 };
 const PROVED: Bounds = { ...PLAIN, PROOFS: 1 };
 const PROVED_CLONE: Bounds = { ...PROVED, FAULTS: 0, CLONES: 1 };
+const EXTENDED: Bounds = { ...PLAIN, REQUESTS: 3, EXTENDS: 1 };
+const TIMED_BACKUP: Bounds = { ...EXTENDED, FAULTS: 0, NOTICES: 1 };
+/** In a lease of two ticks, a renewal is never later than the heartbeat before it by the holder's clock. */
+const LONG_BACKUP: Bounds = { ...EXTENDED, FAULTS: 0, LEASE_A: 3, LEASE_B: 3 };
 const LANES: Bounds = { LEASE: 2, REVISIONS: 4 };
 /** The bounds of the lane model. */
 const lanes = (number: number, name: string, more: Bounds = {}): ModelMutant => {
@@ -132,6 +136,21 @@ export const MUTANTS: readonly ModelMutant[] = [
     spin: { ...PROVED, REQUESTS: 3, CHALLENGES: 1 },
     quint: 'not modelled',
   },
+  { number: 1750, name: 'extend without condition', spin: EXTENDED, quint: 'default' },
+  { number: 1751, name: 'extend keeps the heartbeat counter', spin: EXTENDED, quint: 'default' },
+  { number: 1752, name: "a backup's heartbeat counts from the reply", spin: EXTENDED, quint: 'not modelled' },
+  {
+    number: 1753,
+    name: "a backup's heartbeat is taken for a duplicate of the holder's",
+    spin: LONG_BACKUP,
+    quint: 'missed',
+  },
+  {
+    number: 1760,
+    name: "the expiry timer of a lost renewal fits a backup's heartbeat with the same counter",
+    spin: TIMED_BACKUP,
+    quint: 'not modelled',
+  },
   lanes(170, 'one plan revokes a lane and reassigns it'),
   lanes(171, 'a worker acknowledges a revoke before it has stopped'),
   lanes(175, 'the token of a lane is the term of the leader'),
@@ -172,6 +191,10 @@ export const FOR_CI: readonly Configuration[] = [
   { name: 'a proof and a revoke', bounds: { ...PROVED, REQUESTS: 3, REVOKES: 1 }, slots: 24 },
   { name: 'a proof and a clone', bounds: PROVED_CLONE, slots: 24 },
   { name: 'a proof and a challenge', bounds: { ...PROVED, REQUESTS: 3, CHALLENGES: 1 }, slots: 24 },
+  { name: 'a backup and a revoke', bounds: { ...EXTENDED, REVOKES: 1 }, slots: 24 },
+  { name: 'a backup and a challenge', bounds: { ...EXTENDED, FAULTS: 0, CHALLENGES: 1, PROOFS: 1 }, slots: 24 },
+  { name: 'a backup and expiry timers', bounds: TIMED_BACKUP, slots: 24 },
+  { name: 'a backup and leases of three ticks', bounds: LONG_BACKUP, slots: 24 },
   { name: 'a clone', bounds: CLONED, slots: 24 },
   { name: 'a revoke', bounds: REVOKED, slots: 24 },
   { name: 'fenced writes', bounds: { ...PLAIN, WORKS: 1 }, slots: 24 },

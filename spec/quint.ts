@@ -15,7 +15,11 @@ const INVARIANTS = ['S1', 'S2', 'S3', 'S4', 'S5', 'S6', 'S7', 'S10', 'S11'];
 /** The number of processes. It is fixed, so that results depend only on the seed. */
 const SHARES = 2;
 /** Steps per trace: enough for several terms. */
-export const STEPS = 50;
+const STEPS = 50;
+/** The model's step for leaders with a backup thread. It has traces of its own, which leaves those of other seeds as they are. */
+export const BACKUP_STEP = 'stepWithBackup';
+/** How many such traces are added, as a share of the others. */
+export const BACKUP_SHARE = 0.1;
 
 const QUINT = join(
   dirname(createRequire(import.meta.url).resolve('@informalsystems/quint/package.json')),
@@ -28,11 +32,12 @@ const ROOM = ['--min-semi-space-size=64', '--max-semi-space-size=64'];
 /** Runs Quint once. */
 export const quint = (...args: readonly string[]): Promise<Ran> => run(process.execPath, [...ROOM, QUINT, ...args]);
 
-export const simulation = (seed: number, samples: number, steps = STEPS): string[] => [
+export const simulation = (seed: number, samples: number, step = 'step'): string[] => [
   '--backend=typescript',
   `--seed=0x${seed.toString(16)}`,
   `--max-samples=${samples}`,
-  `--max-steps=${steps}`,
+  `--max-steps=${STEPS}`,
+  `--step=${step}`,
 ];
 
 /** The model's definitions with this prefix. */
@@ -66,11 +71,15 @@ export async function randomTraces(traces: number, seed: number): Promise<Result
     seed: seed + index,
     samples: Math.ceil((traces * (index + 1)) / SHARES) - Math.ceil((traces * index) / SHARES),
   })).filter(({ samples }) => samples > 0);
-  const args = (share: { seed: number; samples: number }) => [
-    ...['run', MODEL, '--main=good', ...simulation(share.seed, share.samples)],
+  const withBackup = { seed, samples: Math.ceil(traces * BACKUP_SHARE), step: BACKUP_STEP };
+  const args = (share: { seed: number; samples: number; step?: string }) => [
+    ...['run', MODEL, '--main=good', ...simulation(share.seed, share.samples, share.step)],
     ...['--invariants', ...INVARIANTS, '--witnesses', ...witnesses],
   ];
-  const runs = await sideBySide(shares, async (share) => ({ share, ran: await quint(...args(share)) }));
+  const runs = await sideBySide([...shares, withBackup], async (share) => ({
+    share,
+    ran: await quint(...args(share)),
+  }));
   const seconds = (performance.now() - began) / 1000;
   const broken = runs.filter(({ ran }) => ran.code !== 0);
   const detail = broken.map(
@@ -83,7 +92,7 @@ export async function randomTraces(traces: number, seed: number): Promise<Result
   return [
     {
       part: 'quint: random traces',
-      checked: `${grouped(traces)} traces, seeds ${seeds}`,
+      checked: `${grouped(traces)} traces and ${grouped(withBackup.samples)} with a backup, seeds ${seeds}`,
       seconds,
       fine: broken.length === 0,
       detail: detail.join('\n'),
@@ -118,6 +127,7 @@ const ALONE = 900;
 const ALONE_AT_NIGHT = 4_000;
 /** How many traces of the shared run caught each mutant. */
 async function foundTogether(numbers: readonly number[], seed: number, folder: string): Promise<number[]> {
+  if (numbers.length === 0) return [];
   const file = await moduleOf(numbers, folder);
   const shares = Array.from({ length: SHARES }, (_, index) => seed + index);
   const witnesses = numbers.map((number) => `killed${number}`);
@@ -129,11 +139,15 @@ async function foundTogether(numbers: readonly number[], seed: number, folder: s
   return numbers.map((number) => seen.reduce((sum, map) => sum + (map.get(`killed${number}`) ?? 0), 0));
 }
 
+const needsBackup = (number: number): boolean =>
+  MUTANTS.some((one) => one.number === number && one.spin !== 'not modelled' && 'EXTENDS' in one.spin);
+
 /** The number of traces needed to catch it. Undefined if it survives. */
 async function foundAlone(number: number, most: number, seed: number, folder: string): Promise<number | undefined> {
   const file = await moduleOf([number], folder);
+  const step = needsBackup(number) ? BACKUP_STEP : undefined;
   const { output } = await quint(
-    ...['run', file, '--main=only', ...simulation(seed, most), '--invariant=safe', '--witnesses=sawWork'],
+    ...['run', file, '--main=only', ...simulation(seed, most, step), '--invariant=safe', '--witnesses=sawWork'],
   );
   if (!output.includes('Invariant violated')) return undefined;
   return Number(/out of (\d+) explored/.exec(output)?.[1] ?? 0);
@@ -158,8 +172,9 @@ export async function variants(
     kills.set(number, how);
   };
   const numbers = ours.map(({ number }) => number);
-  const times = await foundTogether(numbers, seed, folder);
-  for (const [index, number] of numbers.entries()) {
+  const together = numbers.filter((number) => !needsBackup(number));
+  const times = await foundTogether(together, seed, folder);
+  for (const [index, number] of together.entries()) {
     if (times[index]! > 0) killed(number, `by ${times[index]} of ${TOGETHER}`);
   }
   const most = nightly ? ALONE_AT_NIGHT : ALONE;

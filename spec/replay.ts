@@ -15,7 +15,7 @@ import { DynamoLeaseStore } from '../lib/lease/dynamodb.js';
 import { electionKeys } from '../lib/lease/key.js';
 import { type HolderOutcome, outcomeOfRelease, outcomeOfRenewal, showsOwnAcquisition } from '../lib/lease/outcome.js';
 import type { Challenger, FenceRecord, LeaseRecord } from '../lib/lease/record.js';
-import type { LeaseStore, Reply, TermOwnership, WriteNonces } from '../lib/lease/store.js';
+import type { Reply, TermOwnership, WriteNonces } from '../lib/lease/store.js';
 import { engineClient } from '../lib/local/engine/client.js';
 import { sideBySide } from './programs.js';
 import type { ModelFence, ModelMessage, ModelRecord, ModelStep, Trace } from './traces.js';
@@ -83,7 +83,7 @@ function expectation({ did, message, answer, fate, stamped }: ModelStep): Observ
   return { applied: answer.applied, record: answer.record.term === 0 ? undefined : answer.record, fate: judged };
 }
 
-async function write(store: LeaseStore, { message }: ModelStep): Promise<Observed> {
+async function write(store: DynamoLeaseStore, { message }: ModelStep): Promise<Observed> {
   if (message.kind === 'raise') {
     const { term, attempt } = officeOf(message);
     const { applied, record } = await store.raise({ term, attempt, mark: drawn(message.mark) });
@@ -95,7 +95,7 @@ async function write(store: LeaseStore, { message }: ModelStep): Promise<Observe
   return { applied: reply.applied, record: reply.record && recordOf(reply.record), fate: fateOf(message, reply) };
 }
 
-function send(store: LeaseStore, message: ModelMessage): Promise<Reply> {
+function send(store: DynamoLeaseStore, message: ModelMessage): Promise<Reply> {
   const { kind, beat, lease, dead, successor, value, from } = message;
   const office = officeOf(message);
   const seen = seenOf(message);
@@ -113,6 +113,8 @@ function send(store: LeaseStore, message: ModelMessage): Promise<Reply> {
         ...(lease > 0 && { declare }),
         ...(value > 0 && { proclaim: { value } }),
       });
+    case 'extend':
+      return store.extend(office, at);
     case 'resign':
       return store.resign({ office, marks, beat, at, successor: successor === '' ? undefined : successor });
     case 'handOver':

@@ -25,6 +25,9 @@
 #ifndef PROOFS
 #define PROOFS 0        /* datagrams in which a holder reveals its secret */
 #endif
+#ifndef EXTENDS
+#define EXTENDS 0       /* heartbeats that a holder's backup thread sends */
+#endif
 #ifndef CLONES
 #define CLONES 0        /* 1: candidate 1 starts as a clone of candidate 0, with its memory, clock and requests in flight */
 #endif
@@ -33,6 +36,9 @@
 #endif
 #if CLONES > 0 && CHALLENGES > 0
 #error "Two clones are both copies of the same candidate here: neither challenges the other."
+#endif
+#if CLONES > 0 && EXTENDS > 0
+#error "An extend compares no nonce, so it does not tell clones apart."
 #endif
 #ifndef WORKS
 #define WORKS 0         /* fenced writes before which the work was paused */
@@ -114,6 +120,7 @@ Late late[2];
 #define RAISE 6
 #define EXPIRE 7
 #define WITHDRAW 8
+#define EXTEND 9
 
 #define FLYING 0
 #define LANDED 1
@@ -128,6 +135,24 @@ byte proofTerm, proofBeat, proofHeir;
 
 /* An expiry timer in the queue, and its age by the queue's clock. Once due, it can be delivered repeatedly. */
 byte noticeTerm, noticeBeat, noticeAttempt, noticeAge;
+
+/*
+ * A backup thread's heartbeat, which can be applied at any time, also after its term. It changes the counter and keeps
+ * the nonce, so the counter no longer stands for the nonce: `markBeat` says which renewal wrote that.
+ */
+#if EXTENDS > 0
+typedef Backup { byte from, term, attempt, age, fate };
+Backup backup;
+byte extends, markBeat;
+#define MARK_BEAT(b) markBeat = b
+#else
+#define MARK_BEAT(b) skip
+#endif
+#if EXTENDS > 0 && !defined(VARIANT_1753)
+#define SHOWS_RENEWAL(n) (markBeat == me[n].beat)
+#else
+#define SHOWS_RENEWAL(n) (beat == me[n].beat)
+#endif
 
 byte requests, faults, revokes, challenges, notices, works, clones, proofs;   /* how many are spent */
 byte fresh;                                    /* owner tokens are never reused */
@@ -248,7 +273,8 @@ inline land(aKind, sender, ofTerm, ofBeat, ofAttempt, ofHeir, aMark) {
 #else
     term = ofTerm + 1;
 #endif
-    beat = 0; holder = NAME(sender); attempt = ofAttempt; declarer = DECLARER(sender); challenger = 0; revoked = 0; dead = 0; mark = 0
+    beat = 0; holder = NAME(sender); attempt = ofAttempt; declarer = DECLARER(sender); challenger = 0; revoked = 0; dead = 0; mark = 0;
+    MARK_BEAT(0)
 #ifdef VARIANT_1
   :: aKind == RENEW ->
 #else
@@ -262,7 +288,7 @@ inline land(aKind, sender, ofTerm, ofBeat, ofAttempt, ofHeir, aMark) {
 #endif
 #endif
 #endif
-    applied = 1; beat = ofBeat; mark = aMark;
+    applied = 1; beat = ofBeat; mark = aMark; MARK_BEAT(ofBeat);
     if :: ofHeir == 1 -> declarer = DECLARER(sender) :: else fi  /* the first renewal after a hand-over declares its own lease */
 #ifdef VARIANT_12
   :: aKind == RESIGN && holder == NAME(sender) ->
@@ -275,7 +301,19 @@ inline land(aKind, sender, ofTerm, ofBeat, ofAttempt, ofHeir, aMark) {
 #endif
 #if CHALLENGES > 0
   :: aKind == HAND_OVER && IS_MINE(ofTerm, ofAttempt, NAME(sender)) && challenger == ofHeir && ofHeir > 0 ->
-    applied = 1; term = ofTerm + 1; beat = 0; holder = 2 - sender; attempt = ofHeir; challenger = 0; dead = 0; mark = 0
+    applied = 1; term = ofTerm + 1; beat = 0; holder = 2 - sender; attempt = ofHeir; challenger = 0; dead = 0; mark = 0;
+    MARK_BEAT(0)
+#endif
+#if EXTENDS > 0
+#ifdef VARIANT_1750
+  :: aKind == EXTEND ->
+#else
+  :: aKind == EXTEND && IS_MINE(ofTerm, ofAttempt, NAME(sender)) ->
+#endif
+#ifndef VARIANT_1751
+    beat++;
+#endif
+    applied = 1
 #endif
   :: aKind == EXPIRE && term == ofTerm && beat == ofBeat && holder > 0 ->
     assert(!(LEADS(0) && me[0].term == term) && !(LEADS(1) && me[1].term == term));       /* S11 */
@@ -300,7 +338,8 @@ inline land(aKind, sender, ofTerm, ofBeat, ofAttempt, ofHeir, aMark) {
     assert(term == wasTerm || wasTerm == 0 || attempt != wasAttempt);  /* S3 */
     assert(term != wasTerm || attempt == wasAttempt);
     if
-    :: aKind == RENEW || aKind == RESIGN || aKind == HAND_OVER -> assert(!(settled[sender] == ofTerm && settledSeen[sender]))  /* S10 */
+    :: aKind == RENEW || aKind == RESIGN || aKind == HAND_OVER || aKind == EXTEND ->
+      assert(!(settled[sender] == ofTerm && settledSeen[sender]))  /* S10 */
     :: else
     fi
   :: else
@@ -332,7 +371,7 @@ inline judge(n) {
     :: !applied && IS_MINE(me[n].term, me[n].attempt, NAME(n)) && beat == me[n].beat -> me[n].fate = LANDED
 #else
     :: !applied && (!IS_MINE(me[n].term, me[n].attempt, NAME(n)) || FOREIGN(n)) -> me[n].fate = OVER
-    :: !applied && IS_MINE(me[n].term, me[n].attempt, NAME(n)) && !FOREIGN(n) && beat == me[n].beat -> me[n].fate = LANDED
+    :: !applied && IS_MINE(me[n].term, me[n].attempt, NAME(n)) && !FOREIGN(n) && SHOWS_RENEWAL(n) -> me[n].fate = LANDED
 #endif
 #endif
     :: else -> me[n].fate = UNCLEAR
@@ -507,6 +546,7 @@ inline contend(n) {
   mail(me[n].watchTerm + 1, 0, me[n].bid)
 }
 
+#define YOUNGER(a, b) (a < b -> a : b)
 inline receive(n) {
   if
   :: me[n].request == ACQUIRE && me[n].fate == LANDED ->
@@ -531,6 +571,8 @@ inline receive(n) {
     :: !(me[n].fate == OVER || (me[n].begun && me[n].age >= HOLD(n))) && me[n].fate == LANDED ->
 #ifdef VARIANT_16
       me[n].age = 0;
+#elif EXTENDS > 0
+      me[n].age = YOUNGER(me[n].age, me[n].requestAge);
 #else
       me[n].age = me[n].requestAge;
 #endif
@@ -586,6 +628,12 @@ inline passes(n, newSkew) {
   wasBeat = 0
 }
 inline tick(skewA, skewB) {
+#if EXTENDS > 0
+  if
+  :: backup.term > 0 -> older(backup.age, 1 + (backup.from == 0 -> skewA : skewB) - me[backup.from].skew, NEVER(backup.from))
+  :: else
+  fi;
+#endif
   passes(0, skewA); passes(1, skewB);
   if :: noticeTerm > 0 -> older(noticeAge, 1, LONGEST) :: else fi
 }
@@ -593,6 +641,8 @@ inline tick(skewA, skewB) {
 /* The timer is for exactly this version. tenure.qnt models the keys and their hashes. */
 #ifdef VARIANT_27
 #define NOTICE_FITS true
+#elif EXTENDS > 0 && !defined(VARIANT_1760)
+#define NOTICE_FITS (term == noticeTerm && beat == noticeBeat && attempt == noticeAttempt && markBeat == beat)
 #else
 #define NOTICE_FITS (term == noticeTerm && beat == noticeBeat && attempt == noticeAttempt)
 #endif
@@ -723,6 +773,38 @@ inline makeClone() {
 #define CLONING
 #endif
 
+/*
+ * The backup thread runs whatever its candidate is doing, even after the lease has run out unnoticed. The lease counts
+ * from the later of the two threads' confirmed heartbeats. A lost request or reply is one that stays where it is.
+ */
+#if EXTENDS > 0
+inline noBackup() { backup.from = 0; backup.term = 0; backup.attempt = 0; backup.age = 0; backup.fate = FLYING }
+inline landBackup() { land(EXTEND, backup.from, backup.term, 0, backup.attempt, 0, 0) }
+#ifdef VARIANT_1752
+#define BACKUP_AGE 0
+#else
+#define BACKUP_AGE backup.age
+#endif
+inline hearBackup(n) {
+  if
+  :: me[n].attempt == backup.attempt -> me[n].age = YOUNGER(me[n].age, BACKUP_AGE)
+  :: else
+  fi;
+  noBackup()
+}
+#define BACKING_UP(n) \
+  :: atomic { me[n].begun && !me[n].releasing && extends < EXTENDS && backup.term == 0 -> \
+       d_step { extends++; backup.from = n; backup.term = me[n].term; backup.attempt = me[n].attempt } } \
+  :: atomic { backup.from == n && backup.fate == LANDED -> d_step { hearBackup(n); check() } }
+#define EXTENDING \
+  :: atomic { backup.term > 0 && backup.fate == FLYING -> \
+       d_step { landBackup(); if :: applied -> backup.fate = LANDED :: else -> noBackup() fi; check() } } \
+  :: atomic { backup.term > 0 && faults < FAULTS -> d_step { faults++; landBackup(); check() } }
+#else
+#define BACKING_UP(n)
+#define EXTENDING
+#endif
+
 /* One candidate's steps. */
 #define CANDIDATE(n) \
   :: atomic { AWAKE(n) && STANDBY(n) && IDLE(n) -> d_step { look(n); check() } } \
@@ -732,6 +814,7 @@ inline makeClone() {
        d_step { requests++; land(EXPIRE, n, me[n].watchTerm, me[n].watchBeat, 0, 0, 0); check() } } \
   CHALLENGING(n) \
   PROVING(n) \
+  BACKING_UP(n) \
   :: atomic { !STANDBY(n) && MAY_ASK(n) && !me[n].releasing && (!me[n].begun || HAS_LEASE(n)) -> \
        MAIL_OR_NOT; d_step { me[n].beat++; ask(n, RENEW); mail(me[n].term, me[n].beat, me[n].attempt); DONE } } \
   :: atomic { !STANDBY(n) && IDLE(n) && !me[n].begun && !me[n].releasing && HAS_LEASE(n) -> d_step { begin(n); check() } } \
@@ -781,6 +864,7 @@ end:
   CANDIDATE(1)
   LATE(0)
   LATE(1)
+  EXTENDING
   CLONING
   /* Each clock errs as it may. */
   :: atomic { d_step { tick(0, 0); check() } }

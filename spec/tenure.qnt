@@ -56,7 +56,7 @@ module tenure {
   type Message = {
     id: int, kind: str, from: str,
     office: Office,      // the writer's term; for create and acquire, the term that it wants
-    beat: int,           // renew and resign: the holder's heartbeat counter
+    beat: int,           // renew and resign: the holder's heartbeat counter; extend: its clock when it was sent
     seen: Version,       // acquire, expire, revoke, challenge: the version that the writer read
     lease: int,          // set by create, acquire, and the first renewal after a hand-over; otherwise 0
     to: Challenger,      // hand over: the successor; challenge and withdraw: the challenger
@@ -86,6 +86,7 @@ module tenure {
       if (omitted == 12) r.holder == m.office.holder else and { isMine(r, m.office), r.beat < m.beat, m.known.contains(r.mark) }
     },
     and { m.kind == "handOver", isMine(r, m.office), m.known.contains(r.mark), r.challenger.attempt == m.to.attempt, m.to.attempt > 0 },
+    and { m.kind == "extend", isMine(r, m.office) or omitted == 1750 },
     and { m.kind == "expire", isSame(r, m.seen), r.holder != "" },
     and { m.kind == "revoke", m.seen.holder != "", r.term == m.seen.term, r.holder == m.seen.holder },
     and { m.kind == "revoke", m.seen.holder == "", isSame(r, m.seen), r.holder == "", r.reason == "revoked" },
@@ -116,6 +117,7 @@ module tenure {
       ...r, beat: m.beat, lease: if (m.lease > 0) m.lease else r.lease, mark: m.mark,
       value: if (m.value > 0) m.value else r.value
     }
+    else if (m.kind == "extend") { ...r, beat: if (omitted == 1751) r.beat else r.beat + 1 }
     else if (m.kind == "resign" and omitted == 5) NO_RECORD
     else if (m.kind == "resign") { ...vacated(r, "resigned", m.beat), successor: m.successor, mark: m.mark }
     else if (m.kind == "handOver") {
@@ -147,6 +149,9 @@ module tenure {
   // My term, owner token and id, with a nonce that I did not draw: I have a clone.
   pure def isForeign(mark: int, m: Message): bool = mark != m.mark and not(m.known.contains(mark))
 
+  // Only the nonce shows that a duplicate was applied: an extend can have written the same counter.
+  def showsRenewal(r: Record, m: Message): bool = if (Set(104, 107, 1753).contains(omitted)) r.beat == m.beat else r.mark == m.mark
+
   def fateOf(m: Message, a: Answer): str =
     if (m.kind == "raise") (
       if (a.applied) "landed"
@@ -166,7 +171,7 @@ module tenure {
     else if (m.kind == "renew" and omitted == 35 and a.record.attempt == m.office.attempt and a.record.beat == m.beat) "landed"
     else if (endOf(m.office, a.record) != "") (if (m.kind == "renew") "over" else "landed")
     else if (isForeign(a.record.mark, m) and not(Set(104, 107).contains(omitted))) "cloned"
-    else if (m.kind == "renew" and a.record.beat == m.beat) "landed"
+    else if (m.kind == "renew" and showsRenewal(a.record, m)) "landed"
     else "unclear"
 
   // ------------------------------------------------------------------------------------------------------------------
@@ -247,6 +252,9 @@ module tenure {
     }
   }
 
+  // The lease counts from the later of the two threads' confirmed heartbeats.
+  pure def prolonged(me: Candidate, sent: int): Candidate = if (sent > me.stamp) { ...me, stamp: sent } else me
+
   // Processes a reply.
   def afterAnswer(proc: str, me: Candidate, m: Message, a: Answer, now: int): Candidate = {
     val fate = fateOf(m, a)
@@ -263,7 +271,7 @@ module tenure {
       // A reply after the deadline does not revive the term.
       else if (me.begun and not(hasLease(me, now))) forgotten(me)
       else if (fate == "landed") {
-        ...listening, stamp: if (omitted == 16) now else me.at, handed: false, heir: a.record.challenger,
+        ...prolonged(listening, if (omitted == 16) now else me.at), handed: false, heir: a.record.challenger,
         known: if (omitted == 110) Set(m.mark) else Set(a.record.mark),
         landed: if (m.value > me.landed) m.value else me.landed, proved: me.proved or m.id >= me.clonedAt
       }
@@ -422,6 +430,12 @@ module tenure {
     }
   }
 
+  // The backup thread's heartbeat. It is sent whatever the candidate is doing, even if the lease has run out unnoticed.
+  action extend(proc: str): bool = {
+    val me = candidate.get(proc)
+    all { me.begun, not(me.releasing), post({ ...NO_MESSAGE, kind: "extend", from: proc, office: me.office, beat: clock(proc) }) }
+  }
+
   // The fence is raised before the work starts.
   action raise(proc: str): bool = {
     val me = candidate.get(proc)
@@ -534,7 +548,9 @@ module tenure {
       record' = newRecord, was' = record, fence' = newFence,
       belongs' = if (belongs.keys().contains(newRecord.term)) belongs else belongs.put(newRecord.term, newRecord.attempt),
       candidate' =
-        if (not(isAwaited)) waiting
+        if (m.kind == "extend" and applied and reply != "lost" and waiting.get(m.from).office == m.office)
+          waiting.set(m.from, prolonged(waiting.get(m.from), m.beat))
+        else if (not(isAwaited)) waiting
         else if (isHeard) waiting.set(m.from, afterAnswer(m.from, waiting.get(m.from), m, answer, clock(m.from)))
         else waiting.set(m.from, { ...waiting.get(m.from), isAnswered: true, answer: answer }),
       notices' = mailed,
@@ -722,6 +738,12 @@ module tenure {
     }
   }
 
+  // The steps of a job, whose leader has a backup thread.
+  action stepWithBackup = {
+    nondet proc = started.oneOf()
+    any { step, step, step, extend(proc), disturbed }
+  }
+
   // ------------------------------------------------------------------------------------------------------------------
   // The invariants.
 
@@ -775,7 +797,7 @@ module tenure {
   // A released term is never led again, and none of its writes succeeds once the release was acknowledged.
   val S10 = and {
     settled.forall(s => leads(s.proc) implies candidate.get(s.proc).office.term != s.term),
-    not(last.afterEnd and last.answer.applied and Set("renew", "resign", "handOver").contains(last.message.kind))
+    not(last.afterEnd and last.answer.applied and Set("renew", "extend", "resign", "handOver").contains(last.message.kind))
   }
 
   // An expiry timer never ends a lease that its holder can still rely on.
@@ -820,6 +842,8 @@ module tenure {
   val sawWonWhileLeaving = last.message.kind == "withdraw" and last.fate == "won"
   val sawTwoChallenges = CANDIDATES.exists(proc => challengesOf(candidate.get(proc)).size() >= 2)
   val sawOperatorCorrected = last.message.kind == "challenge" and was.challenger.id == "operator" and last.answer.applied
+  val sawExtend = last.message.kind == "extend" and last.answer.applied
+  val sawExtendRefused = last.message.kind == "extend" and not(last.answer.applied)
   val sawProclaimed = last.message.kind == "renew" and last.answer.applied and was.value > 0 and record.value > was.value
 
 }

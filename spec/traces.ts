@@ -2,7 +2,7 @@
 import { mkdtemp, readdir, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { MODEL, moduleOf, quint, STEPS, simulation } from './quint.js';
+import { MODEL, moduleOf, quint, simulation } from './quint.js';
 
 export interface ModelRecord {
   readonly term: number;
@@ -96,13 +96,14 @@ export async function makeTraces(options: {
   traces: number;
   seed: number;
   variants?: readonly number[];
+  step?: string;
 }): Promise<Trace[]> {
   const folder = await mkdtemp(join(tmpdir(), 'tenure-traces-'));
   try {
-    const { variants, traces, seed } = options;
+    const { variants, traces, seed, step } = options;
     const model = variants === undefined ? [MODEL, '--main=good'] : [await moduleOf(variants, folder), '--main=only'];
     const itf = ['--mbt', `--n-traces=${traces}`, '--out-itf', join(folder, 'trace_{seq}.itf.json')];
-    const { output } = await quint('run', ...model, ...simulation(seed, traces, STEPS), ...itf);
+    const { output } = await quint('run', ...model, ...simulation(seed, traces, step), ...itf);
     const files = (await readdir(folder)).filter((file) => file.endsWith('.itf.json')).sort();
     if (files.length < traces)
       throw new Error(`quint made ${files.length} of ${traces} traces:\n${output.slice(-2_000)}`);

@@ -16,6 +16,7 @@ import type {
   Reply,
   ResignWrite,
   RevokeWrite,
+  TermOwnership,
   WithdrawWrite,
 } from '../../lease/store.js';
 import type { SimulatedHost } from '../kernel/machine.js';
@@ -73,6 +74,10 @@ export class SimulatedStore implements LeaseStore {
   renew(write: RenewWrite, options?: CallOptions): Promise<Reply> {
     this.watch?.succession.renews();
     return this.#write('renew', options, () => this.#table.renew(write));
+  }
+
+  extend(ownership: TermOwnership, at: number): Promise<Reply> {
+    return this.#write('renew', undefined, () => this.#table.extend(ownership, at));
   }
 
   resign(write: ResignWrite, options?: CallOptions): Promise<Reply> {

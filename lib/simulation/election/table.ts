@@ -130,6 +130,12 @@ export class Table {
     });
   }
 
+  extend(ownership: TermOwnership, at: number): Reply {
+    return this.update((r) =>
+      ofTerm(r, ownership) ? { ...r, beat: r.beat + 1, renewedAt: at, transition: undefined } : undefined,
+    );
+  }
+
   resign({ office, marks, beat, at, successor, expired, answers }: ResignWrite): Reply {
     return this.update((r) =>
       mine(r, office, marks) &&

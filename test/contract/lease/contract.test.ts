@@ -351,6 +351,48 @@ const contract =
       });
     });
 
+    describe('extend', () => {
+      test('increments the beat with each delivery, and keeps the nonce and the challenge', async () => {
+        const store = fresh();
+        const { transition: _, ...kept } = await stage.challenged();
+        for (const beat of [1, 2]) {
+          const record = { ...kept, beat, renewedAt: AT + beat };
+          expect(await store.extend(a, AT + beat)).toEqual({ applied: true, record });
+        }
+      });
+
+      test("voids a takeover of the earlier version, and lets the holder's writes pass with a higher beat", async () => {
+        const store = fresh();
+        const seen = await stage.held();
+        await store.extend(a, AT);
+        const takeover = { seen, office: ownershipOf('b', 2), declare: TERM_SETTINGS, at: AT };
+        expect(await store.acquire(takeover)).toMatchObject({ applied: false });
+        expect(await store.expire({ seen, at: AT })).toMatchObject({ applied: false });
+        expect(await store.renew({ ...by(a), beat: 1, at: AT })).toMatchObject({ applied: false });
+        expect(await store.renew({ ...by(a), beat: 2, at: AT })).toMatchObject({ applied: true });
+      });
+
+      test.each([
+        ['another term', { ...a, term: 2 }],
+        ['another holder', { ...a, holder: 'b' }],
+        ['another owner token', { ...a, attempt: 'b-1' }],
+      ])('is rejected for %s', async (_, ownership) => {
+        const store = fresh();
+        const seen = await stage.held();
+        expect(await store.extend(ownership, AT)).toEqual({ applied: false, record: seen });
+      });
+
+      test.each(['resigned', 'revoked'] as const)('does not revive a term that was %s', async (end) => {
+        const store = fresh();
+        const seen = await stage[end]();
+        expect(await store.extend(a, AT)).toEqual({ applied: false, record: seen });
+      });
+
+      test('creates no record', async () => {
+        expect(await fresh().extend(a, AT)).toEqual({ applied: false, record: undefined });
+      });
+    });
+
     describe('bury', () => {
       test('releases immediately, whatever the beat', async () => {
         const store = fresh();

@@ -111,6 +111,7 @@ const WRITES: [string, Item, (store: LeaseStore) => Promise<unknown>][] = [
   ['renew', HELD, (store) => store.renew({ ...by(office), beat: 1, at: AT })],
   ['declare', HELD, (store) => store.renew({ ...by(office), beat: 1, at: AT, declare: TERM_SETTINGS })],
   ['proclaim', HELD, (store) => store.renew({ ...by(office), beat: 1, at: AT, proclaim: { value: 1 } })],
+  ['extend', HELD, (store) => store.extend(office, AT)],
   ['resign', HELD, (store) => store.resign({ ...by(office), beat: 1, at: AT })],
   [
     'handOver',

@@ -4,8 +4,9 @@
  */
 import fc from 'fast-check';
 import { expect, inject, test } from 'vitest';
+import type { DynamoLeaseStore } from '../../../lib/lease/dynamodb.js';
 import { compareVersions, type LeaseRecord, versionKey } from '../../../lib/lease/record.js';
-import type { LeaseStore, Reply, TermOwnership } from '../../../lib/lease/store.js';
+import type { Reply, TermOwnership } from '../../../lib/lease/store.js';
 import { AT, by, challengerOf, LeaseFixture, TERM_SETTINGS } from '../../support/lease.js';
 import { freshTable } from '../../support/table.js';
 
@@ -30,13 +31,13 @@ class Actor {
 
 const KINDS = [
   ...['look', 'look', 'create', 'acquire', 'acquire', 'renew', 'renew', 'repeat', 'resign'],
-  ...['expire', 'revoke', 'dead', 'challenge', 'withdraw', 'handOver'],
+  ...['expire', 'revoke', 'dead', 'challenge', 'withdraw', 'handOver', 'extend'],
 ] as const;
 const step = fc.record({ actor: fc.nat(2), kind: fc.constantFrom(...KINDS), number: fc.nat(3) });
 type Step = typeof step extends fc.Arbitrary<infer T> ? T : never;
 
 /** Performs a step based on the actor's state; undefined if it has read nothing yet. */
-async function act(store: LeaseStore, actor: Actor, { kind, number }: Step): Promise<Reply | undefined> {
+async function act(store: DynamoLeaseStore, actor: Actor, { kind, number }: Step): Promise<Reply | undefined> {
   const { id, seen, office } = actor;
   const at = AT;
   switch (kind) {
@@ -61,6 +62,8 @@ async function act(store: LeaseStore, actor: Actor, { kind, number }: Step): Pro
       if (office === undefined) return undefined;
       if (kind === 'renew') actor.beat += 1 + number;
       return store.renew({ ...by(office), beat: Math.max(0, actor.beat - (kind === 'repeat' ? number : 0)), at });
+    case 'extend':
+      return office && store.extend(office, at);
     case 'resign':
       if (office === undefined) return undefined;
       actor.beat += 1;
@@ -96,6 +99,11 @@ function check(before: LeaseRecord | undefined, kind: Step['kind'], reply: Reply
     return;
   }
   if (before !== undefined) expect(compareVersions(record!, before), 'versions increase (S4, S7)').toBeGreaterThan(0);
+  if (kind === 'extend') {
+    const { transition: _, ...kept } = before!;
+    expect(kept.holder, 'only a held lease is extended').toBeDefined();
+    expect(record, 'an extend changes only the beat').toEqual({ ...kept, beat: kept.beat + 1 });
+  }
   if (before?.attempt !== record!.attempt && before !== undefined) {
     expect(record!.term, 'a new owner token means a later term (S3)').toBeGreaterThan(before.term);
   }

@@ -20,6 +20,7 @@ const LIFE_CYCLE: [string, (store: LeaseStore) => Promise<unknown>][] = [
   ['raise', (store) => store.raise({ term: 1, attempt: 'a-1', mark: 'm' })],
   ['renew', (store) => store.renew({ ...by(ownershipOf('a')), beat: 1, at: AT })],
   ['proclaim', (store) => store.renew({ ...by(ownershipOf('a')), beat: 2, at: AT, proclaim: { value: 2 } })],
+  ['extend', (store) => store.extend(ownershipOf('a'), AT)],
   ['challenge', (store) => store.challenge({ term: 1, holder: 'a', challenger: challengerOf('c') })],
   ['withdraw', (store) => store.withdraw({ attempt: 'challenge-c' })],
   ['challenge again', (store) => store.challenge({ term: 1, holder: 'a', challenger: challengerOf('c') })],

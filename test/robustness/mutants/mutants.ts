@@ -3,6 +3,7 @@
  * numbers belonged to bugs that the code no longer has a place for.
  */
 
+import { BACKUP_MUTANTS } from './backup.js';
 import { CANDIDATE_MUTANTS } from './candidate.js';
 import { CELL_MUTANTS } from './cell.js';
 import { MAINTENANCE_MUTANTS } from './cell-maintenance.js';
@@ -35,6 +36,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...HOLDER_MUTANTS,
   ...CANDIDATE_MUTANTS,
   ...GUARDIAN_MUTANTS,
+  ...BACKUP_MUTANTS,
   ...PROOF_MUTANTS,
   ...SLOW_MUTANTS,
   ...CLUSTER_MUTANTS,

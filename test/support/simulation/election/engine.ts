@@ -14,7 +14,6 @@ import { Fence } from '../../../../lib/election/fence.js';
 import { DynamoLeaseStore } from '../../../../lib/lease/dynamodb.js';
 import { electionKeys } from '../../../../lib/lease/key.js';
 import type { LeaseRecord } from '../../../../lib/lease/record.js';
-import type { LeaseStore } from '../../../../lib/lease/store.js';
 import { engineClient } from '../../../../lib/local/engine/client.js';
 import { SimulatedStore } from '../../../../lib/simulation/election/store.js';
 import { Table } from '../../../../lib/simulation/election/table.js';
@@ -24,6 +23,8 @@ import { CALM } from './scenarios.js';
 
 /** The number of elections, which run concurrently with independent histories. */
 const SIDE_BY_SIDE = 16;
+/** The number of further elections, whose holders have a backup thread. */
+const WITH_BACKUP = 2;
 const HOLDERS = ['a', 'b', 'c'];
 
 /**
@@ -42,8 +43,8 @@ export async function differences(options: {
   try {
     await createTable({ client, tableName, stream: false });
     const each = Math.ceil(options.operations / SIDE_BY_SIDE);
-    const histories = Array.from({ length: SIDE_BY_SIDE }, (_, index) =>
-      compare(client, tableName, `election-${index}`, each, new SeededRandom(options.seed * 1_000 + index)),
+    const histories = Array.from({ length: SIDE_BY_SIDE + WITH_BACKUP }, (_, index) =>
+      compare(client, tableName, index, each, new SeededRandom(options.seed * 1_000 + index)),
     );
     found.push(
       ...(await Promise.all(histories)).flat(),
@@ -59,10 +60,11 @@ export async function differences(options: {
 async function compare(
   client: DynamoDBClient,
   tableName: string,
-  name: string,
+  index: number,
   operations: number,
   random: SeededRandom,
 ) {
+  const name = `election-${index}`;
   const world = new Scheduler(new SeededRandom(1));
   const table = new Table(world, () => {});
   const network = { world, table, settings: CALM, ceased: { faults: true }, injected: {} };
@@ -72,7 +74,7 @@ async function compare(
   const past: LeaseRecord[] = [];
   const found: string[] = [];
   for (let n = 0; n < operations && found.length === 0; n += 1) {
-    const { what, send } = operation(random, table.record, past, n);
+    const { what, send } = operation(random, table.record, past, n, index >= SIDE_BY_SIDE);
     const answer = send(simulated);
     await world.runUntil(world.now + 100, () => {});
     const [here, there] = [await answer, await send(real)];
@@ -97,7 +99,7 @@ function flat(value: unknown, names: Record<string, true> = {}): Record<string, 
   return names;
 }
 
-type Send = (store: LeaseStore) => Promise<unknown>;
+type Send = (store: SimulatedStore | DynamoLeaseStore) => Promise<unknown>;
 
 /** One random operation, by the current holder, a former holder, a challenger or a stranger. */
 function operation(
@@ -105,6 +107,7 @@ function operation(
   now: LeaseRecord | undefined,
   past: readonly LeaseRecord[],
   n: number,
+  hasBackup: boolean,
 ): { what: string; send: Send } {
   const at = 1_800_000_000_000 + n;
   const seen = random.withProbability(0.7) ? now : past.length > 0 ? random.pick(past) : now;
@@ -135,6 +138,7 @@ function operation(
   };
   const to = random.pick([undefined, ...HOLDERS]);
   const fresh = { ...challenger, attempt: `c${n}`, rank: random.pick([1, 5, 100]), ...(to !== undefined && { to }) };
+  if (hasBackup && random.withProbability(0.3)) return { what: 'extend', send: (s) => s.extend(mine, at) };
   const choices: [string, Send][] = [
     ['read', (s) => s.read()],
     ['create', (s) => s.create({ office: { ...next, term: 1 }, declare, at })],

@@ -3,6 +3,7 @@
  * fault at one moment, and returns the violations.
  */
 import type { Scenario } from './directed.js';
+import { BACKUP } from './scenarios-backup.js';
 import { CAMPAIGNING } from './scenarios-campaigning.js';
 import { CHALLENGES } from './scenarios-challenges.js';
 import { GUARDIAN } from './scenarios-guardian.js';
@@ -20,6 +21,7 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = Object.fromEntries(
   ...CHALLENGES,
   ...TIMERS,
   ...GUARDIAN,
+  ...BACKUP,
   ...WAKING,
   ...SLOW,
   ...PARTIAL,
