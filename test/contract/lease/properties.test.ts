@@ -31,10 +31,9 @@ class Actor {
 
 const KINDS = [
   ...['look', 'look', 'create', 'acquire', 'acquire', 'renew', 'renew', 'repeat', 'resign'],
-  ...['expire', 'revoke', 'dead', 'challenge', 'withdraw', 'handOver', 'extend'],
+  ...['expire', 'revoke', 'dead', 'challenge', 'withdraw', 'handOver'],
 ] as const;
-const step = fc.record({ actor: fc.nat(2), kind: fc.constantFrom(...KINDS), number: fc.nat(3) });
-type Step = typeof step extends fc.Arbitrary<infer T> ? T : never;
+type Step = { actor: number; kind: string; number: number };
 
 /** Performs a step based on the actor's state; undefined if it has read nothing yet. */
 async function act(store: DynamoLeaseStore, actor: Actor, { kind, number }: Step): Promise<Reply | undefined> {
@@ -112,7 +111,9 @@ function check(before: LeaseRecord | undefined, kind: Step['kind'], reply: Reply
   attempts.set(record!.term, known);
 }
 
-test(`${RUNS} random histories`, async () => {
+/** Checks random histories of these kinds of step, and returns the kinds that were applied. */
+async function appliedIn(runs: number, kinds: readonly string[]): Promise<string[]> {
+  const step = fc.record({ actor: fc.nat(2), kind: fc.constantFrom(...kinds), number: fc.nat(3) });
   const { dynoxide, main } = inject('engines');
   const table = await freshTable(dynoxide.endpoint ?? main.endpoint);
   const done = new Map<string, number>();
@@ -134,10 +135,18 @@ test(`${RUNS} random histories`, async () => {
       }
       expect(await stage.store.read()).toEqual(record);
     }),
-    { numRuns: RUNS, seed, verbose: 1 }, // a failure prints seed, path and the shortest history
+    { numRuns: runs, seed, verbose: 1 }, // a failure prints seed, path and the shortest history
   );
+  return [...done.keys()].sort();
+}
+
+test(`${RUNS} random histories`, async () => {
   // A kind of write that is never applied would be untested.
-  expect([...done.keys()].sort()).toEqual(
+  expect(await appliedIn(RUNS, KINDS)).toEqual(
     [...new Set(KINDS)].filter((kind) => kind !== 'look' && kind !== 'repeat').sort(),
   );
+});
+
+test('random histories in which holders have a backup thread', async () => {
+  expect(await appliedIn(RUNS / 10, [...KINDS, ...Array(5).fill('extend')])).toContain('extend');
 });
