@@ -78,7 +78,7 @@ export const TASK_OUTCOME_MUTANTS: readonly Mutant[] = [
     number: 902,
     name: 'a start that an outage ends is counted',
     breaks: 'no loss is counted',
-    patches: [runningClaim('no: undefined', "no: 'unknown block'")],
+    patches: [runningClaim('leaseMs, this.#startedAt);', "leaseMs, this.#startedAt) ?? 'unknown block';")],
     by: { scenario: 'outages make no task a suspect' },
   },
   {

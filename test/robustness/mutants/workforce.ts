@@ -218,7 +218,7 @@ export const WORKFORCE_MUTANTS: readonly Mutant[] = [
     number: 193,
     name: 'an open task has a TTL',
     breaks: 'L7',
-    patches: [tasks("state: 'open', token: 0,", "state: 'open', expiresAt: 1, token: 0,")],
+    patches: [tasks('    token: 0,', '    token: 0, expiresAt: 1,')],
     by: ANSWERS,
   },
   {
