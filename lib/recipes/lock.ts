@@ -134,7 +134,7 @@ export class Lock<L extends Lease = FencedLease> {
     try {
       const { enclose = (_grant, call) => call() } = this.#sharing;
       result = await enclose(grant, () => work(lease));
-      lost = lossOf(grant);
+      if (throwIfLost) lost = lossOf(grant);
     } finally {
       await lease.release();
     }

@@ -34,10 +34,14 @@ export function grantContainer(role: IRole, { definition, cluster }: ContainerTa
 function acknowledgeRevisions(role: IRole, arn: string): void {
   role.node.addValidation({
     validate: () => {
-      Validations.of(role).acknowledge({
-        id: `AwsSolutions-IAM5[Resource::${nagText(Stack.of(role).resolve(arn))}]`,
-        reason: 'The wildcard is the revision of one family of task definitions. Each new image has a new revision.',
-      });
+      const id = `AwsSolutions-IAM5[Resource::${nagText(Stack.of(role).resolve(arn))}]`;
+      const reason =
+        'The wildcard is the revision of one family of task definitions. Each new image has a new revision.';
+      try {
+        Validations.of(role).acknowledge({ id, reason });
+      } catch {
+        // Older versions of CDK refuse an id with a second `::`. Only cdk-nag needs the acknowledgement.
+      }
       return [];
     },
   });

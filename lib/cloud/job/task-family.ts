@@ -7,17 +7,16 @@ import { Annotations, CfnOutput, Fn, Lazy, Names, Stack, Token } from 'aws-cdk-l
 import type { Construct } from 'constructs';
 import { afterAspects, stageOf } from '../shared/after-aspects.js';
 import { show } from '../shared/errors.js';
-import { propertiesOf } from '../shared/resolving.js';
 import { deployedWith } from '../shared/stack-links.js';
 
 const OUTPUT_ID = 'TenureFamily';
 
 /** The family, as a value for the job's stack. */
 export function familyInOtherStack(job: Construct, taskDefinition: TaskDefinition): string {
-  let family = portableFamily(taskDefinition, taskDefinition.family);
+  let family = portableFamily(taskDefinition);
   // An aspect or an escape hatch may still change it.
   afterAspects(job, () => {
-    family = portableFamily(taskDefinition, familyOf(taskDefinition));
+    family = portableFamily(taskDefinition);
   });
   // CDK allows no dependency between stages.
   if (stageOf(job) === stageOf(taskDefinition)) {
@@ -33,14 +32,18 @@ export function familyInOtherStack(job: Construct, taskDefinition: TaskDefinitio
   return Lazy.uncachedString({ produce: () => family });
 }
 
-/** The family with its overrides. Call it only after the aspects, because it resolves the resource. */
+/** Reads the override directly. Resolving the resource would freeze its containers, and its references to other stacks. */
 function familyOf(taskDefinition: TaskDefinition): string {
-  const { Family } = propertiesOf(taskDefinition.node.defaultChild as CfnTaskDefinition);
-  return Token.asString(Family ?? taskDefinition.family);
+  const resource = taskDefinition.node.defaultChild as CfnTaskDefinition;
+  const { rawOverrides } = resource as unknown as { rawOverrides?: { Properties?: { Family?: unknown } } };
+  const { Family } = { Family: resource.family as unknown, ...rawOverrides?.Properties };
+  // Without one, CloudFormation chooses the family. The ARN ends in `/FAMILY:REVISION`.
+  return Token.asString(Family ?? Fn.select(0, Fn.split(':', Fn.select(1, Fn.split('/', resource.ref)))));
 }
 
 /** A token such as `Aws.STACK_NAME` has another value in the job's stack, so its own stack evaluates and exports it. */
-function portableFamily(taskDefinition: TaskDefinition, value: string): string {
+function portableFamily(taskDefinition: TaskDefinition): string {
+  const value = familyOf(taskDefinition);
   if (!Token.isUnresolved(value)) return value;
   const exportName = `${deployedWith(taskDefinition).stackName}:Family${taskDefinition.node.addr}`;
   const existing = taskDefinition.node.tryFindChild(OUTPUT_ID) as CfnOutput | undefined;
@@ -52,7 +55,7 @@ function portableFamily(taskDefinition: TaskDefinition, value: string): string {
 /** Synthesis cannot see what is deployed. This is no warning, so that `--strict` accepts a new app. */
 function explainUpgrade(job: Construct, taskDefinition: TaskDefinition): void {
   const [jobs, app] = [job, taskDefinition].map((one) => deployedWith(one).node.path);
-  const step = Token.isUnresolved(taskDefinition.family)
+  const step = Token.isUnresolved(familyOf(taskDefinition))
     ? 'keep those exports for one deployment: see "Upgrading" in docs/elections/container-job.md'
     : `run \`cdk deploy --exclusively ${jobs}\` once, and then deploy as usual`;
   Annotations.of(job).addInfoV2(
@@ -69,7 +72,7 @@ function warnOfSharing(job: Construct, taskDefinition: TaskDefinition): void {
   const namesake = job.node.root.node
     .findAll()
     .filter((other): other is TaskDefinition => other instanceof TaskDefinition && other !== taskDefinition)
-    .find((other) => other.family === family && Stack.of(other).environment === stack.environment);
+    .find((other) => familyOf(other) === family && Stack.of(other).environment === stack.environment);
   // The default family comes from the construct path, and so ignores a `stackName` that tells deployments apart.
   const ignoresStackName =
     family === Names.uniqueId(taskDefinition) &&

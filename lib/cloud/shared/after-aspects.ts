@@ -52,7 +52,9 @@ function runSteps(stage: IConstruct): void {
 
 function whenSettled(stage: IConstruct, run: () => void): void {
   const before = constructsOf(stage);
-  const marker = new Construct(before.at(-1)!, 'TenureMarker');
+  // A single pass would not reach a new child of the stage. Otherwise that is safer: an aspect may remove the last construct.
+  const scope = isSinglePass(stage) ? before.at(-1)! : stage;
+  const marker = new Construct(scope, `TenureMarker${scope.node.children.length}`);
   const known = new Set([...before, marker]);
   const finish = () => {
     marker.node.scope!.node.tryRemoveChild(marker.node.id);

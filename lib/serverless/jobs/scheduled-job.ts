@@ -63,7 +63,7 @@ const logger = loggerOf('job');
  * then renews the lease.
  *
  * If another tick comes in time for the firing, a try starts only in the first 5% of an invocation, or its first 2 seconds,
- * and is otherwise left to that tick. If none does, or without `everyMinute`, a retry starts if it has a third of the
+ * and is otherwise left to that tick. If none does, it may start in the first minute. After that, or without `everyMinute`, a retry starts if it has a third of the
  * invocation's time, and as much as the longest try before it took. Otherwise the invocation fails, and Lambda may retry it.
  * A try with `timeoutMs` starts whenever that much time is left.
  *

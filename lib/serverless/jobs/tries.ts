@@ -87,9 +87,10 @@ export class JobTries {
     const leftMs = this.context.getRemainingTimeInMillis() - marginMs;
     const { timeoutMs = Number.POSITIVE_INFINITY } = this.job;
     if (leftMs >= timeoutMs) return false;
-    if (this.#hasNextTick(at)) {
-      return totalMs - leftMs - this.#requestsMs > Math.max(MIN_START_MS, this.#leftMs * START_FRACTION);
-    }
+    const usedMs = totalMs - leftMs - this.#requestsMs;
+    if (this.#hasNextTick(at)) return usedMs > Math.max(MIN_START_MS, this.#leftMs * START_FRACTION);
+    // The next tick is for a later firing, so a short try is better than none.
+    if (this.isTicked && usedMs <= TICK_MS) return false;
     return this.count > 0 && leftMs < Math.max(this.#longestTryMs, totalMs * MIN_RETRY_FRACTION);
   }
 

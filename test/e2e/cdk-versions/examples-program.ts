@@ -13,7 +13,7 @@ import { ManagedPolicy } from 'aws-cdk-lib/aws-iam';
 import { Key } from 'aws-cdk-lib/aws-kms';
 import { Secret as StoredSecret } from 'aws-cdk-lib/aws-secretsmanager';
 import { Topic } from 'aws-cdk-lib/aws-sns';
-import { ServerlessElection } from 'tenure/cloud';
+import { ScheduledJob, ServerlessElection } from 'tenure/cloud';
 import * as elections from '../../../examples/cdk-app.js';
 import { OrdersStack } from '../../../examples/ecs-service/stack.js';
 import { withEtcd } from '../../../examples/etcd/stack.js';
@@ -52,6 +52,8 @@ function addElections(app: App): void {
   elections.threeRegions(new Stack(app, 'Global', { env }));
 
   const { stack, vpc, cluster, service } = serviceStack(app, 'Platform');
+  const work = { taskDefinition: service.taskDefinition, cluster, containerName: 'app' };
+  new ScheduledJob(new Stack(app, 'Jobs', { env }), 'Cleanup', { job: 'cleanup', work, schedule: '@daily' });
   const table = new TableV2(stack, 'Table', {
     partitionKey: { name: 'pk', type: AttributeType.STRING },
     sortKey: { name: 'sk', type: AttributeType.STRING },

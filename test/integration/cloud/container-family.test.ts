@@ -1,8 +1,8 @@
 /** A container job whose task definition is in another stack, or is registered outside the app. */
-import { type App, Aspects, Aws, NestedStack, Stack, Stage } from 'aws-cdk-lib';
+import { type App, Aspects, Aws, CfnOutput, NestedStack, Stack, Stage } from 'aws-cdk-lib';
 import { Annotations, Match, Template } from 'aws-cdk-lib/assertions';
 import { CfnTaskDefinition, Cluster, NetworkMode } from 'aws-cdk-lib/aws-ecs';
-import { Role } from 'aws-cdk-lib/aws-iam';
+import { AccountRootPrincipal, Role } from 'aws-cdk-lib/aws-iam';
 import { AwsSolutionsChecks } from 'cdk-nag';
 import { expect, test } from 'vitest';
 import type { ContainerFamilyWork } from '../../../lib/cloud/index.js';
@@ -63,6 +63,30 @@ test('a family that is a token has the value of its own stack', () => {
   const { shop, jobs } = twoStacks(`${Aws.STACK_NAME}-task`);
   const { launch, mayRun } = deployed(shop, jobs);
   expect([launch.taskDefinition, mayRun('Shop-task:1'), mayRun('Jobs-task:1')]).toEqual(['Shop-task', true, false]);
+});
+
+test("a family that CloudFormation chooses is taken from the revision's ARN", () => {
+  const { shop, taskDefinition } = twoStacks();
+  (taskDefinition.node.defaultChild as CfnTaskDefinition).addPropertyDeletionOverride('Family');
+  expect(outputsOf(shop)).toMatch(/TenureFamily.*Fn::Split.*"Ref":"Task/);
+});
+
+test('a family may refer to a third stack', () => {
+  const app = makeApp();
+  const { clusterName } = new Cluster(new Stack(app, 'Platform'), 'Shared');
+  expect(outputsOf(twoStacks(`${clusterName}-shop`, app).shop)).toMatch(/TenureFamily.*Fn::ImportValue":"Platform:/);
+});
+
+test("the job follows an aspect although another removes its stage's last construct", () => {
+  const stage = new Stage(makeApp(), 'Prod');
+  const { jobs, taskDefinition } = twoStacks('shop', stage as App);
+  const last = new Stack(stage, 'Web');
+  new Role(last, 'Kept', { assumedBy: new AccountRootPrincipal() });
+  new CfnOutput(last, 'Url', { value: 'x' });
+  Aspects.of(last).add({ visit: () => void last.node.tryRemoveChild('Url') });
+  const resource = taskDefinition.node.defaultChild as CfnTaskDefinition;
+  Aspects.of(resource).add({ visit: () => resource.addPropertyOverride('Family', 'renamed') });
+  expect(deployed(jobs).launch.taskDefinition).toBe('renamed');
 });
 
 test('the job follows an aspect that overrides the family', () => {

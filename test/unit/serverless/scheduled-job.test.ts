@@ -298,6 +298,11 @@ describe('the time of a try', () => {
     expect(job).toHaveBeenCalledTimes(5);
   });
 
+  test("a firing's last tick retries with less time than the failed try took", async () => {
+    await tick(fn.environment(failsAfter(25_000), { ...TWICE, cron: '10,11 * * * *' }, { timeoutMs: 50_000 }), 9, 10);
+    expect(starts).toEqual([10, 10]);
+  });
+
   test('a try that outlasts the last tick of its firing is retried at once', async () => {
     await tick(fn.environment(failsAfter(70_000), { ...TWICE, cron: '10,12 * * * *' }), 9, 10);
     expect(starts).toEqual([10, 11]);
