@@ -2,7 +2,6 @@
 import { givenTask, SupervisorChannel } from '../../../lib/local/process/supervisor-channel.js';
 
 const channel = new SupervisorChannel<unknown, string>();
-channel.report({ task: givenTask(), engine: process.env.AWS_ENDPOINT_URL_DYNAMODB, mark: process.env.MARK });
 channel.onCommand((command) => {
   if (command === 'crash') {
     console.error('about to crash');
@@ -15,3 +14,5 @@ channel.onTerminate(() => {
   channel.report('ending');
   channel.close();
 });
+// Last, because a test may send SIGTERM as soon as it has this report.
+channel.report({ task: givenTask(), engine: process.env.AWS_ENDPOINT_URL_DYNAMODB, mark: process.env.MARK });
