@@ -23,9 +23,9 @@ export class LocalLock {
   readonly waiters = new Set<Waiter>();
   readonly held = new Set<Grant>();
   /** When this process last released the lock, in monotonic ms. */
-  releasedAt: number | undefined;
+  releasedAt?: number | undefined;
   /** The holders that any of the callers last found in its way. */
-  holders: readonly Holder[] | undefined;
+  holders?: readonly Holder[] | undefined;
   /** For a read lock: the lease that the readers share, and when they last found no writer, in monotonic ms. */
   reading: { readonly share: ReadShare; readonly clearAt: number } | undefined;
   /** The monotonic times at which the current run of acquisitions began, and at which a pause would end it. */

@@ -17,7 +17,7 @@ import { canExpire, lockTableOf, mayHaveExpired } from './expiry.js';
 import { refusedReleases } from './lease.js';
 import type { PermitKeys } from './lock-keys.js';
 import { type Sighting, sightingsOf } from './sightings.js';
-import { pollUntil, type Waiter } from './waiting.js';
+import { noteHolders, pollUntil, type Waiter } from './waiting.js';
 
 /** One permit. Taking it is winning an election, with the same candidate, writes and clocks. */
 export class Permit {
@@ -140,7 +140,7 @@ export async function takeAny(
     const seen = await poll();
     polls += 1;
     const free = seen.filter(({ record, hasExpired }) => !isHeld(record) || hasExpired);
-    waiting.blockedBy(free.length > 0 ? [] : seen.map(({ record }) => record!));
+    noteHolders(waiting, free.length > 0 ? [] : seen.map(({ record }) => record!));
     // An operator revoked these. A candidate for one first waits for its lease to run out.
     const revoked = seen.filter(({ record }) => record !== undefined && record.holder === undefined);
     const open = free.length > 0 ? free : revoked;

@@ -16,7 +16,7 @@ import { Lock } from './lock.js';
 import { lockTitle, readerKeys, readersPlace, writerKeys } from './lock-keys.js';
 import { isHeld, Permit, type SeenPermit, takeAny } from './permit.js';
 import { enclosingReads, ReadShare } from './read-share.js';
-import { pollUntil, Waiter } from './waiting.js';
+import { noteHolders, pollUntil, Waiter } from './waiting.js';
 
 /** Readers pick a permit at random from at least this many, to make collisions unlikely. */
 const MIN_FREE_PERMITS = 8;
@@ -158,7 +158,7 @@ export class ReadWriteLock {
     return pollUntil(this.#context, waiting, async () => {
       const { seen, isClear } = await this.#readWriter();
       const { record } = seen;
-      waiting.blockedBy(isHeld(record) ? [record] : []);
+      noteHolders(waiting, isHeld(record) ? [record] : []);
       if (isClear) return true;
       if (record?.holder !== undefined && !seen.hasExpired) {
         return waiting.isOver([[this.#writer, record]]) ? undefined : 'wait';
@@ -189,7 +189,10 @@ export class ReadWriteLock {
         const now = seen.hasExpired ? await this.#free(seen, waiting) : seen.record;
         if (isHeld(now)) left.push([seen.permit, now]);
       }
-      waiting.blockedBy(left.map(([, record]) => record));
+      noteHolders(
+        waiting,
+        left.map(([, record]) => record),
+      );
       if (left.length === 0) return writer.remainingMs() > 0 ? 'gone' : 'lost';
       return waiting.isOver(left) ? undefined : 'wait';
     });

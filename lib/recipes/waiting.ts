@@ -43,7 +43,7 @@ export class Waiter {
   /** Whether to retry permanent failures too, in case their cause is fixed. */
   keepsTrying = false;
   /** Whether to pause for a moment before the first read, so that processes that start together do not all write. */
-  staggers = false;
+  staggers?: boolean | undefined;
   readonly #until: number;
   /** The first version of each lease observed after the deadline. */
   readonly #seen = new Map<unknown, string>();
@@ -58,7 +58,7 @@ export class Waiter {
     private readonly context: Pick<RecipeContext, 'clock'>,
     readonly stop: ReadonlyLatch,
     timeoutMs = Number.POSITIVE_INFINITY,
-    private readonly shared?: { readonly polling: LocalSemaphore; holders: readonly Holder[] | undefined },
+    readonly shared?: { readonly polling: LocalSemaphore; holders?: readonly Holder[] | undefined },
   ) {
     this.#until = context.clock.now().mono + timeoutMs;
     if (shared !== undefined) this.turn = new PollingTurn(shared.polling, context.clock, this);
@@ -67,11 +67,6 @@ export class Waiter {
   /** The ms until the deadline; zero or less once it has passed. */
   leftMs(): number {
     return this.#until - this.context.clock.now().mono;
-  }
-
-  /** Notes the leases that a poll found in the way. */
-  blockedBy(leases: readonly LeaseRecord[]): void {
-    if (this.shared !== undefined) this.shared.holders = leases.map(holderOf);
   }
 
   /**
@@ -101,6 +96,11 @@ export class Waiter {
     const message = `The wait for ${what} has ended (${how}). The last failure: ${failure.message}`;
     return new TenureError(failure.code, message, { cause: failure, details: { ...failure.details, reason } });
   }
+}
+
+/** Notes the leases that a poll found in the way. */
+export function noteHolders({ shared }: Waiter, leases: readonly LeaseRecord[]): void {
+  if (shared !== undefined) shared.holders = leases.map(holderOf);
 }
 
 /**
