@@ -80,8 +80,8 @@ export class Lock<L extends Lease = FencedLease> {
    * Waits until the lock is free, and acquires it.
    *
    * @param options.signal cancels the wait, which then rejects with the signal's reason. The `cause` of a timeout names
-   * the holder, unless it also ends the wait for another lock. If requests are failing, it rejects with the last failure instead, and the signal's reason is in
-   * `details.reason`
+   * the holder, unless it also ends the wait for another lock. If requests are failing, it rejects with the last failure
+   * instead, and the signal's reason is in `details.reason`
    * @returns the lease, to be released explicitly or by `await using`
    * @throws TenureError `BadOption`, `MalformedRecord`, or a permanent failure such as `TableMissing` or `AccessDenied`
    * @example
@@ -125,9 +125,11 @@ export class Lock<L extends Lease = FencedLease> {
    */
   async run<T>(work: (lease: L) => T | Promise<T>, options: RunOptions = {}): Promise<T> {
     if (typeof work !== 'function') throw badOption('The work of run()', 'a function that receives the lease', work);
-    const signal = checkSignal('run()', options, ['signal', 'throwIfLost']);
-    const throwIfLost = checkFlag('throwIfLost', options.throwIfLost);
-    const lease = await this.acquire({ signal });
+    if (typeof options !== 'object' || options === null) throw badOption('The options of run()', 'an object', options);
+    // The others are for `acquire()`, to which a subclass may have added options.
+    const { throwIfLost, signal, ...others } = options;
+    checkFlag('throwIfLost', throwIfLost);
+    const lease = await this.acquire({ ...others, signal });
     const grant = grants.get(lease)!;
     let result: T;
     let lost: string | undefined;

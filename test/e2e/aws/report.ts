@@ -14,7 +14,7 @@ export interface Timed {
 export interface Line {
   readonly outcome: 'passed' | 'failed' | 'unchecked';
   readonly what: string;
-  /** What came instead, or why the check did not run. */
+  /** The actual result, or the reason why the check did not run. */
   readonly detail?: string | undefined;
 }
 

@@ -1,4 +1,4 @@
-/** What a container job passes to its task, and what synthesis reports of a task that may not start or may be misjudged. */
+/** The settings that a container job passes to its task, and the warnings about a task that may not start or may be misjudged. */
 import { CfnParameter, Lazy, type Stack } from 'aws-cdk-lib';
 import { AutoScalingGroup } from 'aws-cdk-lib/aws-autoscaling';
 import * as ec2 from 'aws-cdk-lib/aws-ec2';

@@ -103,3 +103,22 @@ test('a reader nested in acquire() is admitted after one lease, and one nested i
   await inner.release();
   expect(await writing).toBe('written');
 });
+
+test("run() passes a subclass's own options to its acquire(), without a warning", async ({ scene }) => {
+  const warning = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
+  scene.afterwards(() => warning.mockRestore());
+  const labels = [];
+  class LabelledMutex extends Mutex {
+    override acquire({ label, ...options }) {
+      labels.push(label);
+      return super.acquire(options);
+    }
+  }
+  const mutex = new LabelledMutex((await processIn(scene)).options);
+  await mutex.run(() => {}, { label: 'import', throwIfLost: true });
+  expect(labels).toEqual(['import']);
+  expect(warning).not.toHaveBeenCalled();
+
+  await mutex.run(() => {}, { throwIfLoss: true });
+  expect(warning.mock.calls).toMatchObject([[expect.stringContaining('`throwIfLoss`'), {}]]);
+});
