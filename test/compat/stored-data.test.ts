@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { DeleteItemCommand } from '@aws-sdk/client-dynamodb';
-import { PutCommand, TransactWriteCommand } from '@aws-sdk/lib-dynamodb';
+import { GetCommand, PutCommand, TransactWriteCommand } from '@aws-sdk/lib-dynamodb';
 import zookeeper from 'node-zookeeper-client';
 import type { LeaderStatus, TenureError } from 'tenure';
 import { beforeAll, describe, expect, inject, type TestContext, test, vi } from 'vitest';
@@ -19,7 +19,7 @@ import { workingTree } from './builds.js';
 import { breakingChanges, changedValues } from './shapes.js';
 import { hasSnapshot, readSnapshot, releases, snapshotPath } from './snapshots.js';
 import { readContainerJob, tickContainer } from './stored/container-job.js';
-import { CRON, type Deployment, deploymentOf, LEASE_MS, PERIOD, VALUE } from './stored/deployment.js';
+import { CRON, type Deployment, deploymentOf, KEYS, LEASE_MS, PERIOD, VALUE } from './stored/deployment.js';
 import { readTree, type StoredCell, startGateway } from './stored/gateway.js';
 import { type Answers, etcdPut, type HttpCellName, startHttpGateway } from './stored/http-cells.js';
 import {
@@ -27,6 +27,7 @@ import {
   type Outputs,
   readCronJob,
   readData,
+  readDismissed,
   readJobs,
   readPause,
   runCommands,
@@ -134,6 +135,14 @@ describe('before a takeover', () => {
         expect(await readPause(deployments.get(release)!)).toEqual(readSnapshot(release, 'pause'));
       });
     }
+
+    if (hasSnapshot(release, 'dismissed')) {
+      test('a dismissed task keeps its error, and is still not listed', async () => {
+        const read = await readDismissed(deployments.get(release)!);
+        expect(changedValues(readSnapshot(release, 'dismissed'), read)).toEqual([]);
+        expect(read).toMatchObject({ task: { state: 'failed' }, listed: ['failed'] });
+      });
+    }
   });
 
   test.concurrent.each(releases())('an item that release %s stamped in term 2 refuses term 1', async (release) => {
@@ -210,6 +219,32 @@ describe.concurrent.each(releases())('taking over from the dead processes of rel
         taken: storedToken(release, 'taken') + 1,
       });
       expect(writer).toBeGreaterThan(storedToken(release, 'prices'));
+    });
+  }
+
+  // Keyed locks were released together with dismissed tasks.
+  if (hasSnapshot(release, 'dismissed')) {
+    test('keyed locks wait for their stored holders', async () => {
+      const { recipes, leased } = current;
+      const taken = { ...leased, name: 'orders', key: KEYS.taken };
+      const locks = [
+        new recipes.Mutex(taken),
+        new recipes.Semaphore({ ...taken, permits: 1 }),
+        new recipes.ReadWriteLock(taken).writeLock,
+      ];
+      await Promise.all(locks.map((lock) => afterStoredLease(() => lock.run(() => {}, limited()))));
+    });
+
+    test('a keyed lock stamps the same attribute with the next token', async () => {
+      const { recipes, leased, documents, tables } = current;
+      const Key = { pk: 'order', sk: '1' };
+      const { Item } = await documents.send(new GetCommand({ TableName: tables.own, Key, ConsistentRead: true }));
+      const stamp = Object.keys(Item!).find((name) => name.startsWith('fence:'))!;
+      await using lease = await new recipes.Mutex({ ...leased, name: 'orders', key: KEYS.free }).acquire(limited());
+      expect(lease.fence.stamp({ TableName: tables.own, Item: Key }).Item).toEqual({
+        ...Key,
+        [stamp]: Item![stamp] + 1,
+      });
     });
   }
 

@@ -7,7 +7,7 @@ import { once } from 'node:events';
 import { PutCommand } from '@aws-sdk/lib-dynamodb';
 import { until } from '../../support/until.js';
 import { programArgs, programInput } from '../builds.js';
-import { CRON, deploymentOf, PERIOD, VALUE } from '../stored/deployment.js';
+import { CRON, deploymentOf, KEYS, PERIOD, VALUE } from '../stored/deployment.js';
 
 const { build, input } = programInput<{ release: string; victim?: 'leader' | 'worker' }>();
 const { core, pools, recipes, tables, client, documents, place, leased, ...make } = await deploymentOf(
@@ -90,6 +90,16 @@ async function writeRecipes(): Promise<void> {
   await limits.set(VALUE, { ifVersion: 1, term: 5 });
 }
 
+async function writeKeyedLocks(): Promise<void> {
+  const item = { TableName: tables.own, Item: { pk: 'order', sk: '1' } };
+  const free = new recipes.Mutex({ ...leased, name: 'orders', key: KEYS.free });
+  await free.run(({ fence }) => documents.send(new PutCommand(fence.stamp(item))));
+  const taken = { ...leased, name: 'orders', key: KEYS.taken };
+  await new recipes.Mutex(taken).acquire();
+  await new recipes.Semaphore({ ...taken, permits: 1 }).acquire();
+  await new recipes.ReadWriteLock(taken).readLock.acquire();
+}
+
 async function writeClusterAndPools(): Promise<void> {
   await pools.createWorkTable({ client, tableName: tables.tasks });
   const cluster = make.cluster();
@@ -109,7 +119,7 @@ async function writeClusterAndPools(): Promise<void> {
     const { key, payload } = task;
     if (key === 'running' && 'progress' in task) await task.progress(VALUE);
     started.add(key);
-    if (key === 'failed') throw new Error('no such customer');
+    if (['failed', 'dismissed'].includes(key)) throw new Error('no such customer');
     return ['running', 'ordered-2'].includes(key) ? new Promise(() => {}) : { echo: payload };
   });
   await sums.submit(VALUE, { key: 'done' });
@@ -132,6 +142,12 @@ async function writeClusterAndPools(): Promise<void> {
     const paused = make.pool(cluster, 'paused', 1);
     await paused.submit(VALUE, { key: 'held-back' });
     await paused.pause();
+  }
+
+  if ('dismiss' in sums) {
+    await sums.submit(VALUE, { key: 'dismissed', maxTries: 1 });
+    await sums.result('dismissed');
+    await sums.dismiss('dismissed');
   }
 
   const fatal = make.pool(cluster, 'fatal', 1);
@@ -162,6 +178,8 @@ if (input.victim === 'leader') {
     'runOnce' in core.Election.prototype && writeJobs(),
     'jobStatus' in core.Election.prototype && writeCronJob(),
     recipes && writeRecipes(),
+    // Keyed locks were released together with dismissed tasks.
+    pools && 'dismiss' in pools.Workforce.prototype && writeKeyedLocks(),
     pools && writeClusterAndPools(),
     pools && writeGuardedElection(),
   ]);

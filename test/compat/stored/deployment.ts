@@ -17,6 +17,9 @@ export const PERIOD = { periodMs: 86_400_000, at: new Date('2026-01-01T00:00:00Z
 /** The schedule of the cron job. */
 export const CRON = { cron: '0 9 * * *', timeZone: 'Europe/Berlin' };
 
+/** The keys of a free lock and of the held ones. */
+export const KEYS = { free: 'user:42', taken: 'a#b %/Grüße 🙂' };
+
 export type Deployment = Awaited<ReturnType<typeof deploymentOf>>;
 
 /** The endpoint and the credentials come from the environment. Entries that the build lacks are undefined. */

@@ -84,6 +84,17 @@ export async function readPause(deployment: Deployment) {
   }
 }
 
+export async function readDismissed(deployment: Deployment) {
+  const cluster = deployment.cluster();
+  try {
+    const sums = deployment.pool(cluster, 'sums');
+    const { tasks } = await sums.list({ state: 'failed' });
+    return JSON.parse(JSON.stringify({ task: await sums.get('dismissed'), listed: tasks.map(({ key }) => key) }));
+  } finally {
+    await cluster.close();
+  }
+}
+
 async function byKey<T>(keys: string[], read: (key: string) => Promise<T>): Promise<Record<string, T>> {
   return Object.fromEntries(await Promise.all(keys.map(async (key) => [key, await read(key)])));
 }

@@ -12,7 +12,7 @@ import { recordContainerJob } from './container-job.js';
 import { type Deployment, deploymentOf, LEASE_MS } from './deployment.js';
 import { startGateway } from './gateway.js';
 import { HTTP_CELLS, type HttpCellName, startHttpGateway } from './http-cells.js';
-import { COMMAND_LINES, readCronJob, readData, readJobs, readPause, runCommands } from './read.js';
+import { COMMAND_LINES, readCronJob, readData, readDismissed, readJobs, readPause, runCommands } from './read.js';
 import { recordDelta } from './record-delta.js';
 import { recordRescue } from './record-rescue.js';
 import { dumpTable, findCellItem } from './tables.js';
@@ -56,6 +56,8 @@ export async function recordStoredData(build: Build, release: string): Promise<v
   if ('runOnce' in deployment.core.Election.prototype) writeSnapshot(release, 'jobs', await readJobs(deployment));
   if (hasJobHistory) writeSnapshot(release, 'cron-job', await readCronJob(deployment));
   if (pools && 'pause' in pools.Workforce.prototype) writeSnapshot(release, 'pause', await readPause(deployment));
+  if (pools && 'dismiss' in pools.Workforce.prototype)
+    writeSnapshot(release, 'dismissed', await readDismissed(deployment));
   const lines = [
     ...COMMAND_LINES.elections,
     ...(pools ? COMMAND_LINES.pools : []),
