@@ -56,7 +56,7 @@ function portableFamily(taskDefinition: TaskDefinition): string {
 function explainUpgrade(job: Construct, taskDefinition: TaskDefinition): void {
   const [jobs, app] = [job, taskDefinition].map((one) => deployedWith(one).node.path);
   const step = Token.isUnresolved(familyOf(taskDefinition))
-    ? 'keep those exports for one deployment: see "Upgrading" in docs/elections/container-job.md'
+    ? 'keep those exports for one deployment: see "Upgrading from 0.6" in docs/reference/compatibility.md'
     : `run \`cdk deploy --exclusively ${jobs}\` once, and then deploy as usual`;
   Annotations.of(job).addInfoV2(
     'tenure:task-definition-export',
