@@ -129,14 +129,14 @@ export class Lock<L extends Lease = FencedLease> {
     // The others are for `acquire()`, to which a subclass may have added options.
     const { throwIfLost, signal, ...others } = options;
     checkFlag('throwIfLost', throwIfLost);
-    const lease = await this.acquire({ ...others, signal });
+    const lease = await this.acquire(signal === undefined ? others : { ...others, signal });
     const grant = grants.get(lease)!;
     let result: T;
     let lost: string | undefined;
     try {
       const { enclose = (_grant, call) => call() } = this.#sharing;
       result = await enclose(grant, () => work(lease));
-      if (throwIfLost) lost = lossOf(grant);
+      if (throwIfLost) lost = lossOf(lease);
     } finally {
       await lease.release();
     }
@@ -205,7 +205,7 @@ export class Lock<L extends Lease = FencedLease> {
 }
 
 /** Why a lease has ended or is ending, unless its holder released it. */
-function lossOf({ signal }: Grant): string | undefined {
+function lossOf({ signal }: Lease): string | undefined {
   const reason = signal.aborted ? ((signal.reason as TenureError).details.reason as string) : undefined;
   return reason === 'resigned' ? undefined : reason;
 }

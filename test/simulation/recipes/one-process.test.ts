@@ -104,6 +104,19 @@ test('a reader nested in acquire() is admitted after one lease, and one nested i
   expect(await writing).toBe('written');
 });
 
+test("run() keeps a subclass's default timeout", async ({ scene }) => {
+  class ImpatientMutex extends Mutex {
+    override acquire(options = {}) {
+      return super.acquire({ signal: AbortSignal.timeout(500), ...options });
+    }
+  }
+  const held = await new Mutex((await processIn(scene)).options).acquire();
+  void sleep(5_000).then(() => held.release());
+  const mutex = new ImpatientMutex((await processIn(scene)).options);
+  await expect(mutex.run(() => {})).rejects.toMatchObject({ name: 'TimeoutError' });
+  expect(await mutex.run(() => 'ran', { signal: AbortSignal.timeout(LEASE_MS) })).toBe('ran');
+});
+
 test("run() passes a subclass's own options to its acquire(), without a warning", async ({ scene }) => {
   const warning = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
   scene.afterwards(() => warning.mockRestore());
