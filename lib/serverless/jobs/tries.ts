@@ -88,17 +88,20 @@ export class JobTries {
     const { timeoutMs = Number.POSITIVE_INFINITY } = this.job;
     if (leftMs >= timeoutMs) return false;
     const usedMs = totalMs - leftMs - this.#requestsMs;
-    if (this.#hasNextTick(at)) return usedMs > Math.max(MIN_START_MS, this.#leftMs * START_FRACTION);
+    if (this.#hasNextTick(at, totalMs - leftMs)) return usedMs > Math.max(MIN_START_MS, this.#leftMs * START_FRACTION);
     // The next tick is for a later firing, so a short try is better than none.
     if (this.isTicked && usedMs <= TICK_MS) return false;
     return this.count > 0 && leftMs < Math.max(this.#longestTryMs, totalMs * MIN_RETRY_FRACTION);
   }
 
-  /** Whether another tick comes in time for this firing. Lambda's retries are never certain: they may be off, or used up. */
-  #hasNextTick(at: number): boolean {
+  /**
+   * Whether another tick comes in time for this firing. Lambda's retries are never certain: they may be off, or used up.
+   * @param elapsedMs since the start of the invocation. The next tick may be as late as this one was
+   */
+  #hasNextTick(at: number, elapsedMs: number): boolean {
     if (!this.isTicked) return false;
     const { calendar, startingDeadlineMs = Number.POSITIVE_INFINITY } = this.job;
-    const lastTickAt = at + Math.floor(Math.max(0, Date.now() - at) / TICK_MS) * TICK_MS;
+    const lastTickAt = at + Math.floor(elapsedMs / TICK_MS) * TICK_MS;
     const deadlineAt = (calendar.latestAt(at) ?? at) + startingDeadlineMs;
     if (this.count === 0 && deadlineAt <= lastTickAt + MAX_TICK_DELAY_MS) return false;
     return (calendar.nextAfter(at) ?? Number.POSITIVE_INFINITY) > lastTickAt + TICK_MS;

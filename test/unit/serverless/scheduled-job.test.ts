@@ -303,6 +303,16 @@ describe('the time of a try', () => {
     expect(starts).toEqual([10, 10]);
   });
 
+  test('a late tick leaves a retry to the next one, which is as late', async () => {
+    const invoke = fn.environment(failsAfter(32_000), { ...TWICE, cron: '10,12 * * * *' }, { timeoutMs: MINUTE });
+    await tick(invoke, 9, 9);
+    await untilMinute(10.5);
+    await invoke(START + 10 * MINUTE).catch(() => {});
+    expect(starts).toEqual([10]);
+    await untilMinute(11.5);
+    expect(await invoke(START + 11 * MINUTE)).toMatchObject({ ran: true });
+  });
+
   test('a try that outlasts the last tick of its firing is retried at once', async () => {
     await tick(fn.environment(failsAfter(70_000), { ...TWICE, cron: '10,12 * * * *' }), 9, 10);
     expect(starts).toEqual([10, 11]);
