@@ -2,6 +2,7 @@
  * Synthesises the examples with the aws-cdk-lib of the project that it is copied into. Each app goes into a folder of `assemblies`.
  * It is one process for all apps, because the CDK's validator takes seconds to start.
  */
+import assert from 'node:assert/strict';
 import { dirname, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { App, CfnResource, Stack } from 'aws-cdk-lib';
@@ -13,6 +14,7 @@ import { ManagedPolicy } from 'aws-cdk-lib/aws-iam';
 import { Key } from 'aws-cdk-lib/aws-kms';
 import { Secret as StoredSecret } from 'aws-cdk-lib/aws-secretsmanager';
 import { Topic } from 'aws-cdk-lib/aws-sns';
+import { AwsSolutionsChecks } from 'cdk-nag';
 import { ScheduledJob, ServerlessElection } from 'tenure/cloud';
 import * as elections from '../../../examples/cdk-app.js';
 import { OrdersStack } from '../../../examples/ecs-service/stack.js';
@@ -112,6 +114,9 @@ addElections(examples);
 addCluster(examples);
 addCells(examples);
 examples.synth();
+const jobs = examples.node.findChild('Jobs');
+const { violations } = new AwsSolutionsChecks(jobs).validateScope(jobs);
+assert.doesNotMatch(violations.map(({ ruleName }) => ruleName).join(), /IAM5/, "cdk-nag reports a job's family");
 
 const mistaken = new App({ outdir: resolve(ASSEMBLIES, 'mistake') });
 addMistake(mistaken);

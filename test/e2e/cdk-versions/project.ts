@@ -21,7 +21,8 @@ export async function createProject(folder: string, version: string, constructs:
   for (const path of ['package.json', 'entries'])
     cpSync(join(ROOT, path), join(modules, 'tenure', path), { recursive: true });
   cpSync(await cachedDist(), join(modules, 'tenure/dist'), { recursive: true });
-  for (const path of ['examples', PROGRAM]) cpSync(join(ROOT, path), join(folder, path), { recursive: true });
+  for (const path of ['examples', PROGRAM, 'node_modules/cdk-nag'])
+    cpSync(join(ROOT, path), join(folder, path), { recursive: true });
   const missing = readdirSync(join(ROOT, 'node_modules')).filter((name) => !existsSync(join(modules, name)));
   for (const name of missing) symlinkSync(join(ROOT, 'node_modules', name), join(modules, name));
   return readJson(modules, 'aws-cdk-lib/package.json').version;
