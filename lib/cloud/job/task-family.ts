@@ -13,43 +13,49 @@ const OUTPUT_ID = 'TenureFamily';
 
 /** The family, as a value for the job's stack. */
 export function familyInOtherStack(job: Construct, taskDefinition: TaskDefinition): string {
-  let family = portableFamily(taskDefinition);
+  let output = exportFamily(taskDefinition);
   // An aspect or an escape hatch may still change it.
   afterAspects(job, () => {
-    family = portableFamily(taskDefinition);
+    output = exportFamily(taskDefinition);
   });
   // CDK allows no dependency between stages.
-  if (stageOf(job) === stageOf(taskDefinition)) {
-    job.node.addDependency(taskDefinition);
-    explainUpgrade(job, taskDefinition);
-  }
+  const isSameStage = stageOf(job) === stageOf(taskDefinition);
+  if (isSameStage) job.node.addDependency(taskDefinition);
   job.node.addValidation({
     validate: () => {
+      if (isSameStage) explainUpgrade(job, taskDefinition);
       warnOfSharing(job, taskDefinition);
       return [];
     },
   });
-  return Lazy.uncachedString({ produce: () => family });
+  return Lazy.uncachedString({
+    produce: () =>
+      output ? Fn.importValue(output.exportName!) : (familyOf(taskDefinition) ?? generatedFamily(taskDefinition)),
+  });
 }
 
 /** Reads the override directly. Resolving the resource would freeze its containers, and its references to other stacks. */
-function familyOf(taskDefinition: TaskDefinition): string {
-  const resource = taskDefinition.node.defaultChild as CfnTaskDefinition;
+function familyOf(taskDefinition: TaskDefinition): string | undefined {
+  const resource = taskDefinition.node.defaultChild as CfnTaskDefinition | undefined;
+  if (resource === undefined) return undefined;
   const { rawOverrides } = resource as unknown as { rawOverrides?: { Properties?: { Family?: unknown } } };
   const { Family } = { Family: resource.family as unknown, ...rawOverrides?.Properties };
-  // Without one, CloudFormation chooses the family. The ARN ends in `/FAMILY:REVISION`.
-  return Token.asString(Family ?? Fn.select(0, Fn.split(':', Fn.select(1, Fn.split('/', resource.ref)))));
+  return Family === undefined ? undefined : Token.asString(Family);
 }
 
+/** Without a `Family`, CloudFormation chooses one for each revision. The ARN ends in `/FAMILY:REVISION`. */
+const generatedFamily = ({ taskDefinitionArn }: TaskDefinition): string =>
+  Fn.select(0, Fn.split(':', Fn.select(1, Fn.split('/', taskDefinitionArn))));
+
 /** A token such as `Aws.STACK_NAME` has another value in the job's stack, so its own stack evaluates and exports it. */
-function portableFamily(taskDefinition: TaskDefinition): string {
+function exportFamily(taskDefinition: TaskDefinition): CfnOutput | undefined {
   const value = familyOf(taskDefinition);
-  if (!Token.isUnresolved(value)) return value;
+  if (value === undefined || !Token.isUnresolved(value)) return undefined;
   const exportName = `${deployedWith(taskDefinition).stackName}:Family${taskDefinition.node.addr}`;
   const existing = taskDefinition.node.tryFindChild(OUTPUT_ID) as CfnOutput | undefined;
   const output = existing ?? new CfnOutput(taskDefinition, OUTPUT_ID, { value, exportName });
   output.value = value;
-  return Fn.importValue(exportName);
+  return output;
 }
 
 /** Synthesis cannot see what is deployed. This is no warning, so that `--strict` accepts a new app. */
@@ -67,7 +73,7 @@ function explainUpgrade(job: Construct, taskDefinition: TaskDefinition): void {
 
 function warnOfSharing(job: Construct, taskDefinition: TaskDefinition): void {
   const family = familyOf(taskDefinition);
-  if (Token.isUnresolved(family)) return;
+  if (family === undefined || Token.isUnresolved(family)) return;
   const stack = deployedWith(taskDefinition);
   const namesake = job.node.root.node
     .findAll()

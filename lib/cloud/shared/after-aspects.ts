@@ -6,13 +6,16 @@
  * the aspects of one construct. CDK visits the tree in order, however, and starts again if an aspect has changed it. So the
  * steps run when it reaches a marker at the end of a tree that has not changed since the marker was added.
  */
-import { Aspects, FeatureFlags, Stage } from 'aws-cdk-lib/core';
+import { Aspects, FeatureFlags, Stack, Stage } from 'aws-cdk-lib/core';
 import { ASPECT_STABILIZATION } from 'aws-cdk-lib/cx-api';
 import { Construct, type IConstruct } from 'constructs';
 import { processWide } from '../../base/process-wide.js';
 
 /** The steps of each stage that is being visited. They share their markers, because CDK allows only 100 passes. */
 const PENDING = processWide('after-aspects', () => new WeakMap<IConstruct, (() => void)[]>());
+
+/** Each marker has a path of its own, because CDK remembers the visited paths. */
+const MARKERS = processWide('after-aspects-markers', () => ({ count: 0 }));
 
 /** The app or stage whose synthesis includes `construct`. */
 export const stageOf = (construct: IConstruct): IConstruct => Stage.of(construct) ?? construct.node.root;
@@ -52,9 +55,11 @@ function runSteps(stage: IConstruct): void {
 
 function whenSettled(stage: IConstruct, run: () => void): void {
   const before = constructsOf(stage);
-  // A single pass would not reach a new child of the stage. Otherwise that is safer: an aspect may remove the last construct.
-  const scope = isSinglePass(stage) ? before.at(-1)! : stage;
-  const marker = new Construct(scope, `TenureMarker${scope.node.children.length}`);
+  const last = before.at(-1)!;
+  // An aspect may remove the last construct, so its stack is safer. But a single pass may miss a new child of that stack.
+  const scope = isSinglePass(stage) ? last : (last.node.scopes.find(Stack.isStack) ?? last);
+  MARKERS.count += 1;
+  const marker = new Construct(scope, `TenureMarker${MARKERS.count}`);
   const known = new Set([...before, marker]);
   const finish = () => {
     marker.node.scope!.node.tryRemoveChild(marker.node.id);

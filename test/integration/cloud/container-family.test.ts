@@ -66,9 +66,43 @@ test('a family that is a token has the value of its own stack', () => {
 });
 
 test("a family that CloudFormation chooses is taken from the revision's ARN", () => {
-  const { shop, taskDefinition } = twoStacks();
+  const app = makeApp();
+  app.node.setContext('@aws-cdk/core:defaultCrossStackReferences', 'weak');
+  const { shop, jobs, taskDefinition } = twoStacks(undefined, app);
   (taskDefinition.node.defaultChild as CfnTaskDefinition).addPropertyDeletionOverride('Family');
-  expect(outputsOf(shop)).toMatch(/TenureFamily.*Fn::Split.*"Ref":"Task/);
+  expect(JSON.stringify(Template.fromStack(jobs).toJSON())).toMatch(
+    /Fn::Split":\["\/",{"Fn::GetStackOutput.{0,99}RefTask/,
+  );
+  expect(outputsOf(shop)).not.toContain('Export');
+});
+
+test('the job imports a family under the name that an aspect gives to its export', () => {
+  const { shop, jobs } = twoStacks(`${Aws.STACK_NAME}-task`);
+  Aspects.of(shop).add({
+    visit(node) {
+      if (node instanceof CfnOutput) node.exportName = `prod-${node.exportName}`;
+    },
+  });
+  expect(deployed(shop, jobs).launch.taskDefinition).toBe('Shop-task');
+});
+
+test('another task definition may have lost its resource', () => {
+  const { shop, jobs } = twoStacks('shop');
+  addTask(new Stack(shop.node.root, 'Web')).node.tryRemoveChild('Resource');
+  expect(deployed(jobs).launch.taskDefinition).toBe('shop');
+});
+
+test('an aspect may take every construct of a stage to be in a stack, and may remove the last stack', () => {
+  const stage = new Stage(makeApp(), 'Prod');
+  const { jobs, taskDefinition } = twoStacks('shop', stage as App);
+  const last = new Stack(stage, 'Web');
+  Aspects.of(stage).add({
+    visit(node) {
+      if (node !== stage && Stack.of(node) === last) stage.node.tryRemoveChild('Web');
+      if (node === taskDefinition) (node.node.defaultChild as CfnTaskDefinition).family = `${Aws.STACK_NAME}-task`;
+    },
+  });
+  expect(deployed(Stack.of(taskDefinition), jobs).launch.taskDefinition).toBe('Shop-task');
 });
 
 test('a family may refer to a third stack', () => {
@@ -77,16 +111,21 @@ test('a family may refer to a third stack', () => {
   expect(outputsOf(twoStacks(`${clusterName}-shop`, app).shop)).toMatch(/TenureFamily.*Fn::ImportValue":"Platform:/);
 });
 
-test("the job follows an aspect although another removes its stage's last construct", () => {
-  const stage = new Stage(makeApp(), 'Prod');
+test.each([
+  ['several passes', true, Aws.STACK_NAME, 'Shop'],
+  ['one pass', false, 'renamed', 'renamed'],
+])('in %s, the job follows an aspect although another removes the last construct', (_, stabilizes, family, name) => {
+  const app = makeApp();
+  app.node.setContext('@aws-cdk/core:aspectStabilization', stabilizes);
+  const stage = new Stage(app, 'Prod');
   const { jobs, taskDefinition } = twoStacks('shop', stage as App);
   const last = new Stack(stage, 'Web');
   new Role(last, 'Kept', { assumedBy: new AccountRootPrincipal() });
   new CfnOutput(last, 'Url', { value: 'x' });
   Aspects.of(last).add({ visit: () => void last.node.tryRemoveChild('Url') });
   const resource = taskDefinition.node.defaultChild as CfnTaskDefinition;
-  Aspects.of(resource).add({ visit: () => resource.addPropertyOverride('Family', 'renamed') });
-  expect(deployed(jobs).launch.taskDefinition).toBe('renamed');
+  Aspects.of(resource).add({ visit: () => resource.addPropertyOverride('Family', family) });
+  expect(deployed(Stack.of(resource), jobs).launch.taskDefinition).toBe(name);
 });
 
 test('the job follows an aspect that overrides the family', () => {
