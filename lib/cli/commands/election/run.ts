@@ -45,7 +45,8 @@ export function registerRun(program: Command, toAction: ToAction): void {
         'SIGTERM, SIGINT, SIGHUP, SIGQUIT and a hand-over stop the command gracefully: it gets SIGTERM within one ' +
         'heartbeat period, and the lease is renewed until it exits, for at most --drain. A second signal kills the ' +
         'command. SIGUSR1, SIGUSR2 and SIGWINCH are forwarded. After signal n, a single run (--once, --try, --apart or ' +
-        "--wait) exits with the command's code, or with 128 + n if the command has not run. With a schedule, an interrupted run exits with 75. Other runs exit with 0.\n\n" +
+        "--wait) exits with the command's code, or with 128 + n if the command has not run. With --once and a " +
+        'schedule, it exits with 75 if the signal stopped the command. Other runs exit with 0.\n\n' +
         "The command's environment has TENURE_ELECTION, TENURE_TERM (the fencing token), TENURE_CANDIDATE and " +
         'TENURE_TABLE.\n\n' +
         'With --cron or --period, it keeps a schedule instead: start it on every host, and one of them runs the ' +
