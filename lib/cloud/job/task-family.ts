@@ -13,11 +13,9 @@ const OUTPUT_ID = 'TenureFamily';
 
 /** The family, as a value for the job's stack. */
 export function familyInOtherStack(job: Construct, taskDefinition: TaskDefinition): string {
-  let output = exportFamily(taskDefinition);
+  exportFamily(taskDefinition);
   // An aspect or an escape hatch may still change it.
-  afterAspects(job, () => {
-    output = exportFamily(taskDefinition);
-  });
+  afterAspects(job, () => exportFamily(taskDefinition));
   // CDK allows no dependency between stages.
   const isSameStage = stageOf(job) === stageOf(taskDefinition);
   if (isSameStage) job.node.addDependency(taskDefinition);
@@ -28,10 +26,16 @@ export function familyInOtherStack(job: Construct, taskDefinition: TaskDefinitio
       return [];
     },
   });
-  return Lazy.uncachedString({
-    produce: () =>
-      output ? Fn.importValue(output.exportName!) : (familyOf(taskDefinition) ?? generatedFamily(taskDefinition)),
-  });
+  return Lazy.uncachedString({ produce: () => portableFamily(taskDefinition) });
+}
+
+function portableFamily(taskDefinition: TaskDefinition): string {
+  const family = familyOf(taskDefinition);
+  if (family !== undefined && !Token.isUnresolved(family)) return family;
+  // An aspect may have renamed or removed the export. The revision is always right, but changes with each image.
+  const name = outputOf(taskDefinition)?.exportName;
+  const isExported = family !== undefined && name !== undefined && !Token.isUnresolved(name);
+  return isExported ? Fn.importValue(name) : familyInArn(taskDefinition);
 }
 
 /** Reads the override directly. Resolving the resource would freeze its containers, and its references to other stacks. */
@@ -43,19 +47,20 @@ function familyOf(taskDefinition: TaskDefinition): string | undefined {
   return Family === undefined ? undefined : Token.asString(Family);
 }
 
-/** Without a `Family`, CloudFormation chooses one for each revision. The ARN ends in `/FAMILY:REVISION`. */
-const generatedFamily = ({ taskDefinitionArn }: TaskDefinition): string =>
+/** The ARN ends in `/FAMILY:REVISION`. Without a `Family`, CloudFormation chooses one for each revision. */
+const familyInArn = ({ taskDefinitionArn }: TaskDefinition): string =>
   Fn.select(0, Fn.split(':', Fn.select(1, Fn.split('/', taskDefinitionArn))));
 
+const outputOf = (taskDefinition: TaskDefinition): CfnOutput | undefined =>
+  taskDefinition.node.tryFindChild(OUTPUT_ID) as CfnOutput | undefined;
+
 /** A token such as `Aws.STACK_NAME` has another value in the job's stack, so its own stack evaluates and exports it. */
-function exportFamily(taskDefinition: TaskDefinition): CfnOutput | undefined {
-  const value = familyOf(taskDefinition);
-  if (value === undefined || !Token.isUnresolved(value)) return undefined;
-  const exportName = `${deployedWith(taskDefinition).stackName}:Family${taskDefinition.node.addr}`;
-  const existing = taskDefinition.node.tryFindChild(OUTPUT_ID) as CfnOutput | undefined;
-  const output = existing ?? new CfnOutput(taskDefinition, OUTPUT_ID, { value, exportName });
-  output.value = value;
-  return output;
+function exportFamily(taskDefinition: TaskDefinition): void {
+  if (!Token.isUnresolved(familyOf(taskDefinition)) || outputOf(taskDefinition) !== undefined) return;
+  new CfnOutput(taskDefinition, OUTPUT_ID, {
+    value: Lazy.uncachedString({ produce: () => familyOf(taskDefinition) ?? familyInArn(taskDefinition) }),
+    exportName: `${deployedWith(taskDefinition).stackName}:Family${taskDefinition.node.addr}`,
+  });
 }
 
 /** Synthesis cannot see what is deployed. This is no warning, so that `--strict` accepts a new app. */

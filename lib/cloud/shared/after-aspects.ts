@@ -57,7 +57,9 @@ function whenSettled(stage: IConstruct, run: () => void): void {
   const before = constructsOf(stage);
   const last = before.at(-1)!;
   // An aspect may remove the last construct, so its stack is safer. But a single pass may miss a new child of that stack.
-  const scope = isSinglePass(stage) ? last : (last.node.scopes.find(Stack.isStack) ?? last);
+  const scope = isSinglePass(stage)
+    ? last
+    : (before.find((one) => Stack.isStack(one) && last.node.scopes.includes(one)) ?? last);
   MARKERS.count += 1;
   const marker = new Construct(scope, `TenureMarker${MARKERS.count}`);
   const known = new Set([...before, marker]);

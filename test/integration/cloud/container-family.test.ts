@@ -86,6 +86,25 @@ test('the job imports a family under the name that an aspect gives to its export
   expect(deployed(shop, jobs).launch.taskDefinition).toBe('Shop-task');
 });
 
+test.each([undefined, `${Aws.STACK_NAME}-family`])(
+  'the job refers to the revision if the export is named %s',
+  (name) => {
+    const { shop, jobs, taskDefinition } = twoStacks(`${Aws.STACK_NAME}-task`);
+    (taskDefinition.node.findChild('TenureFamily') as CfnOutput).exportName = name;
+    expect(JSON.stringify(Template.fromStack(jobs).toJSON())).toMatch(/Fn::Split":\["\/",.{0,150}RefTask/);
+    expect(outputsOf(shop)).toMatch(CHANGING);
+  },
+);
+
+test("a stage inside a pipeline's stack exports a family that an aspect has set", () => {
+  const stage = new Stage(new Stack(makeApp(), 'Pipeline'), 'Prod');
+  const { shop, jobs, taskDefinition } = twoStacks('shop', stage as App);
+  const resource = taskDefinition.node.defaultChild as CfnTaskDefinition;
+  Aspects.of(resource).add({ visit: () => resource.addPropertyOverride('Family', Aws.STACK_NAME) });
+  expect(deployed(shop, jobs).launch.taskDefinition).toBe('Shop');
+  expect(outputsOf(shop)).not.toMatch(CHANGING);
+});
+
 test('another task definition may have lost its resource', () => {
   const { shop, jobs } = twoStacks('shop');
   addTask(new Stack(shop.node.root, 'Web')).node.tryRemoveChild('Resource');
