@@ -49,17 +49,20 @@ export async function operate(sim: LostTableSimulation, habits: Habits = {}): Pr
     else if (/Choose a smaller --skip/.test(said)) base = SMALL_SKIP;
     else if (/stop the gateways that serve it, and run/.test(said))
       for (const { host } of sim.serving) host.alive = false;
-    else if (/`tenure cell restore/.test(said) && (await restore(sim, unseen + SMALL_SKIP))) return said;
-    else if (!/Killed|again\.$|`tenure cell restore/.test(said)) return said;
+    else if (/`tenure cell restore/.test(said)) {
+      if (await restore(sim, unseen + SMALL_SKIP)) return said;
+      acceptsLoss = false; // the refusal says to run a plain repair, which shows any state that was saved since
+    } else if (!/Killed|again\.$/.test(said)) return said;
   }
   throw new Error(`the advice leads nowhere: ${said}`);
 }
 
-/** Of the states that are offered, the first one that has all that the table's cell has. */
+/** Of the states that are offered, the first one of a cell that continues the table's. After a restore, only its older states show that. */
 async function preferredState(sim: LostTableSimulation, said: string): Promise<string | undefined> {
   const { cell, states } = await surveyTable(siteOf(sim, sim.newCaller()));
   const offered = states.filter(({ id }) => said.includes(`--from ${id}`));
-  return cell && offered.find((state) => !cell.isUsed || precedes(cell, state))?.id;
+  const ahead = new Set(states.filter((state) => cell && precedes(cell, state)).map(({ incarnation }) => incarnation));
+  return cell && offered.find((state) => !cell.isUsed || ahead.has(state.incarnation))?.id;
 }
 
 /** The manual: `--skip` must include earlier skips that the table does not show. */
