@@ -149,7 +149,8 @@ export async function chaos(seed: number): Promise<WorkforceSimulation> {
   await Promise.all([sim.pass(LEASE_MS), ...[...sim.submitted].map((key) => sim.submit(last, key))]);
   await sim.pass(4 * LEASE_MS); // a pause may still land
   await sim.answer(last.pool.resume());
-  await sim.until('L7: all tasks have ended', () => sim.isDone(), 60 * LEASE_MS);
+  const backoffLeases = 4 * (sim.maxDeaths + 1); // before each start from number `maxDeaths` on
+  await sim.until('L7: all tasks have ended', () => sim.isDone(), (60 + backoffLeases) * LEASE_MS);
   await sim.until('L7: all lanes are owned', () => sim.isOwned(), 20 * LEASE_MS);
   return sim;
 }

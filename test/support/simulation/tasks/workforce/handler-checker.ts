@@ -4,8 +4,8 @@ import type { Item } from '../../../../../lib/dynamo/item.js';
 export class HandlerChecker {
   /** The starts of each task since {@link boundStarts}. */
   #starts: Map<string, number> | undefined;
-  /** How often each task has crashed or blocked its worker. */
-  readonly #troubles = new Map<string, number>();
+  /** The claims in which each task has crashed or blocked its worker. */
+  readonly #troubles = new Map<string, Set<string | undefined>>();
   /** The claims whose handler has returned without ever reading its signal. */
   readonly #finished = new Set<string | undefined>();
 
@@ -30,11 +30,16 @@ export class HandlerChecker {
   }
 
   /** A task crashes or blocks its worker. This limit holds under any fault. */
-  broughtDown(key: string, maxDeaths: number): void {
-    const count = (this.#troubles.get(key) ?? 0) + 1;
-    this.#troubles.set(key, count);
-    if (count > 2 * maxDeaths)
-      this.broken('L7', `${key} has brought ${count} workers down, with maxDeaths ${maxDeaths}`);
+  broughtDown(key: string, attempt: string, maxDeaths: number): void {
+    const claims = new Set(this.#troubles.get(key)).add(attempt);
+    this.#troubles.set(key, claims);
+    if (claims.size > 2 * maxDeaths)
+      this.broken('L7', `${key} has brought ${claims.size} workers down, with maxDeaths ${maxDeaths}`);
+  }
+
+  /** A block is no loss if its worker was shut down meanwhile, or has recorded a failed try instead. */
+  cleared(key: string, attempt: string | undefined): void {
+    this.#troubles.get(key)?.delete(attempt);
   }
 
   finished(attempt: string): void {
@@ -43,6 +48,7 @@ export class HandlerChecker {
 
   /** A release that raises the token is that of a handler which was left behind before it returned. */
   changed(key: string, was: Item, is: Item): void {
+    if (Number(is.tries?.N) > Number(was.tries?.N)) this.cleared(key, was.attempt?.S);
     const isHandedBack = is.attempt === undefined && is.token!.N === was.token!.N;
     if (isHandedBack && this.#finished.has(was.attempt?.S))
       this.broken('S26', `${key} was handed back, although its handler had finished`);

@@ -258,7 +258,7 @@ export class WorkforceSimulation extends ClusterSimulation {
     if (payloadScript.readsToken) void fence.token;
     if (payloadScript.group !== undefined) this.#checkOrder(key, this.#groups.get(payloadScript.group)!);
     const troubles = run <= (payloadScript.troubles ?? run);
-    const bringDown = () => this.handlerChecker.broughtDown(key, Number(this.task(key).maxDeaths));
+    const bringDown = () => this.handlerChecker.broughtDown(key, fence.attempt, Number(this.task(key).maxDeaths));
     if (troubles && payloadScript.kills) {
       if (payloadScript.killsAfterMs) await sleep(machine.clock, payloadScript.killsAfterMs);
       bringDown();
@@ -269,7 +269,10 @@ export class WorkforceSimulation extends ClusterSimulation {
     if (payloadScript.hangs) await new Promise(() => {});
     await sleep(machine.clock, payloadScript.takesMs ?? 10, ...(payloadScript.isStubborn ? [] : [signal]));
     if (troubles && (payloadScript.blocksMs ?? 0) > LEASE_MS && !signal.aborted) bringDown();
-    if (troubles && payloadScript.blocksMs) await this.#block(node, payloadScript.blocksMs);
+    if (troubles && payloadScript.blocksMs) {
+      await this.#block(node, payloadScript.blocksMs);
+      if (node.membership!.signal.aborted) this.handlerChecker.cleared(key, fence.attempt);
+    }
     if (signal.aborted && payloadScript.returnsEarly) return `unfinished by ${node.id}`;
     if (signal.aborted && !payloadScript.isStubborn) throw signal.reason;
     if (run <= (payloadScript.postpones ?? 0)) throw new PostponeError(3_000);
