@@ -126,10 +126,9 @@ export class Lock<L extends Lease = FencedLease> {
   async run<T>(work: (lease: L) => T | Promise<T>, options: RunOptions = {}): Promise<T> {
     if (typeof work !== 'function') throw badOption('The work of run()', 'a function that receives the lease', work);
     if (typeof options !== 'object' || options === null) throw badOption('The options of run()', 'an object', options);
-    // The others are for `acquire()`, to which a subclass may have added options.
-    const { throwIfLost, signal, ...others } = options;
+    const { throwIfLost } = options;
     checkFlag('throwIfLost', throwIfLost);
-    const lease = await this.acquire(signal === undefined ? others : { ...others, signal });
+    const lease = await this.acquire(acquireOptionsOf(options));
     const grant = grants.get(lease)!;
     let result: T;
     let lost: string | undefined;
@@ -202,6 +201,13 @@ export class Lock<L extends Lease = FencedLease> {
       stop.release();
     }
   }
+}
+
+/** A subclass may have added options to `acquire()`. A copy loses inherited ones, so one is made only if it must be. */
+function acquireOptionsOf(options: RunOptions): AcquireOptions {
+  if (!Object.hasOwn(options, 'throwIfLost')) return options;
+  const { throwIfLost: _, signal, ...others } = options;
+  return signal === undefined ? others : { ...others, signal };
 }
 
 /** Why a lease has ended or is ending, unless its holder released it. */

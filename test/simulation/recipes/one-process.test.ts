@@ -117,6 +117,19 @@ test("run() keeps a subclass's default timeout", async ({ scene }) => {
   expect(await mutex.run(() => 'ran', { signal: AbortSignal.timeout(LEASE_MS) })).toBe('ran');
 });
 
+test("run() gives a subclass's acquire() the getters of an options class", async ({ scene }) => {
+  class Request {
+    #label = 'import';
+    get label() {
+      return this.#label;
+    }
+  }
+  const mutex = new Mutex((await processIn(scene)).options);
+  const acquire = vi.spyOn(mutex, 'acquire');
+  await mutex.run(() => {}, new Request());
+  expect(acquire.mock.calls[0][0].label).toBe('import');
+});
+
 test("run() passes a subclass's own options to its acquire(), without a warning", async ({ scene }) => {
   const warning = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
   scene.afterwards(() => warning.mockRestore());
