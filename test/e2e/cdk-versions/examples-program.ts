@@ -54,8 +54,6 @@ function addElections(app: App): void {
   elections.threeRegions(new Stack(app, 'Global', { env }));
 
   const { stack, vpc, cluster, service } = serviceStack(app, 'Platform');
-  const work = { taskDefinition: service.taskDefinition, cluster, containerName: 'app' };
-  new ScheduledJob(new Stack(app, 'Jobs', { env }), 'Cleanup', { job: 'cleanup', work, schedule: '@daily' });
   const table = new TableV2(stack, 'Table', {
     partitionKey: { name: 'pk', type: AttributeType.STRING },
     sortKey: { name: 'sk', type: AttributeType.STRING },
@@ -74,6 +72,17 @@ function addElections(app: App): void {
   elections.join(stack, shared, service.taskDefinition);
   const topic = new Topic(stack, 'Alarms');
   new BillingServiceStack(app, 'Production', { env, cluster, container: { image }, topic });
+}
+
+/** Without an environment, the family's ARN has names such as `AWS::Partition`, which older CDKs refuse to acknowledge. */
+function addJobInOtherStack(app: App): Stack {
+  const shop = new Stack(app, 'Shop');
+  const taskDefinition = new FargateTaskDefinition(shop, 'Task');
+  taskDefinition.addContainer('app', { image });
+  const work = { taskDefinition, cluster: new Cluster(shop, 'Cluster') };
+  const jobs = new Stack(app, 'Jobs');
+  new ScheduledJob(jobs, 'Cleanup', { job: 'cleanup', work, schedule: '@daily' });
+  return jobs;
 }
 
 function addCluster(app: App): void {
@@ -113,8 +122,8 @@ const examples = new App({ outdir: resolve(ASSEMBLIES, 'stacks') });
 addElections(examples);
 addCluster(examples);
 addCells(examples);
+const jobs = addJobInOtherStack(examples);
 examples.synth();
-const jobs = examples.node.findChild('Jobs');
 const { violations } = new AwsSolutionsChecks(jobs).validateScope(jobs);
 assert.doesNotMatch(violations.map(({ ruleName }) => ruleName).join(), /IAM5/, "cdk-nag reports a job's family");
 
