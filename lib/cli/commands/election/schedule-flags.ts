@@ -32,8 +32,8 @@ export const scheduleOptions = (): Option[] => [
   new Option('--finish-on-shutdown', 'on the first signal, let a running command finish; needs --timeout'),
   new Option(
     '--record-timeout <duration>',
-    "with --once: how long to keep trying to record the command's result while the table is down, but for at least " +
-      'one lease (default: until a signal)',
+    "with --once and a schedule: how long to keep trying to record the command's result while the table is down, " +
+      'but for at least one lease (default: until a signal)',
   ),
 ];
 
