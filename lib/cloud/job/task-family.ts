@@ -67,7 +67,7 @@ function exportFamily(taskDefinition: TaskDefinition): void {
 function explainUpgrade(job: Construct, taskDefinition: TaskDefinition): void {
   const [jobs, app] = [job, taskDefinition].map((one) => deployedWith(one).node.path);
   const step = Token.isUnresolved(familyOf(taskDefinition))
-    ? 'keep those exports for one deployment: see "Upgrading from 0.6" in docs/reference/compatibility.md'
+    ? 'keep those exports for one deployment: see "Upgrading from 0.6" in CHANGELOG.md'
     : `run \`cdk deploy --exclusively ${jobs}\` once, and then deploy as usual`;
   Annotations.of(job).addInfoV2(
     'tenure:task-definition-export',
