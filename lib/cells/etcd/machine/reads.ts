@@ -2,17 +2,7 @@
 import { SLICE_ITEMS, sortInSlices } from '../../gateway/slices.js';
 import { planRead } from './plan.js';
 import { compareKeys, countUpTo, isDeletion, type View } from './store.js';
-import {
-  type Done,
-  type KeyValue,
-  NO_LEASE,
-  type Operation,
-  type Range,
-  type RangeResponse,
-  type Refused,
-  type Response,
-  type ResponseTo,
-} from './types.js';
+import type { Done, KeyValue, Operation, Range, RangeResponse, Refused, Response, ResponseTo } from './types.js';
 import { compareValues } from './value-order.js';
 import { weightOf } from './weight.js';
 
@@ -167,9 +157,7 @@ function* range(
   if (more) found.length = limit;
   for (let at = 0; at < found.length; at += 1) {
     if (at > 0 && at % SLICE_ITEMS === 0) yield;
-    // etcd answers `keysOnly` from its index, which has no leases, unless it must sort by value.
-    const kv = found[at]!;
-    if (request.keysOnly) found[at] = { ...kv, value: '', lease: sortTarget === 'value' ? kv.lease : NO_LEASE };
+    if (request.keysOnly) found[at] = { ...found[at]!, value: '' };
     tally.weight += weightOf(found[at]!);
   }
   return { do: 'range', revision: current, kvs: found, more, count };

@@ -186,7 +186,7 @@ function select(keys: Keys, range: Range): { kvs: KeyValue[]; more: boolean; cou
         ? byBytes(a.value, b.value, 'base64')
         : a[FIELDS[sortTarget]] - b[FIELDS[sortTarget]];
   kvs = kvs.toSorted((a, b) => (sortOrder === 'descend' ? -1 : 1) * ascending(a, b));
-  if (range.keysOnly) kvs = kvs.map((kv) => ({ ...kv, value: '', lease: sortTarget === 'value' ? kv.lease : '0' }));
+  if (range.keysOnly) kvs = kvs.map((kv) => ({ ...kv, value: '' }));
   const more = limit > 0 && kvs.length > limit;
   return { kvs: more ? kvs.slice(0, limit) : kvs, more, count: all.length };
 }

@@ -19,6 +19,14 @@ const ignoring =
 
 const byText = (a: unknown, b: unknown) => (JSON.stringify(a) < JSON.stringify(b) ? -1 : 1);
 
+/** Ranges are also nested in transactions and streams. */
+function omitLeasesOfBareKeys(real: Json, ours: Json): void {
+  if (typeof real !== 'object' || typeof ours !== 'object' || real === null || ours === null) return;
+  if (real.kvs?.every((kv: Json) => kv.value === undefined && kv.lease === undefined))
+    for (const kv of ours.kvs ?? []) delete kv.lease;
+  for (const field of Object.keys(real)) omitLeasesOfBareKeys(real[field], ours[field]);
+}
+
 export const KNOWN_DIFFERENCES: readonly KnownDifference[] = [
   {
     what: 'cluster_id and member_id',
@@ -44,6 +52,11 @@ export const KNOWN_DIFFERENCES: readonly KnownDifference[] = [
     hide(_, ...responses) {
       for (const { leases, keys } of responses) (leases ?? keys)?.sort(byText);
     },
+  },
+  {
+    what: 'the lease of a key in a Range with keys_only',
+    reason: 'etcd 3.7 omits it, which is reported there as a bug. A gateway keeps it, as etcd 3.6 does',
+    hide: (_, real, ours) => omitLeasesOfBareKeys(real, ours),
   },
   {
     what: 'the hash of HashKV',
