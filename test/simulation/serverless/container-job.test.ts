@@ -173,6 +173,8 @@ describe('a lack of capacity', () => {
     { failures: [{ reason: 'ATTRIBUTE' }, { reason: 'RESOURCE:MEMORY' }] },
     { failures: [{ reason: 'You’ve reached the limit on the number of vCPUs you can run concurrently' }] },
     { __type: 'InvalidParameterException', message: 'No Container Instances were found in your cluster.' },
+    { __type: 'InvalidParameterException', message: 'Request limit exceeded. (ErrorCode: RequestLimitExceeded)' },
+    { __type: 'ClientException', message: 'Tasks provisioning capacity limit exceeded.' },
   ])('costs no try, and the try stays running beyond its timeout: %j', async (body) => {
     const job = jobWith({}, DAILY);
     job.settings = { ...job.settings, timeoutMs: 5 * MINUTE };
@@ -217,19 +219,18 @@ describe('a lack of capacity', () => {
     expect([await job.status(), job.tries]).toMatchObject([{ state: 'paused', runs: [{ outcome: 'failed' }] }, []]);
   });
 
-  test('costs no try if ECS finds it only after accepting the task', async () => {
-    const script = {
-      stopCode: 'TaskFailedToStart',
-      stoppedReason: 'TaskFailedToStart: RESOURCE:CPU',
-      exitCode: undefined,
-    };
-    const job = jobWith({ ...script, sidecar: { exitCode: undefined } }, DAILY);
-    await job.tick(2);
-    job.ecs.script = HEALTHY;
-    await job.tick(8);
-    expect([await outcomesOf(job), job.tries]).toEqual([['done'], ['10:00#1', '10:00#1']]);
-    expect(job.failures).toMatchObject([{ message: expect.stringMatching(/no capacity.*RESOURCE:CPU/) }]);
-  });
+  test.each(['TaskFailedToStart: RESOURCE:CPU', 'Timeout waiting for network interface provisioning to complete.'])(
+    'costs no try if ECS finds it only after accepting the task: %s',
+    async (stoppedReason) => {
+      const script = { stopCode: 'TaskFailedToStart', stoppedReason, exitCode: undefined };
+      const job = jobWith({ ...script, sidecar: { exitCode: undefined } }, DAILY);
+      await job.tick(2);
+      job.ecs.script = HEALTHY;
+      await job.tick(8);
+      expect([await outcomesOf(job), job.tries]).toEqual([['done'], ['10:00#1', '10:00#1']]);
+      expect(job.failures).toMatchObject([{ message: expect.stringMatching(`no capacity.*${stoppedReason}`) }]);
+    },
+  );
 
   test.each([
     ['25 minutes', {}, 25],

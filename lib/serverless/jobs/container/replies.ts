@@ -30,6 +30,9 @@ const SHORTAGES = [
   /reached the limit on the number of (vCPUs|tasks)/, // the account's quota
   /(^|[:;] )(RESOURCE:|AGENT\b)/, // the instances are full, or disconnected
   /No Container Instances were found|NO ACTIVE INSTANCES|EMPTY CAPACITY PROVIDER/,
+  /Timeout waiting for network interface provisioning/,
+  /\bRequestLimitExceeded\b/, // EC2 has throttled a request of ECS
+  /Tasks provisioning capacity limit exceeded/, // the cluster's quota of waiting tasks
 ];
 
 export const isShortage = (reason: string): boolean => SHORTAGES.some((pattern) => pattern.test(reason));
