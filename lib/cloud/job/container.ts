@@ -7,7 +7,7 @@ import { ENVIRONMENT } from '../../names/environment.js';
 import { type ContainerSettings, valueVariable } from '../../names/job-container.js';
 import { synthesisError } from '../shared/errors.js';
 import { type AnyContainerWork, checkWork } from './container-work.js';
-import { warnOfCapacity, warnOfRoutes } from './launch-warnings.js';
+import { warnOfCapacity, warnOfEc2, warnOfRoutes } from './launch-warnings.js';
 import { millisecondsOf } from './schedule.js';
 import { type Definition, definitionOf } from './task-definition.js';
 
@@ -51,6 +51,7 @@ export class ContainerTask {
     const isOnFargate = strategies
       ? strategies.some(({ capacityProvider }) => /^FARGATE(_SPOT)?$/.test(capacityProvider))
       : launchType === LaunchType.FARGATE;
+    warnOfEc2(this.#scope, this.#work, strategies ? undefined : launchType);
     return {
       endpoint: `https://ecs.${region}.${urlSuffix}`,
       cluster: this.cluster.clusterArn,

@@ -3,13 +3,20 @@
  * They are checked at synthesis, when the app is complete.
  */
 import { CfnRoute, CfnVPCEndpoint, type ISubnet, type IVpc, PublicSubnet, Subnet, Vpc } from 'aws-cdk-lib/aws-ec2';
-import { type CapacityProviderStrategy, CfnCapacityProvider, Cluster, type ICluster } from 'aws-cdk-lib/aws-ecs';
+import {
+  type CapacityProviderStrategy,
+  CfnCapacityProvider,
+  Cluster,
+  type ICluster,
+  LaunchType,
+} from 'aws-cdk-lib/aws-ecs';
 import { Annotations, CfnResource, Stack, Token } from 'aws-cdk-lib/core';
 import type { Construct, IConstruct } from 'constructs';
 import { stageOf } from '../shared/after-aspects.js';
 import { show } from '../shared/errors.js';
 import { plainReferencesOf } from '../shared/plain-references.js';
 import { propertiesOf } from '../shared/resolving.js';
+import type { AnyContainerWork } from './container-work.js';
 
 export function warnOfCapacity(
   job: Construct,
@@ -47,6 +54,66 @@ function lacksProvider(cluster: Cluster, name: string): boolean {
     .concat(cluster.node.defaultChild as CfnResource)
     .flatMap((one) => (stageOf(one) === stageOf(cluster) ? (propertiesOf(one).CapacityProviders ?? []) : {}))
     .some(mayBeIt);
+}
+
+/** @param launchType undefined if the task has capacity providers */
+export function warnOfEc2(job: Construct, work: AnyContainerWork, launchType: LaunchType | undefined): void {
+  const { cluster, assignPublicIp, capacityProviderStrategies: strategies = [] } = work;
+  const isOfInstances = ({ capacityProvider: name }: CapacityProviderStrategy): boolean =>
+    Token.isUnresolved(name)
+      ? plainReferencesOf(job, name).some((target) => isOfType(target, 'ECS::CapacityProvider'))
+      : typeof name === 'string' && !name.startsWith('FARGATE');
+  warnIf(job, 'publicIpOnEc2', () => {
+    if (assignPublicIp !== true || !(launchType === LaunchType.EC2 || strategies.some(isOfInstances))) return;
+    return 'ECS refuses a public address for a task on EC2. Remove `work.assignPublicIp`, or run the task on Fargate.';
+  });
+  warnIf(job, 'noInstances', () => {
+    if (launchType !== LaunchType.EC2 || !Cluster.isCluster(cluster) || !scalesFromZero(job, cluster)) return;
+    return (
+      `The cluster ${cluster.node.path} scales from zero instances, and ECS adds none for a task with the launch type ` +
+      'EC2. Name its capacity provider in `work.capacityProviderStrategies`, or set a `minCapacity` above 0.'
+    );
+  });
+}
+
+/** Whether the app shows that the idle cluster has no instance. Anything else that may add one makes that unknown. */
+function scalesFromZero(job: Construct, cluster: Cluster): boolean {
+  const ofCluster = (type: string): CfnResource[] =>
+    resourcesOf(cluster, type).filter((one) => mayBelongTo(one, 'ECS::Cluster', cluster));
+  const associations = ofCluster('ECS::ClusterCapacityProviderAssociations');
+  const services = ofCluster('ECS::Service');
+  const sources = resourcesOf(
+    cluster,
+    'AutoScaling::AutoScalingGroup',
+    'AutoScaling::ScheduledAction',
+    'EC2::Instance',
+  );
+  // The aspects of another stage may not have run yet.
+  if ([cluster, ...associations, ...services].some((one) => stageOf(one) !== stageOf(job))) return false;
+  if (services.some((one) => `${propertiesOf(one).LaunchType}` !== LaunchType.FARGATE)) return false;
+  const names = associations.flatMap((one) => propertiesOf(one).CapacityProviders ?? []);
+  const emptied = names.filter((name) => !`${name}`.startsWith('FARGATE')).map((name) => groupEmptiedBy(cluster, name));
+  const others = sources.filter((one) => stageOf(one) === stageOf(job) && !emptied.includes(one));
+  return emptied.length > 0 && !emptied.includes(undefined) && others.length === 0;
+}
+
+interface GroupProvider {
+  readonly AutoScalingGroupArn?: { readonly Ref?: string };
+  readonly ManagedScaling?: { readonly Status?: unknown; readonly TargetCapacity?: unknown };
+}
+
+/** The group of a capacity provider, if both are in the cluster's stack and the provider scales it to zero. */
+function groupEmptiedBy(cluster: Cluster, name: { Ref?: string }): CfnResource | undefined {
+  const stack = Stack.of(cluster);
+  const find = (type: string, id: string | undefined): CfnResource | undefined =>
+    resourcesOf(cluster, type).find((one) => one.stack === stack && stack.resolve(one.logicalId) === id);
+  const provider = find('ECS::CapacityProvider', name.Ref);
+  const settings: GroupProvider = (provider && propertiesOf(provider).AutoScalingGroupProvider) ?? {};
+  // A lower target keeps a spare instance.
+  const { Status, TargetCapacity = 100 } = settings.ManagedScaling ?? {};
+  if (Status !== 'ENABLED' || TargetCapacity !== 100) return undefined;
+  const group = find('AutoScaling::AutoScalingGroup', settings.AutoScalingGroupArn?.Ref);
+  return group && `${propertiesOf(group).MinSize}` === '0' ? group : undefined;
 }
 
 export function warnOfRoutes(job: Construct, vpc: IVpc, subnets: ISubnet[], hasAddress: boolean): void {

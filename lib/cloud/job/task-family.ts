@@ -4,7 +4,7 @@
  */
 import { type CfnTaskDefinition, TaskDefinition } from 'aws-cdk-lib/aws-ecs';
 import { Annotations, CfnOutput, Fn, Lazy, Names, Stack, Token } from 'aws-cdk-lib/core';
-import type { Construct } from 'constructs';
+import { Construct } from 'constructs';
 import { afterAspects, stageOf } from '../shared/after-aspects.js';
 import { show } from '../shared/errors.js';
 import { deployedWith } from '../shared/stack-links.js';
@@ -14,8 +14,8 @@ const OUTPUT_ID = 'TenureFamily';
 /** The family, as a value for the job's stack. */
 export function familyInOtherStack(job: Construct, taskDefinition: TaskDefinition): string {
   exportFamily(taskDefinition);
-  // An aspect or an escape hatch may still change it.
-  afterAspects(job, () => exportFamily(taskDefinition));
+  // An aspect or an escape hatch may still change it. An aspect on the job itself would reach its function and role.
+  afterAspects(new Construct(job, 'Family'), () => exportFamily(taskDefinition));
   // CDK allows no dependency between stages.
   const isSameStage = stageOf(job) === stageOf(taskDefinition);
   if (isSameStage) job.node.addDependency(taskDefinition);

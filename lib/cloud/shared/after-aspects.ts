@@ -36,7 +36,8 @@ export function beforeAspects(own: IConstruct, step: () => void): void {
 
 /**
  * Aspects still visit the constructs that `step` adds.
- * @param own a construct of Tenure's. An aspect on one of the user's could conflict with the priorities of theirs
+ * @param own a construct of Tenure's, ideally without children. Once an aspect of the default priority has visited a
+ * construct, CDK refuses the mutating ones that a user's aspect adds to it
  */
 export function afterAspects(own: IConstruct, step: () => void): void {
   const stage = stageOf(own);

@@ -1,5 +1,5 @@
 /** A container job whose task definition is in another stack, or is registered outside the app. */
-import { type App, Aspects, Aws, CfnOutput, NestedStack, Stack, Stage } from 'aws-cdk-lib';
+import { type App, AspectPriority, Aspects, Aws, CfnOutput, NestedStack, Stack, Stage, Tags } from 'aws-cdk-lib';
 import { Annotations, Match, Template } from 'aws-cdk-lib/assertions';
 import { CfnTaskDefinition, Cluster, NetworkMode } from 'aws-cdk-lib/aws-ecs';
 import { AccountRootPrincipal, Role } from 'aws-cdk-lib/aws-iam';
@@ -222,4 +222,13 @@ test.each<[object, RegExp]>([
   [{ executionRole: 'arn:aws:iam::123456789012:role/shop' }, /`work.executionRole` must be a role/],
 ])('refuses %j', (work, message) => {
   expect(() => registered(work)).toThrow(message);
+});
+
+test("a mutating aspect can tag the role of the job's function", () => {
+  const app = makeApp();
+  app.node.setContext('@aws-cdk/core:aspectPrioritiesMutating', true);
+  const { jobs, job } = twoStacks('shop', app);
+  const visit = (node) => node === job.function && Tags.of(node.role).add('UsedBy', 'export');
+  Aspects.of(jobs).add({ visit }, { priority: AspectPriority.MUTATING });
+  Template.fromStack(jobs).hasResourceProperties('AWS::IAM::Role', { Tags: [{ Key: 'UsedBy', Value: 'export' }] });
 });

@@ -76,14 +76,17 @@ describe('sidecars', () => {
 describe('capacity', () => {
   const SPOT = { capacityProvider: 'FARGATE_SPOT', weight: 1 };
   const enable = (cluster: ecs.Cluster) => cluster.enableFargateCapacityProviders();
-  function addInstances(cluster: ecs.Cluster) {
+  function addInstances(cluster: ecs.Cluster, { minCapacity, ...scaling } = {}) {
     const autoScalingGroup = new AutoScalingGroup(cluster.stack, 'Group', {
       vpc: cluster.vpc,
+      minCapacity,
       instanceType: new ec2.InstanceType('t3.micro'),
       machineImage: ecs.EcsOptimizedImage.amazonLinux2023(),
     });
-    const props = { autoScalingGroup, capacityProviderName: 'own' };
-    cluster.addAsgCapacityProvider(new ecs.AsgCapacityProvider(cluster.stack, 'Provider', props));
+    const props = { autoScalingGroup, capacityProviderName: 'own', ...scaling };
+    const provider = new ecs.AsgCapacityProvider(cluster.stack, 'Provider', props);
+    cluster.addAsgCapacityProvider(provider);
+    return [{ capacityProvider: provider.capacityProviderName, weight: 1 }];
   }
   const associate = ({ stack, clusterName: cluster }: ecs.Cluster) =>
     new ecs.CfnClusterCapacityProviderAssociations(stack, 'Own', {
@@ -104,6 +107,34 @@ describe('capacity', () => {
   ])('%s', (_, capacityProviderStrategies, later, warnings) => {
     const { stack, job } = jobWith(() => ({ capacityProviderStrategies }));
     later(stack.node.findChild('Cluster') as ecs.Cluster);
+    expect(warningsOf(job)).toEqual(warnings);
+  });
+
+  const addGroup = ({ cluster }) => cluster.addCapacity('More', { instanceType: new ec2.InstanceType('t3.micro') });
+  const addService = (props) => new ecs.Ec2Service(props.cluster.stack, 'Service', props);
+
+  test.each([
+    ['a public address', { assignPublicIp: true }, ['publicIpOnEc2']],
+    ['a public address and a provider', { assignPublicIp: true, byProvider: true }, ['publicIpOnEc2']],
+    ['a launch type, from zero', { minCapacity: 0 }, ['noInstances']],
+    ['a provider, from zero', { minCapacity: 0, byProvider: true }, []],
+    ['a spare instance', { minCapacity: 0, targetCapacityPercent: 80 }, []],
+    [
+      'scaling of its own',
+      { minCapacity: 0, enableManagedScaling: false, enableManagedTerminationProtection: false },
+      [],
+    ],
+    ['a second group', { minCapacity: 0, add: addGroup }, []],
+    ['a service that keeps instances', { minCapacity: 0, add: addService }, []],
+  ])('on EC2, with %s', (_, { assignPublicIp, byProvider, add, ...scaling }, warnings) => {
+    const { job } = jobWith((stack) => {
+      const cluster = new ecs.Cluster(stack, 'Cluster');
+      const taskDefinition = new ecs.Ec2TaskDefinition(stack, 'Task', { networkMode: ecs.NetworkMode.AWS_VPC });
+      taskDefinition.addContainer('export', { image, memoryLimitMiB: 256 });
+      const capacityProviderStrategies = addInstances(cluster, scaling);
+      add?.({ cluster, taskDefinition, capacityProviderStrategies });
+      return { cluster, taskDefinition, assignPublicIp, ...(byProvider && { capacityProviderStrategies }) };
+    });
     expect(warningsOf(job)).toEqual(warnings);
   });
 
