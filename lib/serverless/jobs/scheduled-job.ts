@@ -1,7 +1,7 @@
 /** The Lambda handler of a scheduled job. */
 
 import { TenureError } from '../../base/errors.js';
-import { badOption, checkFlag, checkKeys } from '../../base/option-checks.js';
+import { badOption, checkFlag, checkKeys, checkMs } from '../../base/option-checks.js';
 import { messageOf } from '../../base/thrown.js';
 import type { Election } from '../../election/election.js';
 import {
@@ -32,6 +32,12 @@ export type ScheduledJobOptions = (
   readonly everyMinute?: boolean | undefined;
   /** Pauses the job until the function is deployed without this option. It needs `everyMinute`. Default `false`. */
   readonly suspended?: boolean | undefined;
+  /**
+   * The time that a try needs, in ms. A try starts only if that much is left until its signal aborts, and is otherwise
+   * left to the next tick or to Lambda's retry. It must fit in `timeoutMs`, and in the function's timeout without its
+   * shutdown margin. Default: the rules of {@link scheduledJob} decide.
+   */
+  readonly minTryMs?: number | undefined;
 };
 
 const OPTIONS = [
@@ -44,7 +50,10 @@ const OPTIONS = [
   'startingDeadlineMs',
   'everyMinute',
   'suspended',
+  'minTryMs',
 ];
+/** Longer than any invocation. */
+const MAX_TRY_MS = 86_400_000;
 /** Less than the time to the next tick, so that invocations do not pile up behind a long run. */
 const MAX_TICK_WAIT_MS = 45_000;
 /** A scheduled time may be this far ahead of the function's clock. */
@@ -65,7 +74,7 @@ const logger = loggerOf('job');
  * If another tick comes in time for the firing, a try starts only in the first 5% of an invocation, or its first 2 seconds,
  * and is otherwise left to that tick. If none does, it may start in the first minute. After that, or without `everyMinute`, a retry starts if it has a third of the
  * invocation's time, and as much as the longest try before it took. Otherwise the invocation fails, and Lambda may retry it.
- * A try with `timeoutMs` starts whenever that much time is left.
+ * A try with `timeoutMs` starts whenever that much time is left. The option `minTryMs` replaces these rules.
  *
  * Without `everyMinute`, each try waits for the lease for up to half of the invocation.
  *
@@ -75,7 +84,8 @@ const logger = loggerOf('job');
  * @param election the job's election. Its errors are logged
  * @param job receives the leadership, the firing's time and the number of earlier tries
  * @throws TenureError `BadOption` for invalid arguments. An invocation rejects if the run fails or cannot start: with the
- * job's error, with `RunTimedOut`, with `BadOption` if it is too short to replace a dead holder, or as `runOnce` does
+ * job's error, with `RunTimedOut`, with `BadOption` if it is too short for `minTryMs` or to replace a dead holder,
+ * or as `runOnce` does
  * @example
  * const options = { cron: '0 9 * * MON-FRI', timeZone: 'Europe/London' };
  * export const handler = scheduledJob(Election.fromEnvironment(), (leadership) => sendInvoices(leadership), options);
@@ -89,9 +99,10 @@ export function scheduledJob(
     throw badOption('The election of scheduledJob()', 'an Election', election);
   if (typeof job !== 'function') throw badOption('The job of scheduledJob()', 'a function', job);
   checkKeys('scheduledJob()', options, OPTIONS);
-  const { everyMinute, ...runOptions } = options;
+  const { everyMinute, minTryMs, ...runOptions } = options;
   const isTicked = checkFlag('everyMinute', everyMinute);
   const resolved = resolveJob(isTicked ? 'runDue()' : 'runOnce()', job, runOptions);
+  if (minTryMs !== undefined) checkMinTry(minTryMs, resolved.timeoutMs);
   hideFieldsOfUnhandled();
   election.on('error', (error) => logError(election, error));
   election.on('run', (run) => reportRun(election, run));
@@ -99,8 +110,9 @@ export function scheduledJob(
   return async (event, context) => {
     const leftMs = context.getRemainingTimeInMillis();
     const deadlines = new JobDeadlines(election, leftMs, isTicked ? MAX_TICK_WAIT_MS : leftMs / 2);
-    const tries = new JobTries(election, resolved, context, isTicked);
+    const tries = new JobTries(election, resolved, context, isTicked, minTryMs);
     try {
+      tries.checkFits();
       const at = scheduledTimeOf(event);
       tries.onTooLate(at?.getTime() ?? Date.now(), () => deadlines.giveUp());
       const call = { ...runOptions, at, signal: deadlines.signal };
@@ -121,6 +133,11 @@ export function scheduledJob(
       await reportStatus(election);
     }
   };
+}
+
+function checkMinTry(minTryMs: number, timeoutMs = MAX_TRY_MS): void {
+  checkMs('minTryMs', minTryMs, 1, MAX_TRY_MS);
+  if (minTryMs > timeoutMs) throw badOption('`minTryMs`', `at most \`timeoutMs\`, which is ${timeoutMs}`, minTryMs);
 }
 
 /** A rule's event has the scheduled time as `time`. Scheduler sends it where the target's input asks for it. */

@@ -1,10 +1,13 @@
 /** The tries of one invocation of a scheduled job: whether one may still start, and what runs beside it. */
 import { realClock, sleep } from '../../base/clock.js';
+import { formatSeconds } from '../../base/durations.js';
+import { TenureError } from '../../base/errors.js';
 import type { Election } from '../../election/election.js';
 import type { Job, JobHandler } from '../../election/jobs/job-options.js';
 import { MAX_TICK_DELAY_MS } from '../../names/job-metrics.js';
-import { shutdownMarginMs } from '../../names/limits.js';
+import { END_MARGIN_MS, shutdownMarginMs } from '../../names/limits.js';
 import type { LambdaContext } from '../lambda.js';
+import { loggerOf } from '../telemetry.js';
 import { TryBackup } from '../try-backup.js';
 import { isFailure, reportsOfTry } from './metrics.js';
 
@@ -25,12 +28,14 @@ export class JobTries {
   /** The time of the requests before the first try. Another invocation would need it too. */
   #requestsMs = 0;
   #longestTryMs = 0;
+  #cancelDeadline = (): void => {};
 
   constructor(
     private readonly election: Election,
     private readonly job: Job,
     private readonly context: LambdaContext,
     private readonly isTicked: boolean,
+    private readonly minTryMs: number | undefined,
   ) {
     this.#leftMs = context.getRemainingTimeInMillis();
     this.#off = [
@@ -43,13 +48,27 @@ export class JobTries {
     ];
   }
 
+  /** @throws TenureError `BadOption` if even the whole invocation is too short for `minTryMs` */
+  checkFits(): void {
+    const { minTryMs, election } = this;
+    if (minTryMs === undefined || minTryMs < this.#timeForTry()) return;
+    throw new TenureError(
+      'BadOption',
+      `The job of election "${election.name}" cannot start: \`minTryMs\` is ${minTryMs}, but an invocation of ` +
+        `${formatSeconds(this.#leftMs)} leaves a try less than ${formatSeconds(this.#timeForTry())}. Lower it, or raise ` +
+        `the function's timeout to at least ${Math.ceil((minTryMs + END_MARGIN_MS + MIN_START_MS) / 1000)} s.`,
+    );
+  }
+
   /**
    * Calls `giveUp` before a try that would get only the rest of the invocation. The lease of a dead holder is still taken
    * over and released, so that the next invocation need not wait for it again.
    * @param at the invocation's scheduled time
    */
   onTooLate(at: number, giveUp: () => void): void {
-    const check = () => this.#isTooLate(at) && giveUp();
+    const { minTryMs } = this;
+    const check =
+      minTryMs === undefined ? () => this.#isTooLate(at) && giveUp() : () => this.#requireTime(minTryMs, giveUp);
     this.#off.push(
       this.election.on('elected', check),
       this.election.on('run', (run) => this.count > 0 && run.outcome !== 'crashed' && isFailure(run) && check()),
@@ -59,6 +78,7 @@ export class JobTries {
   readonly make: JobHandler = async (leadership, run) => {
     const { work, calendar, timeoutMs = Number.POSITIVE_INFINITY } = this.job;
     this.count += 1;
+    this.#cancelDeadline();
     const startedAt = realClock.now();
     const limitMs = Math.min(timeoutMs, this.context.getRemainingTimeInMillis());
     const report = { limitMs, nextAt: calendar.nextAfter(startedAt.wall), followsMissed: this.#followsMissed };
@@ -78,13 +98,31 @@ export class JobTries {
   /** Work that ignores its signal may still be running. */
   close(): void {
     this.#backup?.stop();
+    this.#cancelDeadline();
     for (const off of this.#off) off();
   }
 
+  /** The time until the signal of a try aborts. */
+  #timeForTry(): number {
+    return this.context.getRemainingTimeInMillis() - shutdownMarginMs(this.#leftMs);
+  }
+
+  /** Gives up as soon as the next try would have too little time. A backoff or slow requests may still precede it. */
+  #requireTime(minTryMs: number, giveUp: () => void): void {
+    const leave = (): void => {
+      const message = 'Less than `minTryMs` is left, so this invocation starts no further try';
+      loggerOf('job').warn(message, { election: this.election.name, minTryMs });
+      giveUp();
+    };
+    const spareMs = this.#timeForTry() - minTryMs;
+    this.#cancelDeadline();
+    if (spareMs < 0) leave();
+    else this.#cancelDeadline = realClock.after(spareMs, leave);
+  }
+
   #isTooLate(at: number): boolean {
-    const marginMs = shutdownMarginMs(this.#leftMs);
-    const totalMs = this.#leftMs - marginMs;
-    const leftMs = this.context.getRemainingTimeInMillis() - marginMs;
+    const totalMs = this.#leftMs - shutdownMarginMs(this.#leftMs);
+    const leftMs = this.#timeForTry();
     const { timeoutMs = Number.POSITIVE_INFINITY } = this.job;
     if (leftMs >= timeoutMs) return false;
     const usedMs = totalMs - leftMs - this.#requestsMs;

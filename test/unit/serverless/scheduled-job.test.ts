@@ -387,3 +387,45 @@ describe('in a long-lived process, meter()', () => {
     expect(fn.metric('WorkFailed')).toEqual([1]);
   });
 });
+
+describe('minTryMs', () => {
+  test.each([
+    ['a retry without that time is left to the next invocation', 5 * MINUTE, { minTryMs: 10 * MINUTE }, 1],
+    ['so is one whose backoff uses up the time', MINUTE, { minTryMs: 10 * MINUTE, backoffMs: 4 * MINUTE }, 1],
+    ['a retry with that time starts, however long the first try took', 12 * MINUTE, { minTryMs: MINUTE }, 2],
+  ])('%s', async (_, failsAfterMs, options, triesAtFirst) => {
+    const job = vi.fn(async (_, { tries }) => {
+      await sleep(tries === 0 ? failsAfterMs : options.minTryMs);
+      if (tries === 0) throw new Error('the connection was reset');
+    });
+    const invoke = fn.environment(job, { ...HOURLY, maxTries: 2, ...options });
+    const first = await invoke(START).then(
+      ({ ran }) => ran,
+      ({ code }) => code,
+    );
+    expect([first, job.mock.calls.length]).toEqual([triesAtFirst === 2 || 'WorkFailed', triesAtFirst]);
+    await invoke(START);
+    expect((await fn.election().jobStatus()).runs.map(({ outcome }) => outcome)).toEqual(['done', 'failed']);
+  });
+
+  test('a dead holder is replaced even if that leaves too little time, so that the next invocation can start', async () => {
+    await crash(HOURLY);
+    await untilMinute(60);
+    const invoke = () => fn.environment(record, { ...HOURLY, minTryMs: 885_000 })();
+    await expect(invoke()).rejects.toMatchObject({ code: 'Busy' });
+    expect(minutes).toEqual([]);
+    expect(await invoke()).toMatchObject({ ran: true });
+  });
+
+  test('a value that can never fit is an error', async () => {
+    expect(() => fn.environment(record, { ...HOURLY, minTryMs: 2_000, timeoutMs: 1_000 })).toThrow(
+      /at most `timeoutMs`/,
+    );
+    const invoke = fn.environment(record, { ...TICKED, minTryMs: 55_000 }, { timeoutMs: MINUTE });
+    await expect(invoke()).rejects.toMatchObject({
+      code: 'BadOption',
+      message: expect.stringMatching(/at least 67 s/),
+    });
+    expect(fn.metric('JobOverdue')).toEqual([1]);
+  });
+});
