@@ -7,7 +7,7 @@ import { isTenureError, TenureError } from '../base/errors.js';
 import { type InvocationTryOptions, isReserved, SCHEDULED, type TryResult } from '../election/campaign/try-run.js';
 import type { Election } from '../election/election.js';
 import type { LeaderStatus } from '../election/leader-status.js';
-import type { Leadership } from '../election/term/leadership.js';
+import { type Leadership, wasWatched } from '../election/term/leadership.js';
 import { recoveryTimeoutS, shutdownMarginMs } from '../names/limits.js';
 import { defaultSinkOf } from './candidate-sink.js';
 import { onWorkFailure, reportFailedWork } from './failed-work.js';
@@ -90,7 +90,8 @@ export async function leadInvocation(
     if (!result.led) {
       if (result.cause !== undefined && !sawLeader(result)) throw result.cause;
       if (result.takeoverMs !== undefined) throw tooShortError(election.name, result.why, result.takeoverMs, leftMs);
-      const isTaken = sawLeader(result) || isReserved(result.status, Date.now(), { id: election.id, reservedMs });
+      const { status } = result;
+      const isTaken = sawLeader(result) || isReserved(status, timeOf(status), { id: election.id, reservedMs });
       if (isScheduled && !isTaken) throw outOfTimeError(election.name, leftMs);
       logSkip(election, result.why);
     }
@@ -147,17 +148,16 @@ class Run {
     const { election, shutdown } = this;
     // A run that crashed could not report itself.
     if (this.#status?.reason === 'expired') reportFailedWork(election.name, this.sink, unfinishedError(this.#status));
-    const { signal } = leadership;
-    const usedSignal = watchSignal(leadership);
     try {
       await this.continuous(work, leadership);
     } catch (cause) {
       // The election would not report an error that the abort caused.
-      if (signal.aborted) this.#fail(shutdown.aborted ? timedOutError(election.name, cause) : cause);
+      if (leadership.signal.aborted) this.#fail(shutdown.aborted ? timedOutError(election.name, cause) : cause);
       throw cause;
     }
-    // Work that never looked at its signal has run to its end.
-    this.isUnfinished = this.mustFinish && signal.aborted && usedSignal();
+    // Work that never looked at its lease has run to its end.
+    this.isUnfinished = this.mustFinish && wasWatched(leadership) && leadership.signal.aborted;
+    const { signal } = leadership;
     if (this.isUnfinished && shutdown.aborted) this.#fail(timedOutError(election.name));
     if (!this.#hasThrown && !this.isUnfinished && !wasChallenged(signal)) void leadership.resign({ to: election.id });
   }
@@ -176,16 +176,8 @@ class Run {
 const wasChallenged = ({ reason }: AbortSignal): boolean =>
   isTenureError(reason, 'LeadershipLost') && reason.details.reason === 'yielded';
 
-/** Returns a function that tells whether `leadership.signal` has been read since this call. */
-function watchSignal(leadership: Leadership): () => boolean {
-  let wasRead = false;
-  const get = (): AbortSignal => {
-    wasRead = true;
-    return Reflect.get(Object.getPrototypeOf(leadership), 'signal', leadership);
-  };
-  Object.defineProperty(leadership, 'signal', { get, configurable: true });
-  return () => wasRead;
-}
+/** The election's wall clock when the status was made. Without a record, nothing depends on it. */
+const timeOf = ({ renewedAt = 0, ageMs = 0 }: LeaderStatus): number => renewedAt + ageMs;
 
 /** Whether the attempt led, or saw a leader that does not look dead. */
 const sawLeader = (result: TryResult): boolean =>

@@ -231,9 +231,9 @@ export class Candidate {
   }
 
   #leadershipOf(term: Term): Leadership {
-    const { election, place, tableName, multiRegion, emitter } = this.context;
+    const { election, place, tableName, multiRegion } = this.context;
     const { attempt } = term.ownership;
-    const onRefused = (laterTerm: number) => emitter.emit('fenced', { term: term.term, laterTerm });
+    const onRefused = (laterTerm: number) => term.fenced(laterTerm);
     const fence = new Fence({ tableName, election, place, term: term.term, attempt, multiRegion, onRefused });
     this.#monitor(term);
     return new Leadership(term, fence);

@@ -65,20 +65,14 @@ export class JobTry {
   /** Never rejects. */
   async #work(): Promise<Ending> {
     const { term, leadership, run } = this;
-    let wasFenced = false;
-    const off = this.call.context.emitter.on('fenced', (event) => {
-      wasFenced ||= event.term === term.term;
-    });
     try {
       const period = new Date(run.periodAt);
       await this.call.job.work(leadership, { firing: period.toISOString(), period, tries: run.try! - 1 });
       // A job that could see that it had to stop may have returned early. One that never looked has finished.
-      if (term.wasWatched || wasFenced) leadership.signal.throwIfAborted();
+      if (term.wasWatched) leadership.signal.throwIfAborted();
       return { outcome: 'done' };
     } catch (error) {
       return { outcome: isTenureError(error, 'RunTimedOut') ? 'timeout' : 'failed', error };
-    } finally {
-      off();
     }
   }
 

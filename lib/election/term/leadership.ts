@@ -7,12 +7,15 @@ import type { Fence } from '../fence.js';
 import type { Released } from './release.js';
 import type { StartBackup, Term } from './term.js';
 
-const terms = processWide('terms-with-backup', () => new WeakMap<Leadership, Pick<Term, 'backUp'>>());
+const terms = processWide('terms-with-backup', () => new WeakMap<Leadership, Pick<Term, 'backUp' | 'wasWatched'>>());
 
 /** Adds a second source of heartbeats. It is no method, because users must not rely on it. */
 export async function backUp(leadership: Leadership, start: StartBackup): Promise<void> {
   await terms.get(leadership)?.backUp(start);
 }
+
+/** See {@link Term.wasWatched}. Reading `leadership.signal` makes it true. */
+export const wasWatched = (leadership: Leadership): boolean => terms.get(leadership)?.wasWatched ?? true;
 
 /**
  * The right to lead for one term. The fence has already been raised when you receive it. A paused process can hold a

@@ -62,7 +62,8 @@ export class Term implements RenewalTarget {
   #backup: Backup | undefined;
   #latest: LeaseRecord;
   #started = false;
-  #reportedNoTime = false;
+  /** The work has found no time left, or has seen the fence refuse a write. */
+  #sawLoss = false;
   /**
    * Defers the end of the term while `elected` is being emitted, so that every listener sees `elected` before `lost`.
    */
@@ -122,9 +123,15 @@ export class Term implements RenewalTarget {
     return this.#abort.signal;
   }
 
-  /** Whether the work may have seen that it had to stop: it has read the signal, or found no time left. */
+  /** Whether the work may have seen that it had to stop: by the signal, `remainingMs()` or a refused write. */
   get wasWatched(): boolean {
-    return this.#abort !== undefined || this.#reportedNoTime;
+    return this.#abort !== undefined || this.#sawLoss;
+  }
+
+  /** Records that the work has seen the fence refuse one of its writes. */
+  fenced(laterTerm: number): void {
+    this.#sawLoss = true;
+    this.context.emitter.emit('fenced', { term: this.term, laterTerm });
   }
 
   /** The same as `signal.aborted`, but does not count as reading the signal. */
@@ -151,7 +158,7 @@ export class Term implements RenewalTarget {
   remainingMs(): number {
     this.#checkDeadline();
     const leftMs = this.#phase.is('leading', 'stopping') ? Math.max(0, this.leftMs()) : 0;
-    this.#reportedNoTime ||= leftMs === 0;
+    this.#sawLoss ||= leftMs === 0;
     return leftMs;
   }
 

@@ -3,6 +3,7 @@ import { afterEach, beforeEach, describe, expect, vi } from 'vitest';
 import { defaultId } from '../../../lib/election/candidate-id.js';
 import type { Leadership } from '../../../lib/index.js';
 import { heartbeater, type LambdaContext, leaderOnly, meter } from '../../../lib/serverless/index.js';
+import { TestWorld } from '../../../lib/testing/index.js';
 import { isCreate, isRaise, isRead, isWrite } from '../../support/requests.js';
 import { type Candidate, latch, type Scene, untilAborted } from '../../support/scene.js';
 import { until } from '../../support/until.js';
@@ -66,6 +67,14 @@ describe.each(Object.entries(WRAPPERS))('%s', (_name, wrap) => {
       });
     }
   }
+
+  test("judges a reservation by the election's clock", async () => {
+    const world = new TestWorld();
+    const ran = [];
+    for (const id of ['east', 'west'])
+      await world.settle(wrap(world.candidate(id), () => ran.push(id))(TICK, invocation(MINUTE)));
+    expect(ran).toEqual(['east']);
+  });
 
   test('runs a shared trigger in one Region, and in the other once the reservation has run out', async ({ scene }) => {
     vi.stubEnv('AWS_LAMBDA_FUNCTION_NAME', 'report');
@@ -482,6 +491,23 @@ describe('leaderOnly() behind a queue or a stream', () => {
     await expect(handler(SQS, invocation())).rejects.toMatchObject({ code: 'LeadershipLost' });
     expect(sumOf('WorkFailed')).toBe(1);
   });
+
+  for (const [look, mustStop, outcome] of [
+    ['remainingMs()', (leadership) => leadership.remainingMs() === 0, 'LeadershipLost'],
+    ['nothing', () => false, 'finished'],
+  ]) {
+    test(`with 'fail', work that looks at ${look} after a revoke ends as ${outcome}`, async ({ scene }) => {
+      const { election } = candidateOf(scene, 'a');
+      const lost = new Promise((resolve) => election.on('lost', resolve));
+      const work = async (_, leadership) => {
+        await candidateOf(scene, 'b').election.revoke({ term: leadership.term, holder: 'a' });
+        await lost;
+        return mustStop(leadership) ? 'stopped' : 'finished';
+      };
+      const handler = leaderOnly(election, work, { ifNotLeader: 'fail' });
+      expect(await handler(SQS, invocation(MINUTE)).catch(({ code }) => code)).toBe(outcome);
+    });
+  }
 
   test('refuses an unknown choice, and two choices', async ({ scene }) => {
     const { election } = candidateOf(scene, 'a');
