@@ -2,6 +2,7 @@
 import { DynamoDBClient, type DynamoDBClientConfig } from '@aws-sdk/client-dynamodb';
 import { show } from '../base/errors.js';
 import { nodeProxyConfig } from '../base/node-proxy.js';
+import { reloadingClient } from '../dynamo/credential-reload.js';
 import type { SendPolicy } from '../dynamo/send.js';
 import { Election } from '../election/election.js';
 import { type ElectionOptions, OBSERVER_TIMINGS } from '../election/options.js';
@@ -9,6 +10,7 @@ import type { TableKind } from '../names/tables.js';
 import type { Cluster, ClusterOptions } from '../tasks/cluster/index.js';
 import { usage } from './failure.js';
 import type { TableLocation } from './output/explain-error.js';
+import { RefusedKeys } from './refused-keys.js';
 import { type Environment, type TableFlags, tableKindOf, tableNameOf } from './tables.js';
 
 /** The options of every command. */
@@ -30,6 +32,8 @@ export class Connection implements TableLocation {
   readonly tableKind: TableKind;
   /** From the flag or the environment. Undefined for the Region's own. */
   readonly endpoint: string | undefined;
+  /** Watches the requests of all DynamoDB clients of this connection. */
+  readonly refusedKeys: RefusedKeys;
   readonly #config: DynamoDBClientConfig;
   readonly #opened: { destroy(): void }[] = [];
   #client: DynamoDBClient | undefined;
@@ -39,6 +43,7 @@ export class Connection implements TableLocation {
     if (endpoint !== undefined && !(URL.canParse(endpoint) && /^https?:/.test(endpoint))) {
       throw usage(`--endpoint must be a URL such as http://127.0.0.1:8000, but is ${show(endpoint)}.`);
     }
+    this.refusedKeys = new RefusedKeys(env);
     this.tableName = tableNameOf(options, env);
     this.tableKind = tableKindOf(options);
     this.endpoint = endpoint ?? (env.AWS_ENDPOINT_URL_DYNAMODB || env.AWS_ENDPOINT_URL || undefined);
@@ -68,21 +73,20 @@ export class Connection implements TableLocation {
 
   /** A client for one-shot requests; closed with the connection. */
   get client(): DynamoDBClient {
-    this.#client ??= Object.assign(this.clientWith({ requestHandler: { connectionTimeout: 2_000 } }), {
-      sendPolicy: COMMAND_POLICY,
-    });
+    this.#client ??= this.clientWith({ requestHandler: { connectionTimeout: 2_000 } }, COMMAND_POLICY);
     return this.#client;
   }
 
-  clientWith(settings: DynamoDBClientConfig): DynamoDBClient {
+  clientWith(settings: DynamoDBClientConfig, policy: SendPolicy = {}): DynamoDBClient {
     const proxy = nodeProxyConfig().requestHandler;
-    const client = new DynamoDBClient({
+    const config = {
       ...settings,
       ...(proxy && { requestHandler: { ...(settings.requestHandler as object), ...proxy } }),
       ...this.#config,
-    });
-    this.#opened.push(client);
-    return client;
+    };
+    const client = reloadingClient((more) => new DynamoDBClient({ ...config, ...more }));
+    client.sendPolicy = { ...policy, credentials: this.refusedKeys.observer(client.sendPolicy.credentials) };
+    return this.track(client);
   }
 
   /** Destroys `opened` when the connection closes. */

@@ -16,7 +16,8 @@ import { checkMs } from '../base/option-checks.js';
 import { agentsOf, isCustomAgent } from './agents.js';
 import { canView, viewOf } from './client-view.js';
 import { BROKEN_CONNECTION, Connections } from './connections.js';
-import { CredentialHistory, DEFAULT_SOURCE } from './credential-history.js';
+import { DEFAULT_SOURCE } from './credential-history.js';
+import { reloadingClient } from './credential-reload.js';
 import { credentialRefresher } from './credentials.js';
 import { fallbackOf } from './direct/fallback.js';
 import { DirectRequests } from './direct/sender.js';
@@ -118,7 +119,7 @@ export function acquireClient({ tableName, requestTimeoutMs, client, asGiven = f
     client: withPolicy(entry.sender, {
       hedgeAfterMs: attemptTimeoutMs(requestTimeoutMs),
       timeoutMs: Math.max(DEFAULT_TIMEOUT_MS, requestTimeoutMs),
-      credentials: client === undefined ? new CredentialHistory(entry.sdk!, DEFAULT_SOURCE) : credentialsOf(client),
+      credentials: credentialsOf(client ?? entry.sdk!),
     }),
     sdk: entry.sdk,
     limiter,
@@ -146,15 +147,17 @@ function createShared(client: AnyDynamoDBClient | undefined, requestTimeoutMs: n
   const isDirect = areDirectRequestsOn();
   const connections = new Connections(client === undefined ? nodeProxyConfig().requestHandler?.httpsAgent : undefined);
   // The handler has no timeouts: each request has its own deadline.
+  const create = (settings: object) =>
+    new Client({ ...leaseClientConfig(requestTimeoutMs), requestHandler: connections.agents, ...settings });
   const sdk =
     client === undefined
-      ? new Client({ ...leaseClientConfig(requestTimeoutMs), requestHandler: connections.agents })
+      ? reloadingClient(create, DEFAULT_SOURCE)
       : deriveClient(client as DynamoDBClient, connections);
   const close = () => (client === undefined ? sdk.destroy() : connections.close());
   const slowMs = attemptTimeoutMs(requestTimeoutMs) / 2;
   const origin = (client ?? sdk) as DynamoDBClient;
   const path = isDirect ? new DirectRequests(origin, sdk, fallbackOf(client ?? DEFAULT_CLIENT)) : sdk;
-  const sender = keepReady(signingAgainIfRefused(path), sdk, connections, slowMs);
+  const sender = keepReady(signingAgainIfRefused(path, origin), origin, connections, slowMs);
   return { sender, sdk, connections, limiters: new Map(), close, users: 0 };
 }
 
@@ -247,12 +250,13 @@ function keepReady(sender: Sender, client: DynamoDBClient, connections: Connecti
  * Signs and sends a request once more if its credentials are refused. They may have been replaced meanwhile, and newer
  * SDKs replace them because of the refusal. A refused request has had no effect.
  */
-function signingAgainIfRefused(sender: Sender): Sender {
+function signingAgainIfRefused(sender: Sender, origin: Sender): Sender {
   const send = async (command: never, options: never) => {
     try {
       return await sender.send(command, options);
     } catch (error) {
       if (!(error instanceof Error && refusesCredentials(error))) throw error;
+      await origin.sendPolicy?.credentials?.onFailed(error); // a client that Tenure created reloads them
       return sender.send(command, options);
     }
   };

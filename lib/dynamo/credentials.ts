@@ -7,12 +7,19 @@ import type { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 const REFRESH_BEFORE_MS = 10 * 60_000;
 const CHECK_EVERY_MS = 60_000;
 
+export type Credentials = Awaited<ReturnType<DynamoDBClient['config']['credentials']>>;
+
+export const areSameKeys = (one: Credentials, other: Credentials): boolean =>
+  one.accessKeyId === other.accessKeyId &&
+  one.secretAccessKey === other.secretAccessKey &&
+  one.sessionToken === other.sessionToken;
+
 /** Returns a function to call while the client is in use. It never waits, and a refresh that fails is tried again later. */
-export function credentialRefresher({ credentials }: Pick<DynamoDBClient['config'], 'credentials'>): () => void {
+export function credentialRefresher(config: Pick<DynamoDBClient['config'], 'credentials'>): () => void {
   let checkedAt = Number.NEGATIVE_INFINITY;
   const check = async () => {
-    const { expiration } = await credentials();
-    if (Number(expiration) - Date.now() < REFRESH_BEFORE_MS) await credentials({ forceRefresh: true });
+    const { expiration } = await config.credentials();
+    if (Number(expiration) - Date.now() < REFRESH_BEFORE_MS) await config.credentials({ forceRefresh: true });
   };
   return () => {
     if (performance.now() - checkedAt < CHECK_EVERY_MS) return;

@@ -30,6 +30,9 @@ export interface AnyClient {
   readonly sendPolicy?: SendPolicy;
 }
 
+/** Is told the outcome of each request. */
+export type CredentialObserver = Pick<CredentialHistory, 'onAccepted' | 'onFailed'>;
+
 /** How the requests of one client are sent. */
 export interface SendPolicy {
   /** The deadline of a request whose caller sets none. */
@@ -40,11 +43,11 @@ export interface SendPolicy {
   /** Requests wait here before their deadline starts. */
   readonly limiter?: Limiter | undefined;
   /** Passes the history of a client's credentials on to its views. */
-  readonly credentials?: Pick<CredentialHistory, 'onAccepted' | 'onFailed'> | undefined;
+  readonly credentials?: CredentialObserver | undefined;
 }
 
 /** The history of the credentials with which a client, or a view of one, signs. */
-export const credentialsOf = (client: AnyClient): NonNullable<SendPolicy['credentials']> =>
+export const credentialsOf = (client: AnyClient): CredentialObserver =>
   client.sendPolicy?.credentials ?? new CredentialHistory(client);
 
 /** A view of `client` whose requests follow `policy`, and otherwise the client's own policy. */

@@ -5,12 +5,11 @@
 import type { Agent } from 'node:http';
 import type { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { agentsOf } from '../agents.js';
+import type { Credentials } from '../credentials.js';
 import { isStockSigner } from './stock.js';
 
 type Config = DynamoDBClient['config'];
 type Signer = Awaited<ReturnType<Config['signer']>>;
-
-export type Credentials = Awaited<ReturnType<Config['credentials']>>;
 
 /** A signed request, as the SDK passes it to its HTTP handler. */
 export type SdkRequest = Awaited<ReturnType<Signer['sign']>>;

@@ -4,6 +4,7 @@
  * See docs/internals/requests.md.
  */
 import type { DynamoDBClient } from '@aws-sdk/client-dynamodb';
+import { areSameKeys, type Credentials } from '../credentials.js';
 import { wasEvaluated } from '../failure.js';
 import type { Sender } from '../send.js';
 import { exchange, type Reply } from './exchange.js';
@@ -11,7 +12,7 @@ import { type Fallback, mayBeMalformed } from './fallback.js';
 import { OPERATIONS, type Operation } from './operations.js';
 import { answering, type Handler, signedAs } from './replay.js';
 import { outputOf } from './reply.js';
-import { type Credentials, type Route, routeOf, routeSettings, type SdkRequest, traceHeaders } from './route.js';
+import { type Route, routeOf, routeSettings, type SdkRequest, traceHeaders } from './route.js';
 import { isStockCommand, stockTest } from './stock.js';
 
 /** The SDK reads a response that is dated this far from the corrected clock, and corrects it. AWS allows five minutes. */
@@ -19,11 +20,6 @@ const MAX_SKEW_MS = 60_000;
 
 type SdkCommand = Parameters<DynamoDBClient['send']>[0];
 type Options = { readonly abortSignal?: AbortSignal } | undefined;
-
-const areSame = (one: Credentials, other: Credentials): boolean =>
-  one.accessKeyId === other.accessKeyId &&
-  one.secretAccessKey === other.secretAccessKey &&
-  one.sessionToken === other.sessionToken;
 
 export class DirectRequests {
   /** The requests that have bypassed the SDK. */
@@ -92,7 +88,7 @@ export class DirectRequests {
 
   /** Sends a refused request through the SDK. @param onAccepted called if that is accepted with the same credentials */
   async #trySdk(command: SdkCommand, options: Options, refused: Credentials, onAccepted: () => void): Promise<unknown> {
-    const isUnchanged = areSame(refused, await this.#config.credentials());
+    const isUnchanged = areSameKeys(refused, await this.#config.credentials());
     try {
       const output = await this.#sdk.send(command, options);
       if (isUnchanged) onAccepted();

@@ -4,6 +4,7 @@ import type { SQSClient } from '@aws-sdk/client-sqs';
 import { nodeProxyConfig, proxyEnvOf } from '../../base/node-proxy.js';
 import { agentsOf, isCustomAgent } from '../../dynamo/agents.js';
 import type { AnyDynamoDBClient } from '../../dynamo/client.js';
+import { reloadingClient } from '../../dynamo/credential-reload.js';
 import { sendOrResend } from '../../dynamo/resend.js';
 import type { ExpiryTimer, ExpiryTimerSender } from './expiry-timer.js';
 
@@ -36,7 +37,9 @@ async function load(tableClient: AnyDynamoDBClient | undefined): Promise<{ sqs: 
   const sqs = await import('@aws-sdk/client-sqs');
   const { key, config } = await proxyOf(tableClient);
   // The retry mode overrides the environment: adaptive mode could delay timers for minutes.
-  const client = shared.get(key) ?? new sqs.SQSClient({ maxAttempts: 2, retryMode: 'standard', ...config });
+  const client =
+    shared.get(key) ??
+    reloadingClient((settings) => new sqs.SQSClient({ maxAttempts: 2, retryMode: 'standard', ...config, ...settings }));
   shared.set(key, client);
   return { sqs, client };
 }

@@ -171,6 +171,10 @@ async function run(call: CommandCall<RunFlags>): Promise<number> {
     stopping.abort();
   });
   const reportError = errorReporter(call, election, () => finish(EXIT.failed));
+  connection.refusedKeys.onGiveUp((message) => {
+    reporter(call, election)('error', message);
+    finish(EXIT.failed);
+  });
   if (job !== undefined) {
     const reports = { report, reportError, reportProblem: reporter(call, election) };
     const scheduled = { election, command: leaderCommand, options: { ...job, signal: stopping.signal }, ...reports };

@@ -8,6 +8,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { GetItemCommand } from '@aws-sdk/client-dynamodb';
 import type { _Record } from '@aws-sdk/client-dynamodb-streams';
 import { nodeProxyConfig } from '../../../base/node-proxy.js';
+import { reloadingClient } from '../../../dynamo/credential-reload.js';
 import { type Item, keyOf } from '../../../dynamo/item.js';
 import { type AnyClient, sendCommand, withPolicy } from '../../../dynamo/send.js';
 import { describeTable } from '../../../dynamo/table.js';
@@ -44,10 +45,9 @@ export async function* recordsOf(
 ): AsyncGenerator<readonly _Record[]> {
   const arn = await streamArn(connection);
   const streams = await import('@aws-sdk/client-dynamodb-streams');
-  const client = withPolicy(
-    connection.track(new streams.DynamoDBStreamsClient({ ...nodeProxyConfig(), ...connection.streamsConfig })),
-    COMMAND_POLICY,
-  );
+  const create = (settings: object) =>
+    new streams.DynamoDBStreamsClient({ ...nodeProxyConfig(), ...connection.streamsConfig, ...settings });
+  const client = withPolicy(connection.track(reloadingClient(create)), COMMAND_POLICY);
   const current = new Map(await Promise.all(elections.map((election) => currentItem(connection, election))));
   const shards = await shardsOf(streams, client, arn);
   const complete = new Set<string>();

@@ -82,9 +82,11 @@ async function serve(call: CommandCall<AgentFlags>): Promise<number> {
     note('tenure: authentication is disabled: any process on this machine can act as any candidate.');
   } else if (!options.json) print(`Each request needs the token in ${agent.tokenFile}.`);
   if (metrics !== undefined && !options.json) print(`The metrics are at ${metrics.url}.`);
-  await terminated;
+  const gaveUp = new Promise<string>((resolve) => connection.refusedKeys.onGiveUp(resolve));
+  const failure = await Promise.race([terminated, gaveUp]);
+  if (failure) note(`tenure: ${failure}`);
   await agent.close();
-  return EXIT.done;
+  return failure ? EXIT.failed : EXIT.done;
 }
 
 /**

@@ -145,6 +145,12 @@ async function workIn(
     if (again) exitCode = EXIT.bySignal + constants.signals[signal];
     (again ? stopNow : stop).set();
   });
+  connection.refusedKeys.onGiveUp((message) => {
+    report('error', message);
+    exitCode = EXIT.failed;
+    stop.set();
+    stopNow.set(); // no result can be stored
+  });
   try {
     const joining = new AbortController();
     stop.onceSet(() => joining.abort());

@@ -1,0 +1,119 @@
+/**
+ * Reads credentials from their source again after a refusal, for the clients that Tenure creates. The SDK reads a
+ * credentials file once in a process, and keeps keys without an expiry for ever.
+ */
+import type { DynamoDBClient } from '@aws-sdk/client-dynamodb';
+import { realClock, sleep } from '../base/clock.js';
+import { Latch } from '../base/latch.js';
+import { processWide } from '../base/process-wide.js';
+import { CredentialHistory, followsSuccess } from './credential-history.js';
+import { areSameKeys, type Credentials } from './credentials.js';
+import { refusesCredentials } from './refusals.js';
+import type { CredentialObserver } from './send.js';
+
+/** The pause after a reload doubles until a request is accepted. A reload may call STS or start a program. */
+const MIN_PAUSE_MS = 1_000;
+const MAX_PAUSE_MS = 10_000;
+/** How long a refused request waits for a reload, so that a slow provider does not turn refusals into timeouts. */
+const WAIT_MS = 250;
+/** After this long, a reload that has not ended no longer holds up the next. */
+const HUNG_MS = 60_000;
+
+/** A reload also replaces the SDK's copy of the file, with which new clients start. */
+const cachedFile = processWide('credentials-file', () => ({ isIncomplete: false }));
+
+type Provider = DynamoDBClient['config']['credentials'];
+
+interface SdkClient {
+  readonly config: { credentials: Provider };
+}
+
+/**
+ * Creates a client that reloads its credentials when a request of `sendCommand` is refused.
+ * @param create must add `settings` to the client's own. Each reload takes the provider of a new client, because a
+ * provider that assumes a role keeps its source keys
+ * @param source see {@link CredentialHistory}
+ */
+export function reloadingClient<Client extends SdkClient>(
+  create: (settings: object) => Client,
+  source?: object,
+): Client & { sendPolicy: { credentials: CredentialObserver } } {
+  const client = create({ ignoreCache: cachedFile.isIncomplete });
+  const newProvider = () => create({ ignoreCache: true }).config.credentials;
+  const credentials = new CredentialReloader(client, newProvider, new CredentialHistory(client, source));
+  return Object.assign(client, { sendPolicy: { credentials } });
+}
+
+class CredentialReloader implements CredentialObserver {
+  readonly #client: SdkClient;
+  readonly #newProvider: () => Provider;
+  readonly #history: CredentialHistory;
+  /** The first keys of the current provider. They are kept because it may fail later. */
+  #known: Promise<Credentials | undefined> | undefined;
+  #pauseMs = MIN_PAUSE_MS;
+  /** When the next reload may start, on the monotonic clock. */
+  #next = Number.NEGATIVE_INFINITY;
+  #waiting: Promise<void> | undefined;
+
+  constructor(client: SdkClient, newProvider: () => Provider, history: CredentialHistory) {
+    this.#client = client;
+    this.#newProvider = newProvider;
+    this.#history = history;
+  }
+
+  onAccepted(): void {
+    this.#history.onAccepted();
+    this.#known ??= keysOf(() => this.#client.config.credentials());
+    this.#pauseMs = MIN_PAUSE_MS;
+  }
+
+  async onFailed(error: unknown): Promise<void> {
+    await this.#history.onFailed(error);
+    if (!needsReload(error)) return;
+    if (performance.now() >= this.#next) this.#start();
+    await this.#waiting;
+  }
+
+  #start(): void {
+    const ended = new Latch();
+    this.#next = performance.now() + HUNG_MS;
+    this.#waiting = sleep(realClock, WAIT_MS, ended);
+    const onEnded = () => {
+      this.#next = performance.now() + this.#pauseMs;
+      this.#pauseMs = Math.min(MAX_PAUSE_MS, 2 * this.#pauseMs);
+      ended.set();
+    };
+    this.#reload().then(onEnded, onEnded); // after a failure the old keys stay, and requests report their refusal
+  }
+
+  async #reload(): Promise<void> {
+    this.#known ??= keysOf(() => this.#client.config.credentials());
+    const known = await this.#known;
+    const provider = this.#newProvider();
+    const found = await keysOf(provider);
+    if (isFromProfile(known)) {
+      // While the file is empty or half written, the SDK goes on to the host's role, which is another identity.
+      cachedFile.isIncomplete = !isFromProfile(found);
+      if (cachedFile.isIncomplete) return;
+    }
+    if (found === undefined || (known !== undefined && areSameKeys(found, known))) return;
+    this.#known = Promise.resolve(found);
+    this.#client.config.credentials = provider;
+  }
+}
+
+/** A provider that has worked may be failing on the SDK's copy of a file that was half written. */
+const needsReload = (error: unknown): boolean =>
+  error instanceof Error &&
+  (refusesCredentials(error) || (error.name === 'CredentialsProviderError' && followsSuccess(error)));
+
+const isFromProfile = (keys: (Credentials & { $source?: object }) | undefined): boolean =>
+  Object.keys(keys?.$source ?? {}).some((feature) => feature.startsWith('CREDENTIALS_PROFILE'));
+
+async function keysOf(provider: () => Promise<Credentials>): Promise<Credentials | undefined> {
+  try {
+    return await provider();
+  } catch {
+    return undefined;
+  }
+}
