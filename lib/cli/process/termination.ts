@@ -1,7 +1,8 @@
 /** Signal handling for long-running commands. */
 import { anySet } from '../../base/latch.js';
 import { watchParents } from '../../local/process/npm-parent.js';
-import { npmThatWaits } from '../../local/process/run-by-npm.js';
+import { countForwardingNpms, npmThatWaits } from '../../local/process/run-by-npm.js';
+import { StopRequests } from './stop-requests.js';
 
 const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
 
@@ -21,14 +22,44 @@ export function stopWithNpm(): void {
   });
 }
 
+const requestsBySignal = new Map<NodeJS.Signals, StopRequests>();
+let forwarders: number | undefined;
+
+/**
+ * Calls `handler` on each of these signals, except for the copies that npm forwards.
+ * @returns a function that removes the handler
+ */
+function onSignals<Signal extends NodeJS.Signals>(
+  signals: readonly Signal[],
+  handler: (signal: Signal) => void,
+): () => void {
+  const releases = signals.map((signal) => {
+    forwarders ??= countForwardingNpms();
+    const requests = requestsBySignal.get(signal) ?? new StopRequests(process, signal, forwarders);
+    requestsBySignal.set(signal, requests);
+    return requests.listen(() => handler(signal));
+  });
+  return () => {
+    for (const release of releases) release();
+  };
+}
+
+/**
+ * Calls `handler` on the first of these signals. A second one has its default effect.
+ * @returns a function that removes the handler
+ */
+export function onFirstSignal(signals: readonly NodeJS.Signals[], handler: () => void): () => void {
+  const release = onSignals(signals, () => {
+    release();
+    handler();
+  });
+  return release;
+}
+
 /** Aborts on the first termination signal. A second signal has its default effect. */
 export function terminationSignal(): AbortSignal {
   const termination = new AbortController();
-  const end = () => {
-    for (const signal of SIGNALS) process.off(signal, end);
-    termination.abort();
-  };
-  for (const signal of SIGNALS) process.on(signal, end);
+  onFirstSignal(SIGNALS, () => termination.abort());
   shutdowns.add(() => termination.abort());
   return termination.signal;
 }
@@ -47,17 +78,16 @@ const SHUTDOWN_SIGNALS = ['SIGTERM', 'SIGINT', 'SIGHUP', 'SIGQUIT'] as const;
  */
 export function onShutdown(handler: (signal: (typeof SHUTDOWN_SIGNALS)[number], again: boolean) => void): () => void {
   let signalled = false;
-  const listener = (signal: NodeJS.Signals) => {
-    handler(signal as (typeof SHUTDOWN_SIGNALS)[number], signalled);
+  const release = onSignals(SHUTDOWN_SIGNALS, (signal) => {
+    handler(signal, signalled);
     signalled = true;
-  };
+  });
   const shutDown = () => {
     if (!signalled) handler('SIGTERM', false);
   };
-  for (const signal of SHUTDOWN_SIGNALS) process.on(signal, listener);
   shutdowns.add(shutDown);
   return () => {
     shutdowns.delete(shutDown);
-    for (const signal of SHUTDOWN_SIGNALS) process.off(signal, listener);
+    release();
   };
 }

@@ -22,6 +22,17 @@ export function npmThatWaits(): number | undefined {
   return isShellOfScript && isNpm(infoOf(parent.parent)) ? parent.parent : undefined;
 }
 
+/**
+ * The number of npm processes whose signals reach this one. npm signals only its child, so a shell in between ends the
+ * chain. bash replaces itself with the script's command, and dash may not.
+ */
+export function countForwardingNpms(): number {
+  if (process.env.npm_lifecycle_script === undefined) return 0;
+  let count = 0;
+  for (let info = infoOf(process.ppid); info !== undefined && isNpm(info); info = infoOf(info.parent)) count += 1;
+  return count;
+}
+
 /** npm sets its process title to its command, such as `npm exec tenure` or `npm start`. */
 const isNpm = (info: ProcessInfo | undefined): boolean => info?.commandLine.startsWith('npm ') ?? false;
 

@@ -52,6 +52,16 @@ describe.concurrent('a leader', () => {
     expect((await scene.item())?.reason?.S).toBe('resigned');
   });
 
+  test('whose parent is npm keeps draining after one Ctrl-C, and is killed by a second', async ({ cli, scene }) => {
+    const { npm, exited, pid } = await started(cli, scene, ['npx', '--script-shell=bash', 'tenure', 'RUN']);
+    process.kill(-npm.pid!, 'SIGINT');
+    await heartbeats(scene, pid);
+    await heartbeats(scene, pid);
+    expect(isAlive(pid)).toBe(true);
+    process.kill(-npm.pid!, 'SIGINT');
+    expect(await exited).toEqual([130, null]);
+  });
+
   test.for([
     ["npx's own script", ['npx', '--call', 'nohup tenure RUN & until [ -e pid ]; do sleep 0.05; done']],
     ['a program that npx runs', ['npx', 'deploy']],

@@ -5,6 +5,7 @@ import { plainTableName } from '../../../dynamo/table-name.js';
 import type { CommandCall, ToAction } from '../../command.js';
 import type { Connection } from '../../connection.js';
 import { EXIT } from '../../failure.js';
+import { onFirstSignal } from '../../process/termination.js';
 import type { Finding } from './findings.js';
 import { closingLines, findingLine, headLine, type Report, withoutAccount } from './report.js';
 import { type SubjectFlags, subjectOf } from './subject.js';
@@ -64,8 +65,7 @@ async function doctor(call: CommandCall<DoctorOptions>, tenure: string): Promise
   };
   // The first Ctrl-C waits for the clean-up, and a second one ends the process.
   const interruption = new AbortController();
-  const interrupt = () => interruption.abort();
-  process.once('SIGINT', interrupt);
+  const stopListening = onFirstSignal(['SIGINT'], () => interruption.abort());
   const { examine } = await import('./examination.js'); // loaded lazily
   const { signal } = interruption;
   const written = await examine({
@@ -74,7 +74,7 @@ async function doctor(call: CommandCall<DoctorOptions>, tenure: string): Promise
     failover: options.failover ?? false,
     signal,
     onFinding,
-  }).finally(() => process.off('SIGINT', interrupt));
+  }).finally(stopListening);
   const hasFailed = checks.some(({ status }) => status === 'failed');
   const report: Report = { ...head, checks, written: written.map(withoutAccount), ok: !hasFailed && !signal.aborted };
   if (options.json) json(report);
