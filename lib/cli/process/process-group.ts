@@ -4,6 +4,7 @@ import { constants } from 'node:os';
 import type { Readable, Writable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { EXIT } from '../failure.js';
+import { throughShell } from './shell-environment.js';
 import { zombieCheck } from './zombies.js';
 
 /**
@@ -25,16 +26,26 @@ export class ProcessGroup {
   /** The exit of the command itself. Other processes in its group may still be running. */
   readonly ended: Promise<ExitStatus>;
   readonly #child: ChildProcess;
+  /** Cleared once it has been called, or the group has been killed. */
+  #warn: ((sentence: string) => void) | undefined;
 
   /**
+   * @param warn called at most once, when processes that have outlived the command are ended
    * @param stdio whether the command inherits this process's streams or gets pipes: see {@link piped}
    * @throws Error if the shell cannot be started
    */
-  constructor(command: readonly string[], env: NodeJS.ProcessEnv, stdio: 'inherit' | 'pipe' = 'inherit') {
-    this.#child = spawn('/bin/sh', ['-c', START_SCRIPT, 'tenure', ...command], {
+  constructor(
+    command: readonly string[],
+    env: NodeJS.ProcessEnv,
+    warn: (sentence: string) => void,
+    stdio: 'inherit' | 'pipe' = 'inherit',
+  ) {
+    this.#warn = warn;
+    const launch = throughShell(command, env);
+    this.#child = spawn('/bin/sh', ['-c', START_SCRIPT, 'tenure', ...launch.command], {
       detached: true, // a new process group and session
       stdio: [stdio, stdio, stdio, 'pipe'],
-      env,
+      env: launch.env,
     });
     this.ended = new Promise((resolve, reject) => {
       this.#child.once('exit', (code, signal) => resolve({ code, signal }));
@@ -57,13 +68,16 @@ export class ProcessGroup {
   }
 
   /** Signals the whole group. */
-  signal(signal: NodeJS.Signals): void {
+  signal(signal: 'SIGTERM' | 'SIGKILL'): void {
+    const endsLeftovers = this.#warn !== undefined && this.#hasLeftovers();
     this.#kill(-this.pid, signal);
+    if (endsLeftovers) this.#warn?.('the command exited and left processes in its group: stopping them');
+    if (endsLeftovers || signal === 'SIGKILL') this.#warn = undefined;
   }
 
   /** Signals only the command. */
   signalCommand(signal: NodeJS.Signals): void {
-    if (this.#child.exitCode === null && this.#child.signalCode === null) this.#kill(this.pid, signal);
+    if (!this.#hasExited) this.#kill(this.pid, signal);
   }
 
   /** Whether any process of the group is left. */
@@ -99,6 +113,15 @@ export class ProcessGroup {
       if (elapsedMs >= limitMs(elapsedMs)) return false;
     }
     return true;
+  }
+
+  #hasLeftovers(): boolean {
+    const hasOnlyZombies = zombieCheck(this.pid);
+    return this.#hasExited && !hasOnlyZombies() && this.isAlive();
+  }
+
+  get #hasExited(): boolean {
+    return this.#child.exitCode !== null || this.#child.signalCode !== null;
   }
 
   get #startPipe(): Writable {

@@ -254,14 +254,20 @@ describe.concurrent('tenure run', () => {
     await gone(pids);
   });
 
-  test('no process in the group outlives the command', async ({ cli, scene }) => {
-    const script = `sleep 1000 & echo "x 1 $!" >> "$FILE"; exit 0`;
-    const ada = startCandidate(cli, scene.name, 'ada', shell(script), [...LONG_LEASE, '--once']);
-    const { code, err } = await ada.ended;
-    expect(code).toBe(0);
-    expect(err).toContain('left processes in its group');
-    await gone(runsIn(cli.file('runs'))[0]!.pids);
-  });
+  test.for([
+    ['a leader', []],
+    ['a job', ['--period', '1d']],
+  ] as const)(
+    'no process in the group outlives the command of %s, and even --quiet says so',
+    async ([, flags], { cli, scene }) => {
+      const script = `sleep 1000 & echo "x 1 $!" >> "$FILE"; exit 0`;
+      const ada = startCandidate(cli, scene.name, 'ada', shell(script), [...LONG_LEASE, ...flags, '--once', '--quiet']);
+      const { code, err } = await ada.ended;
+      expect(code).toBe(0);
+      expect(err).toContain('left processes in its group');
+      await gone(runsIn(cli.file('runs'))[0]!.pids);
+    },
+  );
 
   test('SIGSTOP beyond the lease: the command is dead before the next one runs', async ({ cli, scene }) => {
     const file = cli.file('runs');

@@ -76,14 +76,17 @@ export class LeaderCommand {
   /**
    * Runs the command for one term.
    * @param note receives progress messages
+   * @param warn receives messages that `--quiet` must not hide
    * @param variables added to the command's environment
    */
   async run(
     leadership: Leadership,
     note: (sentence: string) => void,
+    warn: (sentence: string) => void,
     variables: NodeJS.ProcessEnv = {},
   ): Promise<CommandEnd> {
-    const group = new ProcessGroup(this.options.command, { ...this.#environment(leadership.term), ...variables });
+    const env = { ...this.#environment(leadership.term), ...variables };
+    const group = new ProcessGroup(this.options.command, env, warn);
     this.#group = group;
     this.#lost = undefined;
     guardianProcess.killFirst(group.pid);
@@ -114,10 +117,7 @@ export class LeaderCommand {
     // Reading the signal checks the clock, so a command that the enforcer killed does not count as having exited by
     // itself.
     if (first !== undefined && !leadership.signal.aborted) {
-      if (group.isAlive()) {
-        note('the command exited and left processes in its group: stopping them');
-        await group.end(this.options.graceMs);
-      }
+      if (group.isAlive()) await group.end(this.options.graceMs);
       return { ended: first };
     }
     const lost = reasonOf(leadership);

@@ -21,6 +21,7 @@ import { explainError } from '../../output/explain-error.js';
 import { DeadlineEnforcerClient } from '../../process/deadline-enforcer-client.js';
 import { checkCommand, refuseSwallowedFlags } from '../../process/find-command.js';
 import { describeExit, exitCodeOf } from '../../process/process-group.js';
+import { warnOfLostVariables } from '../../process/shell-environment.js';
 import { onShutdown } from '../../process/termination.js';
 import { timingsFromFlags } from '../../timing-flags.js';
 import { jobGauges } from './job-metrics.js';
@@ -130,10 +131,12 @@ async function run(call: CommandCall<RunFlags>): Promise<number> {
   const { candidate, graceMs, killMs, once, endsWhenLost, limits } = settingsOf(options);
   refuseSwallowedFlags(command);
   checkCommand(command[0]!);
+  warnOfLostVariables(call.warn);
   const { tableName } = connection;
   const client = connection.clientWith(leaseClientConfig(candidate.requestTimeoutMs));
   const election = new Election({ name, tableName, client, guardian: true, ...candidate });
   const report = reporter(call, election, options.quiet);
+  const reportProblem = reporter(call, election);
   const found = await preflight(call, name, report);
   const why = found && reasonToSkip(found, limits, Date.now());
   if (why !== undefined) {
@@ -176,7 +179,7 @@ async function run(call: CommandCall<RunFlags>): Promise<number> {
     finish(EXIT.failed);
   });
   if (job !== undefined) {
-    const reports = { report, reportError, reportProblem: reporter(call, election) };
+    const reports = { report, reportError, reportProblem };
     const scheduled = { election, command: leaderCommand, options: { ...job, signal: stopping.signal }, ...reports };
     try {
       if (once) finish(await runLatestFiring(scheduled, recordTimeoutMs));
@@ -201,7 +204,11 @@ async function run(call: CommandCall<RunFlags>): Promise<number> {
       async (leadership) => {
         const { term } = leadership;
         report('elected', `elected: term ${term}`, { term });
-        const end = await leaderCommand.run(leadership, (sentence) => report('serves', sentence, { term }));
+        const end = await leaderCommand.run(
+          leadership,
+          (sentence) => report('serves', sentence, { term }),
+          (sentence) => reportProblem('serves', sentence, { term }),
+        );
         if ('ended' in end) {
           const code = exitCodeOf(end.ended);
           report('command ended', `the command ended ${describeExit(end.ended)}; releasing the lease`, {

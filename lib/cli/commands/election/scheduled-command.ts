@@ -105,11 +105,13 @@ export async function runLatestFiring(
   }
 }
 
-function jobOf({ command, report }: ScheduledCommand): JobHandler {
+function jobOf({ command, report, reportProblem }: ScheduledCommand): JobHandler {
   return async (leadership, { firing, period, tries }) => {
     const facts = { term: leadership.term, periodAt: period.getTime(), try: tries + 1 };
     report('elected', `elected: term ${facts.term}, for try ${facts.try} of ${formatTime(facts.periodAt)}`, facts);
-    const end = await command.run(leadership, (sentence) => report('serves', sentence, facts), {
+    const note = (sentence: string): void => report('serves', sentence, facts);
+    const warn = (sentence: string): void => reportProblem('serves', sentence, facts);
+    const end = await command.run(leadership, note, warn, {
       TENURE_FIRING: firing,
       TENURE_TRY: String(facts.try),
     });

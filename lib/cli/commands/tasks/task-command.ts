@@ -32,6 +32,8 @@ export interface TaskCommandOptions {
   readonly postpone: { readonly code: number; readonly delayMs: number } | undefined;
   /** Receives each line of a command's standard error. */
   readonly note: (key: string, line: string) => void;
+  /** Receives the warning about processes that a command has left behind. */
+  readonly warn: (key: string, sentence: string) => void;
 }
 
 /** The time from SIGTERM to SIGKILL, if the task's deadline allows it. */
@@ -63,8 +65,8 @@ export class TaskCommands {
    * Error with a summary of standard error if it failed
    */
   async run(task: Task): Promise<Finished> {
-    const { command, timeoutMs, postpone, note } = this.options;
-    const group = new ProcessGroup(command, this.#environment(task), 'pipe');
+    const { command, timeoutMs, postpone, note, warn } = this.options;
+    const group = new ProcessGroup(command, this.#environment(task), (sentence) => warn(task.key, sentence), 'pipe');
     const errors = new ErrorOutput(group.piped.stderr, (line) => note(task.key, line));
     const output = new Output(group.piped.stdout);
     const over = new Latch();

@@ -16,6 +16,7 @@ import { explainError } from '../../output/explain-error.js';
 import { repeatFilter } from '../../output/terminal.js';
 import { DeadlineEnforcerClient } from '../../process/deadline-enforcer-client.js';
 import { checkCommand, refuseSwallowedFlags } from '../../process/find-command.js';
+import { warnOfLostVariables } from '../../process/shell-environment.js';
 import { onShutdown } from '../../process/termination.js';
 import { requestedTasksTable } from '../../tables.js';
 import { pauseNotes } from './pause.js';
@@ -102,6 +103,7 @@ function work(call: CommandCall<WorkFlags>): Promise<number> {
   const postpone = postponeOf(options);
   refuseSwallowedFlags(command);
   checkCommand(command[0]!);
+  warnOfLostVariables(call.warn);
   const tasksTable = requestedTasksTable(options.tasksTable);
   return withPool(call, (opened) => workIn(call, opened, { command, timeoutMs, postpone }), { tasksTable, leaseMs });
 }
@@ -136,6 +138,7 @@ async function workIn(
     ...ofCommand,
     environment: { TENURE_CLUSTER: clusterName, TENURE_POOL: poolName },
     note: (key, line) => report('stderr', `${key}: ${line}`, { key }),
+    warn: (key, sentence) => report('warning', `${key}: ${sentence}`, { key }),
   });
   const stop = new Latch();
   const stopNow = new Latch();
@@ -218,7 +221,7 @@ function reportOutcomes(pool: Workforce, title: string, report: ReportEvent): vo
 /** Reports events on standard error, like `tenure run`. */
 function reporter({ options, note }: CommandCall<WorkFlags>, pool: string): ReportEvent {
   return (event, sentence, facts = {}) => {
-    if (options.quiet && !['error', 'failed', 'stderr'].includes(event)) return;
+    if (options.quiet && !['error', 'warning', 'failed', 'stderr'].includes(event)) return;
     if (options.json) note(JSON.stringify({ at: Date.now(), event, pool, ...facts, message: sentence }));
     else note(`tenure: ${pool}: ${sentence}`);
   };

@@ -19,6 +19,7 @@ async function start() {
     timeoutMs: undefined,
     postpone: undefined,
     note: (_, line) => lines.push(line),
+    warn() {},
   });
   onTestFinished(() => commands.kill());
   const lease = new AbortController();

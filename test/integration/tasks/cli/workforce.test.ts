@@ -551,6 +551,14 @@ test('a payload reaches the command as one line of unchanged text, and so does i
   expect(shown.out).toContain(`"value":${result}`);
 });
 
+test('work --quiet reports the processes that a command has left behind', async ({ scene, cli }) => {
+  const { pool, title } = await poolOf(scene);
+  await pool.submit(0, { key: 'untidy' });
+  const worker = cli.start(['work', title, '--lease', '8s', '--quiet', '--', 'sh', '-c', 'sleep 1000 &']);
+  await worker.waitForOutput('untidy: the command exited and left processes');
+  expect(await pool.result('untidy')).toMatchObject({ state: 'done' });
+});
+
 test('work reports retries, final failures and output that cannot be stored', async ({ scene, cli }) => {
   const { pool, title } = await poolOf(scene);
   const script = `case "$TENURE_TASK_KEY" in

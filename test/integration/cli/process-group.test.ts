@@ -1,0 +1,76 @@
+/** The environment that a command gets, and the warning about processes that it leaves behind. */
+import { once } from 'node:events';
+import { symlinkSync } from 'node:fs';
+import { text } from 'node:stream/consumers';
+import { describe, expect, onTestFinished } from 'vitest';
+import { ProcessGroup } from '../../../lib/cli/process/process-group.js';
+import { warnOfLostVariables } from '../../../lib/cli/process/shell-environment.js';
+import { argumentsOf } from '../../support/guardians.js';
+import { ON_LINUX } from '../../support/skips.js';
+import { until } from '../../support/until.js';
+import { test } from './cli.js';
+
+function groupOf(command: readonly string[], env: NodeJS.ProcessEnv = { PATH: process.env.PATH }) {
+  const warnings: string[] = [];
+  const group = new ProcessGroup(command, env, (sentence) => warnings.push(sentence), 'pipe');
+  onTestFinished(() => group.signal('SIGKILL'));
+  return { group, warnings };
+}
+
+describe('the environment', () => {
+  const GIVEN = {
+    '-i': '',
+    'spring.profiles.active': 'secret',
+    "1 'größe' #": `a  "b" \\n\n$(false) \${PLAIN} =`,
+    IFS: ':',
+    OPTIND: 'none',
+    PLAIN: 'secret',
+  };
+
+  test.for(['node', 'day=1'])(
+    'reaches a program called %s whole, with no process in between',
+    async (name, { cli }) => {
+      symlinkSync(process.execPath, cli.file(name));
+      const print = 'JSON.stringify({ env: process.env, pid: process.pid, args: process.argv.slice(1) })';
+      const args = ['a=b c', '', '$PLAIN'];
+      const { group } = groupOf([cli.file(name), '-p', print, ...args], GIVEN);
+      group.start();
+      const output = await text(group.piped.stdout);
+      expect(JSON.parse(output)).toMatchObject({ env: { ...GIVEN, PWD: process.cwd() }, pid: group.pid, args });
+      expect(output).not.toContain('_TENURE_');
+    },
+  );
+
+  test('has no value in the process list', ON_LINUX, async () => {
+    const { group } = groupOf(['true'], GIVEN);
+    await until('the shell', () => argumentsOf(group.pid).includes('true'));
+    expect(argumentsOf(group.pid).join(' ')).not.toContain('secret');
+  });
+
+  test('causes no warning if nothing is lost', () => {
+    const warnings: string[] = [];
+    warnOfLostVariables((message) => warnings.push(message), GIVEN);
+    expect(warnings).toEqual([]);
+  });
+});
+
+describe('stopping a command', () => {
+  test('warns once if a process outlives it and must be killed', async () => {
+    const { group, warnings } = groupOf(['sh', '-c', `(trap '' TERM; echo; exec sleep 1000) & wait`]);
+    group.start();
+    await once(group.piped.stdout, 'data');
+    group.signal('SIGTERM');
+    await group.ended;
+    expect(warnings).toEqual([]);
+    await group.end(1);
+    expect(warnings).toEqual([expect.stringContaining('left processes')]);
+  });
+
+  test.for([0, 60_000])('with a grace period of %i ms is silent if its children end with it', async (graceMs) => {
+    const { group, warnings } = groupOf(['sh', '-c', 'sleep 1000 & echo; wait']);
+    group.start();
+    await once(group.piped.stdout, 'data');
+    await group.end(graceMs);
+    expect(warnings).toEqual([]);
+  });
+});
