@@ -1,14 +1,13 @@
 /** Finds guardian processes through `/proc`. Finds none on systems without it. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { GUARDIAN_PROGRAM } from '../../lib/election/guardian/guardian-program.generated.js';
 
 /** The pids of guardians started by these processes, even if those have exited. */
 export function guardiansOf(pids: ReadonlySet<number>): number[] {
   const running = entriesOf('/proc').filter((name) => /^\d+$/.test(name));
   return running.map(Number).filter((pid) => {
-    const [flag, program, parent] = argumentsOf(pid).slice(-5);
-    return flag === '-e' && program === GUARDIAN_PROGRAM && pids.has(Number(parent));
+    const [name, parent] = argumentsOf(pid)[0]!.split(' ');
+    return name === 'tenure-guardian' && pids.has(Number(parent));
   });
 }
 

@@ -77,6 +77,7 @@ class GuardianProcess {
     try {
       const { options, env } = networkHelperSettings();
       const child = spawn(process.execPath, [...options, '-e', GUARDIAN_PROGRAM, `${process.pid}`, pidNamespace()], {
+        argv0: `tenure-guardian ${process.pid}`,
         detached: true, // its own session, so that signals to our process group do not reach it
         cwd: '/',
         stdio: ['pipe', 'ignore', 'ignore'],

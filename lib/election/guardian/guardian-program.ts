@@ -35,6 +35,8 @@ if (process.ppid !== parent && process.platform === 'linux' && !isInPidNamespace
 }
 // Survive the signals that kill the parent. The guardian cannot linger, because it keeps checking the parent.
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGQUIT']) process.on(signal, ignore);
+// The process list then has the name that the parent gave, instead of `node` and the text of this program.
+process.title = process.argv0;
 
 process.stdin.setEncoding('utf8');
 process.stdin.on('data', (chunk: string) => {

@@ -64,6 +64,22 @@ describe.concurrent('helper processes (these tests read /proc)', ON_LINUX, () =>
     expect(linesOf(loaded)).toEqual([`${run.pid}`]);
   });
 
+  test('the guardian has a name in the process list', async ({ cli, scene }) => {
+    const run = cli.start(['run', scene.name, ...LEASE, '--', 'sleep', '1000']);
+    const pid = await until('the guardian', () => guardiansOf(new Set([run.pid]))[0]);
+    await until('its name', () => readFileSync(`/proc/${pid}/comm`, 'utf8') === 'tenure-guardian\n');
+    expect(argumentsOf(pid).filter(Boolean)).toEqual([`tenure-guardian ${run.pid}`]);
+  });
+
+  test('a zombie is not reported as a process that was left behind', async ({ cli, scene }) => {
+    const leaveZombie = 'import os; pid = os.fork(); pid and os.waitid(os.P_PID, pid, os.WEXITED | os.WNOWAIT)';
+    const args = [PROGRAM, 'run', scene.name, '--once', ...LEASE, '--', 'python3', '-c', leaveZombie];
+    const supervisor = withoutInit(cli, scene, args);
+    await supervisor.waitFor('ended 0');
+    expect(childrenOf(supervisor.pid)).toHaveLength(1);
+    expect(supervisor.err).not.toContain('left processes');
+  });
+
   test('are reaped by `tenure run`', async ({ cli, scene }) => {
     const supervisor = withoutInit(cli, scene, [PROGRAM, 'run', scene.name, '--once', ...LEASE, '--', 'true']);
     await supervisor.waitFor('ended 0');
