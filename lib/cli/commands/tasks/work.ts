@@ -120,9 +120,10 @@ async function workIn(
   const { args, options, connection } = call;
   const report = reporter(call, title);
   const shouldReport = repeatFilter();
+  let hasGivenUp = false; // requests that the exit cuts off would then hide its reason
   cluster.on('error', (error) => {
     const { message } = explainError(error, connection);
-    if (shouldReport(message)) report('error', message);
+    if (!hasGivenUp && shouldReport(message)) report('error', message);
   });
   const paused = await pool.paused(); // also fails fast on a permanent error
   for (const line of pauseNotes(title, paused)) report('paused', line);
@@ -150,6 +151,7 @@ async function workIn(
   });
   connection.refusedKeys.onGiveUp((message) => {
     report('error', message);
+    hasGivenUp = true;
     exitCode = EXIT.failed;
     stop.set();
     stopNow.set(); // no result can be stored
