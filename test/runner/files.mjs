@@ -26,7 +26,13 @@ export const TESTS = {
     ...under('integration/cells/zookeeper', 'import', 'leave'),
   ],
   tasks: [
-    ...under('simulation/tasks', 'cluster/simulation', 'workforce/simulation', 'workforce/load'),
+    ...under(
+      'simulation/tasks',
+      'cluster/simulation',
+      'workforce/simulation',
+      'workforce/load',
+      'workforce/scoreboard',
+    ),
     'integration/tasks/',
   ],
   tools: [

@@ -184,7 +184,7 @@ export const WORKFORCE_MUTANTS: readonly Mutant[] = [
     name: 'tasks that were lost together restart together',
     breaks: 'they do not restart together',
     patches: [at('lib/tasks/workforce/tasks/blame.ts')('MAX_BACKOFF_LEASES = 4', 'MAX_BACKOFF_LEASES = 0')],
-    by: { scenario: 'tasks on their last try restart apart, within four leases' },
+    by: { scenario: 'tasks with maxDeaths losses restart apart, within four leases' },
   },
   {
     number: 189,

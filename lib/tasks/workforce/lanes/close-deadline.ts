@@ -1,4 +1,4 @@
-/** The one deadline that all of a closing worker's last requests share in an outage, so that their waits do not add up. */
+/** Limits a closing worker's last acknowledgement in an outage, so that its wait is not added to that for outcomes. */
 import type { Clock } from '../../../base/clock.js';
 import { Latch, type ReadonlyLatch } from '../../../base/latch.js';
 

@@ -36,7 +36,7 @@ export class WorkerSession {
   readonly name: string;
   /** The lease of its claims, which is that of the member's registration. It is revoked when the session is ending. */
   readonly lease: WorkLease;
-  readonly closeDeadline: CloseDeadline;
+  readonly #closeDeadline: CloseDeadline;
   readonly #incarnation: string;
   /** By lane number. A lane that has ended stays until its work has stopped. */
   readonly #lanes = new Map<number, HeldLane>();
@@ -57,7 +57,7 @@ export class WorkerSession {
     private readonly isBusy: (lane: number) => boolean,
   ) {
     const { clock, chance, timings } = context.cluster;
-    this.closeDeadline = new CloseDeadline(clock, timings.leaseMs);
+    this.#closeDeadline = new CloseDeadline(clock, timings.leaseMs);
     this.#incarnation = member.incarnation;
     this.name = workerName(member.incarnation, chance.id());
     this.lease = new WorkLease(this.#host(timings.stepDownMs), () => this.#memberMs());
@@ -160,7 +160,7 @@ export class WorkerSession {
       if (isEnding && this.#lanes.size === 0 && !lease.isBusy) break;
       this.#stopped = new Latch();
       let polls = 1;
-      this.closeDeadline.awaitAnswer(stop);
+      this.#closeDeadline.awaitAnswer(stop);
       try {
         if (lastAck === undefined) {
           await lanes(); // creates the plan of a new pool
@@ -181,7 +181,7 @@ export class WorkerSession {
           answered += 1;
           lastAck = ack;
         }
-        this.closeDeadline.reset();
+        this.#closeDeadline.reset();
         if (isEnding && lease.over.isSet) polls = Number.POSITIVE_INFINITY; // only work that hangs is left
       } catch (cause) {
         outages.failed('plan');
@@ -193,10 +193,10 @@ export class WorkerSession {
       else await sleep(clock, Math.min(polls * cluster.pollMs, leaseMs() / 5), this.#stopped, ...wakeUps);
     }
     lease.end();
-    this.closeDeadline.awaitAnswer(stop);
+    this.#closeDeadline.awaitAnswer(stop);
     // No assigner knows a worker that has sent no acknowledgement.
-    if (seq > 0) await Promise.race([this.#acknowledgeStop(answered === seq), anySet(this.closeDeadline.reached)]);
-    this.closeDeadline.reset();
+    if (seq > 0) await Promise.race([this.#acknowledgeStop(answered === seq), anySet(this.#closeDeadline.reached)]);
+    this.#closeDeadline.reset();
   }
 
   /** A later registration has none of this one's rights. */
@@ -269,7 +269,7 @@ export class WorkerSession {
       isLast,
       ...(this.role.tasks && { hasTasks: this.#hasUnfencedHandler }),
     };
-    const { reached } = this.closeDeadline;
+    const { reached } = this.#closeDeadline;
     const until = clock.now().mono + timings.leaseMs;
     while (clock.now().mono < until) {
       try {

@@ -1,4 +1,4 @@
-/** `close()` waits for one lease of an outage: no longer, and no shorter if it has a result to record. */
+/** In an outage, `close()` waits for one lease after the last handler: no longer, and no shorter if it has a result. */
 import { expect, test } from 'vitest';
 import { LEASE_MS } from '../../../support/simulation/tasks/cluster/table.js';
 import { workforceOf } from '../../../support/simulation/tasks/workforce/setup.js';
@@ -31,13 +31,15 @@ const WORKERS: [string, TaskScript | undefined][] = [
 ];
 
 test.each(WORKERS.flatMap((worker) => [0, 0.5, 2].map((leases) => [...worker, leases] as const)))(
-  'a worker that %s closes within a lease (%j, %d leases into the outage)',
+  'a worker that %s closes within a lease of that (%j, %d leases into the outage)',
   async (_, script, leases) => {
     const { sim, close } = await running(script);
     sim.outage = true;
     await sim.pass(leases * LEASE_MS);
-    const startedAt = sim.world.now;
-    expect((await sim.answer(close())) - startedAt).toBeLessThan(LEASE_MS + SLACK_MS);
+    const closed = close();
+    await sim.until('no handler runs', () => sim.runningHandlers === 0, LEASE_MS);
+    const idleAt = sim.world.now;
+    expect((await sim.answer(closed)) - idleAt).toBeLessThan(LEASE_MS + SLACK_MS);
   },
 );
 
@@ -47,6 +49,16 @@ test.each([0, 3])('a result is recorded after almost a lease of an outage that s
   await sim.pass(late * LEASE_MS);
   sim.outage = true;
   await sim.pass(0.98 * LEASE_MS);
+  sim.outage = false;
+  await sim.answer(closed);
+  expect(sim.task('x').state).toBe('done');
+});
+
+test('a handler that finishes late in an outage has a whole lease to record its result', async () => {
+  const { sim, close } = await running({ takesMs: 0.8 * LEASE_MS, isUnaware: true });
+  const closed = close();
+  sim.outage = true;
+  await sim.pass(1.5 * LEASE_MS);
   sim.outage = false;
   await sim.answer(closed);
   expect(sim.task('x').state).toBe('done');

@@ -40,6 +40,7 @@ interface StartOptions {
   /** The speed of its clocks. */
   readonly rate?: number;
   readonly leaseMs?: number;
+  readonly pollMs?: number;
   readonly registrar?: boolean;
   readonly script?: FaultScript;
 }
@@ -75,14 +76,14 @@ export class ClusterSimulation extends NetworkSimulation {
   /** Starts a process that joins and watches. */
   start(
     id: string,
-    { rate = 1, leaseMs = LEASE_MS, registrar = true, script = NO_FAULTS }: StartOptions = {},
+    { rate = 1, leaseMs = LEASE_MS, pollMs, registrar = true, script = NO_FAULTS }: StartOptions = {},
   ): Process {
     const machine = new SimulatedHost(this.world, rate, 0);
     const link = { ...HEALTHY_LINK };
     const scripted: Pick<Process, 'script' | 'idleMs'> = { script, idleMs: 0 };
     const effects = this.#effects(machine, link, (what) => scripted.script(what));
     const cluster = new Cluster(
-      { name: NAME, tableName: 'in-memory', leaseMs },
+      { name: NAME, tableName: 'in-memory', leaseMs, pollMs },
       { ...effects, idleMs: () => scripted.idleMs },
     );
     const known = { there: new Map<string, string>(), heard: [], membership: undefined };

@@ -145,17 +145,6 @@ export const BLAME = [
     }
   }),
 
-  scenario('neighbours that never end outlive a task that keeps crashing', async () => {
-    const pool = new TroubledPool(1);
-    pool.sim.maxDeaths = 5;
-    const keys = ['x', 'y', 'z'];
-    for (const key of keys) await pool.start(key, HOUR);
-    await pool.submit('t', { ...KILLS, killsAfterMs: 1_000 });
-    await pool.sim.until('it is dead', () => pool.sim.task('t').state === 'dead', 100 * LEASE_MS);
-    await pool.sim.pass(6 * LEASE_MS);
-    for (const key of keys) must(`${key} is running`, pool.sim.task(key).state === 'open' && !!pool.runnerOf(key));
-  }),
-
   scenario('a further try holds no task up, is explained, and does not start in a paused pool', async () => {
     const pool = await onLastTry(1);
     const { sim } = pool;

@@ -82,13 +82,17 @@ export const SCHEDULING = [
     must(`each has run a quarter: ${share}`, share > 0.25 && share < 0.75);
   }),
 
-  scenario('tasks on their last try restart apart, within four leases', async () => {
+  scenario('tasks with maxDeaths losses restart apart, within four leases', async () => {
     const [sim, a] = await workforceOf(1, { concurrency: 20 });
-    await sim.answer(a!.pool.scatter(Array(20).fill({ payload: { takesMs: 1_000, isPlain: true }, maxDeaths: 2 })));
-    await sim.until('all run', () => sim.runs.size === 20);
-    sim.kill(a!);
-    sim.addWorker('b', { concurrency: 20 });
-    const restarts = () => [...sim.runs.values()].filter((runs) => runs === 2).length;
+    await sim.answer(a!.pool.scatter(Array(20).fill({ payload: { takesMs: 3_000, isPlain: true }, maxDeaths: 3 })));
+    const withRuns = (count: number) => [...sim.runs.values()].filter((runs) => runs === count).length;
+    for (let runs = 1; runs <= 3; runs += 1) {
+      await sim.until('the first starts', () => withRuns(runs) > 0, 5 * LEASE_MS);
+      await sim.until('with fewer losses, all start together', () => withRuns(runs) === 20, PROMPT_MS);
+      sim.kill(sim.workers.at(-1)!);
+      sim.addWorker(`w${runs}`, { concurrency: 20 });
+    }
+    const restarts = () => withRuns(4);
     await sim.until('the first restarts', () => restarts() > 0, 5 * LEASE_MS);
     await sim.pass(LEASE_MS);
     must('they do not restart together', restarts() < 15);

@@ -190,6 +190,10 @@ export class WorkforceSimulation extends ClusterSimulation {
     return node.pool.retryAll({ state });
   }
 
+  get runningHandlers(): number {
+    return this.#handlers.size;
+  }
+
   /** A task's attributes, as strings. */
   task(key: string): Record<string, string> {
     const item = this.work.items.get(itemOf(key)) ?? {};
