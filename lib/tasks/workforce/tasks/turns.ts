@@ -1,5 +1,5 @@
 /** Keeps the suspects of one process apart in their last two starts; see `blame.ts`. */
-import type { Latch } from '../../../base/latch.js';
+import { Latch, type ReadonlyLatch } from '../../../base/latch.js';
 import type { ClusterContext } from '../../cluster/context.js';
 import { isSuspect, runsApart } from './blame.js';
 import type { TaskRecord } from './store.js';
@@ -10,8 +10,14 @@ const MAX_TURN_LEASES = 240;
 export class Turns {
   /** The suspects that are being claimed or run, by the latches that end their turns. */
   readonly #suspects = new Map<Latch, TaskRecord>();
+  #contested = new Latch();
 
   constructor(private readonly cluster: Pick<ClusterContext, 'clock' | 'timings'>) {}
+
+  /** Set once the suspects that have turns now have kept another waiting. */
+  get contested(): ReadonlyLatch {
+    return this.#contested;
+  }
 
   /** @param next a task's record, as it would be once claimed */
   hasRoomFor(next: TaskRecord): boolean {
@@ -24,7 +30,11 @@ export class Turns {
     const { clock, timings } = this.cluster;
     this.#suspects.delete(turnOver); // a refused claim that is tried again must not wait for itself
     if (!isSuspect(next)) return true;
-    if (!this.hasRoomFor(next)) return false;
+    if (!this.hasRoomFor(next)) {
+      this.#contested.set();
+      return false;
+    }
+    if (this.#suspects.size === 0) this.#contested = new Latch();
     this.#suspects.set(turnOver, next);
     turnOver.onceSet(() => this.#suspects.delete(turnOver));
     turnOver.onceSet(clock.after(MAX_TURN_LEASES * timings.leaseMs, () => turnOver.set()));

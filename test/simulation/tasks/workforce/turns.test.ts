@@ -54,6 +54,18 @@ test('a waiting suspect uses no slot, is explained, and starts when the turn is 
   await sim.until('it starts', () => started.includes('y'), LEASE_MS / 2);
 });
 
+test('a suspect counts as running alone only until it keeps another waiting', async () => {
+  const { sim, pool, add } = await scene();
+  for (const key of ['x', 'y']) {
+    await add(key, MANY - 1);
+    expect(sim.task(key).alone).toBe(sim.task(key).attempt);
+    await add(`behind ${key}`, MANY);
+    expect(sim.task(key).alone).not.toBe(sim.task(key).attempt);
+    await sim.answer(pool.cancel(`behind ${key}`));
+    await sim.answer(pool.cancel(key));
+  }
+});
+
 test('a task that has no start left is given up without a turn', async () => {
   const { sim, add } = await scene();
   await add('x', MANY);
