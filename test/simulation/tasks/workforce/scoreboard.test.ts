@@ -93,15 +93,30 @@ test.each(ROWS)('%s', async (_, play, limits) => {
   expect(exceeded, `SIMULATION_SEED=${SEED} scores ${JSON.stringify(score)}`).toEqual([]);
 });
 
-test(`neighbours that never end outlive a task that keeps crashing (seed ${SEED})`, async () => {
+// With some seeds, the culprit happens to run alone, and is dead before any turns.
+test.each([1, 2, 3])('neighbours that never end outlive a task that keeps crashing (seed %d)', async (seed) => {
   const neighbours = 3;
   // Only the limit of 240 leases ends their turns, and each of the culprit's last two starts may wait for all of them.
   const roundMs = neighbours * 2 * HOUR;
-  const sim = new SupervisedPools(SEED);
+  const sim = new SupervisedPools(seed);
   await sim.submitMany(neighbours, { ms: 100 * HOUR });
   await sim.until('all run', () => sim.running.length === neighbours);
   await sim.answer(sim.submit('bad', crasher(3)));
   await sim.until('it is dead', () => sim.stateOf('bad') === 'dead', 2 * roundMs + 50 * MINUTE);
   await sim.until('all run again', () => sim.running.length === neighbours, roundMs);
   expect(await sim.score(0)).toMatchObject({ dead: 0, open: neighbours });
+});
+
+test('a turn ends after 240 leases', async () => {
+  const sim = new SupervisedPools(1);
+  await sim.submitMany(2, { ms: 100 * HOUR }, { maxDeaths: 2 });
+  for (let n = 0; n < 2; n += 1) {
+    await sim.until('both run', () => sim.running.length === 2);
+    sim.crash();
+  }
+  await sim.until('one has its turn', () => sim.running.length > 0);
+  await sim.pass(2 * HOUR - MINUTE);
+  expect(sim.running).toHaveLength(1);
+  await sim.pass(2 * MINUTE);
+  expect(sim.running).toHaveLength(2);
 });
