@@ -86,15 +86,21 @@ function scalesFromZero(job: Construct, cluster: Cluster): boolean {
     cluster,
     'AutoScaling::AutoScalingGroup',
     'AutoScaling::ScheduledAction',
+    'AutoScaling::ScalingPolicy',
     'EC2::Instance',
   );
   // The aspects of another stage may not have run yet.
   if ([cluster, ...associations, ...services].some((one) => stageOf(one) !== stageOf(job))) return false;
-  if (services.some((one) => `${propertiesOf(one).LaunchType}` !== LaunchType.FARGATE)) return false;
+  if (services.some(mayKeepInstance)) return false;
   const names = associations.flatMap((one) => propertiesOf(one).CapacityProviders ?? []);
   const emptied = names.filter((name) => !`${name}`.startsWith('FARGATE')).map((name) => groupEmptiedBy(cluster, name));
   const others = sources.filter((one) => stageOf(one) === stageOf(job) && !emptied.includes(one));
   return emptied.length > 0 && !emptied.includes(undefined) && others.length === 0;
+}
+
+function mayKeepInstance(service: CfnResource): boolean {
+  const properties = propertiesOf(service);
+  return `${properties.LaunchType}` !== LaunchType.FARGATE && `${properties.SchedulingStrategy}` !== 'DAEMON';
 }
 
 interface GroupProvider {

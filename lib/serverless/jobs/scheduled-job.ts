@@ -35,7 +35,7 @@ export type ScheduledJobOptions = (
   /**
    * The time that a try needs, in ms. A try starts only if that much is left until its signal aborts, and is otherwise
    * left to the next tick or to Lambda's retry. It must fit in `timeoutMs`, and in the function's timeout without its
-   * shutdown margin. Default: the rules of {@link scheduledJob} decide.
+   * shutdown margin and 2 s for the lease. Default: the rules of {@link scheduledJob} decide.
    */
   readonly minTryMs?: number | undefined;
 };

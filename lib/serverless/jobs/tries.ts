@@ -5,7 +5,7 @@ import { TenureError } from '../../base/errors.js';
 import type { Election } from '../../election/election.js';
 import type { Job, JobHandler } from '../../election/jobs/job-options.js';
 import { MAX_TICK_DELAY_MS } from '../../names/job-metrics.js';
-import { END_MARGIN_MS, shutdownMarginMs } from '../../names/limits.js';
+import { shutdownMarginMs } from '../../names/limits.js';
 import type { LambdaContext } from '../lambda.js';
 import { loggerOf } from '../telemetry.js';
 import { TryBackup } from '../try-backup.js';
@@ -51,12 +51,13 @@ export class JobTries {
   /** @throws TenureError `BadOption` if even the whole invocation is too short for `minTryMs` */
   checkFits(): void {
     const { minTryMs, election } = this;
-    if (minTryMs === undefined || minTryMs < this.#timeForTry()) return;
+    const maxMs = Math.max(0, Math.floor(this.#timeForTry() - MIN_START_MS));
+    if (minTryMs === undefined || minTryMs <= maxMs) return;
     throw new TenureError(
       'BadOption',
       `The job of election "${election.name}" cannot start: \`minTryMs\` is ${minTryMs}, but an invocation of ` +
-        `${formatSeconds(this.#leftMs)} leaves a try less than ${formatSeconds(this.#timeForTry())}. Lower it, or raise ` +
-        `the function's timeout to at least ${Math.ceil((minTryMs + END_MARGIN_MS + MIN_START_MS) / 1000)} s.`,
+        `${formatSeconds(this.#leftMs)} leaves a try at most ${maxMs} ms, after acquiring the lease and before its ` +
+        "shutdown. Lower it, raise the function's timeout, or run longer work in a container.",
     );
   }
 

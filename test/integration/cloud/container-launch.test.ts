@@ -112,6 +112,9 @@ describe('capacity', () => {
 
   const addGroup = ({ cluster }) => cluster.addCapacity('More', { instanceType: new ec2.InstanceType('t3.micro') });
   const addService = (props) => new ecs.Ec2Service(props.cluster.stack, 'Service', props);
+  const addDaemon = ({ cluster, taskDefinition }) => addService({ cluster, taskDefinition, daemon: true });
+  const addPolicy = ({ cluster }) =>
+    cluster.stack.node.findChild('Group').scaleOnCpuUtilization('Cpu', { targetUtilizationPercent: 50 });
 
   test.each([
     ['a public address', { assignPublicIp: true }, ['publicIpOnEc2']],
@@ -124,6 +127,8 @@ describe('capacity', () => {
       { minCapacity: 0, enableManagedScaling: false, enableManagedTerminationProtection: false },
       [],
     ],
+    ['only a daemon', { minCapacity: 0, add: addDaemon }, ['noInstances']],
+    ['a scaling policy', { minCapacity: 0, add: addPolicy }, []],
     ['a second group', { minCapacity: 0, add: addGroup }, []],
     ['a service that keeps instances', { minCapacity: 0, add: addService }, []],
   ])('on EC2, with %s', (_, { assignPublicIp, byProvider, add, ...scaling }, warnings) => {

@@ -421,10 +421,10 @@ describe('minTryMs', () => {
     expect(() => fn.environment(record, { ...HOURLY, minTryMs: 2_000, timeoutMs: 1_000 })).toThrow(
       /at most `timeoutMs`/,
     );
-    const invoke = fn.environment(record, { ...TICKED, minTryMs: 55_000 }, { timeoutMs: MINUTE });
+    const invoke = fn.environment(record, { ...TICKED, minTryMs: 49_900 }, { timeoutMs: MINUTE });
     await expect(invoke()).rejects.toMatchObject({
       code: 'BadOption',
-      message: expect.stringMatching(/at least 67 s/),
+      message: expect.stringMatching(/at most 48000 ms/),
     });
     expect(fn.metric('JobOverdue')).toEqual([1]);
   });
