@@ -16,8 +16,9 @@ export interface RunOptions {
    */
   readonly maxTries?: number | undefined;
   /**
-   * Fails a try that takes longer, and aborts its `leadership.signal`. A job that never read the signal has completed if it
-   * returns within `drainMs` and a lease. After that, any job is left behind, so that later firings run. Default: no limit.
+   * Fails a try that takes longer, and aborts its `leadership.signal`. A job that never looked at its lease has
+   * completed if it returns within `drainMs` and a lease. After that, any job is left behind, so that later firings
+   * run. Default: no limit.
    */
   readonly timeoutMs?: number | undefined;
   /**
