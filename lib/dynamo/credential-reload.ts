@@ -19,7 +19,10 @@ const WAIT_MS = 250;
 /** After this long, a reload that has not ended no longer holds up the next. */
 const HUNG_MS = 60_000;
 
-/** A reload also replaces the SDK's copy of the file, with which new clients start. */
+/** How often an incomplete file is read again without a further refusal. */
+const MAX_REPEATS = 10;
+
+/** A reload also replaces the SDK's copy of the file, with which new clients start, including the application's. */
 const cachedFile = processWide('credentials-file', () => ({ isIncomplete: false }));
 
 type Provider = DynamoDBClient['config']['credentials'];
@@ -54,6 +57,7 @@ class CredentialReloader implements CredentialObserver {
   /** When the next reload may start, on the monotonic clock. */
   #next = Number.NEGATIVE_INFINITY;
   #waiting: Promise<void> | undefined;
+  #repeat: NodeJS.Timeout | undefined;
 
   constructor(client: SdkClient, newProvider: () => Provider, history: CredentialHistory) {
     this.#client = client;
@@ -74,12 +78,15 @@ class CredentialReloader implements CredentialObserver {
     await this.#waiting;
   }
 
-  #start(): void {
+  #start(repeats = 0): void {
+    clearTimeout(this.#repeat);
     const ended = new Latch();
     this.#next = performance.now() + HUNG_MS;
     this.#waiting = sleep(realClock, WAIT_MS, ended);
     const onEnded = () => {
       this.#next = performance.now() + this.#pauseMs;
+      if (cachedFile.isIncomplete && repeats < MAX_REPEATS)
+        this.#repeat = setTimeout(() => this.#start(repeats + 1), this.#pauseMs).unref();
       this.#pauseMs = Math.min(MAX_PAUSE_MS, 2 * this.#pauseMs);
       ended.set();
     };

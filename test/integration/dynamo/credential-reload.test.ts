@@ -52,6 +52,17 @@ test("a half-written file does not switch a client to the host's role", async ({
   expect(keys.seen).not.toContain('host');
 });
 
+test("a half-written file does not stay in the SDK's cache for the application's later clients", async ({ scene }) => {
+  const { keys, read } = await working(scene);
+  const tokenOfNewClient = async () => (await new DynamoDBClient({}).config.credentials()).sessionToken;
+  keys.rotate('second');
+  writeFileSync(keys.file, '');
+  await expect(read()).rejects.toMatchObject(REFUSED);
+  await until('the reload', () => keys.seen.includes('role'));
+  keys.rotate('second');
+  await until('the whole file', async () => (await tokenOfNewClient()) === 'second');
+});
+
 test("the application's client keeps its credentials", async ({ scene }) => {
   const { keys, read } = await working(scene, () => new DynamoDBClient({}));
   keys.rotate('second');

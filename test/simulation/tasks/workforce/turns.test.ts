@@ -92,3 +92,12 @@ test("a wait that outlasts a Lambda worker's time costs no start", async () => {
   work();
   await sim.until('the next worker starts it', () => started.includes('y'), 2 * LEASE_MS);
 });
+
+test('a parent whose child has already ended keeps its turn', async () => {
+  const { sim, pool, started, add } = await scene();
+  await add('child', 0, LEASE_MS);
+  await sim.answer(pool.cancel('child'));
+  await add('parent', MANY);
+  await add('y', MANY);
+  expect(started).toEqual(['parent']);
+});
