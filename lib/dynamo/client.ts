@@ -7,18 +7,16 @@
 import { Agent as HttpAgent } from 'node:http';
 import { Agent as HttpsAgent } from 'node:https';
 import type { DynamoDBClient, DynamoDBClientConfig } from '@aws-sdk/client-dynamodb';
-import { DynamoDBClient as Client } from '@aws-sdk/client-dynamodb';
 import type { DynamoDBDocumentClient } from '@aws-sdk/lib-dynamodb';
+import { BoundedMap } from '../base/bounded-map.js';
 import { TenureError } from '../base/errors.js';
 import { Limiter } from '../base/limiter.js';
-import { nodeProxyConfig } from '../base/node-proxy.js';
 import { checkMs } from '../base/option-checks.js';
 import { agentsOf, isCustomAgent } from './agents.js';
 import { canView, viewOf } from './client-view.js';
-import { BROKEN_CONNECTION, Connections } from './connections.js';
-import { DEFAULT_SOURCE } from './credential-history.js';
-import { reloadingClient } from './credential-reload.js';
+import { BROKEN_CONNECTION, type Connections, DerivedConnections } from './connections.js';
 import { credentialRefresher } from './credentials.js';
+import { acquireDefaultClient, type DedicatedClient } from './default-client.js';
 import { fallbackOf } from './direct/fallback.js';
 import { DirectRequests } from './direct/sender.js';
 import { areDirectRequestsOn } from './direct/setting.js';
@@ -95,17 +93,19 @@ interface SharedClient {
   readonly connections: Connections | undefined;
   /** By table. */
   readonly limiters: Map<string, Limiter>;
-  readonly close: () => void;
   users: number;
 }
 
+/** Locks never release their clients, and each may have another timeout. A client that is forgotten keeps working. */
+const MAX_KINDS = 64;
+
 const DEFAULT_CLIENT = {};
 /** Keyed by the application's client (or {@link DEFAULT_CLIENT}), then by settings. */
-const shared = new WeakMap<object, Map<string, SharedClient>>();
+const shared = new WeakMap<object, BoundedMap<string, SharedClient>>();
 
 /** Returns a client for leases. Callers with the same settings share one, which is closed when the last releases it. */
 export function acquireClient({ tableName, requestTimeoutMs, client, asGiven = false }: ClientRequest): ClientHandle {
-  const byKind = shared.get(client ?? DEFAULT_CLIENT) ?? new Map<string, SharedClient>();
+  const byKind = shared.get(client ?? DEFAULT_CLIENT) ?? new BoundedMap<string, SharedClient>(MAX_KINDS);
   shared.set(client ?? DEFAULT_CLIENT, byKind);
   const kind = `${asGiven} ${requestTimeoutMs}`;
   const entry = byKind.get(kind) ?? createShared(client, requestTimeoutMs, asGiven);
@@ -132,8 +132,8 @@ export function acquireClient({ tableName, requestTimeoutMs, client, asGiven = f
       isHeld = false;
       entry.users -= 1;
       if (entry.users > 0) return;
-      byKind.delete(kind);
-      entry.close();
+      if (byKind.get(kind) === entry) byKind.delete(kind);
+      entry.connections?.release();
     },
   };
 }
@@ -142,23 +142,18 @@ function createShared(client: AnyDynamoDBClient | undefined, requestTimeoutMs: n
   if (client !== undefined && (asGiven || !isSdkClient(client) || !canView(client as DynamoDBClient))) {
     const given = client as DynamoDBClient;
     const sdk = isSdkClient(client) ? given : undefined;
-    return { sender: given, sdk, connections: undefined, limiters: new Map(), close: () => {}, users: 0 };
+    return { sender: given, sdk, connections: undefined, limiters: new Map(), users: 0 };
   }
   const isDirect = areDirectRequestsOn();
-  const connections = new Connections(client === undefined ? nodeProxyConfig().requestHandler?.httpsAgent : undefined);
-  // The handler has no timeouts: each request has its own deadline.
-  const create = (settings: object) =>
-    new Client({ ...leaseClientConfig(requestTimeoutMs), requestHandler: connections.agents, ...settings });
-  const sdk =
+  const { sdk, connections } =
     client === undefined
-      ? reloadingClient(create, DEFAULT_SOURCE)
-      : deriveClient(client as DynamoDBClient, connections);
-  const close = () => (client === undefined ? sdk.destroy() : connections.close());
+      ? acquireDefaultClient(leaseClientConfig(requestTimeoutMs))
+      : deriveClient(client as DynamoDBClient);
   const slowMs = attemptTimeoutMs(requestTimeoutMs) / 2;
   const origin = (client ?? sdk) as DynamoDBClient;
   const path = isDirect ? new DirectRequests(origin, sdk, fallbackOf(client ?? DEFAULT_CLIENT)) : sdk;
   const sender = keepReady(signingAgainIfRefused(path, origin), origin, connections, slowMs);
-  return { sender, sdk, connections, limiters: new Map(), close, users: 0 };
+  return { sender, sdk, connections, limiters: new Map(), users: 0 };
 }
 
 /**
@@ -175,7 +170,7 @@ function isSdkClient(client: AnyDynamoDBClient): boolean {
  * Derives a client with dedicated connections and no SDK retries. It keeps the application's endpoint, Region,
  * credentials, TLS options and middleware.
  */
-function deriveClient(client: DynamoDBClient, connections: Connections): DynamoDBClient {
+function deriveClient(client: DynamoDBClient): DedicatedClient {
   const middlewareStack = client.middlewareStack.clone();
   // Replace the retry middleware with a pass-through. Removing it would break middleware that is positioned relative to
   // it.
@@ -187,22 +182,22 @@ function deriveClient(client: DynamoDBClient, connections: Connections): DynamoD
       override: true,
     });
   } catch {} // it is in another step, so the SDK's retries stay, as for a client that is used unchanged
+  const connections = new DerivedConnections();
   const requestHandler = deriveHandler(client.config.requestHandler, connections);
-  return viewOf(client, { requestHandler, cacheMiddleware: false }, middlewareStack);
+  return { sdk: viewOf(client, { requestHandler, cacheMiddleware: false }, middlewareStack), connections };
 }
 
 type RequestHandler = DynamoDBClient['config']['requestHandler'];
 
 /** A handler with the application's TLS options and proxy, but not its timeouts or its pool. */
-function deriveHandler(appHandler: RequestHandler, connections: Connections): RequestHandler {
+function deriveHandler(appHandler: RequestHandler, connections: DerivedConnections): RequestHandler {
   if (!isSdkHandler(appHandler)) return appHandler;
   const appAgents = agentsOf(appHandler).catch(() => undefined);
   const Handler = appHandler.constructor as new (options: () => Promise<object>) => RequestHandler;
   const handler = new Handler(async () => {
     const { httpAgent, httpsAgent } = (await appAgents) ?? {};
-    connections.adopt(httpAgent, httpsAgent);
     return {
-      ...connections.agents,
+      ...connections.join(httpAgent, httpsAgent),
       // Third-party agents, such as a proxy's, cannot be copied, so they are used unchanged.
       ...(isCustomAgent(httpAgent, HttpAgent) && { httpAgent }),
       ...(isCustomAgent(httpsAgent, HttpsAgent) && { httpsAgent }),
@@ -210,8 +205,10 @@ function deriveHandler(appHandler: RequestHandler, connections: Connections): Re
   });
   // A handler that does not show its agents may have TLS options or a proxy that a copy would lack.
   const handle = handler.handle.bind(handler);
-  handler.handle = async (...args) =>
-    (await appAgents)?.httpsAgent === undefined ? appHandler.handle(...args) : handle(...args);
+  handler.handle = async (...args) => {
+    connections.onRequest(args[0]);
+    return (await appAgents)?.httpsAgent === undefined ? appHandler.handle(...args) : handle(...args);
+  };
   return handler;
 }
 

@@ -4,6 +4,7 @@
  */
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { AddressInfo, Socket } from 'node:net';
+import { createSecureContext } from 'node:tls';
 import { DynamoDBClient, type DynamoDBClientConfig, GetItemCommand } from '@aws-sdk/client-dynamodb';
 import { DynamoDBDocumentClient } from '@aws-sdk/lib-dynamodb';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
@@ -40,17 +41,34 @@ describe('is shared', () => {
     });
   });
 
-  test('by elections with the same timeout, and closed with the last of them', () => {
+  test('by elections with any timeout, and closed with the last of them', () => {
     const [first, second, other] = [acquire(), acquire(), acquire(undefined, {}, 900)];
     expect(second.sdk).toBe(first.sdk);
-    expect(other.sdk).not.toBe(first.sdk);
+    expect(other.sdk).toBe(first.sdk);
+    expect(other.limiter).not.toBe(first.limiter);
     other.release();
-    expect(destroyed).toBe(1);
     first.release();
     first.release(); // idempotent
-    expect(destroyed).toBe(1);
+    expect(destroyed).toBe(0);
     second.release();
-    expect(destroyed).toBe(2);
+    expect(destroyed).toBe(1);
+  });
+
+  test('but not with another timeout after the environment has changed', () => {
+    const first = acquire();
+    vi.stubEnv('AWS_REGION', 'eu-west-2');
+    const second = acquire(undefined, {}, 900);
+    expect(second.sdk).not.toBe(first.sdk);
+    for (const handle of [first, second]) handle.release();
+  });
+
+  test('for the most recent timeouts, and the others are forgotten', () => {
+    const theirs = new DynamoDBClient({ region: 'eu-west-1' });
+    const handles = Array.from({ length: 100 }, (_, n) => acquire(theirs, {}, 1_000 + n));
+    const [oldest, newest] = [acquire(theirs, {}, 1_000), acquire(theirs, {}, 1_099)];
+    expect(oldest.sdk).not.toBe(handles[0]!.sdk);
+    expect(newest.sdk).toBe(handles[99]!.sdk);
+    for (const handle of [...handles, oldest, newest]) handle.release();
   });
 
   test('only while in use: after the last release, a new client is created', () => {
@@ -231,6 +249,65 @@ describe('the hidden state of the SDK', () => {
     const handle = handleOf(theirs(), 600_000);
     for (let n = 0; n < 3; n += 1) await burst(handle, 300);
     expect(opened).toBe(300);
+  });
+
+  const handleWith = (httpsAgent: object) => handleOf(theirs({ requestHandler: { httpsAgent } }), 600_000);
+
+  test('many clients: new clients, document clients and timeouts reuse the same connections', async () => {
+    const client = theirs();
+    await burst(handleOf(client, 600_000), 3);
+    for (let n = 0; n < 20; n += 1) {
+      const own = theirs();
+      for (const one of [own, client, DynamoDBDocumentClient.from(client)]) await burst(handleOf(one, 600_000 + n), 1);
+      own.destroy();
+    }
+    expect(opened).toBe(3);
+  });
+
+  test('many clients: equal certificates share connections, which close with the last client', async () => {
+    const [first, second] = [handleWith({ ca: [Buffer.from('a')] }), handleWith({ ca: [Buffer.from('a')] })];
+    await burst(first, 2);
+    first.release();
+    await burst(second, 2);
+    expect(opened).toBe(2);
+    second.release();
+    await until('they are closed', () => sockets.size === 0);
+  });
+
+  test.each<[string, (n: number) => unknown]>([
+    ['ca', (n) => [Buffer.from([n])]],
+    ['rejectUnauthorized', (n) => n === 1],
+    ['secureContext', () => createSecureContext()],
+    ['checkServerIdentity', () => () => undefined],
+    ['proxyEnv', (n) => ({ HTTPS_PROXY: `${endpoint}/${n}` })],
+  ])('many clients: those that differ in `%s` share no connection', async (name, optionOf) => {
+    for (const n of [1, 2]) await burst(handleWith({ [name]: optionOf(n) }), 1);
+    expect(opened).toBe(2);
+  });
+
+  test('many clients: those that cannot share keep 64 pools, and others stay warm', async () => {
+    const unique = () => handleWith({ checkServerIdentity: () => undefined });
+    const [resting, busy, displaced] = [handleWith({}), unique(), unique()];
+    await burst(resting, 100);
+    await burst(busy, 2);
+    answer = (_, response) => response.end('{}');
+    for (let n = 0; n < 80; n += 1) await Promise.all([sent(unique()), sent(busy)]);
+    await until('the oldest are closed', () => sockets.size === 100 + 2 + 63);
+    await burst(resting, 100);
+    expect(opened).toBe(100 + 2 + 80);
+    answer = (_, response) => response.end('{}');
+    expect(await sent(displaced)).toBe('answered');
+  });
+
+  test("healthy connections: a reset by another client's server closes none", async () => {
+    const broken = createServer((request) => request.socket.destroy());
+    await new Promise<void>((resolve) => broken.listen(0, '127.0.0.1', resolve));
+    const handle = handleOf(theirs(), 600_000);
+    await burst(handle, 5);
+    const other = theirs({ endpoint: `http://127.0.0.1:${(broken.address() as AddressInfo).port}` });
+    expect(await sent(handleOf(other)).finally(() => broken.close())).not.toBe('answered');
+    await burst(handle, 5);
+    expect(opened).toBe(5);
   });
 
   test('dead connections: once one is reset, the next attempt opens a new connection', async () => {

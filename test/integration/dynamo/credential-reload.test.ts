@@ -45,6 +45,7 @@ test("a half-written file does not switch a client to the host's role", async ({
   await expect(read()).rejects.toMatchObject(REFUSED);
   await until('a second reload', () => read().catch(() => keys.seen.filter((one) => one === 'role').length > 1));
   keys.rotate('second');
+  vi.stubEnv('AWS_SDK_UA_APP_ID', 'later'); // in the same environment, it would share the first client
   const later = acquireClient({ tableName: scene.table.tableName, requestTimeoutMs: 62_000 });
   scene.afterwards(() => later.release());
   await sendCommand(later.client, get());
