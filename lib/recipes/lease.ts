@@ -1,13 +1,12 @@
 /** The handles that locks return to their holders. */
 
 import type { Fence } from '../election/fence.js';
-import type { Leadership } from '../election/term/leadership.js';
+import type { FencedGrant, Grant } from './grant.js';
 
-/** The basis of a lease: a term of an election, or a share in one. */
-export type Grant = Pick<Leadership, 'signal' | 'remainingMs' | 'assertHeld'> & { resign(): Promise<unknown> };
+const grants = new WeakMap<Lease, Grant>();
 
-/** The grants whose release found that the lease had already ended. */
-export const refusedReleases = new WeakSet<Grant>();
+/** Undefined for a lease that a test has stubbed. */
+export const grantOf = (lease: Lease): Grant | undefined => grants.get(lease);
 
 /**
  * A held lock, returned by `acquire()` and `tryAcquire()`. The lease is renewed automatically until it is released.
@@ -18,13 +17,14 @@ export const refusedReleases = new WeakSet<Grant>();
  * lease.assertHeld(); // no process wrote during the read
  */
 export class Lease implements AsyncDisposable {
-  readonly #leadership: Grant;
+  readonly #grant: Grant;
   readonly #released: () => void;
 
   /** @internal Created by the recipes. */
-  constructor(leadership: Grant, released: () => void) {
-    this.#leadership = leadership;
+  constructor(grant: Grant, released: () => void) {
+    this.#grant = grant;
     this.#released = released;
+    grants.set(this, grant);
   }
 
   /**
@@ -32,12 +32,12 @@ export class Lease implements AsyncDisposable {
    * then. Its `reason` is a `TenureError` with the code `LeadershipLost`.
    */
   get signal(): AbortSignal {
-    return this.#leadership.signal;
+    return this.#grant.signal;
   }
 
   /** For how many ms the lease is guaranteed without another renewal; 0 once it has ended. */
   remainingMs(): number {
-    return this.#leadership.remainingMs();
+    return this.#grant.remainingMs();
   }
 
   /**
@@ -45,12 +45,12 @@ export class Lease implements AsyncDisposable {
    * @throws TenureError `LeadershipLost`, with the reason in `details.reason`
    */
   assertHeld(): void {
-    this.#leadership.assertHeld();
+    this.#grant.assertHeld();
   }
 
   /** Releases the lease, so that others need not wait for it to expire. Idempotent; never throws. */
   async release(): Promise<void> {
-    await this.#leadership.resign();
+    await this.#grant.resign();
     this.#released();
   }
 
@@ -71,9 +71,9 @@ export class FencedLease extends Lease {
   readonly fence: Fence;
 
   /** @internal Created by the recipes. */
-  constructor(leadership: Leadership, released: () => void) {
-    super(leadership, released);
-    this.token = leadership.term;
-    this.fence = leadership.fence;
+  constructor(grant: FencedGrant, released: () => void) {
+    super(grant, released);
+    this.token = grant.term;
+    this.fence = grant.fence;
   }
 }

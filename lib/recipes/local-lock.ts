@@ -5,8 +5,8 @@
 
 import { processWide } from '../base/process-wide.js';
 import type { LockContext } from './context.js';
+import type { Grant } from './grant.js';
 import type { Holder } from './holders.js';
-import type { Grant } from './lease.js';
 import { LocalSemaphore } from './local-semaphore.js';
 import type { ReadShare } from './read-share.js';
 import type { Waiter } from './waiting.js';

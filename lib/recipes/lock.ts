@@ -1,17 +1,17 @@
 /** The base class of the mutex, the semaphore and both sides of the read-write lock. */
 
 import { sleep } from '../base/clock.js';
-import { TenureError } from '../base/errors.js';
 import { firstOf, onceSet } from '../base/latch.js';
 import { badOption, checkFlag, checkMs } from '../base/option-checks.js';
 import { checkSignal } from '../election/election-calls.js';
 import type { Leadership } from '../election/term/leadership.js';
 import type { LockContext } from './context.js';
+import { type Grant, lossOf } from './grant.js';
 import { busyError, explainTimeout } from './holders.js';
-import { type FencedLease, type Grant, type Lease, refusedReleases } from './lease.js';
+import { type FencedLease, grantOf, type Lease } from './lease.js';
 import { type LocalLock, localLock } from './local-lock.js';
-import { ReadShare } from './read-share.js';
 import { Waiter } from './waiting.js';
+import { workUnder } from './work.js';
 
 /** Options for waiting on a lock or a barrier. */
 export interface AcquireOptions {
@@ -36,8 +36,6 @@ export interface RunOptions extends AcquireOptions {
 
 /** One day. */
 const MAX_WAIT_MS = 86_400_000;
-
-const grants = new WeakMap<Lease, Grant>();
 
 /** How the callers in one process share a lock. */
 interface Sharing {
@@ -126,22 +124,10 @@ export class Lock<L extends Lease = FencedLease> {
   async run<T>(work: (lease: L) => T | Promise<T>, options: RunOptions = {}): Promise<T> {
     if (typeof work !== 'function') throw badOption('The work of run()', 'a function that receives the lease', work);
     if (typeof options !== 'object' || options === null) throw badOption('The options of run()', 'an object', options);
-    const { throwIfLost } = options;
-    checkFlag('throwIfLost', throwIfLost);
+    const throwIfLost = checkFlag('throwIfLost', options.throwIfLost);
     const lease = await this.acquire(acquireOptionsOf(options));
-    const grant = grants.get(lease)!;
-    let result: T;
-    let lost: string | undefined;
-    try {
-      const { enclose = (_grant, call) => call() } = this.#sharing;
-      result = await enclose(grant, () => work(lease));
-      if (throwIfLost) lost = lossOf(lease);
-    } finally {
-      await lease.release();
-    }
-    const wasRefused = refusedReleases.has(grant instanceof ReadShare ? grant.lease : grant);
-    if (throwIfLost && (lost !== undefined || wasRefused)) throw lostError(this.#title, lost);
-    return result;
+    const { enclose = (_grant, call) => call() } = this.#sharing;
+    return workUnder(this.#title, lease, () => enclose(grantOf(lease)!, () => work(lease)), throwIfLost);
   }
 
   /** Reports who held the lock when a wait ended without it. */
@@ -154,45 +140,20 @@ export class Lock<L extends Lease = FencedLease> {
   }
 
   async #acquire(signal: AbortSignal | undefined, waitMs?: number): Promise<{ lease?: L; waiting: Waiter }> {
-    const { clock, pollMs, key } = this.#context;
     const local = localLock(this.#context, this.#title, this.#sharing.permits);
-    const restMs = Number.isFinite(local.count) ? 1.5 * pollMs : 0; // readers keep nobody from asking
     const stop = firstOf(signal);
     const waiting = new Waiter(this.#context, stop, waitMs, local);
     local.waiters.add(waiting);
-    // Without a turn at its deadline, a caller asks the table: those ahead may be waiting for a crashed holder.
-    const endTurn = await local.permits.take(clock, stop, waiting.leftMs());
+    // 1. Queue behind this process's other callers.
+    const endTurn = await local.permits.take(this.#context.clock, stop, waiting.leftMs());
     let grant: Grant | undefined;
     try {
-      if (endTurn === undefined && local.isFull) {
-        this.#reportHolders(local, signal);
-        return { waiting };
-      }
-      const backoffMs = local.backoffMs(clock.now().mono, restMs);
-      if (backoffMs > 0) await sleep(clock, backoffMs, stop); // even a timer of 0 ms takes 1 ms
-      // The pause saves writes if many processes start together. Keyed locks and a process's next use prefer speed.
-      waiting.staggers =
-        key === undefined && clock.now().mono - (local.releasedAt ?? Number.NEGATIVE_INFINITY) > restMs;
-      grant = stop.isSet ? undefined : await this.#take(waiting, local);
-      if (grant === undefined) {
-        // A queued caller has sent no request, so it reports the failure of those ahead.
-        if (stop.isSet) waiting.failure ??= [...local.waiters].find(({ failure }) => failure)?.failure;
-        if (waiting.failure === undefined) this.#reportHolders(local, signal);
-        return { waiting };
-      }
-      const held = grant;
-      local.holders = undefined;
-      local.held.add(held);
-      const ended = () => {
-        local.releasedAt = clock.now().mono;
-        local.released(held, local.releasedAt, restMs);
-        endTurn?.();
-      };
-      // A lost lease may never be released. After a release, the next caller waits until that is stored.
-      onceSet(held.signal, () => (held.signal.reason as TenureError).details.reason === 'resigned' || ended());
-      const lease = new this.#Held(held as Leadership, ended);
-      grants.set(lease, held);
-      return { lease, waiting };
+      // 2. Ask the table, even without a turn at the deadline: those ahead may be waiting for a crashed holder.
+      if (endTurn !== undefined || !local.isFull) grant = await this.#contend(waiting, local);
+      // 3. Hold the lock, and with it the turn.
+      if (grant !== undefined) return { lease: this.#hold(grant, local, endTurn), waiting };
+      if (waiting.failure === undefined) this.#reportHolders(local, signal);
+      return { waiting };
     } finally {
       if (grant === undefined) endTurn?.();
       waiting.turn?.end();
@@ -201,6 +162,41 @@ export class Lock<L extends Lease = FencedLease> {
       stop.release();
     }
   }
+
+  /** Competes with other processes. Returns undefined if the wait ends first. */
+  async #contend(waiting: Waiter, local: LocalLock): Promise<Grant | undefined> {
+    const { clock, key } = this.#context;
+    const { stop } = waiting;
+    const backoffMs = local.backoffMs(clock.now().mono, this.#restMs);
+    if (backoffMs > 0) await sleep(clock, backoffMs, stop); // even a timer of 0 ms takes 1 ms
+    // The pause saves writes if many processes start together. Keyed locks and a process's next use prefer speed.
+    waiting.staggers =
+      key === undefined && clock.now().mono - (local.releasedAt ?? Number.NEGATIVE_INFINITY) > this.#restMs;
+    const grant = stop.isSet ? undefined : await this.#take(waiting, local);
+    // A queued caller has sent no request, so it reports the failure of those ahead.
+    if (grant === undefined && stop.isSet)
+      waiting.failure ??= [...local.waiters].find(({ failure }) => failure)?.failure;
+    return grant;
+  }
+
+  #hold(grant: Grant, local: LocalLock, endTurn: (() => void) | undefined): L {
+    const { clock } = this.#context;
+    local.holders = undefined;
+    local.held.add(grant);
+    const ended = (): void => {
+      local.releasedAt = clock.now().mono;
+      local.released(grant, local.releasedAt, this.#restMs);
+      endTurn?.();
+    };
+    // A lost lease may never be released. After a release, the next caller waits until that is stored.
+    onceSet(grant.signal, () => lossOf(grant) !== undefined && ended());
+    return new this.#Held(grant as Leadership, ended);
+  }
+
+  /** How long other processes need to notice that the lock is free. Readers keep nobody from asking. */
+  get #restMs(): number {
+    return Number.isFinite(this.#sharing.permits) ? 1.5 * this.#context.pollMs : 0;
+  }
 }
 
 /** A subclass may have added options to `acquire()`. A copy loses inherited ones, so one is made only if it must be. */
@@ -208,23 +204,4 @@ function acquireOptionsOf(options: RunOptions): AcquireOptions {
   if (!Object.hasOwn(options, 'throwIfLost')) return options;
   const { throwIfLost: _, signal, ...others } = options;
   return signal === undefined ? others : { ...others, signal };
-}
-
-/** Why a lease has ended or is ending, unless its holder released it. */
-function lossOf({ signal }: Lease): string | undefined {
-  const reason = signal.aborted ? ((signal.reason as TenureError).details.reason as string) : undefined;
-  return reason === 'resigned' ? undefined : reason;
-}
-
-/** @param reason undefined if only the release has shown the loss */
-function lostError(title: string, reason: string | undefined): TenureError {
-  const what =
-    reason === undefined
-      ? 'had already ended at its release. Unless the response to an earlier try was lost, it was revoked or deleted during the work'
-      : `was lost during the work (${reason})`;
-  return new TenureError(
-    'LeadershipLost',
-    `The lease of ${title} ${what}. Another holder may have run beside it, so check the work's result.`,
-    { details: { reason: reason ?? 'superseded' } },
-  );
 }

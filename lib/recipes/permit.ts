@@ -9,12 +9,11 @@ import { tryTimeoutMs } from '../election/campaign/try-run.js';
 import { type Context, contextOf } from '../election/context.js';
 import { readNow } from '../election/request.js';
 import { isFree, JITTER_MS } from '../election/takeover-plan.js';
-import type { Leadership } from '../election/term/leadership.js';
 import type { LeaseKeys } from '../lease/key.js';
 import { type LeaseRecord, versionKey } from '../lease/record.js';
 import type { RecipeContext } from './context.js';
 import { canExpire, lockTableOf, mayHaveExpired } from './expiry.js';
-import { refusedReleases } from './lease.js';
+import { HeldPermit } from './grant.js';
 import type { PermitKeys } from './lock-keys.js';
 import { type Sighting, sightingsOf } from './sightings.js';
 import { noteHolders, pollUntil, type Waiter } from './waiting.js';
@@ -69,7 +68,7 @@ export class Permit {
    * Takes the permit unless another process does so first. Resolves once the lease is stored and the fence is raised.
    * @param isContended whether the caller has had to wait. It then pauses and reads again, so that few waiters write
    */
-  async take(seen: Sighting, waiting: Waiter, isContended = true): Promise<Leadership | undefined> {
+  async take(seen: Sighting, waiting: Waiter, isContended = true): Promise<HeldPermit | undefined> {
     const sighting = seen.record?.holder === undefined ? seen : this.see(await this.expire(seen.record));
     const read = { ...sighting, isContended };
     const found = read.record;
@@ -82,28 +81,9 @@ export class Permit {
     const candidate = new Candidate(this.#context, undefined);
     const won = await candidate.elect({ stop: waiting.stop, keepTrying: false, since, read }, giveUp).finally(cancel);
     waiting.failure = won === undefined ? candidate.failure : undefined;
-    if (won !== undefined) this.#watchRelease(won.leadership);
-    return won?.leadership;
-  }
-
-  /** A revocation or a deletion since the last heartbeat shows only in the response to the release. */
-  #watchRelease(leadership: Leadership): void {
-    const { emitter, view } = this.#context;
-    let wasRefused = false;
-    const offRequest = emitter.on('request', ({ operation, outcome }) => {
-      wasRefused ||= operation === 'resign' && outcome === 'refused';
-    });
-    const offReleased = emitter.on('released', () => {
-      if (wasRefused && !showsRelease(view.latest, leadership.term)) refusedReleases.add(leadership);
-      offRequest();
-      offReleased();
-    });
+    return won && new HeldPermit(won.term, won.leadership.fence);
   }
 }
-
-/** Whether the holder of this term has released it, as an earlier try whose response was lost may have. */
-const showsRelease = (record: LeaseRecord | undefined, term: number): boolean =>
-  record?.reason === 'resigned' && record.term === (record.holder === undefined ? term : term + 1);
 
 /** Unlike an election's, the tokens of a lock that can expire keep increasing after a deletion. */
 const deletedError = ({ title }: LeaseKeys, term: number): TenureError =>
@@ -132,7 +112,7 @@ export async function takeAny(
   context: RecipeContext,
   waiting: Waiter,
   poll: () => Promise<readonly SeenPermit[]>,
-): Promise<Leadership | undefined> {
+): Promise<HeldPermit | undefined> {
   const { clock, chance } = context;
   if (waiting.staggers) await sleep(clock, chance.unit() * JITTER_MS, waiting.stop);
   let polls = 0;

@@ -5,12 +5,12 @@ import { ContextAbortController } from '../base/async-context.js';
 import { TenureError } from '../base/errors.js';
 import { onceSet } from '../base/latch.js';
 import { processWide } from '../base/process-wide.js';
-import type { Grant } from './lease.js';
+import type { Grant, ReleaseOutcome } from './grant.js';
 
 /** One reader's part in a shared lease. */
 export class ReadShare implements Grant {
   readonly #stop = new ContextAbortController();
-  #released: Promise<unknown> | undefined;
+  #released: Promise<ReleaseOutcome> | undefined;
 
   /** @param hasOvertaken whether it was granted without regard to a waiting writer */
   constructor(
@@ -47,13 +47,13 @@ export class ReadShare implements Grant {
     this.lease.assertHeld();
   }
 
-  resign(): Promise<unknown> {
+  resign(): Promise<ReleaseOutcome> {
     if (this.all.delete(this)) {
       if (this.all.size === 0) this.#released = this.lease.resign();
       const details = { reason: 'resigned' };
       this.#stop.abort(new TenureError('LeadershipLost', 'The read lock was released.', { details }));
     }
-    return this.#released ?? Promise.resolve();
+    return this.#released ?? Promise.resolve({ released: true });
   }
 }
 

@@ -5,6 +5,7 @@
  */
 
 import { hash } from 'node:crypto';
+import { BoundedMap } from '../base/bounded-map.js';
 import type { Clock, Instant } from '../base/clock.js';
 import { isFree } from '../election/takeover-plan.js';
 import type { LeaseKeys } from '../lease/key.js';
@@ -25,7 +26,7 @@ export interface Sighting {
 
 export class Sightings {
   /** In order of their last read. */
-  readonly #byTerm = new Map<string, { readonly version: string; readonly since: Instant }>();
+  readonly #byTerm = new BoundedMap<string, { readonly version: string; readonly since: Instant }>(MAX_SIGHTINGS);
 
   constructor(private readonly clock: Clock) {}
 
@@ -42,9 +43,7 @@ export class Sightings {
     const first = before?.version === version ? before.since : now;
     const verdict = checkExpiry(first, now, record.leaseMs, drift);
     const since = verdict === 'restart' ? now : first;
-    this.#byTerm.delete(term);
     this.#byTerm.set(term, { version, since });
-    if (this.#byTerm.size > MAX_SIGHTINGS) this.#byTerm.delete(this.#byTerm.keys().next().value!);
     return { record, since, hasExpired: verdict === 'expired' };
   }
 }

@@ -102,7 +102,8 @@ export class Leadership implements AsyncDisposable {
   async resign(options: { to?: string | undefined } = {}): Promise<Released> {
     warnOfUnknownKeys('resign()', options, ['to']);
     const { to } = options;
-    return this.#term.resign(to === undefined ? undefined : checkId('to', to));
+    const { released } = await this.#term.resign(to === undefined ? undefined : checkId('to', to));
+    return { released };
   }
 
   /** Resigns. Never throws. */

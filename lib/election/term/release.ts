@@ -37,6 +37,11 @@ export interface Released {
   readonly released: boolean;
 }
 
+/** {@link Released}, with the outcome of the release's write. There is none if the term had already ended. */
+export interface ReleaseResult extends Released {
+  readonly outcome?: HolderOutcome | undefined;
+}
+
 /**
  * Tells the next candidate about the release before it is written, which saves a round trip.
  * @returns whether a proof was sent, with which that candidate can acquire before the release has landed

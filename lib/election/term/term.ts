@@ -8,7 +8,7 @@ import { bindContext } from '../../base/async-context.js';
 import { type Instant, sleep } from '../../base/clock.js';
 import { TenureError } from '../../base/errors.js';
 import { anySet, Latch, type ReadonlyLatch } from '../../base/latch.js';
-import type { LostReason } from '../../lease/outcome.js';
+import type { HolderOutcome, LostReason } from '../../lease/outcome.js';
 import type { Challenger, LeaseRecord } from '../../lease/record.js';
 import type { TermOwnership } from '../../lease/store.js';
 import { elapsedForHolder, remainingLeaseMs } from '../../lease/timing.js';
@@ -19,7 +19,7 @@ import type { WonTerm } from '../campaign/claims.js';
 import type { Context } from '../context.js';
 import { publicChallenger } from '../leader-status.js';
 import { Proclamation } from './proclamation.js';
-import { type Released, type ReleaseRequest, releaseLease } from './release.js';
+import { type ReleaseRequest, type ReleaseResult, releaseLease } from './release.js';
 import { Renewals, type RenewalTarget } from './renewals.js';
 import { TermPhase } from './term-phase.js';
 import { TermWrites } from './term-writes.js';
@@ -70,7 +70,7 @@ export class Term implements RenewalTarget {
   #announcing = false;
   #endedMeanwhile: LostReason | undefined;
   #quit: ReleaseRequest | undefined;
-  #released: Promise<Released> | undefined;
+  #released: Promise<ReleaseResult> | undefined;
   /** Why the term ended, or why it is ending. */
   #reason: LostReason | undefined;
   /** The record has confirmed the end, so there is nothing left to release. */
@@ -217,14 +217,14 @@ export class Term implements RenewalTarget {
   }
 
   /** Releases the term now, without waiting until the next heartbeat is due. */
-  resign(to?: string): Promise<Released> {
+  resign(to?: string): Promise<ReleaseResult> {
     this.#workEnded.set();
     this.#releaseNow.set();
     return this.quit({ reason: 'resigned', to });
   }
 
   /** Stops the work, then releases the term. A second call joins the first, and may name a successor. */
-  quit(why: ReleaseRequest): Promise<Released> {
+  quit(why: ReleaseRequest): Promise<ReleaseResult> {
     const first = this.#quit;
     this.#drainMs = Math.min(this.#drainMs, why.drainMs ?? this.#drainMs);
     this.#quit = first === undefined ? why : { ...first, to: why.to ?? first.to };
@@ -361,7 +361,7 @@ export class Term implements RenewalTarget {
     else void this.quit({ reason: 'yielded', challenger, timed: !challenger.stands });
   }
 
-  async #stopAndRelease({ timed = false, reason }: ReleaseRequest): Promise<Released> {
+  async #stopAndRelease({ timed = false, reason }: ReleaseRequest): Promise<ReleaseResult> {
     const { clock, standbys } = this.context;
     // No need to wait for the next heartbeat if all standbys can be woken by datagram.
     const dueAt = timed && this.#started && !standbys.allListen ? this.#renewals.dueAt : undefined;
@@ -379,10 +379,10 @@ export class Term implements RenewalTarget {
     // 3. Stop using the lease, let any heartbeat in flight finish, and write the release.
     if (!this.#phase.is('over')) this.#enter('releasing', expiring ? 'expired' : reason);
     if (!this.#phase.is('over')) await this.#renewals.ended;
-    if (!this.#phase.is('over')) await this.#release(expiring ? 'expired' : reason);
+    const outcome = this.#phase.is('over') ? undefined : await this.#release(expiring ? 'expired' : reason);
     const released = this.#endSeen && this.#reason !== 'cloned';
     this.context.emitter.emit('released', { term: this.term, released });
-    return { released };
+    return { released, outcome };
   }
 
   /**
@@ -397,7 +397,7 @@ export class Term implements RenewalTarget {
     this.#enter('stopping', reason);
   }
 
-  async #release(reason: LostReason): Promise<void> {
+  async #release(reason: LostReason): Promise<HolderOutcome> {
     const until = this.#now().mono + (this.#started ? this.leftMs() : this.context.timings.leaseMs);
     const quit = () => ({ ...this.#quit!, expired: reason === 'expired' });
     const outcome = await releaseLease(this.context, this.#writes, quit, until, this.ended);
@@ -405,6 +405,7 @@ export class Term implements RenewalTarget {
     if (outcome.is === 'over' && outcome.reason === 'superseded')
       this.context.emitter.emit('error', vanishedError(this.context.election, this.term));
     this.end(outcome.is === 'over' ? outcome.reason : reason, outcome.is !== 'unclear');
+    return outcome;
   }
 }
 

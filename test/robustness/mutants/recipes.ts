@@ -80,7 +80,7 @@ export const RECIPE_MUTANTS: readonly Mutant[] = [
     number: 227,
     name: 'a lease is released before the work has ended',
     breaks: 'it is held while the work runs',
-    patches: [lock('result = await enclose(', 'result = enclose(')],
+    patches: [at('lib/recipes/work.ts')('result = await work(', 'result = work(')],
     by: { scenario: 'a mutex is released when the work has ended, and not before' },
   },
   {

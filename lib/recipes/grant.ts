@@ -1,0 +1,46 @@
+/** A grant is the basis of a lease: a term of an election, or a share in one. */
+
+import type { TenureError } from '../base/errors.js';
+import type { Fence } from '../election/fence.js';
+import { Leadership } from '../election/term/leadership.js';
+import type { Released } from '../election/term/release.js';
+import type { Term } from '../election/term/term.js';
+import type { LeaseRecord } from '../lease/record.js';
+
+export interface ReleaseOutcome extends Released {
+  /** The release found that the lease had ended. A revocation since the last heartbeat shows nowhere else. */
+  readonly wasRefused?: boolean;
+}
+
+export interface Grant extends Pick<Leadership, 'signal' | 'remainingMs' | 'assertHeld'> {
+  /** A second call joins the first, and has the same outcome. */
+  resign(): Promise<ReleaseOutcome>;
+}
+
+export type FencedGrant = Grant & Pick<Leadership, 'term' | 'fence'>;
+
+/** The term with which a permit is held. */
+export class HeldPermit extends Leadership implements Grant {
+  readonly #term: Term;
+
+  constructor(term: Term, fence: Fence) {
+    super(term, fence);
+    this.#term = term;
+  }
+
+  override async resign(): Promise<ReleaseOutcome> {
+    const { released, outcome } = await this.#term.resign();
+    const wasRefused = outcome?.is === 'landed' ? !showsRelease(outcome.record, this.term) : outcome?.is === 'over';
+    return { released, wasRefused };
+  }
+}
+
+/** Whether the holder of this term has released it, if only by an earlier try whose response was lost. */
+const showsRelease = (record: LeaseRecord, term: number): boolean =>
+  record.reason === 'resigned' && record.term === (record.holder === undefined ? term : term + 1);
+
+/** Why a lease has ended or is ending, unless its holder released it. */
+export function lossOf({ signal }: Pick<Grant, 'signal'>): string | undefined {
+  const reason = signal.aborted ? ((signal.reason as TenureError).details.reason as string) : undefined;
+  return reason === 'resigned' ? undefined : reason;
+}
