@@ -17,10 +17,14 @@ export function checkKeys(what: string, given: unknown, known: readonly string[]
  * Ignores unknown options, with a warning. For the calls that accepted them in a release; new calls use {@link checkKeys}.
  * @throws TenureError `BadOption` if the options are not an object
  */
-export function warnOfUnknownKeys(what: string, given: unknown, known: readonly string[]): void {
+export function warnOfUnknownKeys(
+  what: string,
+  given: unknown,
+  known: readonly string[],
+  advice = 'remove or correct them.',
+): void {
   const unknown = unknownKeys(what, given, known);
-  if (unknown.length > 0)
-    warnOnce(`${unknownMessage(what, unknown, known)} Unknown options are ignored: remove or correct them.`);
+  if (unknown.length > 0) warnOnce(`${unknownMessage(what, unknown, known)} Unknown options are ignored: ${advice}`);
 }
 
 function unknownKeys(what: string, given: unknown, known: readonly string[]): string[] {

@@ -67,6 +67,11 @@ export interface Context
   readonly place: LeaseKeys;
   /** A new record's first term is above this. Default 0. */
   readonly termFloor?: () => number;
+  /**
+   * Called when the holder has given up a term that the record may still show.
+   * @param isMine whether a write nonce is this process's, and so not a clone's
+   */
+  readonly onUnreleased?: (attempt: string, isMine: (nonce: string | undefined) => boolean) => void;
   readonly store: AcceptedStore;
   readonly rosterStore: RosterStore | undefined;
   readonly runStore?: RunStore | undefined;

@@ -5,6 +5,7 @@ import type { TenureError } from '../base/errors.js';
 import { Limiter } from '../base/limiter.js';
 import { badOption, checkKeys, checkMs } from '../base/option-checks.js';
 import { type GivenRandom, type Random, randomOf, systemRandom } from '../base/random.js';
+import { warnOnce } from '../base/warnings.js';
 import { type AnyDynamoDBClient, acquireClient } from '../dynamo/client.js';
 import type { Sender } from '../dynamo/send.js';
 import { checkId, defaultId } from '../election/candidate-id.js';
@@ -125,6 +126,7 @@ export function recipeContext(
   if (client !== undefined && typeof (client as { send?: unknown } | null)?.send !== 'function') {
     throw badOption('`client`', 'a DynamoDBClient or DynamoDBDocumentClient', client);
   }
+  if (key === undefined && 'key' in options) warnOfUndefinedKey(name);
   const timings = resolveTimings({ leaseMs });
   const common = {
     name,
@@ -157,6 +159,13 @@ export function recipeContext(
   };
   const defaults = { client: clientHandle.client, clock: realClock, chance: randomOf(systemRandom) };
   return { ...common, ...defaults, gate: clientHandle.limiter, givenClient: client, tableTime };
+}
+
+function warnOfUndefinedKey(name: string): void {
+  const message =
+    `The \`key\` of the lock "${name}" is undefined, so all such callers wait for one lock. Pass a string, or leave ` +
+    'the option out if you mean the lock without a key.';
+  warnOnce(message, 'NoEffect', 'an undefined key');
 }
 
 /** Wraps a callback so that its exceptions do not reach the recipe. */

@@ -11,7 +11,10 @@ import { LocalSemaphore } from './local-semaphore.js';
 import type { ReadShare } from './read-share.js';
 import type { Waiter } from './waiting.js';
 
-/** After holding a lock almost continuously for this long, a process backs off so that others can acquire it. */
+/**
+ * After using a lock for this long, and holding it for most of that time, a process backs off
+ * so that others can acquire it.
+ */
 const MAX_STREAK_MS = 2_000;
 
 export class LocalLock {
@@ -30,6 +33,8 @@ export class LocalLock {
   reading: { readonly share: ReadShare; readonly clearAt: number } | undefined;
   /** The monotonic times at which the current run of acquisitions began, and at which a pause would end it. */
   readonly #streak = { began: Number.NEGATIVE_INFINITY, lapses: Number.NEGATIVE_INFINITY };
+  /** The holds that ended within {@link MAX_STREAK_MS} of the last, in monotonic ms. */
+  #holds: { readonly from: number; readonly to: number }[] = [];
 
   constructor(readonly count: number) {
     this.permits = new LocalSemaphore(count);
@@ -45,17 +50,28 @@ export class LocalLock {
     return this.waiters.size + this.held.size === 0 && now >= this.#streak.lapses;
   }
 
-  /** @param restMs how long other processes need to notice that the lock is free */
-  released(grant: Grant, now: number, restMs: number): void {
-    if (this.held.delete(grant)) this.#streak.lapses = now + restMs;
+  /**
+   * @param restMs how long other processes need to notice that the lock is free
+   * @param from when the requests that acquired it began. A rival is too late from then on
+   */
+  released(grant: Grant, now: number, restMs: number, from = now): void {
+    if (!this.held.delete(grant)) return;
+    this.#streak.lapses = now + restMs;
+    if (restMs > 0) this.#holds = [...this.#holds.filter(({ to }) => to > now - MAX_STREAK_MS), { from, to: now }];
   }
 
   /** Other processes only poll, so one that reacquires immediately after each release would starve them without this delay. */
   backoffMs(now: number, restMs: number): number {
     const streak = this.#streak;
     if (now >= streak.lapses) streak.began = now;
-    else if (now - streak.began >= MAX_STREAK_MS) streak.began = now + restMs;
+    else if (now - streak.began >= MAX_STREAK_MS && this.#wasMostlyHeld(now)) streak.began = now + restMs;
     return Math.max(0, streak.began - now);
+  }
+
+  #wasMostlyHeld(now: number): boolean {
+    const start = now - MAX_STREAK_MS;
+    const heldMs = this.#holds.reduce((sum, { from, to }) => sum + Math.max(0, to - Math.max(start, from)), 0);
+    return heldMs > MAX_STREAK_MS / 2;
   }
 }
 
@@ -66,7 +82,7 @@ interface LocksOfClient {
 }
 
 const DEFAULT_CLIENT = processWide('local-locks.default-client', () => ({}));
-const locksByClient = processWide('local-locks', () => new WeakMap<object, LocksOfClient>());
+const locksByClient = processWide('local-locks-2', () => new WeakMap<object, LocksOfClient>());
 
 /** The state of a lock. Look it up for each call, and add a waiter before yielding: an idle lock may be forgotten. */
 export function localLock(context: LockContext, title: string, count: number): LocalLock {

@@ -2,7 +2,7 @@
 
 import { sleep } from '../base/clock.js';
 import { firstOf, onceSet } from '../base/latch.js';
-import { badOption, checkFlag, checkMs } from '../base/option-checks.js';
+import { badOption, checkFlag, checkMs, warnOfUnknownKeys } from '../base/option-checks.js';
 import { checkSignal } from '../election/election-calls.js';
 import type { Leadership } from '../election/term/leadership.js';
 import type { LockContext } from './context.js';
@@ -36,6 +36,8 @@ export interface RunOptions extends AcquireOptions {
 
 /** One day. */
 const MAX_WAIT_MS = 86_400_000;
+
+const HOW_TO_LIMIT = 'to limit the wait, pass `signal: AbortSignal.timeout(ms)`, or call `tryAcquire({ waitMs })`.';
 
 /** How the callers in one process share a lock. */
 interface Sharing {
@@ -86,7 +88,8 @@ export class Lock<L extends Lease = FencedLease> {
    * await using lease = await mutex.acquire({ signal: AbortSignal.timeout(30_000) });
    */
   async acquire(options: AcquireOptions = {}): Promise<L> {
-    const signal = checkSignal('acquire()', options, ['signal']);
+    warnOfUnknownKeys('acquire()', options, ['signal'], HOW_TO_LIMIT);
+    const signal = checkSignal('acquire()', options);
     const { lease, waiting } = await this.#acquire(signal);
     if (lease !== undefined) return lease;
     throw waiting.ended(this.#title, signal!.reason);
@@ -94,11 +97,12 @@ export class Lock<L extends Lease = FencedLease> {
 
   /**
    * Acquires the lock unless others hold it for longer than `waitMs`. If the holder has crashed, waits for its lease to
-   * expire. A process that has held the lock for two seconds first backs off for 1.5 times `pollMs`.
+   * expire. A process that has held the lock for most of the last two seconds first backs off
+   * for 1.5 times `pollMs`.
    *
    * @param options see {@link TryAcquireOptions}
    * @returns undefined if others hold the lock
-   * @throws as {@link acquire}, and `RequestFailed` if the table is unreachable
+   * @throws as {@link acquire}, and `RequestFailed` if the table is unreachable or keeps throttling
    * @example
    * const lease = await mutex.tryAcquire();
    * if (lease === undefined) return; // another process holds it
@@ -125,7 +129,11 @@ export class Lock<L extends Lease = FencedLease> {
     if (typeof work !== 'function') throw badOption('The work of run()', 'a function that receives the lease', work);
     if (typeof options !== 'object' || options === null) throw badOption('The options of run()', 'an object', options);
     const throwIfLost = checkFlag('throwIfLost', options.throwIfLost);
-    const lease = await this.acquire(acquireOptionsOf(options));
+    const isOverridden = this.acquire !== Lock.prototype.acquire;
+    if (!isOverridden) warnOfUnknownKeys('run()', options, ['signal', 'throwIfLost'], HOW_TO_LIMIT);
+    const { signal } = options;
+    const own = signal === undefined ? {} : { signal };
+    const lease = await this.acquire(isOverridden ? acquireOptionsOf(options) : own);
     const { enclose = (_grant, call) => call() } = this.#sharing;
     return workUnder(this.#title, lease, () => enclose(grantOf(lease)!, () => work(lease)), throwIfLost);
   }
@@ -151,7 +159,7 @@ export class Lock<L extends Lease = FencedLease> {
       // 2. Ask the table, even without a turn at the deadline: those ahead may be waiting for a crashed holder.
       if (endTurn !== undefined || !local.isFull) grant = await this.#contend(waiting, local);
       // 3. Hold the lock, and with it the turn.
-      if (grant !== undefined) return { lease: this.#hold(grant, local, endTurn), waiting };
+      if (grant !== undefined) return { lease: this.#hold(grant, local, waiting, endTurn), waiting };
       if (waiting.failure === undefined) this.#reportHolders(local, signal);
       return { waiting };
     } finally {
@@ -179,13 +187,14 @@ export class Lock<L extends Lease = FencedLease> {
     return grant;
   }
 
-  #hold(grant: Grant, local: LocalLock, endTurn: (() => void) | undefined): L {
+  #hold(grant: Grant, local: LocalLock, waiting: Waiter, endTurn: (() => void) | undefined): L {
     const { clock } = this.#context;
+    const { polledAt = clock.now().mono } = waiting;
     local.holders = undefined;
     local.held.add(grant);
     const ended = (): void => {
       local.releasedAt = clock.now().mono;
-      local.released(grant, local.releasedAt, this.#restMs);
+      local.released(grant, local.releasedAt, this.#restMs, polledAt);
       endTurn?.();
     };
     // A lost lease may never be released. After a release, the next caller waits until that is stored.

@@ -1,11 +1,10 @@
 /** Permits are exclusive leases. A mutex has one, and a semaphore several. */
 
-import { sleep } from '../base/clock.js';
+import { every, sleep } from '../base/clock.js';
 import { TenureError } from '../base/errors.js';
 import { Latch } from '../base/latch.js';
 import { randomOf } from '../base/random.js';
 import { Candidate } from '../election/campaign/candidate.js';
-import { tryTimeoutMs } from '../election/campaign/try-run.js';
 import { type Context, contextOf } from '../election/context.js';
 import { readNow } from '../election/request.js';
 import { isFree, JITTER_MS } from '../election/takeover-plan.js';
@@ -17,6 +16,9 @@ import { HeldPermit } from './grant.js';
 import type { PermitKeys } from './lock-keys.js';
 import { type Sighting, sightingsOf } from './sightings.js';
 import { noteHolders, pollUntil, type Waiter } from './waiting.js';
+
+/** Failed writes are retried for at least this long, and at most this long beyond a caller's deadline. */
+const RETRY_MS = 3_000;
 
 /** One permit. Taking it is winning an election, with the same candidate, writes and clocks. */
 export class Permit {
@@ -36,7 +38,9 @@ export class Permit {
       reportedTerm = term;
       onError(canExpire(term!) ? deletedError(place, term!) : error);
     });
-    this.#context = { ...base, place, limiter, termFloor: tableTime };
+    const onUnreleased: Context['onUnreleased'] = (attempt, isMine) =>
+      sightingsOf(clock).abandon(place, attempt, isMine);
+    this.#context = { ...base, place, limiter, termFloor: tableTime, onUnreleased };
   }
 
   /** Reads its lease with strong consistency. There is no record if it was never taken. */
@@ -67,20 +71,23 @@ export class Permit {
   /**
    * Takes the permit unless another process does so first. Resolves once the lease is stored and the fence is raised.
    * @param isContended whether the caller has had to wait. It then pauses and reads again, so that few waiters write
+   * @throws TenureError a permanent failure, or any that lasts beyond the caller's deadline
    */
   async take(seen: Sighting, waiting: Waiter, isContended = true): Promise<HeldPermit | undefined> {
     const sighting = seen.record?.holder === undefined ? seen : this.see(await this.expire(seen.record));
     const read = { ...sighting, isContended };
     const found = read.record;
     if (found?.holder !== undefined) return undefined;
-    const { clock, timings } = this.#context;
     const since = { key: versionKey(found), reservedMs: undefined };
     const giveUp = new Latch();
-    const longestMs = Math.max(0, waiting.leftMs()) + tryTimeoutMs(found?.leaseMs ?? 0, timings);
-    const cancel = Number.isFinite(longestMs) ? clock.after(longestMs, () => giveUp.set()) : () => {};
     const candidate = new Candidate(this.#context, undefined);
+    const cancel = every(this.#context.clock, RETRY_MS, () => {
+      if (waiting.leftMs() <= 0 && candidate.failure !== undefined) giveUp.set();
+    });
     const won = await candidate.elect({ stop: waiting.stop, keepTrying: false, since, read }, giveUp).finally(cancel);
     waiting.failure = won === undefined ? candidate.failure : undefined;
+    waiting.hasGivenUp = giveUp.isSet && waiting.failure !== undefined;
+    if (waiting.hasGivenUp) throw waiting.failure;
     return won && new HeldPermit(won.term, won.leadership.fence);
   }
 }
@@ -117,6 +124,7 @@ export async function takeAny(
   if (waiting.staggers) await sleep(clock, chance.unit() * JITTER_MS, waiting.stop);
   let polls = 0;
   return pollUntil(context, waiting, async () => {
+    waiting.polledAt = clock.now().mono;
     const seen = await poll();
     polls += 1;
     const free = seen.filter(({ record, hasExpired }) => !isHeld(record) || hasExpired);

@@ -20,31 +20,44 @@ export interface Sighting {
   readonly record: LeaseRecord | undefined;
   /** When this version was first seen. */
   readonly since: Instant;
-  /** Whether it is held or revoked, and has been unchanged for a whole lease. */
+  /** Whether it is held or revoked, and has been unchanged for a whole lease, or this process has given it up. */
   readonly hasExpired: boolean;
 }
+
+type IsMine = (nonce: string | undefined) => boolean;
+
+/** The owner token tells tables apart, even if they have the same name. A lock's key may be long. */
+const termKey = ({ pk, sk }: LeaseKeys, attempt: string): string =>
+  hash('sha256', `${attempt} ${sk} ${pk}`, 'base64url');
 
 export class Sightings {
   /** In order of their last read. */
   readonly #byTerm = new BoundedMap<string, { readonly version: string; readonly since: Instant }>(MAX_SIGHTINGS);
+  /** The terms whose release has failed, each with a test of its write nonces. */
+  readonly #abandoned = new BoundedMap<string, IsMine>(MAX_SIGHTINGS);
 
   constructor(private readonly clock: Clock) {}
 
   /** Call it after the read has returned. */
-  see({ pk, sk }: LeaseKeys, record: LeaseRecord | undefined, drift: number): Sighting {
+  see(place: LeaseKeys, record: LeaseRecord | undefined, drift: number): Sighting {
     const now = this.clock.now();
     if (record === undefined || (isFree(record) && record.successor === undefined)) {
       return { record, since: now, hasExpired: false };
     }
-    // The owner token tells tables apart, even if they have the same name. A lock's key may be long.
-    const term = hash('sha256', `${record.attempt} ${sk} ${pk}`, 'base64url');
+    const term = termKey(place, record.attempt);
     const before = this.#byTerm.get(term);
     const version = versionKey(record);
     const first = before?.version === version ? before.since : now;
     const verdict = checkExpiry(first, now, record.leaseMs, drift);
     const since = verdict === 'restart' ? now : first;
     this.#byTerm.set(term, { version, since });
-    return { record, since, hasExpired: verdict === 'expired' };
+    const isAbandoned = record.holder !== undefined && this.#abandoned.get(term)?.(record.mark) === true;
+    return { record, since, hasExpired: verdict === 'expired' || isAbandoned };
+  }
+
+  /** Nobody works under a version of this term that this process wrote. One that a clone wrote is waited out. */
+  abandon(place: LeaseKeys, attempt: string, isMine: IsMine): void {
+    this.#abandoned.set(termKey(place, attempt), isMine);
   }
 }
 

@@ -40,10 +40,14 @@ class PollingTurn {
 export class Waiter {
   /** The last failure, while requests are failing. */
   failure: TenureError | undefined;
+  /** Set by a step that has made its own retries past the deadline. */
+  hasGivenUp?: boolean | undefined;
   /** Whether to retry permanent failures too, in case their cause is fixed. */
   keepsTrying = false;
   /** Whether to pause for a moment before the first read, so that processes that start together do not all write. */
   staggers?: boolean | undefined;
+  /** When its last read of the permits began, in monotonic ms. */
+  polledAt?: number | undefined;
   readonly #until: number;
   /** The first version of each lease observed after the deadline. */
   readonly #seen = new Map<unknown, string>();
@@ -125,7 +129,7 @@ export async function pollUntil<T>(
     } catch (error) {
       if (!isTenureError(error) || (!isTransient(error) && !waiting.keepsTrying)) throw error;
       failures += 1;
-      if (waiting.leftMs() <= 0 && failures >= MAX_FAILURES) throw error;
+      if (waiting.leftMs() <= 0 && (failures >= MAX_FAILURES || waiting.hasGivenUp)) throw error;
       waiting.failure = error;
       onError(error);
       pauseMs = backoffMs(failures, timings.renewMs, chance.unit());

@@ -132,6 +132,11 @@ export class TermWrites {
     return challenger === undefined ? { term, beat: this.#beat + 1 } : { term: term + 1, beat: 0 };
   }
 
+  /** Tells whether this process generated a write nonce. */
+  get isMine(): Nonces['isMine'] {
+    return this.#nonces.isMine;
+  }
+
   /** Whoever has this can end the term, so it must stay private until the work has ended. */
   get proof(): ReleaseProof | undefined {
     return this.secret === undefined ? undefined : { secret: this.secret, beat: this.#seenBeat };

@@ -381,6 +381,8 @@ export class Term implements RenewalTarget {
     if (!this.#phase.is('over')) await this.#renewals.ended;
     const outcome = this.#phase.is('over') ? undefined : await this.#release(expiring ? 'expired' : reason);
     const released = this.#endSeen && this.#reason !== 'cloned';
+    if (!released && this.#reason !== 'cloned')
+      this.context.onUnreleased?.(this.ownership.attempt, this.#writes.isMine);
     this.context.emitter.emit('released', { term: this.term, released });
     return { released, outcome };
   }

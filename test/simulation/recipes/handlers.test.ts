@@ -80,7 +80,7 @@ test('neither a keyed lock nor one that the process has just released pauses bef
   const { effects } = sim.start();
   await sim.answer(new Mutex(OPTIONS, effects).run(() => {}));
   const send = vi.spyOn(effects.client, 'send');
-  for (const key of [undefined, 'a']) void new Mutex({ ...OPTIONS, key }, effects).acquire();
+  for (const keyed of [{}, { key: 'a' }]) void new Mutex({ ...OPTIONS, ...keyed }, effects).acquire();
   await sim.pass(0.001);
   expect(send).toHaveBeenCalledTimes(2);
 });

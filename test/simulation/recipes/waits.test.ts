@@ -1,0 +1,107 @@
+/** How long a caller waits: for a lock that its own process uses, and for a table that fails. */
+import { GetItemCommand, QueryCommand } from '@aws-sdk/client-dynamodb';
+import { expect, onTestFinished, test, vi } from 'vitest';
+import { sleep } from '../../../lib/base/clock.js';
+import { Mutex, ReadWriteLock, Semaphore } from '../../../lib/recipes/index.js';
+import { OPTIONS, RecipeSimulation } from '../../support/simulation/recipes/simulation.js';
+
+const KEYED = { ...OPTIONS, key: 'a' };
+const KINDS = {
+  mutex: ({ effects }) => new Mutex(KEYED, effects),
+  semaphore: ({ effects }) => new Semaphore({ ...KEYED, permits: 1 }, effects),
+  writer: ({ effects }) => new ReadWriteLock(KEYED, effects).writeLock,
+  reader: ({ effects }) => new ReadWriteLock(KEYED, effects).readLock,
+};
+
+function scene() {
+  const sim = new RecipeSimulation(1);
+  const timed = (promise) => {
+    const beganAt = sim.world.now;
+    const end = (result) => ({ result, ms: sim.world.now - beganAt });
+    return sim.answer(promise.then(end, end));
+  };
+  return { sim, timed, a: sim.start(), b: sim.start() };
+}
+
+function throttleWrites({ effects: { client } }) {
+  const { send } = client;
+  const error = Object.assign(new Error('Rate exceeded'), { name: 'ProvisionedThroughputExceededException' });
+  const isRead = (command) => command instanceof GetItemCommand || command instanceof QueryCommand;
+  return vi
+    .spyOn(client, 'send')
+    .mockImplementation((command) => (isRead(command) ? send(command) : Promise.reject(error)));
+}
+
+test('a lock that is mostly free is granted without a backoff, also after a long wait for it', async () => {
+  const { sim, timed, a, b } = scene();
+  void sim.hold(b, await sim.answer(KINDS.mutex(b).acquire()), 5_000);
+  await sim.answer(KINDS.mutex(a).run(() => {}));
+  for (let call = 0; call < 12; call += 1) {
+    expect((await timed(KINDS.mutex(a).run(() => {}))).ms).toBeLessThan(300);
+    await sim.pass(450);
+  }
+});
+
+test.each([
+  [0, 0],
+  [200, 10],
+  [900, 20],
+])('holds of %d ms with gaps of %d ms let another process in', async (holdMs, gapMs) => {
+  const { sim, timed, a, b } = scene();
+  void (async () => {
+    for (;;) {
+      await sim.hold(a, await KINDS.mutex(a).acquire(), holdMs);
+      await sleep(a.machine.clock, gapMs);
+    }
+  })();
+  for (let call = 0; call < 5; call += 1) {
+    await sim.pass(1_000);
+    expect((await timed(KINDS.mutex(b).run(() => {}))).ms).toBeLessThan(4_000);
+  }
+});
+
+test.each(Object.entries(KINDS))(
+  'a %s fails its try while writes are throttled, but outlasts a short spell',
+  async (_, open) => {
+    const { sim, timed, a } = scene();
+    await sim.answer(open(a).run(() => {}));
+    const throttling = throttleWrites(a);
+    const { result, ms } = await timed(open(a).tryAcquire({ waitMs: 200 }));
+    expect(result).toMatchObject({ code: 'RequestFailed' });
+    expect(ms).toBeLessThan(5_000);
+    a.machine.clock.after(500, () => throttling.mockRestore());
+    expect(await sim.answer(open(a).tryAcquire())).toBeDefined();
+  },
+);
+
+test.each([
+  ['mutex', 'mutex', false],
+  ['writer', 'reader', false],
+  ['reader', 'writer', false],
+  ['mutex', 'mutex', true],
+])(
+  'after the failed release of its %s, a %s waits only if a clone has renewed it: %s',
+  async (first, next, isCloned) => {
+    const { sim, timed, a } = scene();
+    const lease = await sim.answer(KINDS[first](a).acquire());
+    const throttling = throttleWrites(a);
+    await sim.answer(lease.release());
+    throttling.mockRestore();
+    if (isCloned)
+      Object.assign(sim.table.items.get('election#lock#x#a mutex'), { mark: { S: 'clone' }, beat: { N: '1' } });
+    const { result, ms } = await timed(KINDS[next](a).run(() => 'done'));
+    expect([result, Math.floor(ms / OPTIONS.leaseMs)]).toEqual(['done', isCloned ? 1 : 0]);
+  },
+);
+
+test('run() names itself in its warning, and an undefined key causes one', async () => {
+  const { sim, a } = scene();
+  const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
+  onTestFinished(() => warn.mockRestore());
+  await sim.answer(new Mutex(OPTIONS, a.effects).run(() => {}, { waitMs: 5, throwIfLost: true }));
+  for (let n = 0; n < 2; n += 1) new Mutex({ ...OPTIONS, key: undefined }, a.effects);
+  expect(warn.mock.calls.map(([message]) => message)).toEqual([
+    expect.stringMatching(/`waitMs`\. run\(\) accepts: signal, throwIfLost.*AbortSignal\.timeout/),
+    expect.stringContaining('is undefined'),
+  ]);
+});
