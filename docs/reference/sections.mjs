@@ -242,9 +242,10 @@ export const ENTRIES = [
     module: 'recipes',
     page: 'recipes.md',
     about:
-      "Locks, barriers and shared values: `import { Mutex } from 'tenure/recipes'`. See the [guide](../../elections/recipes.md).",
+      "Locks, barriers and shared values: `import { Mutex } from 'tenure/recipes'`. See the guides to [locks](../../elections/locks.md) and [the others](../../elections/recipes.md).",
     sections: {
-      Locks: ['Mutex', 'Semaphore', 'SemaphoreOptions', 'ReadWriteLock', 'LockOptions', 'Lock'],
+      Locks: ['Mutex', 'Semaphore', 'SemaphoreOptions', 'ReadWriteLock', 'LockOptions', 'Lock', 'LockHolder'],
+      'Several keys': ['MultiMutex', 'MultiMutexOptions', 'MultiLease'],
       Leases: ['AcquireOptions', 'TryAcquireOptions', 'Lease', 'FencedLease'],
       Barriers: ['Barrier', 'BarrierOptions'],
       'Shared values': ['Agreement', 'Configuration', 'ConfigurationValue', 'SetOptions', 'SetResult', 'RecipeOptions'],

@@ -52,6 +52,11 @@ export interface LockOptions extends RecipeOptions {
    */
   readonly leaseMs?: number | undefined;
   /**
+   * The longest hold, in ms: 1 to 2,592,000,000 (30 days). After it, `lease.signal` aborts, `onError` gets its reason,
+   * and the lease is no longer renewed, so hung work loses the lock within `leaseMs`. Default: no limit.
+   */
+  readonly maxHoldMs?: number | undefined;
+  /**
    * Called when a wait ends because others hold the lock, with an error of the code `Busy`. Its `details.holders` has
    * the `id` and the `term`, which is the token, of each holder that was last seen. Default: none.
    */
@@ -59,13 +64,18 @@ export interface LockOptions extends RecipeOptions {
 }
 
 /** The options that locks accept besides those of all recipes. */
-export const LOCK_OPTIONS = ['key', 'id', 'leaseMs', 'onBusy'];
+export const LOCK_OPTIONS = ['key', 'id', 'leaseMs', 'maxHoldMs', 'onBusy'];
+
+/** The items of a partition by their sort keys. Each is parsed on demand, because not all are leases. */
+export type Partition = ReadonlyMap<string, (place: LeaseKeys) => LeaseRecord | undefined>;
 
 /** The leases of locks. */
 export interface LockTable {
   storeAt(place: LeaseKeys): LeaseStore;
   /** Reads all leases `<sk>#<number>` of a partition with strong consistency. */
   leasesAt(place: LeaseKeys): Promise<{ number: number; record: LeaseRecord }[]>;
+  /** Reads a whole partition with strong consistency. Default: from DynamoDB. */
+  partition?(pk: string): Promise<Partition>;
 }
 
 /** The I/O, time and randomness that simulations and tests replace. */
@@ -85,6 +95,7 @@ export interface LockContext extends RecipeEffects {
   readonly id: string;
   readonly timings: Timings;
   readonly pollMs: number;
+  readonly maxHoldMs?: number | undefined;
   /** Limits the requests in flight. The name is that of release 0.3, whose `Lock` takes this context. */
   readonly gate: Limiter;
   /** The application's client, by which the objects of one lock recognize each other. Undefined for the default one. */
@@ -103,6 +114,7 @@ export interface RecipeContext extends LockContext {
 const REQUEST_TIMEOUT_MS = 3_000;
 /** The local clock is trusted if it is this close to DynamoDB's. */
 const MAX_SKEW_MS = 300_000;
+const MAX_HOLD_MS = 30 * 86_400_000;
 
 /**
  * @param what the recipe's name in messages, such as `A Mutex`
@@ -116,7 +128,7 @@ export function recipeContext(
   effects: RecipeEffects | undefined,
 ): RecipeContext {
   checkKeys(what, options, ['name', 'tableName', 'client', 'pollMs', 'onError', ...more]);
-  const { name, key, tableName, client, pollMs = 500, onError, onBusy, id, leaseMs } = options;
+  const { name, key, tableName, client, pollMs = 500, onError, onBusy, id, leaseMs, maxHoldMs } = options;
   if (!isLockName(name)) {
     throw badOption('`name`', '1 to 48 letters, digits, `.`, `_` or `-`', name);
   }
@@ -136,6 +148,7 @@ export function recipeContext(
     onError: contained('onError', onError),
     onBusy: contained('onBusy', onBusy),
     pollMs: checkMs('pollMs', pollMs, 10, 60_000),
+    maxHoldMs: maxHoldMs === undefined ? undefined : checkMs('maxHoldMs', maxHoldMs, 1, MAX_HOLD_MS),
     id: id === undefined ? defaultId() : checkId('id', id),
   };
   if (effects !== undefined) {

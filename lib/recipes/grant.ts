@@ -1,11 +1,13 @@
 /** A grant is the basis of a lease: a term of an election, or a share in one. */
 
 import type { TenureError } from '../base/errors.js';
+import { onceSet } from '../base/latch.js';
 import type { Fence } from '../election/fence.js';
 import { Leadership } from '../election/term/leadership.js';
 import type { Released } from '../election/term/release.js';
 import type { Term } from '../election/term/term.js';
 import type { LeaseRecord } from '../lease/record.js';
+import type { LockContext } from './context.js';
 
 export interface ReleaseOutcome extends Released {
   /** The release found that the lease had ended. A revocation since the last heartbeat shows nowhere else. */
@@ -15,6 +17,8 @@ export interface ReleaseOutcome extends Released {
 export interface Grant extends Pick<Leadership, 'signal' | 'remainingMs' | 'assertHeld'> {
   /** A second call joins the first, and has the same outcome. */
   resign(): Promise<ReleaseOutcome>;
+  /** Aborts the signal, and stops renewing. @param why a clause for errors */
+  runOut?(why: string): void;
 }
 
 export type FencedGrant = Grant & Pick<Leadership, 'term' | 'fence'>;
@@ -26,6 +30,10 @@ export class HeldPermit extends Leadership implements Grant {
   constructor(term: Term, fence: Fence) {
     super(term, fence);
     this.#term = term;
+  }
+
+  runOut(why: string): void {
+    this.#term.runOut(why);
   }
 
   override async resign(): Promise<ReleaseOutcome> {
@@ -43,4 +51,21 @@ const showsRelease = (record: LeaseRecord, term: number): boolean =>
 export function lossOf({ signal }: Pick<Grant, 'signal'>): string | undefined {
   const reason = signal.aborted ? ((signal.reason as TenureError).details.reason as string) : undefined;
   return reason === 'resigned' ? undefined : reason;
+}
+
+/**
+ * Lets the grant run out after `maxHoldMs`, and reports that, because hung work may never notice.
+ * @param parts the limit applies while any of these is renewed
+ */
+export function limitHold(
+  { clock, maxHoldMs, onError }: LockContext,
+  grant: Grant,
+  parts: readonly Pick<Grant, 'signal'>[] = [grant],
+): void {
+  if (maxHoldMs === undefined) return;
+  const cancel = clock.after(maxHoldMs, () => {
+    grant.runOut?.(`it was held for longer than \`maxHoldMs\`, which is ${maxHoldMs}`);
+    onError(grant.signal.reason);
+  });
+  for (const { signal } of parts) onceSet(signal, () => parts.every((one) => one.signal.aborted) && cancel());
 }

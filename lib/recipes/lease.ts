@@ -28,8 +28,8 @@ export class Lease implements AsyncDisposable {
   }
 
   /**
-   * Aborts when the lease is released or revoked, or a tenth of `leaseMs` before it expires if renewal fails. Stop work
-   * then. Its `reason` is a `TenureError` with the code `LeadershipLost`.
+   * Aborts when the lease is released or revoked, after `maxHoldMs`, or a tenth of `leaseMs` before it expires if
+   * renewal fails. Stop work then. Its `reason` is a `TenureError` with the code `LeadershipLost`.
    */
   get signal(): AbortSignal {
     return this.#grant.signal;

@@ -6,10 +6,11 @@ import { badOption, checkFlag, checkMs, warnOfUnknownKeys } from '../base/option
 import { checkSignal } from '../election/election-calls.js';
 import type { Leadership } from '../election/term/leadership.js';
 import type { LockContext } from './context.js';
-import { type Grant, lossOf } from './grant.js';
+import { type Grant, limitHold, lossOf } from './grant.js';
 import { busyError, explainTimeout } from './holders.js';
 import { type FencedLease, grantOf, type Lease } from './lease.js';
 import { type LocalLock, localLock } from './local-lock.js';
+import { type LockHolder, type LockPart, mutexParts, readHolders } from './status.js';
 import { Waiter } from './waiting.js';
 import { workUnder } from './work.js';
 
@@ -35,14 +36,16 @@ export interface RunOptions extends AcquireOptions {
 }
 
 /** One day. */
-const MAX_WAIT_MS = 86_400_000;
+export const MAX_WAIT_MS = 86_400_000;
 
 const HOW_TO_LIMIT = 'to limit the wait, pass `signal: AbortSignal.timeout(ms)`, or call `tryAcquire({ waitMs })`.';
 
-/** How the callers in one process share a lock. */
+/** How a kind of lock is shared. */
 interface Sharing {
   /** How many may hold it at a time. Infinite for a read lock. */
   readonly permits: number;
+  /** The leases that make up the lock. Default: that of a mutex. */
+  readonly parts?: () => readonly LockPart[];
   /** Calls the work of `run()`. */
   readonly enclose?: <T>(grant: Grant, work: () => T) => T;
 }
@@ -138,6 +141,19 @@ export class Lock<L extends Lease = FencedLease> {
     return workUnder(this.#title, lease, () => enclose(grantOf(lease)!, () => work(lease)), throwIfLost);
   }
 
+  /**
+   * Reads who holds the lock, with strong consistency and without taking it. The result can be stale when you get it,
+   * so use it for display, and not to decide whether to work. Either side of a read-write lock lists both sides.
+   *
+   * @returns an empty array if the lock is free
+   * @throws TenureError `RequestFailed`, `MalformedRecord`, or a permanent failure such as `AccessDenied`
+   * @example
+   * const [holder] = await mutex.holders();
+   */
+  holders(): Promise<LockHolder[]> {
+    return readHolders(this.#context, this.#sharing.parts?.() ?? mutexParts(this.#context));
+  }
+
   /** Reports who held the lock when a wait ended without it. */
   #reportHolders(local: LocalLock, signal: AbortSignal | undefined): void {
     const own = local.isFull ? ([...local.held] as Leadership[]) : [];
@@ -199,6 +215,7 @@ export class Lock<L extends Lease = FencedLease> {
     };
     // A lost lease may never be released. After a release, the next caller waits until that is stored.
     onceSet(grant.signal, () => lossOf(grant) !== undefined && ended());
+    limitHold(this.#context, grant);
     return new this.#Held(grant as Leadership, ended);
   }
 

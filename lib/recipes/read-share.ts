@@ -11,6 +11,8 @@ import type { Grant, ReleaseOutcome } from './grant.js';
 export class ReadShare implements Grant {
   readonly #stop = new ContextAbortController();
   #released: Promise<ReleaseOutcome> | undefined;
+  /** Why it keeps the lease alive no longer. */
+  #ranOut: string | undefined;
 
   /** @param hasOvertaken whether it was granted without regard to a waiting writer */
   constructor(
@@ -47,9 +49,27 @@ export class ReadShare implements Grant {
     this.lease.assertHeld();
   }
 
+  runOut(why: string): void {
+    const details = { reason: 'expired' };
+    this.#ranOut = why;
+    this.#stop.abort(new TenureError('LeadershipLost', `The read lock must be released: ${why}.`, { details }));
+    this.#runOutIfUnused();
+  }
+
+  /** The lease is renewed while any other reader needs it. */
+  #runOutIfUnused(): void {
+    let why: string | undefined;
+    for (const share of this.all) {
+      why = share.#ranOut;
+      if (why === undefined) return;
+    }
+    if (why !== undefined) this.lease.runOut?.(why);
+  }
+
   resign(): Promise<ReleaseOutcome> {
     if (this.all.delete(this)) {
       if (this.all.size === 0) this.#released = this.lease.resign();
+      else this.#runOutIfUnused();
       const details = { reason: 'resigned' };
       this.#stop.abort(new TenureError('LeadershipLost', 'The read lock was released.', { details }));
     }

@@ -16,6 +16,7 @@ import { Lock } from './lock.js';
 import { lockTitle, readerKeys, readersPlace, writerKeys } from './lock-keys.js';
 import { isHeld, Permit, type SeenPermit, takeAny } from './permit.js';
 import { enclosingReads, ReadShare } from './read-share.js';
+import { writerParts } from './status.js';
 import { noteHolders, pollUntil, Waiter } from './waiting.js';
 
 /** Readers pick a permit at random from at least this many, to make collisions unlikely. */
@@ -55,6 +56,7 @@ export class ReadWriteLock {
     this.#context = context;
     this.#writer = new Permit(context, writerKeys(context));
     this.#key = `${context.tableName} ${context.name}${context.key === undefined ? '' : `#${context.key}`}`;
+    const parts = () => writerParts(context);
     this.readLock = new Lock(
       context,
       `the read lock of ${title}`,
@@ -62,10 +64,14 @@ export class ReadWriteLock {
       Lease,
       {
         permits: Number.POSITIVE_INFINITY,
+        parts,
         enclose: (grant, work) => enclosingReads.run([...heldEnclosingReads(), { lock: this.#key, grant }], work),
       },
     );
-    this.writeLock = new Lock(context, `the write lock of ${title}`, (waiting) => this.#write(waiting), FencedLease);
+    this.writeLock = new Lock(context, `the write lock of ${title}`, (waiting) => this.#write(waiting), FencedLease, {
+      permits: 1,
+      parts,
+    });
   }
 
   /** A nested reader must not wait for a writer, which waits for the outer reader. It shares the outer lease instead. */

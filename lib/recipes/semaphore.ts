@@ -7,6 +7,7 @@ import { FencedLease } from './lease.js';
 import { Lock } from './lock.js';
 import { lockTitle, MAX_PERMITS, permitKeys } from './lock-keys.js';
 import { Permit, type SeenPermit, takeAny } from './permit.js';
+import { permitParts } from './status.js';
 
 /** Options of a {@link Semaphore}. */
 export interface SemaphoreOptions extends LockOptions {
@@ -40,6 +41,7 @@ export class Semaphore extends Lock {
     const poll = () => readAll(context, permits);
     super(context, lockTitle('semaphore', context), (waiting) => takeAny(context, waiting, poll), FencedLease, {
       permits: count,
+      parts: () => permitParts(context, count),
     });
   }
 }

@@ -4,6 +4,7 @@ import { type Wait, waitOn } from '../base/wait.js';
 import { Election } from '../election/election.js';
 import type { ElectionOptions } from '../election/options.js';
 import type { LockOptions, RecipeEffects } from '../recipes/context.js';
+import { EFFECTS, MultiMutex, type MultiMutexOptions } from '../recipes/multi-mutex.js';
 import { Mutex } from '../recipes/mutex.js';
 import { ReadWriteLock } from '../recipes/read-write-lock.js';
 import { Semaphore, type SemaphoreOptions } from '../recipes/semaphore.js';
@@ -61,6 +62,7 @@ export class TestCandidate {
       lockTable: {
         storeAt: (place) => this.#storeOn({ ...network, table: locks.tableAt(place) }),
         leasesAt: (place) => reads.request('read', undefined, () => locks.leasesAt(place)),
+        partition: (pk) => reads.request('read', undefined, () => locks.partition(pk)),
       },
     };
   }
@@ -87,6 +89,15 @@ export class TestCandidate {
    */
   mutex(options: TestLockOptions): Mutex {
     return new Mutex({ ...options, ...this.#identity }, this.#lockEffects);
+  }
+
+  /**
+   * The real `MultiMutex`, as for {@link mutex}.
+   * @param options those of a mutex, with `keys` in place of `key`
+   */
+  multiMutex(options: Omit<TestLockOptions, 'key'> & Pick<MultiMutexOptions, 'keys'>): MultiMutex {
+    const simulated = { ...options, ...this.#identity, [EFFECTS]: this.#lockEffects };
+    return new MultiMutex(simulated);
   }
 
   /**

@@ -1,6 +1,7 @@
 /** The leases of locks, in memory. */
 import type { LeaseKeys } from '../lease/key.js';
 import type { LeaseRecord } from '../lease/record.js';
+import type { Partition } from '../recipes/context.js';
 import { Table } from '../simulation/election/table.js';
 import type { Scheduler } from '../simulation/kernel/scheduler.js';
 
@@ -22,6 +23,10 @@ export class MemoryLocks {
     table.outage = this.#outage;
     this.#partitions.set(pk, partition.set(sk, table));
     return table;
+  }
+
+  partition(pk: string): Partition {
+    return new Map([...(this.#partitions.get(pk) ?? [])].map(([sk, { record }]) => [sk, () => record]));
   }
 
   /** All leases `<sk>#<number>` of a partition. */

@@ -73,6 +73,8 @@ export class Term implements RenewalTarget {
   #released: Promise<ReleaseResult> | undefined;
   /** Why the term ended, or why it is ending. */
   #reason: LostReason | undefined;
+  /** Replaces the reason's usual explanation. */
+  #why: string | undefined;
   /** The record has confirmed the end, so there is nothing left to release. */
   #endSeen = false;
   #cancelTimer = () => {};
@@ -232,6 +234,13 @@ export class Term implements RenewalTarget {
     return this.#released ?? Promise.resolve().then(() => this.#released!); // a listener re-entered the first call
   }
 
+  /** Tells the work to stop and sends no more heartbeats, so that the lease expires. @param why a clause for errors */
+  runOut(why: string): void {
+    if (this.mustStop) return;
+    this.#why = why;
+    this.#enter('stopping', 'expired');
+  }
+
   /** Ends the term locally. `seen` is true if the record confirmed the end. */
   end(reason: LostReason, seen = false): void {
     if (this.#phase.is('over')) return;
@@ -255,7 +264,7 @@ export class Term implements RenewalTarget {
     const reason = this.#reason ?? this.#quit?.reason ?? 'expired';
     return new TenureError(
       'LeadershipLost',
-      `${what}: term ${term} of ${place.title} is over for this candidate; ${REASONS[reason].sentence}. ` +
+      `${what}: term ${term} of ${place.title} is over for this candidate; ${this.#why ?? REASONS[reason].sentence}. ` +
         'Stop the work of this term.',
       { details: { election, term, reason } },
     );

@@ -127,8 +127,15 @@ export const RECIPE_MUTANTS: readonly Mutant[] = [
     breaks: 'short waits get every key',
     patches: [
       permit('  readonly #context: Context;', '  readonly #context: Context;\n  #own?: Context["clock"];'),
-      permit('sightingsOf(clock)', 'sightingsOf((this.#own ??= { ...clock, now: () => clock.now() }))'),
+      permit('sightingsOf(clock).see', 'sightingsOf((this.#own ??= { ...clock, now: () => clock.now() })).see'),
     ],
     by: KEYED_LOCKS,
+  },
+  {
+    number: 1760,
+    name: 'several keys are taken in the order given',
+    breaks: 'its keys',
+    patches: [at('lib/recipes/multi-mutex.ts')('.sort();', ';')],
+    by: { scenario: 'transfers that lock several keys under random faults' },
   },
 ];

@@ -102,3 +102,83 @@ test('the callers of one candidate get the lock in the order of their calls', as
 test('settle() rejects if the promise stays pending', async () => {
   await expect(new TestWorld().settle(new Promise(() => {}), 1_000)).rejects.toThrow('Timed out after 1000 virtual ms');
 });
+
+test('holders() lists who holds each kind of lock, and which of them look dead', async () => {
+  const { world, ada, ben, cy } = scene();
+  const seats = { ...ORDER, permits: 2 };
+  const holders = (lock) => world.settle(lock.holders());
+  await world.settle(ada.mutex(ORDER).run(() => {}));
+  await world.settle(ben.readWriteLock(ORDER).readLock.acquire());
+  for (const one of [ada, ben]) await world.settle(one.semaphore(seats).acquire());
+  expect(await holders(cy.mutex(ORDER))).toEqual([]);
+  const { token } = await world.settle(ada.mutex(ORDER).acquire());
+  ben.kill();
+  await world.pass(11_000);
+  expect(await holders(cy.mutex(ORDER))).toMatchObject([{ id: 'ada', token, part: 'mutex', state: 'held' }]);
+  expect((await holders(cy.semaphore(seats))).map(({ id }) => id).sort()).toEqual(['ada', 'ben']);
+  expect(await holders(cy.readWriteLock(ORDER).writeLock)).toMatchObject([{ id: 'ben', state: 'silent' }]);
+  cy.cutOff();
+  await expect(holders(cy.mutex(ORDER))).rejects.toMatchObject({ code: 'RequestFailed' });
+});
+
+test.each([
+  ['a mutex', (one, options) => one.mutex({ ...ORDER, ...options }), (one) => one.mutex(ORDER)],
+  [
+    'a read lock',
+    (one, options) => one.readWriteLock({ ...ORDER, ...options }).readLock,
+    (one) => one.readWriteLock(ORDER).writeLock,
+  ],
+  [
+    'several keys',
+    (one, options) => one.multiMutex({ name: 'orders', keys: ['a', ORDER.key], ...options }),
+    (one) => one.mutex(ORDER),
+  ],
+])('hung work loses %s after maxHoldMs, but only once its lease has run out', async (_, open, openRival) => {
+  const { world, ada, ben } = scene();
+  const errors = [];
+  const lock = open(ada, { maxHoldMs: 15_000, onError: ({ message }) => errors.push(message) });
+  await world.settle(lock.run(() => ada.wait(14_000), { throwIfLost: true }));
+  const lease = await world.settle(lock.acquire());
+  const rival = openRival(ben).run(() => lease.remainingMs());
+  await world.pass(14_900);
+  expect(lease.signal.aborted).toBe(false);
+  await world.pass(200);
+  expect([lease.signal.aborted, lease.remainingMs() > 0]).toEqual([true, true]);
+  expect(await world.settle(rival, 12_000)).toBe(0);
+  expect(errors).toEqual([expect.stringContaining('`maxHoldMs`, which is 15000')]);
+});
+
+test("a reader's maxHoldMs does not end another reader of its process", async () => {
+  const { world, ada, ben } = scene();
+  await world.settle(ada.readWriteLock({ ...ORDER, maxHoldMs: 1_000 }).readLock.acquire());
+  await world.settle(ada.readWriteLock(ORDER).readLock.run(() => ada.wait(20_000), { throwIfLost: true }));
+  expect(await world.settle(ben.readWriteLock(ORDER).writeLock.acquire(), 12_000)).toBeDefined();
+});
+
+test('a call for several keys holds all of them or none', async () => {
+  const { world, ada, ben } = scene();
+  const both = ada.multiMutex({ name: 'orders', keys: [ORDER.key, 'a', 'a'], maxHoldMs: 1_000 });
+  const holdersOfFirst = () => world.settle(ben.mutex({ ...ORDER, key: 'a' }).holders());
+  const second = await world.settle(ben.mutex(ORDER).acquire());
+  expect(await world.settle(both.tryAcquire({ waitMs: 500 }))).toBeUndefined();
+  expect(await holdersOfFirst()).toEqual([]);
+  const timeout = await world.settle(both.acquire({ signal: ada.timeout(500) })).catch((error) => error);
+  expect([timeout.name, timeout.cause.details.holders[0].id]).toEqual(['TimeoutError', 'ben']);
+  expect(await holdersOfFirst()).toEqual([]);
+
+  // It loses the first key while it waits for the second.
+  const waiting = both.acquire();
+  await world.pass(2_000);
+  ada.pause();
+  const { token } = await world.settle(ben.mutex({ ...ORDER, key: 'a' }).run((lease) => lease));
+  await world.settle(second.release());
+  ada.resume();
+  const lease = await world.settle(waiting);
+  expect([lease.signal.aborted, ...lease.fences.keys()]).toEqual([false, 'a', ORDER.key]);
+  expect(lease.fences.get('a').term).toBeGreaterThan(token);
+});
+
+test('too many keys, none, and a bare string are refused', () => {
+  for (const keys of [Array.from({ length: 26 }, (_, n) => `${n}`), [], 'ann'])
+    expect(() => scene().ada.multiMutex({ name: 'orders', keys })).toThrow(/`keys` must be an array of 1 to 25/);
+});

@@ -1,38 +1,22 @@
 /** Reads and revokes the leases of all locks that have one name and key. */
 
-import { isTenureError, show, type TenureError } from '../../../base/errors.js';
-import { withClassifiedErrors } from '../../../dynamo/failure.js';
-import type { Item } from '../../../dynamo/item.js';
-import { itemsWithPrefix } from '../../../dynamo/paging.js';
 import { contextOf } from '../../../election/context.js';
 import { leaderStatusOf } from '../../../election/leader-status.js';
 import { revoke } from '../../../election/operator.js';
 import { OBSERVER_TIMINGS } from '../../../election/options.js';
-import { parseRecord } from '../../../lease/attributes.js';
 import type { LeaseRecord } from '../../../lease/record.js';
-import { endingOf } from '../../../names/reasons.js';
 import { ExpiringLeaseStore } from '../../../recipes/expiry.js';
+import { type LockId, MAX_PERMITS } from '../../../recipes/lock-keys.js';
 import {
-  type LockId,
-  MAX_PERMITS,
-  mutexKeys,
-  type PermitKeys,
-  permitKeys,
-  readerKeys,
-  writerKeys,
-} from '../../../recipes/lock-keys.js';
+  type LockLease,
+  leaseStateOf,
+  mutexParts,
+  permitParts,
+  readParts,
+  writerParts,
+} from '../../../recipes/status.js';
 import type { Connection } from '../../connection.js';
-import { leaseLeftMs, stateOf } from '../election/leader-state.js';
-
-/** The place of one lease in a lock. */
-interface LockPart extends PermitKeys {
-  /** `mutex`, `permit-<number>`, `writer` or `reader-<number>`. */
-  readonly part: string;
-}
-
-export interface LockLease extends LockPart {
-  readonly record: LeaseRecord;
-}
+import { leaseLeftMs } from '../election/leader-state.js';
 
 /** The JSON form of a lease. Its field names are public: see docs/reference/cli.md. */
 export interface LeaseView {
@@ -52,13 +36,12 @@ export interface LeaseView {
 }
 
 export function viewOf({ part, election, record }: LockLease): LeaseView {
-  const status = leaderStatusOf(election, record, Date.now());
+  const now = Date.now();
+  const status = leaderStatusOf(election, record, now);
   const { holder, previous, reason, dead, acquiredAt } = status;
-  const withHolder = stateOf(status) === 'led' ? 'held' : 'silent';
-  const withoutHolder = endingOf(status).isFree ? 'free' : 'revoked';
   return {
     part,
-    state: holder === undefined ? withoutHolder : withHolder,
+    state: leaseStateOf(record, now),
     token: record.term,
     holder,
     previous,
@@ -72,42 +55,9 @@ export function viewOf({ part, election, record }: LockLease): LeaseView {
   };
 }
 
-/**
- * Queries each partition that may have a lease: one for a key, and otherwise one for each possible permit too, because
- * the number of permits is not stored. A malformed lease does not hide the others.
- */
-export async function readLeases(
-  { client, tableName }: Connection,
-  lock: LockId,
-): Promise<{ leases: LockLease[]; malformed: TenureError[] }> {
-  const fenced: LockPart[] = [
-    { part: 'mutex', ...mutexKeys(lock) },
-    ...Array.from({ length: MAX_PERMITS }, (_, n) => ({ part: `permit-${n}`, ...permitKeys(lock, n) })),
-    { part: 'writer', ...writerKeys(lock) },
-  ];
-  const partitions = [...new Set(fenced.map(({ place }) => place.pk))];
-  const items = await withClassifiedErrors(
-    () => `The request to table ${show(tableName)} for the lock ${show(lock.name)}`,
-    async () => (await Promise.all(partitions.map((pk) => itemsWithPrefix(client, tableName, { pk })))).flat(),
-  );
-  const leases: LockLease[] = [];
-  const malformed: TenureError[] = [];
-  for (const part of [...fenced, ...readersAmong(items, lock)]) {
-    const item = items.find(({ pk, sk }) => pk?.S === part.place.pk && sk?.S === part.place.sk);
-    try {
-      if (item !== undefined) leases.push({ ...part, record: parseRecord(part.place, item) });
-    } catch (error) {
-      if (!isTenureError(error)) throw error;
-      malformed.push(error);
-    }
-  }
-  return { leases, malformed };
-}
-
-function readersAmong(items: readonly Item[], lock: LockId): LockPart[] {
-  const numbers = items.flatMap(({ sk }) => /^reader#(\d+)$/.exec(sk?.S ?? '')?.[1] ?? []).map(Number);
-  return numbers.sort((a, b) => a - b).map((n) => ({ part: `reader-${n}`, ...readerKeys(lock, n) }));
-}
+/** Reads every possible permit too, because the number of permits is not stored. */
+export const readLeases = (connection: Connection, lock: LockId): ReturnType<typeof readParts> =>
+  readParts(connection, lock, [...mutexParts(lock), ...permitParts(lock, MAX_PERMITS), ...writerParts(lock)]);
 
 /** Revokes the token that was read, as an election's term is revoked. The store also sets the item's TTL. */
 export async function revokeLease(

@@ -6,12 +6,13 @@ import { show } from '../../../base/errors.js';
 import { tryParseJson } from '../../../base/json-text.js';
 import { isLockName } from '../../../names/locks.js';
 import { checkLockKey, type LockId } from '../../../recipes/lock-keys.js';
+import type { LockLease } from '../../../recipes/status.js';
 import type { CommandCall, ToAction } from '../../command.js';
 import { confirmed } from '../../confirm.js';
 import { EXIT, usage } from '../../failure.js';
 import { asTable, type Style } from '../../output/style.js';
 import { termOf } from '../election/revoke.js';
-import { type LeaseView, type LockLease, lastHolder, readLeases, revokeLease, viewOf } from './leases.js';
+import { type LeaseView, lastHolder, readLeases, revokeLease, viewOf } from './leases.js';
 
 interface LockFlags {
   readonly jsonKey?: boolean;

@@ -3,6 +3,7 @@ import { sleep } from '../../../../lib/base/clock.js';
 import { ExpiringLeaseStore } from '../../../../lib/recipes/expiry.js';
 import { type Lease, type Lock, Mutex, ReadWriteLock, Semaphore } from '../../../../lib/recipes/index.js';
 import { mutexKeys, readerKeys, writerKeys } from '../../../../lib/recipes/lock-keys.js';
+import { EFFECTS, MultiMutex } from '../../../../lib/recipes/multi-mutex.js';
 import { must, scenario } from '../tasks/cluster/scenarios.js';
 import { LEASE_MS } from '../tasks/cluster/table.js';
 import { onSeeds, underFaults } from './random-runs.js';
@@ -79,6 +80,31 @@ export const KEYED_SCENARIOS = [
       void handleRequests(sim.start());
       await sim.until('short waits get every key', () =>
         keys.every((key) => [...uses.values()].some((use) => use.key === key && use.kind === kinds[0])),
+      );
+    }),
+  ),
+
+  scenario('transfers that lock several keys under random faults', () =>
+    onSeeds(async (sim) => {
+      const served = new Set<Process>();
+      sim.broken = () => {
+        const keys = sim.held.flatMap((lease) => [...lease.fences.keys()]);
+        return new Set(keys).size < keys.length ? `one of ${keys} has two holders` : undefined;
+      };
+      await underFaults(sim, async (process) => {
+        for (;;) {
+          const keys = Array.from({ length: 3 }, () => sim.random.pick(['a', 'b', 'c', 'd']));
+          const lease = await new MultiMutex({ ...OPTIONS, keys, [EFFECTS]: process.effects }).acquire();
+          served.add(process);
+          await sim.hold(process, lease, sim.random.pick([10, 1_000, 5_000]));
+          await sleep(process.machine.clock, 2_000);
+        }
+      });
+      await sim.until('somebody holds its keys', () => sim.held.length > 0);
+      for (const { machine, held } of sim.processes) machine.alive &&= held.size === 0;
+      served.clear();
+      await sim.until('every process gets its keys', () =>
+        sim.processes.every((one) => !one.machine.alive || served.has(one)),
       );
     }),
   ),

@@ -1,0 +1,54 @@
+/** The leases of several keys, which are lost and released together. */
+
+import { anySignal } from '../base/latch.js';
+import type { Fence, FenceCheck } from '../election/fence.js';
+import type { Grant, ReleaseOutcome } from './grant.js';
+import { type FencedLease, grantOf, Lease } from './lease.js';
+
+/** The lease of a {@link MultiMutex}. Its signal aborts as soon as any key is lost. */
+export interface MultiLease extends Lease {
+  /** The fence of each key, in sorted order. Its `term` is that key's fencing token. */
+  readonly fences: ReadonlyMap<string, Fence>;
+  /**
+   * The checks of all fences, for the `TransactItems` of one transaction.
+   * @throws as {@link Fence.check}
+   */
+  checks(): FenceCheck[];
+}
+
+export function multiLease(byKey: ReadonlyMap<string, FencedLease>): MultiLease {
+  const fences = new Map([...byKey].map(([key, { fence }]) => [key, fence]));
+  const checks = (): FenceCheck[] => [...fences.values()].map((fence) => fence.check());
+  return Object.assign(new Lease(new JointGrant([...byKey.values()]), () => {}), { fences, checks });
+}
+
+class JointGrant implements Grant {
+  readonly #signal: AbortSignal;
+
+  constructor(private readonly leases: readonly FencedLease[]) {
+    this.#signal = anySignal(...leases.map(({ signal }) => signal)).signal;
+  }
+
+  get signal(): AbortSignal {
+    for (const lease of this.leases) void lease.signal; // its getter checks the clock
+    return this.#signal;
+  }
+
+  remainingMs(): number {
+    return Math.min(...this.leases.map((lease) => lease.remainingMs()));
+  }
+
+  assertHeld(): void {
+    for (const lease of this.leases) lease.assertHeld();
+  }
+
+  runOut(why: string): void {
+    for (const lease of this.leases) grantOf(lease)!.runOut?.(why);
+  }
+
+  async resign(): Promise<ReleaseOutcome> {
+    await Promise.all(this.leases.map((lease) => lease.release()));
+    const outcomes = await Promise.all(this.leases.map((lease) => grantOf(lease)!.resign()));
+    return { released: outcomes.every((one) => one.released), wasRefused: outcomes.some((one) => one.wasRefused) };
+  }
+}

@@ -1,0 +1,139 @@
+/** The mutexes of several keys. All callers take them in the same order, so none can wait for another in a cycle. */
+
+import { show } from '../base/errors.js';
+import { anySignal } from '../base/latch.js';
+import { badOption, checkFlag, checkKeys, checkMs } from '../base/option-checks.js';
+import { checkSignal } from '../election/election-calls.js';
+import { LOCK_OPTIONS, type LockOptions, type RecipeContext, type RecipeEffects, recipeContext } from './context.js';
+import { limitHold } from './grant.js';
+import { type FencedLease, grantOf } from './lease.js';
+import { type AcquireOptions, type Lock, MAX_WAIT_MS, type RunOptions, type TryAcquireOptions } from './lock.js';
+import { checkLockKey } from './lock-keys.js';
+import { type MultiLease, multiLease } from './multi-lease.js';
+import { Mutex } from './mutex.js';
+import { workUnder } from './work.js';
+
+/** A transaction has at most 100 items, which leaves three writes for each fence's check. */
+const MAX_KEYS = 25;
+const OPTIONS = ['keys', ...LOCK_OPTIONS.filter((option) => option !== 'key')];
+
+/** The key under which simulations pass their {@link RecipeEffects} among the options. */
+export const EFFECTS: unique symbol = Symbol('effects');
+
+/** Options of a {@link MultiMutex}. */
+export interface MultiMutexOptions extends Omit<LockOptions, 'key'> {
+  /** 1 to 25 different keys, in any order. Duplicates are dropped. */
+  readonly keys: readonly string[];
+}
+
+type TakeOne = (mutex: Lock, signal: AbortSignal) => Promise<FencedLease | undefined>;
+
+/**
+ * Holds the {@link Mutex} of each of several keys, without deadlocks. A call holds all of them or none when it returns.
+ * While it waits for one key, it holds those that sort before it. There is nothing to close, so create one for each use.
+ *
+ * @example
+ * const accounts = new MultiMutex({ name: 'accounts', keys: ['ann', 'bob'], tableName: 'tenure' });
+ * await accounts.run((lease) =>
+ *   documents.send(new TransactWriteCommand({ TransactItems: [...lease.checks(), { Update: input }] })),
+ * );
+ */
+export class MultiMutex {
+  readonly #context: RecipeContext;
+  /** In sorted order. */
+  readonly #mutexes = new Map<string, Mutex>();
+
+  /**
+   * @param options see {@link MultiMutexOptions}
+   * @throws TenureError `BadOption` for an invalid option
+   */
+  constructor(options: MultiMutexOptions) {
+    const effects = (options as { [EFFECTS]?: RecipeEffects } | undefined)?.[EFFECTS];
+    this.#context = recipeContext('A MultiMutex', options, OPTIONS, effects);
+    // The longest hold starts when all keys are held.
+    const { keys, maxHoldMs: _, ...common } = options;
+    for (const key of sortedKeys(keys)) {
+      const ofKey = { ...common, id: this.#context.id, key };
+      this.#mutexes.set(key, effects === undefined ? new Mutex(ofKey) : new Mutex(ofKey, effects));
+    }
+  }
+
+  /**
+   * Waits until it has all keys.
+   * @param options.signal cancels the wait
+   * @throws as {@link Lock.acquire}
+   */
+  async acquire(options: AcquireOptions = {}): Promise<MultiLease> {
+    checkKeys('acquire()', options, ['signal']);
+    return (await this.#acquire(checkSignal('acquire()', options), (mutex, signal) => mutex.acquire({ signal })))!;
+  }
+
+  /**
+   * Acquires all keys, unless others hold them for longer than `waitMs` in total.
+   * @param options see {@link TryAcquireOptions}
+   * @returns undefined if others hold a key
+   * @throws as {@link Lock.tryAcquire}
+   */
+  async tryAcquire(options: TryAcquireOptions = {}): Promise<MultiLease | undefined> {
+    checkKeys('tryAcquire()', options, ['signal', 'waitMs']);
+    const { clock } = this.#context;
+    const until = clock.now().mono + checkMs('waitMs', options.waitMs ?? 0, 0, MAX_WAIT_MS);
+    return this.#acquire(checkSignal('tryAcquire()', options), (mutex, signal) =>
+      mutex.tryAcquire({ signal, waitMs: Math.max(0, Math.floor(until - clock.now().mono)) }),
+    );
+  }
+
+  /**
+   * Acquires all keys, runs `work`, and releases them when the work has ended.
+   * @param work receives the lease, and should stop when `lease.signal` aborts
+   * @param options see {@link RunOptions}
+   * @returns the result of `work`
+   * @throws as {@link Lock.run}
+   */
+  async run<T>(work: (lease: MultiLease) => T | Promise<T>, options: RunOptions = {}): Promise<T> {
+    if (typeof work !== 'function') throw badOption('The work of run()', 'a function that receives the lease', work);
+    checkKeys('run()', options, ['signal', 'throwIfLost']);
+    const throwIfLost = checkFlag('throwIfLost', options.throwIfLost);
+    const lease = await this.acquire({ signal: options.signal });
+    return workUnder(`a key of mutex ${show(this.#context.name)}`, lease, () => work(lease), throwIfLost);
+  }
+
+  /** Starts again if a key is lost during the wait for a later one. Taking it again out of order could deadlock. */
+  async #acquire(signal: AbortSignal | undefined, take: TakeOne): Promise<MultiLease | undefined> {
+    for (;;) {
+      const held = new Map<string, FencedLease>();
+      const isLost = (): boolean => [...held.values()].some((lease) => lease.signal.aborted);
+      let all: MultiLease | undefined;
+      try {
+        if (!(await this.#takeInOrder(held, signal, take))) return undefined;
+        if (isLost()) continue;
+        all = multiLease(held);
+        limitHold(this.#context, grantOf(all)!, [...held.values()]);
+        return all;
+      } catch (error) {
+        if (signal?.aborted || !isLost()) throw error;
+      } finally {
+        if (all === undefined) await Promise.all([...held.values()].map((lease) => lease.release()));
+      }
+    }
+  }
+
+  /** Adds each key's lease to `held`. Returns false if others hold one, and rejects if one is lost meanwhile. */
+  async #takeInOrder(held: Map<string, FencedLease>, signal: AbortSignal | undefined, take: TakeOne): Promise<boolean> {
+    for (const [key, mutex] of this.#mutexes) {
+      const stop = anySignal(signal, ...[...held.values()].map((lease) => lease.signal));
+      const lease = await take(mutex, stop.signal).finally(stop.release);
+      if (lease === undefined) return false;
+      held.set(key, lease);
+    }
+    return true;
+  }
+}
+
+/** Sorts by UTF-16 code units. Callers of all releases must agree on that order. */
+function sortedKeys(keys: readonly string[]): string[] {
+  const different = Array.isArray(keys) ? [...new Set(keys)] : [];
+  if (different.length === 0 || different.length > MAX_KEYS)
+    throw badOption('`keys`', `an array of 1 to ${MAX_KEYS} different keys`, keys);
+  return different.map(checkLockKey).sort();
+}
