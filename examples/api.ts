@@ -43,7 +43,7 @@ export async function fenced(leadership: Leadership, documents: DynamoDBDocument
       ],
     }),
   );
-  // Or stamp a single write, at half the cost: it is rejected if a later leader has written the item.
+  // Stamp only a write that depends on no read. It is rejected once a later leader has written the item.
   const input = leadership.fence.stamp({
     TableName,
     Key: { pk: 'account#7', sk: 'v1' },

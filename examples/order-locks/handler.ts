@@ -31,7 +31,6 @@ const LOCKS_TABLE = process.env.LOCKS_TABLE!;
 const ORDERS_TABLE = process.env.ORDERS_TABLE!;
 const client = DynamoDBDocumentClient.from(new DynamoDBClient());
 
-// #region order-locks-handler
 export async function handler({ Records }: SQSEvent, context: Context): Promise<SQSBatchResponse> {
   const origin = { requestId: context.awsRequestId, receivedAt: Date.now() };
   const batchItemFailures: SQSBatchResponse['batchItemFailures'] = [];
@@ -47,10 +46,8 @@ export async function handler({ Records }: SQSEvent, context: Context): Promise<
   );
   return { batchItemFailures };
 }
-// #endregion
 
 async function addLine({ orderId, lineId, cents }: Message, origin: Origin): Promise<void> {
-  // #region order-locks-lock
   const mutex = new Mutex({ name: 'orders', key: orderId, tableName: LOCKS_TABLE, client, leaseMs: 10_000 });
   // Wait for longer than the lease: a new process must watch a crashed holder for that long before it takes over.
   await using lease = await mutex.acquire({ signal: AbortSignal.timeout(20_000) });
@@ -63,7 +60,6 @@ async function addLine({ orderId, lineId, cents }: Message, origin: Origin): Pro
   // If this process was paused and another has taken the lock, the check cancels the write.
   const write = { Put: { TableName: ORDERS_TABLE, Item: order } };
   await client.send(new TransactWriteCommand({ TransactItems: [lease.fence.check(), write] }));
-  // #endregion
   // `fence.stamp()` would not do here. It lets the late write pass between the next holder's read and its write, which
   // then overwrites the line.
 }

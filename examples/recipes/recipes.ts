@@ -1,15 +1,18 @@
-/** The snippets of docs/elections/recipes.md: each function uses one recipe. */
-import { type DynamoDBDocumentClient, PutCommand } from '@aws-sdk/lib-dynamodb';
-import { Agreement, Barrier, Configuration, Mutex, ReadWriteLock, Semaphore } from 'tenure/recipes';
+/** The snippets of docs/elections/locks.md and recipes.md: each function uses one recipe. */
+import {
+  type DynamoDBDocumentClient,
+  PutCommand,
+  TransactWriteCommand,
+  type TransactWriteCommandInput,
+} from '@aws-sdk/lib-dynamodb';
+import { Agreement, Barrier, Configuration, MultiMutex, Mutex, ReadWriteLock, Semaphore } from 'tenure/recipes';
 
 /** One process at a time; its late writes are refused. */
 export async function oneAtATime(tableName: string, documents: DynamoDBDocumentClient, invoices: string) {
-  // #region recipes-mutex
   const mutex = new Mutex({ name: 'invoices', tableName });
   await using lease = await mutex.acquire({ signal: AbortSignal.timeout(30_000) });
   const invoice = { TableName: invoices, Item: { pk: 'invoice#17', sk: 'x', total: 30 } };
   await documents.send(new PutCommand(lease.fence.stamp(invoice)));
-  // #endregion
 }
 
 /** Concurrent invocations of a function never overlap their work. */
@@ -23,6 +26,43 @@ export function onceAtATime(tableName: string, importOrders: (signal: AbortSigna
     return 'done';
   };
   return handler;
+}
+
+type Writes = NonNullable<TransactWriteCommandInput['TransactItems']>;
+
+/** Transfers in opposite directions do not deadlock. */
+export async function transfer(
+  tableName: string,
+  documents: DynamoDBDocumentClient,
+  [from, to]: [string, string],
+  planTransfer: (from: string, to: string, signal: AbortSignal) => Promise<Writes>,
+): Promise<void> {
+  // #region locks-several-keys
+  const accounts = new MultiMutex({ name: 'accounts', keys: [from, to], tableName });
+  await accounts.run(async (lease) => {
+    const writes = await planTransfer(from, to, lease.signal); // reads both balances
+    await documents.send(new TransactWriteCommand({ TransactItems: [...lease.checks(), ...writes] }));
+  });
+  // #endregion
+}
+
+/** An import that hangs loses its lock. */
+export async function forAMinute(
+  tableName: string,
+  importOrders: (signal: AbortSignal) => Promise<void>,
+): Promise<void> {
+  // #region locks-longest-hold
+  const mutex = new Mutex({ name: 'import', tableName, maxHoldMs: 60_000, onError: console.error });
+  await mutex.run(({ signal }) => importOrders(signal), { throwIfLost: true });
+  // #endregion
+}
+
+/** A line for a status page. */
+export async function importStatus(tableName: string): Promise<string> {
+  // #region locks-holders
+  const [holder] = await new Mutex({ name: 'import', tableName }).holders();
+  return holder === undefined ? 'free' : `held by ${holder.id} with token ${holder.token}`;
+  // #endregion
 }
 
 /** At most five concurrent queries reach the old database. */

@@ -1,9 +1,13 @@
 /** The recipe examples, on the test engine. */
+import { execFile } from 'node:child_process';
 import { once } from 'node:events';
+import { readFileSync } from 'node:fs';
+import { promisify } from 'node:util';
 import { DynamoDBDocumentClient, GetCommand } from '@aws-sdk/lib-dynamodb';
-import { expect, test, vi } from 'vitest';
+import { expect, inject, test, vi } from 'vitest';
 import * as examples from '../../../examples/recipes/recipes.js';
 import { engineEnv } from '../../../lib/local/engine/client.js';
+import { stallFreeEnv } from '../../support/built.js';
 import { ignoreStalls } from '../../support/ignore-stalls.js';
 import { freshTable } from '../../support/table.js';
 import { until } from '../../support/until.js';
@@ -33,6 +37,15 @@ test('each example behaves as documented', async () => {
   end.abort();
   expect(await first).toBe('done');
 
+  await examples.forAMinute(tableName, async () => expect(await examples.importStatus(tableName)).toMatch(/^held by/));
+  expect(await examples.importStatus(tableName)).toBe('free');
+
+  const counter = { TableName: tableName, Key: { pk: 'transfers', sk: 'x' }, ConsistentRead: true };
+  const count = async () => (await documents.send(new GetCommand(counter))).Item?.count ?? 0;
+  const plan = async () => [{ Put: { TableName: tableName, Item: { ...counter.Key, count: (await count()) + 1 } } }];
+  await Promise.all(['ab', 'ba', 'aa'].map((keys) => examples.transfer(tableName, documents, [...keys], plan)));
+  expect(await count()).toBe(3);
+
   expect(await examples.fiveAtATime(tableName, async () => 'an answer')).toBe('an answer');
   const tokens: number[] = [];
   const prices = { read: async () => tokens, write: async (token: number) => void tokens.push(token) };
@@ -52,4 +65,14 @@ test('each example behaves as documented', async () => {
   await until('the last limit is known', () => limitsSeen.at(-1) === 50);
   stop.abort();
   await following;
+});
+
+test("the first program of the locks' page runs as plain JavaScript, twice at once", async () => {
+  const { tableName, endpoint } = await freshTable();
+  const source = readFileSync(new URL('../../../examples/recipes/order.ts', import.meta.url), 'utf8');
+  const env = { ...process.env, ...engineEnv(endpoint), ...stallFreeEnv(endpoint), TENURE_TABLE: tableName };
+  const run = () =>
+    promisify(execFile)(process.execPath, ['--input-type=module', '-e', source], { env, cwd: inject('builtPackage') });
+  const outputs = (await Promise.all([run(), run()])).map(({ stdout }) => stdout.trim());
+  expect(outputs.sort()).toEqual(['The total is 30', 'The total is 60']);
 });
