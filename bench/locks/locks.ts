@@ -1,5 +1,6 @@
 /** Measures a mutex with keys: its requests and time beside `dynamodb-lock-client`, and its heap after many keys. */
-import { execFile } from 'node:child_process';
+import { execFile, type PromiseWithChild } from 'node:child_process';
+import { once } from 'node:events';
 import { promisify } from 'node:util';
 import { BatchWriteItemCommand, type DynamoDBClient, GetItemCommand } from '@aws-sdk/client-dynamodb';
 import { keyOf } from '../../lib/dynamo/item.js';
@@ -15,13 +16,15 @@ import type { Options } from '../options.js';
 import { bundle, FASTEST_ENGINE, installPeers } from '../setup.js';
 import type { HeapTask } from './lock-heap-program.js';
 import type { UseTask } from './lock-use-program.js';
-import type { BesideLockClient, HeapGrowth, Uses } from './report.js';
+import type { BesideLockClient, Contention, FreeLock, HeapGrowth } from './report.js';
+import type { RivalTask } from './rival-program.js';
 
-const FULL = { warmUps: 200, rounds: 200, few: 10_000, many: 100_000 };
-const QUICK = { warmUps: 25, rounds: 25, few: 200, many: 2_000 };
+const FULL = { warmUps: 200, rounds: 200, contentionMs: 30_000, few: 10_000, many: 100_000 };
+const QUICK = { warmUps: 25, rounds: 25, contentionMs: 10_000, few: 200, many: 2_000 };
 type Sizes = typeof FULL;
 
 const DELAY_MS = 5;
+const RIVALS = 4;
 /** The limit of `BatchWriteItem`. */
 const MAX_BATCH = 25;
 const tableName = 'locks';
@@ -39,22 +42,48 @@ export async function locks(options: Options): Promise<BesideLockClient> {
     run<HeapGrowth>('locks/lock-heap-program', endpoint, { tableName, name, areHeld, ...keys });
   try {
     await createTable({ client, tableName, stream: false });
-    const uses = await measureUses(endpoint, sizes);
+    const compared = await compare(endpoint, sizes);
     const released = await heapGrowth('free', false);
     await holdKeys(client, 'held', keys.many);
     const held = await heapGrowth('held', true);
-    return { delayMs: DELAY_MS, uses, keys, heap: { released, held } };
+    return { delayMs: DELAY_MS, ...compared, keys, heap: { released, held } };
   } finally {
     client.destroy();
     await stop();
   }
 }
 
-async function measureUses(target: string, { warmUps, rounds }: Sizes): Promise<Uses> {
+async function compare(
+  target: string,
+  { warmUps, rounds, contentionMs: durationMs }: Sizes,
+): Promise<FreeLock & { contention: Contention }> {
   const peers = await installPeers(console.log);
   const { endpoint, on, stop } = await startProxy({ target });
   on(() => ({ kind: 'delay', beforeMs: DELAY_MS }));
-  return run<Uses>('locks/lock-use-program', endpoint, { endpoint, tableName, peers, warmUps, rounds }).finally(stop);
+  const settings = { endpoint, tableName, peers };
+  try {
+    const free = await run<FreeLock>('locks/lock-use-program', endpoint, { ...settings, warmUps, rounds });
+    const tenure = await contend({ ...settings, durationMs, system: 'tenure' });
+    const peer = await contend({ ...settings, durationMs, system: 'peer' });
+    return { ...free, contention: { durationMs, acquisitions: { tenure, peer } } };
+  } finally {
+    await stop();
+  }
+}
+
+/** Returns the acquisitions of each rival. */
+async function contend(task: RivalTask): Promise<number[]> {
+  const file = await bundle('locks/rival-program');
+  const rivals = Array.from({ length: RIVALS }, () => start(file, task.endpoint, task));
+  try {
+    const ended = Promise.all(rivals);
+    const ready = Promise.all(rivals.map(({ child }) => once(child.stdout!, 'data')));
+    await Promise.race([ready, ended]);
+    for (const { child } of rivals) child.stdin!.end();
+    return (await ended).map(({ stdout }) => JSON.parse(stdout) as number);
+  } finally {
+    for (const { child } of rivals) child.kill();
+  }
 }
 
 /** Stores a copy of one held lease for each key. The lease is long enough to outlast the measurement. */
@@ -75,8 +104,13 @@ async function holdKeys(client: DynamoDBClient, name: string, count: number): Pr
 
 /** Runs a program in a process of its own, and returns the JSON that it prints. */
 async function run<Result>(program: string, endpoint: string, task: UseTask | HeapTask): Promise<Result> {
-  const args = ['--expose-gc', await bundle(program), JSON.stringify(task)];
+  const { stdout } = await start(await bundle(program), endpoint, task);
+  return JSON.parse(stdout) as Result;
+}
+
+function start(file: string, endpoint: string, task: object): PromiseWithChild<{ stdout: string }> {
+  const args = ['--expose-gc', file, JSON.stringify(task)];
   const running = promisify(execFile)(process.execPath, args, { env: { ...process.env, ...engineEnv(endpoint) } });
   endWithParent(running.child);
-  return JSON.parse((await running).stdout) as Result;
+  return running;
 }

@@ -1,4 +1,5 @@
 /** The results of the lock benchmark, and their table. */
+import type { Spread } from '../statistics.js';
 import { type Section, table, whole } from '../table.js';
 
 /** The cost of locking and unlocking a free lock. */
@@ -12,21 +13,48 @@ export type LockSystem = 'tenure' | 'peer';
 export type KeyAge = 'used' | 'new';
 export type Uses = Record<KeyAge, Record<LockSystem, Use>>;
 
+export interface FreeLock {
+  readonly uses: Uses;
+  /** The times to acquire one key that is used twice a second. Earlier results lack them. */
+  readonly paced?: Record<LockSystem, Spread> | undefined;
+}
+
+/** Four processes on one key. */
+export interface Contention {
+  readonly durationMs: number;
+  /** Of each process. */
+  readonly acquisitions: Record<LockSystem, readonly number[]>;
+}
+
 /** The heap after a garbage collection, at two numbers of keys. */
 export interface HeapGrowth {
   readonly fewMb: number;
   readonly manyMb: number;
 }
 
-export interface BesideLockClient {
+export interface BesideLockClient extends FreeLock {
   /** Added to each request. */
   readonly delayMs: number;
-  readonly uses: Uses;
+  /** Earlier results lack it. */
+  readonly contention?: Contention;
   readonly keys: { readonly few: number; readonly many: number };
   readonly heap: { readonly released: HeapGrowth; readonly held: HeapGrowth };
 }
 
-export function locksTable({ delayMs, uses, keys, heap }: BesideLockClient): Section {
+function pacedRow({ peer, tenure }: Record<LockSystem, Spread>): string[] {
+  const cell = ({ p50, p99 }: Spread) => `${p99.toFixed(1)} / ${p50.toFixed(1)}`;
+  const what = 'one process uses one key twice a second: an acquisition, ms, p99 / p50';
+  return [what, cell(peer), cell(tenure), (tenure.p99 / tenure.p50).toFixed(2)];
+}
+
+function contentionRow({ durationMs, acquisitions: { peer, tenure } }: Contention): string[] {
+  const perSecond = (counts: readonly number[]) => counts.reduce((sum, count) => sum + count) / (durationMs / 1_000);
+  const cell = (counts: readonly number[]) => `${perSecond(counts).toFixed(1)} (${counts.map(whole).join(' + ')})`;
+  const what = `four processes on one key: acquisitions a second (those of each process in ${durationMs / 1_000} s)`;
+  return [what, cell(peer), cell(tenure), (perSecond(tenure) / perSecond(peer)).toFixed(2)];
+}
+
+export function locksTable({ delayMs, uses, paced, contention, keys, heap }: BesideLockClient): Section {
   const requests = (what: string, age: KeyAge, count: Exclude<keyof Use, 'medianMs'>) => [
     what,
     whole(uses[age].peer[count]),
@@ -51,6 +79,8 @@ export function locksTable({ delayMs, uses, keys, heap }: BesideLockClient): Sec
     requests('requests to release', 'used', 'requestsToRelease'),
     time(`lock and unlock a used key with ${delayMs} ms added to each request, ms, p50`, uses.used),
     time('the same, new key', uses.new),
+    ...(paced ? [pacedRow(paced)] : []),
+    ...(contention ? [contentionRow(contention)] : []),
     growth(`heap after ${whole(keys.many)} / ${whole(keys.few)} keys were locked and released, MB`, heap.released),
     growth('the same, for keys that another process holds', heap.held),
   ];
