@@ -42,7 +42,9 @@ export class LocalLock {
 
   /** Whether this process holds every permit. */
   get isFull(): boolean {
-    return [...this.held].filter((grant) => grant.remainingMs() > 0).length >= this.count;
+    return (
+      this.held.size >= this.count && [...this.held].filter((grant) => grant.remainingMs() > 0).length >= this.count
+    );
   }
 
   /** Whether forgetting it would change nothing. */
@@ -52,7 +54,8 @@ export class LocalLock {
 
   /**
    * @param restMs how long other processes need to notice that the lock is free
-   * @param from when the requests that acquired it began. A rival is too late from then on
+   * @param from when the requests that acquired it began. A rival is too late from then on. Undefined for a permit
+   * that left another one free
    */
   released(grant: Grant, now: number, restMs: number, from = now): void {
     if (!this.held.delete(grant)) return;

@@ -208,9 +208,10 @@ export class Lock<L extends Lease = FencedLease> {
     const { polledAt = clock.now().mono } = waiting;
     local.holders = undefined;
     local.held.add(grant);
+    const excludesFrom = !waiting.foundSpare || local.isFull ? polledAt : undefined;
     const ended = (): void => {
       local.releasedAt = clock.now().mono;
-      local.released(grant, local.releasedAt, this.#restMs, polledAt);
+      local.released(grant, local.releasedAt, this.#restMs, excludesFrom);
       endTurn?.();
     };
     // A lost lease may never be released. After a release, the next caller waits until that is stored.

@@ -1,5 +1,6 @@
 /** The mutexes of several keys. All callers take them in the same order, so none can wait for another in a cycle. */
 
+import { every } from '../base/clock.js';
 import { show } from '../base/errors.js';
 import { anySignal } from '../base/latch.js';
 import { badOption, checkFlag, checkKeys, checkMs } from '../base/option-checks.js';
@@ -8,9 +9,10 @@ import { LOCK_OPTIONS, type LockOptions, type RecipeContext, type RecipeEffects,
 import { limitHold } from './grant.js';
 import { type FencedLease, grantOf } from './lease.js';
 import { type AcquireOptions, type Lock, MAX_WAIT_MS, type RunOptions, type TryAcquireOptions } from './lock.js';
-import { checkLockKey } from './lock-keys.js';
+import { checkLockKey, mutexKeys } from './lock-keys.js';
 import { type MultiLease, multiLease } from './multi-lease.js';
 import { Mutex } from './mutex.js';
+import { Permit } from './permit.js';
 import { workUnder } from './work.js';
 
 /** A transaction has at most 100 items, which leaves three writes for each fence's check. */
@@ -104,6 +106,7 @@ export class MultiMutex {
       const held = new Map<string, FencedLease>();
       const isLost = (): boolean => [...held.values()].some((lease) => lease.signal.aborted);
       let all: MultiLease | undefined;
+      const stopWatching = this.#watchLaterKeys(held);
       try {
         if (!(await this.#takeInOrder(held, signal, take))) return undefined;
         if (isLost()) continue;
@@ -113,9 +116,23 @@ export class MultiMutex {
       } catch (error) {
         if (signal?.aborted || !isLost()) throw error;
       } finally {
+        stopWatching();
         if (all === undefined) await Promise.all([...held.values()].map((lease) => lease.release()));
       }
     }
+  }
+
+  /** Times the leases of the keys that come next, so that a crashed holder costs one lease, and not one for each key. */
+  #watchLaterKeys(held: ReadonlyMap<string, FencedLease>): () => void {
+    const { name, clock, timings } = this.#context;
+    const read = (): void => {
+      for (const key of [...this.#mutexes.keys()].slice(held.size + 1)) {
+        const permit = new Permit(this.#context, mutexKeys({ name, key }));
+        permit.read().catch(() => {}); // its own turn reports a failure
+      }
+    };
+    read();
+    return every(clock, timings.renewMs, read);
   }
 
   /** Adds each key's lease to `held`. Returns false if others hold one, and rejects if one is lost meanwhile. */

@@ -17,7 +17,7 @@ import type { PermitKeys } from './lock-keys.js';
 import { type Sighting, sightingsOf } from './sightings.js';
 import { noteHolders, pollUntil, type Waiter } from './waiting.js';
 
-/** Failed writes are retried for at least this long, and at most this long beyond a caller's deadline. */
+/** Failed acquisitions are retried for at least this long, and at most this long beyond a caller's deadline. */
 const RETRY_MS = 3_000;
 
 /** One permit. Taking it is winning an election, with the same candidate, writes and clocks. */
@@ -128,6 +128,7 @@ export async function takeAny(
     const seen = await poll();
     polls += 1;
     const free = seen.filter(({ record, hasExpired }) => !isHeld(record) || hasExpired);
+    waiting.foundSpare = free.length > 1;
     noteHolders(waiting, free.length > 0 ? [] : seen.map(({ record }) => record!));
     // An operator revoked these. A candidate for one first waits for its lease to run out.
     const revoked = seen.filter(({ record }) => record !== undefined && record.holder === undefined);

@@ -1,8 +1,12 @@
 /** Reads who holds a lock, for `Lock.holders()` and `tenure lock`. */
 
+import { GetItemCommand } from '@aws-sdk/client-dynamodb';
 import { isTenureError, show, type TenureError } from '../base/errors.js';
+import { Latch } from '../base/latch.js';
 import { withClassifiedErrors } from '../dynamo/failure.js';
+import { type Item, keyOf } from '../dynamo/item.js';
 import { itemsWithPrefix } from '../dynamo/paging.js';
+import { sendCommand } from '../dynamo/send.js';
 import { isFree } from '../election/takeover-plan.js';
 import { parseRecord } from '../lease/attributes.js';
 import type { LeaseRecord } from '../lease/record.js';
@@ -10,6 +14,7 @@ import { MAX_LEASE_MS } from '../lease/timing.js';
 import type { LockContext, Partition } from './context.js';
 import { holderOf } from './holders.js';
 import { type LockId, mutexKeys, type PermitKeys, permitKeys, readerKeys, writerKeys } from './lock-keys.js';
+import { pollUntil, Waiter } from './waiting.js';
 
 /** A process that holds a lock, as {@link Lock.holders} has read it. */
 export interface LockHolder {
@@ -56,7 +61,9 @@ export function leaseStateOf(record: LeaseRecord, wall: number): LockHolder['sta
 }
 
 export async function readHolders(context: LockContext, parts: readonly LockPart[]): Promise<LockHolder[]> {
-  const { leases, malformed } = await readParts(context, context, parts);
+  const { leases, malformed } = (await pollUntil(context, new Waiter(context, new Latch(), 0), () =>
+    readParts(context, context, parts),
+  ))!;
   if (malformed.length > 0) throw malformed[0];
   const { wall } = context.clock.now();
   return leases.flatMap(({ part, record }) => {
@@ -66,14 +73,17 @@ export async function readHolders(context: LockContext, parts: readonly LockPart
   });
 }
 
-/** Sends one query for each partition. All parts of a keyed lock share one. A malformed lease hides no other. */
+/** Sends one read for each partition. All parts of a keyed lock share one. A malformed lease hides no other. */
 export async function readParts(
   table: Table,
   lock: LockId,
   parts: readonly LockPart[],
 ): Promise<{ leases: LockLease[]; malformed: TenureError[] }> {
   const keys = [...new Set(parts.map(({ place }) => place.pk))];
-  const read = await Promise.all(keys.map((pk) => table.lockTable?.partition?.(pk) ?? query(table, lock, pk)));
+  const partsIn = (pk: string): LockPart[] => parts.filter(({ place }) => place.pk === pk);
+  const read = await Promise.all(
+    keys.map((pk) => table.lockTable?.partition?.(pk) ?? readPartition(table, lock, partsIn(pk))),
+  );
   const partitionOf = ({ place }: LockPart): Partition => read[keys.indexOf(place.pk)]!;
   const readers = parts.flatMap((one) => (one.part === 'writer' ? readersIn(partitionOf(one), lock) : []));
   const leases: LockLease[] = [];
@@ -90,12 +100,21 @@ export async function readParts(
   return { leases, malformed };
 }
 
-async function query({ client, tableName }: Table, lock: LockId, pk: string): Promise<Partition> {
+async function readPartition(table: Table, lock: LockId, parts: readonly LockPart[]): Promise<Partition> {
   const items = await withClassifiedErrors(
-    () => `The request to table ${show(tableName)} for the lock ${show(lock.name)}`,
-    () => itemsWithPrefix(client, tableName, { pk }),
+    () => `The request to table ${show(table.tableName)} for the lock ${show(lock.name)}`,
+    () => itemsOf(table, parts),
   );
   return new Map(items.map((item) => [item.sk?.S ?? '', (place) => parseRecord(place, item)]));
+}
+
+/** A single lease is read without `Query`, which the role of a mutex or a semaphore need not have. */
+async function itemsOf({ client, tableName }: Table, parts: readonly LockPart[]): Promise<Item[]> {
+  const { part, place } = parts[0]!;
+  if (parts.length > 1 || part === 'writer') return itemsWithPrefix(client, tableName, { pk: place.pk });
+  const command = new GetItemCommand({ TableName: tableName, Key: keyOf(place, place.sk), ConsistentRead: true });
+  const { Item } = await sendCommand(client, command);
+  return Item === undefined ? [] : [Item];
 }
 
 function readersIn(partition: Partition, lock: LockId): LockPart[] {

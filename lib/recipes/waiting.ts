@@ -5,7 +5,7 @@ import { isTenureError, isTransient, TenureError } from '../base/errors.js';
 import type { ReadonlyLatch } from '../base/latch.js';
 import { backoffMs } from '../base/retry.js';
 import { type LeaseRecord, versionKey } from '../lease/record.js';
-import type { RecipeContext } from './context.js';
+import type { LockContext, RecipeContext } from './context.js';
 import { type Holder, holderOf } from './holders.js';
 import type { LocalSemaphore } from './local-semaphore.js';
 
@@ -48,6 +48,8 @@ export class Waiter {
   staggers?: boolean | undefined;
   /** When its last read of the permits began, in monotonic ms. */
   polledAt?: number | undefined;
+  /** Whether that read found a permit for a rival too. */
+  foundSpare?: boolean | undefined;
   readonly #until: number;
   /** The first version of each lease observed after the deadline. */
   readonly #seen = new Map<unknown, string>();
@@ -113,7 +115,7 @@ export function noteHolders({ shared }: Waiter, leases: readonly LeaseRecord[]):
  * @throws a permanent failure, or repeated transient failures past the deadline
  */
 export async function pollUntil<T>(
-  { clock, chance, timings, pollMs, onError }: RecipeContext,
+  { clock, chance, timings, pollMs, onError }: LockContext,
   waiting: Waiter,
   poll: () => Promise<T | 'wait' | 'again'>,
 ): Promise<T | undefined> {

@@ -105,3 +105,32 @@ test('run() names itself in its warning, and an undefined key causes one', async
     expect.stringContaining('is undefined'),
   ]);
 });
+
+test('a semaphore with spare permits is granted without a backoff', async () => {
+  const { sim, timed, a } = scene();
+  const semaphore = new Semaphore({ ...KEYED, permits: 3 }, a.effects);
+  for (let call = 0; call < 8; call += 1)
+    expect((await timed(semaphore.run(() => sleep(a.machine.clock, 500)))).ms).toBeLessThan(800);
+});
+
+test.each([1, 3])('%d processes that fill a semaphore let another in', async (count) => {
+  const { sim, timed, b } = scene();
+  const open = ({ effects }) => new Semaphore({ ...KEYED, permits: 3 }, effects);
+  const busy = Array.from({ length: count }, () => sim.start());
+  const use = async (process) => {
+    for (;;) await sim.hold(process, await open(process).acquire(), 900);
+  };
+  for (let n = 0; n < 3; n += 1) void use(busy[n % count]);
+  for (let call = 0; call < 5; call += 1) {
+    await sim.pass(2_000);
+    expect((await timed(open(b).run(() => {}))).ms).toBeLessThan(5_000);
+  }
+});
+
+test("a mutex's holders() is one GetItem, which each of its roles allows", async () => {
+  const { sim, a, b } = scene();
+  await sim.answer(new Mutex({ ...OPTIONS, id: 'ada' }, a.effects).acquire());
+  const send = vi.spyOn(b.effects.client, 'send');
+  expect(await sim.answer(new Mutex(OPTIONS, b.effects).holders())).toMatchObject([{ id: 'ada' }]);
+  expect(send.mock.calls.map(([command]) => command)).toEqual([expect.any(GetItemCommand)]);
+});

@@ -182,3 +182,13 @@ test('too many keys, none, and a bare string are refused', () => {
   for (const keys of [Array.from({ length: 26 }, (_, n) => `${n}`), [], 'ann'])
     expect(() => scene().ada.multiMutex({ name: 'orders', keys })).toThrow(/`keys` must be an array of 1 to 25/);
 });
+
+test('a crashed holder of several keys costs about one lease in all', async () => {
+  const { world, ada, ben } = scene();
+  const options = { name: 'orders', keys: ['a', 'b', 'c'] };
+  await world.settle(ada.multiMutex(options).acquire());
+  const waiting = ben.multiMutex(options).acquire();
+  await world.pass(7_000);
+  ada.kill();
+  expect((await world.settle(waiting, 15_000)).fences.size).toBe(3);
+});
