@@ -107,7 +107,7 @@ test('run() names itself in its warning, and an undefined key causes one', async
 });
 
 test('a semaphore with spare permits is granted without a backoff', async () => {
-  const { sim, timed, a } = scene();
+  const { timed, a } = scene();
   const semaphore = new Semaphore({ ...KEYED, permits: 3 }, a.effects);
   for (let call = 0; call < 8; call += 1)
     expect((await timed(semaphore.run(() => sleep(a.machine.clock, 500)))).ms).toBeLessThan(800);
