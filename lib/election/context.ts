@@ -55,6 +55,8 @@ type AcceptedStore = Omit<LeaseStore, 'bury' | 'withdraw'> & Partial<Pick<LeaseS
 export type AcceptedEffects = Omit<GivenEffects, 'store' | 'chance'> & {
   readonly store?: AcceptedStore | undefined;
   readonly chance?: Random | GivenEffects['chance'];
+  /** @internal For an election that is a lock: a new record's first term is above this. */
+  readonly termFloor?: (() => number) | undefined;
 };
 
 /** One election of one candidate. */
@@ -114,6 +116,7 @@ export function contextOf(options: ElectionOptions, effects: AcceptedEffects): C
   return {
     election: name,
     place,
+    ...(effects.termFloor && { termFloor: effects.termFloor }),
     store: effects.store ?? new DynamoLeaseStore(clientHandle!.client, tableName, place),
     rosterStore,
     runStore: effects.runs ?? (clientHandle && new DynamoRunStore(clientHandle.client, tableName, name)),

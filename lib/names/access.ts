@@ -50,6 +50,14 @@ export const LOCK_ROLES = {
   ],
 };
 
+const mutexPartitions = (name: string): string[] => [lockPartition(name, '*'), `election#mutex.${name}`];
+
+/** For a mutex that is taken over HTTP. The server writes its items, and the holder only checks the fence. */
+export const HTTP_LOCK_ACCESS = {
+  server: (name: string): Access[] => [allow('elections', UPDATE, ...mutexPartitions(name))],
+  holder: (name: string): Access[] => [allow('elections', ['ConditionCheckItem'], ...mutexPartitions(name))],
+};
+
 export const CLUSTER_ROLES = {
   member: (cluster: string): Access[] => [
     allow('elections', [...READ, 'UpdateItem', 'DeleteItem'], `cluster#${cluster}`),

@@ -34,8 +34,10 @@ export const ENVIRONMENT = {
   /** Functions only: the pool to work for, and how many tasks to run concurrently. */
   pool: 'TENURE_POOL',
   concurrency: 'TENURE_CONCURRENCY',
-  /** Lease API only: a comma-separated list of the elections to serve. If unset or empty, all in the table. */
+  /** Lease API only: a comma-separated list of the elections to serve. Default: all, or none if locks are listed. */
   elections: 'TENURE_ELECTIONS',
+  /** Lease API only: a comma-separated list of the locks to serve. Default: none. */
+  locks: 'TENURE_LOCKS',
   /** Functions only: the schedule and the run options of a scheduled job, as JSON. */
   job: 'TENURE_JOB',
   /** Functions only: the application log level, where Lambda does not set `AWS_LAMBDA_LOG_LEVEL`. */

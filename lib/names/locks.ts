@@ -7,8 +7,13 @@
 /** The longest key, in UTF-8 bytes. With the name, it fits a partition key of 2,048 bytes. */
 export const MAX_LOCK_KEY_BYTES = 1_024;
 
-export const isLockName = (name: unknown): name is string =>
-  typeof name === 'string' && /^[A-Za-z0-9._-]{1,48}$/.test(name);
+export const LOCK_NAME = /^[A-Za-z0-9._-]{1,48}$/;
+
+export const isLockName = (name: unknown): name is string => typeof name === 'string' && LOCK_NAME.test(name);
+
+/** Whether a lock without a key is stored as this election. */
+export const isLockElection = (election: string): boolean =>
+  /^((mutex|lock)\..{1,48}|semaphore\..{1,48}\.[1-9]?\d)$/.test(election);
 
 /** The start of the partition keys of all keyed locks. */
 export const KEYED_LOCK_PREFIX = 'election#lock#';

@@ -16,6 +16,7 @@ import type { LeaseStore } from '../lease/store.js';
 import { resolveTimings, type Timings } from '../lease/timing.js';
 import { isLockName } from '../names/locks.js';
 import { checkLockKey } from './lock-keys.js';
+import { tableTimeOf } from './table-time.js';
 
 /** Options common to all recipes. Only `name` and `tableName` are required. */
 export interface RecipeOptions {
@@ -112,8 +113,6 @@ export interface RecipeContext extends LockContext {
 
 /** For requests that no lease depends on: a read is hedged after half of this. */
 const REQUEST_TIMEOUT_MS = 3_000;
-/** The local clock is trusted if it is this close to DynamoDB's. */
-const MAX_SKEW_MS = 300_000;
 const MAX_HOLD_MS = 30 * 86_400_000;
 
 /**
@@ -165,11 +164,7 @@ export function recipeContext(
   const requestTimeoutMs = more.includes('leaseMs') ? timings.requestTimeoutMs : REQUEST_TIMEOUT_MS;
   // Never released, so that recipes need no close(). An idle client does not keep the process alive.
   const clientHandle = acquireClient({ tableName, requestTimeoutMs, client });
-  const tableTime = () => {
-    // The SDK takes the offset from the `Date` header of responses, which has only whole seconds, to sign its requests.
-    const offsetMs = (client ?? clientHandle.sdk)?.config?.systemClockOffset ?? 0;
-    return Math.round(realClock.now().wall + (Math.abs(offsetMs) > MAX_SKEW_MS ? offsetMs : 0));
-  };
+  const tableTime = () => tableTimeOf(client ?? clientHandle.sdk);
   const defaults = { client: clientHandle.client, clock: realClock, chance: randomOf(systemRandom) };
   return { ...common, ...defaults, gate: clientHandle.limiter, givenClient: client, tableTime };
 }

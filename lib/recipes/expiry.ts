@@ -6,7 +6,7 @@
 
 import type { CallOptions } from '../base/call-options.js';
 import { sendUpdate } from '../dynamo/conditional-update.js';
-import { atMost, type Update } from '../dynamo/expression.js';
+import { atMost, type Comparison, is, type Update } from '../dynamo/expression.js';
 import { keyOf } from '../dynamo/item.js';
 import { DynamoLeaseStore } from '../lease/dynamodb.js';
 import type { LeaseKeys } from '../lease/key.js';
@@ -43,17 +43,20 @@ export const lockTableOf = (context: RecipeContext): LockTable =>
 
 /** Sets the TTL when a lease ends. Acquiring the lease and raising the fence remove it, so a held lock has none. */
 export class ExpiringLeaseStore extends DynamoLeaseStore {
+  /** @param isForOthers whether releases come from other programs, which may name a term that they never held */
   constructor(
     private readonly context: Pick<RecipeContext, 'client' | 'tableName' | 'tableTime'>,
     private readonly place: LeaseKeys,
+    private readonly isForOthers = false,
   ) {
     super(context.client, context.tableName, place);
   }
 
   override async resign(write: ResignWrite, options?: CallOptions): Promise<Reply> {
-    const { term } = write.office;
+    const { term, attempt } = write.office;
+    const owned = this.isForOthers ? [is('term', term), is('attempt', attempt)] : undefined;
     const released = this.update(this.#withTtl(writes.resign(write), term), options);
-    const [reply] = await Promise.all([released, this.#expireFence(term, options)]);
+    const [reply] = await Promise.all([released, this.#expireFence(term, options, owned)]);
     return reply;
   }
 
@@ -74,11 +77,15 @@ export class ExpiringLeaseStore extends DynamoLeaseStore {
   }
 
   /** A failure does not fail the release: the fence is then kept until the lock is next released. */
-  async #expireFence(term: number, options: CallOptions | undefined): Promise<void> {
+  async #expireFence(
+    term: number,
+    options: CallOptions | undefined,
+    when: Comparison[] = [atMost('term', term)],
+  ): Promise<void> {
     const { client, tableName } = this.context;
     const { fenceSk } = this.place;
     if (fenceSk === undefined || !canExpire(term)) return;
-    const update = this.#withTtl({ when: [atMost('term', term)], set: {}, remove: [] }, term);
+    const update = this.#withTtl({ when, set: {}, remove: [] }, term);
     await sendUpdate(client, tableName, keyOf(this.place, fenceSk), update, options).catch(() => {});
   }
 }

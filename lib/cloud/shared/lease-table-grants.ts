@@ -105,7 +105,6 @@ export abstract class LeaseTableBase extends Construct implements ILockTable {
   abstract readonly shared: SharedSettings;
   /** The table in each Region. Grants must name them all; CDK's `grant()` covers only the first. */
   protected abstract readonly replicas: readonly Replica[];
-  #hasLocks = false;
 
   get tableName(): string {
     return this.table.tableName;
@@ -142,8 +141,7 @@ export abstract class LeaseTableBase extends Construct implements ILockTable {
 
   grantLock(grantee: IGrantable, lockName: string): Grant {
     const access = LOCK_ROLES.lock(checkLockName(this, lockName));
-    if (!this.#hasLocks) this.node.addValidation({ validate: () => this.#warnIfLocksStay() });
-    this.#hasLocks = true;
+    warnIfLocksStay(this);
     return grantOnLeases(this, grantee, access);
   }
 
@@ -167,17 +165,24 @@ export abstract class LeaseTableBase extends Construct implements ILockTable {
     return table.addToResourcePolicy?.(statement) ?? { statementAdded: false };
   }
 
-  /** Runs as a validation, so that it sees a TTL that an aspect or an override has set. */
-  #warnIfLocksStay(): string[] {
-    const warning = whyLocksStay(this.table, this);
-    if (warning !== undefined) Annotations.of(this).addWarningV2('tenure:locks-never-expire', warning);
-    return [];
-  }
-
   #grant(grantee: IGrantable, role: keyof typeof ELECTION_ROLES, electionName?: string): Grant {
     const name = electionName === undefined ? '*' : checkName(this, 'an election', electionName);
     return grantOnLeases(this, grantee, ELECTION_ROLES[role](name));
   }
+}
+
+const tablesWithLocks = new WeakSet<ILeaseTable>();
+
+/** Runs as a validation, so that it sees a TTL that an aspect or an override has set. */
+export function warnIfLocksStay(table: ILeaseTable): void {
+  if (tablesWithLocks.has(table)) return;
+  tablesWithLocks.add(table);
+  const validate = (): string[] => {
+    const warning = whyLocksStay(table.table, table);
+    if (warning !== undefined) Annotations.of(table).addWarningV2('tenure:locks-never-expire', warning);
+    return [];
+  };
+  table.node.addValidation({ validate });
 }
 
 /** Grants a role's access, all of which is to the lease table. */

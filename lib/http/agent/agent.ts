@@ -17,7 +17,7 @@ import { agentToken } from './token.js';
 
 /** Options of {@link startAgent}. Only `tableName` is required. */
 export interface AgentOptions extends LeaseApiOptions {
-  /** The clusters to serve, with their worker pools. Default: all, or none if `elections` is set. */
+  /** The clusters to serve, with their worker pools. Default: all, or none if `elections` or `locks` is set. */
   readonly clusters?: readonly string[] | undefined;
   /** The port to listen on; 0 for a free port. Default 7654. */
   readonly port?: number | undefined;
@@ -52,6 +52,7 @@ const KNOWN: Record<keyof AgentOptions, true> = {
   tableName: true,
   client: true,
   elections: true,
+  locks: true,
   clusters: true,
   drift: true,
   requestTimeoutMs: true,
@@ -100,15 +101,16 @@ export async function startAgent(options: AgentOptions): Promise<Agent> {
     tableName,
     client,
     elections,
+    locks,
     drift,
     requestTimeoutMs,
   } = options;
-  const served = options.clusters ?? (elections && []);
+  const served = options.clusters ?? ((elections ?? locks) && []);
   const guard = new RequestGuard({ names, anyAddress: beyondThisMachine, token: token.text, refuse: refusal });
   let sessions: Sessions | undefined;
   let clusters: AgentClusters | undefined;
   const api = leaseApi(
-    { tableName, client, elections, drift, requestTimeoutMs },
+    { tableName, client, elections, locks, drift, requestTimeoutMs },
     {
       report,
       guards: [guard.checkSource, guard.checkToken, limitRequests(refusal)],

@@ -11,6 +11,7 @@ import { anySet } from '../../base/latch.js';
 import { Election } from '../../election/election.js';
 import { DEFAULT_DRAIN_MS } from '../../election/options.js';
 import type { Leadership } from '../../election/term/leadership.js';
+import { fenceBody } from '../api/fence-response.js';
 import { invalid, Problem } from '../api/problem.js';
 import type { RequestOf, ResponseOf } from '../api/routes.js';
 import type { ApiTable } from '../api/table.js';
@@ -105,6 +106,7 @@ class Session {
   readonly #election: Election;
   readonly #stepDownMs: number;
   readonly #drainMs: number;
+  readonly #hasTransactions: boolean;
   /** The end of the time to finish the current term's work, in monotonic ms; undefined until it must stop. */
   #drainUntil: number | undefined;
   readonly #stop = new AbortController();
@@ -133,18 +135,23 @@ class Session {
     this.#liveness = new ClientLiveness(table.clock, contactMs ?? leaseMs);
     this.#stepDownMs = stepDownMs ?? Math.floor(leaseMs * 0.1);
     this.#drainMs = request.drainMs ?? DEFAULT_DRAIN_MS;
+    this.#hasTransactions = !multiRegion;
     const { tableName, client, drift } = table;
-    this.#election = new Election({
-      ...options,
-      stepDownMs,
-      name: election,
-      tableName,
-      client,
-      drift,
-      noticeQueueUrl,
-      multiRegion,
-      healthCheck: healthUrl === undefined ? undefined : (signal) => isHealthy(healthUrl, signal),
-    });
+    const { termFloor } = table.election(election);
+    this.#election = new Election(
+      {
+        ...options,
+        stepDownMs,
+        name: election,
+        tableName,
+        client,
+        drift,
+        noticeQueueUrl,
+        multiRegion,
+        healthCheck: healthUrl === undefined ? undefined : (signal) => isHealthy(healthUrl, signal),
+      },
+      { termFloor },
+    );
     this.#election.on('error', report);
     this.#election.on('state', () => this.#notify());
     this.#done = this.#campaignLoop().catch(report);
@@ -175,6 +182,7 @@ class Session {
       remainingMs,
       contactMs: this.#liveness.ms,
       ended: this.ended,
+      fence: held && this.#hasTransactions ? fenceBody(this.#leadership!.fence) : undefined,
     };
   }
 

@@ -1,6 +1,6 @@
 /**
- * Acquires leadership for an HTTP client. Expiry is observed by the client (`seen`), by this request (`waitMs`), or by
- * both in sequence, and never inferred from a wall clock.
+ * Acquires leadership or a lock for an HTTP client. Expiry is observed by the client (`seen`), by this server
+ * (`waitMs`), or by both in sequence, and never inferred from a wall clock.
  *
  * Acquiring grants no lease: the lease starts with the client's first heartbeat. So it does not matter when or how
  * often an acquire was sent, or how long the server waited.
@@ -12,16 +12,22 @@ import { systemRandom } from '../../base/random.js';
 import { Acquisition } from '../../election/campaign/acquisition.js';
 import { HoldOff } from '../../election/campaign/hold-off.js';
 import { type Context, contextOf } from '../../election/context.js';
+import { Fence } from '../../election/fence.js';
 import { planTakeover } from '../../election/takeover-plan.js';
 import { showsOwnAcquisition } from '../../lease/outcome.js';
 import { type LeaseRecord, versionKey } from '../../lease/record.js';
 import type { LeaseStore } from '../../lease/store.js';
 import { waitMs } from '../../lease/timing.js';
+import { sightingsOf } from '../../recipes/sightings.js';
+import { fenceBody } from './fence-response.js';
 import { lost, writeAsHolder } from './holder-requests.js';
 import { versionOf } from './leader-response.js';
 import { Problem } from './problem.js';
 import type { RequestOf, ResponseOf } from './routes.js';
-import type { ApiTable } from './table.js';
+import type { ApiTable, ServedLease } from './table.js';
+
+/** Half of the library's default, because a waiting function costs more than its reads. Jitter takes off up to half. */
+const LOCK_POLL_MS = 250;
 
 /** The client's own observation of an unchanged version. */
 type Seen = NonNullable<RequestOf<'Acquire'>['seen']>;
@@ -39,11 +45,11 @@ type TryResult =
  */
 export async function acquire(
   table: ApiTable,
-  election: string,
+  lease: ServedLease,
   request: RequestOf<'Acquire'>,
   gone: ReadonlyLatch,
 ): Promise<ResponseOf<'Acquired'> | undefined> {
-  return new HttpAcquisition(table, election, request).win(gone);
+  return new HttpAcquisition(table, lease, request).win(gone);
 }
 
 class HttpAcquisition {
@@ -52,21 +58,22 @@ class HttpAcquisition {
 
   constructor(
     private readonly table: ApiTable,
-    private readonly election: string,
+    private readonly lease: ServedLease,
     private readonly request: RequestOf<'Acquire'>,
   ) {
-    this.#store = table.store(election);
+    const { route, election, store, termFloor } = lease;
+    this.#store = store;
     const { id, attempt, leaseMs, renewMs, value } = request;
     const { tableName, client, drift } = table;
     // Every write uses the client's owner token. There is no priority, and so no challenge, which would need its own
     // token.
     const chance = { unit: systemRandom.unit, id: () => attempt };
     const options = { name: election, tableName, client, drift, id, leaseMs, renewMs, value };
-    this.#context = contextOf(options, { chance });
+    this.#context = contextOf(options, { chance, termFloor, store: route === 'lock' ? store : undefined });
   }
 
   async win(gone: ReadonlyLatch): Promise<ResponseOf<'Acquired'> | undefined> {
-    const taken = await this.#take(gone);
+    const taken = await (this.lease.route === 'lock' ? this.#takeLock(gone) : this.#take(gone));
     if (taken === undefined) return undefined;
     const entered = await this.#raiseFence(taken);
     if (!gone.isSet) return entered;
@@ -85,9 +92,51 @@ class HttpAcquisition {
     const dueMs = seen?.version === versionOf(first.record) ? first.retryAfterMs : maxWaitMs;
     const taken = await this.#campaign(Math.min(maxWaitMs, dueMs), gone);
     if (taken !== undefined || gone.isSet) return taken;
-    const last = await this.#tryOnce(seen && { ...seen, unchangedMs: seen.unchangedMs + this.#since(startedAt) });
+    const last = await this.#tryOnce(this.#seenSince(startedAt));
     if ('taken' in last) return last.taken;
     throw this.#held(last);
+  }
+
+  /**
+   * Locks are held briefly, so a waiter polls more often than a standby, and has no stagger delay. As in the library,
+   * the process remembers what it has seen, so that short waits add up to the lease of a crashed holder.
+   */
+  async #takeLock(gone: ReadonlyLatch): Promise<LeaseRecord | undefined> {
+    const { clock, drift } = this.table;
+    const startedAt = clock.now();
+    let [record, fenceTerm] = await Promise.all([this.#read(), this.#fenceTerm()]);
+    while (!this.#isWon(record)) {
+      if (gone.isSet) return undefined;
+      const { since } = sightingsOf(clock).see(this.lease.place, record, drift);
+      const now = clock.now();
+      const plan = this.#plan(record, this.#seenSince(startedAt), now, now.mono - since.mono);
+      const result =
+        plan.do === 'wait' ? { record, retryAfterMs: plan.until - now.mono } : await this.#write(record, fenceTerm);
+      if ('taken' in result) return result.taken;
+      const leftMs = (this.request.waitMs ?? 0) - this.#since(startedAt);
+      if (leftMs <= 0) throw this.#held(result);
+      const pollMs = LOCK_POLL_MS * (0.5 + this.#context.chance.unit() / 2);
+      await sleep(clock, Math.min(pollMs, leftMs, result.retryAfterMs), gone);
+      record = await this.#read();
+    }
+    return record;
+  }
+
+  /**
+   * Whether an earlier write with this owner token has won.
+   * @throws Problem `AttemptUsed` if its term has ended
+   */
+  #isWon(record: LeaseRecord | undefined): boolean {
+    const { id, attempt } = this.request;
+    if (showsOwnAcquisition(record, id, attempt)) return true;
+    if (record?.attempt === attempt) throw this.#used(record);
+    return false;
+  }
+
+  /** The client's observation, continued by this request. */
+  #seenSince(startedAt: Instant): Seen | undefined {
+    const { seen } = this.request;
+    return seen && { ...seen, unchangedMs: seen.unchangedMs + this.#since(startedAt) };
   }
 
   /** Reads the record, and tries one write if the lease is available. */
@@ -95,8 +144,7 @@ class HttpAcquisition {
     const { table } = this;
     const { id, attempt } = this.request;
     const record = await this.#read();
-    if (showsOwnAcquisition(record, id, attempt)) return { taken: record! };
-    if (record?.attempt === attempt) throw this.#used(record);
+    if (this.#isWon(record)) return { taken: record! };
     const now = table.clock.now();
     const verdict = this.#plan(record, seen, now);
     if (verdict.do === 'wait') return { record, retryAfterMs: verdict.until - now.mono };
@@ -106,27 +154,32 @@ class HttpAcquisition {
     if (versionKey(again) !== versionKey(record)) {
       return showsOwnAcquisition(again, id, attempt) ? { taken: again! } : { record: again, retryAfterMs: 0 };
     }
-    return this.#write(again);
+    return this.#write(again, await this.#fenceTerm());
   }
 
   async #read(): Promise<LeaseRecord | undefined> {
     return this.table.send((o) => this.#store.read(o));
   }
 
-  #plan(record: LeaseRecord | undefined, seen: Seen | undefined, now: Instant) {
+  async #fenceTerm(): Promise<number> {
+    return (await this.table.send((o) => this.#store.readFence(o)))?.term ?? 0;
+  }
+
+  /** @param watchedMs for how long this server has seen the record unchanged */
+  #plan(record: LeaseRecord | undefined, seen: Seen | undefined, now: Instant, watchedMs = 0) {
     const { id, priority, staggerMs, chance } = this.#context;
-    const unchangedMs = seen?.version === versionOf(record) ? seen.unchangedMs : 0;
+    const unchangedMs = Math.max(watchedMs, seen?.version === versionOf(record) ? seen.unchangedMs : 0);
     const since = { mono: now.mono - unchangedMs, wall: now.wall - unchangedMs };
     const me = { id, priority, staggerMs, position: undefined, drift: this.table.drift, holdOffUntil: 0 };
     return planTakeover(record, since, now, me, chance.unit());
   }
 
-  async #write(seen: LeaseRecord | undefined): Promise<TryResult> {
+  async #write(seen: LeaseRecord | undefined, fenceTerm: number): Promise<TryResult> {
     const { table } = this;
     const { id, attempt } = this.request;
     const { timings, priority, value } = this.#context;
-    const fence = await table.send((o) => this.#store.readFence(o));
-    const tenancy = { term: Math.max(seen?.term ?? 0, fence?.term ?? 0) + 1, attempt, holder: id };
+    const lastTerm = seen?.term ?? this.lease.termFloor?.() ?? 0;
+    const tenancy = { term: Math.max(lastTerm, fenceTerm) + 1, attempt, holder: id };
     const declare = { leaseMs: timings.leaseMs, renewMs: timings.renewMs, priority, value };
     const at = table.at();
     const { applied, record } = await table.send((o) =>
@@ -156,8 +209,7 @@ class HttpAcquisition {
         () => {},
         () => {},
       );
-      const fence = await this.table.send((o) => this.#store.readFence(o));
-      acquisition.fenceSeenAt(fence?.term ?? 0);
+      acquisition.fenceSeenAt(await this.#fenceTerm());
       return (await acquisition.win({ stop, keepTrying: true }))?.record;
     } finally {
       cancel();
@@ -175,9 +227,11 @@ class HttpAcquisition {
     if (!applied && !(fence?.term === term && fence.attempt === attempt)) {
       // The record was restored or edited, or a later leader exists, so this term is unusable.
       await this.#resign(record, id);
-      throw lost(this.table, this.election, { term, attempt, holder: id }, 'superseded', await this.#read());
+      throw lost(this.table, this.lease, { term, attempt, holder: id }, 'superseded', await this.#read());
     }
-    return { election: this.election, id, term, attempt, beat, leaseMs, renewMs };
+    const { election, place } = this.lease;
+    const scope = { tableName: this.table.tableName, election, place, term, attempt, multiRegion: false };
+    return { election, id, term, attempt, beat, leaseMs, renewMs, fence: fenceBody(new Fence(scope)) };
   }
 
   /** Resigns a term that no client will use, so that standbys need not wait for it to expire. */
@@ -193,11 +247,13 @@ class HttpAcquisition {
   }
 
   #held({ record, retryAfterMs }: { record: LeaseRecord | undefined; retryAfterMs: number }): Problem {
-    const { table, election } = this;
+    const { table } = this;
+    const { election, place } = this.lease;
+    const title = place.title.replace(/^./, (first) => first.toUpperCase());
     const leads =
       record?.holder === undefined ? 'is not yet available to this candidate' : `is held by ${record.holder}`;
     const detail =
-      `Election "${election}" ${leads}, term ${record?.term ?? 0}. Retry with \`waitMs\` to let the server ` +
+      `${title} ${leads}, term ${record?.term ?? 0}. Retry with \`waitMs\` to let the server ` +
       `wait, or with \`seen\` once this version has been unchanged for \`takeoverMs\` on your monotonic clock.`;
     const extensions = { retryAfterMs: Math.max(0, Math.ceil(retryAfterMs)), office: table.state(election, record) };
     return new Problem(409, 'Held', detail, extensions);
@@ -205,8 +261,8 @@ class HttpAcquisition {
 
   #used(record: LeaseRecord): Problem {
     const detail =
-      `This \`attempt\` already won term ${record.term} of election "${this.election}", and an ended term ` +
+      `This \`attempt\` already won term ${record.term} of ${this.lease.place.title}, and an ended term ` +
       `cannot be resumed. Acquire with a new \`attempt\`.`;
-    return new Problem(409, 'AttemptUsed', detail, { office: this.table.state(this.election, record) });
+    return new Problem(409, 'AttemptUsed', detail, { office: this.table.state(this.lease.election, record) });
   }
 }

@@ -4,6 +4,7 @@
  */
 import { type Context, Hono, type MiddlewareHandler } from 'hono';
 import { streamSSE } from 'hono/streaming';
+import type * as z from 'zod';
 import { show } from '../../base/errors.js';
 import { firstOf, Latch, type ReadonlyLatch } from '../../base/latch.js';
 import type { Sessions } from '../agent/sessions.js';
@@ -16,8 +17,8 @@ import { documentOf } from './openapi.js';
 import { asProblem, invalid, Problem, problemResponse } from './problem.js';
 import { bodyOf, queryOf, validate } from './request-parsing.js';
 import { type RequestOf, type ResponseOf, ROUTES, type Route, type RouteName } from './routes.js';
-import { electionName, NAMED } from './schemas.js';
-import { ApiTable, type LeaseApiOptions } from './table.js';
+import { electionName, lockName, NAMED } from './schemas.js';
+import { ApiTable, type LeaseApiOptions, type ServedLease } from './table.js';
 
 /** Leaves room for the largest payload or result, 8,192 bytes of JSON, in a less compact encoding. */
 const MAX_BODY_BYTES = 16_384;
@@ -65,7 +66,7 @@ export interface LeaseApiParts {
  * Creates the lease API for one table, to mount in your own server. It does no authentication, so put it behind
  * something that does.
  *
- * @param options the table and the elections to serve
+ * @param options the table, and the elections and locks to serve
  * @throws TenureError `BadOption` if an option is invalid
  * @example const { app } = leaseApi({ tableName: 'tenure', elections: ['billing'] });
  */
@@ -142,25 +143,46 @@ function electionOf(c: Context): string {
   return validate(electionName, c.req.param('name'), "The election's name");
 }
 
+/** What a route does with a lease. */
+type Action<Request> = (table: ApiTable, lease: ServedLease, request: Request, c: Context) => Promise<object>;
+
 /** The stateless handlers, which both the agent and the function serve. */
 function stateless(table: ApiTable, observers: Observers, closing: ReadonlyLatch): Handlers {
-  return {
-    acquire: async (c) => {
+  function onElection<S extends z.ZodObject>(body: S, action: Action<z.output<S>>): Handler {
+    return async (c) => {
       const election = electionOf(c);
-      const request: RequestOf<'Acquire'> = await bodyOf(c, ROUTES.acquire.body);
-      const gone = firstOf(c.req.raw.signal, closing);
-      try {
-        const acquired = await acquire(table, election, request, gone);
-        if (acquired === undefined) throw closingProblem();
-        return c.json(acquired);
-      } finally {
-        gone.release();
-      }
-    },
-    heartbeat: async (c) => c.json(await heartbeat(table, electionOf(c), await bodyOf(c, ROUTES.heartbeat.body))),
-    proclaim: async (c) => c.json(await proclaim(table, electionOf(c), await bodyOf(c, ROUTES.proclaim.body))),
-    resign: async (c) => c.json(await resign(table, electionOf(c), await bodyOf(c, ROUTES.resign.body))),
-    fenceCheck: async (c) => c.json(await fenceCheck(table, electionOf(c), await bodyOf(c, ROUTES.fenceCheck.body))),
+      const request = await bodyOf(c, body);
+      return c.json(await action(table, table.election(election), request, c));
+    };
+  }
+  function onLock<S extends z.ZodObject & z.ZodType<{ key?: string }>>(body: S, action: Action<z.output<S>>): Handler {
+    return async (c) => {
+      const name = validate(lockName, c.req.param('name'), "The lock's name");
+      const inQuery = c.req.query('key');
+      if (inQuery !== undefined) throw invalid('`key`', 'in the body and absent from the query', inQuery);
+      const request = await bodyOf(c, body);
+      return c.json(await action(table, table.lock({ name, key: request.key }), request, c));
+    };
+  }
+  const acquireUnlessGone: Action<RequestOf<'Acquire'>> = async (_, lease, request, c) => {
+    const gone = firstOf(c.req.raw.signal, closing);
+    try {
+      const acquired = await acquire(table, lease, request, gone);
+      if (acquired === undefined) throw closingProblem();
+      return acquired;
+    } finally {
+      gone.release();
+    }
+  };
+  return {
+    acquire: onElection(ROUTES.acquire.body, acquireUnlessGone),
+    heartbeat: onElection(ROUTES.heartbeat.body, heartbeat),
+    proclaim: onElection(ROUTES.proclaim.body, proclaim),
+    resign: onElection(ROUTES.resign.body, resign),
+    fenceCheck: onElection(ROUTES.fenceCheck.body, fenceCheck),
+    lockAcquire: onLock(ROUTES.lockAcquire.body, acquireUnlessGone),
+    lockHeartbeat: onLock(ROUTES.lockHeartbeat.body, heartbeat),
+    lockResign: onLock(ROUTES.lockResign.body, resign),
     leader: async (c) => {
       queryOf(c, ROUTES.leader.query);
       return c.json(await observers.now(electionOf(c)));

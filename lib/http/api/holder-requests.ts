@@ -9,7 +9,6 @@
 
 import type { CallOptions } from '../../base/call-options.js';
 import { shouldYield } from '../../election/campaign/challenge-rules.js';
-import { electionKeys } from '../../lease/key.js';
 import { endReasonOf, type LostReason, outcomeOfRelease } from '../../lease/outcome.js';
 import type { LeaseRecord } from '../../lease/record.js';
 import type { Reply, TermOwnership, WriteNonces } from '../../lease/store.js';
@@ -18,42 +17,42 @@ import { checkFits, copyValue } from '../../lease/value.js';
 import { challengerBody } from './leader-response.js';
 import { Problem } from './problem.js';
 import type { RequestOf, ResponseOf } from './routes.js';
-import type { ApiTable } from './table.js';
+import type { ApiTable, ServedLease } from './table.js';
 
-export async function heartbeat(table: ApiTable, election: string, request: RequestOf<'Heartbeat'>) {
-  const store = table.store(election);
+export async function heartbeat(table: ApiTable, lease: ServedLease, request: RequestOf<'Heartbeat'>) {
+  const { store } = lease;
   const office = tenancyOf(request);
   const { beat } = request;
   const write = { office, beat, at: table.at() };
   const reply = await writeAsHolder(table, write, (marked, o) => store.renew(marked, o));
-  return extended(table, election, office, reply);
+  return extended(table, lease, office, reply);
 }
 
-export async function proclaim(table: ApiTable, election: string, request: RequestOf<'Proclaim'>) {
+export async function proclaim(table: ApiTable, lease: ServedLease, request: RequestOf<'Proclaim'>) {
   const { beat, value } = request;
   copyValue(value); // throws if the value cannot be stored
-  const store = table.store(election);
+  const { store } = lease;
   const office = tenancyOf(request);
   const seen = await table.send((o) => store.read(o));
   const ended = seen === undefined ? 'superseded' : endReasonOf(office, seen);
-  if (ended !== undefined) throw lost(table, election, office, ended, seen);
-  checkFits(electionKeys(election), { ...seen!, beat, value });
+  if (ended !== undefined) throw lost(table, lease, office, ended, seen);
+  checkFits(lease.place, { ...seen!, beat, value });
   const write = { office, beat, at: table.at(), proclaim: { value } };
   const reply = await writeAsHolder(table, write, (marked, o) => store.renew(marked, o));
-  return extended(table, election, office, reply);
+  return extended(table, lease, office, reply);
 }
 
 export async function resign(
   table: ApiTable,
-  election: string,
+  lease: ServedLease,
   request: RequestOf<'Resign'>,
 ): Promise<ResponseOf<'Released'>> {
-  const store = table.store(election);
+  const { store } = lease;
   const office = tenancyOf(request);
   const write = { office, beat: request.beat, at: table.at(), successor: request.to };
   const reply = await writeAsHolder(table, write, (marked, o) => store.resign(marked, o));
   if (outcomeOfRelease(office, reply, () => true).is === 'unclear') throw beatTaken(reply.record!);
-  return { election, term: office.term, released: true };
+  return { election: lease.election, term: office.term, released: true };
 }
 
 function tenancyOf({ id, term, attempt }: { id: string; term: number; attempt: string }): TermOwnership {
@@ -85,17 +84,17 @@ export async function writeAsHolder<W extends { readonly office: TermOwnership; 
 
 function extended(
   table: ApiTable,
-  election: string,
+  lease: ServedLease,
   office: TermOwnership,
   { applied, record }: Reply,
 ): ResponseOf<'Extended'> {
   if (!applied || record === undefined) {
     const ended = record === undefined ? 'superseded' : endReasonOf(office, record);
-    throw ended === undefined ? beatTaken(record!) : lost(table, election, office, ended, record);
+    throw ended === undefined ? beatTaken(record!) : lost(table, lease, office, ended, record);
   }
   const { term, beat, leaseMs, renewMs, priority, challenger } = record;
   return {
-    election,
+    election: lease.election,
     term,
     beat,
     leaseMs,
@@ -109,15 +108,15 @@ function extended(
 /** The problem for an ended term. Used only when the record shows that the term has ended. */
 export function lost(
   table: ApiTable,
-  election: string,
+  lease: ServedLease,
   office: TermOwnership,
   reason: LostReason,
   record: LeaseRecord | undefined,
 ): Problem {
   const detail =
-    `Term ${office.term} of ${office.holder} in election "${election}" is over (${reason}). Stop working. To ` +
+    `Term ${office.term} of ${office.holder} in ${lease.place.title} is over (${reason}). Stop working. To ` +
     `lead again, acquire with a new \`attempt\`.`;
-  return new Problem(409, 'LeadershipLost', detail, { reason, office: table.state(election, record) });
+  return new Problem(409, 'LeadershipLost', detail, { reason, office: table.state(lease.election, record) });
 }
 
 function beatTaken({ term, beat }: LeaseRecord): Problem {
@@ -133,10 +132,10 @@ function beatTaken({ term, beat }: LeaseRecord): Problem {
  */
 export async function fenceCheck(
   table: ApiTable,
-  election: string,
+  lease: ServedLease,
   { term, attempt }: RequestOf<'FenceCheck'>,
 ): Promise<ResponseOf<'Passed'>> {
-  const store = table.store(election);
+  const { election, store } = lease;
   const fence = await table.send((o) => store.readFence(o));
   const passes = fence?.term === term && (attempt === undefined || fence.attempt === attempt);
   if (passes) return { election, term, passes };

@@ -145,7 +145,7 @@ class SharedObserver {
     await this.#sent.catch(() => {});
     this.#sent = this.#next!;
     this.#next = undefined;
-    const store = this.table.store(this.name);
+    const { store } = this.table.election(this.name);
     const state = this.table.state(this.name, await this.table.send((o) => store.read(o)));
     this.#latest = state;
     this.#notify();

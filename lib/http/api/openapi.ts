@@ -4,7 +4,7 @@ import type { Route } from './routes.js';
 import { electionName } from './schemas.js';
 
 /** The API version. The major number changes only with a breaking change. */
-const API_VERSION = '1.0.0';
+const API_VERSION = '1.1.0';
 
 type Json = Record<string, unknown>;
 
@@ -14,7 +14,7 @@ const MEANING: Record<number, string> = {
   400: 'A field or parameter is invalid, or the body is not valid JSON',
   401: 'The token is missing or wrong',
   403: 'The request comes from a web page of another origin',
-  404: 'Unknown path, election, cluster, pool or task; or the agent has no candidate or membership for this client',
+  404: 'Unknown path, election, lock, cluster, pool or task; or the agent has no candidate or membership for this client',
   405: 'The path does not support this method',
   406: 'This server has no event streams: long-poll with `waitMs`',
   409: 'The request conflicts with the current leader, term or membership',
@@ -45,7 +45,8 @@ export function documentOf({ routes: all, named, agent }: DocumentParts): Json {
     info: {
       title: 'Tenure lease API',
       version: API_VERSION,
-      description: 'Leader election, cluster membership and worker pools on DynamoDB, for programs in any language.',
+      description:
+        'Leader election, locks, cluster membership and worker pools on DynamoDB, for programs in any language.',
       license: { name: 'Apache-2.0', identifier: 'Apache-2.0' },
     },
     paths,

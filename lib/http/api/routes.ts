@@ -1,4 +1,4 @@
-/** The election routes, from which the app and the OpenAPI document are built. */
+/** The routes of elections and locks, from which the app and the OpenAPI document are built. */
 import type * as z from 'zod';
 import type * as clusterSchemas from '../agent/cluster-schemas.js';
 import * as schemas from './schemas.js';
@@ -114,6 +114,39 @@ export const ROUTES = {
     query: schemas.HealthQuery,
     answer: schemas.Leads,
     problems: [],
+  },
+  lockAcquire: {
+    method: 'post',
+    path: '/locks/{name}/acquire',
+    inPath: { name: schemas.lockName },
+    summary: 'Acquire a mutex',
+    description:
+      'As for an election: 200 grants **no lease yet**, so send a heartbeat immediately. `term` needs a 64-bit ' +
+      'integer, and `election` is `mutex.{name}` for every key.',
+    body: schemas.LockAcquire,
+    answer: schemas.Acquired,
+    begins: true,
+    problems: [409],
+  },
+  lockHeartbeat: {
+    method: 'post',
+    path: '/locks/{name}/heartbeat',
+    inPath: { name: schemas.lockName },
+    summary: 'Extend the lease of a mutex',
+    description: 'As for an election, with the `key` that was acquired.',
+    body: schemas.LockHeartbeat,
+    answer: schemas.Extended,
+    problems: [409],
+  },
+  lockResign: {
+    method: 'post',
+    path: '/locks/{name}/resign',
+    inPath: { name: schemas.lockName },
+    summary: 'Release a mutex',
+    description: 'As for an election, with the `key` that was acquired. Stop working first.',
+    body: schemas.LockResign,
+    answer: schemas.Released,
+    problems: [409],
   },
   campaign: {
     method: 'post',

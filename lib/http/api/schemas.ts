@@ -1,12 +1,13 @@
 /**
- * Request and response schemas for elections. They validate requests and generate the OpenAPI document. A field's
- * `error` describes the expected value, and the problem adds the actual one.
+ * Request and response schemas for elections and locks. They validate requests and generate the OpenAPI document. A
+ * field's `error` describes the expected value, and the problem adds the actual one.
  */
 import * as z from 'zod';
 import { isPlain, PLAIN_TEXT_RULE } from '../../base/plain-text.js';
 import { MAX_ID_BYTES } from '../../lease/record.js';
 import { MAX_LEASE_MS } from '../../lease/timing.js';
 import { MAX_REQUEST_WAIT_MS } from '../../names/limits.js';
+import { LOCK_NAME, MAX_LOCK_KEY_BYTES } from '../../names/locks.js';
 import { PROBLEM_CODES } from './problem.js';
 
 export const whole = (min: number, max: number = Number.MAX_SAFE_INTEGER) => {
@@ -79,6 +80,18 @@ export const Resign = z.strictObject({
   to: candidateId.optional().describe('Reserve the lease for this candidate, for two heartbeats'),
 });
 export const FenceCheck = z.strictObject({ term, attempt: attempt.optional() });
+
+export const lockName = matching(LOCK_NAME, '1 to 48 letters, digits, `.`, `_` or `-`').describe('The lock name');
+const keyText = `a string of 1 to ${MAX_LOCK_KEY_BYTES} bytes of UTF-8`;
+const key = z
+  .string({ error: keyText })
+  .min(1, { error: keyText })
+  .max(MAX_LOCK_KEY_BYTES, { error: keyText })
+  .optional()
+  .describe(`What to lock, such as an order's id: ${keyText}. Default: the name's lock without a key`);
+export const LockAcquire = Acquire.extend({ key });
+export const LockHeartbeat = Heartbeat.extend({ key });
+export const LockResign = Resign.extend({ key });
 
 export const program = matching(/^[A-Za-z0-9_-]{16,64}$/, '16 to 64 random letters, digits, `_` or `-`').describe(
   'A random id that the client generates at start-up, so that two processes never share a term',
@@ -165,6 +178,24 @@ export const LeaderState = z
   })
   .meta({ id: 'Office' });
 
+const attributeValues = z.record(z.string(), z.strictObject({ S: z.string().optional(), N: z.string().optional() }));
+
+const Fence = z
+  .strictObject({
+    ConditionCheck: z.strictObject({
+      TableName: z.string(),
+      Key: attributeValues,
+      ConditionExpression: z.string(),
+      ExpressionAttributeNames: z.record(z.string(), z.string()),
+      ExpressionAttributeValues: attributeValues,
+      ReturnValuesOnConditionCheckFailure: z.literal('ALL_OLD'),
+    }),
+  })
+  .meta({
+    id: 'Fence',
+    description: "An item for DynamoDB's TransactWriteItems. It cancels the transaction once a later term has started",
+  });
+
 export const Acquired = z
   .strictObject({
     election: z.string(),
@@ -174,6 +205,7 @@ export const Acquired = z
     beat: z.int().describe('The next heartbeat must use a higher value'),
     leaseMs: z.int(),
     renewMs: z.int(),
+    fence: Fence,
   })
   .meta({
     id: 'InOffice',
@@ -223,6 +255,7 @@ export const AgentLeadership = z
       ),
     contactMs: z.int().describe('The client must send its next request within this time'),
     ended: z.string().optional().describe('Why the candidacy ended'),
+    fence: Fence.optional().describe('Present while `held`, unless the agent has the option `multiRegion`'),
   })
   .meta({ id: 'Leadership' });
 
@@ -253,6 +286,7 @@ const ProblemBody = z
 /** The named schemas of the OpenAPI document. */
 export const NAMED = {
   LeaderState,
+  Fence,
   Acquired,
   Extended,
   Released,

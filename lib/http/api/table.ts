@@ -1,4 +1,4 @@
-/** The table behind an API: its client, timeouts and served elections. Shared by all requests. */
+/** The table behind an API: its client, timeouts and served elections and locks. Shared by all requests. */
 
 import type { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import type { CallOptions } from '../../base/call-options.js';
@@ -8,10 +8,14 @@ import { hedge, hedgePolicy } from '../../base/hedge.js';
 import { badOption, checkMs, checkName, warnOfUnknownKeys } from '../../base/option-checks.js';
 import { type AnyDynamoDBClient, acquireClient } from '../../dynamo/client.js';
 import { DynamoLeaseStore } from '../../lease/dynamodb.js';
-import { electionKeys } from '../../lease/key.js';
+import { electionKeys, type LeaseKeys } from '../../lease/key.js';
 import type { LeaseRecord } from '../../lease/record.js';
 import type { LeaseStore } from '../../lease/store.js';
 import { MAX_LEASE_MS, resolveTimings } from '../../lease/timing.js';
+import { isLockElection, isLockName } from '../../names/locks.js';
+import { ExpiringLeaseStore } from '../../recipes/expiry.js';
+import { checkLockKey, type LockId, lockTitle, mutexKeys } from '../../recipes/lock-keys.js';
+import { tableTimeOf } from '../../recipes/table-time.js';
 import { leaderBody } from './leader-response.js';
 import { Problem } from './problem.js';
 import type { ResponseOf } from './routes.js';
@@ -22,8 +26,10 @@ export interface LeaseApiOptions {
   readonly tableName: string;
   /** Your own DynamoDB client, which the API never closes. Default: a new client with timeouts suited to leases. */
   readonly client?: AnyDynamoDBClient | undefined;
-  /** The elections to serve. Default: all. */
+  /** The elections to serve. Default: all, or none if `locks` is set. */
   readonly elections?: readonly string[] | undefined;
+  /** The names of the mutexes to serve, each with all of its keys. Default: none. */
+  readonly locks?: readonly string[] | undefined;
   /**
    * The maximum clock drift, as a fraction of the lease. **Must be the same for all candidates**, with or without HTTP.
    * Default 0.01.
@@ -33,7 +39,25 @@ export interface LeaseApiOptions {
   readonly requestTimeoutMs?: number | undefined;
 }
 
-const KNOWN = ['tableName', 'client', 'elections', 'drift', 'requestTimeoutMs'] satisfies (keyof LeaseApiOptions)[];
+const KNOWN = [
+  'tableName',
+  'client',
+  'elections',
+  'locks',
+  'drift',
+  'requestTimeoutMs',
+] satisfies (keyof LeaseApiOptions)[];
+
+/** The lease that a request is about. */
+export interface ServedLease {
+  readonly route: 'election' | 'lock';
+  /** For a lock, the election that it is, or would be without a key. */
+  readonly election: string;
+  readonly place: LeaseKeys;
+  readonly store: LeaseStore;
+  /** A new record's first term is above this. Only locks have one, because the TTL deletes their items. */
+  readonly termFloor: (() => number) | undefined;
+}
 
 /** The validated options, and access to the table. */
 export class ApiTable {
@@ -44,12 +68,14 @@ export class ApiTable {
   readonly requestTimeoutMs: number;
   readonly clock: Clock = realClock;
   readonly #elections: ReadonlySet<string> | undefined;
+  readonly #locks: ReadonlySet<string>;
+  readonly #tableTime: () => number;
   readonly #release: () => void;
 
   /** @throws TenureError `BadOption` if an option is invalid */
   constructor(options: LeaseApiOptions) {
     warnOfUnknownKeys('A lease API', options, KNOWN);
-    const { tableName, client, elections, drift, requestTimeoutMs = 1_500 } = options;
+    const { tableName, client, elections, locks, drift, requestTimeoutMs = 1_500 } = options;
     if (typeof tableName !== 'string' || tableName === '') {
       throw badOption('`tableName`', 'the name or ARN of a DynamoDB table', tableName);
     }
@@ -59,25 +85,42 @@ export class ApiTable {
     if (elections !== undefined && (!Array.isArray(elections) || elections.length === 0)) {
       throw badOption('`elections`', 'the names of one or more elections', elections);
     }
+    if (locks !== undefined && (!Array.isArray(locks) || locks.length === 0 || !locks.every(isLockName))) {
+      throw badOption('`locks`', 'one or more names, each of 1 to 48 letters, digits, `.`, `_` or `-`', locks);
+    }
     this.tableName = tableName;
-    this.#elections = elections && new Set(elections.map(checkName));
+    this.#locks = new Set(locks);
+    this.#elections = (elections ?? locks) && new Set(elections?.map(checkName));
     this.drift = resolveTimings({ drift }).drift;
     this.requestTimeoutMs = checkMs('requestTimeoutMs', requestTimeoutMs, 5, MAX_LEASE_MS);
     const clientHandle = acquireClient({ tableName, requestTimeoutMs: this.requestTimeoutMs, client });
     this.client = clientHandle.client as DynamoDBClient;
+    this.#tableTime = () => tableTimeOf(client ?? clientHandle.sdk);
     this.#release = () => clientHandle.release();
   }
 
   /** @throws Problem `NotFound` for an election that is not served */
-  store(election: string): LeaseStore {
+  election(election: string): ServedLease {
     this.checkServed(election);
-    return new DynamoLeaseStore(this.client, this.tableName, electionKeys(election));
+    const place = electionKeys(election);
+    const store = new DynamoLeaseStore(this.client, this.tableName, place);
+    const termFloor = isLockElection(election) ? this.#tableTime : undefined;
+    return { route: 'election', election, place, store, termFloor };
+  }
+
+  /** @throws Problem `NotFound` for a lock that is not served; TenureError `BadOption` for an invalid key */
+  lock(lock: LockId): ServedLease {
+    if (!this.#locks.has(lock.name)) throw notServed('Lock', lock.name, this.#locks);
+    if (lock.key !== undefined) checkLockKey(lock.key);
+    const { client, tableName } = this;
+    const keys = mutexKeys(lock);
+    const place = { ...keys.place, title: lockTitle('mutex', lock) };
+    const store = new ExpiringLeaseStore({ client, tableName, tableTime: this.#tableTime }, place, true);
+    return { route: 'lock', election: keys.election, place, store, termFloor: this.#tableTime };
   }
 
   checkServed(election: string): void {
-    if (this.#elections === undefined || this.#elections.has(election)) return;
-    const served = [...this.#elections].map((name) => show(name)).join(', ');
-    throw new Problem(404, 'NotFound', `Election ${show(election)} is not served here. Served elections: ${served}.`);
+    if (this.#elections?.has(election) === false) throw notServed('Election', election, this.#elections);
   }
 
   /**
@@ -103,4 +146,10 @@ export class ApiTable {
   close(): void {
     this.#release();
   }
+}
+
+function notServed(kind: 'Election' | 'Lock', name: string, served: ReadonlySet<string>): Problem {
+  const names = [...served].map((one) => show(one)).join(', ') || 'none';
+  const detail = `${kind} ${show(name)} is not served here. Served ${kind.toLowerCase()}s: ${names}.`;
+  return new Problem(404, 'NotFound', detail);
 }

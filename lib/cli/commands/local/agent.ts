@@ -1,6 +1,8 @@
 /** `tenure agent`: serves the lease API as a sidecar, for programs in any language. */
-import { type Command, Option } from 'commander';
+import { type Command, InvalidArgumentError, Option } from 'commander';
 import { isUnreadable } from '../../../base/errors.js';
+import { isLockName } from '../../../names/locks.js';
+import { mutexKeys } from '../../../recipes/lock-keys.js';
 import type { CommandCall, ToAction } from '../../command.js';
 import { EXIT } from '../../failure.js';
 import { type MetricsFlags, metricsOption, serveMetrics } from '../../metrics.js';
@@ -17,6 +19,7 @@ interface AgentFlags extends MetricsFlags {
   readonly token: boolean;
   readonly beyondThisMachine?: boolean;
   readonly allowHost?: readonly string[];
+  readonly lock?: readonly string[];
   readonly cluster?: readonly string[];
 }
 
@@ -25,13 +28,14 @@ export function registerAgent(program: Command, toAction: ToAction): void {
     .command('agent')
     .summary('serve the HTTP API for programs in any language')
     .description(
-      'Serves the HTTP API for elections, clusters and tasks until SIGTERM or Ctrl-C (see ' +
+      'Serves the HTTP API for elections, locks, clusters and tasks until SIGTERM or Ctrl-C (see ' +
         'docs/reference/http.md). On shutdown it releases each lease once its client has stopped working.',
     )
-    .argument('[election...]', 'the elections to serve (default: all)')
+    .argument('[election...]', 'the elections to serve (default: all, or none if locks are named)')
+    .option('--lock <name>', 'a mutex to serve, with all of its keys; repeatable (default: none)', repeatedLock)
     .option(
       '--cluster <name>',
-      'a cluster to serve; repeatable (default: all, or none if elections are named)',
+      'a cluster to serve; repeatable (default: all, or none if elections or locks are named)',
       repeated,
     )
     .option('--port <number>', 'the port to listen on; 0 for a free port', parsePort, 7654)
@@ -48,16 +52,21 @@ export function registerAgent(program: Command, toAction: ToAction): void {
     .addOption(metricsOption())
     .addHelpText(
       'after',
-      '\nExamples:\n  $ tenure agent billing\n  $ examples/http/lease.sh http://127.0.0.1:7654 billing worker-1 ./charge-invoices.sh',
+      '\nExamples:\n  $ tenure agent billing\n  $ tenure agent --lock orders\n  $ examples/http/lease.sh http://127.0.0.1:7654 billing worker-1 ./charge-invoices.sh',
     )
     .action(toAction(serve));
 }
 
 const repeated = (name: string, others: readonly string[] = []): readonly string[] => [...others, name];
 
+function repeatedLock(name: string, others?: readonly string[]): readonly string[] {
+  if (!isLockName(name)) throw new InvalidArgumentError('It must be 1 to 48 letters, digits, `.`, `_` or `-`.');
+  return repeated(name, others);
+}
+
 async function serve(call: CommandCall<AgentFlags>): Promise<number> {
   const { args, connection, options, print, note, json } = call;
-  const { port, host, tokenFile, beyondThisMachine, allowHost, cluster } = options;
+  const { port, host, tokenFile, beyondThisMachine, allowHost, cluster, lock } = options;
   await preflight(call);
   await using metrics = await serveMetrics(options);
   // Loaded lazily, to keep the start-up of other commands short.
@@ -71,6 +80,7 @@ async function serve(call: CommandCall<AgentFlags>): Promise<number> {
     ...(options.token ? { tokenFile } : { token: false }),
     allowedHosts: allowHost,
     elections: args.length > 0 ? [...args] : undefined,
+    locks: lock,
     clusters: cluster,
     report: (error) => note(`tenure: ${explainError(error, connection).message}`),
   });
@@ -93,7 +103,9 @@ async function serve(call: CommandCall<AgentFlags>): Promise<number> {
  * Fails fast on a permanent error, before a client relies on the agent. An outage or one malformed record is only
  * reported.
  */
-async function preflight({ args: [name], connection, note }: CommandCall<AgentFlags>): Promise<void> {
+async function preflight({ args, options, connection, note }: CommandCall<AgentFlags>): Promise<void> {
+  const lock = options.lock?.[0];
+  const name = args[0] ?? (lock && mutexKeys({ name: lock }).election);
   try {
     if (name === undefined) return void (await electionNames(connection.client, connection.tableName));
     await using election = connection.election(name);
