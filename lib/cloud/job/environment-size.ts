@@ -1,13 +1,17 @@
-/** Reports a container job whose settings do not fit into its function's environment. */
+/** Reports a job whose settings do not fit into its function's environment. */
 import type { Function as LambdaFunction } from 'aws-cdk-lib/aws-lambda';
 import { Annotations, type CfnResource } from 'aws-cdk-lib/core';
 import type { Construct } from 'constructs';
 import { propertiesOf } from '../shared/resolving.js';
 
 const MAX_BYTES = 4096;
+const CONTENTS = {
+  container: '`work.command` and `work.environment`, so move long values to the task definition.',
+  function: '`work.payload`, so store long values elsewhere and pass their location.',
+};
 
 /** An error only if the names and the known text exceed the limit. Lambda also counts some punctuation. */
-export function checkEnvironmentSize(job: Construct, made: LambdaFunction): void {
+export function checkEnvironmentSize(job: Construct, made: LambdaFunction, work: keyof typeof CONTENTS): void {
   const resource = made.node.defaultChild as CfnResource;
   job.node.addValidation({
     validate: () => {
@@ -17,7 +21,7 @@ export function checkEnvironmentSize(job: Construct, made: LambdaFunction): void
       const jsonBytes = Buffer.byteLength(JSON.stringify(Object.fromEntries(known)));
       const message = (size: string) =>
         `The environment of the job's function has ${size} bytes, and Lambda allows ${MAX_BYTES} (4 KB). It holds ` +
-        '`work.command` and `work.environment`, so move long values to the task definition.';
+        CONTENTS[work];
       if (minBytes > MAX_BYTES && !resource.cfnOptions.condition) return [message(`at least ${minBytes}`)];
       if (jsonBytes > MAX_BYTES) {
         Annotations.of(job).addWarningV2('tenure:environmentSize', message(`about ${jsonBytes}`));

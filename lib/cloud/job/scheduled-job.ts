@@ -23,17 +23,21 @@ import { ContainerTask } from './container.js';
 import { grantContainer } from './container-grants.js';
 import { type ContainerFamilyWork, type ContainerWork, isContainerWork, knownPropsOf } from './container-work.js';
 import { checkEnvironmentSize } from './environment-size.js';
+import { FUNCTION_WORK, type FunctionWork, grantFunction, invokerOf, isFunctionWork } from './function-work.js';
 import { JOB_MONITORING, JobMonitoring, type JobMonitoringOptions } from './monitoring.js';
 import { millisecondsOf, resolveSchedule, type ScheduleLike } from './schedule.js';
 
 /**
  * Properties of {@link ScheduledJob}. `job`, `work` and `schedule` are required. For a task definition that CI
- * registers, the type is `ScheduledJobProps<ContainerFamilyWork>`.
+ * registers, the type is `ScheduledJobProps<ContainerFamilyWork>`, and for a function `ScheduledJobProps<FunctionWork>`.
  */
 export interface ScheduledJobProps<W = Work | ContainerWork> extends FunctionSettings {
   /** The name of the job and of its election: 1 to 64 letters, digits, `.`, `_` or `-`. It is unique in its table. */
   readonly job: string;
-  /** The module that exports `lead(leadership, { firing, period, tries })`, which is called once per firing, or an ECS task. */
+  /**
+   * What runs once per firing: a module that exports `lead(leadership, { firing, period, tries })`, an ECS task, or an
+   * existing Lambda function.
+   */
   readonly work: W;
   /** When the job fires, at most once a minute. A run starts within two minutes of its firing. */
   readonly schedule: ScheduleLike;
@@ -52,7 +56,8 @@ export interface ScheduledJobProps<W = Work | ContainerWork> extends FunctionSet
   readonly startingDeadline?: Duration;
   /**
    * The function's timeout, at least 10 s. A run is told to stop 10 s earlier, or a quarter of the time if that is less.
-   * For a container, the time after which its task is stopped, from 1 minute to 366 days. Default 15 minutes.
+   * For a container, the time after which its task is stopped, from 1 minute to 366 days. With `work.function`, keep it
+   * at least 15 s above that function's timeout. Default 15 minutes.
    */
   readonly timeout?: Duration;
   /** The function's memory in MB. Default 256. */
@@ -72,7 +77,7 @@ export interface ScheduledJobProps<W = Work | ContainerWork> extends FunctionSet
   readonly nagPacks?: readonly NagPackName[];
 }
 
-type AnyProps = ScheduledJobProps<Work | ContainerWork | ContainerFamilyWork>;
+type AnyProps = ScheduledJobProps<Work | ContainerWork | ContainerFamilyWork | FunctionWork>;
 
 const SCHEDULED_JOB: Known<AnyProps> = {
   job: true,
@@ -92,6 +97,11 @@ const SCHEDULED_JOB: Known<AnyProps> = {
   nagPacks: true,
   ...FUNCTION_SETTINGS,
 };
+
+function knownWorkOf(work: AnyProps['work']) {
+  if (isFunctionWork(work)) return FUNCTION_WORK;
+  return isContainerWork(work) ? knownPropsOf(work) : WORK;
+}
 
 const DEFAULT_LEASE_MS = 30_000;
 /** Leaves a minute for a cold start, or for taking over from a dead holder. */
@@ -113,25 +123,31 @@ export class ScheduledJob extends Construct implements IGrantable {
   readonly job: string;
   /** The lease table, which also holds the job's run record. */
   readonly table: ILeaseTable;
-  /** The Lambda function. */
+  /** The Lambda function that the tick invokes. */
   readonly function: LambdaFunction;
-  /** The role of the function, or of the container's task. Grant it whatever the work needs. */
+  /** The role of the function, of `work.function`, or of the container's task. Grant it whatever the work needs. */
   readonly grantPrincipal: IPrincipal;
   /** The alarms. `undefined` if disabled. */
   readonly monitoring: JobMonitoring | undefined;
 
-  constructor(scope: Construct, id: string, props: ScheduledJobProps<Work | ContainerWork | ContainerFamilyWork>) {
+  constructor(
+    scope: Construct,
+    id: string,
+    props: ScheduledJobProps<Work | ContainerWork | ContainerFamilyWork | FunctionWork>,
+  ) {
     super(scope, id);
     const { work } = props;
-    warnOfUnknownProps(this, props, { ...SCHEDULED_JOB, ...(isContainerWork(work) && { work: knownPropsOf(work) }) });
+    warnOfUnknownProps(this, props, { ...SCHEDULED_JOB, work: knownWorkOf(work) });
     this.job = checkName(this, 'a job', props.job);
     this.table = props.table ?? this.#makeTable(props);
-    const container = isContainerWork(work) ? new ContainerTask(this, work) : undefined;
+    const invoked = isFunctionWork(work) ? work : undefined;
+    const container = !invoked && isContainerWork(work) ? new ContainerTask(this, work) : undefined;
     this.function = this.#makeFunction(props, container);
-    if (container) checkEnvironmentSize(this, this.function);
-    this.grantPrincipal = container?.definition.principal ?? this.function.grantPrincipal;
+    if (container || invoked) checkEnvironmentSize(this, this.function, container ? 'container' : 'function');
+    this.grantPrincipal = container?.definition.principal ?? (invoked?.function ?? this.function).grantPrincipal;
     this.table.grantCandidate(this.function, this.job);
     if (container) grantContainer(this.function.role!, container, `${this.table.tableName}/${this.job}`);
+    if (invoked) grantFunction(this.function, invoked);
     const schedule = new MinuteTick(this, 'Ticks', { ...settingsOf(props), election: this.job }).wake(this);
     (schedule.node.defaultChild as CfnResource).addMetadata(NO_DESTINATION, LOST_TICK_REASON);
     const names = {
@@ -158,7 +174,7 @@ export class ScheduledJob extends Construct implements IGrantable {
     const { work, timeout: given = Duration.minutes(15), memorySize = 256 } = props;
     const { timeout, environment, ...code } = container
       ? container.functionOf(given, props.leaseMs)
-      : this.#functionOf(work as Work, given);
+      : this.#functionOf(work as Work | FunctionWork, given);
     const timeoutMs = 1000 * timeoutSeconds(this, '`timeout`', timeout, 10);
     const { leaseMs = Math.min(DEFAULT_LEASE_MS, Math.floor(timeoutMs / 3)) } = props;
     const timings = resolveTimings(this, { leaseMs });
@@ -187,11 +203,13 @@ export class ScheduledJob extends Construct implements IGrantable {
     });
   }
 
-  #functionOf(work: Work, timeout: Duration) {
+  #functionOf(work: Work | FunctionWork, timeout: Duration) {
+    if (isFunctionWork(work)) return invokerOf(this, work, timeout);
     if (typeof work?.entry !== 'string') {
       throw synthesisError(
         this,
-        `\`work\` must be like \`{ entry: 'report.ts' }\` or \`{ taskDefinition, cluster }\`, but is ${show(work)}.`,
+        `\`work\` must be like \`{ entry: 'report.ts' }\`, \`{ function }\` or \`{ taskDefinition, cluster }\`, ` +
+          `but is ${show(work)}.`,
       );
     }
     const { entry, environment, bundling } = work;

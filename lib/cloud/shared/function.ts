@@ -35,6 +35,7 @@ interface FunctionProps extends FunctionSettings {
     | 'lease-api'
     | 'job'
     | 'container-job'
+    | 'function-job'
     | 'registrar'
     | 'worker';
   readonly description: string;

@@ -160,8 +160,8 @@ export async function actOnJob(context: Context, store: RunStore, action: Action
       // The reply to the last write may have been lost, and a host may have served the request since.
       if (changes !== undefined && unstored(changes, found.last) === undefined) return found.last;
       const wall = Math.floor(context.clock.now().wall);
-      const { state, container } = jobStatusOf(found.last, lease, wall);
-      const isRunning = state === 'running' || container !== undefined;
+      const { state, container, heldUntil } = jobStatusOf(found.last, lease, wall);
+      const isRunning = state === 'running' || container !== undefined || heldUntil !== undefined;
       const { election, chance } = context;
       changes = action(found.last, wall, { election, isRunning, term: lease?.term ?? 0, mark: chance.id() });
       if (changes === undefined) return found.last;

@@ -4,6 +4,7 @@ import { checkSignal } from '../election-calls.js';
 import type { Leadership } from '../term/leadership.js';
 import { type Calendar, calendarOf } from './calendar.js';
 import { CONTAINERS, type Containers } from './container.js';
+import { REMOTE, type Remote } from './remote.js';
 
 const MAX_DURATION_MS = 366 * 86_400_000;
 const MAX_TRIES = 100;
@@ -129,6 +130,8 @@ export interface Job extends RunOptions {
   readonly keepsSchedule: boolean;
   /** Set if each try is a container. `work` is not called then. */
   readonly containers: Containers | undefined;
+  /** Set if `work` starts something that may outlive it. */
+  readonly remote?: Remote | undefined;
   readonly suspended?: boolean;
 }
 
@@ -172,6 +175,7 @@ export function resolveJob(
     at: at?.getTime(),
     keepsSchedule: call !== 'runOnce()',
     containers: (options as { [CONTAINERS]?: Containers })[CONTAINERS],
+    remote: (options as { [REMOTE]?: Remote })[REMOTE],
     suspended: checkFlag('suspended', options.suspended),
     maxTries: checkInteger('maxTries', maxTries, 1, MAX_TRIES),
     timeoutMs: duration('timeoutMs'),

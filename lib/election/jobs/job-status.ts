@@ -4,6 +4,7 @@ import { type JobSchedule, storedCalendar } from './calendar.js';
 import { blockedUntil, isFarAhead, nextToRun } from './clock-ahead.js';
 import { timeoutAt } from './container.js';
 import { settledUntil } from './due.js';
+import { isHeld } from './remote.js';
 import { asCrashed, decisiveRun, runsOf, unfinishedRun } from './run-history.js';
 import { type JobRun, pendingRequest, pendingReruns, type RunRecord } from './run-record.js';
 
@@ -38,6 +39,8 @@ export interface JobStatus {
   readonly requestedAt: number | undefined;
   /** Set while the ECS task of a try may be running. `task` is its ARN, once ECS has accepted it. */
   readonly container?: { readonly cluster: string; readonly task: string | undefined } | undefined;
+  /** Set if the last try invoked a function whose outcome is unknown. No run starts before this time. */
+  readonly heldUntil?: number | undefined;
   /** The firings that wait to be run again, oldest first. Absent if there are none. */
   readonly reruns?: readonly number[] | undefined;
   /** Set if a clock that was ahead has recorded this future time, before which no firing starts. Call `unblockJob()`. */
@@ -90,6 +93,7 @@ export function jobStatusOf(record: RunRecord, lease: Lease | undefined, wall: n
     ...(pausedAt !== undefined && record.pausedBy !== undefined && { suspended: true }),
     requestedAt: pendingRequest(record),
     ...(container && { container: { cluster: container.cluster, task: container.task } }),
+    ...(!isRunning && isHeld(record, wall) && { heldUntil: record.heldUntil }),
     ...(reruns.length > 0 && { reruns }),
     ...(blocked !== undefined && { blockedUntil: blocked }),
   };

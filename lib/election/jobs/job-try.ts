@@ -7,6 +7,7 @@ import type { Context } from '../context.js';
 import type { Leadership } from '../term/leadership.js';
 import type { Term } from '../term/term.js';
 import type { Job } from './job-options.js';
+import type { Hold } from './remote.js';
 import { runsOf, unfinishedRun, withEnd } from './run-history.js';
 import type { JobRun, RunRecord } from './run-record.js';
 import { describeError, type RunReports } from './run-reports.js';
@@ -20,6 +21,8 @@ type Ending = { readonly outcome: 'done' } | { readonly outcome: 'failed' | 'tim
 
 export class JobTry {
   readonly #startedAt: number;
+  /** The end of this try's hold, once its remote work is known not to be running. */
+  #liftedUntil: number | undefined;
 
   constructor(
     private readonly call: {
@@ -67,13 +70,35 @@ export class JobTry {
     const { term, leadership, run } = this;
     try {
       const period = new Date(run.periodAt);
-      await this.call.job.work(leadership, { firing: period.toISOString(), period, tries: run.try! - 1 });
+      const remote = this.call.job.remote && { hold: this.#hold };
+      await this.call.job.work(leadership, { firing: period.toISOString(), period, tries: run.try! - 1, ...remote });
       // A job that could see that it had to stop may have returned early. One that never looked has finished.
       if (term.wasWatched) leadership.signal.throwIfAborted();
       return { outcome: 'done' };
     } catch (error) {
       return { outcome: isTenureError(error, 'RunTimedOut') ? 'timeout' : 'failed', error };
     }
+  }
+
+  /** The write needs this try's `mark` and replaces it, so either the hold or another host's start is refused. */
+  readonly #hold: Hold = {
+    place: async (ms) => {
+      const { context, requests, stop } = this.call;
+      const heldUntil = Math.ceil(context.clock.now().wall + ms);
+      this.#liftedUntil = undefined;
+      const held = await requests.finish(this.record, { ...this.record, heldUntil }, stop);
+      this.record = held ?? this.record;
+      return held !== undefined;
+    },
+    lift: () => {
+      this.#liftedUntil = this.record.heldUntil;
+    },
+  };
+
+  /** The record with the end of this try. A later try's hold stays. */
+  #ended(record: RunRecord): RunRecord {
+    const ended = withEnd(record, this.run);
+    return record.heldUntil === this.#liftedUntil ? { ...ended, heldUntil: undefined } : ended;
   }
 
   /** Tells the work to stop, and waits for it until the lease has ended. The timeout is recorded while the lease still holds. */
@@ -99,19 +124,21 @@ export class JobTry {
       ...(error && { error }),
       ...(ending.outcome === 'failed' && this.term.mustStop && { interrupted: true }),
     };
-    const recorded = await requests.finish(record, withEnd(record, this.run), stop);
+    const recorded = await requests.finish(record, this.#ended(record), stop);
     this.record = recorded ?? record;
-    if (recorded === undefined && ending.outcome === 'done') await this.#correctCrash();
+    const isCertain = ending.outcome === 'done' || this.#liftedUntil !== undefined;
+    if (recorded === undefined && isCertain) await this.#correctCrash();
   }
 
-  /** Another host may have taken this completed try for a crash. A try that has started since needs its `mark` to stay. */
+  /** Another host may have taken this try for a crash. A try that has started since needs its `mark` to stay. */
   async #correctCrash(): Promise<void> {
     const { requests, stop } = this.call;
     const found = await requests.read(stop).catch(() => undefined); // the write has reported a permanent failure
     const record = found?.stored;
     if (record === undefined || unfinishedRun(record) !== undefined) return;
+    if (this.run.outcome !== 'done' && record.heldUntil !== this.#liftedUntil) return; // a later try has decided
     const isCrashed = runsOf(record).some(({ term, outcome }) => term === this.run.term && outcome === 'crashed');
-    if (isCrashed) await requests.finish(record, withEnd(record, this.run), stop);
+    if (isCrashed) await requests.finish(record, this.#ended(record), stop);
   }
 
   #watchOverrun(gapMs: number): () => void {

@@ -33,8 +33,13 @@ export function stateText({ state, health }: JobView): string {
 
 const SUSPENDED = 'The job is suspended: firings are skipped until it is deployed without `suspended`.';
 
-/** Explains the job's health in a sentence. */
+/** Explains the job's health in a sentence, and its hold in another. */
 export function healthText(job: JobView): string {
+  if (job.heldUntil === undefined) return reasonText(job);
+  return `${reasonText(job)} The job is held until ${formatTime(job.heldUntil)}, when its function must have ended.`;
+}
+
+function reasonText(job: JobView): string {
   const isRunning = job.state === 'running';
   const last = decisiveRun(job.runs);
   if (job.suspended) return SUSPENDED;
@@ -46,6 +51,7 @@ export function healthText(job: JobView): string {
     );
   }
   if (job.health === 'overdue') {
+    if (job.heldUntil !== undefined) return `The firing of ${formatTime(job.dueAt!)} has not started.`;
     const why = isRunning ? 'an earlier run has not ended' : 'check that a host is running and can reach the table';
     return `The firing of ${formatTime(job.dueAt!)} has not started: ${why}.`;
   }
@@ -91,8 +97,10 @@ export function runText(run: JobRun): string {
   ].join('');
 }
 
-const startText = ({ state }: JobStatus): string =>
-  `A host starts it ${state === 'running' ? 'after the run in progress' : 'when it next reads the table'}.`;
+function startText({ state, heldUntil }: JobStatus): string {
+  if (heldUntil !== undefined) return `A host starts it after the hold, which ends at ${formatTime(heldUntil)}.`;
+  return `A host starts it ${state === 'running' ? 'after the run in progress' : 'when it next reads the table'}.`;
+}
 
 /** The message for an operator after each action. */
 export const AFTER_ACTION = {

@@ -197,6 +197,7 @@ export class PeriodicRun {
       await this.#recordCrash(found);
       return { is: 'unstarted' };
     }
+    if (job.remote && !(await job.remote.admit())) return { is: 'skipped', why: 'stopped', periodAt: step.periodAt };
     const { run, missed, record } = plan.start(last, step, term.term);
     const started = await requests.announce(found, record, term.stopped);
     if (started === undefined) return { is: 'unstarted' };

@@ -15,7 +15,8 @@ import {
 } from './due.js';
 import { END_SUSPENSION, SUSPEND } from './job-control.js';
 import type { Job, SkipReason } from './job-options.js';
-import { asCrashed, runsOf, trimmed, withEarlierMissed } from './run-history.js';
+import { isHeld } from './remote.js';
+import { asCrashed, runsOf, trimmed, unfinishedRun, withEarlierMissed } from './run-history.js';
 import {
   type JobRun,
   pendingRequest,
@@ -61,6 +62,15 @@ export class Plan {
   }
 
   next(last: RunRecord): Step {
+    const step = this.#nextWithoutHold(last);
+    const wall = this.#wall();
+    if (step.do === 'skip' || !isHeld(last, wall)) return step;
+    // Only a try that is still running can lift its hold early.
+    if (unfinishedRun(last) !== undefined) return { do: 'wait', ms: last.heldUntil! - wall };
+    return { do: 'skip', periodAt: this.periodAt(), why: 'started' };
+  }
+
+  #nextWithoutHold(last: RunRecord): Step {
     const firing = this.#firing();
     const periodAt = firing ?? this.#calledAt;
     if (last.container !== undefined) return { do: 'skip', periodAt, why: 'started' };
@@ -151,6 +161,7 @@ export class Plan {
       ...firing,
       history,
       schedule,
+      heldUntil: undefined,
       servedAt: last.requestedAt,
       [rerunKey(periodAt)]: undefined,
     };

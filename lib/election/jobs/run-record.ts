@@ -84,6 +84,8 @@ export interface RunRecord {
   readonly schedule?: RecordedSchedule | undefined;
   /** Set while a try's container may be running. No other try starts meanwhile. Each change has a new `mark`. */
   readonly container?: JobContainer | undefined;
+  /** No try starts before this time, because the function that the last one invoked may be running. */
+  readonly heldUntil?: number | undefined;
   /** The firings that passed their deadline, until the next run moves them to `history`. */
   readonly missed?: JobRun | undefined;
   /** Set while the job is paused. */

@@ -42,6 +42,7 @@ const RUN: Attributes = {
   pausedBy: optional(text(1, 32)),
   resumedAt: optional(time),
   requestedAt: optional(time),
+  heldUntil: optional(time),
 };
 
 const CONTAINER_RUN: Attributes = { ...RUN, format: required(integer(1, CONTAINER_FORMAT)) };

@@ -11,6 +11,7 @@ import {
   type RunOnceResult,
   resolveJob,
 } from '../../election/jobs/job-options.js';
+import { REMOTE, type Remote } from '../../election/jobs/remote.js';
 import type { JobRun } from '../../election/jobs/run-record.js';
 import type { LambdaContext } from '../lambda.js';
 import { hideFields, hideFieldsOfUnhandled } from '../logged-error.js';
@@ -95,6 +96,16 @@ export function scheduledJob(
   job: JobHandler,
   options: ScheduledJobOptions,
 ): (event: unknown, context: LambdaContext) => Promise<RunOnceResult> {
+  return handlerOf(election, job, options);
+}
+
+/** @param remoteOf gives each invocation remote work in place of `job`, which decides by itself whether a try fits */
+export function handlerOf(
+  election: Election,
+  job: JobHandler,
+  options: ScheduledJobOptions,
+  remoteOf?: (context: LambdaContext) => Remote & { readonly work: JobHandler },
+): ReturnType<typeof scheduledJob> {
   if (typeof election?.runDue !== 'function')
     throw badOption('The election of scheduledJob()', 'an Election', election);
   if (typeof job !== 'function') throw badOption('The job of scheduledJob()', 'a function', job);
@@ -110,12 +121,13 @@ export function scheduledJob(
   return async (event, context) => {
     const leftMs = context.getRemainingTimeInMillis();
     const deadlines = new JobDeadlines(election, leftMs, isTicked ? MAX_TICK_WAIT_MS : leftMs / 2);
-    const tries = new JobTries(election, resolved, context, isTicked, minTryMs);
+    const remote = remoteOf?.(context);
+    const tries = new JobTries(election, { ...resolved, work: remote?.work ?? job }, context, isTicked, minTryMs);
     try {
       tries.checkFits();
       const at = scheduledTimeOf(event);
-      tries.onTooLate(at?.getTime() ?? Date.now(), () => deadlines.giveUp());
-      const call = { ...runOptions, at, signal: deadlines.signal };
+      if (remote === undefined) tries.onTooLate(at?.getTime() ?? Date.now(), () => deadlines.giveUp());
+      const call = { ...runOptions, at, signal: deadlines.signal, ...(remote && { [REMOTE]: remote }) };
       const result = await election[isTicked ? 'runDue' : 'runOnce'](deadlines.limit(tries.make), call);
       if (result.ran) return result;
       if (tries.count > 0) throw unfinishedError(election, result.period);

@@ -13,7 +13,7 @@ import { isFailure, reportsOfTry } from './metrics.js';
 
 /** The part of an invocation in which a try may start, if the next tick can make it instead. Of 15 minutes, that outlasts the default lease. */
 const START_FRACTION = 0.05;
-const MIN_START_MS = 2_000;
+export const MIN_START_MS = 2_000;
 /** If no later invocation is certain, a retry needs this part of the invocation, however quickly the others failed. */
 const MIN_RETRY_FRACTION = 1 / 3;
 const TICK_MS = 60_000;

@@ -1,0 +1,21 @@
+/** What a `ScheduledJob` passes to the function that invokes its work. */
+import { valueVariable } from './job-container.js';
+
+export interface FunctionTarget {
+  /** The ARN of the function, or of its alias or version. */
+  readonly arn: string;
+  /** The partition's domain, such as `amazonaws.com`. */
+  readonly urlSuffix: string;
+}
+
+/** A payload has `{ [VALUE_KEY]: index }` in place of a string that is known only at deployment. */
+export const VALUE_KEY = 'tenure:value';
+
+/** Parses a payload, and fills in those strings. */
+export const parsePayload = (json: string, variables: Readonly<Record<string, string | undefined>>): unknown =>
+  JSON.parse(json, (_, value) =>
+    value?.[VALUE_KEY] === undefined ? value : variables[valueVariable(value[VALUE_KEY])],
+  );
+
+/** The remedy for a function whose timeout is too long. */
+export const TIMEOUT_ADVICE = "Keep it 15 s below the job's `timeout`, or use a container.";
