@@ -48,6 +48,8 @@ const Shape = z.strictObject({
     .optional(),
   /** `false` disables the dashboard and the alarms. */
   monitoring: z.boolean().default(true),
+  /** Watches the lease record, for candidates that report no metrics. Default: only with `ecs` or `leaseApi`. */
+  fromTable: z.boolean().optional(),
   /** The email address for alarms. It receives a request to confirm the subscription. */
   alarmEmail: z.email().optional(),
   /**
@@ -140,6 +142,7 @@ function withCurrentNames(settings: object): object {
 
 /** Settings that change nothing in some configurations. Each reason completes "has no effect ...". */
 const IGNORED: readonly { names: readonly (keyof Config)[]; when: (config: Config) => boolean; reason: string }[] = [
+  { names: ['fromTable'], when: (config) => !config.monitoring, reason: 'without monitoring' },
   {
     names: ['timeoutSeconds', 'memorySize'],
     when: hasNoCandidates,

@@ -1,6 +1,6 @@
 /** The app's stack: one election, a table that shows its leader's work, and optionally an ECS task and the lease API. */
 import { fileURLToPath } from 'node:url';
-import { CfnOutput, Duration, RemovalPolicy, Stack, type StackProps } from 'aws-cdk-lib';
+import { Annotations, CfnOutput, Duration, RemovalPolicy, Stack, type StackProps } from 'aws-cdk-lib';
 import { AttributeType, Billing, TableV2 } from 'aws-cdk-lib/aws-dynamodb';
 import { Grant } from 'aws-cdk-lib/aws-iam';
 import { Topic } from 'aws-cdk-lib/aws-sns';
@@ -39,6 +39,7 @@ export class TenureStack extends Stack {
       candidates,
       ecs,
       leaseApi,
+      fromTable = ecs || leaseApi, // neither the container nor an HTTP client reports metrics
       ...settings
     } = config;
     this.election = new ServerlessElection(this, 'Election', {
@@ -46,7 +47,7 @@ export class TenureStack extends Stack {
       candidates: Array.isArray(candidates) ? candidates.map((id) => ({ id })) : candidates,
       monitoring: monitoring && {
         topic: alarmEmail ? this.#mailTo(alarmEmail) : undefined,
-        fromTable: ecs || leaseApi, // neither the container nor an HTTP client reports metrics
+        fromTable,
       },
       removalPolicy,
       timeout: Duration.seconds(timeoutSeconds),
@@ -55,6 +56,13 @@ export class TenureStack extends Stack {
         environment: { WORK_TABLE: this.workTable.tableName },
       },
     });
+    if (monitoring && !fromTable && this.election.heartbeaters.length === 0) {
+      Annotations.of(this).addInfoV2(
+        'tenure:no-leader-alarm',
+        'Without Lambda candidates there is no noLeader alarm, so nobody is told if no candidate leads. To get one, ' +
+          'add -c fromTable=true, which deploys a function that reads the lease once a minute.',
+      );
+    }
     for (const grantee of this.election.heartbeaters) {
       Grant.addToPrincipal({ grantee, actions: ['dynamodb:UpdateItem'], resourceArns: [this.workTable.tableArn] });
     }

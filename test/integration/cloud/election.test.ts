@@ -1,5 +1,6 @@
 /** The `ServerlessElection` construct: its candidates, the resources that can be passed in, and `connect()`. */
 import { Duration, type Stack } from 'aws-cdk-lib';
+import { Annotations, Match } from 'aws-cdk-lib/assertions';
 import { AttributeType, StreamViewType, TableV2 } from 'aws-cdk-lib/aws-dynamodb';
 import { Vpc } from 'aws-cdk-lib/aws-ec2';
 import { Cluster, ContainerImage, FargateService, FargateTaskDefinition } from 'aws-cdk-lib/aws-ecs';
@@ -238,6 +239,19 @@ test('an election is monitored by default, including parts that are added later'
   expect(alarmed(watched.stack)).toBeGreaterThan(5);
   const alone = make({ monitoring: false });
   expect([alone.election.monitoring, alarmed(alone.stack)]).toEqual([undefined, 0]);
+});
+
+test.for([
+  [{ candidates: 0 }, 1, false],
+  [{ candidates: 0, fromTable: 'true' }, 0, true],
+  [{ candidates: 0, monitoring: false }, 0, false],
+  [{ candidates: 1 }, 0, true],
+] as const)('the app with %j has %i notes on how to get the alarm noLeader', ([settings, notes, hasAlarm]) => {
+  const stack = makeDemo(settings);
+  const annotations = Annotations.fromStack(stack);
+  expect(annotations.findInfo('*', Match.stringLikeRegexp('noLeader.*fromTable=true'))).toHaveLength(notes);
+  expect(stack.election.monitoring?.alarms.noLeader !== undefined).toBe(hasAlarm);
+  annotations.hasNoWarning('*', Match.anyValue());
 });
 
 test('the app emails its alarms, over TLS only', () => {
