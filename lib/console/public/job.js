@@ -83,7 +83,7 @@ function row({
 const UNTAKEN_MS = 15_000;
 
 /** Renders the parts that change with time. */
-export function showJobTime({ nextAt, pausedAt, requestedAt, state, runs }, now) {
+export function showJobTime({ nextAt, pausedAt, requestedAt, heldUntil, state, runs }, now) {
   const none = pausedAt === undefined ? 'unknown' : 'none while paused';
   setText(byId('next-run'), nextAt === undefined ? none : `${moment(nextAt)}, in ${span(nextAt - now)}`);
   const { host = 'a host', startedAt } = runs.find(({ outcome }) => outcome === 'running') ?? {};
@@ -94,7 +94,7 @@ export function showJobTime({ nextAt, pausedAt, requestedAt, state, runs }, now)
   const advice =
     state === 'running'
       ? ' It waits for the run in progress.'
-      : now - requestedAt < UNTAKEN_MS
+      : heldUntil !== undefined || now - requestedAt < UNTAKEN_MS
         ? ''
         : ' A function or a crontab finds it at its next invocation. Otherwise, check that a host of release 0.5 or later is running.';
   setText(byId('requested'), `No host has started the run that was requested at ${moment(requestedAt)}.${advice}`);

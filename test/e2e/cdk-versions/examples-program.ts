@@ -136,7 +136,7 @@ try {
 }
 
 // These create their own app, which is synthesised when the process ends.
-for (const name of ['container-job', 'scheduled-job']) {
+for (const name of ['container-job', 'function-job', 'scheduled-job']) {
   const file = new URL(`../../../examples/${name}/app.ts`, import.meta.url);
   process.env.CDK_OUTDIR = resolve(ASSEMBLIES, name);
   process.chdir(dirname(fileURLToPath(file)));

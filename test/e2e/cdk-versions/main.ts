@@ -12,7 +12,7 @@ const { 'aws-cdk-lib': RANGE, constructs: CONSTRUCTS_RANGE } = readJson(ROOT, 'p
 const VERSIONS = [RANGE.slice(1), '2.266.0', RANGE];
 const FIRST_MINOR_WITH_VALIDATOR = 262;
 const FIRST_MINOR_WITH_WARM_UP = 268;
-const APPS = ['stacks', 'container-job', 'scheduled-job'];
+const APPS = ['stacks', 'container-job', 'function-job', 'scheduled-job'];
 
 interface Violation {
   readonly ruleName: string;

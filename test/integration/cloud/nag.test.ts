@@ -3,6 +3,7 @@ import { type App, RemovalPolicy, type Stack, Validations } from 'aws-cdk-lib';
 import { FlowLogDestination, FlowLogTrafficType, Vpc } from 'aws-cdk-lib/aws-ec2';
 import { Cluster, ContainerImage, ContainerInsights, FargateTaskDefinition, LogDrivers } from 'aws-cdk-lib/aws-ecs';
 import { Key } from 'aws-cdk-lib/aws-kms';
+import { Function as LambdaFunction } from 'aws-cdk-lib/aws-lambda';
 import { Topic } from 'aws-cdk-lib/aws-sns';
 import { Queue } from 'aws-cdk-lib/aws-sqs';
 import { HIPAASecurityChecks, NIST80053R5Checks } from 'cdk-nag';
@@ -65,6 +66,8 @@ function job(app: App) {
     cluster: Cluster.fromClusterAttributes(stack, 'Cluster', { clusterName: 'jobs', vpc }),
   };
   new ScheduledJob(stack, 'Export', { ...JOB, job: 'export', work });
+  const existing = LambdaFunction.fromFunctionName(stack, 'Existing', 'send-invoices');
+  new ScheduledJob(stack, 'Invoices', { ...JOB, job: 'invoices', work: { function: existing } });
   return stack;
 }
 

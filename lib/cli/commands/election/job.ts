@@ -245,14 +245,15 @@ const rerunSince = (before: JobStatus, { runs }: JobStatus, firingAt: number): J
       periodAt === firingAt && requestedAt !== undefined && term > latestTerm(before),
   );
 
-function notStarted({ state }: JobStatus, timeoutMs: number, release: string): string {
+function notStarted({ state, heldUntil }: JobStatus, timeoutMs: number, release: string): string {
   const why =
     state === 'running'
       ? 'An earlier run is still in progress.'
       : `Check that a host of release ${release} or later is running. One that a scheduler starts looks only when it is started.`;
+  const held = heldUntil === undefined ? undefined : `The job is held until ${formatTime(heldUntil)}.`;
   return (
-    `No host has started the run within ${formatDuration(timeoutMs)}. ${why} The request stays pending, so the job ` +
-    'runs when a host finds it.'
+    `No host has started the run within ${formatDuration(timeoutMs)}. ${held ?? why} The request stays pending, ` +
+    'so the job runs when a host finds it.'
   );
 }
 

@@ -1,0 +1,26 @@
+/** The record of a job whose function may still be running. */
+import { expect, test } from 'vitest';
+import { Election } from '../../lib/index.js';
+import { ignoreStalls } from '../support/ignore-stalls.js';
+import { freshTable } from '../support/table.js';
+import { buildRelease, load } from './builds.js';
+import { FIRING_AT, HELD_RUN, HELD_UNTIL } from './stored/held-run.js';
+
+ignoreStalls();
+
+const old = await load(await buildRelease('0760fe4c'), 'tenure');
+
+test("0.7 opens a held job, its operator's actions keep the hold, and any current host obeys it", async () => {
+  const table = await freshTable();
+  const place = { name: 'invoices', tableName: table.tableName, client: table.client };
+  await table.put('invoices', HELD_RUN, 'run');
+  await using earlier = new old.Election(place);
+  await earlier.pauseJob();
+  await earlier.resumeJob();
+  expect((await earlier.requestRun()).runs).toMatchObject([{ periodAt: FIRING_AT, outcome: 'crashed' }]);
+
+  await using current = new Election(place);
+  current.on('error', () => {}); // it reports the crash
+  expect(await current.runDue(() => {}, { cron: '@daily' })).toMatchObject({ ran: false, why: 'started' });
+  expect(await current.jobStatus()).toMatchObject({ heldUntil: HELD_UNTIL });
+});
