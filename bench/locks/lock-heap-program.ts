@@ -5,6 +5,8 @@ import { givenTask } from '../../lib/local/process/supervisor-channel.js';
 import { lockPartition } from '../../lib/names/locks.js';
 import { Mutex } from '../../lib/recipes/index.js';
 import { MemoryTable } from '../../test/support/simulation/tasks/workforce/memory-table.js';
+import { httpLocker } from './http-locker.js';
+import type { Locker } from './lockers.js';
 import type { HeapGrowth } from './report.js';
 
 export interface HeapTask {
@@ -12,13 +14,15 @@ export interface HeapTask {
   readonly name: string;
   /** Whether another process holds every key. The keys are the numbers from 0. */
   readonly areHeld: boolean;
+  /** Whether free keys are taken through the lease API. */
+  readonly overHttp: boolean;
   readonly few: number;
   readonly many: number;
 }
 
 const IN_FLIGHT = 32;
 
-const { tableName, name, areHeld, few, many } = givenTask<HeapTask>();
+const { tableName, name, areHeld, overHttp, few, many } = givenTask<HeapTask>();
 let tried = 0;
 
 /**
@@ -34,15 +38,28 @@ const inMemory = {
 };
 const client = areHeld ? undefined : (inMemory as unknown as DynamoDBClient);
 
+const tryMutex: Locker = async (key) => {
+  const lease = await new Mutex({ name, key, tableName, client }).tryAcquire();
+  if ((lease === undefined) !== areHeld) throw new Error(`Key ${key} should be ${areHeld ? 'held' : 'free'}.`);
+  return async () => lease?.release();
+};
+
+/** Loaded on demand, so that the server is no part of the library's heap. */
+async function serverLocker(): Promise<Locker> {
+  const { leaseApi } = await import('../../lib/http/api/app.js');
+  return httpLocker(name, leaseApi({ tableName, client, locks: [name] }).app.request);
+}
+
+const lock = overHttp ? await serverLocker() : tryMutex;
+
 async function tryKeysUpTo(count: number): Promise<void> {
   while (tried < count) {
     const key = `${tried}`;
     tried += 1;
     const partition = lockPartition(name, key);
     partitions.set(partition, new MemoryTable());
-    const lease = await new Mutex({ name, key, tableName, client }).tryAcquire();
-    if ((lease === undefined) !== areHeld) throw new Error(`Key ${key} should be ${areHeld ? 'held' : 'free'}.`);
-    await lease?.release();
+    const release = await lock(key);
+    await release();
     partitions.delete(partition);
   }
 }

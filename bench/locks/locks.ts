@@ -5,6 +5,7 @@ import { promisify } from 'node:util';
 import { BatchWriteItemCommand, type DynamoDBClient, GetItemCommand } from '@aws-sdk/client-dynamodb';
 import { keyOf } from '../../lib/dynamo/item.js';
 import { createTable } from '../../lib/dynamo/table.js';
+import { startAgent } from '../../lib/http/index.js';
 import { MAX_LEASE_MS } from '../../lib/lease/timing.js';
 import { engineClient, engineEnv, startEngine } from '../../lib/local/engine/engine.js';
 import { endWithParent } from '../../lib/local/process/end-with-parent.js';
@@ -14,13 +15,15 @@ import { batchesOf } from '../../lib/tasks/workforce/tasks/batches.js';
 import { startProxy } from '../../test/support/fault-proxy.js';
 import type { Options } from '../options.js';
 import { bundle, FASTEST_ENGINE, installPeers } from '../setup.js';
+import type { ContendersTask } from './contenders-program.js';
 import type { HeapTask } from './lock-heap-program.js';
 import type { UseTask } from './lock-use-program.js';
-import type { BesideLockClient, Contention, FreeLock, HeapGrowth } from './report.js';
+import type { LockerSettings } from './lockers.js';
+import type { BesideLockClient, Contenders, Contention, FreeLock, HeapGrowth } from './report.js';
 import type { RivalTask } from './rival-program.js';
 
-const FULL = { warmUps: 200, rounds: 200, contentionMs: 30_000, few: 10_000, many: 100_000 };
-const QUICK = { warmUps: 25, rounds: 25, contentionMs: 10_000, few: 200, many: 2_000 };
+const FULL = { warmUps: 200, rounds: 200, contentionMs: 30_000, races: 5, few: 10_000, many: 100_000 };
+const QUICK = { warmUps: 25, rounds: 25, contentionMs: 10_000, races: 1, few: 200, many: 2_000 };
 type Sizes = typeof FULL;
 
 const DELAY_MS = 5;
@@ -38,15 +41,16 @@ export async function locks(options: Options): Promise<BesideLockClient> {
     onProgress: console.log,
   });
   const client = engineClient(endpoint);
-  const heapGrowth = (name: string, areHeld: boolean) =>
-    run<HeapGrowth>('locks/lock-heap-program', endpoint, { tableName, name, areHeld, ...keys });
+  const heapGrowth = (name: string, areHeld: boolean, overHttp = false) =>
+    run<HeapGrowth>('locks/lock-heap-program', endpoint, { tableName, name, areHeld, overHttp, ...keys });
   try {
     await createTable({ client, tableName, stream: false });
     const compared = await compare(endpoint, sizes);
     const released = await heapGrowth('free', false);
+    const server = await heapGrowth('free', false, true);
     await holdKeys(client, 'held', keys.many);
     const held = await heapGrowth('held', true);
-    return { delayMs: DELAY_MS, ...compared, keys, heap: { released, held } };
+    return { delayMs: DELAY_MS, ...compared, keys, heap: { released, held, server } };
   } finally {
     client.destroy();
     await stop();
@@ -55,8 +59,8 @@ export async function locks(options: Options): Promise<BesideLockClient> {
 
 async function compare(
   target: string,
-  { warmUps, rounds, contentionMs: durationMs }: Sizes,
-): Promise<FreeLock & { contention: Contention }> {
+  { warmUps, rounds, races, contentionMs: durationMs }: Sizes,
+): Promise<FreeLock & { contention: Contention; contenders: Contenders }> {
   const peers = await installPeers(console.log);
   const { endpoint, on, stop } = await startProxy({ target });
   on(() => ({ kind: 'delay', beforeMs: DELAY_MS }));
@@ -65,9 +69,21 @@ async function compare(
     const free = await run<FreeLock>('locks/lock-use-program', endpoint, { ...settings, warmUps, rounds });
     const tenure = await contend({ ...settings, durationMs, system: 'tenure' });
     const peer = await contend({ ...settings, durationMs, system: 'peer' });
-    return { ...free, contention: { durationMs, acquisitions: { tenure, peer } } };
+    const contenders = await raceAgent(settings, races);
+    return { ...free, contenders, contention: { durationMs, acquisitions: { tenure, peer } } };
   } finally {
     await stop();
+  }
+}
+
+async function raceAgent(settings: LockerSettings, races: number): Promise<Contenders> {
+  const client = engineClient(settings.endpoint);
+  const agent = await startAgent({ tableName, client, locks: ['orders'], port: 0, token: false });
+  try {
+    return await run('locks/contenders-program', settings.endpoint, { ...settings, races, agentUrl: agent.url });
+  } finally {
+    await agent.close();
+    client.destroy();
   }
 }
 
@@ -103,8 +119,12 @@ async function holdKeys(client: DynamoDBClient, name: string, count: number): Pr
 }
 
 /** Runs a program in a process of its own, and returns the JSON that it prints. */
-async function run<Result>(program: string, endpoint: string, task: UseTask | HeapTask): Promise<Result> {
-  const { stdout } = await start(await bundle(program), endpoint, task);
+async function run<Result>(
+  program: string,
+  endpoint: string,
+  task: UseTask | HeapTask | ContendersTask,
+): Promise<Result> {
+  const { stdout } = await start(await bundle(program, { splitting: true }), endpoint, task);
   return JSON.parse(stdout) as Result;
 }
 

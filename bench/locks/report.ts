@@ -26,6 +26,14 @@ export interface Contention {
   readonly acquisitions: Record<LockSystem, readonly number[]>;
 }
 
+/** The time until five contenders have each used one key `uses` times. */
+export interface Contenders {
+  readonly uses: number;
+  readonly workMs: number;
+  readonly libraryMs: number;
+  readonly httpMs: number;
+}
+
 /** The heap after a garbage collection, at two numbers of keys. */
 export interface HeapGrowth {
   readonly fewMb: number;
@@ -37,8 +45,10 @@ export interface BesideLockClient extends FreeLock {
   readonly delayMs: number;
   /** Earlier results lack it. */
   readonly contention?: Contention;
+  /** Earlier results lack it, and the server's heap. */
+  readonly contenders?: Contenders;
   readonly keys: { readonly few: number; readonly many: number };
-  readonly heap: { readonly released: HeapGrowth; readonly held: HeapGrowth };
+  readonly heap: { readonly released: HeapGrowth; readonly held: HeapGrowth; readonly server?: HeapGrowth };
 }
 
 function pacedRow({ peer, tenure }: Record<LockSystem, Spread>): string[] {
@@ -54,7 +64,12 @@ function contentionRow({ durationMs, acquisitions: { peer, tenure } }: Contentio
   return [what, cell(peer), cell(tenure), (perSecond(tenure) / perSecond(peer)).toFixed(2)];
 }
 
-export function locksTable({ delayMs, uses, paced, contention, keys, heap }: BesideLockClient): Section {
+function contendersRow({ uses, workMs, libraryMs, httpMs }: Contenders): string[] {
+  const what = `five contenders each hold one key ${uses} times for ${workMs} ms: over HTTP / with the library, ms, p50`;
+  return [what, '', `${whole(httpMs)} / ${whole(libraryMs)}`, (httpMs / libraryMs).toFixed(2)];
+}
+
+export function locksTable({ delayMs, uses, paced, contention, contenders, keys, heap }: BesideLockClient): Section {
   const requests = (what: string, age: KeyAge, count: Exclude<keyof Use, 'medianMs'>) => [
     what,
     whole(uses[age].peer[count]),
@@ -83,6 +98,8 @@ export function locksTable({ delayMs, uses, paced, contention, keys, heap }: Bes
     ...(contention ? [contentionRow(contention)] : []),
     growth(`heap after ${whole(keys.many)} / ${whole(keys.few)} keys were locked and released, MB`, heap.released),
     growth('the same, for keys that another process holds', heap.held),
+    ...(heap.server ? [growth('the same, in the lease API, for keys that were locked and released', heap.server)] : []),
+    ...(contenders ? [contendersRow(contenders)] : []),
   ];
   return ['A mutex beside dynamodb-lock-client', table(['', 'dynamodb-lock-client 0.7.3', 'Tenure', 'ratio'], rows)];
 }

@@ -145,7 +145,7 @@ const RULES: Readonly<Record<string, readonly Rule[]>> = {
     },
     {
       ignored: [ENVIRONMENT.elections],
-      when: ({ args }) => args.length === 0,
+      when: ({ args, has }) => args.length === 0 && !has('--lock'),
       reason: 'on this command: the agent would serve every election. Name the elections as arguments, or unset it',
       refuse: true,
     },

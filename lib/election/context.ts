@@ -55,8 +55,6 @@ type AcceptedStore = Omit<LeaseStore, 'bury' | 'withdraw'> & Partial<Pick<LeaseS
 export type AcceptedEffects = Omit<GivenEffects, 'store' | 'chance'> & {
   readonly store?: AcceptedStore | undefined;
   readonly chance?: Random | GivenEffects['chance'];
-  /** @internal For an election that is a lock: a new record's first term is above this. */
-  readonly termFloor?: (() => number) | undefined;
 };
 
 /** One election of one candidate. */
@@ -92,7 +90,7 @@ export interface Context
 }
 
 /** @throws TenureError `BadOption` or `RecordTooLarge` */
-export function contextOf(options: ElectionOptions, effects: AcceptedEffects): Context {
+export function contextOf(options: ElectionOptions, effects: AcceptedEffects & Pick<Context, 'termFloor'>): Context {
   const resolved = resolveOptions(options);
   const { name, client, sharedConnections, noticeQueueUrl, timings, tableName, succession } = resolved;
   const { requestTimeoutMs, leaseMs } = timings;

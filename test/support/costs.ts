@@ -306,3 +306,12 @@ export function appTable(): string {
     rows.map(([label, month]) => [label, hourly(month), month]),
   );
 }
+
+/** The table's requests for one use of a free lock over HTTP: acquire, one heartbeat, and resign. */
+export const HTTP_LOCK = { writes: 5, reads: 2 };
+/** Per million uses. The function is assumed to take 30 ms for each of the three calls. A waiter reads every 187.5 ms. */
+export const HTTP_LOCK_PRICES = {
+  agent: 1e6 * priceOf(HTTP_LOCK),
+  function: 1e6 * (priceOf(HTTP_LOCK) + 3 * invocation(0.03, 256)),
+  waitingSecond: 1e6 * (compute(1, 256) + PRICES.read / 0.1875),
+};

@@ -137,7 +137,7 @@ class Session {
     this.#drainMs = request.drainMs ?? DEFAULT_DRAIN_MS;
     this.#hasTransactions = !multiRegion;
     const { tableName, client, drift } = table;
-    const { termFloor } = table.election(election);
+    const effects = { clock: table.clock, termFloor: table.election(election).termFloor };
     this.#election = new Election(
       {
         ...options,
@@ -150,7 +150,7 @@ class Session {
         multiRegion,
         healthCheck: healthUrl === undefined ? undefined : (signal) => isHealthy(healthUrl, signal),
       },
-      { termFloor },
+      effects,
     );
     this.#election.on('error', report);
     this.#election.on('state', () => this.#notify());

@@ -1,4 +1,6 @@
 /** The `LeaseApi` construct: its IAM-protected function URL, its permissions and its validation. */
+
+import { Annotations, Match } from 'aws-cdk-lib/assertions';
 import { Role, ServicePrincipal } from 'aws-cdk-lib/aws-iam';
 import { Key } from 'aws-cdk-lib/aws-kms';
 import { expect, test } from 'vitest';
@@ -34,6 +36,33 @@ test('the function may only read and update its elections, and write its log', (
   });
 });
 
+const ORDERS =
+  'Leases/Table.Arn if {"ForAllValues:StringLike":{"dynamodb:LeadingKeys":["election#lock#orders#*","election#mutex.orders"]}}';
+const DIRECT = 'lambda:InvokeFunction on Api/LeaseApi/Function.Arn';
+
+test.each([true, false])(
+  'with only locks and functionUrl: %s, one grant gives the API and the fence',
+  (functionUrl) => {
+    const { stack, api } = made({ elections: undefined, locks: ['orders'], functionUrl });
+    const role = (id: string) => new Role(stack, id, { assumedBy: new ServicePrincipal('ec2.amazonaws.com') });
+    const worker = role('Worker');
+    api.grantLock(worker, 'orders');
+    api.grantDirectInvoke(role('Private'));
+    expect(() => api.grantLock(worker, 'payroll')).toThrow(/must be in `locks`.*but is "payroll"/);
+    if (!functionUrl) expect(() => api.url).toThrow('`functionUrl` is false');
+    const template = new Synthesised(stack);
+    const viaUrl = ['InvokeFunctionUrl', 'InvokedViaFunctionUrl'].map((text) => expect.stringContaining(text));
+    expect(template.permissions()).toEqual({
+      'Api/LeaseApi/Role': [LOGS, `dynamodb:GetItem, dynamodb:UpdateItem on ${ORDERS}`],
+      Worker: [...(functionUrl ? viaUrl : [DIRECT]), `dynamodb:ConditionCheckItem on ${ORDERS}`],
+      Private: [DIRECT],
+    });
+    expect(Object.keys(template.of('AWS::Lambda::Url'))).toHaveLength(functionUrl ? 1 : 0);
+    expect(template.environment('Api/LeaseApi/Function')).toMatchObject({ TENURE_LOCKS: 'orders' });
+    Annotations.fromStack(stack).hasWarning('*', Match.stringLikeRegexp('locks-never-expire'));
+  },
+);
+
 test('the URL requires IAM, and the function has no resource policy', () => {
   const template = new Synthesised(made().stack);
   expect(template.only('AWS::Lambda::Url')).toMatchObject({ AuthType: 'AWS_IAM', InvokeMode: 'BUFFERED' });
@@ -68,6 +97,7 @@ test('cdk-nag finds nothing, with or without a customer managed key', () => {
 test.each<[string, Partial<LeaseApiProps>, RegExp]>([
   ['no elections', { elections: [] }, /`elections` must be the names of one or more elections, but is \[\]/],
   ['a wildcard', { elections: ['*'] }, /the name of an election must be a literal of 1 to 64 letters.*but is "\*"/],
+  ['a wildcard lock', { locks: ['*'] }, /the name of a lock must be .*but is "\*"/],
   ['a comma', { elections: ['a,b'] }, /the name of an election must be .*but is "a,b"/],
   ['a duplicate election', { elections: ['a', 'a'] }, /`elections` must not contain duplicates, but has "a" twice/],
   ['an excessive drift', { drift: 2 }, /`drift` must be a number from 0.0001 to 0.25.*but is 2/],

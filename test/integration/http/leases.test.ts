@@ -32,6 +32,7 @@ describe.concurrent.each(Object.keys(HOSTS) as (keyof typeof HOSTS)[])('on the %
       beat: 0,
       leaseMs: TIMINGS.leaseMs,
       renewMs: TIMINGS.renewMs,
+      fence: { ConditionCheck: expect.objectContaining({ TableName: scene.table.tableName }) },
     });
     expect((await scene.item('fence'))?.term).toEqual({ N: '1' }); // raised before the response
     const beaten = await a.send('heartbeat');

@@ -1,7 +1,17 @@
 /** The amounts in the docs match the cost model. */
 import { expect, test } from 'vitest';
 import { page } from '../../support/cost-page.js';
-import { appTable, DEMO_STACK, defaultsTable, dollars, FROM_TABLE, hourly, TABLES } from '../../support/costs.js';
+import {
+  appTable,
+  DEMO_STACK,
+  defaultsTable,
+  dollars,
+  FROM_TABLE,
+  HTTP_LOCK,
+  HTTP_LOCK_PRICES,
+  hourly,
+  TABLES,
+} from '../../support/costs.js';
 import { read } from '../../support/markdown.js';
 
 test.each(Object.entries(TABLES))('the table `%s`', (_, table) => {
@@ -37,4 +47,11 @@ test('the prices of the demo app', () => {
   expect(read('README.md')).toContain(`about ${dollars(hourly(DEMO_STACK))} an hour`);
   expect(page).toContain(`\`fromTable\` adds about ${dollars(FROM_TABLE)}`);
   expect(read('docs/elections/app.md')).toContain(appTable());
+});
+
+test('the prices of a million locks over HTTP', () => {
+  const units = `${HTTP_LOCK.writes} | ${HTTP_LOCK.reads}`;
+  expect(page).toContain(`through the agent | ${units} | ${dollars(HTTP_LOCK_PRICES.agent)} |`);
+  expect(page).toContain(`with its three invocations | ${units} | ${dollars(HTTP_LOCK_PRICES.function)} |`);
+  expect(page).toContain(`each second of waiting adds ${dollars(HTTP_LOCK_PRICES.waitingSecond)}`);
 });

@@ -102,6 +102,7 @@ test.each([
   'agent --token-file t',
   'TENURE_AGENT_TOKEN_FILE= agent --no-token',
   'TENURE_ELECTIONS=billing agent billing',
+  'TENURE_ELECTIONS=billing agent --lock orders',
   'TENURE_TABLE=prod serve',
   'TENURE_TABLE=prod simulate --no-color',
   'TENURE_LEASE_MS=5000 run e --lease 5s -- x',

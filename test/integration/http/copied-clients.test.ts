@@ -1,0 +1,40 @@
+/** Users copy the clients, so those of release 0.7 must understand today's responses. */
+import { execFileSync } from 'node:child_process';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect } from 'vitest';
+import { fullCommit, ROOT } from '../../compat/builds.js';
+import { ignoreStalls } from '../../support/ignore-stalls.js';
+import { test } from '../../support/scene.js';
+import { folder, run } from './client-processes.js';
+import { agentHost } from './hosts.js';
+
+ignoreStalls();
+
+const python = (lead: string): string => `
+import os, sys, threading
+sys.path.insert(0, os.environ["COPIES"])
+from tenure import Candidate, Lease
+url, name, stop = os.environ["URL"], os.environ["NAME"], threading.Event()
+def work(term):
+    print("working in term", term.number, flush=True)
+    stop.set()
+${lead}
+`;
+
+test.concurrent.for([
+  ['lease.sh', 'sh', `sh "$COPIES/lease.sh" "$URL" "$NAME" a sh -c 'echo working in term $TENURE_TERM'`],
+  ['Lease', 'python3', python('with Lease(url, name, "a").acquire(stop) as term: work(term)')],
+  ['Candidate', 'python3', python('Candidate(name, port=int(url.split(":")[2])).run(work, stop)')],
+] as const)('%s leads and resigns', async ([, command, script], { scene }) => {
+  const copies = folder(scene);
+  for (const name of ['lease.sh', 'tenure.py']) {
+    const source = `${fullCommit('0760fe4c')}:examples/http/${name}`;
+    writeFileSync(join(copies, name), execFileSync('git', ['show', source], { cwd: ROOT }));
+  }
+  const { url } = await agentHost(scene);
+  const client = run(scene, command, ['-c', script], { COPIES: copies, URL: url, NAME: scene.name });
+  expect(await client.ended, client.output).toBe(0);
+  expect(client.output).toContain('working in term 1\n');
+  expect((await scene.item())?.reason).toEqual({ S: 'resigned' });
+});
