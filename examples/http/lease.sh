@@ -6,6 +6,7 @@
 # It waits for the lease, runs the command with TENURE_TERM (the fencing token) and TENURE_ATTEMPT in its environment, sends
 # the heartbeats, and resigns when the command has ended. When the lease is about to expire, or is lost, the command gets
 # TERM, and KILL at the end of the lease. After TERM or a hand-over, heartbeats continue for up to 25 s while the command finishes.
+# TENURE_FENCE is an item for TransactWriteItems, as JSON. Transient errors are reported, and retried with a backoff.
 # If this script is killed (kill -9), its command keeps running, so a fence must stop its writes.
 #
 # LEASE_MS (default 10000). TENURE_TOKEN: the agent's token; of an agent on this machine it is read from the agent's own file, or
@@ -33,8 +34,11 @@ signing=
 [ "${SIGN:-}" != aws ] || signing=$(aws_signing) || exit 64
 lease_ms=${LEASE_MS:-10000}
 renew_ms=$((lease_ms * 3 / 10)) step_down_ms=$((lease_ms / 10)) drain_ms=25000
-# A slow reply still counts. Two requests end before the command must stop.
-timeout_s=$(awk "BEGIN { print $renew_ms * 0.0009 }")
+timeout_ms=$((renew_ms * 9 / 10)) # a slow reply still counts
+resign_ms=3000                    # for how long a failed release is repeated
+refusals=6                        # how often a 403 is retried if the keys have worked before
+failures=0
+seconds() { printf '%d.%03d' $(($1 / 1000)) $(($1 % 1000)); }
 # For each request, because the agent creates its token when it first starts.
 read_token() {
   token=${TENURE_TOKEN:-}
@@ -55,80 +59,134 @@ elapsed() {
   by_mono=$((mono - stamp_mono)) by_wall=$((wall - stamp_wall))
   [ "$by_mono" -ge "$by_wall" ] && age=$by_mono || age=$by_wall
 }
-# POST WHAT BODY TIMEOUT: the status in $status (000 without an answer), the answer in $answer.
+# POST WHAT BODY TIMEOUT_MS: the status in $status (000 without a whole answer of the API), the answer in $answer.
 post() {
   read_token
   # CURL_OPTIONS is split into words on purpose.
   # shellcheck disable=SC2086
-  answer=$(printf '%s' "$2" | curl -sS --max-time "$3" -w '\n%{http_code}' -X POST -H 'content-type: application/json' \
+  answer=$(printf '%s' "$2" | curl -sS --max-time "$(seconds "$3")" -w '\n%{http_code}' -X POST -H 'content-type: application/json' \
     -H @/dev/fd/3 --config /dev/fd/4 ${CURL_OPTIONS:-} --data-binary @- "$base/$1" 2>/dev/null 3<<HEADER 4<<SIGNING
 ${token:+authorization: Bearer $token}
 HEADER
 $signing
 SIGNING
-  )
+  ) || answer="curl ended with exit code $?
+000"
   status=${answer##*
 }
-  [ -n "$status" ] || status=000
+  case $status:$answer in 200:*'"term":'[0-9]*'}'*) ;; 200:*) status=000 ;; esac
   [ "$status" = 401 ] || return 0
   refused=$token
   read_token
   [ "$token" = "$refused" ] || post "$@" # the agent has started just now
 }
 number() { printf '%s' "$answer" | sed -n 's/.*"'"$1"'":\([0-9]*\).*/\1/p'; }
-code() { printf '%s' "$answer" | sed -n 's/.*"code":"\([A-Za-z]*\)".*/\1/p'; }
+# The leader's value may have fields of the same names. It comes after the code, and before the version.
+code() { printf '%s' "${answer#*\"code\":\"}" | sed -n '1s/^\([A-Za-z]*\)".*/\1/p'; }
+version() { printf '%s' "$answer" | sed -n 's/.*"version":"\([0-9a-z.]*\)".*/\1/p'; }
+# An election's fence has no braces in its strings, so counting them finds its end.
+fence() {
+  printf '%s' "$answer" | awk 'sub(/.*"fence":[{]/, "{") {
+    for (at = 1; at <= length($0); at++) {
+      depth += (substr($0, at, 1) == "{") - (substr($0, at, 1) == "}")
+      if (depth == 0) { print substr($0, 1, at); exit }
+    }
+  }'
+}
+is_transient() { case $status in 000 | 408 | 409 | 429 | 5??) ;; *) return 1 ;; esac; }
+# FAILED WHAT LONGEST_MS: reports the last request, and sets $delay_ms, which doubles with each failure and has jitter.
+failed() {
+  printf 'lease.sh: %s failed (status %s): %.300s\n' "$1" "$status" "$(printf '%s' "${answer%???}" | tr -d '[:cntrl:]')" >&2
+  delay_ms=$((250 << (failures < 4 ? failures : 4)))
+  delay_ms=$(((delay_ms < $2 ? delay_ms : $2) * (768 + $(od -An -N1 -tu1 /dev/urandom)) / 1024))
+  failures=$((failures + 1))
+}
+pause() { sleep "$(seconds "$delay_ms")"; }
 new_attempt() { attempt=$(od -An -N12 -tx1 /dev/urandom | tr -d ' \n'); }
 mine() { printf '{"id":"%s","term":%s,"attempt":"%s","beat":%s}' "$id" "$term" "$attempt" "$beat"; }
 
-# Sends one heartbeat. The lease counts from before the request, and only if the response is 200.
+# HEARTBEAT TIMEOUT_MS: sends one. The lease counts from before the request, and only if the response is 200.
 heartbeat() {
   clocks
   sent_mono=$mono sent_wall=$wall beat=$((beat + 1))
-  post heartbeat "$(mine)" "$timeout_s"
-  case $status in
-    200)
-      stamp_mono=$sent_mono stamp_wall=$sent_wall hold_ms=$(number holdMs)
+  post heartbeat "$(mine)" "$1"
+  case $status:$(code) in
+    200:*)
+      stamp_mono=$sent_mono stamp_wall=$sent_wall hold_ms=$(number holdMs) failures=0
       # An operator has challenged the leader, perhaps naming a successor.
       case $answer in *'"yields":true'*) why=${why:-yielded} heir=$(printf '%s' "$answer" | sed -n 's/.*"to":"\([A-Za-z0-9._-]*\)".*/\1/p') ;; esac
       ;;
-    409) [ "$(code)" = LeadershipLost ] && why=superseded ;;
+    409:LeadershipLost) why=superseded ;;
+    *) failed heartbeat $((renew_ms / 3)); return 1 ;;
   esac
 }
 
 resign() {
-  for _ in 1 2 3; do
+  clocks
+  last_mono=$((mono + resign_ms)) failures=0
+  while :; do
     beat=$((beat + 1))
     body=$(mine)
     [ -z "$heir" ] || body="${body%?},\"to\":\"$heir\"}"
-    post resign "$body" "$timeout_s"
+    post resign "$body" "$timeout_ms"
     [ "$status" = 200 ] && return
+    failed resign 1000
+    clocks
+    is_transient && { [ $failures -lt 3 ] || [ "$mono" -lt $last_mono ]; } || return
+    pause
   done
 }
 
-new_attempt
-while :; do
-  post acquire "{\"id\":\"$id\",\"attempt\":\"$attempt\",\"leaseMs\":$lease_ms,\"renewMs\":$renew_ms,\"waitMs\":20000}" 30
-  case $status in
-    200) break ;;
-    409) [ "$(code)" = Held ] || new_attempt ;;
-    000 | 5??) sleep 0.5 ;; # the outcome is unknown: retry with the same attempt
-    *) printf 'lease.sh: %s\n' "$answer" >&2; exit 70 ;;
-  esac
-done
-term=$(number term) beat=$(number beat) hold_ms=0 why= heir=
+# The server watches a leader only during one request. A longer lease is timed here, from after the first answer with its
+# version to before the next request, less the clock's resolution.
+seen() {
+  [ -n "$seen_version" ] || return 0
+  clocks
+  printf ',"seen":{"version":"%s","unchangedMs":%s}' "$seen_version" $((mono > seen_mono ? mono - seen_mono - 10 : 0))
+}
 
-# Elected. The lease starts with the first acknowledged heartbeat.
-tries=0
-while [ "$hold_ms" = 0 ] && [ -z "$why" ] && [ $tries -lt 5 ]; do
-  heartbeat
-  tries=$((tries + 1))
+acquire() {
+  new_attempt
+  seen_version=
+  while :; do
+    post acquire "{\"id\":\"$id\",\"attempt\":\"$attempt\",\"leaseMs\":$lease_ms,\"renewMs\":$renew_ms,\"waitMs\":20000$(seen)}" 30000
+    case $status:$(code) in
+      200:*) break ;;
+      409:Held)
+        clocks
+        failures=0
+        [ "$(version)" = "$seen_version" ] || seen_version=$(version) seen_mono=$mono
+        ;;
+      409:AttemptUsed | 409:LeadershipLost) new_attempt ;;
+      *)
+        if is_transient || { [ "$status" = 403 ] && [ -n "$seen_version" ] && [ $failures -lt $refusals ]; }; then
+          failed acquire 4000 # the outcome is unknown, so the attempt stays the same
+          pause
+        else
+          printf 'lease.sh: %s\n' "$answer" >&2
+          exit 70
+        fi
+        ;;
+    esac
+  done
+  term=$(number term) beat=$(number beat) fence=$(fence) hold_ms=0 why= heir= failures=0
+}
+
+# The lease starts with the first acknowledged heartbeat. If failures delay that until the term is over, it waits again.
+while :; do
+  acquire
+  until heartbeat "$timeout_ms"; do
+    is_transient || [ $failures -lt $refusals ] || break
+    pause
+  done
+  [ "$why" = superseded ] && [ $failures -gt 0 ] || break
 done
 [ "$hold_ms" != 0 ] && [ -z "$why" ] || { echo "lease.sh: term $term had no lease (${why:-no answer})" >&2; resign; exit 75; }
 
 echo "lease.sh: $id leads term $term" >&2
 # Before the command starts, or a signal in between would leave it running without a lease.
 trap 'why=${why:-stopped}' TERM INT
-TENURE_TERM=$term TENURE_ATTEMPT=$attempt "$@" &
+TENURE_TERM=$term TENURE_ATTEMPT=$attempt TENURE_FENCE=$fence "$@" &
 command=$!
 next_mono=$((stamp_mono + renew_ms))
 asked=
@@ -145,9 +203,12 @@ while kill -0 "$command" 2>/dev/null; do
     stopped | yielded) [ $((mono - ${asked:-$mono})) -lt $drain_ms ] && renews=yes || renews= ;;
     *) renews= ;;
   esac
-  if [ -n "$renews" ] && [ "$mono" -ge "$next_mono" ]; then
-    next_mono=$((mono + renew_ms))
-    heartbeat
+  # A request must end before the command's next signal is due.
+  [ -n "$asked" ] && left_ms=$((hold_ms - age)) || left_ms=$((hold_ms - step_down_ms - age))
+  if [ -n "$renews" ] && [ "$mono" -ge "$next_mono" ] && [ $left_ms -gt 0 ]; then
+    heartbeat $((left_ms < timeout_ms ? left_ms : timeout_ms)) && delay_ms=$renew_ms
+    next_mono=$((sent_mono + delay_ms))
+    continue
   fi
   sleep 0.1
 done

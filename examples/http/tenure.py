@@ -1,27 +1,41 @@
-"""A client of Tenure's agent and lease API. Copy this file: it needs only Python 3.8 and its standard library.
+"""A client of Tenure's agent and lease API. Copy this file, or install its folder with pip.
 
+It needs only Python 3.8 and its standard library. Calls to Lambda also need botocore.
+
+- `Lock`: a mutex for each key, shared with the library's `Mutex`.
 - `Candidate`: the agent campaigns for this process. This is the simplest way to lead.
 - `Lease`: this process is the candidate and keeps the clocks, so it also works with the lease API on Lambda.
 - `Pool`: submits and runs a pool's tasks through the agent.
 """
 
+from __future__ import annotations
+
+import base64
+import functools
 import http.client
 import json
 import logging
+import math
 import os
+import random
 import re
 import secrets
+import socket
 import threading
 import time
 import urllib.error
 import urllib.parse
 import urllib.request
+from typing import Any, Callable
 
 log = logging.getLogger("tenure")
 
 WAIT_MS = 20_000  # how long one request may wait for a lease, a task or a result
 HOLD_OFF_S = 5  # after a term of a Candidate, the other candidates go first
 DRAIN_MS = 25_000  # fits the 30 s that ECS and Kubernetes allow for a shutdown
+GRACE_S = 5  # how long after a timeout a reply may still come, as from a cold start
+RESIGN_MS = 3_000  # for how long a failed release is repeated
+REFUSALS = 6  # how often a 403 is retried if the credentials have worked before, so that they can be renewed
 
 
 class Problem(Exception):
@@ -33,6 +47,48 @@ class Problem(Exception):
         self.status = status
         self.code = body.get("code", "")
         self.body = body
+
+
+def _is_transient(error: Exception) -> bool:
+    return not isinstance(error, Problem) or error.status in (408, 429) or error.status >= 500
+
+
+class _Backoff:
+    """Logs consecutive failures, and spaces the retries exponentially, with jitter."""
+
+    def __init__(self, what: str, longest_s: float = 4) -> None:
+        self.failures = 0
+        self._what = what
+        self._longest_s = longest_s
+
+    def failed(self, error: Exception) -> None:
+        self.failures += 1
+        status = f"status {error.status}" if isinstance(error, Problem) else "no answer"
+        log.warning("%s failed (%s): %s", self._what, status, error)
+
+    def delay_s(self) -> float:
+        jitter = random.SystemRandom().uniform(0.75, 1)  # leaves the program's seeded generator alone
+        return min(self._longest_s, 0.25 * 2.0 ** min(self.failures - 1, 8)) * jitter
+
+
+class _Watch:
+    """Times an unchanged version across requests, because the server watches only during one.
+
+    It counts by the monotonic clock alone, from after the first answer with that version to before the next request.
+    """
+
+    def __init__(self) -> None:
+        self._first: tuple[str, float] | None = None
+
+    def saw(self, version: str) -> None:
+        if self._first is None or self._first[0] != version:
+            self._first = (version, time.monotonic())
+
+    def fields(self) -> dict[str, Any]:
+        if self._first is None:
+            return {}
+        version, at = self._first
+        return {"seen": {"version": version, "unchangedMs": int((time.monotonic() - at) * 1000)}}
 
 
 class Stamp:
@@ -59,6 +115,7 @@ class Lease:
             while term.held():
                 charge_next_customer(token=term.number)   # to a system that refuses lower tokens
 
+    url: that of the agent or the function URL, or the ARN of the API's function for a plain Invoke.
     token: the agent's. Default: of an agent on this machine, what is in its own file.
     sign(method, url, headers, body) -> headers: for a function URL, which wants requests signed. See `aws_signer`.
     """
@@ -74,37 +131,82 @@ class Lease:
 
     def acquire(self, stop=None):
         """Waits until it leads, and returns the `Term`; or None once `stop` (a threading.Event) is set."""
-        stop = stop or threading.Event()
-        attempt, seen, seen_at = secrets.token_urlsafe(12), None, 0.0
-        while not stop.is_set():
-            wish = {"id": self.candidate, "attempt": attempt, "leaseMs": self.lease_ms, "renewMs": self.renew_ms, "waitMs": WAIT_MS}
-            if seen is not None:
-                # The server watches for as long as a request may wait. Longer leases are watched here, by the
-                # monotonic clock alone: from after the first answer that showed this version, to before this request.
-                wish["seen"] = {"version": seen, "unchangedMs": int((time.monotonic() - seen_at) * 1000)}
-            try:
-                won = self.post("acquire", wish, timeout_s=WAIT_MS / 1000 + 10)
-                term = Term(self, won["term"], attempt, won["beat"])
-                if term.begin():
-                    return term
-                attempt = secrets.token_urlsafe(12)
-            except Problem as problem:
-                if problem.code == "Held":
-                    version = problem.body["office"]["version"]
-                    if version != seen:
-                        seen, seen_at = version, time.monotonic()
-                elif problem.code in ("AttemptUsed", "LeadershipLost"):
-                    attempt = secrets.token_urlsafe(12)
-                elif problem.status < 500:
-                    raise
-                else:
-                    stop.wait(0.5)  # the outcome is unknown: retry with the same attempt
-            except OSError:
-                stop.wait(0.5)
-        return None
+        return _Acquisition(self, stop or threading.Event(), _Watch()).win()
 
     def post(self, what, body, timeout_s):
+        if self.url.startswith("arn:"):
+            function, _, path = self.url.partition("/")
+            return _invoke(function, f"/{path}/{what}", body, timeout_s)
         return ask(f"{self.url}/{what}", body, timeout_s, self.token, self.sign)
+
+    def _term(self, won: dict[str, Any], attempt: str) -> Term:
+        return Term(self, won["term"], attempt, won["beat"], won.get("fence"))
+
+    def _retries(self, error: Exception) -> bool:
+        return _is_transient(error)
+
+
+class _Acquisition:
+    """One wait for a term or a lock."""
+
+    def __init__(self, lease: Lease, stop: threading.Event, watch: _Watch, timeout_s: float = math.inf) -> None:
+        self.office: dict[str, Any] = {}  # who held it at the last answer
+        self.failure: Exception | None = None  # of the last request
+        self._lease = lease
+        self._stop = stop
+        self._watch = watch
+        self._deadline = time.monotonic() + timeout_s
+        self._attempt = secrets.token_urlsafe(12)
+
+    def win(self) -> Term | None:
+        backoff = _Backoff(f"{self._lease.url}/acquire")
+        while not self._stop.is_set():
+            try:
+                term = self._try()
+                if term is not None:
+                    return term
+                self.failure, backoff.failures = None, 0
+            except (Problem, OSError) as error:
+                lapsed = self.office and isinstance(error, Problem) and error.status == 403
+                if not self._lease._retries(error) and not (lapsed and backoff.failures < REFUSALS):
+                    raise
+                self.failure = error  # the outcome is unknown, so the attempt stays the same
+                backoff.failed(error)
+                self._stop.wait(min(backoff.delay_s(), self._left_s()))
+            if self._left_s() == 0:
+                break
+        return None
+
+    def _try(self) -> Term | None:
+        lease = self._lease
+        # With a timeout, the first request does not wait, so that the watch starts at once.
+        waits = self.office or self._deadline == math.inf
+        wait_ms = math.ceil(min(WAIT_MS, self._left_s() * 1000)) if waits else 0
+        wish = {
+            "id": lease.candidate,
+            "attempt": self._attempt,
+            "leaseMs": lease.lease_ms,
+            "renewMs": lease.renew_ms,
+            "waitMs": wait_ms,
+            **self._watch.fields(),
+        }
+        try:
+            won = lease.post("acquire", wish, timeout_s=min(wait_ms / 1000 + 10, self._left_s() + GRACE_S))
+            term = lease._term(_having("term", won), self._attempt)
+            if term.begin(self._left_s() + GRACE_S):
+                return term
+        except Problem as problem:
+            if problem.code == "Held":
+                self.office = problem.body["office"]
+                self._watch.saw(self.office["version"])
+                return None
+            if problem.code not in ("AttemptUsed", "LeadershipLost"):
+                raise
+        self._attempt = secrets.token_urlsafe(12)
+        return None
+
+    def _left_s(self) -> float:
+        return max(0.0, self._deadline - time.monotonic())
 
 
 def ask(url, body=None, timeout_s=30, token=None, sign=None):
@@ -131,18 +233,88 @@ def _send(url, body, timeout_s, token, sign):
     if sign:
         headers = sign(method, url, headers, data)
     request = urllib.request.Request(url, data=data, headers=headers, method=method)
-    opener = urllib.request.build_opener(urllib.request.ProxyHandler({} if _is_local(url) else None))
+    opener = urllib.request.build_opener(urllib.request.ProxyHandler({} if _is_local(url) else None), _https())
     try:
-        with opener.open(request, timeout=timeout_s) as answer:
-            return json.loads(answer.read())
-    except urllib.error.HTTPError as error:
         try:
-            problem = json.loads(error.read())
-        except ValueError:
-            problem = {}
-        raise Problem(error.code, problem) from None
+            with opener.open(request, timeout=timeout_s) as answer:
+                status, text = answer.status, answer.read()
+        except urllib.error.HTTPError as error:
+            status, text = error.code, error.read()
     except http.client.HTTPException as error:
         raise OSError(f"the answer was cut off: {error!r}") from error
+    return _parse(status, text)
+
+
+@functools.lru_cache(maxsize=None)
+def _https() -> urllib.request.HTTPSHandler:
+    """Shared, because since Python 3.12 each new handler loads all root certificates."""
+    return urllib.request.HTTPSHandler()
+
+
+def _parse(status: int, text: str | bytes) -> Any:
+    try:
+        body = json.loads(text)
+    except ValueError:
+        body = None
+    if status >= 300:
+        raise Problem(status, body if isinstance(body, dict) else {})
+    if body is None:
+        raise OSError(f"the answer is not JSON: {text[:80]!r}")
+    return body
+
+
+def _having(field: str, answer: Any) -> dict[str, Any]:
+    if isinstance(answer, dict) and field in answer:
+        return answer
+    raise OSError(f"the answer is not the lease API's: it has no `{field}`")
+
+
+def _invoke(function: str, path: str, body: dict[str, Any], timeout_s: float) -> Any:
+    """Like `ask`, but by a plain Invoke of the API's function."""
+    from botocore.exceptions import BotoCoreError, ClientError, NoCredentialsError, ParamValidationError
+
+    event = {
+        "version": "2.0",
+        "rawPath": path,
+        "headers": {"content-type": "application/json"},
+        "requestContext": {"http": {"method": "POST"}},
+        "body": json.dumps(body),
+    }
+    try:
+        with _creating_client:
+            client = _lambda_client(function.split(":")[3], math.ceil(timeout_s), os.getpid())
+        reply = client.invoke(FunctionName=function, Payload=json.dumps(event))
+        payload = reply["Payload"].read()
+    except ClientError as error:
+        raise Problem(error.response["ResponseMetadata"]["HTTPStatusCode"], {"detail": str(error)}) from None
+    except (NoCredentialsError, ParamValidationError):
+        raise
+    except BotoCoreError as error:
+        raise OSError(str(error)) from error
+    if "FunctionError" in reply:
+        raise Problem(502, {"detail": f"the API's function failed: {payload[:200]!r}"})
+    result = _having("statusCode", _parse(200, payload))
+    text = result.get("body", "")
+    return _parse(result["statusCode"], base64.b64decode(text) if result.get("isBase64Encoded") else text)
+
+
+_creating_client = threading.Lock()  # a session of botocore is not thread-safe
+
+
+@functools.lru_cache(maxsize=None)
+def _session() -> Any:
+    from botocore.session import Session
+
+    return Session()
+
+
+@functools.lru_cache(maxsize=8)
+def _lambda_client(region: str, timeout_s: int, _pid: int) -> Any:
+    """A client has one timeout, and its connections must not cross a fork. The callers do the retries."""
+    from botocore.config import Config
+
+    config = Config(connect_timeout=timeout_s, read_timeout=timeout_s, retries={"total_max_attempts": 1})
+    return _session().create_client("lambda", region_name=region, config=config)
 
 
 def _is_local(url):
@@ -160,7 +332,7 @@ def token_beside(url):
         return None  # the agent has not started yet, or runs with --no-token
 
 
-def aws_signer(region=None, service="lambda"):
+def aws_signer(region: str | None = None, service: str = "lambda") -> Callable[..., dict[str, str]]:
     """A `sign` for a function URL (AWS Signature Version 4), by botocore, which comes with boto3 and is there on Lambda.
 
     The credentials are those that botocore finds: the environment, a profile, the role of the host. They are read at
@@ -193,22 +365,28 @@ def aws_signer(region=None, service="lambda"):
     return sign
 
 
+def _function_url_region(url: str) -> str | None:
+    named = re.search(r"\.lambda-url\.([a-z0-9-]+)\.on\.aws\.?$", urllib.parse.urlsplit(url).hostname or "")
+    return named.group(1) if named else None
+
+
 def _region_of(url, session):
-    named = re.search(r"\.lambda-url\.([a-z0-9-]+)\.on\.aws", urllib.parse.urlsplit(url).hostname or "")
-    region = named.group(1) if named else os.environ.get("AWS_REGION") or session.get_config_variable("region")
+    region = _function_url_region(url) or os.environ.get("AWS_REGION") or session.get_config_variable("region")
     if region:
         return region
     raise RuntimeError(f"aws_signer() cannot tell the Region of {url}: say aws_signer(region='eu-west-1'), or set AWS_REGION.")
 
 
 class Term:
-    """One term of a `Lease`. `number` is the fencing token."""
+    """One term of a `Lease`. `number` is the fencing token, and `fence` an item for boto3's `transact_write_items`."""
 
-    def __init__(self, lease, number, attempt, beat):
+    def __init__(self, lease, number, attempt, beat, fence: Any = None):
         self.lease = lease
         self.number = number
         self.attempt = attempt
-        self.why = None  # how it ended
+        self.fence = fence
+        self.why: str | None = None  # how it ended
+        self._backoff = _Backoff(f"{lease.url}/heartbeat", min(4, lease.renew_ms / 3000))
         self._beat = beat
         self._successor = None  # the successor that an operator has named
         self._held_from = None  # when the last applied heartbeat was sent
@@ -221,7 +399,7 @@ class Term:
         self._final = threading.Event()  # no more heartbeats
         self._thread = threading.Thread(target=self._heartbeats, daemon=True)
 
-    def held(self):
+    def held(self) -> bool:
         """True while the work may go on. A pause may come right after it: writes carry `number`.
 
         Calling it shows that the work is alive: heartbeats stop if it is not called for a whole lease.
@@ -230,7 +408,7 @@ class Term:
             self._asked = Stamp()
         return self.remaining_ms() > 0
 
-    def remaining_ms(self):
+    def remaining_ms(self) -> float:
         """How long the work may go on without another heartbeat; 0 once it may not. Never rises again from 0."""
         with self._lock:
             if self._over.is_set() or self._held_from is None:
@@ -241,7 +419,7 @@ class Term:
             self._end("expired")
             return 0
 
-    def resign(self, to=None):
+    def resign(self, to: str | None = None) -> bool:
         """Releases the lease. Call it when the work has ended. True if this term is known to be over in the record.
 
         The lease is reserved for the candidate `to`, if given; else for the candidate that an operator has named.
@@ -249,27 +427,28 @@ class Term:
         with self._lock:
             self._end("resigned")
             heir = to or self._successor
-        tries = 0
+        backoff = _Backoff(f"{self.lease.url}/resign", 1)
         with self._sending:
-            while tries < 3:
-                tries += 1
+            began = Stamp()
+            while True:
                 try:
-                    self._send("resign", **({"to": heir} if heir else {}))
+                    _having("released", self._send("resign", **({"to": heir} if heir else {})))
                     return True
-                except Problem as problem:
-                    if problem.status < 500 and problem.code != "BeatTaken":
-                        return False
-                except OSError:
-                    pass
-        return False  # the others wait for the lease to expire
+                except (Problem, OSError) as error:
+                    backoff.failed(error)
+                    retries = _is_transient(error) or (isinstance(error, Problem) and error.code == "BeatTaken")
+                if not retries or (backoff.failures >= 3 and began.elapsed_ms() >= RESIGN_MS):
+                    return False  # the others wait for the lease to expire
+                time.sleep(backoff.delay_s())
 
-    def begin(self):
+    def begin(self, limit_s: float = math.inf) -> bool:
         """Sends the first heartbeat: an election alone starts no lease."""
         began = Stamp()
-        while not self._over.is_set() and began.elapsed_ms() < self.lease.lease_ms:
+        while not self._over.is_set() and began.elapsed_ms() < min(self.lease.lease_ms, limit_s * 1000):
             if self._heartbeat() is True and self.remaining_ms() > 0:
                 self._thread.start()
                 return True
+            self._over.wait(self._backoff.delay_s())
         self.resign()
         return False
 
@@ -282,14 +461,20 @@ class Term:
     def _heartbeats(self):
         """Sends heartbeats at a fixed rate: the next one is due `renew_ms` after the last one was sent."""
         sent = Stamp()
-        while not self._final.wait(max(0.0, self.lease.renew_ms - sent.elapsed_ms()) / 1000):
-            with self._lock:
-                silent = self._asked.elapsed_ms() > self.lease.lease_ms
-            if not self._is_draining() and (silent or self.remaining_ms() <= 0):
+        while not self._final.wait(self._pause_s(sent)):
+            if not self._is_draining() and (self._is_silent() or self.remaining_ms() <= 0):
                 return  # the lease is expiring or has expired
             sent = Stamp()
             if self._heartbeat() == "taken":
                 self._heartbeat()  # an earlier try was applied without a reply, so send the next one now
+
+    def _pause_s(self, sent: Stamp) -> float:
+        due_s = max(0.0, self.lease.renew_ms - sent.elapsed_ms()) / 1000
+        return min(due_s, self._backoff.delay_s()) if self._backoff.failures else due_s
+
+    def _is_silent(self) -> bool:
+        with self._lock:
+            return self._asked.elapsed_ms() > self.lease.lease_ms
 
     def _is_draining(self):
         """After a hand-over has begun, the lease is renewed while the work finishes, for at most DRAIN_MS."""
@@ -305,14 +490,18 @@ class Term:
                 return False
             stamp = Stamp()
             try:
-                answer = self._send("heartbeat")
+                answer = _having("holdMs", self._send("heartbeat"))
             except Problem as problem:
                 if problem.code == "LeadershipLost":
                     with self._lock:
                         self._end(problem.body.get("reason", "superseded"))
+                elif problem.code != "BeatTaken":
+                    self._backoff.failed(problem)
                 return "taken" if problem.code == "BeatTaken" else False
-            except OSError:
+            except OSError as error:
+                self._backoff.failed(error)
                 return False
+            self._backoff.failures = 0
         if self._held_from is not None and self.remaining_ms() <= 0 and not self._is_draining():
             return False  # a reply after the deadline does not revive the term
         with self._lock:
@@ -336,6 +525,162 @@ class Term:
             self._final.set()
 
 
+class LockTimeout(TimeoutError):
+    """A lock was not acquired in time. `holder` is the id of its holder, or None if none was seen."""
+
+    holder: str | None = None
+
+
+class LockLost(Exception):
+    """A lock was lost before its work had ended, so another holder may have started."""
+
+
+class Lock:
+    """A mutex for each key. It excludes the library's `Mutex` with the same name and key, and is not reentrant.
+
+        with Lock(api, "orders", key=order_id, timeout=20) as lease:
+            dynamodb.transact_write_items(TransactItems=[lease.fence, write])
+
+    api: the agent's URL, a function URL, or the ARN of the API's function for a plain Invoke.
+    timeout: the seconds to wait before `LockTimeout`. 0 tries once, and None waits without a limit.
+    id: the holder's name, for people. Default: the host, the process id and a random part.
+    token, sign: as for `Lease`. By default, requests to a function URL are signed with `aws_signer()`.
+    """
+
+    def __init__(
+        self,
+        api: str,
+        name: str,
+        key: str | None = None,
+        *,
+        timeout: float | None = None,
+        lease_ms: int = 10_000,
+        id: str | None = None,
+        token: str | None = None,
+        sign: Callable[..., dict[str, str]] | None = None,
+    ) -> None:
+        if not isinstance(api, str) or not re.match(r"https?://[^/]|arn:[\w-]+:lambda:[\w-]+:\d+:function:.", api):
+            raise ValueError(f"api must be an http(s) URL or a Lambda function's ARN, but is {api!r}.")
+        if key is not None and not isinstance(key, str):
+            raise TypeError(f"key must be a string, but is {key!r}. Convert it with str().")
+        if timeout is not None and not (isinstance(timeout, (int, float)) and timeout >= 0):
+            raise ValueError(f"timeout must be None or a number of seconds from 0, but is {timeout!r}.")
+        if not sign and not token and _function_url_region(api):
+            sign = _ambient_signer()
+        host = re.sub(r"[^A-Za-z0-9.-]", "", socket.gethostname())[:32]
+        holder = f"{host}-{os.getpid()}-{secrets.token_hex(3)}" if id is None else id
+        self._routes = _LockRoutes(api, name, key, holder, lease_ms=lease_ms, token=token, sign=sign)
+        self._timeout_s = math.inf if timeout is None else timeout
+        self._entered = threading.local()  # threads may share a Lock
+
+    def acquire(self) -> LockLease:
+        """Waits for the lock. Call `release()` on the result, or use it in `with`."""
+        routes = self._routes
+        acquisition = _Acquisition(routes, threading.Event(), _watch_of(routes.url, routes.key), self._timeout_s)
+        lease = acquisition.win()
+        if isinstance(lease, LockLease):
+            return lease
+        holder = acquisition.office.get("holder")
+        held = f" It is held by {holder}." if holder else ""
+        failed = f" The last request failed: {acquisition.failure}" if acquisition.failure else ""
+        error = LockTimeout(f"{routes.title} was not acquired within {self._timeout_s:g} s.{held}{failed}")
+        error.holder = holder
+        raise error from acquisition.failure
+
+    def __enter__(self) -> LockLease:
+        if hasattr(self._entered, "lease"):
+            raise RuntimeError(f"{self._routes.title} is already held by this thread, and is not reentrant.")
+        lease = self._entered.lease = self.acquire()
+        return lease
+
+    def __exit__(self, *raised: object) -> None:
+        lease = self._entered.lease
+        del self._entered.lease
+        lease.__exit__(*raised)
+
+
+_ambient_signer = functools.lru_cache(maxsize=None)(aws_signer)
+
+
+@functools.lru_cache(maxsize=1024)
+def _watch_of(_url: str, _key: str | None) -> _Watch:
+    """Kept across calls, so that waits which are each shorter than the lease also replace a dead holder."""
+    return _Watch()
+
+
+class _LockRoutes(Lease):
+    """The election's protocol, on the routes of one lock."""
+
+    def __init__(self, api: str, name: str, key: str | None, holder: str, **options: Any) -> None:
+        super().__init__(api, name, holder, **options)
+        self.url = f"{api.rstrip('/')}/locks/{urllib.parse.quote(name, safe='')}"
+        self.key = key
+        self.title = f"Lock {name!r}" if key is None else f"Lock {name!r} with key {key!r}"
+
+    def post(self, what: str, body: dict[str, Any], timeout_s: float) -> Any:
+        return super().post(what, body if self.key is None else {**body, "key": self.key}, timeout_s)
+
+    def _term(self, won: dict[str, Any], attempt: str) -> LockLease:
+        return LockLease(self, won, attempt)
+
+    def _retries(self, error: Exception) -> bool:
+        """Unlike a standby, a caller does not wait for an operator to repair the API, as after `TableMissing`."""
+        if isinstance(error, Problem) and error.status == 500:
+            return error.code in ("", "Internal", "InternalError")
+        return _is_transient(error)
+
+
+class LockLease(Term):
+    """A held `Lock`, which a thread renews until it is released.
+
+    fence: an item for boto3's `transact_write_items`, which cancels the transaction once another holder has started.
+    token: the fencing token, for other databases.
+    lost: a threading.Event, which is set when the lock is lost.
+    """
+
+    def __init__(self, routes: _LockRoutes, won: dict[str, Any], attempt: str) -> None:
+        super().__init__(routes, won["term"], attempt, won["beat"], won.get("fence"))
+        self.token: int = won["term"]
+        self.lost = threading.Event()
+        self._released = False
+
+    def begin(self, limit_s: float = math.inf) -> bool:
+        began = super().begin(limit_s)
+        if began:
+            threading.Thread(target=self._await_end, daemon=True).start()
+        return began
+
+    def release(self) -> None:
+        """Releases the lock, once. If the API cannot be reached, that is logged, and the lease expires."""
+        if not self._released:
+            self._released = True
+            self.remaining_ms()  # notices an expiry during a pause
+            self.resign()
+
+    def __enter__(self) -> LockLease:
+        return self
+
+    def __exit__(self, kind: object = None, *_: object) -> None:
+        self.release()
+        if kind is None and self.lost.is_set():
+            raise LockLost(f"{self.lease.title} was lost before its work had ended ({self.why}).")
+
+    def _await_end(self) -> None:
+        """Notices the expiry on time, even while a heartbeat hangs."""
+        while not self._over.wait(self.remaining_ms() / 1000):
+            pass
+        if self.why != "resigned":
+            log.warning("%s was lost (%s).", self.lease.title, self.why)
+
+    def _is_silent(self) -> bool:
+        return False
+
+    def _end(self, why: str) -> None:
+        super()._end(why)
+        if self.why != "resigned":
+            self.lost.set()
+
+
 class Unavailable(Exception):
     """The agent is not running, has restarted, or still serves an earlier process. Retrying helps."""
 
@@ -351,10 +696,10 @@ class Candidate:
     def run(self, work, stop):
         """Calls `work(term)` once for each term that is won, until `stop`, a threading.Event, is set."""
         while not stop.is_set():
-            number = self._campaign(stop)
+            grant = self._campaign(stop)
             try:
-                if number is not None:
-                    work(AgentTerm(self, number, stop))
+                if grant is not None:
+                    work(AgentTerm(self, grant["term"], stop, grant.get("fence")))
             finally:
                 try:
                     self.request("leadership/resign", {"program": self.program})
@@ -368,7 +713,7 @@ class Candidate:
                 self.request("campaign", {"program": self.program, **self.options})  # idempotent, and a new agent needs it
                 state = self.request(f"leadership?program={self.program}&waitMs=1000")
                 if state["held"]:
-                    return state["term"]
+                    return state
                 if "ended" in state:
                     raise Unavailable(state["ended"])
             except Unavailable as error:
@@ -388,10 +733,11 @@ class Candidate:
 
 
 class AgentTerm:
-    """One term of a `Candidate`. `number` is the fencing token."""
+    """One term of a `Candidate`. `number` is the fencing token, and `fence` is as in `Term`."""
 
-    def __init__(self, candidate, number, stop):
+    def __init__(self, candidate, number, stop, fence: Any = None):
         self.number = number
+        self.fence = fence
         self._candidate = candidate
         self._stop = stop
         self._over = False

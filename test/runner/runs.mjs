@@ -56,7 +56,7 @@ export const QUICK = {
 /** Everything in `QUICK`, and more. */
 export const GATE = {
   budget: 1_800,
-  first: [...LINT_AND_TYPES, tool('unused files, exports and dependencies', 'knip'), BUILD],
+  first: [...LINT_AND_TYPES, tool('unused files, exports and dependencies', 'knip'), script('ruff and mypy', 'test/runner/python/main.ts'), BUILD],
   steps: [
     ...computing('gate', GATE_FILES),
     mutants('the fixed mutants', '--fixed'),
@@ -85,7 +85,7 @@ export const SUITES = {
     subject: [...TASKS, 'test/support/simulation/tasks/'],
     steps: [mutants('the mutants of tasks', '--in', 'lib/tasks/'), ...tests('tasks')],
   },
-  tools: { subject: ['lib/cli/', 'lib/http/', 'lib/console/', 'lib/local/', 'demo/'], steps: tests('tools') },
+  tools: { subject: ['lib/cli/', 'lib/http/', 'lib/console/', 'lib/local/', 'demo/', 'examples/http/'], steps: tests('tools') },
   aws: {
     subject: [
       ...['lib/cloud/', 'lib/serverless/', 'lib/dynamo/', 'lambda/', 'bin/app', 'bin/config', 'bin/stack'],

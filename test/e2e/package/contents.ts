@@ -18,6 +18,7 @@ const EXPECTED: readonly RegExp[] = [
   /^docs\/((elections|tasks|cells|guides|operating|internals|reference)\/)?[\w-]+\.md$/,
   /^docs\/(openapi\.json|events\/[\w-]+\.schema\.json|img\/[\w-]+\.(svg|webp))$/,
   /^examples\/([\w-]+\/)?([\w-]+\.(ts|py|sh|md|sql|yaml|json)|requirements\.txt|Dockerfile)$/,
+  /^examples\/http\/(pyproject\.toml|py\.typed)$/,
 ];
 
 /** The only other package that `import 'tenure'` may load: the DynamoDB client. */
