@@ -56,7 +56,12 @@ export const QUICK = {
 /** Everything in `QUICK`, and more. */
 export const GATE = {
   budget: 1_800,
-  first: [...LINT_AND_TYPES, tool('unused files, exports and dependencies', 'knip'), script('ruff and mypy', 'test/runner/python/main.ts'), BUILD],
+  first: [
+    ...LINT_AND_TYPES,
+    tool('unused files, exports and dependencies', 'knip'),
+    script('ruff and mypy', 'test/runner/python/main.ts'),
+    BUILD,
+  ],
   steps: [
     ...computing('gate', GATE_FILES),
     mutants('the fixed mutants', '--fixed'),
@@ -85,21 +90,24 @@ export const SUITES = {
     subject: [...TASKS, 'test/support/simulation/tasks/'],
     steps: [mutants('the mutants of tasks', '--in', 'lib/tasks/'), ...tests('tasks')],
   },
-  tools: { subject: ['lib/cli/', 'lib/http/', 'lib/console/', 'lib/local/', 'demo/', 'examples/http/'], steps: tests('tools') },
+  tools: {
+    subject: ['lib/cli/', 'lib/http/', 'lib/console/', 'lib/local/', 'demo/', 'examples/http/'],
+    steps: tests('tools'),
+  },
   aws: {
     subject: [
       ...['lib/cloud/', 'lib/serverless/', 'lib/dynamo/', 'lambda/', 'bin/app', 'bin/config', 'bin/stack'],
       ...['bin/ecs-candidate', 'bin/printed-commands', 'cdk.json', 'README.md', 'docs/elections/app.md'],
       ...['test/e2e/aws/', 'test/e2e/contract/', 'test/robustness/alarms/', 'test/support/account/'],
-      ...['test/e2e/cdk-versions/', 'examples/order-locks/', 'lib/recipes/'],
+      ...['test/e2e/cdk-versions/', 'examples/order-locks/', 'lib/recipes/', 'examples/http/', 'lib/http/api/'],
     ],
     steps: [
       ...tests('aws'),
       script('functions and their alarms, in short', ALARMS, '--short'),
       endToEnd(
-        "the README's steps, the printed template, a crash, a job, locks and an account run's removal on the emulator",
+        "the README's steps, the printed template, a crash, a job, locks, Python and an account run's removal on the emulator",
         '--only',
-        '3,13,14,15,16,17,18,20',
+        '3,13,14,15,16,17,18,20,21',
       ),
       script('the examples across the peer range of the CDK', 'test/e2e/cdk-versions/main.ts'),
       requestLayer('lowest'),

@@ -18,7 +18,7 @@ const PACKAGES = {
   'dnsmasq-base': onPath('dnsmasq', '/usr/sbin/dnsmasq'),
   haproxy: onPath('haproxy', '/usr/sbin/haproxy'),
   postgresql: 'ls /usr/lib/postgresql/*/bin/initdb',
-  'python3-botocore': 'python3 -c "import botocore"',
+  'python3-boto3': 'python3 -c "import boto3"',
 };
 /** Recommended dependencies of those packages that the tests require. */
 const BESIDES = ['libc6-dev', 'fonts-dejavu-core'];

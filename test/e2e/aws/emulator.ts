@@ -53,10 +53,17 @@ export async function startEmulator(python: string, folder: string): Promise<Emu
     BIND_HOST: '127.0.0.1',
     MINISTACK_HOST: '127.0.0.1',
     TMPDIR: tmp,
+    // It opens no other ports, and neither it nor its functions look for Docker or for an instance's credentials.
+    SFTP_ENABLED: '0',
+    IOT_MTLS_ENABLED: '0',
+    DOCKER_HOST: `unix://${tmp}/none`,
+    AWS_EC2_METADATA_DISABLED: 'true',
     AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED: 'true',
   };
   // Functions inherit its environment, which must not include coverage or debugger settings.
   for (const name of ['NODE_OPTIONS', 'NODE_EXTRA_CA_CERTS', 'NODE_V8_COVERAGE', 'LAMBDA_EXECUTOR']) delete env[name];
+  // Python functions trust its certificate only if these name no other.
+  for (const name of ['SSL_CERT_FILE', 'REQUESTS_CA_BUNDLE']) delete env[name];
   const log = join(folder, 'emulator.log');
   const group = startGroup(python, ['-m', 'ministack'], { env, log });
   const endpoint = `https://127.0.0.1:${port}`;

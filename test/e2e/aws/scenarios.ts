@@ -18,6 +18,7 @@ import { crashRelease } from './scenarios/crash-release.js';
 import { firstByCall, firstByTick, strangersAreRefused } from './scenarios/first-leader.js';
 import { handOver } from './scenarios/hand-over.js';
 import { deployJobs, jobs } from './scenarios/job.js';
+import { languages } from './scenarios/languages.js';
 import { type DeployedApi, deployLeaseApi, leaseApi } from './scenarios/lease-api.js';
 import { orderLocks } from './scenarios/order-lock-faults.js';
 import { poison } from './scenarios/poison.js';
@@ -50,6 +51,7 @@ export const SCENARIOS = [
   'a lock for each order, from the packed package',
   'the run for an account',
   'the run for an account, when it fails or is interrupted',
+  'Python and Node under one lock, and a Python job, from the packed package',
 ] as const;
 
 type Run = (title: string, number: number, run: () => Promise<void>) => Promise<void>;
@@ -95,6 +97,7 @@ export async function runScenarios(
     await run('the contract tests on an account', 14, () => contract(world));
     await run('a container as a job', 17, () => containerJob(world));
     await run('a lock for each order', 18, () => orderLocks(world));
+    await run('Python and Node under one lock, and a Python job', 21, () => languages(world));
   };
   await Promise.all([
     steady && watchSteady(world, steady, run),

@@ -19,12 +19,14 @@ export const deployJobs = (world: Environment): Promise<DeployedApp> => deployPa
 /**
  * @param app a folder in `test/e2e/aws`, whose `app.mjs` has the stack. It may import the installed package's `./examples`
  * @param more further packages to install. With `tsx`, the app can import TypeScript
+ * @param prepare runs in the app's folder before the deployment
  */
 export async function deployPacked(
   { cloud, report }: Environment,
   app: string,
   stackName: string,
   more: readonly string[] = [],
+  prepare?: (project: string) => Promise<void>,
 ): Promise<DeployedApp> {
   const folder = join(cloud.folder, app);
   mkdirSync(folder);
@@ -36,6 +38,7 @@ export async function deployPacked(
   await add(project, file, ...peers);
   cpSync(join(ROOT, 'test', 'e2e', 'aws', app), project, { recursive: true });
   cpSync(join(project, 'node_modules', 'tenure', 'examples'), join(project, 'examples'), { recursive: true });
+  await prepare?.(project);
   report.log(`cdk deploy ${stackName} ...`);
   const command = more.includes('tsx') ? 'node --import tsx app.mjs' : 'node app.mjs';
   await cloud.cdk('deploy', ['--require-approval', 'never', '--app', command], { stackName }, project);

@@ -1,0 +1,148 @@
+/** The `Lock` of tenure.py against a real agent. */
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, expect } from 'vitest';
+import { packageRoot } from '../../../lib/base/package-root.js';
+import { engineEnv } from '../../../lib/local/engine/engine.js';
+import { ignoreStalls } from '../../support/ignore-stalls.js';
+import { type Scene, test } from '../../support/scene.js';
+import { file, run } from './client-processes.js';
+import { answer, faultyFront, throttled } from './faulty-front.js';
+import { agentHost } from './hosts.js';
+import { CREDENTIALS_ENV, REGION, signatureProxy } from './signatures.js';
+
+ignoreStalls();
+
+const agent = (scene: Scene) => agentHost(scene, { locks: ['orders'] });
+const PRELUDE = `
+import sys, threading
+from tenure import *
+api, name = sys.argv[1:]
+lock = lambda key=name, **options: Lock(api, "orders", key=key, **options)`;
+const TAKE = 'with lock(): print("held")';
+
+async function python(scene: Scene, api: string, program: string, env = {}) {
+  const args = ['-c', `${PRELUDE}\n${program}`, api, scene.name];
+  const started = run(scene, 'python3', args, { PYTHONPATH: file('.'), ...env });
+  await started.ended;
+  return started;
+}
+
+describe.concurrent('Lock', () => {
+  test("the manual's program loses no update", async ({ scene }) => {
+    const { url } = await agent(scene);
+    const page = readFileSync(join(packageRoot(), 'docs/elections/python.md'), 'utf8');
+    const program = /```python\n(.*?)```/s.exec(page)![1]!;
+    // As `tenure dev --env` does, this leaves the profile unset. boto3 refuses an empty one.
+    const { AWS_PROFILE: _, ...engine } = engineEnv(scene.table.endpoint);
+    const env = { ...engine, LEASE_API: url, TENURE_TABLE: scene.table.tableName };
+    const all = await Promise.all([1, 2, 3].map(() => python(scene, url, program, env)));
+    expect(all.map(({ out, output }) => out || output).sort()).toEqual([30, 60, 90].map((n) => `The total is ${n}\n`));
+  });
+
+  test('is renewed by itself, names its holder after a timeout, and leaves other keys free', async ({ scene }) => {
+    const program = `
+with lock(id="first", lease_ms=8000) as lease, lock("../ü #" + name, timeout=0):
+    for timeout in (0, 12):
+        try:
+            lock(timeout=timeout).acquire()
+        except LockTimeout as error:
+            print(error.holder, "held by first" in str(error), lease.held())
+print(lease.held(), lease.lost.is_set())`;
+    const { out, output } = await python(scene, (await agent(scene)).url, program);
+    expect(out, output).toBe('first True True\nfirst True True\nFalse False\n');
+  });
+
+  test('can be shared by threads, and is released when the work raises', async ({ scene }) => {
+    const program = `
+shared, tokens = lock(lease_ms=600000), []
+def work():
+    with shared as lease:
+        tokens.append(lease.token)
+        raise SystemExit
+threads = [threading.Thread(target=work) for _ in range(3)]
+for thread in threads: thread.start()
+for thread in threads: thread.join()
+print(tokens[0] < tokens[1] < tokens[2])`;
+    expect((await python(scene, (await agent(scene)).url, program)).out).toBe('True\n');
+  });
+
+  test('replaces a dead holder by waits that are each shorter than its lease', async ({ scene }) => {
+    const { url, ask } = await agent(scene);
+    const dead = { id: 'dead', key: scene.name, attempt: 'a'.repeat(16), leaseMs: 8_000 };
+    expect((await ask('POST', '/locks/orders/acquire', dead)).status).toBe(200);
+    // In Lambda, each request may reach a new server, so every one but the first must say what the client has seen.
+    const program = `
+def spy(method, url, headers, body):
+    if url.endswith("acquire") and b'"seen"' not in body: print("unseen")
+    return headers
+while True:
+    try:
+        with lock(timeout=0.5, sign=spy): break
+    except LockTimeout as error:
+        print(error.holder)`;
+    const waiter = await python(scene, url, program);
+    expect([await waiter.ended, waiter.out]).toEqual([0, expect.stringMatching(/^unseen\n(dead\n)+$/)]);
+  });
+
+  test.for([
+    ['pass', /LockLost: Lock 'orders' with key .* was lost .*\(expired\)\.\n$/],
+    ['raise KeyError("mine")', /KeyError: 'mine'\n$/],
+  ] as const)('tells of a loss while its heartbeats hang, before `%s`', async ([last, error], { scene }) => {
+    const heartbeat = [undefined, ...Array(20).fill(() => {})];
+    const url = await faultyFront(scene, (await agent(scene)).url, { faults: { heartbeat } });
+    const program = `with lock() as lease:\n  print(lease.lost.wait(), lease.held(), flush=True)\n  ${last}`;
+    const { out, output } = await python(scene, url, program);
+    expect(out).toBe('True False\n');
+    expect(output).toMatch(error);
+  });
+
+  test.for([
+    [throttled, /LockTimeout: .* The last request failed: Rate Exceeded/],
+    [answer(500, '{"code":"TableMissing","detail":"No table"}'), /Problem: No table\n$/],
+  ] as const)('says why the API has failed: %#', async ([fault, error], { scene }) => {
+    const url = await faultyFront(scene, (await agent(scene)).url, { faults: { acquire: Array(9).fill(fault) } });
+    expect((await python(scene, url, 'lock(timeout=1).acquire()')).output).toMatch(error);
+  });
+
+  test.for([
+    ['Lock("127.0.0.1:1", "orders")', /ValueError: api must be/],
+    ['lock(17)', /TypeError: key must be a string, but is 17/],
+    ['lock(timeout=-1)', /ValueError: timeout must be/],
+    ['lock("").acquire()', /Problem: .*key/],
+    ['Lock(api, "others").acquire()', /Problem: .*others/],
+    ['one = lock()\nwith one, one: pass', /not reentrant/],
+  ] as const)('refuses %s', async ([program, error], { scene }) => {
+    expect((await python(scene, (await agent(scene)).url, program)).output).toMatch(error);
+  });
+
+  test('signs for a function URL without being told', async ({ scene }) => {
+    const { url, refused } = await signatureProxy(scene, (await agent(scene)).url);
+    const program = `
+import socket
+resolve = socket.getaddrinfo
+socket.getaddrinfo = lambda _, *rest: resolve("127.0.0.1", *rest)
+${TAKE}`;
+    const api = url.replace('127.0.0.1', `abc.lambda-url.${REGION}.on.aws`);
+    const { out, output } = await python(scene, api, program, { ...CREDENTIALS_ENV, no_proxy: '*' });
+    expect([out, refused], output).toEqual(['held\n', []]);
+  });
+
+  test('outlasts a throttled, a failed and a reset Invoke', async ({ scene }) => {
+    const crashed = answer(200, '{"errorType":"Sandbox.Timedout"}', { 'x-amz-function-error': 'Unhandled' });
+    const url = await faultyFront(scene, (await agent(scene)).url, {
+      faults: { acquire: [throttled, crashed, (response) => response.destroy()] },
+    });
+    const env = { ...CREDENTIALS_ENV, AWS_ENDPOINT_URL: url, no_proxy: '*' };
+    const { out, output } = await python(scene, `arn:aws:lambda:${REGION}:000000000000:function:api`, TAKE, env);
+    expect(out, output).toBe('held\n');
+    expect(output).toMatch(/status 429.*Sandbox.Timedout.*no answer/s);
+  });
+});
+
+test('the term of a Candidate has a fence', async ({ scene }) => {
+  const program = `
+stop = threading.Event()
+Candidate(name, port=int(api.split(":")[2])).run(lambda term: (print(*term.fence), stop.set()), stop)`;
+  expect((await python(scene, (await agentHost(scene)).url, program)).out).toBe('ConditionCheck\n');
+});
