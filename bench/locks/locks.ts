@@ -41,16 +41,20 @@ export async function locks(options: Options): Promise<BesideLockClient> {
     onProgress: console.log,
   });
   const client = engineClient(endpoint);
+  const heapProgram = bundle('locks/lock-heap-program', { splitting: true });
   const heapGrowth = (name: string, areHeld: boolean, overHttp = false) =>
-    run<HeapGrowth>('locks/lock-heap-program', endpoint, { tableName, name, areHeld, overHttp, ...keys });
+    run<HeapGrowth>(heapProgram, endpoint, { tableName, name, areHeld, overHttp, ...keys });
+  const libraryHeaps = async (): Promise<BesideLockClient['heap']> => {
+    const released = await heapGrowth('free', false);
+    await holdKeys(client, 'held', keys.many);
+    return { released, held: await heapGrowth('held', true) };
+  };
   try {
     await createTable({ client, tableName, stream: false });
     const compared = await compare(endpoint, sizes);
-    const released = await heapGrowth('free', false);
-    const server = await heapGrowth('free', false, true);
-    await holdKeys(client, 'held', keys.many);
-    const held = await heapGrowth('held', true);
-    return { delayMs: DELAY_MS, ...compared, keys, heap: { released, held, server } };
+    // Heaps do not depend on the load, so these run side by side.
+    const [library, server] = await Promise.all([libraryHeaps(), heapGrowth('free', false, true)]);
+    return { delayMs: DELAY_MS, ...compared, keys, heap: { ...library, server } };
   } finally {
     client.destroy();
     await stop();
@@ -66,7 +70,7 @@ async function compare(
   on(() => ({ kind: 'delay', beforeMs: DELAY_MS }));
   const settings = { endpoint, tableName, peers };
   try {
-    const free = await run<FreeLock>('locks/lock-use-program', endpoint, { ...settings, warmUps, rounds });
+    const free = await run<FreeLock>(bundle('locks/lock-use-program'), endpoint, { ...settings, warmUps, rounds });
     const tenure = await contend({ ...settings, durationMs, system: 'tenure' });
     const peer = await contend({ ...settings, durationMs, system: 'peer' });
     const contenders = await raceAgent(settings, races);
@@ -80,7 +84,11 @@ async function raceAgent(settings: LockerSettings, races: number): Promise<Conte
   const client = engineClient(settings.endpoint);
   const agent = await startAgent({ tableName, client, locks: ['orders'], port: 0, token: false });
   try {
-    return await run('locks/contenders-program', settings.endpoint, { ...settings, races, agentUrl: agent.url });
+    return await run(bundle('locks/contenders-program'), settings.endpoint, {
+      ...settings,
+      races,
+      agentUrl: agent.url,
+    });
   } finally {
     await agent.close();
     client.destroy();
@@ -118,13 +126,13 @@ async function holdKeys(client: DynamoDBClient, name: string, count: number): Pr
   }
 }
 
-/** Runs a program in a process of its own, and returns the JSON that it prints. */
+/** Runs a bundled program in a process of its own, and returns the JSON that it prints. */
 async function run<Result>(
-  program: string,
+  program: Promise<string>,
   endpoint: string,
   task: UseTask | HeapTask | ContendersTask,
 ): Promise<Result> {
-  const { stdout } = await start(await bundle(program, { splitting: true }), endpoint, task);
+  const { stdout } = await start(await program, endpoint, task);
   return JSON.parse(stdout) as Result;
 }
 
