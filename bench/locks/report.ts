@@ -66,7 +66,7 @@ function contentionRow({ durationMs, acquisitions: { peer, tenure } }: Contentio
 
 function contendersRow({ uses, workMs, libraryMs, httpMs }: Contenders): string[] {
   const what = `five contenders each hold one key ${uses} times for ${workMs} ms: over HTTP / with the library, ms, p50`;
-  return [what, '', `${whole(httpMs)} / ${whole(libraryMs)}`, (httpMs / libraryMs).toFixed(2)];
+  return [what, '', `${httpMs.toFixed(0)} / ${libraryMs.toFixed(0)}`, (httpMs / libraryMs).toFixed(2)];
 }
 
 export function locksTable({ delayMs, uses, paced, contention, contenders, keys, heap }: BesideLockClient): Section {
