@@ -27,13 +27,16 @@ export const FUNCTION_WORK: Known<FunctionWork> = { function: true, payload: tru
 /** The time in which the invoker acquires the lease and reads the function's timeout. */
 const START_MS = 5_000;
 
+/** Beside another kind of work, `function` is an unknown property, which causes a warning. */
 export const isFunctionWork = (work: unknown): work is FunctionWork =>
-  typeof work === 'object' && work !== null && 'function' in work && work.function !== undefined;
+  typeof work === 'object' &&
+  work !== null &&
+  'function' in work &&
+  work.function !== undefined &&
+  !['entry', 'taskDefinition', 'family'].some((name) => (work as Record<string, unknown>)[name] !== undefined);
 
 /** The parts of the job's own function that depend on its work. */
 export function invokerOf(scope: Construct, work: FunctionWork, timeout: Duration) {
-  const other = ['entry', 'taskDefinition', 'family'].find((name) => name in work);
-  if (other) throw synthesisError(scope, `\`work\` has both \`function\` and \`${other}\`. Keep one of them.`);
   if (typeof work.function?.functionArn !== 'string') {
     throw synthesisError(
       scope,

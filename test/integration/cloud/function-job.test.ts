@@ -50,7 +50,6 @@ test.for<[RegExp, (stack: Stack) => object]>([
   [/is 886 s, but the job can wait only 885 s/, (stack) => ({ function: functionIn(stack, 886) })],
   [/is 900 s/, (stack) => ({ function: functionIn(stack, 900).addAlias('live') })],
   [/has the type string/, () => ({ function: 'report' })],
-  [/both `function` and `entry`/, (stack) => ({ function: functionIn(stack), entry: 'report.ts' })],
   [
     /`work.payload.at` must be JSON, but is a Date/,
     (stack) => ({ function: functionIn(stack), payload: { at: new Date(0) } }),
@@ -59,4 +58,11 @@ test.for<[RegExp, (stack: Stack) => object]>([
 ])('refuses with %s', ([message, workIn]) => {
   const stack = makeStack();
   expect(() => new Synthesised(Stack.of(jobIn(stack, workIn(stack) as FunctionWork)))).toThrow(message);
+});
+
+test('beside `entry`, `function` stays an unknown property', () => {
+  const stack = makeStack();
+  const work = { function: functionIn(stack), entry: 'lambda/work.ts' };
+  const { node } = new ScheduledJob(stack, 'Job', { job: 'report', schedule: '@daily', work });
+  expect(node.metadata.find(({ type }) => type === 'aws:cdk:warning').data).toContain('work.function');
 });
