@@ -535,6 +535,9 @@ class LockLost(Exception):
     """A lock was lost before its work had ended, so another holder may have started."""
 
 
+_NO_KEY: Any = object()  # None is refused: a missing id would work beside the holder of its key
+
+
 class Lock:
     """A mutex for each key. It excludes the library's `Mutex` with the same name and key, and is not reentrant.
 
@@ -551,7 +554,7 @@ class Lock:
         self,
         api: str,
         name: str,
-        key: str | None = None,
+        key: str = _NO_KEY,
         *,
         timeout: float | None = None,
         lease_ms: int = 10_000,
@@ -561,15 +564,16 @@ class Lock:
     ) -> None:
         if not isinstance(api, str) or not re.match(r"https?://[^/]|arn:[\w-]+:lambda:[\w-]+:\d+:function:.", api):
             raise ValueError(f"api must be an http(s) URL or a Lambda function's ARN, but is {api!r}.")
-        if key is not None and not isinstance(key, str):
-            raise TypeError(f"key must be a string, but is {key!r}. Convert it with str().")
+        if key is not _NO_KEY and not isinstance(key, str):
+            raise TypeError(f"key must be a string, but is {key!r}. Convert a number with str(), or leave it out.")
         if timeout is not None and not (isinstance(timeout, (int, float)) and timeout >= 0):
             raise ValueError(f"timeout must be None or a number of seconds from 0, but is {timeout!r}.")
         if not sign and not token and _function_url_region(api):
             sign = _ambient_signer()
         host = re.sub(r"[^A-Za-z0-9.-]", "", socket.gethostname())[:32]
         holder = f"{host}-{os.getpid()}-{secrets.token_hex(3)}" if id is None else id
-        self._routes = _LockRoutes(api, name, key, holder, lease_ms=lease_ms, token=token, sign=sign)
+        given = None if key is _NO_KEY else key
+        self._routes = _LockRoutes(api, name, given, holder, lease_ms=lease_ms, token=token, sign=sign)
         self._timeout_s = math.inf if timeout is None else timeout
         self._entered = threading.local()  # threads may share a Lock
 
@@ -577,6 +581,7 @@ class Lock:
         """Waits for the lock. Call `release()` on the result, or use it in `with`."""
         routes = self._routes
         acquisition = _Acquisition(routes, threading.Event(), _watch_of(routes.url, routes.key), self._timeout_s)
+        time.sleep(_streak_of(routes.url, routes.key).pause_s())
         lease = acquisition.win()
         if isinstance(lease, LockLease):
             return lease
@@ -606,6 +611,35 @@ _ambient_signer = functools.lru_cache(maxsize=None)(aws_signer)
 def _watch_of(_url: str, _key: str | None) -> _Watch:
     """Kept across calls, so that waits which are each shorter than the lease also replace a dead holder."""
     return _Watch()
+
+
+class _Streak:
+    """Rivals only poll, so a process that takes a lock again and again must pause for them now and then."""
+
+    MAX_S = 2.0
+    PAUSE_S = 0.75
+
+    def __init__(self) -> None:
+        self._held_s = 0.0  # less the gaps between the holds
+        self._counted_at = 0.0
+
+    def released(self, acquired_at: float) -> None:
+        self._counted_at = time.monotonic()
+        self._held_s += self._counted_at - acquired_at
+
+    def pause_s(self) -> float:
+        gap_s = time.monotonic() - self._counted_at
+        self._counted_at += gap_s
+        self._held_s = max(0.0, self._held_s - gap_s)
+        if self._held_s < self.MAX_S:
+            return 0.0
+        self._held_s = 0.0
+        return max(0.0, self.PAUSE_S - gap_s)
+
+
+@functools.lru_cache(maxsize=1024)
+def _streak_of(_url: str, _key: str | None) -> _Streak:
+    return _Streak()
 
 
 class _LockRoutes(Lease):
@@ -643,6 +677,8 @@ class LockLease(Term):
         self.token: int = won["term"]
         self.lost = threading.Event()
         self._released = False
+        self._streak = _streak_of(routes.url, routes.key)
+        self._acquired_at = time.monotonic()
 
     def begin(self, limit_s: float = math.inf) -> bool:
         began = super().begin(limit_s)
@@ -656,6 +692,7 @@ class LockLease(Term):
             self._released = True
             self.remaining_ms()  # notices an expiry during a pause
             self.resign()
+            self._streak.released(self._acquired_at)
 
     def __enter__(self) -> LockLease:
         return self

@@ -17,5 +17,5 @@ export const parsePayload = (json: string, variables: Readonly<Record<string, st
     value?.[VALUE_KEY] === undefined ? value : variables[valueVariable(value[VALUE_KEY])],
   );
 
-/** The remedy for a function whose timeout is too long. */
-export const TIMEOUT_ADVICE = "Keep it 15 s below the job's `timeout`, or use a container.";
+/** The remedy for a function whose timeout is too long. It leaves a minute for throttled calls and retries. */
+export const TIMEOUT_ADVICE = "Keep it 80 s below the job's `timeout`, or use a container.";

@@ -15,7 +15,7 @@ import type { Known } from '../shared/unknown-props.js';
 export interface FunctionWork {
   /**
    * The function, alias or version, which may be imported. Each try invokes it once, with the event
-   * `{ job, firing, tries, term, payload }`. Keep its timeout at least 15 s below the job's.
+   * `{ job, firing, tries, term, payload }`. Keep its timeout 80 s below the job's; 15 s is the minimum.
    */
   readonly function: IFunction;
   /** The event's `payload`: a JSON value of up to about 3 KB, whose strings may be tokens. Default `null`. */

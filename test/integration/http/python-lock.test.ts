@@ -53,6 +53,29 @@ print(lease.held(), lease.lost.is_set())`;
     expect(out, output).toBe('first True True\nfirst True True\nFalse False\n');
   });
 
+  test('refuses a key of None', async ({ scene }) => {
+    expect((await python(scene, 'http://127.0.0.1:1', 'lock(None)')).output).toContain(
+      'key must be a string, but is None',
+    );
+  });
+
+  test('pauses for rivals only if it has mostly held the lock', async ({ scene }) => {
+    const program = `
+import time
+now = 0
+time.monotonic = lambda: now
+for key, hold, gap in (("busy", 1, 0), ("idle", 0.1, 0.5)):
+    pauses = []
+    time.sleep = pauses.append
+    for _ in range(6):
+        with lock(name + key, lease_ms=600000):
+            now += hold
+        now += gap
+    print(sum(pauses))`;
+    const { out, output } = await python(scene, (await agent(scene)).url, program);
+    expect(out, output).toBe('1.5\n0.0\n');
+  });
+
   test('can be shared by threads, and is released when the work raises', async ({ scene }) => {
     const program = `
 shared, tokens = lock(lease_ms=600000), []

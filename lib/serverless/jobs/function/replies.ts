@@ -4,7 +4,13 @@ import { describeThrown, isObject } from '../../../base/thrown.js';
 import type { LambdaReply, LambdaResponse } from './lambda-client.js';
 
 /** Lambda has started nothing, and may accept the same request soon. */
-const NOT_READY = ['EC2ThrottledException', 'ResourceConflictException', 'ResourceNotReadyException'];
+const NOT_READY = [
+  'EC2ThrottledException',
+  'ENILimitReachedException',
+  'SubnetIPAddressLimitReachedException',
+  'ResourceConflictException',
+  'ResourceNotReadyException',
+];
 
 /** `failed` is final. An `unstarted` request may be repeated. After `unknown`, the function may be running. */
 export interface Failure {
