@@ -581,7 +581,7 @@ class Lock:
         """Waits for the lock. Call `release()` on the result, or use it in `with`."""
         routes = self._routes
         acquisition = _Acquisition(routes, threading.Event(), _watch_of(routes.url, routes.key), self._timeout_s)
-        time.sleep(_streak_of(routes.url, routes.key).pause_s())
+        time.sleep(min(_streak_of(routes.url, routes.key).pause_s(), self._timeout_s / 2))
         lease = acquisition.win()
         if isinstance(lease, LockLease):
             return lease
@@ -622,6 +622,7 @@ class _Streak:
     def __init__(self) -> None:
         self._held_s = 0.0  # less the gaps between the holds
         self._counted_at = 0.0
+        self._paused_until = 0.0  # for all threads
 
     def released(self, acquired_at: float) -> None:
         self._counted_at = time.monotonic()
@@ -631,10 +632,10 @@ class _Streak:
         gap_s = time.monotonic() - self._counted_at
         self._counted_at += gap_s
         self._held_s = max(0.0, self._held_s - gap_s)
-        if self._held_s < self.MAX_S:
-            return 0.0
-        self._held_s = 0.0
-        return max(0.0, self.PAUSE_S - gap_s)
+        if self._held_s >= self.MAX_S:
+            self._held_s = 0.0
+            self._paused_until = self._counted_at - gap_s + self.PAUSE_S
+        return max(0.0, self._paused_until - self._counted_at)
 
 
 @functools.lru_cache(maxsize=1024)

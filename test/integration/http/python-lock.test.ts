@@ -64,16 +64,16 @@ print(lease.held(), lease.lost.is_set())`;
 import time
 now = 0
 time.monotonic = lambda: now
-for key, hold, gap in (("busy", 1, 0), ("idle", 0.1, 0.5)):
+for key, hold, gap, timeout in (("busy", 1, 0, None), ("idle", 0.1, 0.5, None), ("hasty", 1, 0, 0)):
     pauses = []
     time.sleep = pauses.append
     for _ in range(6):
-        with lock(name + key, lease_ms=600000):
+        with lock(name + key, timeout=timeout, lease_ms=600000):
             now += hold
         now += gap
     print(sum(pauses))`;
     const { out, output } = await python(scene, (await agent(scene)).url, program);
-    expect(out, output).toBe('1.5\n0.0\n');
+    expect(out, output).toBe('1.5\n0.0\n0.0\n');
   });
 
   test('can be shared by threads, and is released when the work raises', async ({ scene }) => {
