@@ -7,12 +7,15 @@ import { containerJob } from '../lib/serverless/jobs/container/container-job.js'
 import { ecsClient } from '../lib/serverless/jobs/container/ecs-client.js';
 import { ecsContainers } from '../lib/serverless/jobs/container/ecs-containers.js';
 import { required } from './shared/environment.js';
+import { jobHandler } from './shared/job-inputs.js';
 
 const settings = parseContainerSettings(required(ENVIRONMENT.jobContainer), process.env);
 const endpoint = process.env.AWS_ENDPOINT_URL_ECS ?? process.env.AWS_ENDPOINT_URL ?? settings.endpoint;
 
-export const handler: ReturnType<typeof containerJob> = containerJob(
-  Election.fromEnvironment(),
-  ecsContainers(ecsClient(new DynamoDBClient({}), endpoint), settings),
-  JSON.parse(required(ENVIRONMENT.job)),
+export const handler: ReturnType<typeof containerJob> = jobHandler((options) =>
+  containerJob(
+    Election.fromEnvironment(),
+    ecsContainers(ecsClient(new DynamoDBClient({}), endpoint), settings),
+    options,
+  ),
 );

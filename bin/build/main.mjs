@@ -7,6 +7,7 @@ import { writeCharts } from './charts.mjs';
 import { compile } from './compile.mjs';
 import { writeDeclarations } from './declarations.mjs';
 import { writeModules } from './modules.mjs';
+import { writeTemplates } from './templates.mjs';
 
 const dist = fileURLToPath(new URL('../../dist', import.meta.url));
 const declarations = mkdtempSync(join(tmpdir(), 'tenure-build-'));
@@ -16,6 +17,7 @@ try {
     writeModules(dist),
     compile('--declaration', '--emitDeclarationOnly', '--outDir', declarations),
     writeCharts(dist),
+    writeTemplates(dist),
   ]);
   writeDeclarations(declarations, dist);
 } finally {

@@ -226,6 +226,7 @@ const RULES: Readonly<Record<string, readonly Rule[]>> = {
   'cell export': [IN_FILE],
   'cell image': [NO_TABLE],
   simulate: [NO_TABLE],
+  template: [NO_TABLE],
   completion: [NO_TABLE, NO_JSON],
   version: [NO_TABLE, NO_JSON],
 };

@@ -29,6 +29,7 @@ import { registerConsole } from './commands/local/console.js';
 import { registerDev } from './commands/local/dev.js';
 import { registerSimulate } from './commands/local/simulate/simulate.js';
 import { registerTable } from './commands/local/table.js';
+import { registerTemplate } from './commands/local/template/template.js';
 import { registerLock } from './commands/lock/lock.js';
 import { registerPause } from './commands/tasks/pause.js';
 import { registerPools } from './commands/tasks/pools.js';
@@ -60,7 +61,7 @@ const COMMANDS: Readonly<Record<string, readonly RegisterCommand[]>> = {
   'Cluster Commands:': [registerMembers, registerMember, registerBrake],
   'Worker Pool Commands:': [registerSubmit, registerWork, registerPools, registerPause, registerTasks],
   'Cell Commands:': [registerServe, registerCell],
-  'Operations Commands:': [registerDoctor, registerTable, registerAgent, registerConsole],
+  'Operations Commands:': [registerDoctor, registerTable, registerTemplate, registerAgent, registerConsole],
   'Local Commands:': [registerDev, registerSimulate, registerCompletion],
 };
 

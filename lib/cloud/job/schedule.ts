@@ -3,6 +3,7 @@ import { Annotations, Duration, type TimeZone, Token } from 'aws-cdk-lib/core';
 import type { IConstruct } from 'constructs';
 import { isTenureError } from '../../base/errors.js';
 import { calendarOf, type JobSchedule } from '../../election/jobs/calendar.js';
+import { isUtc, periodOfRate } from '../../election/jobs/rate.js';
 import { show, synthesisError } from '../shared/errors.js';
 
 /**
@@ -12,9 +13,8 @@ import { show, synthesisError } from '../shared/errors.js';
 export type ScheduleLike = string | Duration | { readonly expressionString: string; readonly timeZone?: TimeZone };
 
 const MINUTE_MS = 60_000;
-const UNIT_MS: Readonly<Record<string, number>> = { minute: MINUTE_MS, hour: 60 * MINUTE_MS, day: 1_440 * MINUTE_MS };
+const DAY_MS = 1_440 * MINUTE_MS;
 const MAX_DAYS = 366;
-const UTC: readonly unknown[] = ['UTC', 'Etc/UTC'];
 const EXAMPLES = "'0 9 * * MON-FRI', 'cron(0 9 ? * MON-FRI *)', 'rate(5 minutes)' or Duration.hours(1)";
 
 /** The schedule as the library takes it. */
@@ -26,7 +26,7 @@ export function resolveSchedule(scope: IConstruct, schedule: ScheduleLike, zone?
   }
   const firings = firingsOf(scope, schedule);
   // `ScheduleExpression.rate()` always names UTC, in which periods are counted anyway.
-  const options = firings.periodMs !== undefined && UTC.includes(timeZone) ? firings : { ...firings, timeZone };
+  const options = firings.periodMs !== undefined && isUtc(timeZone) ? firings : { ...firings, timeZone };
   try {
     checkFirings(scope, options);
   } catch (error) {
@@ -41,8 +41,8 @@ function firingsOf(scope: IConstruct, schedule: ScheduleLike): JobSchedule {
   const text: unknown = typeof schedule === 'string' ? schedule : schedule?.expressionString;
   if (typeof text === 'string' && !Token.isUnresolved(text)) {
     if (!/^\s*(rate|at)\(/.test(text)) return { cron: text };
-    const [, count, unit] = /^rate\(([1-9]\d*) (minute|hour|day)s?\)$/.exec(text.trim()) ?? [];
-    if (unit !== undefined) return { periodMs: Number(count) * UNIT_MS[unit]! };
+    const periodMs = periodOfRate(text);
+    if (periodMs !== undefined) return { periodMs };
   }
   throw synthesisError(scope, `\`schedule\` must be a literal such as ${EXAMPLES}, but is ${show(text ?? schedule)}.`);
 }
@@ -77,7 +77,7 @@ const isDuration = (value: unknown): value is Duration =>
 /** A literal duration of at least `minMs`, in ms. */
 export function millisecondsOf(scope: IConstruct, name: string, duration: Duration, minMs: number): number {
   const ms = isDuration(duration) && !duration.isUnresolved() ? duration.toMilliseconds() : Number.NaN;
-  if (ms >= minMs && ms <= MAX_DAYS * UNIT_MS.day!) return ms;
+  if (ms >= minMs && ms <= MAX_DAYS * DAY_MS) return ms;
   const found = Number.isNaN(ms) ? 'no literal Duration' : duration.toHumanString();
   const least = Duration.millis(minMs).toHumanString();
   throw synthesisError(

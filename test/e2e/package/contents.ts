@@ -9,6 +9,7 @@ import { type Packed, ROOT } from './packed.js';
 const EXPECTED: readonly RegExp[] = [
   /^entries\/[\w-]+\.c?js$/,
   /^dist\/if-this-is-missing-[\w-]+\.js$/,
+  /^dist\/templates\/[a-z-]+\.(zip|(terraform|cloudformation)\.json)$/,
   /^dist\/cjs\/package\.json$/,
   /^dist\/(cjs\/)?lib\/chunks\/[\w-]+\.js(\.map)?$/,
   /^(package\.json|README\.md|LICENSE|CHANGELOG\.md|CONTRIBUTING\.md|SECURITY\.md)$/,
@@ -39,6 +40,8 @@ export function checkContents(checks: Checks, { files }: Packed, clone: string):
     'dist/lib/cells/zookeeper/snapshot-program.js',
     'dist/lib/cells/etcd/etcd-snapshot-program.js',
     'dist/lib/cells/registry/registry-snapshot-program.js',
+    'dist/templates/election.terraform.json',
+    'dist/templates/lease-api.zip',
     'README.md',
     'LICENSE',
     'docs/README.md',

@@ -3,12 +3,8 @@
  * depend on the kind of table, so the files of all three kinds fit in one existing module.
  */
 import { TABLE_KEY, type TableDefinition, type TableKind, tableSchema } from '../../../../names/tables.js';
+import { block, Expression, jsonencode } from './hcl.js';
 import { policyDocument, statementsOf, type Template } from './template.js';
-
-/** An expression, written as it is. */
-class Expression {
-  constructor(readonly text: string) {}
-}
 
 export function terraformLines({ kind, definition, tableName, electionsTable, policies }: Template): string[] {
   const name = `tenure_${kind}`;
@@ -59,38 +55,4 @@ function tableResource(name: string, tableName: string, definition: TableDefinit
   if (ttlAttribute) blocks.push(block('ttl', { attribute_name: ttlAttribute, enabled: true }));
   blocks.push(block('point_in_time_recovery', { enabled: true }), block('lifecycle', { prevent_destroy: true }));
   return block(`resource "aws_dynamodb_table" "${name}"`, settings, blocks);
-}
-
-const indent = (lines: readonly string[]): string[] => lines.map((line) => line && `  ${line}`);
-
-function block(header: string, settings: object, blocks: readonly string[][] = []): string[] {
-  return [`${header} {`, ...indent([...assignments(settings), ...blocks.flatMap((lines) => ['', ...lines])]), '}'];
-}
-
-const jsonencode = (value: object): Expression => new Expression(`jsonencode(${expression(value)})`);
-
-/** Lines of `key = value`. The signs of consecutive one-line values are aligned. */
-function assignments(settings: object): string[] {
-  const runs: { key: string; text: string }[][] = [[]];
-  for (const [key, value] of Object.entries(settings)) {
-    const one = { key: /^[a-z]\w*$/i.test(key) ? key : expression(key), text: expression(value) };
-    if (one.text.includes('\n')) runs.push([one], []);
-    else runs.at(-1)!.push(one);
-  }
-  return runs.flatMap((run) => {
-    const width = Math.max(...run.map(({ key }) => key.length));
-    return run.flatMap(({ key, text }) => `${key.padEnd(width)} = ${text}`.split('\n'));
-  });
-}
-
-function expression(value: unknown): string {
-  if (value instanceof Expression) return value.text;
-  if (Array.isArray(value)) {
-    const items = value.map(expression);
-    if (value.every((item) => typeof item === 'string')) return `[${items.join(', ')}]`;
-    return ['[', ...indent(items.flatMap((item) => `${item},`.split('\n'))), ']'].join('\n');
-  }
-  if (typeof value === 'object' && value !== null) return ['{', ...indent(assignments(value)), '}'].join('\n');
-  // In a string, `${` and `%{` would start a template.
-  return JSON.stringify(value).replace(/([$%])\{/g, '$1$1{');
 }

@@ -1,0 +1,149 @@
+/** The inputs of the templates. One that is placed inside JSON must have a pattern without quotes and backslashes. */
+import { RetentionDays } from 'aws-cdk-lib/aws-logs';
+import type { TemplateFormat } from '../../lib/names/templates.js';
+
+export interface Input {
+  readonly type: 'string' | 'number' | 'bool' | 'list(string)' | 'map(string)';
+  /** Says what a valid value is, because it is also the message for an invalid one. */
+  readonly description: string;
+  /** Without one, the input is required. */
+  readonly default?: unknown;
+  /** Matches the whole value, or each item of a list, in the syntax that Java and RE2 share. */
+  readonly pattern?: string;
+  readonly values?: readonly (string | number)[];
+  /** A further rule, which only Terraform can check. */
+  readonly condition?: string;
+}
+
+/** The constructs cut a longer name where they use it in that of a schedule. */
+export const MAX_NAME_CHARS = 46;
+
+const arn = (service: string, resource: string): string =>
+  `arn:[a-z-]+:${service}:[a-z0-9-]*:([0-9]{12}|aws):${resource}`;
+const IAM_PATH = '[A-Za-z0-9+=,.@_/-]+';
+
+const field = (value: string): string => `([*]|${value})([,-]([*]|${value})|/[0-9]+)*`;
+const OTHER_FIELD = ' +[A-Za-z0-9*?,/#+-]+';
+const FIVE_FIELDS = `${field('[0-5]?[0-9]')} +${field('[01]?[0-9]|2[0-3]')}(${OTHER_FIELD}){3}`;
+const SCHEDULES = [
+  FIVE_FIELDS,
+  `cron[(]${FIVE_FIELDS}${OTHER_FIELD}[)]`,
+  'rate[(][1-9][0-9]* (minute|hour|day)s?[)]',
+  '@(hourly|daily|midnight|weekly|monthly|yearly|annually)',
+];
+
+export const INPUTS = {
+  Name: {
+    type: 'string',
+    description: `The name of the election, lock or job: 1 to ${MAX_NAME_CHARS} letters, digits, dots, underscores or hyphens.`,
+    pattern: `[A-Za-z0-9._-]{1,${MAX_NAME_CHARS}}`,
+  },
+  Schedule: {
+    type: 'string',
+    description:
+      'When the job fires, such as `0 9 * * MON-FRI` (minute 0-59, hour 0-23, day, month, weekday), `@daily`, `cron(0 9 ? * MON-FRI *)` or `rate(15 minutes)`.',
+    pattern: SCHEDULES.join('|'),
+  },
+  FunctionArn: {
+    type: 'string',
+    description: 'The ARN of the function, alias or version that does the work. Its timeout must be at most 885 s.',
+    pattern: arn('lambda', 'function:[A-Za-z0-9._-]+(:[A-Za-z0-9$._-]+)?'),
+  },
+  ClusterArn: {
+    type: 'string',
+    description: 'The ARN of the ECS cluster, in this account and Region.',
+    pattern: arn('ecs', 'cluster/[A-Za-z0-9_-]+'),
+  },
+  Family: {
+    type: 'string',
+    description: 'The family of a task definition for Fargate, without an ARN or a revision. The latest revision runs.',
+    pattern: '[A-Za-z0-9_-]{1,255}',
+  },
+  ContainerName: {
+    type: 'string',
+    description: 'The name of the essential container that does the work.',
+    pattern: '[A-Za-z0-9_-]{1,255}',
+  },
+  RoleArns: {
+    type: 'list(string)',
+    description: 'The ARNs of the execution role and of any task role of the task definition. At least one.',
+    pattern: arn('iam', `role/${IAM_PATH}`),
+  },
+  SubnetIds: {
+    type: 'list(string)',
+    description: "The ids of the task's subnets: 1 to 16.",
+    pattern: 'subnet-[a-z0-9]+',
+    condition: 'length(var.subnet_ids) <= 16',
+  },
+  SecurityGroupIds: {
+    type: 'list(string)',
+    description: "The ids of the task's security groups: 1 to 5.",
+    pattern: 'sg-[a-z0-9]+',
+    condition: 'length(var.security_group_ids) <= 5',
+  },
+  AssignPublicIp: {
+    type: 'bool',
+    description: 'Whether the task gets a public address, which it needs in a public subnet.',
+    default: false,
+  },
+  TimeoutSeconds: {
+    type: 'number',
+    description: 'After how many seconds the task is stopped: a whole number from 60 to 9999999.',
+    default: 900,
+    pattern: '[6-9][0-9]|[1-9][0-9]{2,6}',
+  },
+  Payload: {
+    type: 'string',
+    description: "The `payload` of the function's event, as JSON of up to 3,000 bytes.",
+    default: 'null',
+    condition: 'can(jsondecode(var.payload)) && length(base64encode(var.payload)) <= 4000',
+  },
+  TimeZone: {
+    type: 'string',
+    description: 'The time zone of a cron expression, such as `Europe/London`. A rate is always counted in `UTC`.',
+    default: 'UTC',
+    pattern: '[A-Za-z][A-Za-z0-9_/+-]{1,63}',
+  },
+  MaxTries: {
+    type: 'number',
+    description: 'How often a firing may be tried: a whole number from 1 to 100. Above 1, the work must be idempotent.',
+    default: 1,
+    pattern: '[1-9][0-9]?|100',
+  },
+  Suspended: { type: 'bool', description: 'Whether every firing is skipped, without an alarm.', default: false },
+  AlarmTopicArn: {
+    type: 'string',
+    description: 'The ARN of a standard SNS topic in this Region that the alarms notify, or empty for none.',
+    default: '',
+    pattern: `(${arn('sns', '[A-Za-z0-9_-]+')})?`,
+  },
+  PermissionsBoundaryArn: {
+    type: 'string',
+    description: 'The ARN of the policy that is the permissions boundary of every role, or empty for none.',
+    default: '',
+    pattern: `(${arn('iam', `policy/${IAM_PATH}`)})?`,
+  },
+  LogRetentionDays: {
+    type: 'number',
+    description: 'For how many days logs are kept: a period that CloudWatch Logs offers, such as 7, 14, 30, 90 or 365.',
+    default: RetentionDays.TWO_WEEKS,
+    values: Object.values(RetentionDays).filter((days) => typeof days === 'number' && days !== RetentionDays.INFINITE),
+  },
+} satisfies Record<string, Input>;
+
+/** CloudFormation has the stack's tags and deletion policies instead. */
+const TERRAFORM_INPUTS: Record<string, Input> = {
+  Tags: { type: 'map(string)', description: 'Tags for every resource that can have them.', default: {} },
+  DeletionProtection: {
+    type: 'bool',
+    description:
+      'Whether the table refuses its deletion, and logs outlast a destroy. Apply `false` before you destroy.',
+    default: true,
+  },
+};
+
+/** The inputs of a template, with the required ones first. */
+export function inputsOf({ Parameters }: { Parameters: object }, format: TemplateFormat): [string, Input][] {
+  const own = Object.entries<Input>(INPUTS).filter(([name]) => name in Parameters);
+  return format === 'terraform' ? [...own, ...Object.entries(TERRAFORM_INPUTS)] : own;
+}

@@ -1,0 +1,138 @@
+/** The constructs of each kind of template. */
+import { SecurityGroup, Vpc } from 'aws-cdk-lib/aws-ec2';
+import { Cluster } from 'aws-cdk-lib/aws-ecs';
+import { ManagedPolicy, Role } from 'aws-cdk-lib/aws-iam';
+import { Function as LambdaFunction } from 'aws-cdk-lib/aws-lambda';
+import { Duration, Fn } from 'aws-cdk-lib/core';
+import {
+  type ContainerFamilyWork,
+  type FunctionWork,
+  type ILeaseTable,
+  LeaseApi,
+  LeaseTable,
+  ScheduledJob,
+  ServerlessElection,
+} from '../../lib/cloud/index.js';
+import { ENVIRONMENT } from '../../lib/names/environment.js';
+import type { TemplateKind } from '../../lib/names/templates.js';
+import { NAME, type TemplateStack } from './stack.js';
+
+export const KINDS: Record<TemplateKind, { readonly description: string; fill(stack: TemplateStack): void }> = {
+  election: {
+    description:
+      'A leader election for your own tasks and functions, with events, alarms, a dashboard and the lease API.',
+    fill: election,
+  },
+  locks: { description: 'A lock for each key, with its table and the lease API.', fill: locks },
+  'function-job': {
+    description: 'A scheduled job for an existing Lambda function, with two alarms.',
+    fill: functionJob,
+  },
+  'container-job': {
+    description: 'A scheduled job for an existing ECS task family, with two alarms.',
+    fill: containerJob,
+  },
+};
+
+function election(stack: TemplateStack): void {
+  const made = new ServerlessElection(stack, 'Election', {
+    election: NAME,
+    candidates: 0,
+    monitoring: { fromTable: true },
+  });
+  const api = new LeaseApi(stack, 'Api', { table: made.table, elections: [NAME] });
+  made.grantCandidate(callerPolicy(stack, api, made.table));
+  stack.output('EventBusName', made.bus.eventBusName, 'The bus of the leadership events.');
+  stack.output('DashboardName', made.monitoring!.dashboard!.dashboardName, 'The CloudWatch dashboard.');
+  stack.output(
+    'TimerQueueUrl',
+    made.watchdog!.queue.queueUrl,
+    `The queue of expiry timers, for the library's \`${ENVIRONMENT.noticeQueue}\`.`,
+  );
+}
+
+function locks(stack: TemplateStack): void {
+  const table = new LeaseTable(stack, 'Leases', { stream: false, expireLocks: true });
+  const api = new LeaseApi(stack, 'Api', { table, locks: [NAME] });
+  table.grantLock(callerPolicy(stack, api, table), NAME);
+}
+
+function callerPolicy(stack: TemplateStack, api: LeaseApi, table: ILeaseTable): ManagedPolicy {
+  // It has no description, because changing one replaces the policy.
+  const policy = new ManagedPolicy(stack, 'CallerPolicy');
+  api.grantInvoke(policy);
+  api.grantDirectInvoke(policy);
+  outputTable(stack, table);
+  stack.output(
+    'PolicyArn',
+    policy.managedPolicyArn,
+    "For your roles. It allows the API, the library and the fence's check.",
+  );
+  stack.output('ApiUrl', api.url, 'The URL of the lease API.');
+  stack.output('ApiFunctionArn', api.function.functionArn, 'The function of the lease API, for a plain Invoke.');
+  return policy;
+}
+
+function functionJob(stack: TemplateStack): void {
+  const work = { function: LambdaFunction.fromFunctionArn(stack, 'Work', stack.text('FunctionArn')) };
+  job(stack, work).function.addEnvironment(ENVIRONMENT.jobPayload, stack.text('Payload'));
+}
+
+function containerJob(stack: TemplateStack): void {
+  const [subnet, group, role] = ['subnet-marker', 'sg-marker', 'arn:aws:iam::111111111111:role/marker'] as const;
+  const vpc = Vpc.fromVpcAttributes(stack, 'Vpc', {
+    vpcId: 'unused',
+    availabilityZones: ['unused'],
+    privateSubnetIds: [subnet],
+    privateSubnetRouteTableIds: ['unused'],
+  });
+  const work = {
+    cluster: Cluster.fromClusterAttributes(stack, 'Cluster', {
+      clusterName: 'unused',
+      clusterArn: stack.text('ClusterArn'),
+      vpc,
+    }),
+    family: stack.text('Family'),
+    containerName: stack.text('ContainerName'),
+    executionRole: Role.fromRoleArn(stack, 'Role', role, { mutable: false }),
+    securityGroups: [SecurityGroup.fromSecurityGroupId(stack, 'Group', group)],
+  };
+  job(stack, work, Duration.seconds(777));
+  // As tokens, the lists would need a custom resource that turns them into JSON.
+  stack.markers
+    .set(subnet, Fn.join('","', stack.list('SubnetIds')))
+    .set(group, Fn.join('","', stack.list('SecurityGroupIds')))
+    .set(role, stack.list('RoleArns'))
+    .set('"timeoutMs":777000', `"timeoutMs":${stack.text('TimeoutSeconds')}000`)
+    .set('"assignPublicIp":"DISABLED"', `"assignPublicIp":"${stack.ifSet('AssignPublicIp', 'ENABLED', 'DISABLED')}"`);
+}
+
+function job(stack: TemplateStack, work: FunctionWork | ContainerFamilyWork, timeout?: Duration): ScheduledJob {
+  const made = new ScheduledJob(stack, 'Job', {
+    job: NAME,
+    work,
+    timeout,
+    schedule: '@yearly',
+    timeZone: 'Antarctica/Troll',
+    maxTries: 77,
+    suspended: true,
+  });
+  made.node.tryRemoveChild('Commands'); // those outputs assume a project in which Tenure is installed
+  stack.markers
+    .set('"cron":"@yearly"', `"schedule":"${stack.text('Schedule')}"`) // lambda/shared/job-inputs.ts reads it
+    .set('Antarctica/Troll', stack.text('TimeZone'))
+    .set('"maxTries":77', `"maxTries":${stack.text('MaxTries')}`)
+    .set('"suspended":true', `"suspended":${stack.text('Suspended')}`);
+  outputTable(stack, made.table);
+  stack.output('JobFunctionName', made.function.functionName, 'The function that keeps the schedule.');
+  stack.output(
+    'LogGroupName',
+    made.function.logGroup.logGroupName,
+    'Its log group, which has the outcome of each run.',
+  );
+  return made;
+}
+
+function outputTable(stack: TemplateStack, table: ILeaseTable): void {
+  stack.output('TableName', table.tableName, "The table, for the command's `--table` and the library's `tableName`.");
+}

@@ -1,0 +1,216 @@
+/** How each resource and property of CloudFormation is written in Terraform. Anything that is not listed is an error. */
+import { Expression, jsonencode } from '../../lib/cli/commands/local/print/hcl.js';
+import { snakeCase } from './synthesis.js';
+
+export type Body = Record<string, unknown>;
+
+/** Nested blocks of one type, as opposed to an argument. */
+export class Blocks {
+  constructor(readonly bodies: readonly Body[]) {}
+}
+
+/** The name of the argument, or a function that returns the arguments and blocks. */
+type Rules = Readonly<Record<string, string | ((value: never) => Body)>>;
+
+interface ResourceType {
+  readonly type: string;
+  /** The attributes for `Ref` and `Fn::GetAtt`. */
+  readonly attributes?: Readonly<Record<string, string>>;
+  /** The argument for the name that CloudFormation would generate. */
+  readonly nameIn?: string;
+  readonly hasTags?: true;
+  /** The arguments for the deletion policy `Retain`. */
+  readonly retained?: Body;
+  readonly rules: Rules;
+}
+
+export function translate(properties: object, rules: Rules): Body {
+  const parts = Object.entries(properties).map(([name, value]) => {
+    const rule = rules[name];
+    if (rule === undefined) throw new Error(`The property ${name} has no translation to Terraform.`);
+    return typeof rule === 'string' ? { [rule]: value } : rule(value as never);
+  });
+  return Object.assign({}, ...parts);
+}
+
+const same = (...names: string[]): Rules => Object.fromEntries(names.map((name) => [name, snakeCase(name)]));
+const json =
+  (name: string) =>
+  (value: object): Body => ({ [name]: jsonencode(value) });
+const blocks =
+  (name: string, rules: Rules, more: Body = {}) =>
+  (value: object | object[]): Body => ({
+    [name]: new Blocks([value].flat().map((one) => ({ ...more, ...translate(one, rules) }))),
+  });
+const leftOut = (): Body => ({});
+
+function only<T>(list: readonly T[]): T {
+  if (list.length !== 1) throw new Error(`A list of ${list.length} has no translation to Terraform, which takes one.`);
+  return list[0]!;
+}
+
+const NAMED = { Ref: 'name', Arn: 'arn' };
+const PROTECTION = new Expression('var.deletion_protection');
+
+const REPLICA: Rules = {
+  Region: leftOut, // the provider's
+  DeletionProtectionEnabled: (isOn: boolean) => ({ deletion_protection_enabled: isOn && PROTECTION }),
+  PointInTimeRecoverySpecification: blocks('point_in_time_recovery', { PointInTimeRecoveryEnabled: 'enabled' }),
+  // It becomes a resource of its own.
+  ResourcePolicy: (policy: object) => translate(policy, { PolicyDocument: json('tablePolicy') }),
+};
+
+export const RESOURCE_TYPES: Readonly<Record<string, ResourceType>> = {
+  'AWS::DynamoDB::GlobalTable': {
+    type: 'aws_dynamodb_table',
+    attributes: { ...NAMED, StreamArn: 'stream_arn' },
+    nameIn: 'name',
+    hasTags: true,
+    retained: {}, // by its deletion protection
+    rules: {
+      ...same('BillingMode'),
+      AttributeDefinitions: blocks('attribute', { AttributeName: 'name', AttributeType: 'type' }),
+      KeySchema: (keys: { AttributeName: string; KeyType: string }[]) =>
+        Object.fromEntries(keys.map((key) => [`${key.KeyType.toLowerCase()}_key`, key.AttributeName])),
+      Replicas: (replicas: object[]) => translate(only(replicas), REPLICA),
+      SSESpecification: blocks('server_side_encryption', { SSEEnabled: 'enabled' }),
+      StreamSpecification: (stream: object) => ({ stream_enabled: true, ...translate(stream, same('StreamViewType')) }),
+      TimeToLiveSpecification: blocks('ttl', same('AttributeName', 'Enabled')),
+    },
+  },
+  'AWS::SQS::Queue': {
+    type: 'aws_sqs_queue',
+    attributes: { Ref: 'url', Arn: 'arn', QueueName: 'name' },
+    nameIn: 'name',
+    hasTags: true,
+    rules: {
+      ...same('SqsManagedSseEnabled'),
+      MessageRetentionPeriod: 'message_retention_seconds',
+      VisibilityTimeout: 'visibility_timeout_seconds',
+      RedrivePolicy: json('redrive_policy'),
+    },
+  },
+  'AWS::SQS::QueuePolicy': {
+    type: 'aws_sqs_queue_policy',
+    rules: { Queues: (urls: unknown[]) => ({ queue_url: only(urls) }), PolicyDocument: json('policy') },
+  },
+  'AWS::Events::EventBus': {
+    type: 'aws_cloudwatch_event_bus',
+    attributes: NAMED,
+    hasTags: true,
+    rules: same('Name', 'Description'),
+  },
+  'AWS::Logs::LogGroup': {
+    type: 'aws_cloudwatch_log_group',
+    attributes: NAMED,
+    nameIn: 'name',
+    hasTags: true,
+    retained: { skip_destroy: PROTECTION },
+    rules: same('RetentionInDays'),
+  },
+  'AWS::IAM::Role': {
+    type: 'aws_iam_role',
+    attributes: NAMED,
+    nameIn: 'name',
+    hasTags: true,
+    rules: { ...same('Description', 'PermissionsBoundary'), AssumeRolePolicyDocument: json('assume_role_policy') },
+  },
+  'AWS::IAM::Policy': {
+    type: 'aws_iam_role_policy',
+    rules: { PolicyName: 'name', Roles: (roles: unknown[]) => ({ role: only(roles) }), PolicyDocument: json('policy') },
+  },
+  'AWS::IAM::ManagedPolicy': {
+    type: 'aws_iam_policy',
+    attributes: { Ref: 'arn' },
+    nameIn: 'name',
+    hasTags: true,
+    rules: { ...same('Description', 'Path'), PolicyDocument: json('policy') },
+  },
+  'AWS::Lambda::Function': {
+    type: 'aws_lambda_function',
+    attributes: { Ref: 'function_name', Arn: 'arn' },
+    nameIn: 'function_name',
+    hasTags: true,
+    rules: {
+      ...same('Architectures', 'Description', 'Handler', 'MemorySize', 'Role', 'Runtime', 'Timeout'),
+      Code: (archive: string) => {
+        const path = `"\${path.module}/${archive}"`;
+        return { filename: new Expression(path), source_code_hash: new Expression(`filebase64sha256(${path})`) };
+      },
+      Environment: blocks('environment', same('Variables')),
+      LoggingConfig: blocks('logging_config', same('LogGroup'), { log_format: 'Text' }),
+    },
+  },
+  'AWS::Lambda::EventInvokeConfig': {
+    type: 'aws_lambda_function_event_invoke_config',
+    rules: same('FunctionName', 'Qualifier', 'MaximumEventAgeInSeconds', 'MaximumRetryAttempts'),
+  },
+  'AWS::Lambda::EventSourceMapping': {
+    type: 'aws_lambda_event_source_mapping',
+    hasTags: true,
+    rules: {
+      ...same('EventSourceArn', 'FunctionName', 'BatchSize', 'StartingPosition', 'ParallelizationFactor'),
+      ...same(
+        'BisectBatchOnFunctionError',
+        'FunctionResponseTypes',
+        'MaximumRecordAgeInSeconds',
+        'MaximumRetryAttempts',
+      ),
+      DestinationConfig: blocks('destination_config', {
+        OnFailure: blocks('on_failure', { Destination: 'destination_arn' }),
+      }),
+      FilterCriteria: blocks('filter_criteria', { Filters: blocks('filter', same('Pattern')) }),
+    },
+  },
+  'AWS::Lambda::Url': {
+    type: 'aws_lambda_function_url',
+    attributes: { FunctionUrl: 'function_url' },
+    rules: {
+      ...same('InvokeMode'),
+      AuthType: 'authorization_type',
+      // The provider reads back the name.
+      TargetFunctionArn: ({ text }: Expression) => ({
+        function_name: new Expression(text.replace(/arn$/, 'function_name')),
+      }),
+    },
+  },
+  'AWS::Scheduler::ScheduleGroup': {
+    type: 'aws_scheduler_schedule_group',
+    attributes: NAMED,
+    hasTags: true,
+    rules: same('Name'),
+  },
+  'AWS::Scheduler::Schedule': {
+    type: 'aws_scheduler_schedule',
+    rules: {
+      ...same('Name', 'GroupName', 'Description', 'State', 'ScheduleExpression', 'ScheduleExpressionTimezone'),
+      FlexibleTimeWindow: blocks('flexible_time_window', same('Mode')),
+      Target: blocks('target', {
+        ...same('Arn', 'RoleArn', 'Input'),
+        DeadLetterConfig: blocks('dead_letter_config', same('Arn')),
+        RetryPolicy: blocks('retry_policy', same('MaximumEventAgeInSeconds', 'MaximumRetryAttempts')),
+      }),
+    },
+  },
+  'AWS::CloudWatch::Dashboard': {
+    type: 'aws_cloudwatch_dashboard',
+    attributes: { Ref: 'dashboard_name' },
+    nameIn: 'dashboard_name',
+    rules: same('DashboardBody'),
+  },
+  'AWS::CloudWatch::Alarm': {
+    type: 'aws_cloudwatch_metric_alarm',
+    attributes: { Ref: 'alarm_name', Arn: 'arn' },
+    nameIn: 'alarm_name',
+    hasTags: true,
+    rules: {
+      ...same('AlarmDescription', 'AlarmActions', 'Namespace', 'MetricName', 'Statistic', 'Period', 'Threshold'),
+      ...same('ComparisonOperator', 'DatapointsToAlarm', 'EvaluationPeriods', 'TreatMissingData'),
+      OKActions: 'ok_actions',
+      Dimensions: (all: { Name: string; Value: unknown }[]) => ({
+        dimensions: Object.fromEntries(all.map((one) => [one.Name, one.Value])),
+      }),
+      WarmUpConfiguration: leftOut, // the oldest supported provider lacks it
+    },
+  },
+};

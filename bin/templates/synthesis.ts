@@ -1,0 +1,71 @@
+/** Synthesises a CloudFormation template for each kind. The Terraform modules are translated from these. */
+import { join } from 'node:path';
+import { App } from 'aws-cdk-lib/core';
+import { TEMPLATE_KINDS, type TemplateKind } from '../../lib/names/templates.js';
+import { KINDS } from './kinds.js';
+import { TemplateStack } from './stack.js';
+
+export interface Resource {
+  readonly Type: string;
+  readonly Properties: Record<string, unknown>;
+  readonly DependsOn?: readonly string[];
+  readonly DeletionPolicy?: string;
+  readonly UpdateReplacePolicy?: string;
+  readonly Metadata?: object;
+}
+
+export interface Template {
+  readonly Description: string;
+  readonly Parameters: Record<string, object>;
+  readonly Resources: Record<string, Resource>;
+  readonly Outputs: Record<string, { readonly Value: unknown; readonly Description: string }>;
+}
+
+export interface Synthesised {
+  readonly kind: TemplateKind;
+  readonly template: Template;
+  /** The folder of each function's bundle, by the name of its archive. */
+  readonly code: Readonly<Record<string, string>>;
+}
+
+export const snakeCase = (name: string): string => name.replace(/([a-z\d])([A-Z])/g, '$1_$2').toLowerCase();
+
+export function synthesise(outdir: string, { bundles = true } = {}): Synthesised[] {
+  const context = { 'aws:cdk:bundling-stacks': bundles ? ['**'] : [] };
+  const app = new App({ outdir, context, analyticsReporting: false, treeMetadata: false });
+  const stacks = TEMPLATE_KINDS.map((kind) => {
+    const stack = new TemplateStack(app, kind, KINDS[kind].description);
+    KINDS[kind].fill(stack);
+    stack.applySharedInputs();
+    return { kind, stack };
+  });
+  const assembly = app.synth();
+  return stacks.map(({ kind, stack }) => {
+    const template = withInputs(stack, assembly.getStackArtifact(stack.artifactId).template);
+    const code: Record<string, string> = {};
+    for (const [id, { Type, Properties }] of Object.entries(template.Resources)) {
+      if (Type !== 'AWS::Lambda::Function') continue;
+      const name = id === 'JobFunction' ? kind : snakeCase(id.replace(/Function$/, '')).replaceAll('_', '-');
+      code[`${name}.zip`] = join(outdir, `asset.${(Properties.Code as { S3Key: string }).S3Key.replace('.zip', '')}`);
+      Properties.Code = `${name}.zip`; // SAM and `aws cloudformation package` upload a local path
+    }
+    return { kind, template, code };
+  });
+}
+
+function withInputs(stack: TemplateStack, template: Template): Template {
+  const unused = new Set(stack.markers.keys());
+  const replaced = JSON.parse(JSON.stringify(template), (_, value: unknown) => {
+    if (typeof value !== 'string') return value;
+    let text = value;
+    for (const [marker, input] of stack.markers) {
+      if (!text.includes(marker)) continue;
+      unused.delete(marker);
+      if (text === marker) return stack.resolve(input);
+      text = text.replaceAll(marker, () => input as string);
+    }
+    return stack.resolve(text);
+  });
+  if (unused.size > 0) throw new Error(`The constructs of ${stack.node.id} no longer write ${[...unused].join(', ')}.`);
+  return replaced;
+}
