@@ -4,6 +4,7 @@ import { breakingChanges, changedValues } from '../shapes.js';
 import { describeCommands } from './commands.js';
 import { describeEvents, describeOpenApi, modelOfEvents, modelOfOpenApi } from './schemas.js';
 import { describeStacks } from './stacks.js';
+import { compareTemplates, describeTemplates } from './templates.js';
 import { describeTypes } from './types.js';
 
 interface Interface<T = unknown> {
@@ -22,4 +23,5 @@ export const INTERFACES = {
   openapi: define(describeOpenApi, (before, after) => breakingChanges(modelOfOpenApi(before), modelOfOpenApi(after))),
   events: define(describeEvents, (before, after) => breakingChanges(modelOfEvents(before), modelOfEvents(after))),
   stacks: define(describeStacks, changedValues),
+  templates: define(describeTemplates, compareTemplates),
 };

@@ -1,0 +1,69 @@
+/** The translation of the constructs for `tenure template`. The suite `templates` deploys the results. */
+import { mkdtempSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { folderOf } from '../../../bin/templates/folders.js';
+import { INPUTS } from '../../../bin/templates/inputs.js';
+import { synthesise } from '../../../bin/templates/synthesis.js';
+import { terraformFiles } from '../../../bin/templates/terraform.js';
+import { compareTemplates, namesOf } from '../../compat/interfaces/templates.js';
+
+const ALL = synthesise(mkdtempSync(join(tmpdir(), 'templates-')), { bundles: false });
+const LOCKS = ALL.find(({ kind }) => kind === 'locks');
+
+function locksWith(change) {
+  const template = structuredClone(LOCKS.template);
+  change(template);
+  return template;
+}
+
+test.each(ALL)('$kind has no marker left, needs no bootstrap, and uses each input', ({ template }) => {
+  const text = JSON.stringify([template.Resources, template.Conditions, template.Outputs]);
+  expect(text).not.toMatch(/qqq|-marker|\/marker|unused|Troll|Token\[|hnb659fds/);
+  for (const name of Object.keys(template.Parameters)) expect(text).toContain(`{"Ref":"${name}"}`);
+});
+
+test.each([
+  ['AWS::S3::Bucket', (table) => Object.assign(table, { Type: 'AWS::S3::Bucket' })],
+  ['WarmThroughput', (table) => Object.assign(table.Properties, { WarmThroughput: {} })],
+  ['TableClass', (table) => Object.assign(table.Properties.Replicas[0], { TableClass: 'STANDARD' })],
+  ['Fn::Sub', (table) => Object.assign(table.Properties, { BillingMode: { 'Fn::Sub': 'x' } })],
+  ['Condition', (table) => Object.assign(table, { Condition: 'HasName' })],
+])('an unknown %s fails the build', (name, change) => {
+  expect(() => terraformFiles(locksWith(({ Resources }) => change(Resources.Table)))).toThrow(
+    `${name} has no translation`,
+  );
+});
+
+test.each([
+  [
+    'Schedule',
+    ['0 9 * * MON-FRI', '*/5 0-23/2 1,L * *', '05 09 * * 1#2', 'cron(0/15 9 ? * 2-6 *)', 'rate(1 day)', '@daily'],
+    ['0 25 * * *', '60 9 * * *', '* * * * * *', 'rate(5 seconds)', '0 9 * * "'],
+  ],
+  ['MaxTries', ['1', '100'], ['0', '1.5', '01', '101']],
+  ['TimeoutSeconds', ['60', '86400'], ['59', '60.5']],
+  ['Family', ['shop-export'], ['shop:7', '*']],
+])('the pattern of %s tells good values from bad ones', (name, good, bad) => {
+  expect([...good, ...bad].filter((value) => new RegExp(`^(${INPUTS[name].pattern})$`).test(value))).toEqual(good);
+});
+
+test("a release's record reports a renamed resource, a lost output and a required input, but no optional one", async () => {
+  const record = async (template) => ({
+    locks: await namesOf((format) => folderOf({ ...LOCKS, template }, format).files),
+  });
+  const changed = locksWith(({ Outputs, Parameters }) => {
+    delete Outputs.ApiUrl;
+    Object.assign(Parameters, { Family: { Type: 'String' }, TimeZone: { Type: 'String', Default: 'UTC' } });
+  });
+  const renamed = JSON.parse(JSON.stringify(changed).replaceAll('CallerPolicy', 'UserPolicy'));
+  expect(compareTemplates(await record(LOCKS.template), await record(renamed))).toEqual([
+    'locks.cloudformation.ids.CallerPolicy was removed',
+    'locks.cloudformation.outputs.ApiUrl was removed',
+    'locks.terraform.addresses.aws_iam_policy.caller was removed',
+    'locks.terraform.outputs.api_url was removed',
+    'locks.cloudformation.inputs.Family is new and required',
+    'locks.terraform.inputs.family is new and required',
+  ]);
+});
