@@ -46,7 +46,7 @@ export const INPUTS = {
   },
   FunctionArn: {
     type: 'string',
-    description: 'The ARN of the function, alias or version that does the work. Its timeout must be at most 885 s.',
+    description: 'The ARN of the function, alias or version that does the work. Keep its timeout at 820 s or less.',
     pattern: arn('lambda', 'function:[A-Za-z0-9._-]+(:[A-Za-z0-9$._-]+)?'),
   },
   ClusterArn: {
