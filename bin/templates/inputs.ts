@@ -22,12 +22,17 @@ const arn = (service: string, resource: string): string =>
   `arn:[a-z-]+:${service}:[a-z0-9-]*:([0-9]{12}|aws):${resource}`;
 const IAM_PATH = '[A-Za-z0-9+=,.@_/-]+';
 
-const field = (value: string): string => `([*]|${value})([,-]([*]|${value})|/[0-9]+)*`;
-const OTHER_FIELD = ' +[A-Za-z0-9*?,/#+-]+';
-const FIVE_FIELDS = `${field('[0-5]?[0-9]')} +${field('[01]?[0-9]|2[0-3]')}(${OTHER_FIELD}){3}`;
+const field = (value: string): string => `([*]|${value})([,-]([*]|${value})|/0?[1-9][0-9]*)*`;
+const FIVE_FIELDS = [
+  field('[0-5]?[0-9]'),
+  field('[01]?[0-9]|2[0-3]'),
+  field('[?]|(0?[1-9]|[12][0-9]|3[01]|L)W?'),
+  field('0?[1-9]|1[0-2]|[A-Za-z]{3}'),
+  field('[?L]|[+]?(0?[0-7]|[A-Za-z]{3})(L|#[1-5L])?'),
+].join(' +');
 const SCHEDULES = [
   FIVE_FIELDS,
-  `cron[(]${FIVE_FIELDS}${OTHER_FIELD}[)]`,
+  `cron[(]${FIVE_FIELDS} +${field('[0-9]{4}')}[)]`,
   'rate[(][1-9][0-9]* (minute|hour|day)s?[)]',
   '@(hourly|daily|midnight|weekly|monthly|yearly|annually)',
 ];
@@ -100,9 +105,10 @@ export const INPUTS = {
   },
   TimeZone: {
     type: 'string',
-    description: 'The time zone of a cron expression, such as `Europe/London`. A rate is always counted in `UTC`.',
+    description: 'The time zone of a cron expression, such as `Europe/London`. With a rate, it must be `UTC`.',
     default: 'UTC',
     pattern: '[A-Za-z][A-Za-z0-9_/+-]{1,63}',
+    condition: '(!startswith(var.schedule, "rate") || contains(["UTC", "Etc/UTC"], var.time_zone))',
   },
   MaxTries: {
     type: 'number',

@@ -13,6 +13,7 @@ import {
   Fn,
   type IResolvable,
   Stack,
+  Token,
 } from 'aws-cdk-lib/core';
 import { INPUTS, type Input, MAX_NAME_CHARS } from './inputs.js';
 
@@ -76,8 +77,8 @@ export class TemplateStack extends Stack {
       if (one instanceof CfnRole)
         one.permissionsBoundary = this.ifSet('PermissionsBoundaryArn', this.text('PermissionsBoundaryArn')).toString();
       if (!(one instanceof CfnAlarm)) continue;
-      for (const actions of ['AlarmActions', 'OKActions'])
-        one.addPropertyOverride(actions, this.ifSet('AlarmTopicArn', [this.text('AlarmTopicArn')]));
+      one.alarmActions = Token.asList(this.ifSet('AlarmTopicArn', [this.text('AlarmTopicArn')]));
+      one.okActions = one.alarmActions;
     }
   }
 

@@ -5,7 +5,7 @@ import { addressOf, labelOf, resolve, typeOf, untranslatable } from './reference
 import { Blocks, type Body, translate } from './resources.js';
 import { type Resource, snakeCase, type Template } from './synthesis.js';
 
-export const VERSIONS = { terraform: '>= 1.6', provider: '~> 6.46' };
+export const VERSIONS = { terraform: '>= 1.9', provider: '~> 6.46' };
 
 const PREAMBLE = `data "aws_caller_identity" "this" {}
 

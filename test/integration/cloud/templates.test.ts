@@ -20,7 +20,7 @@ function locksWith(change) {
 
 test.each(ALL)('$kind has no marker left, needs no bootstrap, and uses each input', ({ template }) => {
   const text = JSON.stringify([template.Resources, template.Conditions, template.Outputs]);
-  expect(text).not.toMatch(/qqq|-marker|\/marker|unused|Troll|Token\[|hnb659fds/);
+  expect(text).not.toMatch(/qqq|-marker|\/marker|unused|Troll|Token\[|hnb659fds|notify nobody/);
   for (const name of Object.keys(template.Parameters)) expect(text).toContain(`{"Ref":"${name}"}`);
 });
 
@@ -40,7 +40,17 @@ test.each([
   [
     'Schedule',
     ['0 9 * * MON-FRI', '*/5 0-23/2 1,L * *', '05 09 * * 1#2', 'cron(0/15 9 ? * 2-6 *)', 'rate(1 day)', '@daily'],
-    ['0 25 * * *', '60 9 * * *', '* * * * * *', 'rate(5 seconds)', '0 9 * * "'],
+    [
+      '0 25 * * *',
+      '60 9 * * *',
+      '0 9 32 * *',
+      '0 9 1 13 *',
+      '0 9 * * 8',
+      '*/0 * * * *',
+      '* * * * * *',
+      'rate(5 seconds)',
+      '0 9 * * "',
+    ],
   ],
   ['MaxTries', ['1', '100'], ['0', '1.5', '01', '101']],
   ['TimeoutSeconds', ['60', '86400'], ['59', '60.5']],
