@@ -137,9 +137,18 @@ export const INPUTS = {
   },
 } satisfies Record<string, Input>;
 
+/** IAM's rule. Any other tag would fail in the middle of an apply. */
+const isTag = (text: string, lengths: string): string =>
+  String.raw`can(regex("^[\\p{L}\\p{Z}\\p{N}_.:/=+@-]{${lengths}}$", ${text}))`;
+
 /** CloudFormation has the stack's tags and deletion policies instead. */
 const TERRAFORM_INPUTS: Record<string, Input> = {
-  Tags: { type: 'map(string)', description: 'Tags for every resource that can have them.', default: {} },
+  Tags: {
+    type: 'map(string)',
+    description: 'Tags for every resource that can have them. AWS allows letters, digits, spaces and `_.:/=+-@`.',
+    default: {},
+    condition: `alltrue([for key, value in var.tags : ${isTag('key', '1,128')} && (value == null || ${isTag('value', '0,256')})])`,
+  },
   DeletionProtection: {
     type: 'bool',
     description:

@@ -8,10 +8,10 @@ import { TemplateStack } from './stack.js';
 export interface Resource {
   readonly Type: string;
   readonly Properties: Record<string, unknown>;
-  readonly DependsOn?: readonly string[];
+  DependsOn?: readonly string[];
   readonly DeletionPolicy?: string;
   readonly UpdateReplacePolicy?: string;
-  readonly Metadata?: object;
+  Metadata?: object;
 }
 
 export interface Template {
@@ -28,6 +28,8 @@ export interface Synthesised {
   readonly code: Readonly<Record<string, string>>;
 }
 
+const LOCAL_PATH_WARNING = 'W3002';
+
 export const snakeCase = (name: string): string => name.replace(/([a-z\d])([A-Z])/g, '$1_$2').toLowerCase();
 
 export function synthesise(outdir: string, { bundles = true } = {}): Synthesised[] {
@@ -43,11 +45,17 @@ export function synthesise(outdir: string, { bundles = true } = {}): Synthesised
   return stacks.map(({ kind, stack }) => {
     const template = withInputs(stack, assembly.getStackArtifact(stack.artifactId).template);
     const code: Record<string, string> = {};
-    for (const [id, { Type, Properties }] of Object.entries(template.Resources)) {
+    for (const [id, resource] of Object.entries(template.Resources)) {
+      const { Type, Properties } = resource;
+      // cfn-lint fails on a dependency that a reference implies.
+      resource.DependsOn &&= resource.DependsOn.filter(
+        (one) => !JSON.stringify(Properties).includes(`["${one}","Arn"]`),
+      );
       if (Type !== 'AWS::Lambda::Function') continue;
       const name = id === 'JobFunction' ? kind : snakeCase(id.replace(/Function$/, '')).replaceAll('_', '-');
       code[`${name}.zip`] = join(outdir, `asset.${(Properties.Code as { S3Key: string }).S3Key.replace('.zip', '')}`);
       Properties.Code = `${name}.zip`; // SAM and `aws cloudformation package` upload a local path
+      resource.Metadata = { ...resource.Metadata, 'cfn-lint': { config: { ignore_checks: [LOCAL_PATH_WARNING] } } };
     }
     return { kind, template, code };
   });
