@@ -18,7 +18,7 @@ const EXPECTED: readonly RegExp[] = [
   /^lib\/local\/engine\/assets\/(pom\.xml|dynamodb-local\.(xml|sha256))$/,
   /^docs\/((elections|tasks|cells|guides|operating|internals|reference)\/)?[\w-]+\.md$/,
   /^docs\/(openapi\.json|events\/[\w-]+\.schema\.json|img\/[\w-]+\.(svg|webp))$/,
-  /^examples\/([\w-]+\/)?([\w-]+\.(ts|py|sh|md|sql|yaml|json)|requirements\.txt|Dockerfile)$/,
+  /^examples\/([\w-]+\/)?([\w-]+\.(ts|py|sh|md|sql|tf|yaml|json)|requirements\.txt|Dockerfile)$/,
   /^examples\/http\/(pyproject\.toml|py\.typed)$/,
 ];
 
