@@ -28,6 +28,7 @@ jobs:
           - { name: tasks, node: 20, command: "npm test -- --suite tasks $SINCE" }
           - { name: tools, node: 20, command: "npm test -- --suite tools $SINCE" }
           - { name: aws, node: 20, command: "npm test -- --suite aws $SINCE" }
+          - { name: templates, node: 20, command: "npm test -- --suite templates $SINCE" }
           - { name: docs, node: 20, command: "npm test -- --suite docs $SINCE" }
           - { name: package, node: 20, command: "npm test -- --suite package $SINCE" }
           - { name: harness, node: 20, command: "npm test -- --suite harness $SINCE" }

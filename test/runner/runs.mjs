@@ -113,6 +113,19 @@ export const SUITES = {
       requestLayer('lowest'),
     ],
   },
+  templates: {
+    subject: [
+      ...[
+        'bin/templates/',
+        'bin/build/templates',
+        'lib/cli/commands/local/template/',
+        'lib/cli/commands/local/print/hcl',
+      ],
+      ...['lib/cloud/', 'lambda/', 'examples/terraform/', 'examples/http/tenure.py', 'test/e2e/templates/'],
+      ...['docs/elections/terraform-tutorial.md', 'test/e2e/aws/requirements.txt'],
+    ],
+    steps: [script('Terraform, SAM and the tutorial on the emulator', 'test/e2e/templates/main.ts')],
+  },
   docs: {
     subject: ['README.md', 'docs/', 'examples/', 'test/e2e/site/'],
     steps: [FETCH_CONSUL, script('the docs site', 'test/e2e/site/main.ts'), ...tests('docs')],

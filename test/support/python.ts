@@ -40,7 +40,7 @@ export async function ensurePython(packages: PythonPackages, log: (line: string)
   const own = join(folder, 'bin', 'python');
   // Written last, so that an interrupted installation is started again.
   const marker = join(folder, 'installed');
-  const wanted = createHash('sha256').update(readFileSync(requirements)).digest('hex');
+  const wanted = createHash('sha256').update(pinsOf(requirements)).digest('hex');
   if (existsSync(marker) && readFileSync(marker, 'utf8') === wanted && (await works(own, modules))) return own;
   const python = await findPython(packages);
   log(`installing ${title} into .engines/${packages.folder} (once, up to two minutes) ...`);
@@ -52,6 +52,10 @@ export async function ensurePython(packages: PythonPackages, log: (line: string)
   writeFileSync(marker, wanted);
   return own;
 }
+
+/** The text of a requirements file, with that of the files which it includes. */
+const pinsOf = (file: string): string =>
+  readFileSync(file, 'utf8').replace(/^-r (.+)$/gm, (_, other: string) => pinsOf(join(file, '..', other)));
 
 async function findPython({ title, preferred }: PythonPackages): Promise<string> {
   const seen: string[] = [];

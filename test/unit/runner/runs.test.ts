@@ -59,7 +59,7 @@ describe('a change selects', () => {
   test.each([
     ['lib/cells/etcd/protocol.ts', ['cells']],
     ['lib/cli/commands/tasks/work.ts', ['tasks', 'tools']],
-    ['lambda/job.ts', ['aws']],
+    ['lambda/job.ts', ['aws', 'templates']],
     ['test/integration/console/page.test.ts', ['tools']],
     ['test/integration/cli/run.test.ts', []],
     ['lib/base/clock.ts', []],

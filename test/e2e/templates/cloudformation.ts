@@ -1,0 +1,53 @@
+/** Lints every template, deploys one with SAM, and removes it by the manual's steps. */
+import { TEMPLATE_KINDS } from '../../../lib/names/templates.js';
+import { until } from '../../support/until.js';
+import { payloadOf } from './jobs.js';
+import { logOf } from './metrics.js';
+import { PATIENTLY, type Project, type State, TENURE } from './project.js';
+
+const STACK = 'with-sam';
+const PAYLOAD = { note: `a \${AWS::Region}` };
+
+export async function cloudFormation(project: Project, { outputs }: State): Promise<void> {
+  const { cloud, report } = project;
+  for (const kind of TEMPLATE_KINDS)
+    await project.run(`${TENURE} template "$1" --format cloudformation --out "stacks/$1"`, kind);
+  await project.run('aws s3 mb s3://code');
+  const deploy = (schedule: string): Promise<string> =>
+    project.run(
+      `cd stacks/function-job
+      sam deploy --template-file template.json --stack-name ${STACK} --s3-bucket code --capabilities CAPABILITY_IAM \\
+        --parameter-overrides "$@"`,
+      `Name=${STACK}`,
+      `FunctionArn=${outputs.echo_arn}`,
+      `Schedule="${schedule}"`,
+      `Payload='${JSON.stringify(PAYLOAD)}'`,
+    );
+  const refusal = await deploy('0 25 * * *').then(() => 'deployed', String);
+  report.check('CloudFormation refuses `0 25 * * *`', /Parameter '?Schedule/.test(refusal), refusal);
+  await deploy('* * * * *');
+  await project.check('cfn-lint finds nothing in any template', 'cfn-lint stacks/*/template.json');
+  report.equal('a job that SAM has deployed runs, with its payload', await payloadOf(project, STACK), PAYLOAD);
+  report.unchecked("the protection, backups and policy of a stack's table", 'the emulator ignores `Replicas`');
+
+  // The emulator would recreate the log group for an invocation that ends after the removal.
+  const group = (await cloud.outputsOf(STACK)).LogGroupName!;
+  await until('the end of the invocation', async () => (await logOf(project, group)).length > 0, PATIENTLY);
+  await remove(project);
+}
+
+/** Each deletion fails unless the stack has retained its resource. */
+async function remove(project: Project): Promise<void> {
+  const listed = await project.run(`aws cloudformation describe-stack-resources --stack-name ${STACK}`);
+  await project.run(`aws cloudformation delete-stack --stack-name ${STACK}
+    aws cloudformation wait stack-delete-complete --stack-name ${STACK}`);
+  const steps: Readonly<Record<string, string>> = {
+    'AWS::DynamoDB::GlobalTable': `aws dynamodb update-table --table-name "$1" --no-deletion-protection-enabled
+      aws dynamodb delete-table --table-name "$1"`,
+    'AWS::Logs::LogGroup': 'aws logs delete-log-group --log-group-name "$1"',
+  };
+  for (const { ResourceType, PhysicalResourceId } of JSON.parse(listed).StackResources) {
+    const script = steps[ResourceType];
+    if (script !== undefined) await project.run(script, PhysicalResourceId);
+  }
+}

@@ -1,0 +1,67 @@
+/** The suite `templates`: deploys what `tenure template` writes to the AWS emulator, with IAM enforced. */
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { quietSdk } from '../../../lib/local/engine/client.js';
+import { isolateFromAws } from '../../../lib/local/engine/isolate-from-aws.js';
+import { Cloud } from '../aws/cloud.js';
+import { startEmulator } from '../aws/emulator.js';
+import { inventory } from '../aws/inventory.js';
+import { stopAll } from '../aws/processes.js';
+import { Report } from '../aws/report.js';
+import { query, texts } from '../aws/signed.js';
+import { pack, ROOT } from '../package/packed.js';
+import { cloudFormation } from './cloudformation.js';
+import { election } from './election.js';
+import { containerJob, functionJobs } from './jobs.js';
+import { Project } from './project.js';
+import { plans, settings } from './settings.js';
+import { configureTools, installTools } from './tools.js';
+import { follow, runTutorialJob } from './tutorial.js';
+
+async function run(report: Report, folder: string): Promise<void> {
+  const tools = await installTools((line) => report.log(line));
+  const cloud = await Cloud.open(await startEmulator(tools.python, folder), folder);
+  const project = new Project(cloud, report, configureTools(tools, join(folder, 'tools')));
+  const before = await everythingIn(cloud);
+  report.log('npm pack ...');
+  await pack(ROOT, project.folder);
+  await follow(project, 'Write the modules');
+  await follow(project, 'Add the function');
+  await project.addSuite();
+  await follow(project, 'Deploy');
+
+  const state = project.state();
+  // These mostly wait for ticks and leases. Only the first plans or applies.
+  await Promise.all([
+    report
+      .scenario('plans', () => plans(project))
+      .then(() => report.scenario('an election', () => election(project, state))),
+    report.scenario('the settings as deployed', () => settings(project, state)),
+    report.scenario("the tutorial's job", () => runTutorialJob(project, state)),
+    report.scenario('function jobs', () => functionJobs(project, state)),
+    report.scenario('a container job', () => containerJob(project, state)),
+    report.scenario('cfn-lint and SAM', () => cloudFormation(project, state)),
+  ]);
+  report.unchecked('an alarm fires and notifies its topic', 'the emulator extracts no metrics from logs');
+
+  const removedAt = Date.now();
+  await follow(project, 'Remove everything');
+  report.equal("the manual's steps remove everything", await everythingIn(cloud, removedAt), before);
+}
+
+async function everythingIn(cloud: Cloud, removedAt?: number): Promise<string[]> {
+  const policies = await query(cloud.account, 'iam', '2010-05-08', { Action: 'ListPolicies', Scope: 'Local' });
+  return [...(await inventory(cloud, removedAt)), ...texts(policies, 'Arn')];
+}
+
+quietSdk();
+isolateFromAws();
+const folder = mkdtempSync(join(tmpdir(), 'tenure-templates-'));
+const report = new Report();
+await report.scenario('templates', () => run(report, folder));
+await stopAll();
+if (report.failed) console.log(`\nThe project and the logs are in ${folder}`);
+else rmSync(folder, { recursive: true, force: true });
+report.close();
+process.exitCode = report.failed ? 1 : 0;

@@ -1,0 +1,53 @@
+/** Checks the plans, and that inputs and the table's settings have reached the account. */
+import {
+  DeleteTableCommand,
+  DescribeContinuousBackupsCommand,
+  DescribeTimeToLiveCommand,
+  GetResourcePolicyCommand,
+} from '@aws-sdk/client-dynamodb';
+import { type Project, type Resource, resourcesOf, type State, TAG, TEXT } from './project.js';
+
+export async function plans(project: Project): Promise<void> {
+  await project.check('the modules and the example are formatted', 'terraform fmt -check -diff -recursive');
+  await project.check('a second plan is empty', 'terraform plan -no-color -detailed-exitcode');
+  const badPlan = 'terraform plan -no-color -refresh=false -var "bad_schedule=0 25 * * *" -var "tag=$1"';
+  const refusal = await project.run(`! ${badPlan}`, TEXT);
+  project.report.check('`0 25 * * *` is refused at plan time', refusal.includes('Invalid schedule.'), refusal);
+  project.report.check('so is a tag with quotes, which AWS does not allow', refusal.includes('Invalid tags.'), refusal);
+}
+
+export async function settings(project: Project, state: State): Promise<void> {
+  const { cloud, report } = project;
+  for (const module of ['election', 'locks', 'job', 'container'])
+    await checkTable(project, resourcesOf(state, module, 'aws_dynamodb_table')[0]!);
+  const ttl = await cloud.dynamodb.send(new DescribeTimeToLiveCommand({ TableName: state.outputs.locks.table_name }));
+  report.equal('the table of the locks has a TTL', ttl.TimeToLiveDescription?.TimeToLiveStatus, 'ENABLED');
+
+  const checkAll = (what: string, attribute: string, expected: unknown): void => {
+    const having = resourcesOf(state, 'election').filter(({ attributes }) => attribute in attributes);
+    const values = new Set(having.map(({ attributes }) => JSON.stringify(attributes[attribute])));
+    report.equal(`all ${having.length} ${what}`, [...values], [JSON.stringify(expected)]);
+  };
+  checkAll('resources that take tags have the tag', 'tags_all', { note: TAG });
+  checkAll('roles have the boundary', 'permissions_boundary', state.outputs.boundary_arn);
+  checkAll('log groups have the retention', 'retention_in_days', 30);
+
+  // Two instances would silently share an alarm, a queue or a dashboard of the same name.
+  const shared = state.resources.flatMap(({ module, type, attributes: { arn, dashboard_arn } }) => {
+    const instance = state.resources.find((one) => one.module === module && one.type === 'terraform_data')!;
+    const name = type === 'aws_lambda_event_source_mapping' ? undefined : (arn ?? dashboard_arn); // Lambda names it
+    return typeof name !== 'string' || name.includes(String(instance.attributes.id).slice(0, 8)) ? [] : name;
+  });
+  report.equal("every name contains its instance's id", shared, []);
+}
+
+async function checkTable({ cloud: { dynamodb }, report }: Project, { module, attributes }: Resource): Promise<void> {
+  const TableName = String(attributes.name);
+  const refusal = await dynamodb.send(new DeleteTableCommand({ TableName })).then(() => 'deleted', String);
+  report.check(`${module}: the table refuses its deletion`, /protect/i.test(refusal), refusal);
+  const backups = await dynamodb.send(new DescribeContinuousBackupsCommand({ TableName }));
+  const recovery = backups.ContinuousBackupsDescription?.PointInTimeRecoveryDescription;
+  report.equal(`${module}: it has backups`, recovery?.PointInTimeRecoveryStatus, 'ENABLED');
+  const { Policy = '' } = await dynamodb.send(new GetResourcePolicyCommand({ ResourceArn: String(attributes.arn) }));
+  report.check(`${module}: it has its policy`, Policy.includes('RecordsOfElectionsAreNeverDeletedOrReplaced'), Policy);
+}

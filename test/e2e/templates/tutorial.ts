@@ -1,0 +1,38 @@
+/** Follows the tutorial, by running its shell blocks as they are. */
+import { commandsIn, read, sectionOf } from '../../support/markdown.js';
+import type { Project, State } from './project.js';
+
+const PAGE = 'docs/elections/terraform-tutorial.md';
+const SECTIONS = [
+  'Write the modules',
+  'Add the function',
+  'Deploy',
+  'Run the job',
+  'See the alarms',
+  'Remove everything',
+] as const;
+
+const blocksOf = (section: string): string[] => commandsIn(sectionOf(PAGE, section));
+
+export function follow(project: Project, section: (typeof SECTIONS)[number]): Promise<string> {
+  project.report.log(`the tutorial: ${section} ...`);
+  return project.run(blocksOf(section).join(''));
+}
+
+export async function runTutorialJob(project: Project, { outputs }: State): Promise<void> {
+  const { report } = project;
+  report.equal('the page has no other commands', commandsIn(read(PAGE)), SECTIONS.flatMap(blocksOf));
+  for (const [language, file] of Object.entries({ python: 'billing.py', hcl: 'main.tf' })) {
+    const quoted = read(PAGE).split(`\`\`\`${language}\n`)[1]!.split('```')[0]!;
+    report.check(`it quotes ${file}`, read(`examples/terraform/${file}`).includes(quoted), quoted);
+  }
+  const output = await follow(project, 'Run the job');
+  // The nightly firing may fall into this run.
+  await using job = project.election('billing', outputs.job.table_name);
+  const runs = (await job.jobStatus())!.runs;
+  report.equal('its job succeeds at the first try', [...new Set(runs.map(({ outcome }) => outcome))], ['done']);
+  const owed = [`ada\t${30 * runs.length}`, `grace\t${12 * runs.length}`];
+  report.equal('it charges each account under a fenced lock', output.match(/^\w+\t\d+$/gm)?.sort(), owed);
+  const alarms = (await follow(project, 'See the alarms')).match(/job-[a-z-]+/g)?.sort();
+  report.equal('it has two alarms', alarms, ['job-did-not-run', 'job-failed']);
+}
