@@ -18,7 +18,7 @@ export async function functionJobs(project: Project, state: State): Promise<void
     await until(`JobFailed of the ${module} job`, async () => (await read()).length > 0, PATIENTLY);
     return [...new Set(await read())];
   };
-  report.equal('`0 9 32 * *` gives JobFailed, in the series of its alarm', await failures('broken'), [1]);
+  report.equal('`0 9 30 2 *` gives JobFailed, in the series of its alarm', await failures('broken'), [1]);
   const log = (await logOf(project, state.outputs.broken.log_group_name)).join('\n');
   report.check('the log names the input', /The input `schedule`.* is invalid.*32/.test(log), log);
   report.equal('another instance with the same name reports no failure', await failures('healthy'), [0]);

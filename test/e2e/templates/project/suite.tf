@@ -5,7 +5,7 @@ variable "topic" {
 }
 
 variable "bad_schedule" {
-  default = "0 9 32 * *"
+  default = "0 9 30 2 *"
 }
 
 variable "tag" {
