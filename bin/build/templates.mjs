@@ -10,7 +10,8 @@ const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 export async function writeTemplates(dist) {
   // The caller's CDK settings must not change the result, and the flags of `npm pack` must not reach CDK's `npx esbuild`.
   const inherited = Object.entries(process.env).filter(([name]) => !/^(CDK_|npm_config_)/i.test(name));
-  const env = { ...Object.fromEntries(inherited), CDK_DOCKER: 'false' };
+  // CDK's validation is slow, and would see markers in place of the inputs. The tests run cfn-lint on the result.
+  const env = { ...Object.fromEntries(inherited), CDK_DOCKER: 'false', CDK_VALIDATION: 'false' };
   const args = ['--import', 'tsx', 'bin/templates/main.ts', join(dist, 'templates')];
   await promisify(execFile)(process.execPath, args, { cwd: ROOT, env });
 }

@@ -3,7 +3,6 @@ import { SecurityGroup, Vpc } from 'aws-cdk-lib/aws-ec2';
 import { Cluster } from 'aws-cdk-lib/aws-ecs';
 import { ManagedPolicy, Role } from 'aws-cdk-lib/aws-iam';
 import { Function as LambdaFunction } from 'aws-cdk-lib/aws-lambda';
-import { Topic } from 'aws-cdk-lib/aws-sns';
 import { Duration, Fn } from 'aws-cdk-lib/core';
 import {
   type ContainerFamilyWork,
@@ -36,12 +35,10 @@ export const KINDS: Record<TemplateKind, { readonly description: string; fill(st
 };
 
 function election(stack: TemplateStack): void {
-  // Without a topic, the dashboard would always say that the alarms notify nobody.
-  const topic = Topic.fromTopicArn(stack, 'Topic', stack.text('AlarmTopicArn'));
   const made = new ServerlessElection(stack, 'Election', {
     election: NAME,
     candidates: 0,
-    monitoring: { fromTable: true, topic },
+    monitoring: { fromTable: true },
   });
   const api = new LeaseApi(stack, 'Api', { table: made.table, elections: [NAME] });
   made.grantCandidate(callerPolicy(stack, api, made.table));

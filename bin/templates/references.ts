@@ -78,8 +78,7 @@ const joined = (separator: string, list: unknown): Expression =>
 function conditional([condition, then, otherwise]: [string, unknown, unknown]): Expression {
   const name = condition.replace(/^Has/, '');
   const input = (INPUTS as Record<string, Input>)[name] ?? untranslatable(`The condition ${condition}`);
-  const inLine = Array.isArray(then) ? `[${then.map(expression).join(', ')}]` : expression(then);
   return new Expression(
-    `var.${snakeCase(name)} != ${expression(input.default)} ? ${inLine} : ${expression(otherwise)}`,
+    `var.${snakeCase(name)} != ${expression(input.default)} ? ${expression(then)} : ${expression(otherwise)}`,
   );
 }

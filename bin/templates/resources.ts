@@ -1,5 +1,5 @@
 /** How each resource and property of CloudFormation is written in Terraform. Anything that is not listed is an error. */
-import { Expression, jsonencode } from '../../lib/cli/commands/local/print/hcl.js';
+import { Expression, expression, jsonencode } from '../../lib/cli/commands/local/print/hcl.js';
 import { snakeCase } from './synthesis.js';
 
 export type Body = Record<string, unknown>;
@@ -42,6 +42,9 @@ const blocks =
   (value: object | object[]): Body => ({
     [name]: new Blocks([value].flat().map((one) => ({ ...more, ...translate(one, rules) }))),
   });
+const withoutNulls =
+  (name: string) =>
+  (list: unknown[]): Body => ({ [name]: new Expression(`compact([${list.map(expression).join(', ')}])`) });
 const leftOut = (): Body => ({});
 
 function only<T>(list: readonly T[]): T {
@@ -204,9 +207,10 @@ export const RESOURCE_TYPES: Readonly<Record<string, ResourceType>> = {
     nameIn: 'alarm_name',
     hasTags: true,
     rules: {
-      ...same('AlarmDescription', 'AlarmActions', 'Namespace', 'MetricName', 'Statistic', 'Period', 'Threshold'),
+      ...same('AlarmDescription', 'Namespace', 'MetricName', 'Statistic', 'Period', 'Threshold'),
       ...same('ComparisonOperator', 'DatapointsToAlarm', 'EvaluationPeriods', 'TreatMissingData'),
-      OKActions: 'ok_actions',
+      AlarmActions: withoutNulls('alarm_actions'),
+      OKActions: withoutNulls('ok_actions'),
       Dimensions: (all: { Name: string; Value: unknown }[]) => ({
         dimensions: Object.fromEntries(all.map((one) => [one.Name, one.Value])),
       }),

@@ -13,7 +13,6 @@ import {
   Fn,
   type IResolvable,
   Stack,
-  Token,
 } from 'aws-cdk-lib/core';
 import { INPUTS, type Input, MAX_NAME_CHARS } from './inputs.js';
 
@@ -77,7 +76,7 @@ export class TemplateStack extends Stack {
       if (one instanceof CfnRole)
         one.permissionsBoundary = this.ifSet('PermissionsBoundaryArn', this.text('PermissionsBoundaryArn')).toString();
       if (!(one instanceof CfnAlarm)) continue;
-      one.alarmActions = Token.asList(this.ifSet('AlarmTopicArn', [this.text('AlarmTopicArn')]));
+      one.alarmActions = [this.ifSet('AlarmTopicArn', this.text('AlarmTopicArn')).toString()];
       one.okActions = one.alarmActions;
     }
   }
