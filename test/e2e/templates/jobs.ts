@@ -20,7 +20,7 @@ export async function functionJobs(project: Project, state: State): Promise<void
   };
   report.equal('`0 9 30 2 *` gives JobFailed, in the series of its alarm', await failures('broken'), [1]);
   const log = (await logOf(project, state.outputs.broken.log_group_name)).join('\n');
-  report.check('the log names the input', /The input `schedule`.* is invalid.*32/.test(log), log);
+  report.check('the log names the input', /The input `schedule`.* is invalid.*30 2/.test(log), log);
   report.equal('another instance with the same name reports no failure', await failures('healthy'), [0]);
 }
 
