@@ -5,7 +5,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { PutItemCommand } from '@aws-sdk/client-dynamodb';
 import type { Command } from 'commander';
-import { expect, test } from 'vitest';
+import { expect, inject, test } from 'vitest';
+import { writeTemplates } from '../../../bin/build/templates.mjs';
 import { etcdProtocol } from '../../../lib/cells/etcd/protocol.js';
 import { startGateway } from '../../../lib/cells/gateway/gateway.js';
 import { makeProgram } from '../../../lib/cli/program.js';
@@ -346,6 +347,10 @@ const SCENARIOS: Readonly<Record<string, Scenario>> = {
   simulate: after(nothing, 'simulate --candidates 1'),
   'table print': after(nothing, 'table print'),
   'cell image': (account) => start(account, `cell image ${folderOf(account)}`).waitFor('Wrote'),
+  template: async (account) => {
+    await writeTemplates(join(inject('builtPackage'), 'dist')); // no other test needs them in the build
+    await start(account, `template locks --format terraform --out ${folderOf(account)}`).waitFor('Wrote');
+  },
   completion: after(nothing, 'completion bash'),
   version: after(nothing, 'version'),
 };
