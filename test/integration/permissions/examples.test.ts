@@ -63,6 +63,7 @@ const SCENARIOS: Readonly<Record<string, Scenario>> = {
   'scheduled-job/handler.ts': module,
   'event-consumer.ts': module,
   'workforce/submit.ts': module,
+  'recipes/order.ts': (account, file) => account.start(`examples/${file}`).waitFor('The total is 30'),
   'recipes/recipes.ts': module,
   'discovery/client.ts': (account, file) => catalogue(account).then(() => module(account, file)),
   async 'own-function.ts'(account, file) {
@@ -85,6 +86,7 @@ const WITHOUT_POLICY: Readonly<Record<string, RegExp>> = {
   'runs on a local engine or in memory': /^billing\/(run|story|thousand)\.ts$|^testing\//,
   'a client of an agent or a gateway': /^(http|sidecar|etcd|zookeeper|registry)\//,
   'runs under the policy of its stack in e2e/aws/scenarios/order-locks.ts': /^order-locks\/handler\.ts$/,
+  'runs under the policies of its modules in e2e/templates': /^terraform\//,
   'needs PostgreSQL, and runs under its policy in docs/production.test.ts': /^production\//,
 };
 
