@@ -47,7 +47,7 @@ export default defineConfig({
           .filter(({ type }) => type === 'link_open')) {
           const href = link.attrGet('href') ?? '';
           if (/^https?:/.test(href)) continue;
-          link.attrSet('href', href.replace(/README\.md/, 'index.md').replace(/\.(ts|py|sh)$|Dockerfile$/, '$&.txt'));
+          link.attrSet('href', href.replace(/README\.md/, 'index.md').replace(/\.(ts|py|tf|sh)$|Dockerfile$/, '$&.txt'));
         }
       });
       const fence = md.renderer.rules.fence!;
@@ -64,7 +64,7 @@ export default defineConfig({
   /** Copies the linked files that are not pages: source code, as plain text, and data. */
   buildEnd({ outDir }) {
     for (const file of readdirSync(join(ROOT, 'examples'), { recursive: true, encoding: 'utf8' })) {
-      if (/\.(ts|py|sh)$|Dockerfile$/.test(file)) {
+      if (/\.(ts|py|tf|sh)$|Dockerfile$/.test(file)) {
         cpSync(join(ROOT, 'examples', file), join(outDir, 'examples', `${file}.txt`));
       }
     }

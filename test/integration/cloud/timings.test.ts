@@ -115,6 +115,7 @@ test('the constructs import only the CDK and runtime modules without dependencie
     'lib/election/jobs/calendar.ts',
     'lib/election/jobs/croner.ts',
     'lib/election/jobs/local-time.ts',
+    'lib/election/jobs/rate.ts',
     'lib/lease/timing.ts',
   ]);
 });
