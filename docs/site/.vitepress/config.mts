@@ -47,7 +47,10 @@ export default defineConfig({
           .filter(({ type }) => type === 'link_open')) {
           const href = link.attrGet('href') ?? '';
           if (/^https?:/.test(href)) continue;
-          link.attrSet('href', href.replace(/README\.md/, 'index.md').replace(/\.(ts|py|tf|sh)$|Dockerfile$/, '$&.txt'));
+          link.attrSet(
+            'href',
+            href.replace(/README\.md/, 'index.md').replace(/\.(ts|py|tf|sh)$|Dockerfile$/, '$&.txt'),
+          );
         }
       });
       const fence = md.renderer.rules.fence!;
