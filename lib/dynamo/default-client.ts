@@ -17,7 +17,7 @@ export interface DedicatedClient {
 }
 
 interface DefaultClient {
-  /** What it was configured from. After a change, the next caller gets a new client. */
+  /** The source of its settings. After a change, the next caller gets a new client. */
   readonly environment: object;
   readonly sdk: DynamoDBClient;
   readonly pool: ConnectionPool;

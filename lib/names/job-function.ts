@@ -1,4 +1,4 @@
-/** What a `ScheduledJob` passes to the function that invokes its work. */
+/** The settings that a `ScheduledJob` passes to the function that invokes its work. */
 import { valueVariable } from './job-container.js';
 
 export interface FunctionTarget {

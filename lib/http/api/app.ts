@@ -143,7 +143,7 @@ function electionOf(c: Context): string {
   return validate(electionName, c.req.param('name'), "The election's name");
 }
 
-/** What a route does with a lease. */
+/** The action of a route on a lease. */
 type Action<Request> = (table: ApiTable, lease: ServedLease, request: Request, c: Context) => Promise<object>;
 
 /** The stateless handlers, which both the agent and the function serve. */

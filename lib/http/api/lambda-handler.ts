@@ -9,7 +9,7 @@ import { matching } from './schemas.js';
 const text = z.string({ error: 'a string' });
 const method = matching(/^[A-Za-z]+$/, 'an HTTP method, such as POST');
 
-/** What the API reads of a function URL's event. */
+/** The fields that the API reads in the event of a function URL. */
 const UrlEvent = z.object({
   rawPath: matching(/^\//, 'a path, such as /locks/orders/acquire'),
   rawQueryString: text.nullish(),
