@@ -15,9 +15,7 @@ const optionWith = (help: string): Option =>
 
 /** For a command that shares the budget with running gateways. */
 export const budgetOption = (): Option =>
-  optionWith(
-    'keep the whole cell to this many write units a second (default: the budget of its gateways, if they run 0.5 or later)',
-  );
+  optionWith('keep the whole cell to this many write units a second (default: the budget of its gateways)');
 
 /** For a command that counts only its own writes. */
 export const ownBudgetOption = (): Option => optionWith('keep to this many write units a second (default: no limit)');

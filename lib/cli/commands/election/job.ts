@@ -52,8 +52,7 @@ export function registerJob(program: Command, toAction: ToAction): void {
   command(
     'pause',
     'skip firings until the job is resumed',
-    'Keeps all hosts from starting the job, also across deployments. A run in progress continues. Hosts of release ' +
-      '0.4 ignore a pause.',
+    'Keeps all hosts from starting the job, also across deployments. A run in progress continues.',
     'nightly',
   ).action(toAction(pause));
   command(
@@ -66,8 +65,7 @@ export function registerJob(program: Command, toAction: ToAction): void {
     'run',
     'run a job now, or a past firing again',
     'Requests one try, even of a paused job, and waits until a host starts it: a server within 10 s, a function ' +
-      'or a crontab at its next invocation. Exits with 4 if none does in time, and the request then stays pending. ' +
-      'Hosts of release 0.4 ignore it, and those of 0.5 ignore one with --firing.',
+      'or a crontab at its next invocation. Exits with 4 if none does in time, and the request then stays pending.',
     'nightly',
     'nightly --wait',
     'monthly --firing 2026-03-01T09:00:00Z',

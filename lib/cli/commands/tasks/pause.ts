@@ -17,8 +17,8 @@ export function registerPause(program: Command, toAction: ToAction): void {
     .summary('stop starting tasks')
     .description(
       'Pauses a pool until it is resumed, so that an outage does not use up the tries of its tasks. Within two ' +
-        'polls, workers stop starting tasks. Running tries finish, and tasks can still be submitted. Workers of ' +
-        'releases 0.2 and 0.3 ignore a pause; the command warns if there are any.',
+        'polls, workers stop starting tasks. Running tries finish, and tasks can still be submitted. The command warns ' +
+        'of workers that are too old to obey a pause.',
     )
     .argument('<pool>', POOL_HELP)
     .addHelpText('after', '\nExamples:\n  $ tenure pool pause shop/sums')
