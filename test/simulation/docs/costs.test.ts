@@ -46,6 +46,8 @@ test('the amounts that the README quotes', () => {
 test('the prices of the demo app', () => {
   expect(read('README.md')).toContain(`about ${dollars(hourly(DEMO_STACK))} an hour`);
   expect(page).toContain(`\`fromTable\` adds about ${dollars(FROM_TABLE)}`);
+  const [own, monitoring, total] = page.match(/^.*continuous leader in Lambda.*/m)![0].match(/\$[\d.]+/g)!;
+  expect(page).toContain(`adds ${monitoring} to the ${own} above, so [the demo app](app.md) costs ${total}`);
   expect(read('docs/elections/app.md')).toContain(appTable());
 });
 
