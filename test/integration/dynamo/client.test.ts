@@ -35,6 +35,7 @@ const acquire = (client?: AnyDynamoDBClient, wanted: { tableName?: string; asGiv
 describe('is shared', () => {
   let destroyed: number;
   beforeEach(() => {
+    vi.stubEnv('AWS_SDK_UA_APP_ID', 'sharing'); // so that no lock of an earlier file has the same default client
     destroyed = 0;
     vi.spyOn(DynamoDBClient.prototype, 'destroy').mockImplementation(() => {
       destroyed += 1;

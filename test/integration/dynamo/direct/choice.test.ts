@@ -221,7 +221,8 @@ describe('connections', () => {
     stub.server.on('connection', (socket: Socket) => sockets.push(socket.unref()));
     const keepingAlive = () => process.getActiveResourcesInfo().filter((kind) => kind === 'TCPSocketWrap').length;
     const before = keepingAlive();
-    const handle = handleOf(plain());
+    // This option gives it a pool of its own. The locks of earlier files keep that of plain clients open.
+    const handle = handleOf(plain({ requestHandler: { httpsAgent: { checkServerIdentity: () => undefined } } }));
     expect([await directOfThree(handle), sockets.length]).toEqual([2, 1]);
     await until('it is idle', () => keepingAlive() <= before);
     handle.release();
