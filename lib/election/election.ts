@@ -42,6 +42,7 @@ import type { RosterMember } from './roster/succession.js';
 import { tableNames } from './table-names.js';
 import type { Leadership } from './term/leadership.js';
 import type { Work } from './term/work.js';
+import { SingleTry } from './tries/single-try.js';
 import type { Announcement } from './wake/hint.js';
 import { Waker } from './wake/waker.js';
 
@@ -181,7 +182,7 @@ export class Election implements AsyncDisposable {
     const resolved = resolveTryOptions(options);
     const signal = checkSignal('tryRun()', options);
     const { stop, finish } = this.#startCampaign(signal);
-    const tried = await this.#candidate.tryRun(work, stop, resolved).finally(finish);
+    const tried = await new SingleTry(this.#context, this.#candidate, stop, resolved).run(work).finally(finish);
     await this.#context.expiryTimers.settled(); // Lambda freezes the process once the handler returns
     if ('why' in tried) {
       const { cause, ...explanation } = tried;

@@ -8,13 +8,13 @@ import type { AttributeValue } from '@aws-sdk/client-dynamodb';
 import * as z from 'zod/mini';
 import { isTenureError, show } from '../base/errors.js';
 import type { Item } from '../dynamo/item.js';
+import { isTermOfOneRun } from '../election/campaign/owner-token.js';
 import { parseRecord } from '../lease/attributes.js';
 import { electionKeys } from '../lease/key.js';
 import { compareVersions, type LeaseRecord } from '../lease/record.js';
 import { LEADERSHIP_EVENTS, type LeadershipEventType, type Transition } from '../names/leadership-events.js';
 import type { MetricName } from '../names/metrics.js';
 import { endingOf, isUnobservedEnd } from '../names/reasons.js';
-import { isTermOfOneRun } from '../names/runs.js';
 import { described } from './described.js';
 
 const ELECTION = z.string().check(z.regex(/^[A-Za-z0-9._-]{1,64}$/));

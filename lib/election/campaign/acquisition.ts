@@ -18,8 +18,9 @@ import { likelyNonces } from '../term/nonces.js';
 import { FastPath, type Unread } from '../wake/fast-path.js';
 import type { Announcement } from '../wake/hint.js';
 import { Challenges } from './challenges.js';
-import { type Bid, Claims, type LeaseClaim, mayStillLand, newOwnerToken, type WonTerm } from './claims.js';
+import { type Bid, Claims, type LeaseClaim, mayStillLand, type WonTerm } from './claims.js';
 import type { HoldOff } from './hold-off.js';
+import { newOwnerToken } from './owner-token.js';
 import { decideTry, isTaken, type Preflight, skipsReservation, type TryHints } from './try-run.js';
 
 /** How many times a leaving candidate reads the record to resolve claims whose reply was lost. */
@@ -34,8 +35,8 @@ export interface CampaignConditions {
   readonly since?: { readonly key: string } & Pick<TryHints, 'reservedMs' | 'scheduled'>;
   /** The result of the caller's own read. A free lease is then acquired at once, unless others may be waiting for it too. */
   readonly read?: (Pick<Observation, 'record' | 'since'> & { readonly isContended: boolean }) | undefined;
-  /** Replaces the option `build` in the owner token. */
-  readonly build?: string | undefined;
+  /** The suffix of the owner token. Default: the option `build`. */
+  readonly suffix?: string | undefined;
 }
 
 export class Acquisition {
@@ -52,7 +53,7 @@ export class Acquisition {
   #lastFailure: TenureError | undefined;
   /** That condition of the current campaign. */
   #since: CampaignConditions['since'];
-  #build: CampaignConditions['build'];
+  #suffix: CampaignConditions['suffix'];
   #fenceTerm = 0;
   #value: unknown;
 
@@ -121,10 +122,10 @@ export class Acquisition {
    * lease after `since`.
    * @throws TenureError a permanent failure, unless `keepTrying` is set
    */
-  async win({ stop, keepTrying, since, read, build }: CampaignConditions): Promise<WonTerm | undefined> {
+  async win({ stop, keepTrying, since, read, suffix }: CampaignConditions): Promise<WonTerm | undefined> {
     this.#staggeredFor = undefined;
     this.#since = since;
-    this.#build = build;
+    this.#suffix = suffix;
     this.onState('standby');
     let fatal: TenureError | undefined;
     const given = read && this.#watcher.adopt(read.record, read.since);
@@ -187,9 +188,8 @@ export class Acquisition {
     try {
       const above = record === undefined ? await this.#survivingFence() : this.#fenceTerm;
       if (stop.isSet) return undefined;
-      const { id, store, chance, wake } = context;
-      const build = this.#build ?? context.build;
-      const claim = this.#claims.bid(record, () => newOwnerToken({ chance, wake, build }));
+      const { id, store } = context;
+      const claim = this.#claims.bid(record, () => newOwnerToken(context, this.#suffix));
       bid = claim;
       const term = Math.max(record?.term ?? 0, above) + 1;
       const prepare = this.#preparer(claim, { term, beat: 0 });

@@ -3,14 +3,10 @@
  * a term stops the work, not the candidate. Background failures become `error` events.
  */
 
-import { sleep } from '../../base/clock.js';
-import { isCredentialLapse, TenureError } from '../../base/errors.js';
+import { TenureError } from '../../base/errors.js';
 import { firstOf, Latch, type ReadonlyLatch } from '../../base/latch.js';
-import { backoffMs } from '../../base/retry.js';
-import { type LeaseRecord, versionKey } from '../../lease/record.js';
+import type { LeaseRecord } from '../../lease/record.js';
 import type { Reply } from '../../lease/store.js';
-import { MAX_LEASE_MS } from '../../lease/timing.js';
-import { ONE_RUN } from '../../names/runs.js';
 import { cloneId } from '../candidate-id.js';
 import type { Context } from '../context.js';
 import type { CandidateState } from '../events.js';
@@ -25,29 +21,12 @@ import { Term } from '../term/term.js';
 import { runWork, type Work } from '../term/work.js';
 import type { Announcement } from '../wake/hint.js';
 import { Acquisition, type CampaignConditions } from './acquisition.js';
-import { RELAY_RANK } from './challenge-rules.js';
 import type { WonTerm } from './claims.js';
 import { HoldOff } from './hold-off.js';
-import {
-  deadHolder,
-  type Preflight,
-  type ResolvedTryOptions,
-  type TryHints,
-  tryTimeoutMs,
-  unconfirmedEnd,
-} from './try-run.js';
-import { Turns } from './turns.js';
-
-/** The outcome of `tryRun`: the term that was led, or why none was, with the last failed request as `cause`. */
-export type TryOutcome =
-  | { readonly term: Term }
-  | { readonly why: string; readonly takeoverMs?: number; readonly cause?: TenureError | undefined };
-
-const MAX_FIRST_READS = 3;
 
 export class Candidate {
-  readonly #acquisition: Acquisition;
-  readonly #holdOff: HoldOff;
+  readonly acquisition: Acquisition;
+  readonly holdOff: HoldOff;
   #state: CandidateState = 'idle';
   #term: Term | undefined;
   /** Why the fence could not be raised for the last term that was won. */
@@ -57,11 +36,11 @@ export class Candidate {
     private readonly context: Context,
     private readonly roster: Roster | undefined,
   ) {
-    this.#holdOff = new HoldOff(context.clock, context.timings.leaseMs);
-    this.#acquisition = new Acquisition(
+    this.holdOff = new HoldOff(context.clock, context.timings.leaseMs);
+    this.acquisition = new Acquisition(
       context,
       roster,
-      this.#holdOff,
+      this.holdOff,
       (state) => this.#setState(state),
       () => this.takeNewIdentity(),
     );
@@ -78,18 +57,18 @@ export class Candidate {
 
   /** The request failure that has kept this candidate from winning, if any. */
   get failure(): TenureError | undefined {
-    return this.#acquisition.failure ?? this.#fenceFailure;
+    return this.acquisition.failure ?? this.#fenceFailure;
   }
 
   wake(named?: Announcement): void {
-    this.#acquisition.wake(named);
+    this.acquisition.wake(named);
   }
 
   /** @param to the intended successor. Default: this candidate if it is campaigning, otherwise any */
   challenge(seen: LeaseRecord, rank: number, why: string, to?: string): Promise<Reply> {
     const isForSelf = to === undefined || to === this.context.id;
     const stands = isForSelf && (this.#state === 'standby' || this.#state === 'contending');
-    return this.#acquisition.challenges.ask(seen, rank, { why, stands, ...(!stands && to !== undefined && { to }) });
+    return this.acquisition.challenges.ask(seen, rank, { why, stands, ...(!stands && to !== undefined && { to }) });
   }
 
   /** Campaigns until `stop` is set, and runs `work` once for each term that is won. Runs of `work` never overlap. */
@@ -106,47 +85,6 @@ export class Candidate {
     this.idle();
   }
 
-  /** Leads one term, unless another candidate appears to be leading. */
-  async tryRun(work: Work, stop: ReadonlyLatch, options: ResolvedTryOptions): Promise<TryOutcome> {
-    const turns = Turns.of(this.context, options);
-    const outcome = await this.#tryRun(work, stop, turns, options);
-    if (!('term' in outcome)) turns?.refuseToSkip(this.context.view.latest);
-    return outcome;
-  }
-
-  async #tryRun(
-    work: Work,
-    stop: ReadonlyLatch,
-    turns: Turns | undefined,
-    { successor, keepTrying, drainMs, ...limits }: ResolvedTryOptions,
-  ): Promise<TryOutcome> {
-    let found = await this.#preflight(limits, stop, keepTrying);
-    if (found === undefined) throw this.#readFailure();
-    const { verdict } = found;
-    if (verdict.do === 'leave') {
-      await turns?.keptOut(found.observation.record);
-      return { why: verdict.why };
-    }
-    if (stop.isSet) return this.#whyNotElected(found);
-    const retry = turns && (await turns.decide(found.observation.record));
-    if (retry?.waitMs) {
-      found = await this.#waitForTurn(found, retry.waitMs, limits, stop);
-      if (found.verdict.do === 'leave') return { why: found.verdict.why };
-    } else if (verdict.do === 'relay') await this.#askToHandOver(found.observation.record!, verdict.why);
-    else await sleep(this.context.clock, verdict.pauseMs, stop);
-    if (limits.scheduled !== undefined) this.#holdOff.lift();
-    const isOneRun = limits.scheduled === undefined && limits.relayAfterMs === undefined;
-    const build = retry?.build ?? limits.scheduled?.functionKey ?? (isOneRun ? ONE_RUN : undefined);
-    const led = await this.#electUnlessTaken({ stop, keepTrying, build }, found, limits);
-    if (led === undefined) {
-      await turns?.keptOut(this.context.view.latest);
-      return { ...this.#whyNotElected(found), cause: this.failure };
-    }
-    await runWork(this.context, led.term, led.leadership, work, stop, { reason: 'closed', to: successor, drainMs });
-    this.idle();
-    return { term: led.term };
-  }
-
   /**
    * Campaigns until a leadership has started. Returns undefined if `stop` or `deadline` is set first, or if another
    * candidate has taken the lease after `since`.
@@ -158,11 +96,11 @@ export class Candidate {
   ): Promise<{ term: Term; leadership: Leadership } | undefined> {
     const until = firstOf(conditions.stop, deadline);
     this.#fenceFailure = undefined;
-    this.#acquisition.clearFailure();
+    this.acquisition.clearFailure();
     try {
       for (let { read } = conditions; ; read = undefined) {
         // 1. Win the record.
-        const won = await this.#acquisition.win({ ...conditions, read, stop: until });
+        const won = await this.acquisition.win({ ...conditions, read, stop: until });
         if (won === undefined) break;
         // 2. Raise the fence and start leading. If that fails, go back to being a standby.
         const leadership = await this.#startTerm(won, conditions);
@@ -194,7 +132,7 @@ export class Candidate {
   takeNewIdentity(): void {
     this.context.id = cloneId(this.context.id, this.context.chance);
     this.#term?.end('cloned');
-    this.#acquisition.reset();
+    this.acquisition.reset();
     this.roster?.joinWithNewId();
   }
 
@@ -211,7 +149,7 @@ export class Candidate {
       if (raised.is === 'ahead') await this.#onFenceAhead(term, raised.term);
       else if (raised.is === 'cloned') this.#onCloned(term);
       else if (raised.is === 'given up' && !stop.isSet && term.over === undefined) {
-        this.#holdOff.start(term.term);
+        this.holdOff.start(term.term);
         await term.quit({ reason: 'resigned' });
         if (raised.failure?.permanent && !keepTrying) throw raised.failure;
       }
@@ -244,7 +182,7 @@ export class Candidate {
    * was restored without the fence, and we acquire again above the fence. Otherwise we have been superseded.
    */
   async #onFenceAhead(term: Term, fenceTerm: number): Promise<void> {
-    this.#acquisition.fenceSeenAt(fenceTerm);
+    this.acquisition.fenceSeenAt(fenceTerm);
     const { emitter, election } = this.context;
     try {
       if (!(await term.stillHeld())) return term.end('superseded', true);
@@ -263,11 +201,11 @@ export class Candidate {
   #monitor(term: Term): void {
     const { clock } = this.context;
     const startedAt = clock.now().mono;
-    void this.#acquisition.challenges.health.watch(term.stopped, () => void term.quit({ reason: 'resigned' }));
+    void this.acquisition.challenges.health.watch(term.stopped, () => void term.quit({ reason: 'resigned' }));
     term.stopped.onceSet(() => this.#setState('stepping down'));
     term.ended.onceSet(() => {
-      this.#holdOff.recordTerm(clock.now().mono - startedAt);
-      if (startsHoldOff(term.quitting) && term.over !== 'expired') this.#holdOff.start(term.term);
+      this.holdOff.recordTerm(clock.now().mono - startedAt);
+      if (startsHoldOff(term.quitting) && term.over !== 'expired') this.holdOff.start(term.term);
       if (term.over === 'cloned') this.#onCloned(term);
       else this.roster?.rejoin();
     });
@@ -276,90 +214,6 @@ export class Candidate {
   /** A clone of this process wrote first, so this process continues under a new id. */
   #onCloned(term: Term): void {
     if (term.ownership.holder === this.context.id) this.takeNewIdentity();
-  }
-
-  /**
-   * The first read of `tryRun`. It is retried because cold starts are slow: a few times, or with `keepTrying` until the
-   * campaign would time out.
-   */
-  async #preflight(me: TryHints, stop: ReadonlyLatch, keepTrying: boolean) {
-    const { clock, timings, chance } = this.context;
-    const until = clock.now().mono + tryTimeoutMs(timings.leaseMs, timings);
-    for (let reads = 1; ; reads += 1) {
-      const found = await this.#acquisition.preflight(me);
-      const shouldGiveUp = !keepTrying && (reads === MAX_FIRST_READS || this.failure?.permanent);
-      if (found !== undefined || shouldGiveUp || stop.isSet || clock.now().mono >= until) return found;
-      await sleep(clock, backoffMs(reads, timings.renewMs, chance.unit()), stop);
-    }
-  }
-
-  /**
-   * Polls until another candidate has taken the lease or `waitMs` has passed, and returns the last read.
-   * @throws TenureError `WorkFailed` if `stop` is set first, because nobody has taken the work on
-   */
-  async #waitForTurn(first: Preflight, waitMs: number, me: TryHints, stop: ReadonlyLatch): Promise<Preflight> {
-    const { clock, timings, election } = this.context;
-    const until = clock.now().mono + waitMs;
-    me.scheduled?.onWait?.(waitMs);
-    let found = first;
-    while (!stop.isSet && clock.now().mono < until) {
-      await sleep(clock, Math.min(timings.renewMs, until - clock.now().mono), stop);
-      found = (await this.#acquisition.preflight(me)) ?? found;
-      if (found.verdict.do === 'leave') return found;
-    }
-    if (!stop.isSet) return found;
-    throw new TenureError(
-      'WorkFailed',
-      `The work of election "${election}" has not started. This function has failed while it kept another out, and has ` +
-        'waited for that one until the end of the invocation. The log has the earlier failure.',
-    );
-  }
-
-  async #electUnlessTaken(
-    conditions: CampaignConditions,
-    { key, observation }: Preflight,
-    { reservedMs, scheduled }: TryHints,
-  ) {
-    const { clock, timings } = this.context;
-    const leaseMs = Math.min(MAX_LEASE_MS, Math.max(timings.leaseMs, observation.record?.leaseMs ?? 0));
-    const deadline = new Latch();
-    const cancel = clock.after(tryTimeoutMs(leaseMs, timings), () => deadline.set());
-    try {
-      return await this.elect({ ...conditions, since: { key, reservedMs, scheduled } }, deadline);
-    } finally {
-      cancel();
-    }
-  }
-
-  async #askToHandOver(record: LeaseRecord, why: string): Promise<void> {
-    try {
-      await this.#acquisition.challenges.ask(record, RELAY_RANK, { why, stands: true });
-    } catch (cause) {
-      // The challenge may have landed anyway. It remains a claim, so a hand-over will still be accepted.
-      this.context.emitter.emit('error', asTenureError(cause, 'Asking the earlier invocation to hand over'));
-    }
-  }
-
-  #readFailure(): TenureError {
-    const { failure } = this.#acquisition;
-    if (failure !== undefined && (failure.permanent || isCredentialLapse(failure))) return failure;
-    const { election } = this.context;
-    const message = `The record of election "${election}" could not be read, so nothing was tried: ${failure?.message ?? ''}`;
-    return new TenureError('RequestFailed', message, { cause: failure });
-  }
-
-  #whyNotElected(first: Preflight): { why: string; takeoverMs?: number } {
-    const { view, clock, timings, id } = this.context;
-    const record = view.latest;
-    if (record?.holder !== undefined) {
-      // A holder that has renewed meanwhile is alive, whatever its clock says.
-      const dead = versionKey(record) === first.key ? deadHolder(record, clock.now().wall, timings.drift) : undefined;
-      return dead ?? { why: `${record.holder} leads term ${record.term}` };
-    }
-    const unconfirmed = record && versionKey(record) === first.key && unconfirmedEnd(record, timings.drift);
-    if (unconfirmed) return unconfirmed;
-    const isReserved = record?.successor !== undefined && record.successor !== id;
-    return { why: isReserved ? `the lease is reserved for ${record.successor}` : 'the lease was not acquired in time' };
   }
 
   #setState(state: CandidateState): void {

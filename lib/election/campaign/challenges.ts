@@ -7,7 +7,8 @@ import type { Context } from '../context.js';
 import { asTenureError, sendRequest } from '../request.js';
 import { Health } from '../term/health.js';
 import { CHALLENGER_POLL_MS, OPERATOR_RANK } from './challenge-rules.js';
-import { type Claims, newOwnerToken } from './claims.js';
+import type { Claims } from './claims.js';
+import { newOwnerToken } from './owner-token.js';
 
 /** The fields of a challenge that the caller chooses. */
 export type ChallengeDetails = Pick<Challenger, 'why' | 'stands' | 'to'>;

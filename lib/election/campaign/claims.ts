@@ -3,24 +3,17 @@
  * has won when the record shows its owner token and this candidate's id. If the reply was lost, the claim is kept until
  * a record proves that it can no longer win, or until the candidate leaves. A new claim never replaces an earlier one.
  */
-import { hash } from 'node:crypto';
 import type { Instant } from '../../base/clock.js';
 import { showsOwnAcquisition } from '../../lease/outcome.js';
 import { type LeaseRecord, type Version, versionKey } from '../../lease/record.js';
-import type { Context } from '../context.js';
 import { REFUSED_AFTER_BEATS } from './challenge-rules.js';
+import type { OwnerToken } from './owner-token.js';
 
 /**
  * One or two bids are normal. Forged datagrams can keep naming versions that never come, so at this limit they are
  * ignored. A bid that may still land is never dropped to make room.
  */
 const MAX_BIDS = 50;
-
-export interface OwnerToken {
-  readonly attempt: string;
-  /** With `wake`, the token is a hash of this value, which the holder reveals when its work has ended. */
-  readonly secret?: string | undefined;
-}
 
 /** A claim to the term after `term`. */
 export interface LeaseClaim extends OwnerToken {
@@ -165,32 +158,4 @@ function mayBeGranted(mine: Challenge, record: LeaseRecord | undefined): boolean
     !isReplaced &&
     record.beat < mine.beat + REFUSED_AFTER_BEATS
   );
-}
-
-/** Separates an owner token from its build suffix. It does not occur in base64url. */
-const BUILD_SEPARATOR = '.';
-
-/** Appends the program's build to an owner token, which saves an attribute in the record. */
-export function withBuild(attempt: string, build: string | undefined): string {
-  return build === undefined ? attempt : `${attempt}${BUILD_SEPARATOR}${build}`;
-}
-
-/** A new owner token for this candidate. */
-export function newOwnerToken({ chance, build, wake }: Pick<Context, 'chance' | 'build' | 'wake'>): OwnerToken {
-  const random = chance.id();
-  if (wake === undefined) return { attempt: withBuild(random, build) };
-  return { attempt: withBuild(tokenOf(random), build), secret: random };
-}
-
-/** 96 bits of a SHA-256 hash, which is as long as a random token. */
-const tokenOf = (secret: string): string => hash('sha256', secret, 'base64url').slice(0, 16);
-
-/** Whether an owner token was derived from this secret. */
-export const isSecretOf = (attempt: string, secret: string): boolean =>
-  attempt === withBuild(tokenOf(secret), buildOf(attempt));
-
-/** The build suffix of an owner token, if it has one. */
-export function buildOf(attempt: string): string | undefined {
-  const at = attempt.lastIndexOf(BUILD_SEPARATOR);
-  return at < 0 ? undefined : attempt.slice(at + 1);
 }

@@ -14,7 +14,7 @@ import { checkId } from '../candidate-id.js';
 import type { LeaderStatus } from '../leader-status.js';
 import type { Observation } from '../record-watcher.js';
 import { isFree } from '../takeover-plan.js';
-import { buildOf } from './claims.js';
+import { labelOf } from './owner-token.js';
 
 /** The upper bound of `reservedMs` and `relayAfterMs`: one day. */
 const MAX_HINT_MS = 86_400_000;
@@ -158,7 +158,7 @@ export function decideTry(record: LeaseRecord | undefined, wall: number, me: Try
   if (record.holder === undefined) return decideWithoutHolder(record, wall, me);
   const leads = `${record.holder} leads term ${record.term}`;
   const isRelay = me.relayAfterMs !== undefined && record.holder === me.id;
-  if (isRelay && buildOf(record.attempt) !== me.build) return { do: 'relay', why: 'newer code' };
+  if (isRelay && labelOf(record.attempt) !== me.build) return { do: 'relay', why: 'newer code' };
   // Both times come from the record, so a wrong clock in this process does not break the relay.
   if (isRelay && record.renewedAt - record.acquiredAt >= me.relayAfterMs) return { do: 'relay', why: 'relay' };
   if (isStale(record, wall) || me.seenBefore) return { do: 'stand', pauseMs: 0 };
@@ -218,7 +218,7 @@ export function skipsReservation(record: LeaseRecord, wall: number, me: Reservin
 
 /** Whether the last term was this candidate's, or its function's. */
 export function wasOwnTerm({ previous, attempt }: LeaseRecord, { id, scheduled }: Reserving): boolean {
-  return previous === id || (scheduled?.functionKey !== undefined && buildOf(attempt) === scheduled.functionKey);
+  return previous === id || (scheduled?.functionKey !== undefined && labelOf(attempt) === scheduled.functionKey);
 }
 
 /** The fields of a record that show whether its holder is alive. */

@@ -5,8 +5,8 @@
 import { sleep } from '../../base/clock.js';
 import { anySet, Latch, type ReadonlyLatch } from '../../base/latch.js';
 import { backoffMs } from '../../base/retry.js';
-import { ONE_RUN } from '../../names/runs.js';
 import type { Candidate } from '../campaign/candidate.js';
+import { ONE_RUN } from '../campaign/owner-token.js';
 import type { Context } from '../context.js';
 import { readNow } from '../request.js';
 import type { Leadership } from '../term/leadership.js';
@@ -151,7 +151,7 @@ export class PeriodicRun {
     // A read that fails for good ends the campaign too, and the next one throws.
     const end = () => over.set();
     watch().then(end, end);
-    return this.candidate.elect({ stop: this.stop, keepTrying: false, build: ONE_RUN }, over).finally(end);
+    return this.candidate.elect({ stop: this.stop, keepTrying: false, suffix: ONE_RUN }, over).finally(end);
   }
 
   async #lead(term: Term, leadership: Leadership): Promise<TermOutcome> {

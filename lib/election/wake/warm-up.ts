@@ -5,7 +5,7 @@
 import { updateInput } from '../../dynamo/conditional-update.js';
 import type { LeaseRecord } from '../../lease/record.js';
 import { acquire, raise } from '../../lease/writes.js';
-import { isSecretOf } from '../campaign/claims.js';
+import { isSecretOf } from '../campaign/owner-token.js';
 
 /** Builds the two writes of a takeover, and discards them. */
 export function warmUp(): void {

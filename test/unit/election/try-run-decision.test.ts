@@ -1,6 +1,6 @@
 /** The decision of tryRun() for each kind of record. Wall clocks are only hints here. */
 import { describe, expect, test } from 'vitest';
-import { buildOf, withBuild } from '../../../lib/election/campaign/claims.js';
+import { labelOf, withSuffix } from '../../../lib/election/campaign/owner-token.js';
 import { decideTry, type TryCaller, type TryDecision } from '../../../lib/election/campaign/try-run.js';
 import type { LeaseRecord } from '../../../lib/lease/record.js';
 
@@ -121,6 +121,6 @@ describe('a released lease', () => {
 });
 
 test('the build can be read back from an owner token', () => {
-  expect(buildOf(withBuild('AbC-_9', 'v2'))).toBe('v2');
-  expect(buildOf(withBuild('AbC-_9', undefined))).toBeUndefined();
+  expect(labelOf(withSuffix('AbC-_9', 'v2'))).toBe('v2');
+  expect(labelOf(withSuffix('AbC-_9', undefined))).toBeUndefined();
 });

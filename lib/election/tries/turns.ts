@@ -8,25 +8,20 @@ import { hash } from 'node:crypto';
 import type { CallOptions } from '../../base/call-options.js';
 import { TenureError } from '../../base/errors.js';
 import type { LeaseRecord } from '../../lease/record.js';
+import { delayedRetrySuffix, hasSuffix, labelOf, retrySuffix } from '../campaign/owner-token.js';
+import { type ScheduledTry, type TryHints, wasOwnTerm, YIELD_MS } from '../campaign/try-run.js';
 import type { Context } from '../context.js';
 import { asTenureError, sendRequest } from '../request.js';
 import { isFree } from '../takeover-plan.js';
-import { buildOf } from './claims.js';
-import { type ScheduledTry, type TryHints, wasOwnTerm, YIELD_MS } from './try-run.js';
 import { type TurnRecord, TurnStore } from './turn-store.js';
 
 /** For each failing function. Lambda's retries of an invocation may use up two. The healthy function may be gone, so there is a limit. */
 const MAX_WAITS = 4;
 
-/** Precedes the function's key in the owner token, so that release 0.5 still finds the key after the last dot. */
-const RETRY = 'retry.';
-/** Precedes that in the token of a run that has waited. */
-const DELAYED = 'delayed.';
-
 /** Wait this long for another function, then campaign with this suffix in the owner token. */
 interface Retry {
   readonly waitMs: number;
-  readonly build: string;
+  readonly suffix: string;
 }
 
 export class Turns {
@@ -53,17 +48,17 @@ export class Turns {
     const { context, scheduled } = this;
     const hasFailed = record.successor === undefined;
     if (!hasFailed && wasOwnTerm(record, { id: context.id, reservedMs: undefined, scheduled })) return undefined;
-    const retry = { waitMs: 0, build: RETRY + this.#functionKey };
+    const retry = { waitMs: 0, suffix: retrySuffix(this.#functionKey) };
     const turn = await this.#readCurrent(record);
     if (!turn?.failing.includes(this.#functionKey)) return hasFailed ? retry : undefined;
     // The function whose turn it was has failed too.
-    if (hasFailed && !turn.failing.includes(buildOf(record.attempt) ?? '')) return retry;
+    if (hasFailed && !turn.failing.includes(labelOf(record.attempt) ?? '')) return retry;
     // A wait that is not counted could repeat for ever.
     const isCounted = turn.waits < limitOf(turn) && (await this.#write({ ...turn, waits: turn.waits + 1 }));
     if (!isCounted) return retry;
     // `lateMs` counts from the start of the retry, which may have yielded first. The other may have to watch an expiry.
     const waitMs = scheduled.maxYieldMs + turn.lateMs + (isFree(record) ? 0 : record.leaseMs);
-    return { waitMs, build: DELAYED + retry.build };
+    return { waitMs, suffix: delayedRetrySuffix(this.#functionKey) };
   }
 
   /**
@@ -71,7 +66,7 @@ export class Turns {
    * @throws TenureError `WorkFailed` if the holder is a run of this function that has waited
    */
   refuseToSkip(record: LeaseRecord | undefined): void {
-    if (record?.holder === undefined || !record.attempt.endsWith(`.${DELAYED}${RETRY}${this.#functionKey}`)) return;
+    if (record?.holder === undefined || !hasSuffix(record.attempt, delayedRetrySuffix(this.#functionKey))) return;
     throw new TenureError(
       'WorkFailed',
       `The work of election "${this.context.election}" has not started. An earlier invocation of this function still ` +
@@ -82,9 +77,9 @@ export class Turns {
   /** Called by a try that did not lead. Records it if it is the first that another function's retry keeps out. */
   async keptOut(record: LeaseRecord | undefined): Promise<void> {
     if (record?.holder === undefined) return;
-    const holder = buildOf(record.attempt);
+    const holder = labelOf(record.attempt);
     if (holder === undefined || holder === this.#functionKey) return;
-    if (!record.attempt.endsWith(`.${RETRY}${holder}`)) return;
+    if (!hasSuffix(record.attempt, retrySuffix(holder))) return;
     // A retry that has replaced a dead holder has watched its lease expire first.
     const startedAt = record.acquiredAt - (record.reason === 'expired' ? record.leaseMs : 0);
     const lateMs = Math.ceil(Math.max(0, this.context.clock.now().wall - startedAt)) + YIELD_MS;
