@@ -11,7 +11,7 @@ import { Semaphore, type SemaphoreOptions } from '../recipes/semaphore.js';
 import { SimulatedStore } from '../simulation/election/store.js';
 import { SimulatedHost } from '../simulation/kernel/machine.js';
 import { type Link, type Networked, SimulatedConnection } from '../simulation/kernel/network.js';
-import type { MemoryLocks } from './lock-table.js';
+import { MemoryLocks } from './lock-table.js';
 import type { MemoryRuns } from './run-store.js';
 
 /** The options of a test candidate's lock: those of the real one, without its id and AWS resources. */
@@ -62,7 +62,7 @@ export class TestCandidate {
       lockTable: {
         storeAt: (place) => this.#storeOn({ ...network, table: locks.tableAt(place) }),
         leasesAt: (place) => reads.request('read', undefined, () => locks.leasesAt(place)),
-        partition: (pk) => reads.request('read', undefined, () => locks.partition(pk)),
+        partition: (pk) => reads.request('read', undefined, () => MemoryLocks.partitionOf(locks, pk)),
       },
     };
   }
