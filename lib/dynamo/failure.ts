@@ -2,7 +2,7 @@
 import { internalError, isBug, isTenureError, show, TenureError, type TenureErrorCode } from '../base/errors.js';
 import { followsSuccess } from './credential-history.js';
 import type { Item } from './item.js';
-import { PERMISSION_NAMES, refusesClock, refusesCredentials, withoutRequest } from './refusals.js';
+import { PERMISSION_NAMES, refusesClock, refusesCredentials, THROTTLED_NAMES, withoutRequest } from './refusals.js';
 
 /** The SDK's messages for a missing Region and for missing credentials. */
 export const NO_REGION = 'Region is missing';
@@ -153,12 +153,6 @@ export function isConditionFailure(error: unknown): error is Error & { Item?: It
 /** Whether an error shows that DynamoDB accepted the request, and evaluated it. */
 export const wasEvaluated = (error: unknown): boolean =>
   isConditionFailure(error) || (error instanceof Error && error.name === 'TransactionCanceledException');
-
-const THROTTLED_NAMES: readonly unknown[] = [
-  'ThrottlingException',
-  'ProvisionedThroughputExceededException',
-  'RequestLimitExceeded',
-];
 
 /** {@link isThrottled} for an error of the SDK. */
 export const isThrottling = (error: unknown): boolean => error instanceof Error && THROTTLED_NAMES.includes(error.name);

@@ -19,6 +19,12 @@ const CREDENTIAL_NAMES: readonly string[] = [
 
 export const PERMISSION_NAMES: readonly string[] = ['AccessDenied', 'AccessDeniedException', 'NotAuthorized'];
 
+export const THROTTLED_NAMES: readonly unknown[] = [
+  'ThrottlingException',
+  'ProvisionedThroughputExceededException',
+  'RequestLimitExceeded',
+];
+
 type Failure = Pick<Error, 'name' | 'message'>;
 
 /** Whether the signature's time was refused. Only the message tells that from a wrong secret key. */

@@ -5,6 +5,7 @@
 import type * as Http from 'node:http';
 import type { Socket } from 'node:net';
 import type * as Tls from 'node:tls';
+import { THROTTLED_NAMES } from './refusals.js';
 import type { SignedRequest } from './signed-request.js';
 
 export interface RawResponse {
@@ -12,10 +13,8 @@ export interface RawResponse {
   readonly text: string;
 }
 
-const TRANSIENT_ERRORS: readonly (string | undefined)[] = [
-  'ProvisionedThroughputExceededException',
-  'ThrottlingException',
-  'RequestLimitExceeded',
+const TRANSIENT_ERRORS: readonly unknown[] = [
+  ...THROTTLED_NAMES,
   'TransactionConflictException',
   'ReplicatedWriteConflictException',
 ];

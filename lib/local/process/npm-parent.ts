@@ -2,7 +2,7 @@
  * Detects the exit of the npm that started this process. npm forwards SIGTERM only to its shell, and cannot forward
  * SIGKILL, so `npm start` would otherwise keep running after npm was killed.
  */
-import { readFileSync } from 'node:fs';
+import { npmThatWaits } from './run-by-npm.js';
 
 const POLL_MS = 250;
 
@@ -11,9 +11,9 @@ const POLL_MS = 250;
  * should outlive its shell. It does not keep the event loop alive.
  * @returns a function that stops watching
  */
-export function watchNpmParent(onExit: () => void, env: NodeJS.ProcessEnv = process.env): () => void {
-  if (env.npm_lifecycle_event === undefined) return () => {};
-  return watchParents(findNpmPid(process.ppid), onExit);
+export function watchNpmParent(onExit: () => void): () => void {
+  if (process.env.npm_lifecycle_event === undefined) return () => {};
+  return watchParents(npmThatWaits(), onExit);
 }
 
 /** The same for the parent of this process and a known npm. */
@@ -26,17 +26,6 @@ export function watchParents(npm: number | undefined, onExit: () => void): () =>
   }, POLL_MS);
   timer.unref();
   return () => clearInterval(timer);
-}
-
-/** The pid of npm, if the parent is a shell that npm started. Needs /proc. */
-function findNpmPid(parent: number): number | undefined {
-  try {
-    // The parenthesised name may contain any character, so fields are counted from its end.
-    const [, name, fields] = /^\d+ \((.*)\) (.*)$/s.exec(readFileSync(`/proc/${parent}/stat`, 'utf8')) ?? [];
-    return /sh$/.test(name ?? '') ? Number(fields?.split(' ')[1]) : undefined;
-  } catch {
-    return undefined;
-  }
 }
 
 function isRunning(pid: number): boolean {

@@ -1,16 +1,13 @@
 /** `npm start` as a real process: its output, its exit codes and its cleanup. */
 import { describe, expect, test } from 'vitest';
+import { packageRoot } from '../../../lib/base/package-root.js';
 import type { Subprocess } from '../../../lib/local/process/subprocess.js';
 import { until } from '../../support/until.js';
 import { isDead, isGone } from '../local/helpers.js';
-import { launch, PROGRAM, start } from './npm-start.js';
+import { launch, start } from './npm-start.js';
 
 /** For concurrent tests. A long lease lengthens the request timeouts, and does not delay the first election. */
 const LONG_LEASE = ['--tour', '--lease', '15000', '--engine', 'dynoxide'];
-
-/** Runs a program as npm does, through a shell. */
-const AS_NPM = `const { spawn } = require('node:child_process');
-  spawn('sh', ['-c', '"$0" "$@"; exit $?', ...process.argv.slice(1)], { stdio: 'inherit' }).on('exit', process.exit);`;
 
 /** Waits for the first election, and returns the candidates' pids and the engine's endpoint. */
 async function elected(tour: Subprocess): Promise<{ pids: number[]; endpoint: string }> {
@@ -100,9 +97,7 @@ describe.concurrent('an interrupted npm start', () => {
   test.for<NodeJS.Signals>(['SIGTERM', 'SIGKILL'])(
     'leaves no process behind if npm receives %s',
     async (signal, context) => {
-      const npm = launch(context, [process.execPath, '-e', AS_NPM, ...PROGRAM, ...LONG_LEASE], {
-        npm_lifecycle_event: 'start',
-      });
+      const npm = launch(context, ['npm', 'start', '--prefix', packageRoot(), '--', ...LONG_LEASE]);
       const ends = await elected(npm);
       npm.kill(signal);
       await untilAllGone(ends);
