@@ -6,6 +6,7 @@ import { type CfnTaskDefinition, TaskDefinition } from 'aws-cdk-lib/aws-ecs';
 import { Annotations, CfnOutput, Fn, Lazy, Names, Stack, Token } from 'aws-cdk-lib/core';
 import { Construct } from 'constructs';
 import { afterAspects, stageOf } from '../shared/after-aspects.js';
+import { propertyOverridesOf } from '../shared/cdk-internals.js';
 import { show } from '../shared/errors.js';
 import { deployedWith } from '../shared/stack-links.js';
 
@@ -42,8 +43,7 @@ function portableFamily(taskDefinition: TaskDefinition): string {
 function familyOf(taskDefinition: TaskDefinition): string | undefined {
   const resource = taskDefinition.node.defaultChild as CfnTaskDefinition | undefined;
   if (resource === undefined) return undefined;
-  const { rawOverrides } = resource as unknown as { rawOverrides?: { Properties?: { Family?: unknown } } };
-  const { Family } = { Family: resource.family as unknown, ...rawOverrides?.Properties };
+  const { Family } = { Family: resource.family as unknown, ...propertyOverridesOf(resource) };
   return Family === undefined ? undefined : Token.asString(Family);
 }
 

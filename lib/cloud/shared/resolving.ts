@@ -1,13 +1,7 @@
 /** Reads values that may be the user's lazy values, without making CDK keep a result that is not final. */
-import { Annotations, type CfnElement, type CfnResource, Stack } from 'aws-cdk-lib/core';
+import { Annotations, type CfnResource, Stack } from 'aws-cdk-lib/core';
 import type { IConstruct } from 'constructs';
-
-/**
- * An element's part of the template, with its overrides. Resolve it only in a validation or in `afterAspects()`. CDK's
- * public `inspect()` omits overrides, outputs and custom resources.
- */
-export const templateOf = (element: CfnElement): object =>
-  (element as unknown as { _toCloudFormation(): object })._toCloudFormation();
+import { templateOf } from './cdk-internals.js';
 
 /** A resource's resolved properties, with its overrides. Call it only in a validation. */
 export function propertiesOf(resource: CfnResource): Readonly<Record<string, object | undefined>> {

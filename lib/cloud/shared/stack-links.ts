@@ -2,7 +2,7 @@
 import { CfnElement, DefaultTokenResolver, Reference, Stack, StringConcat, Tokenization } from 'aws-cdk-lib/core';
 import { Dependable, type IConstruct } from 'constructs';
 import { constructsOf } from './after-aspects.js';
-import { templateOf } from './resolving.js';
+import { templateOf } from './cdk-internals.js';
 
 /** The first construct refers to the second, or depends on it. */
 export type Link = readonly [from: IConstruct, to: IConstruct];

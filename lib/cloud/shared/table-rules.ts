@@ -4,7 +4,7 @@ import { CfnGlobalTable, CfnTable, type ITable, type ITableV2 } from 'aws-cdk-li
 import { PolicyDocument } from 'aws-cdk-lib/aws-iam';
 import { Stack } from 'aws-cdk-lib/core';
 import { TABLES } from '../../names/tables.js';
-import { templateOf } from './resolving.js';
+import { templateOf } from './cdk-internals.js';
 
 /** The policy that denies everyone, including administrators, deleting or replacing an election's record. */
 export const protectRecords = (): PolicyDocument =>
