@@ -40,10 +40,12 @@ interface Invocation {
   readonly mustFinish?: boolean | undefined;
   /** For work that lasts until the next invocation takes over. */
   readonly relayAfterMs?: number | undefined;
+  /** Added to the log line of a skip. */
+  readonly advice?: string | undefined;
 }
 
-export function logSkip({ name, id }: Election, why: string): void {
-  loggerOf('candidate').info(`Skipped: ${why}`, { election: name, id });
+export function logSkip({ name, id }: Election, why: string, advice?: string): void {
+  loggerOf('candidate').info(`Skipped: ${why}`, { election: name, id, ...(advice && { advice }) });
 }
 
 function logWait({ name, id }: Election, waitMs: number): void {
@@ -60,7 +62,7 @@ function logWait({ name, id }: Election, waitMs: number): void {
 export async function leadInvocation(
   election: Election,
   work: InvocationWork,
-  { context, sink: given, isTick, isCounted, reservedMs, mustFinish = false, relayAfterMs }: Invocation,
+  { context, sink: given, isTick, isCounted, reservedMs, mustFinish = false, relayAfterMs, advice }: Invocation,
 ): Promise<{ readonly result: TryResult; readonly isUnfinished: boolean }> {
   const ownSink = defaultSinkOf(election);
   const sink = given ?? ownSink;
@@ -93,7 +95,7 @@ export async function leadInvocation(
       const { status } = result;
       const isTaken = sawLeader(result) || isReserved(status, timeOf(status), { id: election.id, reservedMs });
       if (isScheduled && !isTaken) throw outOfTimeError(election.name, leftMs);
-      logSkip(election, result.why);
+      logSkip(election, result.why, advice);
     }
     return { result, isUnfinished: run.isUnfinished };
   } finally {

@@ -82,6 +82,8 @@ export function leaderOnly<E, R, O = undefined>(
   hideFieldsOfUnhandled();
   const { otherwise, ifNotLeader, sink } = options;
   const handsBack = ifNotLeader === 'fail';
+  const skipsByDefault = otherwise === undefined && ifNotLeader === undefined;
+  const advice = skipsByDefault ? IF_EACH_EVENT_MATTERS : undefined;
   const isCounted = oncePerMinute();
   let hasWarned = false;
   return async (event, context) => {
@@ -89,7 +91,7 @@ export function leaderOnly<E, R, O = undefined>(
       logSkip(election, RESIGNATION_STARTS_NO_RUN);
       return otherwise?.(await election.leader(), event) as O;
     }
-    const batch = otherwise === undefined && ifNotLeader === undefined ? batchOf(event) : undefined;
+    const batch = skipsByDefault ? batchOf(event) : undefined;
     if (batch !== undefined && !hasWarned) warnOfDroppedBatches(election.name, batch, { isDropped: false });
     hasWarned ||= batch !== undefined;
     const skip = async (why: string, status?: LeaderStatus): Promise<O> => {
@@ -111,12 +113,12 @@ export function leaderOnly<E, R, O = undefined>(
     const isTick = wake === 'tick';
     const reservedMs = handsBack ? 0 : SCHEDULED_RESERVED_MS;
     const counts = isTick || (wake !== 'vacancy' && isCounted());
-    const invocation = { context, sink, isTick, isCounted: counts, reservedMs, mustFinish: handsBack };
+    const invocation = { context, sink, isTick, isCounted: counts, reservedMs, mustFinish: handsBack, advice };
     const tried = await leadInvocation(election, work, invocation).catch((error) => {
       if (!isTenureError(error, 'Busy')) throw error;
     });
     if (tried === undefined) {
-      logSkip(election, OVERLAPS);
+      logSkip(election, OVERLAPS, advice);
       return skip(OVERLAPS);
     }
     if (!tried.result.led) return skip(tried.result.why, tried.result.status);
@@ -128,6 +130,7 @@ export function leaderOnly<E, R, O = undefined>(
 }
 
 const OVERLAPS = 'another invocation is running in this process';
+const IF_EACH_EVENT_MATTERS = "This event is not delivered again. If each event matters, set `ifNotLeader: 'fail'`.";
 
 const notLeaderError = (election: string, why: string): TenureError =>
   new TenureError(

@@ -521,3 +521,24 @@ test("the handler gets Lambda's context", async ({ scene }) => {
   const context = { ...invocation(), awsRequestId: 'r1' };
   expect(await leaderOnly(election, (_event, _leadership, { awsRequestId }) => awsRequestId)({}, context)).toBe('r1');
 });
+
+for (const [given, options, advice] of [
+  ['no option', {}, expect.stringContaining("set `ifNotLeader: 'fail'`")],
+  ["'skip'", { ifNotLeader: 'skip' }, undefined],
+  ["'fail'", { ifNotLeader: 'fail' }, undefined],
+  ['`otherwise`', { otherwise: () => {} }, undefined],
+] as const) {
+  test(`with ${given}, a skipped event is logged ${advice ? 'with' : 'without'} advice`, async ({ scene }) => {
+    const [one, other] = ['x', 'y'].map((id) =>
+      leaderOnly(candidateOf(scene, id).election, () => pass(5_000), options),
+    );
+    const running = one!({ order: 1 }, invocation(MINUTE));
+    await pass(2_000);
+    await Promise.allSettled([
+      running,
+      one!({ order: 2 }, invocation(MINUTE)),
+      other!({ order: 3 }, invocation(MINUTE)),
+    ]);
+    expect(lines.filter(({ level }) => level === 'INFO').map((line) => line.advice)).toEqual([advice, advice]);
+  });
+}
