@@ -13,7 +13,7 @@ import type { GuardedReport, GuardedTask } from './guarded-candidate.js';
 import type { Options } from './options.js';
 import type { Parts } from './results.js';
 import { bundle, megabytesOf } from './setup.js';
-import { between } from './statistics.js';
+import { between, spread } from './statistics.js';
 
 const LEASE_MS = 60_000;
 const TABLE = 'guardian';
@@ -125,19 +125,18 @@ async function costOfProcess(): Promise<Guarded['process']> {
     return megabytes;
   };
   const startOf = (code: string) => {
-    const times = Array.from({ length: 10 }, () => {
-      const began = hostMs();
-      execFileSync(process.execPath, ['-e', code, `${process.pid}`], { stdio: 'ignore' });
-      return hostMs() - began;
-    });
-    return times.sort((a, b) => a - b)[5]!;
+    const began = hostMs();
+    execFileSync(process.execPath, ['-e', `${code}\nprocess.exit()`, `${process.pid}`], { stdio: 'ignore' });
+    return hostMs() - began;
   };
+  // They take turns, so that a change in the machine's speed affects both.
+  const starts = Array.from({ length: 20 }, () => ({ bareMs: startOf(''), guardianMs: startOf(GUARDIAN_PROGRAM) }));
   const bare = 'process.stdin.resume()';
   return {
     bareMb: await of(bare),
     guardianMb: await of(GUARDIAN_PROGRAM),
-    bareStartMs: startOf(''),
-    guardianStartMs: startOf(`${GUARDIAN_PROGRAM}\nprocess.exit()`),
+    bareStartMs: spread(starts.map(({ bareMs }) => bareMs))!.p50,
+    guardianStartMs: spread(starts.map(({ guardianMs }) => guardianMs))!.p50,
   };
 }
 

@@ -106,12 +106,12 @@ function lostRepliesTable(found: Parts['lost-replies']): Section {
 }
 
 function heartbeatTable({ heartbeatMs, bareMs }: Parts['cpu']): Section {
-  const ratios = heartbeatMs.map((cpuMs, round) => cpuMs / bareMs[round]!);
+  const [heartbeat, bare] = [median(heartbeatMs), median(bareMs)];
   return [
     'CPU time of a heartbeat',
     table(
-      ['heartbeat, ms', 'a bare SDK call with the same input, ms', 'ratio'],
-      [[heartbeatMs, bareMs, ratios].map((values) => median(values).toFixed(2))],
+      ['heartbeat, ms', 'a bare SDK call with the same input, ms', 'heartbeat / bare call'],
+      [[heartbeat, bare, heartbeat / bare].map((value) => value.toFixed(2))],
     ),
   ];
 }
@@ -123,7 +123,7 @@ function importTable(found: Parts['import']): Section {
     ms(median(cpuMs)),
     (median(cpuMs) / baseline).toFixed(2),
   ]);
-  return ['CPU time of an import, including Node’s start-up', table(['import', 'ms', 'ratio'], body)];
+  return ['CPU time of an import, including Node’s start-up', table(['import', 'ms', 'ratio to the SDK'], body)];
 }
 
 function tasksTable({ tenure, bullmq, polledStartMs, barePerSecond }: Parts['tasks']): Section {

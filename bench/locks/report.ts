@@ -51,10 +51,12 @@ export interface BesideLockClient extends FreeLock {
   readonly heap: { readonly released: HeapGrowth; readonly held: HeapGrowth; readonly server?: HeapGrowth };
 }
 
-function pacedRow({ peer, tenure }: Record<LockSystem, Spread>): string[] {
-  const cell = ({ p50, p99 }: Spread) => `${p99.toFixed(1)} / ${p50.toFixed(1)}`;
-  const what = 'one process uses one key twice a second: an acquisition, ms, p99 / p50';
-  return [what, cell(peer), cell(tenure), (tenure.p99 / tenure.p50).toFixed(2)];
+function pacedRows({ peer, tenure }: Record<LockSystem, Spread>): string[][] {
+  const cells = ({ p50, p99 }: Spread) => [p99.toFixed(1), p50.toFixed(1), (p99 / p50).toFixed(2)];
+  return [
+    ['one process uses one key twice a second: an acquisition with Tenure, ms, p99 / p50', ...cells(tenure)],
+    ['the same with dynamodb-lock-client', ...cells(peer)],
+  ];
 }
 
 function contentionRow({ durationMs, acquisitions: { peer, tenure } }: Contention): string[] {
@@ -66,7 +68,7 @@ function contentionRow({ durationMs, acquisitions: { peer, tenure } }: Contentio
 
 function contendersRow({ uses, workMs, libraryMs, httpMs }: Contenders): string[] {
   const what = `five contenders each hold one key ${uses} times for ${workMs} ms: over HTTP / with the library, ms, p50`;
-  return [what, '', `${httpMs.toFixed(0)} / ${libraryMs.toFixed(0)}`, (httpMs / libraryMs).toFixed(2)];
+  return [what, whole(httpMs), whole(libraryMs), (httpMs / libraryMs).toFixed(2)];
 }
 
 export function locksTable({ delayMs, uses, paced, contention, contenders, keys, heap }: BesideLockClient): Section {
@@ -84,8 +86,8 @@ export function locksTable({ delayMs, uses, paced, contention, contenders, keys,
   ];
   const growth = (what: string, { fewMb, manyMb }: HeapGrowth) => [
     what,
-    '',
-    `${manyMb.toFixed(1)} / ${fewMb.toFixed(1)}`,
+    manyMb.toFixed(1),
+    fewMb.toFixed(1),
     (manyMb / fewMb).toFixed(2),
   ];
   const rows = [
@@ -94,12 +96,21 @@ export function locksTable({ delayMs, uses, paced, contention, contenders, keys,
     requests('requests to release', 'used', 'requestsToRelease'),
     time(`lock and unlock a used key with ${delayMs} ms added to each request, ms, p50`, uses.used),
     time('the same, new key', uses.new),
-    ...(paced ? [pacedRow(paced)] : []),
     ...(contention ? [contentionRow(contention)] : []),
-    growth(`heap after ${whole(keys.many)} / ${whole(keys.few)} keys were locked and released, MB`, heap.released),
+  ];
+  const pairs = [
+    ...(paced ? pacedRows(paced) : []),
+    growth(
+      `Tenure's heap after ${whole(keys.many)} / ${whole(keys.few)} keys were locked and released, MB`,
+      heap.released,
+    ),
     growth('the same, for keys that another process holds', heap.held),
     ...(heap.server ? [growth('the same, in the lease API, for keys that were locked and released', heap.server)] : []),
     ...(contenders ? [contendersRow(contenders)] : []),
   ];
-  return ['A mutex beside dynamodb-lock-client', table(['', 'dynamodb-lock-client 0.7.3', 'Tenure', 'ratio'], rows)];
+  return [
+    'A mutex beside dynamodb-lock-client',
+    table(['', 'dynamodb-lock-client 0.7.3', 'Tenure', 'Tenure / dynamodb-lock-client'], rows),
+    table(['', 'first', 'second', 'first / second'], pairs),
+  ];
 }

@@ -1,0 +1,21 @@
+/** The benchmark saves only what it measures on an idle machine. */
+import { expect, test, vi } from 'vitest';
+import { untilIdle } from '../../bench/idle.js';
+
+/** Its load moves to the next value with each sleep, and stays at the last. */
+function machineWith(...loads: number[]) {
+  const sleep = vi.fn(async () => {});
+  return { cores: 2, sleep, load: () => loads[sleep.mock.calls.length] ?? loads.at(-1)! };
+}
+
+test.each([[[0.5]], [[5.5, 0.6, 0.4]]])('with the loads %j, it starts at the last', async (loads) => {
+  const machine = machineWith(...loads);
+  await untilIdle(() => {}, machine);
+  expect(machine.sleep).toHaveBeenCalledTimes(loads.length - 1);
+});
+
+test('it gives up on a machine that stays busy', async () => {
+  await expect(untilIdle(() => {}, machineWith(5.5))).rejects.toThrow(
+    'at most 0.5, but it is 5.50. Stop the other work',
+  );
+});
