@@ -10,10 +10,11 @@ import { type Project, type Resource, resourcesOf, type State, TAG, TEXT } from 
 export async function plans(project: Project): Promise<void> {
   await project.check('the modules and the example are formatted', 'terraform fmt -check -diff -recursive');
   await project.check('a second plan is empty', 'terraform plan -no-color -detailed-exitcode');
-  const badPlan = 'terraform plan -no-color -refresh=false -var "bad_schedule=0 25 * * *" -var "tag=$1"';
-  const refusal = await project.run(`! ${badPlan}`, TEXT);
+  const badInputs = '-var "bad_schedule=0 25 * * *" -var "tag=$1" -var zone_of_rate=Europe/London';
+  const refusal = await project.run(`! terraform plan -no-color -refresh=false ${badInputs}`, TEXT);
   project.report.check('`0 25 * * *` is refused at plan time', refusal.includes('Invalid schedule.'), refusal);
   project.report.check('so is a tag with quotes, which AWS does not allow', refusal.includes('Invalid tags.'), refusal);
+  project.report.check('so is a rate with a time zone', refusal.includes('Invalid time_zone.'), refusal);
 }
 
 export async function settings(project: Project, state: State): Promise<void> {

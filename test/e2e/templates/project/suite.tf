@@ -8,6 +8,10 @@ variable "bad_schedule" {
   default = "0 9 30 2 *"
 }
 
+variable "zone_of_rate" {
+  default = "UTC"
+}
+
 variable "tag" {
   type = string
 }
@@ -78,6 +82,7 @@ module "healthy" {
   function_arn        = aws_lambda_function.echo.arn
   payload             = jsonencode({ note = var.text })
   schedule            = "rate(1 minute)"
+  time_zone           = var.zone_of_rate
   deletion_protection = var.deletion_protection
 }
 
