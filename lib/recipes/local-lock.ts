@@ -11,11 +11,11 @@ import { LocalSemaphore } from './local-semaphore.js';
 import type { ReadShare } from './read-share.js';
 import type { Waiter } from './waiting.js';
 
-/**
- * After using a lock for this long, and holding it for most of that time, a process backs off
- * so that others can acquire it.
- */
+/** After using a lock for this long, and mostly holding it, a process backs off so that others can acquire it. */
 const MAX_STREAK_MS = 2_000;
+
+/** How far back its holds count. A gap that others may not notice must be less than half of that. */
+const windowMs = (restMs: number): number => Math.max(MAX_STREAK_MS, 2 * restMs);
 
 export class LocalLock {
   /** One turn per permit, from before the first request until the lease has ended. */
@@ -33,7 +33,7 @@ export class LocalLock {
   reading: { readonly share: ReadShare; readonly clearAt: number } | undefined;
   /** The monotonic times at which the current run of acquisitions began, and at which a pause would end it. */
   readonly #streak = { began: Number.NEGATIVE_INFINITY, lapses: Number.NEGATIVE_INFINITY };
-  /** The holds that ended within {@link MAX_STREAK_MS} of the last, in monotonic ms. */
+  /** The holds that ended within {@link windowMs} of the last, in monotonic ms. */
   #holds: { readonly from: number; readonly to: number }[] = [];
 
   constructor(readonly count: number) {
@@ -60,21 +60,21 @@ export class LocalLock {
   released(grant: Grant, now: number, restMs: number, from = now): void {
     if (!this.held.delete(grant)) return;
     this.#streak.lapses = now + restMs;
-    if (restMs > 0) this.#holds = [...this.#holds.filter(({ to }) => to > now - MAX_STREAK_MS), { from, to: now }];
+    if (restMs > 0) this.#holds = [...this.#holds.filter(({ to }) => to > now - windowMs(restMs)), { from, to: now }];
   }
 
   /** Other processes only poll, so one that reacquires immediately after each release would starve them without this delay. */
   backoffMs(now: number, restMs: number): number {
     const streak = this.#streak;
     if (now >= streak.lapses) streak.began = now;
-    else if (now - streak.began >= MAX_STREAK_MS && this.#wasMostlyHeld(now)) streak.began = now + restMs;
+    else if (now - streak.began >= MAX_STREAK_MS && this.#wasMostlyHeld(now, restMs)) streak.began = now + restMs;
     return Math.max(0, streak.began - now);
   }
 
-  #wasMostlyHeld(now: number): boolean {
-    const start = now - MAX_STREAK_MS;
+  #wasMostlyHeld(now: number, restMs: number): boolean {
+    const start = Math.max(this.#streak.began, now - windowMs(restMs));
     const heldMs = this.#holds.reduce((sum, { from, to }) => sum + Math.max(0, to - Math.max(start, from)), 0);
-    return heldMs > MAX_STREAK_MS / 2;
+    return heldMs > (now - start) / 2;
   }
 }
 

@@ -60,6 +60,21 @@ test.each([
   }
 });
 
+test.each([
+  [10_000, 1_100, true],
+  [900, 20, true],
+  [1_100, 4_000, false],
+])('with a long `pollMs`, holds of %d ms with gaps of %d ms back off: %s', async (holdMs, gapMs, backsOff) => {
+  const { sim, timed, a } = scene();
+  const mutex = new Mutex({ ...KEYED, pollMs: 5_000 }, a.effects);
+  const waits = [];
+  for (let call = 0; call < 4; call += 1) {
+    waits.push((await timed(mutex.run(() => sleep(a.machine.clock, holdMs)))).ms - holdMs);
+    await sim.pass(gapMs);
+  }
+  expect(waits.some((ms) => ms >= 7_500)).toBe(backsOff);
+});
+
 test.each(Object.entries(KINDS))(
   'a %s fails its try while writes are throttled, but outlasts a short spell',
   async (_, open) => {
