@@ -23,16 +23,15 @@ const arn = (service: string, resource: string): string =>
 const IAM_PATH = '[A-Za-z0-9+=,.@_/-]+';
 
 const field = (value: string): string => `([*]|${value})([,-]([*]|${value})|/0?[1-9][0-9]*)*`;
-const FIVE_FIELDS = [
-  field('[0-5]?[0-9]'),
-  field('[01]?[0-9]|2[0-3]'),
-  field('[?]|(0?[1-9]|[12][0-9]|3[01]|L)W?'),
-  field('0?[1-9]|1[0-2]|[A-Za-z]{3}'),
-  field('[?L]|[+]?(0?[0-7]|[A-Za-z]{3})(L|#[1-5L])?'),
-].join(' +');
+const inAnyCase = (names: string): string => names.replace(/[A-Z]/g, (letter) => `[${letter}${letter.toLowerCase()}]`);
+const TIME = `${field('[0-5]?[0-9]')} +${field('[01]?[0-9]|2[0-3]')}`;
+const DAY = field('[?]|(0?[1-9]|[12][0-9]|3[01]|L)W?');
+const MONTH = field(`0?[1-9]|1[0-2]|${inAnyCase('JAN|FEB|MAR|APR|MAY|JUN|JUL|AUG|SEP|OCT|NOV|DEC')}`);
+const WEEKDAY = field(`[?L]|[+]?(0?[0-7]|${inAnyCase('MON|TUE|WED|THU|FRI|SAT|SUN')})(L|#[1-5L])?`);
 const SCHEDULES = [
-  FIVE_FIELDS,
-  `cron[(]${FIVE_FIELDS} +${field('[0-9]{4}')}[)]`,
+  `${TIME} +${DAY} +${MONTH} +${WEEKDAY}`,
+  // No pattern can tell a year that has passed, with which the job would never run and no alarm would say so.
+  `cron[(]${TIME} +([?*] +${MONTH} +${WEEKDAY}|${DAY} +${MONTH} +[?*]) +[*][)]`,
   'rate[(][1-9][0-9]* (minute|hour|day)s?[)]',
   '@(hourly|daily|midnight|weekly|monthly|yearly|annually)',
 ];
@@ -46,7 +45,7 @@ export const INPUTS = {
   Schedule: {
     type: 'string',
     description:
-      'When the job fires, such as `0 9 * * MON-FRI` (minute 0-59, hour 0-23, day, month, weekday), `@daily`, `cron(0 9 ? * MON-FRI *)` or `rate(15 minutes)`.',
+      'When the job fires, such as `0 9 * * MON-FRI` (minute 0-59, hour 0-23, day, month, weekday), `@daily`, `cron(0 9 ? * MON-FRI *)` (a day or a weekday, and `*` as the year) or `rate(15 minutes)`.',
     pattern: SCHEDULES.join('|'),
   },
   FunctionArn: {
@@ -107,7 +106,7 @@ export const INPUTS = {
     type: 'string',
     description: 'The time zone of a cron expression, such as `Europe/London`. With a rate, it must be `UTC`.',
     default: 'UTC',
-    pattern: '[A-Za-z][A-Za-z0-9_/+-]{1,63}',
+    pattern: 'UTC|GMT|[A-Za-z]+/[A-Za-z0-9_/+-]{1,48}',
     condition: '(!startswith(var.schedule, "rate") || contains(["UTC", "Etc/UTC"], var.time_zone))',
   },
   MaxTries: {

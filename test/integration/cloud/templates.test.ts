@@ -52,6 +52,12 @@ test.each([
       '0 9 * * "',
     ],
   ],
+  [
+    'Schedule',
+    ['0 9 * jan,Dec sun', 'cron(0 9 1 * ? *)'],
+    ['0 9 * * MON-FRY', 'cron(0 9 1 * MON *)', 'cron(0 9 * * ? 2020)'],
+  ],
+  ['TimeZone', ['UTC', 'GMT', 'Etc/GMT+5', 'America/Argentina/Buenos_Aires'], ['CET', 'London', 'Europe/"']],
   ['MaxTries', ['1', '100'], ['0', '1.5', '01', '101']],
   ['TimeoutSeconds', ['60', '86400'], ['59', '60.5']],
   ['Family', ['shop-export'], ['shop:7', '*']],
