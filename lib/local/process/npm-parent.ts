@@ -2,7 +2,7 @@
  * Detects the exit of the npm that started this process. npm forwards SIGTERM only to its shell, and cannot forward
  * SIGKILL, so `npm start` would otherwise keep running after npm was killed.
  */
-import { npmThatWaits } from './run-by-npm.js';
+import { scriptRunner } from './run-by-npm.js';
 
 const POLL_MS = 250;
 
@@ -13,7 +13,7 @@ const POLL_MS = 250;
  */
 export function watchNpmParent(onExit: () => void): () => void {
   if (process.env.npm_lifecycle_event === undefined) return () => {};
-  return watchParents(npmThatWaits(), onExit);
+  return watchParents(scriptRunner(), onExit);
 }
 
 /** The same for the parent of this process and a known npm. */

@@ -13,13 +13,19 @@ interface ProcessInfo {
 
 /** The pid of the npm or npx that runs this process in the foreground, directly or through its shell. */
 export function npmThatWaits(): number | undefined {
+  const runner = scriptRunner();
+  return runner !== undefined && isNpm(infoOf(runner)) ? runner : undefined;
+}
+
+/** The same, or the pid of any other package manager that runs it through a shell. */
+export function scriptRunner(): number | undefined {
   const script = process.env.npm_lifecycle_script;
   if (script === undefined || DETACHES.test(script.replace(QUOTED, ''))) return undefined;
   const parent = infoOf(process.ppid);
   if (parent === undefined) return undefined;
   if (isNpm(parent)) return process.ppid;
   const isShellOfScript = parent.commandLine.includes(` -c ${script}`);
-  return isShellOfScript && isNpm(infoOf(parent.parent)) ? parent.parent : undefined;
+  return isShellOfScript ? parent.parent : undefined;
 }
 
 /**
