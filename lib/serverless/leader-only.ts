@@ -130,7 +130,8 @@ export function leaderOnly<E, R, O = undefined>(
 }
 
 const OVERLAPS = 'another invocation is running in this process';
-const IF_EACH_EVENT_MATTERS = "This event is not delivered again. If each event matters, set `ifNotLeader: 'fail'`.";
+const IF_EACH_EVENT_MATTERS =
+  "This event is not delivered again. If each event matters, and reaches only this function, set `ifNotLeader: 'fail'`.";
 
 const notLeaderError = (election: string, why: string): TenureError =>
   new TenureError(
