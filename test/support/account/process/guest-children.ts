@@ -43,7 +43,9 @@ export function installChildren(): void {
       return children.at(-1);
     },
   });
+  const kill = process.kill.bind(process);
   process.kill = (pid, signal) => {
+    if (pid === process.pid && signal === 'SIGKILL') return kill(pid, signal);
     const child = children.find((one) => one.pid === Math.abs(pid) && one.signalCode === null);
     if (child === undefined) throw Object.assign(new Error('kill ESRCH'), { code: 'ESRCH' });
     if (signal !== 0) child.kill(signal as string | undefined);

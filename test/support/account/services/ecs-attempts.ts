@@ -1,9 +1,10 @@
 /** What IAM is asked for a request to ECS, as AWS's Service Authorization Reference lists it. */
-import type { Attempt } from '../../dynamo-rules/policy.js';
+import { ACCOUNT, type Attempt } from '../../dynamo-rules/policy.js';
 import type { Account } from '../account.js';
 import type { EcsInput } from './ecs-tasks.js';
 
 interface TaskDefinitionProperties {
+  readonly Family?: string;
   readonly TaskRoleArn?: string;
   readonly ExecutionRoleArn?: string;
 }
@@ -23,11 +24,16 @@ export function ecsAttempts(account: Account, operation: string, input: EcsInput
     return [attempt(`ecs:${operation}`, task, { ...inCluster, ...keys })];
   }
   const definitions = account.resources<TaskDefinitionProperties>('ECS::TaskDefinition');
+  const ofFamily = definitions.findLast(({ properties }) => properties.Family === input.taskDefinition);
   const { TaskRoleArn, ExecutionRoleArn } =
-    definitions.find(({ arn }) => arn === input.taskDefinition)?.properties ?? {};
+    (ofFamily ?? definitions.find(({ arn }) => arn === input.taskDefinition))?.properties ?? {};
+  // A launch by family is authorised against a revision.
+  const revision = ofFamily
+    ? `arn:aws:ecs:${ACCOUNT.region}:${ACCOUNT.id}:task-definition/${input.taskDefinition}:1`
+    : input.taskDefinition!;
   const roles = [TaskRoleArn, ExecutionRoleArn].filter((role) => role !== undefined);
   return [
-    attempt('ecs:RunTask', input.taskDefinition!, inCluster),
+    attempt('ecs:RunTask', revision, inCluster),
     ...roles.map((role) => attempt('iam:PassRole', role, { 'iam:PassedToService': 'ecs-tasks.amazonaws.com' })),
     ...(input.tags ? [attempt('ecs:TagResource', '*', { 'ecs:CreateAction': 'RunTask' })] : []),
   ];
