@@ -8,6 +8,10 @@ on:
         description: A Region that has been bootstrapped for the CDK
         default: us-east-1
         required: true
+      parts:
+        description: The parts to run, separated by commas
+        default: election,access,job,ecs
+        required: true
       "yes":
         description: "yes: create the stacks. Otherwise it only prints their cost"
         type: boolean
@@ -28,6 +32,7 @@ jobs:
       id-token: write
     env:
       REGION: ${{ inputs.region }}
+      PARTS: ${{ inputs.parts }}
       ID: gh${{ github.run_number }}x${{ github.run_attempt }}
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
@@ -44,8 +49,8 @@ jobs:
           aws-region: ${{ inputs.region }}
           role-duration-seconds: 7200
           mask-aws-account-id: true
-      - run: npm run e2e -- --aws --region "$REGION" --id "$ID" ${{ inputs.yes && '--yes' || '' }}
-        timeout-minutes: 70
+      - run: npm run e2e -- --aws --region "$REGION" --parts "$PARTS" --id "$ID" ${{ inputs.yes && '--yes' || '' }}
+        timeout-minutes: 100 # the parts may run in turn
       # GitHub kills a cancelled step within seconds, which is too soon for its own removal.
       - if: ${{ always() && inputs.yes && steps.credentials.outcome == 'success' }}
         run: npm run e2e -- --aws --region "$REGION" --id "$ID" --remove --yes

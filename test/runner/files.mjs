@@ -39,7 +39,7 @@ export const TESTS = {
     'simulation/console/',
     ...under('integration', 'cli/', 'http/', 'console/', 'demo/', 'local/', 'permissions/', 'simulation/'),
   ],
-  aws: under('integration/cloud', 'bundles', 'nag', 'work-bundling'),
+  aws: under('integration/cloud', 'account-run', 'bundles', 'nag', 'work-bundling'),
   docs: ['simulation/docs/', 'integration/docs/', 'integration/examples/'],
   harness: ['integration/support/', 'unit/nemesis/', 'unit/account/'],
   robustness: ['robustness/'],

@@ -98,7 +98,7 @@ export const SUITES = {
     subject: [
       ...['lib/cloud/', 'lib/serverless/', 'lib/dynamo/', 'lambda/', 'bin/app', 'bin/config', 'bin/stack'],
       ...['bin/ecs-candidate', 'bin/printed-commands', 'cdk.json', 'README.md', 'docs/elections/app.md'],
-      ...['test/e2e/aws/', 'test/e2e/contract/', 'test/robustness/alarms/', 'test/support/account/'],
+      ...['test/e2e/aws/', 'test/e2e/contract/', 'test/robustness/alarms/', 'test/support/account'],
       ...['test/e2e/cdk-versions/', 'examples/order-locks/', 'lib/recipes/', 'examples/http/', 'lib/http/api/'],
     ],
     steps: [
@@ -135,7 +135,7 @@ export const SUITES = {
     steps: [script('the package, installed from git and by each package manager', PACKAGE)],
   },
   harness: {
-    subject: ['test/support/', 'test/robustness/nemesis/', 'test/robustness/rehearsal/'],
+    subject: ['test/support/', 'test/e2e/aws/', 'test/robustness/nemesis/', 'test/robustness/rehearsal/'],
     steps: tests('harness'),
   },
 };

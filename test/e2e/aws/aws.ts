@@ -1,6 +1,6 @@
 /**
- * `--aws`: checks Tenure in a real account. It prints the resources and their cost, runs the parts of `account/` side by
- * side in temporary stacks, always removes those, and ends with a report that is safe to paste.
+ * `--aws`: checks Tenure in a real account. It prints the resources and their cost, runs the parts of `account/` in
+ * temporary stacks, always removes those, and ends with a report that is safe to paste.
  */
 import { randomBytes } from 'node:crypto';
 import { appendFileSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
@@ -8,8 +8,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { packageRoot } from '../../../lib/base/package-root.js';
 import { watchNpmParent } from '../../../lib/local/process/npm-parent.js';
+import { readPace, runAtPace } from './account/concurrency.js';
 import type { Part } from './account/part.js';
-import { printerOf, runPart } from './account/part-run.js';
+import { printerOf, runPart, skipPart } from './account/part-run.js';
 import { describePlan, keptBy, type Planned, readResources } from './account/plan.js';
 import { findStack, remove } from './account/removal.js';
 import { privateWords, summarise } from './account/summary.js';
@@ -91,7 +92,8 @@ async function checkAll(run: Run): Promise<boolean> {
   const { cloud } = run;
   const account = await bootstrappedAccount(cloud);
   const planned = await Promise.all(run.parts.map((part) => plan(run, part)));
-  console.log(describePlan(planned, `account ${account}, ${cloud.account.region}`));
+  const pace = await readPace(cloud.lambda);
+  console.log(describePlan(planned, `account ${account}, ${cloud.account.region}`, pace));
   if (!run.yes) {
     console.log('\nNothing was created. Add --yes to start.');
     return true;
@@ -101,7 +103,8 @@ async function checkAll(run: Run): Promise<boolean> {
   const startedAt = performance.now();
   const own = new Report(printerOf('run'));
   const interrupted = interruption(own);
-  const results = await Promise.all(planned.map((one) => runPart(cloud, one, interrupted)));
+  const runs = planned.map((one) => async () => (own.failed ? skipPart(one) : runPart(cloud, one, interrupted)));
+  const results = await runAtPace(pace, runs);
   const sections = new Map(results.map(({ lines }, at) => [planned[at]!.part.name, lines]));
   if (own.lines.length > 0) sections.set('run', own.lines);
 

@@ -37,15 +37,21 @@ export interface Emulator {
 
 /**
  * @param folder for its files and logs
+ * @param settings more of its environment variables
  * @throws LeftOut if this machine lacks a requirement
  */
-export async function startEmulator(python: string, folder: string): Promise<Emulator> {
+export async function startEmulator(
+  python: string,
+  folder: string,
+  settings: NodeJS.ProcessEnv = {},
+): Promise<Emulator> {
   demand();
   const port = await freePort();
   const tmp = join(folder, 'emulator');
   mkdirSync(tmp, { recursive: true });
   const env: NodeJS.ProcessEnv = {
     ...withoutAws(),
+    ...settings,
     PATH: `${nodeOfFunctions(folder)}:${process.env.PATH ?? ''}`,
     GATEWAY_PORT: String(port),
     AUTH: 'true',

@@ -7,7 +7,7 @@ import type { Deployed, Environment } from './environment.js';
 import { inventory } from './inventory.js';
 import { saveLogs } from './logs.js';
 import { accountRun, inNewAccount } from './scenarios/account-run.js';
-import { accountRunFaults } from './scenarios/account-run-faults.js';
+import { accountRunFaults, LOW_QUOTA } from './scenarios/account-run-faults.js';
 import { cell, deployCell } from './scenarios/cell.js';
 import { chain } from './scenarios/chain.js';
 import { cluster, deployCluster } from './scenarios/cluster.js';
@@ -137,7 +137,9 @@ export async function runScenarios(
   ]);
   await run('cdk destroy', 8, () => destroy(world, before, destroyedAt));
   await run('the run for an account', 19, () => inNewAccount(world, (own) => accountRun(own, parts)));
-  await run('the run for an account, when it fails or is interrupted', 20, () => inNewAccount(world, accountRunFaults));
+  await run('the run for an account, when it fails or is interrupted', 20, () =>
+    inNewAccount(world, accountRunFaults, LOW_QUOTA),
+  );
 }
 
 async function firstCall(world: Environment, failing: Deployed, run: Run): Promise<void> {

@@ -3,13 +3,11 @@
  * After `relax()` it polls once a second, and no longer proves that.
  */
 
-import { performance } from 'node:perf_hooks';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { type DynamoDBClient, GetItemCommand } from '@aws-sdk/client-dynamodb';
 import { parseRecord } from '../../../lib/lease/attributes.js';
 import { electionKeys, partitionKey } from '../../../lib/lease/key.js';
 import { type LeaseRecord, versionKey } from '../../../lib/lease/record.js';
-import { until } from '../../support/until.js';
+import { sleep, until } from '../../support/until.js';
 
 const EVERY_MS = 50;
 /** Enough when only terms matter, because each stays in the record until the next tick. */

@@ -5,7 +5,7 @@ import { checkFailureAlarm, checkQuietStart } from '../../e2e/aws/account/alarms
 import type { Call, Checking } from '../../e2e/aws/account/checking.js';
 import { checkDashboard, DASHBOARD_CHECKS } from '../../e2e/aws/account/dashboard.js';
 import { deleteCluster } from '../../e2e/aws/account/ecs-cluster.js';
-import { checkBlockingJob, checkContainerJob, type Job } from '../../e2e/aws/account/job-runs.js';
+import { checkBlockingJob, checkRequestedRun, type Job } from '../../e2e/aws/account/job-runs.js';
 import { type Line, Report } from '../../e2e/aws/report.js';
 import {
   alarmsStandIn,
@@ -61,8 +61,14 @@ describe('a run of a job', () => {
     ['fails', { outcome: 'failed', error: 'Exit code 3' }, 'passed'],
     ['fails', { outcome: 'failed', error: 'TaskFailedToStart: CannotPullContainerError' }, 'failed'],
     ['fails', { outcome: 'done' }, 'failed'],
-  ] as const)('in the container that %s, with %o, has %s', async (name, run, outcome) => {
-    const lines = await linesOf(denied, (checking) => checkContainerJob(checking, name, jobWith(run)));
+    ['returns', { outcome: 'done', durationMs: 5_200 }, 'passed'],
+    ['returns', { outcome: 'done', durationMs: 40 }, 'failed'],
+    ['returns', { outcome: 'failed', durationMs: 5_200 }, 'failed'],
+    ['raises', { outcome: 'failed', error: 'RuntimeError: The printer upstairs is empty.' }, 'passed'],
+    ['raises', { outcome: 'failed', error: 'AccessDeniedException' }, 'failed'],
+    ['raises', { outcome: 'done' }, 'failed'],
+  ] as const)('whose work %s, with %o, has %s', async (name, run, outcome) => {
+    const lines = await linesOf(denied, (checking) => checkRequestedRun(checking, name, jobWith(run)));
     expect(outcomesOf(lines)).toEqual([outcome]);
   });
 });

@@ -1,4 +1,5 @@
 /** The part that uses Tenure under its own grants: the lease API, a keyed lock, and a candidate's requests. */
+import { DynamoDBClient, TransactWriteItemsCommand } from '@aws-sdk/client-dynamodb';
 import { until } from '../../../support/until.js';
 import type { Environment } from '../environment.js';
 import { Caller } from '../lease-api/caller.js';
@@ -7,25 +8,40 @@ import { onlyWhoMay, ELECTION as SERVED, wholeLife } from '../scenarios/lease-ap
 import { addLines } from '../scenarios/order-locks.js';
 import { doctor } from './access/doctor.js';
 import { leadingKeys, lockGrant } from './access/grants.js';
+import { httpLock } from './access/http-lock.js';
 import { directRefusal } from './access/refusal.js';
-import { assume, ELECTION, LOCK, PROPAGATION } from './access/roles.js';
+import { assume, candidateOf, ELECTION, LOCK, PROPAGATION } from './access/roles.js';
+import { takeover } from './access/takeover.js';
 import type { Part } from './part.js';
 
 type App = Parameters<Part['run']>[1];
 
-async function leaseApi(world: Environment, { outputs }: App): Promise<void> {
-  const { cloud } = world;
-  const { Url: url = '', WorkerArn: workerArn = '', CandidateArn = '' } = outputs;
-  const worker = new Caller(cloud, url, await assume(cloud, workerArn));
-  const other = new Caller(cloud, url, await assume(cloud, CandidateArn));
+/** Waits until IAM has spread the caller's grant. */
+async function admitted(caller: Caller): Promise<Caller> {
   const isAnswered = async () => {
-    const { status, body } = await worker.get(`/elections/${SERVED}/leader`);
+    const { status, body } = await caller.get(`/elections/${SERVED}/leader`);
     if (status !== 200) throw new Error(`${status} ${JSON.stringify(body)}`);
-    return true;
+    return caller;
   };
-  await until('the lease API to answer a signed call', isAnswered, PROPAGATION);
-  await onlyWhoMay(world, { url, worker, other, workerArn });
-  await wholeLife(world, { url, worker, other, workerArn });
+  return until('the lease API to answer a signed call', isAnswered, PROPAGATION);
+}
+
+async function leaseApi(world: Environment, app: App): Promise<void> {
+  const { cloud, report } = world;
+  const { Url: url = '', WorkerArn: workerArn = '' } = app.outputs;
+  const worker = await admitted(new Caller(cloud, url, await assume(cloud, workerArn)));
+  // These credentials have been seen to work, so only the missing grant explains a refusal.
+  const other = new Caller(cloud, url, await (await candidateOf(cloud, app)).config.credentials());
+  const api = { url, worker, other, workerArn };
+  await onlyWhoMay(world, api);
+  await takeover(report, worker, await wholeLife(world, api));
+}
+
+async function lockOverHttp({ cloud, report }: Environment, { outputs }: App): Promise<void> {
+  const credentials = await assume(cloud, outputs.HolderArn!);
+  const caller = await admitted(new Caller(cloud, outputs.Url!, credentials));
+  const client = new DynamoDBClient({ region: cloud.account.region, credentials });
+  await httpLock(report, caller, (item) => client.send(new TransactWriteItemsCommand({ TransactItems: [item] })));
 }
 
 async function orderLocks(world: Environment, app: App): Promise<void> {
@@ -37,6 +53,7 @@ async function orderLocks(world: Environment, app: App): Promise<void> {
 
 const SCENARIOS: Readonly<Record<string, (world: Environment, app: App) => Promise<void>>> = {
   'signed calls of the lease API': leaseApi,
+  'a lock over HTTP': lockOverHttp,
   "the doctor, under a candidate's grant": doctor,
   'the item that comes back with a refusal': directRefusal,
   LeadingKeys: leadingKeys,

@@ -13,6 +13,7 @@ const CHECKS_LIMIT_MS = 25 * 60_000;
 const LOGS_LIMIT_MS = 60_000;
 const DEPLOYS = 'its stack deploys';
 const COMPLETES = 'its checks run to their end';
+const INTERRUPTED = 'the run was interrupted';
 
 export interface PartResult {
   readonly lines: readonly Line[];
@@ -44,6 +45,12 @@ export async function runPart(cloud: Cloud, planned: Planned, interrupted: Promi
   const removal = new Report(printerOf(part.name));
   const isRemoved = await remove(new Environment(cloud, removal), part, stackName);
   return { lines: [...lines, ...removal.lines], times, isRemoved };
+}
+
+/** The result of a part whose turn comes after an interruption. */
+export function skipPart({ part }: Planned): PartResult {
+  const lines = [DEPLOYS, ...part.checks].map((what): Line => ({ outcome: 'unchecked', what, detail: INTERRUPTED }));
+  return { lines, times: [], isRemoved: true };
 }
 
 /** The functions' logs go with their stack. */
@@ -78,7 +85,7 @@ async function check(world: Environment, { part, stackName }: Planned, interrupt
     throw new Error(`They took over ${CHECKS_LIMIT_MS / 60_000} minutes.`);
   };
   try {
-    return await Promise.race([interrupted.then(() => 'the run was interrupted'), run(), timeout()]);
+    return await Promise.race([interrupted.then(() => INTERRUPTED), run(), timeout()]);
   } catch (error) {
     report.check(COMPLETES, false, error instanceof Error ? error.stack : error);
     return 'an earlier step failed';

@@ -17,7 +17,7 @@ export interface Part {
   readonly cost: { readonly run: number; readonly month: number };
   /** The names of its checks, or the titles of its scenarios. One that `run()` does not reach is reported as unchecked. */
   readonly checks: readonly string[];
-  /** Runs beside the other parts, with a report of its own. It is abandoned at Ctrl-C, and after 25 minutes. */
+  /** May run beside the other parts, with a report of its own. It is abandoned at Ctrl-C, and after 25 minutes. */
   run(world: Environment, app: Omit<DeployedApp, 'destroy'>): Promise<void>;
   /**
    * Ends whatever would block the stack's deletion, such as running tasks. It is called before each attempt to delete the

@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { dollars } from '../../../support/costs.js';
 import type { SCENARIOS } from '../scenarios.js';
+import type { Pace } from './concurrency.js';
 import type { Part } from './part.js';
 
 type Scenario = (typeof SCENARIOS)[number];
@@ -33,6 +34,8 @@ export const LEFT_OUT: Readonly<Partial<Record<Scenario, string>>> = {
   'the contract tests on an account': 'they have their own command, `npm run contract:aws`',
   "the README's steps, from a fresh clone": 'they bootstrap the account, and their stack has a fixed name',
   'a lock for each order, from the packed package': 'only the lock and its grant run: no holder is killed or paused',
+  'Python and Node under one lock, and a Python job, from the packed package':
+    'only the HTTP lock and the job run, without the Python client: no holder is killed or paused',
 };
 
 /** A part whose app has been synthesised. */
@@ -43,7 +46,8 @@ export interface Planned {
 }
 
 /** @param where the account and the Region */
-export function describePlan(planned: readonly Planned[], where: string): string {
+export function describePlan(planned: readonly Planned[], where: string, { isInTurn, why }: Pace): string {
+  const minutes = 30 + (isInTurn ? 20 * (planned.length - 1) : 0);
   const total = (key: keyof Part['cost']) => dollars(planned.reduce((sum, { part }) => sum + part.cost[key], 0));
   return [
     `This creates these stacks in ${where}, and removes them at the end:`,
@@ -51,7 +55,8 @@ export function describePlan(planned: readonly Planned[], where: string): string
     'Bundles stay in the bucket of `cdk bootstrap`.',
     '\nThese scenarios of the emulator are left out:',
     ...Object.entries(LEFT_OUT).map(([name, why]) => `  ${name}: ${why}`),
-    `\nThe run should take under 30 minutes, and cost at most ${total('run')} at the prices of us-east-1.`,
+    `\n${why}, so the parts run ${isInTurn ? 'in turn' : 'side by side'}.`,
+    `The run should take under ${minutes} minutes, and cost at most ${total('run')} at the prices of us-east-1.`,
     `Left behind, the stacks would cost ${total('month')} a month.`,
   ].join('\n');
 }

@@ -1,16 +1,16 @@
-/** A test app: a container job that succeeds, and one that fails. Its settings are `stackName` and `emulated`. */
-import { App, CfnOutput, RemovalPolicy, Stack } from 'aws-cdk-lib';
+/** A test app: container jobs that succeed, fail and time out. Its settings are `stackName` and `emulated`. */
+import { App, CfnOutput, Duration, RemovalPolicy, Stack } from 'aws-cdk-lib';
 import { SubnetType, Vpc } from 'aws-cdk-lib/aws-ec2';
 import { Cluster, ContainerImage, FargateTaskDefinition } from 'aws-cdk-lib/aws-ecs';
 import { PolicyStatement } from 'aws-cdk-lib/aws-iam';
 import { LeaseTable, ScheduledJob } from '../../../../lib/cloud/index.js';
+import { ON_REQUEST } from '../account/on-request.js';
 
 const SCRIPTS = {
   succeeds: 'test "$TENURE_ELECTION" = succeeds && test "$TENURE_TERM" -gt 0',
   fails: 'exit 3',
+  hangs: 'sleep 840',
 };
-/** Half a year away, so that a task starts only on request: none during a rollback, or in a stack that was left behind. */
-const SCHEDULE = `0 0 1 ${((new Date().getUTCMonth() + 6) % 12) + 1} *`;
 
 const app = new App();
 const stack = new Stack(app, app.node.getContext('stackName'));
@@ -29,10 +29,13 @@ for (const [job, script] of Object.entries(SCRIPTS)) {
   taskDefinition.addContainer('work', {
     image: ContainerImage.fromRegistry('public.ecr.aws/docker/library/busybox:stable'),
   });
+  const { family, taskRole } = taskDefinition;
+  const task = job === 'hangs' ? { family, taskRole, containerName: 'work' } : { taskDefinition };
   const made = new ScheduledJob(stack, job, {
     job,
-    work: { taskDefinition, cluster, assignPublicIp: true, command: ['sh', '-c', `sleep 10; ${script}`] },
-    schedule: SCHEDULE,
+    work: { ...task, cluster, assignPublicIp: true, command: ['sh', '-c', `sleep 10; ${script}`] },
+    schedule: ON_REQUEST,
+    ...(job === 'hangs' && { timeout: Duration.seconds(90) }),
     table,
     removalPolicy,
   });

@@ -58,15 +58,16 @@ export class Candidate {
   term = 0;
   #beat = 0;
 
+  /** @param lease the name of an election, or a key of a lock */
   constructor(
     private readonly caller: Caller,
-    private readonly election: string,
+    private readonly lease: string | { readonly lock: string; readonly key: string },
     readonly id: string,
   ) {}
 
   async acquire(wishes: object): Promise<Answer> {
     const { id, attempt } = this;
-    const answer = await this.caller.post(`/elections/${this.election}/acquire`, () => ({ id, attempt, ...wishes }));
+    const answer = await this.#post('acquire', () => ({ id, attempt, ...wishes }));
     if (answer.status === 200) {
       this.term = Number(answer.body.term);
       this.#beat = Number(answer.body.beat);
@@ -85,11 +86,17 @@ export class Candidate {
   /** Asks whether a write of its term is still allowed. */
   check(): Promise<Answer> {
     const { term, attempt } = this;
-    return this.caller.post(`/elections/${this.election}/fence/check`, () => ({ term, attempt }));
+    return this.#post('fence/check', () => ({ term, attempt }));
   }
 
   #write(what: string): Promise<Answer> {
     const { id, term, attempt } = this;
-    return this.caller.post(`/elections/${this.election}/${what}`, () => ({ id, term, attempt, beat: ++this.#beat }));
+    return this.#post(what, () => ({ id, term, attempt, beat: ++this.#beat }));
+  }
+
+  #post(route: string, body: () => object): Promise<Answer> {
+    const { caller, lease } = this;
+    if (typeof lease === 'string') return caller.post(`/elections/${lease}/${route}`, body);
+    return caller.post(`/locks/${lease.lock}/${route}`, () => ({ ...body(), key: lease.key }));
   }
 }

@@ -4,6 +4,9 @@ import { inventory } from '../inventory.js';
 import type { Group } from '../processes.js';
 import { leftBy, startRun } from './account-run.js';
 
+/** The quota of a new account, under which the parts run in turn. */
+export const LOW_QUOTA = { LAMBDA_ACCOUNT_CONCURRENCY: '10' };
+
 const start = (world: Environment, ...args: string[]) =>
   startRun(world, ['test/e2e/aws/account/stand-in/main.ts', ...args]);
 const summaryOf = ({ out }: Group) => out.slice(out.indexOf('\nTenure '));
@@ -24,8 +27,9 @@ export async function accountRunFaults(world: Environment): Promise<void> {
   const planned = start(world, 'waits');
   await endsClean('without --yes it creates nothing', planned, 0);
   report.check('it prints the cost', /cost at most \$0\.01.*Add --yes to start/s.test(planned.out), planned.output);
+  report.check('it reads the quota', /allows 10 concurrent.*in turn/.test(planned.out), planned.output);
 
-  const mixed = start(world, 'broken', 'throws', 'waits', '--yes');
+  const mixed = start(world, 'broken', 'throws', 'waits', 'last', '--yes');
   for (const part of ['broken', 'throws']) await mixed.waitFor(new RegExp(`${part} .*nothing is left`));
   await mixed.waitFor(/waits .*ok +first/);
   mixed.kill('SIGINT');
@@ -44,7 +48,8 @@ export async function accountRunFaults(world: Environment): Promise<void> {
       removed,
     ],
     ...['waits', 'passed its stack deploys', 'passed first', 'unchecked second', removed],
-    ...['run', 'FAILED the run is not interrupted', '7 passed, 3 failed, 4 unchecked'],
+    ...['last', 'unchecked its stack deploys', 'unchecked first', 'unchecked second'],
+    ...['run', 'FAILED the run is not interrupted', '7 passed, 3 failed, 7 unchecked'],
   ]);
   const leaks = /\d{12}|127\.0\.0\.1|tenure-e2e-\w{6}\b/;
   report.check(

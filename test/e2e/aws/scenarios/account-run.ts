@@ -20,9 +20,13 @@ const ACTIONS: Readonly<Record<string, string>> = {
 };
 
 /** Runs a scenario on a new emulator. In the shared one, other scenarios' metrics fire its alarms, and their logs reappear. */
-export async function inNewAccount(shared: Environment, scenario: (own: Environment) => Promise<void>): Promise<void> {
+export async function inNewAccount(
+  shared: Environment,
+  scenario: (own: Environment) => Promise<void>,
+  settings?: NodeJS.ProcessEnv,
+): Promise<void> {
   const folder = mkdtempSync(join(shared.cloud.folder, 'account-'));
-  const emulator = await startEmulator(shared.cloud.emulator.python, folder);
+  const emulator = await startEmulator(shared.cloud.emulator.python, folder, settings);
   try {
     const cloud = await Cloud.open(emulator, folder);
     await cloud.bootstrap();

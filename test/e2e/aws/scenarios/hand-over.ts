@@ -8,7 +8,7 @@ import type { Deployed, Environment } from '../environment.js';
  */
 const BEYOND_HEARTBEAT_MS = 5_000;
 /** The release travels through the stream and the bus. The next tick could be up to a minute later. */
-const TOLD_LIMIT_MS = 15_000;
+export const TOLD_LIMIT_MS = 15_000;
 const CHALLENGER = 'e2e-operator';
 
 export async function handOver(world: Environment, deployed: Deployed): Promise<void> {

@@ -16,7 +16,7 @@ import { deployApp } from './deployed-app.js';
 const STACK = 'Tenure-lease-api';
 export const ELECTION = 'by-http';
 /** The candidates' lease. Waiting for the dead leader's is the longest step. */
-const WISHES = { leaseMs: 10_000, renewMs: 3_000 };
+export const WISHES = { leaseMs: 10_000, renewMs: 3_000 };
 const EXAMPLES = join(packageRoot(), 'examples', 'http');
 
 /** The deployed API, and a function that destroys it. */
@@ -79,23 +79,31 @@ export async function onlyWhoMay({ report, cloud }: Environment, api: Called): P
 /** @returns the final leader, which then stops sending heartbeats */
 export async function wholeLife({ report }: Environment, { worker }: Called): Promise<Candidate> {
   const [a, b] = ['a', 'b'].map((id) => new Candidate(worker, ELECTION, id)) as [Candidate, Candidate];
+  const leader = async () => (await worker.get(`/elections/${ELECTION}/leader`)).body;
   const acquired = await a.acquire(WISHES);
   report.equal('acquire: a leads', [acquired.status, acquired.body.term], [200, 1]);
   const held = await b.acquire(WISHES);
-  report.equal('b learns which candidate holds it', [held.status, held.body.code], [409, 'Held']);
+  const office = held.body.office as Answer['body'] | undefined;
+  report.equal('b learns which candidate holds it', [held.status, held.body.code, office?.holder], [409, 'Held', 'a']);
+  const elected = await leader();
   const beat = await a.heartbeat();
   report.equal(
     'heartbeat: a leads, and learns for how long',
     [beat.status, beat.body.holdMs, beat.body.yields],
     [200, WISHES.leaseMs * 0.99, false],
   );
-  const leader = await worker.get(`/elections/${ELECTION}/leader`);
-  report.equal('leader: a, in term 1', [leader.body.holder, leader.body.term], ['a', 1]);
+  const renewed = await leader();
+  report.check('the heartbeat is stored', Number(renewed.beat) > Number(elected.beat), renewed);
+  report.equal('leader: a, in term 1', [renewed.holder, renewed.term], ['a', 1]);
   report.equal('fence check: a write of term 1 may go', (await a.check()).body.passes, true);
   const resigned = await a.resign();
-  report.equal('resign: the lease is released', [resigned.status, resigned.body.released], [200, true]);
+  report.equal(
+    'resign: the lease is released',
+    [resigned.status, resigned.body.released, (await leader()).reason],
+    [200, true, 'resigned'],
+  );
 
-  const next = await b.acquire({ ...WISHES, waitMs: 10_000 });
+  const next = await b.acquire(WISHES);
   report.equal('b leads at once', [next.status, next.body.term], [200, 2]);
   const stale = await a.check();
   report.equal(
@@ -103,8 +111,13 @@ export async function wholeLife({ report }: Environment, { worker }: Called): Pr
     [stale.status, stale.body.code],
     [409, 'LeadershipLost'],
   );
+  const { version } = await leader();
   const late = await a.heartbeat();
-  report.equal('a late heartbeat of a extends nothing', [late.status, late.body.code], [409, 'LeadershipLost']);
+  report.equal(
+    'a late heartbeat of a extends nothing',
+    [late.status, late.body.code, (await leader()).version],
+    [409, 'LeadershipLost', version],
+  );
   report.equal('b sends a heartbeat, and then no more', (await b.heartbeat()).status, 200);
   return b;
 }

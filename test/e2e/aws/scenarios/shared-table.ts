@@ -8,6 +8,7 @@ import { GetFunctionConfigurationCommand } from '@aws-sdk/client-lambda';
 import { DeleteMessageCommand, ReceiveMessageCommand } from '@aws-sdk/client-sqs';
 import { packageRoot } from '../../../../lib/base/package-root.js';
 import { createTable } from '../../../../lib/index.js';
+import type { LeaseRecord } from '../../../../lib/lease/record.js';
 import { until } from '../../../support/until.js';
 import type { Cloud, Context } from '../cloud.js';
 import { orderDeath } from '../elections/order.js';
@@ -121,8 +122,16 @@ async function revisions({ lambda }: Cloud, { functions }: Stack): Promise<Reado
   return new Map(await Promise.all(functions.map(read)));
 }
 
-/** The leader's process dies during its invocation, and another candidate leads after the lease. */
-export async function leaderDies(world: Environment, watch: Watch, stack: Stack, election: string): Promise<void> {
+/**
+ * The leader's process dies during its invocation, and another candidate leads after the lease.
+ * @returns the successor's record
+ */
+export async function leaderDies(
+  world: Environment,
+  watch: Watch,
+  stack: Stack,
+  election: string,
+): Promise<LeaseRecord> {
   const { cloud, report } = world;
   const { record } = await watch.leader();
   await orderDeath(cloud.dynamodb, stack.table, election, record.term);
@@ -132,6 +141,7 @@ export async function leaderDies(world: Environment, watch: Watch, stack: Stack,
   report.equal(`${election}: its leader kills its own process, and its lease runs out`, next.record.reason, 'expired');
   const ms = next.at - (last?.at ?? 0);
   report.time(`${election}: until another leads, from the last heartbeat seen`, ms);
+  return next.record;
 }
 
 /** A leader's death wakes only the candidates of its own election. */
@@ -149,7 +159,7 @@ async function wakesItsOwn(world: Environment, { watches }: SharedTable, stack: 
 }
 
 /** An invocation that does not lead logs whether it saw a leader, and whether the tick woke it. */
-function isWakeByEvent(line: string): boolean {
+export function isWakeByEvent(line: string): boolean {
   return line.includes('"LeaderSeen"') && !line.includes('"Ticks"') && !line.includes('"HeartbeatLatency"');
 }
 

@@ -16,10 +16,12 @@ const role = (name: string): Role => {
 };
 
 const elections = [app.node.getContext('served')];
-const api = new LeaseApi(stack, 'Api', { table, elections, logRemovalPolicy: RemovalPolicy.DESTROY });
+const lock: string = app.node.getContext('lock');
+const api = new LeaseApi(stack, 'Api', { table, elections, locks: [lock], logRemovalPolicy: RemovalPolicy.DESTROY });
 api.grantInvoke(role('Worker'));
+api.grantLock(role('Holder'), lock);
 table.grantCandidate(role('Candidate'), app.node.getContext('election'));
-table.grantLock(role('Locker'), app.node.getContext('lock'));
+table.grantLock(role('Locker'), lock);
 new CfnOutput(stack, 'Url', { value: api.url });
 new CfnOutput(stack, 'TableName', { value: table.tableName });
 

@@ -3,10 +3,7 @@ import { GetItemCommand, TransactWriteItemsCommand, UpdateItemCommand } from '@a
 import { lockPartition } from '../../../../../lib/names/locks.js';
 import { Mutex } from '../../../../../lib/recipes/index.js';
 import type { Environment } from '../../environment.js';
-import { candidateOf, clientOf, ELECTION, keyIn, LOCK, type Outputs } from './roles.js';
-
-/** Text that a lock's name could not hold, with IAM's wildcards. */
-const KEY = 'Bestellung #17/ü*?';
+import { candidateOf, clientOf, ELECTION, KEY, keyIn, LOCK, type Outputs } from './roles.js';
 
 /**
  * Sends one request for a granted name and for another. The granted one is also sent afterwards, because a role that may

@@ -7,6 +7,8 @@ import type { Credentials } from '../../signed.js';
 /** The names that the roles are granted. */
 export const ELECTION = 'granted';
 export const LOCK = 'invoices';
+/** Text that a lock's name could not hold, with IAM's wildcards. */
+export const KEY = 'Bestellung #17/ü*?';
 /** A new role or policy is refused for some seconds. */
 export const PROPAGATION = { limitMs: 120_000, everyMs: 2_000 };
 

@@ -14,7 +14,7 @@ const election: string = app.node.getContext('election');
 const removalPolicy = RemovalPolicy.DESTROY;
 
 // With the default timeout, the checks end before the first relay, whose new term would void the order to die.
-const { bus } = new ServerlessElection(stack, 'Election', {
+const { bus, leadershipEvents } = new ServerlessElection(stack, 'Election', {
   election,
   candidates: [1, 2, 3].map((number) => ({ id: `${election}-${number}` })),
   work: { entry: fileURLToPath(new URL('../../elections/work.ts', import.meta.url)) },
@@ -26,4 +26,5 @@ new Rule(stack, 'Hear', {
   eventPattern: { source: [EVENT_SOURCE, PROBE] },
   targets: [new SqsQueue(heard)],
 });
+new CfnOutput(stack, 'Publisher', { value: leadershipEvents.function.functionName });
 new CfnOutput(stack, 'HeardUrl', { value: heard.queueUrl });

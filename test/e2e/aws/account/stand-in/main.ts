@@ -22,6 +22,7 @@ const RUNS: Readonly<Record<string, Part['run']>> = {
     report.check('first', true);
     await new Promise(() => setInterval(() => {}, 60_000));
   },
+  last: passes,
 };
 
 const args = process.argv.slice(2);
