@@ -70,7 +70,10 @@ ${token:+authorization: Bearer $token}
 HEADER
 $signing
 SIGNING
-  ) || answer="curl ended with exit code $?
+  )
+  curl_exit=$?
+  # With curl's --fail, 22 stands for an answer whose status is 400 or more.
+  [ $curl_exit = 0 ] || [ $curl_exit = 22 ] || answer="curl ended with exit code $curl_exit
 000"
   status=${answer##*
 }

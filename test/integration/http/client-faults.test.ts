@@ -110,3 +110,10 @@ describe.concurrent.for(['tenure.py', 'lease.sh'])('%s', (client) => {
     await expect(write()).rejects.toThrow('ConditionalCheckFailed');
   });
 });
+
+test("with curl's --fail, lease.sh still outlasts a 429 and ends at a 404", async ({ scene }) => {
+  const acquire = [throttled, answer(404, '{}')];
+  const url = await faultyFront(scene, (await agentHost(scene)).url, { faults: { acquire } });
+  const a = run(scene, file('lease.sh'), [url, scene.name, 'a', 'true'], { CURL_OPTIONS: '--fail' });
+  expect([await a.ended, acquire]).toEqual([70, []]);
+});
