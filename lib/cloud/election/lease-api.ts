@@ -27,10 +27,10 @@ export interface LeaseApiProps extends FunctionSettings {
   /** The lease table. */
   readonly table: ILeaseTable;
   /**
-   * The elections to serve; at least one unless there are `locks`. A caller can act as any candidate in any of them, so
-   * use separate APIs for elections that must be isolated.
+   * The elections to serve; at least one. With `locks`, it can be left out. A caller can act as any candidate in any
+   * of them, so use separate APIs for elections that must be isolated.
    */
-  readonly elections?: readonly string[];
+  readonly elections: readonly string[];
   /** The names of the mutexes to serve, each with all of its keys. A caller can take any of them. Default: none. */
   readonly locks?: readonly string[];
   /**
@@ -74,16 +74,15 @@ export class LeaseApi extends Construct {
   readonly #table: ILeaseTable;
   readonly #locks: readonly string[];
 
-  constructor(scope: Construct, id: string, props: LeaseApiProps) {
+  constructor(scope: Construct, id: string, props: LeaseApiProps | Omit<LeaseApiProps, 'elections'>) {
     super(scope, id);
     warnOfUnknownProps(this, props, LEASE_API);
+    const named = 'elections' in props ? props.elections : undefined;
     const { table, functionUrl = true, memorySize = 256, reservedConcurrentExecutions } = props;
     const locks = this.#checkList('locks', props.locks ?? []).map((name) => checkLockName(this, name));
-    const elections = this.#checkList('elections', props.elections ?? []).map((name) =>
-      checkName(this, 'an election', name),
-    );
+    const elections = this.#checkList('elections', named ?? []).map((name) => checkName(this, 'an election', name));
     if (elections.length + locks.length === 0) {
-      const found = show(props.elections);
+      const found = show(named);
       throw synthesisError(
         this,
         `\`elections\` must be the names of one or more elections, but is ${found}. To serve only locks, set \`locks\`.`,
