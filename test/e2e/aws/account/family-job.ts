@@ -10,7 +10,7 @@ import { failuresOf, firstEnded, type Job, requestRun } from './job-runs.js';
 
 export const FAMILY_CHECKS = {
   starts: 'a job starts a task by its family',
-  repeats: 'a launch that is repeated with its client token gets the same task',
+  repeats: 'a launch that is repeated with its client token starts no second task',
   stops: 'a task that outlasts its timeout is recorded as timed out, and is stopped',
 };
 

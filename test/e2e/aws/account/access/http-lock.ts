@@ -28,4 +28,5 @@ export async function httpLock(
   report.equal('HTTP lock: after the release, b takes the key with a higher token', next, [200, 200, true]);
   const late = await useFence(first);
   report.check('HTTP lock: the earlier fence cancels a transaction', late.includes('ConditionalCheckFailed'), late);
+  await b.resign(); // a later check takes this key
 }
