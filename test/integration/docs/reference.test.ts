@@ -57,7 +57,7 @@ const IMPORTS: Record<string, string> = {
     "import { Cluster, type ClusterOptions, type Membership } from 'tenure/cluster';\n" +
     'declare const cluster: Cluster, me: Membership, saved: number | undefined;\n',
   'recipes.md':
-    "import { Agreement, Barrier, Configuration, Mutex, ReadWriteLock, Semaphore } from 'tenure/recipes';\n" +
+    "import { Agreement, Barrier, Configuration, MultiMutex, Mutex, ReadWriteLock, Semaphore } from 'tenure/recipes';\n" +
     "import { TransactWriteCommand, UpdateCommand } from '@aws-sdk/lib-dynamodb';\n" +
     'declare const mutex: Mutex, lock: ReadWriteLock, limits: Configuration<{ perSecond: number }>;\n' +
     'declare const readPrices: any, replacePrices: any, addUp: any, limiter: any, query: any;\n',
