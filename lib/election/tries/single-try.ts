@@ -1,4 +1,4 @@
-/** `Election.tryRun`: one try to lead one term, for a caller that cannot wait as a standby, such as a Lambda function. */
+/** `Election.tryRun`: one try to lead one term, for a caller that cannot wait as a standby, such as a function. */
 import { sleep } from '../../base/clock.js';
 import { isCredentialLapse, TenureError } from '../../base/errors.js';
 import { Latch, type ReadonlyLatch } from '../../base/latch.js';
