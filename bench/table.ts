@@ -1,7 +1,7 @@
 /** Formats numbers and Markdown tables. */
 
 export const ms = (value: number | undefined): string => (value === undefined ? '' : whole(Math.round(value)));
-export const whole = (value: number): string => Math.round(value).toLocaleString('en-GB');
+export const whole = (value: number): string => value.toLocaleString('en-GB');
 
 export function table(head: readonly string[], body: readonly (readonly string[])[]): string {
   return [head, head.map(() => '---'), ...body].map((cells) => `| ${cells.join(' | ')} |`).join('\n');

@@ -1,6 +1,6 @@
 /** The results of the lock benchmark, and their table. */
 import type { Spread } from '../statistics.js';
-import { type Section, table, whole } from '../table.js';
+import { ms, type Section, table, whole } from '../table.js';
 
 /** The cost of locking and unlocking a free lock. */
 export interface Use {
@@ -68,7 +68,7 @@ function contentionRow({ durationMs, acquisitions: { peer, tenure } }: Contentio
 
 function contendersRow({ uses, workMs, libraryMs, httpMs }: Contenders): string[] {
   const what = `five contenders each hold one key ${uses} times for ${workMs} ms: over HTTP / with the library, ms, p50`;
-  return [what, whole(httpMs), whole(libraryMs), (httpMs / libraryMs).toFixed(2)];
+  return [what, ms(httpMs), ms(libraryMs), (httpMs / libraryMs).toFixed(2)];
 }
 
 export function locksTable({ delayMs, uses, paced, contention, contenders, keys, heap }: BesideLockClient): Section {
