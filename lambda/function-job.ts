@@ -2,20 +2,15 @@
 import { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { Election } from '../lib/election/election.js';
 import { ENVIRONMENT } from '../lib/names/environment.js';
-import { parsePayload } from '../lib/names/job-function.js';
 import { functionJob } from '../lib/serverless/jobs/function/function-job.js';
 import { lambdaClient } from '../lib/serverless/jobs/function/lambda-client.js';
 import { required } from './shared/environment.js';
-import { jobHandler, readInput } from './shared/job-inputs.js';
+import { readEvent } from './shared/job-event.js';
+import { jobHandler } from './shared/job-inputs.js';
 
 const endpoint = process.env.AWS_ENDPOINT_URL_LAMBDA ?? process.env.AWS_ENDPOINT_URL;
 const lambda = lambdaClient(new DynamoDBClient({}), JSON.parse(required(ENVIRONMENT.jobFunction)), endpoint);
-const readPayload = (): unknown => parsePayload(process.env[ENVIRONMENT.jobPayload] || 'null', process.env);
 
 export const handler: ReturnType<typeof functionJob> = jobHandler((options) =>
-  functionJob(
-    Election.fromEnvironment(),
-    { lambda, payload: readInput('`payload` (`Payload`)', readPayload) },
-    options,
-  ),
+  functionJob(Election.fromEnvironment(), { lambda, ...readEvent(process.env) }, options),
 );

@@ -102,6 +102,14 @@ export const INPUTS = {
     default: 'null',
     condition: 'can(jsondecode(var.payload)) && length(base64encode(var.payload)) <= 4000',
   },
+  Event: {
+    type: 'string',
+    description:
+      "The function's whole event, sent exactly as given: JSON of up to 3,000 bytes, or empty for Tenure's own event. It excludes a payload.",
+    default: '',
+    condition:
+      'var.event == "" || (can(jsondecode(var.event)) && length(base64encode(var.event)) <= 4000 && var.payload == "null")',
+  },
   TimeZone: {
     type: 'string',
     description: 'The time zone of a cron expression, such as `Europe/London`. With a rate, it must be `UTC`.',

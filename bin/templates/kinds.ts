@@ -3,7 +3,7 @@ import { SecurityGroup, Vpc } from 'aws-cdk-lib/aws-ec2';
 import { Cluster } from 'aws-cdk-lib/aws-ecs';
 import { ManagedPolicy, Role } from 'aws-cdk-lib/aws-iam';
 import { Function as LambdaFunction } from 'aws-cdk-lib/aws-lambda';
-import { Duration, Fn } from 'aws-cdk-lib/core';
+import { CfnRule, Duration, Fn } from 'aws-cdk-lib/core';
 import {
   type ContainerFamilyWork,
   type FunctionWork,
@@ -75,7 +75,15 @@ function callerPolicy(stack: TemplateStack, api: LeaseApi, table: ILeaseTable): 
 
 function functionJob(stack: TemplateStack): void {
   const work = { function: LambdaFunction.fromFunctionArn(stack, 'Work', stack.text('FunctionArn')) };
-  job(stack, work).function.addEnvironment(ENVIRONMENT.jobPayload, stack.text('Payload'));
+  const [payload, event] = [stack.text('Payload'), stack.text('Event')];
+  const invoker = job(stack, work).function;
+  invoker.addEnvironment(ENVIRONMENT.jobPayload, payload);
+  invoker.addEnvironment(ENVIRONMENT.jobEvent, event);
+  // In Terraform, the input's condition checks this.
+  new CfnRule(stack, 'EventOrPayload').addAssertion(
+    Fn.conditionOr(Fn.conditionEquals(event, ''), Fn.conditionEquals(payload, 'null')),
+    'Event excludes Payload. Leave Event empty, or set Payload to null.',
+  );
 }
 
 function containerJob(stack: TemplateStack): void {

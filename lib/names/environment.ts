@@ -44,9 +44,10 @@ export const ENVIRONMENT = {
   logLevel: 'TENURE_LOG_LEVEL',
   /** Functions only: the ECS task of a scheduled job, as JSON. */
   jobContainer: 'TENURE_JOB_CONTAINER',
-  /** Functions only: the function that a scheduled job invokes, and its payload, each as JSON. */
+  /** Functions only: the function that a scheduled job invokes, and its payload or its whole event, each as JSON. */
   jobFunction: 'TENURE_JOB_FUNCTION',
   jobPayload: 'TENURE_JOB_PAYLOAD',
+  jobEvent: 'TENURE_JOB_EVENT',
   /** Functions and gateways: the CloudWatch series to emit, `name` (the default), `table` or `both`. */
   metricSeries: 'TENURE_METRIC_SERIES',
   /**

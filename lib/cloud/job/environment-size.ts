@@ -7,7 +7,7 @@ import { propertiesOf } from '../shared/resolving.js';
 const MAX_BYTES = 4096;
 const CONTENTS = {
   container: '`work.command` and `work.environment`, so move long values to the task definition.',
-  function: '`work.payload`, so store long values elsewhere and pass their location.',
+  function: '`work.payload` or `work.event`, so store long values elsewhere and pass their location.',
 };
 
 /** An error only if the names and the known text exceed the limit. Lambda also counts some punctuation. */

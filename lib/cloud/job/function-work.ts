@@ -14,15 +14,20 @@ import type { Known } from '../shared/unknown-props.js';
 /** An existing Lambda function, of any runtime, as the work of a {@link ScheduledJob}. */
 export interface FunctionWork {
   /**
-   * The function, alias or version, which may be imported. Each try invokes it once, with the event
+   * The function, alias or version, which may be imported. Each try invokes it once, by default with the event
    * `{ job, firing, tries, term, payload }`. Keep its timeout 80 s below the job's; 15 s is the minimum.
    */
   readonly function: IFunction;
   /** The event's `payload`: a JSON value of up to about 3 KB, whose strings may be tokens. Default `null`. */
   readonly payload?: unknown;
+  /**
+   * The whole event, sent exactly as given, for a handler that expects the event of its old schedule. It is a JSON
+   * value with the limits of `payload`, and excludes `payload`. Default `{ job, firing, tries, term, payload }`.
+   */
+  readonly event?: unknown;
 }
 
-export const FUNCTION_WORK: Known<FunctionWork> = { function: true, payload: true };
+export const FUNCTION_WORK: Known<FunctionWork> = { function: true, payload: true, event: true };
 
 /** The time in which the invoker acquires the lease and reads the function's timeout. */
 const START_MS = 5_000;
@@ -47,7 +52,7 @@ export function invokerOf(scope: Construct, work: FunctionWork, timeout: Duratio
   scope.node.addValidation({ validate: () => timeoutErrors(work.function, timeout.toMilliseconds()) });
   const stack = Stack.of(scope);
   const target: FunctionTarget = { arn: work.function.functionArn, urlSuffix: stack.urlSuffix };
-  const environment = { [ENVIRONMENT.jobFunction]: stack.toJsonString(target), ...payloadVariables(scope, work) };
+  const environment = { [ENVIRONMENT.jobFunction]: stack.toJsonString(target), ...eventVariables(scope, work) };
   return { file: 'function-job', timeout, environment } as const;
 }
 
@@ -57,8 +62,19 @@ export function grantFunction(invoker: IFunction, work: FunctionWork): void {
   permit({ scope: invoker, grantee: invoker, actions, resourceArns: [work.function.functionArn] });
 }
 
-function payloadVariables(scope: Construct, { payload }: FunctionWork): Record<string, string> {
-  if (payload === undefined || payload === null) return {};
+function eventVariables(scope: Construct, { payload = null, event }: FunctionWork): Record<string, string> {
+  if (payload !== null && event !== undefined) {
+    throw synthesisError(
+      scope,
+      '`work.event` excludes `work.payload`, but both are set. Keep `event` to send exactly that value, or `payload` ' +
+        'to send it in `{ job, firing, tries, term, payload }`.',
+    );
+  }
+  if (event !== undefined) return jsonVariables(scope, ENVIRONMENT.jobEvent, 'work.event', event);
+  return payload === null ? {} : jsonVariables(scope, ENVIRONMENT.jobPayload, 'work.payload', payload);
+}
+
+function jsonVariables(scope: Construct, variable: string, property: string, given: unknown): Record<string, string> {
   const tokens: string[] = [];
   const encode = (value: unknown, path: string, parents: readonly unknown[]): unknown => {
     // CloudFormation cannot escape a string for JSON, so each one gets a variable of its own.
@@ -80,9 +96,9 @@ function payloadVariables(scope: Construct, { payload }: FunctionWork): Record<s
     const entries = Object.entries(value as object).filter(([, item]) => item !== undefined);
     return Object.fromEntries(entries.map(([name, item]) => [name, encode(item, `${path}.${name}`, within)]));
   };
-  const json = JSON.stringify(encode(payload, 'work.payload', []));
+  const json = JSON.stringify(encode(given, property, []));
   const values = tokens.map((token, index) => [valueVariable(index), token]);
-  return { [ENVIRONMENT.jobPayload]: json, ...Object.fromEntries(values) };
+  return { [variable]: json, ...Object.fromEntries(values) };
 }
 
 /** Under Jest, `Object.prototype` may be that of another realm. */

@@ -3,6 +3,7 @@ import { CfnParameter, Duration, Stack } from 'aws-cdk-lib';
 import { Annotations, Match } from 'aws-cdk-lib/assertions';
 import { Code, Function as LambdaFunction, Runtime } from 'aws-cdk-lib/aws-lambda';
 import { expect, test } from 'vitest';
+import { readEvent } from '../../../lambda/shared/job-event.js';
 import { type FunctionWork, ScheduledJob } from '../../../lib/cloud/index.js';
 import { parsePayload } from '../../../lib/names/job-function.js';
 import { makeStack, Synthesised } from './template.js';
@@ -37,6 +38,18 @@ test('the ARN and the strings of the payload may be parameters', () => {
   Annotations.fromStack(stack).hasNoWarning('*', Match.anyValue());
 });
 
+test.for<[string, (token: string) => unknown]>([
+  [String.raw`{"to":["\"$&\""]}`, (token) => ({ to: [token] })],
+  ['null', () => null],
+  ['""', () => ''],
+])('the invoker gets the event %s', ([json, eventWith]) => {
+  const stack = makeStack();
+  jobIn(stack, { function: functionIn(stack), event: eventWith(new CfnParameter(stack, 'To').valueAsString) });
+  const variables = new Synthesised(stack).environment('Report/Job/Function');
+  expect(readEvent({ ...variables, TENURE_VALUE_0: '"$&"' }).event).toBe(json);
+  Annotations.fromStack(stack).hasNoWarning('*', Match.anyValue());
+});
+
 test('an alias may be in another stack, and grants go to its role', () => {
   const stack = makeStack();
   const work = functionIn(
@@ -54,6 +67,8 @@ test.for<[RegExp, (stack: Stack) => object]>([
     /`work.payload.at` must be JSON, but is a Date/,
     (stack) => ({ function: functionIn(stack), payload: { at: new Date(0) } }),
   ],
+  [/`work.event` excludes `work.payload`/, (stack) => ({ function: functionIn(stack), event: {}, payload: 0 })],
+  [/`work.event.n` must be JSON/, (stack) => ({ function: functionIn(stack), event: { n: Number.NaN } })],
   [/4 KB.*`work.payload`/, (stack) => ({ function: functionIn(stack), payload: 'x'.repeat(4_096) })],
 ])('refuses with %s', ([message, workIn]) => {
   const stack = makeStack();

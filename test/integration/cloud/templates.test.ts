@@ -7,6 +7,7 @@ import { folderOf } from '../../../bin/templates/folders.js';
 import { INPUTS } from '../../../bin/templates/inputs.js';
 import { synthesise } from '../../../bin/templates/synthesis.js';
 import { terraformFiles } from '../../../bin/templates/terraform.js';
+import { readEvent } from '../../../lambda/shared/job-event.js';
 import { compareTemplates, namesOf } from '../../compat/interfaces/templates.js';
 
 const ALL = synthesise(mkdtempSync(join(tmpdir(), 'templates-')), { bundles: false });
@@ -63,6 +64,18 @@ test.each([
   ['Family', ['shop-export'], ['shop:7', '*']],
 ])('the pattern of %s tells good values from bad ones', (name, good, bad) => {
   expect([...good, ...bad].filter((value) => new RegExp(`^(${INPUTS[name].pattern})$`).test(value))).toEqual(good);
+});
+
+test("a job's function keeps the text of `Event`, and refuses it if it is no JSON or has a payload beside it", () => {
+  const { Parameters, Resources } = ALL.find(({ kind }) => kind === 'function-job').template;
+  const variables = Object.entries(Resources.JobFunction.Properties.Environment.Variables);
+  const read = (inputs) =>
+    readEvent(Object.fromEntries(variables.map(([name, { Ref }]) => [name, inputs[Ref] ?? Parameters[Ref]?.Default])));
+  const Event = '{"id": 9007199254740993, "rate": 1.0, "a": {"tenure:value":0}}';
+  expect(read({ Event }).event).toBe(Event);
+  expect(read({ Payload: '[7]' })).toEqual({ payload: [7] });
+  expect(() => read({ Event: '{id}' })).toThrow('The input `event` (`Event`) is invalid');
+  expect(() => read({ Event, Payload: '[7]' })).toThrow('excludes `payload`');
 });
 
 test("a release's record reports a renamed resource, a lost output and a required input, but no optional one", async () => {

@@ -1,10 +1,12 @@
 /** The requests of a function job, over real sockets. */
 import { once } from 'node:events';
+import { readFileSync } from 'node:fs';
 import { createServer, type IncomingMessage, type RequestListener } from 'node:http';
 import { type AddressInfo, Socket } from 'node:net';
 import { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { InvokeCommand, LambdaClient } from '@aws-sdk/client-lambda';
 import { expect, onTestFinished, test, vi } from 'vitest';
+import { kindOfError } from '../../../lib/serverless/jobs/function/invoke-errors.js';
 import { lambdaClient } from '../../../lib/serverless/jobs/function/lambda-client.js';
 import { outcomeOf, timeoutOf } from '../../../lib/serverless/jobs/function/replies.js';
 
@@ -29,7 +31,7 @@ test("the path and the signature are those of the SDK, in the function's Region"
   const { lambda, endpoint, requests } = await serve((_, response) => response.end('{"Timeout":3}'));
   const sdk = new LambdaClient({ region: 'eu-west-1', credentials, endpoint });
   onTestFinished(() => sdk.destroy());
-  expect(outcomeOf(await lambda.invoke({ name: 'é' }, signal))).toEqual({ is: 'done' });
+  expect(outcomeOf(await lambda.invoke('{"name":"é"}', signal))).toEqual({ is: 'done' });
   await sdk.send(new InvokeCommand({ FunctionName: arn }));
   const [{ url, headers }, { url: path }] = requests as [IncomingMessage, IncomingMessage];
   const signingDate = new Date(`${headers['x-amz-date']}`.replace(/(....)(..)(..T..)(..)/, '$1-$2-$3:$4:'));
@@ -47,19 +49,26 @@ test.for<[string, string, RequestListener]>([
   ['in its body', 'done', ({ socket }, response) => response.write('{', () => socket.end())],
 ])('if the connection breaks %s, the outcome is %s, and nothing is sent again', async ([, is, answer]) => {
   const { lambda, requests } = await serve(answer);
-  expect([outcomeOf(await lambda.invoke({}, signal)).is, requests.length]).toEqual([is, 1]);
+  expect([outcomeOf(await lambda.invoke('{}', signal)).is, requests.length]).toEqual([is, 1]);
+});
+
+test('every error that the SDK lists for Invoke is classified', () => {
+  const file = '../../../node_modules/@aws-sdk/client-lambda/dist-types/commands/InvokeCommand.d.ts';
+  const names = readFileSync(new URL(file, import.meta.url), 'utf8').match(/(?<=@throws \{@link )\w+(?=\} \()/g)!;
+  expect(names).toContain('ServiceException');
+  expect(names.filter((name) => kindOfError(name) === undefined)).toEqual([]);
 });
 
 test('a refused connection has started nothing', async () => {
   const { lambda, server } = await serve(() => {});
   await once(server.close(), 'close');
-  expect(outcomeOf(await lambda.invoke({}, signal)).is).toBe('unstarted');
+  expect(outcomeOf(await lambda.invoke('{}', signal)).is).toBe('unstarted');
 });
 
 test('a silent connection has TCP keep-alive, and can be given up', async () => {
   using setKeepAlive = vi.spyOn(Socket.prototype, 'setKeepAlive');
   const stop = new AbortController();
   const { lambda } = await serve(() => stop.abort());
-  expect(outcomeOf(await lambda.invoke({}, stop.signal)).is).toBe('unknown');
+  expect(outcomeOf(await lambda.invoke('{}', stop.signal)).is).toBe('unknown');
   expect(setKeepAlive).toHaveBeenLastCalledWith(true, 60_000);
 });

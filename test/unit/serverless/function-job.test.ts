@@ -3,6 +3,7 @@ import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { systemRandom } from '../../../lib/base/random.js';
 import { healthText, jobViewOf } from '../../../lib/election/jobs/job-view.js';
 import { functionJob } from '../../../lib/serverless/jobs/function/function-job.js';
+import { Invoker } from '../../../lib/serverless/jobs/function/invoker.js';
 import type { Lambda, LambdaReply } from '../../../lib/serverless/jobs/function/lambda-client.js';
 import { JobFunction } from '../../support/job-function.js';
 import { sleep } from '../../support/until.js';
@@ -17,6 +18,7 @@ const refusal = (status: number, type: string) => reply(status, { Message: 'No.'
 const DONE = reply(200, {});
 const RAISED = reply(200, { errorType: 'KeyError', errorMessage: 'total' }, { 'x-amz-function-error': 'Unhandled' });
 const THROTTLED = refusal(429, 'TooManyRequestsException');
+const WAKING = refusal(409, 'SnapStartNotReadyException');
 const RESET = { error: new Error('read ECONNRESET'), mayHaveArrived: true };
 
 type Answer = LambdaReply | ((signal: AbortSignal) => Promise<LambdaReply>);
@@ -26,7 +28,11 @@ let fn: JobFunction;
 let configuration: LambdaReply;
 /** The answers to the next invocations. Later ones succeed. */
 let answers: Answer[];
-let calls: { at: number; event: object }[];
+let calls: { at: number; event: string }[];
+/** The job's `work.event`. */
+let event: string | undefined;
+/** The total time of the invoker's invocations. */
+let billedMs: number;
 let stopTime = () => {};
 
 beforeEach(() => {
@@ -36,6 +42,8 @@ beforeEach(() => {
   configuration = reply(200, { Timeout: 300 });
   answers = [];
   calls = [];
+  event = undefined;
+  billedMs = 0;
 });
 afterEach(async () => {
   await fn.close();
@@ -60,9 +68,17 @@ async function ticks(from: number, to: number, options = {}, isAlive = () => tru
   const invocations: Promise<unknown>[] = [];
   for (let minute = from; minute <= to; minute += 1) {
     await sleep(Math.max(0, START + minute * MINUTE + 1_000 - Date.now()));
-    const handler = functionJob(fn.election(isAlive), { lambda, payload: [7] }, { cron: '1 * * * *', ...options });
-    const end = Date.now() + 15 * MINUTE;
-    invocations.push(handler({}, { getRemainingTimeInMillis: () => end - Date.now() }).catch(() => {}));
+    const handler = functionJob(
+      fn.election(isAlive),
+      { lambda, payload: [7], event },
+      { cron: '1 * * * *', ...options },
+    );
+    const startedAt = Date.now();
+    const bill = (): void => {
+      billedMs += Date.now() - startedAt;
+    };
+    const context = { getRemainingTimeInMillis: () => startedAt + 15 * MINUTE - Date.now() };
+    invocations.push(handler({}, context).then(bill, bill));
   }
   await Promise.all(invocations);
 }
@@ -70,7 +86,7 @@ async function ticks(from: number, to: number, options = {}, isAlive = () => tru
 test('a function error is a failed try, and the next one starts without a hold', async () => {
   answers = [RAISED];
   await ticks(0, 3, { maxTries: 3 });
-  expect(calls.map(({ event }) => event)).toEqual([
+  expect(calls.map(({ event }) => JSON.parse(event))).toEqual([
     { job: 'report', firing: FIRING, tries: 0, term: 1, payload: [7] },
     { job: 'report', firing: FIRING, tries: 1, term: 2, payload: [7] },
   ]);
@@ -78,6 +94,29 @@ test('a function error is a failed try, and the next one starts without a hold',
   expect((await status()).runs).toMatchObject([{ outcome: 'done' }, { outcome: 'failed', error: 'KeyError: total' }]);
   expect(await status()).not.toHaveProperty('heldUntil');
   expect(fn.metric('JobFailed')).toContain(1);
+});
+
+test('every try sends a given event as it is', async () => {
+  event = '{"id": 9007199254740993}';
+  answers = [RAISED];
+  await ticks(0, 1, { maxTries: 2 });
+  expect(calls.map((call) => call.event)).toEqual([event, event]);
+});
+
+test('a function that wakes after minutes runs in the first try, even if it is then throttled', async () => {
+  answers = [...Array(30).fill(WAKING), THROTTLED];
+  await ticks(0, 6);
+  expect(calls).toHaveLength(32);
+  expect(minutes().at(-1)).toBeGreaterThan(2);
+  expect((await status()).runs).toMatchObject([{ outcome: 'done', try: 1 }]);
+});
+
+test('a waking function is called only while its timeout fits', async () => {
+  configuration = reply(200, { Timeout: 820 });
+  answers = Array(100).fill(WAKING);
+  await ticks(0, 1);
+  expect(Math.round((calls.at(-1)!.at - calls[0]!.at) / 1000)).toBe(69);
+  expect((await status()).runs).toMatchObject([{ outcome: 'failed', error: 'SnapStartNotReadyException: No.' }]);
 });
 
 test('a call that started nothing is repeated within its try', async () => {
@@ -88,6 +127,9 @@ test('a call that started nothing is repeated within its try', async () => {
 
 test.for([
   ['throttling', THROTTLED, 60],
+  ['a function that never wakes', WAKING, 300],
+  ['a refusal with the status of a server error', refusal(502, 'KMSDisabledException'), 0],
+  ['a refusal with the status of a timeout', refusal(408, 'EFSMountTimeoutException'), 0],
   ['a refusal', refusal(403, 'AccessDeniedException'), 0],
 ] as const)('%s fails the try, without a hold', async ([, answer, seconds]) => {
   answers = Array(100).fill(answer);
@@ -99,6 +141,9 @@ test.for([
 
 test.for([
   ['a reset connection', RESET, { maxTries: 2 }],
+  ['an unlisted name', refusal(502, 'KMSNotReadyException'), { maxTries: 2 }],
+  ["a proxy's timeout", reply(408, {}), { maxTries: 2 }],
+  ['an error of a mounted file system', refusal(410, 'EFSIOException'), { maxTries: 2 }],
   ['an error of Lambda', refusal(500, 'ServiceException'), { cron: '* * * * *' }],
 ] as const)("after %s, nothing starts within the function's timeout", async ([, answer, options]) => {
   answers = [answer];
@@ -149,6 +194,35 @@ test('nothing is invoked unless the hold is stored', async () => {
   });
   await ticks(0, 1);
   expect([calls, (await status()).runs[0]!.error]).toEqual([[], expect.stringContaining('was not invoked')]);
+});
+
+test.for([
+  [4_000, 1],
+  [6_000, 2],
+] as const)('after a hold that took %i ms to store, the call is sent under hold %i', async ([storeMs, count]) => {
+  const holds: number[] = [];
+  const place = async (ms: number): Promise<boolean> => {
+    holds.push(Date.now() + ms);
+    if (holds.length === 1) await sleep(storeMs);
+    return true;
+  };
+  const invoker = new Invoker('report', { lambda, payload: null }, { getRemainingTimeInMillis: () => 15 * MINUTE });
+  await invoker.admit();
+  const run = { firing: FIRING, tries: 0, hold: { place, lift: () => {} } };
+  await invoker.work({ term: 1 } as never, run as never);
+  // The hold covers the connection, a cold start and the timeout.
+  expect(holds.at(-1)! - calls[0]!.at).toBeGreaterThanOrEqual(315_000);
+  expect([holds.length, calls.length]).toEqual([count, 1]);
+});
+
+test.for([
+  [1, 800],
+  [2, 1_370],
+] as const)('with `maxTries` %i, a run of 800 s keeps the invoker busy for about %i s', async ([maxTries, seconds]) => {
+  configuration = reply(200, { Timeout: 820 });
+  answers = [() => sleep(800_000).then(() => DONE)];
+  await ticks(0, 15, { maxTries });
+  expect(billedMs / 1000).toBeCloseTo(seconds, -1);
 });
 
 test('a firing that waits for a running function starts when that has ended', async () => {

@@ -16,6 +16,8 @@ import { type Failure, type Outcome, outcomeOf, timeoutOf } from './replies.js';
 
 /** For how long an `Invoke` that has started nothing is repeated. */
 const REPEAT_MS = 60_000;
+/** The same once Lambda has said that the function is waking up, whatever the later refusals are. */
+const WAKE_MS = 300_000;
 const MAX_DELAY_MS = 10_000;
 /** A hold that took longer to store no longer covers the function's timeout. */
 const MAX_STORE_MS = 5_000;
@@ -29,6 +31,8 @@ const MAX_READS = 4;
 export interface InvokedWork {
   readonly lambda: Lambda;
   readonly payload: unknown;
+  /** JSON that is sent in place of the envelope with the payload. */
+  readonly event?: string | undefined;
 }
 
 export class Invoker implements Remote {
@@ -62,13 +66,16 @@ export class Invoker implements Remote {
   readonly work: JobHandler = async ({ term }, run) => {
     if (this.#refusal !== undefined) throw this.#refusal;
     const { firing, tries, hold } = run as typeof run & { hold: Hold };
-    const event = { job: this.job, firing, tries, term, payload: this.target.payload };
-    const repeatUntil = realClock.now().mono + REPEAT_MS;
+    const { payload } = this.target;
+    const event = this.target.event ?? JSON.stringify({ job: this.job, firing, tries, term, payload });
+    const started = realClock.now().mono;
+    let repeatUntil = started + REPEAT_MS;
     for (let failures = 1; ; failures += 1) {
       const outcome = await this.#invoke(event, hold);
       if (outcome.is === 'unknown') throw requestError('The outcome is unknown, and the function may run on', outcome);
       hold.lift();
       if (outcome.is === 'done') return;
+      if (outcome.is === 'waking') repeatUntil = started + WAKE_MS;
       const leftMs = Math.min(repeatUntil - realClock.now().mono, this.#spareMs() - RECORD_MS);
       if (outcome.is === 'failed' || leftMs <= 0) throw outcome.error;
       loggerOf('job').warn('The function has not started yet', { election: this.job, error: outcome.error });
@@ -76,7 +83,7 @@ export class Invoker implements Remote {
     }
   };
 
-  async #invoke(event: object, hold: Hold): Promise<Outcome> {
+  async #invoke(event: string, hold: Hold): Promise<Outcome> {
     const waitMs = CONNECT_MS + INIT_MS + this.#timeoutMs;
     const sendBy = realClock.now().wall + MAX_STORE_MS;
     if (!(await hold.place(MAX_STORE_MS + waitMs))) return notInvoked('failed', 'its hold could not be stored');

@@ -23,7 +23,7 @@ export type LambdaReply = LambdaResponse | { readonly error: unknown; readonly m
 /** The requests for one function. Each is sent once, and never repeated. */
 export interface Lambda {
   getConfiguration(signal: AbortSignal): Promise<LambdaReply>;
-  invoke(event: object, signal: AbortSignal): Promise<LambdaReply>;
+  invoke(eventJson: string, signal: AbortSignal): Promise<LambdaReply>;
 }
 
 /** @param endpoint default: Lambda in the function's Region */
@@ -50,7 +50,7 @@ export function lambdaClient(
   };
   return {
     getConfiguration: (signal) => call('GET', 'configuration', '', signal),
-    invoke: (event, signal) => call('POST', 'invocations', JSON.stringify(event), signal),
+    invoke: (eventJson, signal) => call('POST', 'invocations', eventJson, signal),
   };
 }
 

@@ -1,20 +1,11 @@
 /** Interprets Lambda's replies. */
 import { tryParseJson } from '../../../base/json-text.js';
 import { describeThrown, isObject } from '../../../base/thrown.js';
+import { type FailureKind, kindOfError } from './invoke-errors.js';
 import type { LambdaReply, LambdaResponse } from './lambda-client.js';
 
-/** Lambda has started nothing, and may accept the same request soon. */
-const NOT_READY = [
-  'EC2ThrottledException',
-  'ENILimitReachedException',
-  'SubnetIPAddressLimitReachedException',
-  'ResourceConflictException',
-  'ResourceNotReadyException',
-];
-
-/** `failed` is final. An `unstarted` request may be repeated. After `unknown`, the function may be running. */
 export interface Failure {
-  readonly is: 'failed' | 'unstarted' | 'unknown';
+  readonly is: FailureKind;
   readonly error: Error;
 }
 
@@ -48,9 +39,13 @@ function failureOf(reply: LambdaReply): Failure {
   const { __type, Message, message = Message } = fieldsOf(reply);
   const [type] = String(headers['x-amzn-errortype'] ?? __type ?? 'Error').split(':');
   const error = namedError(type, message ?? `Lambda answered with status ${status}.`);
-  if (status === 429 || NOT_READY.includes(error.name)) return { is: 'unstarted', error };
+  return { is: kindOfError(error.name) ?? kindOfStatus(status), error };
+}
+
+function kindOfStatus(status: number): FailureKind {
+  if (status === 429) return 'unstarted';
   // A proxy may send 408 after it has passed the request on.
-  return { is: status >= 400 && status < 500 && status !== 408 ? 'failed' : 'unknown', error };
+  return status >= 400 && status < 500 && status !== 408 ? 'failed' : 'unknown';
 }
 
 function fieldsOf({ body }: LambdaResponse): Record<string, unknown> {
