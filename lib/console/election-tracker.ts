@@ -49,6 +49,7 @@ export class ElectionTracker {
   #dead = false;
   #value: string | undefined;
   #challenge = '';
+  #hasMissedReads = false;
 
   constructor(
     readonly election: string,
@@ -69,11 +70,17 @@ export class ElectionTracker {
     return this.#aliveAt === undefined ? undefined : this.#aliveAt + this.#leaseMs;
   }
 
+  /** Records a slow or failed read. A change that the next read finds may have happened at any time in between. */
+  missedRead(): void {
+    this.#hasMissedReads = true;
+  }
+
   /**
    * Records a read that showed no change, and emits an expiry if the lease was over by then. @param at when the read
    * was sent
    */
   checkExpiry(at: number): void {
+    this.#hasMissedReads = false;
     const endsAt = this.leaseEndsAt;
     const holder = this.#holder;
     if (holder === undefined || endsAt === undefined || at < endsAt || this.#expired === this.#term) return;
@@ -86,7 +93,7 @@ export class ElectionTracker {
   termStarted({ term, holder, previous, reason, leaseMs, at }: TermStarted): void {
     if (term <= this.#term) return;
     const missed = this.#term === 0 ? 0 : term - this.#term - 1;
-    const passed = missed === 0 ? this.#measureGap(reason, at) : undefined;
+    const passed = missed === 0 && !this.#hasMissedReads ? this.#measureGap(reason, at) : undefined;
     this.#term = term;
     this.#holder = holder;
     this.#leaseMs = leaseMs;
@@ -132,11 +139,15 @@ export class ElectionTracker {
     const proved = term === this.#term && this.#holder === undefined && dead && !this.#dead;
     const isNew = term > this.#term || (term === this.#term && this.#holder !== undefined);
     if (!isNew && !proved) return;
-    if (term > this.#term) this.#aliveAt = undefined; // it belongs to an earlier term
+    // These belong to an earlier term, or later heartbeats may have been missed.
+    if (term > this.#term || this.#hasMissedReads) {
+      this.#aliveAt = undefined;
+      this.#vacatedAt = undefined;
+    }
     this.#term = term;
     this.#holder = undefined;
     this.#dead = dead;
-    this.#vacatedAt ??= at;
+    if (isNew && !this.#hasMissedReads) this.#vacatedAt = at;
     this.emit({
       is: 'vacancy',
       election: this.election,

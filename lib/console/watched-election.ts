@@ -223,6 +223,7 @@ export class WatchedElection {
   #setOutage(why: string | undefined): void {
     if (why === this.#trouble || this.#stop.signal.aborted) return;
     this.#trouble = why;
+    if (why !== undefined && !this.options.oneClock) this.tracker.missedRead();
     const head = { is: 'trouble', election: this.election.name, at: this.#now, heardAt: this.#lastReadAt } as const;
     if (why === undefined) this.#emit({ ...head, text: 'the table answers again' });
     else this.#emit({ ...head, message: why, text: why, why: 'the data shown may be stale' });

@@ -76,14 +76,15 @@ function beatsOf({ id, beats }, now, from, msPerPixel) {
 }
 
 /** The intervals without a leader, from the end of a leader's work to the next term. */
-function gapsOf({ terms }, now, msPerPixel) {
+function gapsOf({ terms, vacancy }, now, msPerPixel) {
   return terms.flatMap((term, n) => {
     const next = terms[n + 1];
     // Terms in between were not observed.
     if (next !== undefined && next.term !== term.term + 1) return [];
     const to = next?.from ?? now;
     if (next === undefined && term.endedAt === undefined && runsOutAt(term) > now) return [];
-    const from = Math.min(ledUntil(term), to);
+    const isOutdated = next === undefined && vacancy?.term > term.term;
+    const from = Math.min(isOutdated ? vacancy.at : ledUntil(term), to);
     if (to - from < 1) return [];
     return [{ from: Math.min(from, to - MIN_PX * msPerPixel) - now, to: to - now }];
   });

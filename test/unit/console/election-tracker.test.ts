@@ -3,6 +3,7 @@ import { describe, expect, test } from 'vitest';
 import type { ConsoleEvent } from '../../../lib/console/console-events.js';
 import { ElectionTracker } from '../../../lib/console/election-tracker.js';
 import { EventHistory } from '../../../lib/console/event-history.js';
+import { laneMarks } from '../../../lib/console/public/lane-marks.js';
 
 function tracked() {
   const events: ConsoleEvent[] = [];
@@ -30,6 +31,29 @@ describe('the tracker of an election', () => {
     tracker.termStarted(begun(1, 'ada', 1_000));
     tracker.vacated({ term: 1, previous: 'ada', reason: 'resigned', at: 2_500 });
     expect(events.map(({ is }) => is)).toEqual(['term', 'heartbeat', 'vacancy']);
+  });
+
+  test('after terms that were too short to see, the time without a leader counts from the last release', () => {
+    const { events, tracker } = tracked();
+    tracker.termStarted(begun(1, 'ada', 1_000));
+    tracker.vacated({ term: 1, reason: 'resigned', at: 2_000 });
+    tracker.vacated({ term: 4, reason: 'resigned', at: 17_500 });
+    const terms = [{ term: 1, holder: 'ada', from: 1_000, beatAt: 1_000, beats: [], leaseMs: 3_000, endedAt: 2_000 }];
+    const page = { terms, vacancy: events.at(-1), candidates: new Map(), challenges: [], refusals: [] };
+    expect(laneMarks(page, 19_000, 60_000, 1).gaps).toEqual([{ from: -1_500, to: 0 }]);
+    tracker.termStarted(begun(5, 'ben', 20_000, { reason: 'resigned' }));
+    expect(events.at(-1)).toMatchObject({ passed: { leaderlessMs: 2_500 } });
+  });
+
+  test('gives no figure for a change during failed reads, but for one after them', () => {
+    const { events, tracker } = tracked();
+    tracker.termStarted(begun(1, 'ada', 1_000));
+    tracker.missedRead();
+    tracker.termStarted(begun(2, 'ben', 60_000, { reason: 'expired' }));
+    expect(events.at(-1)).toMatchObject({ term: 2, passed: undefined });
+    tracker.checkExpiry(60_000);
+    tracker.termStarted(begun(3, 'cleo', 63_100, { reason: 'expired' }));
+    expect(events.at(-1)).toMatchObject({ passed: { leaderlessMs: 3_100 } });
   });
 
   test('measures the time without a leader from the last heartbeat of an expired leader, or from the release', () => {
