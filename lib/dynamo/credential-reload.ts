@@ -28,7 +28,7 @@ const cachedFile = processWide('credentials-file', () => ({ isIncomplete: false 
 type Provider = DynamoDBClient['config']['credentials'];
 
 interface SdkClient {
-  readonly config: { credentials: Provider };
+  readonly config: { credentials: Provider; profile?: string | undefined };
 }
 
 /**
@@ -42,7 +42,7 @@ export function reloadingClient<Client extends SdkClient>(
   source?: object,
 ): Client & { sendPolicy: { credentials: CredentialObserver } } {
   const client = create({ ignoreCache: cachedFile.isIncomplete });
-  const newProvider = () => create({ ignoreCache: true }).config.credentials;
+  const newProvider = () => create({ ignoreCache: true, profile: client.config.profile }).config.credentials;
   const credentials = new CredentialReloader(client, newProvider, new CredentialHistory(client, source));
   return Object.assign(client, { sendPolicy: { credentials } });
 }
@@ -67,7 +67,7 @@ class CredentialReloader implements CredentialObserver {
 
   onAccepted(): void {
     this.#history.onAccepted();
-    this.#known ??= keysOf(() => this.#client.config.credentials());
+    void this.#currentKeys();
     this.#pauseMs = MIN_PAUSE_MS;
   }
 
@@ -76,6 +76,14 @@ class CredentialReloader implements CredentialObserver {
     if (!needsReload(error)) return;
     if (performance.now() >= this.#next) this.#start();
     await this.#waiting;
+  }
+
+  /** Also fixes the profile, once it has signed a request: the SDK would look up `AWS_PROFILE` at each refresh. */
+  #currentKeys(): Promise<Credentials | undefined> {
+    const { config } = this.#client;
+    config.profile ??= currentProfile();
+    this.#known ??= keysOf(() => config.credentials());
+    return this.#known;
   }
 
   #start(repeats = 0): void {
@@ -94,8 +102,7 @@ class CredentialReloader implements CredentialObserver {
   }
 
   async #reload(): Promise<void> {
-    this.#known ??= keysOf(() => this.#client.config.credentials());
-    const known = await this.#known;
+    const known = await this.#currentKeys();
     const provider = this.#newProvider();
     const found = await keysOf(provider);
     if (isFromProfile(known)) {
@@ -107,6 +114,12 @@ class CredentialReloader implements CredentialObserver {
     this.#known = Promise.resolve(found);
     this.#client.config.credentials = provider;
   }
+}
+
+/** Empty for keys in the environment, which the SDK ignores if any profile is named. */
+function currentProfile(): string {
+  const { AWS_PROFILE, AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY } = process.env;
+  return AWS_PROFILE || (AWS_ACCESS_KEY_ID && AWS_SECRET_ACCESS_KEY ? '' : 'default');
 }
 
 /** A provider that has worked may be failing on the SDK's copy of a file that was half written. */

@@ -1,5 +1,5 @@
 /** The library's clients, when the token in the credentials file is replaced. */
-import { writeFileSync } from 'node:fs';
+import { appendFileSync, writeFileSync } from 'node:fs';
 import { Agent } from 'node:https';
 import { DynamoDBClient, GetItemCommand } from '@aws-sdk/client-dynamodb';
 import { expect, vi } from 'vitest';
@@ -13,9 +13,9 @@ import { until } from '../../support/until.js';
 
 const REFUSED = { name: 'ExpiredTokenException' };
 
-async function working(scene: Scene, ownClient?: () => DynamoDBClient) {
-  const keys = await rotatingKeys(scene);
-  for (const [name, value] of Object.entries(keys.env)) vi.stubEnv(name, value);
+async function working(scene: Scene, ownClient?: () => DynamoDBClient, env: NodeJS.ProcessEnv = {}) {
+  const keys = await rotatingKeys(scene, env.AWS_PROFILE);
+  for (const [name, value] of Object.entries({ ...keys.env, ...env })) vi.stubEnv(name, value);
   scene.afterwards(() => vi.unstubAllEnvs());
   const { tableName } = scene.table;
   const handle = acquireClient({ tableName, requestTimeoutMs: 61_000, client: ownClient?.() });
@@ -36,6 +36,39 @@ test('the default client takes each new token, also for direct and pre-signed re
     expect(keys.seen.slice(before)).toEqual([token]);
     expect(JSON.stringify(await signedRequest(sdk, (sender) => sender.send(get())))).toContain(token);
   }
+});
+
+const OTHER_PROFILE = '[other]\naws_access_key_id=local\naws_secret_access_key=x\naws_session_token=other\n';
+
+test.for([
+  ['a named profile', { AWS_PROFILE: 'orders' }],
+  ['the default profile', {}],
+  ['the environment', { AWS_ACCESS_KEY_ID: 'local', AWS_SECRET_ACCESS_KEY: 'x', AWS_SESSION_TOKEN: 'first' }],
+] as const)('keys from %s are read from there again after AWS_PROFILE has changed', async ([, env], { scene }) => {
+  const { keys, read } = await working(scene, undefined, env);
+  vi.stubEnv('AWS_PROFILE', 'other');
+  vi.stubEnv('AWS_SESSION_TOKEN', 'second');
+  keys.rotate('second');
+  appendFileSync(keys.file, OTHER_PROFILE);
+  await until('new keys', () => read().catch(() => keys.seen.includes('other')));
+  expect(new Set(keys.seen)).toEqual(new Set(['first', 'second']));
+});
+
+test('a profile that is set before the first request counts, also for a later refresh', async ({ scene }) => {
+  const keys = await rotatingKeys(scene, 'orders');
+  appendFileSync(keys.file, OTHER_PROFILE);
+  for (const [name, value] of Object.entries(keys.env)) vi.stubEnv(name, value);
+  scene.afterwards(() => vi.unstubAllEnvs());
+  const { tableName } = scene.table;
+  const handle = acquireClient({ tableName, requestTimeoutMs: 61_000 });
+  scene.afterwards(() => handle.release());
+  vi.stubEnv('AWS_PROFILE', 'orders');
+  await sendCommand(
+    handle.client,
+    new GetItemCommand({ TableName: tableName, Key: { pk: { S: 'a' }, sk: { S: 'b' } } }),
+  );
+  vi.stubEnv('AWS_PROFILE', 'other');
+  expect(await handle.sdk!.config.credentials({ forceRefresh: true })).toMatchObject({ sessionToken: 'first' });
 });
 
 test("a half-written file does not switch a client to the host's role", async ({ scene }) => {
