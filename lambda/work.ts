@@ -5,7 +5,7 @@
  */
 import { setTimeout as wait } from 'node:timers/promises';
 import { DynamoDBClient, UpdateItemCommand } from '@aws-sdk/client-dynamodb';
-import { nodeProxyConfig } from '../lib/base/node-proxy.js';
+import { idleLimitedAgents } from '../lib/base/idle-connections.js';
 import { toItem } from '../lib/dynamo/item.js';
 import { sendCommand } from '../lib/dynamo/send.js';
 import type { Leadership } from '../lib/index.js';
@@ -15,7 +15,7 @@ import type { Handler } from '../lib/tasks/workforce/index.js';
 export const work: Handler = ({ payload }) => payload;
 
 const EVERY_MS = 5_000;
-const client = new DynamoDBClient(nodeProxyConfig());
+const client = new DynamoDBClient({ requestHandler: idleLimitedAgents() });
 
 export async function lead(leadership: Leadership): Promise<void> {
   const isScheduled = ['scheduled', 'duty'].includes(process.env.TENURE_MODE ?? 'always');

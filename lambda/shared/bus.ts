@@ -1,6 +1,6 @@
 /** Publishes events to EventBridge. */
 import { EventBridgeClient, PutEventsCommand } from '@aws-sdk/client-eventbridge';
-import { nodeProxyConfig } from '../../lib/base/node-proxy.js';
+import { idleLimitedAgents } from '../../lib/base/idle-connections.js';
 import { sendOrResend } from '../../lib/dynamo/resend.js';
 import { EVENT_SOURCE } from '../../lib/names/leadership-events.js';
 import { withRetries } from '../../lib/serverless/retries.js';
@@ -24,7 +24,7 @@ interface BusEvent {
  * Returns a function that publishes and logs one event. It rejects with an error named after EventBridge's error code.
  */
 export function busOf(EventBusName: string, logger: Logger): (event: BusEvent) => Promise<void> {
-  const bus = new EventBridgeClient(nodeProxyConfig());
+  const bus = new EventBridgeClient({ requestHandler: idleLimitedAgents() });
   const put = async (command: PutEventsCommand): Promise<void> => {
     const { Entries = [] } = await sendOrResend(bus, command, TIMEOUT_MS);
     const { ErrorCode, ErrorMessage } = Entries[0] ?? {};

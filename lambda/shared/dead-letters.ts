@@ -1,6 +1,6 @@
 /** The dead-letter queue of a function. */
 import { SendMessageCommand, SQSClient } from '@aws-sdk/client-sqs';
-import { nodeProxyConfig } from '../../lib/base/node-proxy.js';
+import { idleLimitedAgents } from '../../lib/base/idle-connections.js';
 import { sendOrResend } from '../../lib/dynamo/resend.js';
 import { ENVIRONMENT } from '../../lib/names/environment.js';
 import { UNKNOWN_ELECTION } from '../../lib/names/metrics.js';
@@ -19,7 +19,7 @@ type DeadLetter = (input: unknown, reason: string, election?: string) => Promise
 
 /** Returns a function that logs and counts malformed input, and sends it to the dead-letter queue with the reason. */
 export function deadLettersOf(source: string, logger: Logger): DeadLetter {
-  const sqs = new SQSClient(nodeProxyConfig());
+  const sqs = new SQSClient({ requestHandler: idleLimitedAgents() });
   return async (input, reason, election = process.env[ENVIRONMENT.election] ?? UNKNOWN_ELECTION) => {
     logger.warn('Sending malformed input to the dead-letter queue', { election, reason: reason.slice(0, 1_000) });
     // Before sending, so that input is counted even if the queue refuses it.

@@ -1,7 +1,7 @@
 /** The table, endpoint and clients of a command, from the shared options and the environment. */
 import { DynamoDBClient, type DynamoDBClientConfig } from '@aws-sdk/client-dynamodb';
 import { show } from '../base/errors.js';
-import { nodeProxyConfig } from '../base/node-proxy.js';
+import { idleLimitedAgents } from '../base/idle-connections.js';
 import { reloadingClient } from '../dynamo/credential-reload.js';
 import type { SendPolicy } from '../dynamo/send.js';
 import { Election } from '../election/election.js';
@@ -78,10 +78,9 @@ export class Connection implements TableLocation {
   }
 
   clientWith(settings: DynamoDBClientConfig, policy: SendPolicy = {}): DynamoDBClient {
-    const proxy = nodeProxyConfig().requestHandler;
     const config = {
       ...settings,
-      ...(proxy && { requestHandler: { ...(settings.requestHandler as object), ...proxy } }),
+      requestHandler: { ...(settings.requestHandler as object), ...idleLimitedAgents() },
       ...this.#config,
     };
     const client = reloadingClient((more) => new DynamoDBClient({ ...config, ...more }));

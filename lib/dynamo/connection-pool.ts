@@ -4,12 +4,13 @@
  */
 import { Agent as HttpAgent } from 'node:http';
 import { type AgentOptions, Agent as HttpsAgent } from 'node:https';
+import { limitIdleTime } from '../base/idle-connections.js';
 import { fingerprintOf } from './agent-options.js';
 import { Lookups } from './lookup.js';
 
 /**
  * Agent options that override the application's. Every idle connection is kept for the next burst. Requests take the
- * newest, so the surplus stays idle until the server closes it.
+ * newest, so the surplus stays idle until it is closed for its age.
  */
 const POOL_OPTIONS = { keepAlive: true, maxFreeSockets: Number.POSITIVE_INFINITY, scheduling: 'lifo' } as const;
 
@@ -88,7 +89,7 @@ export class ConnectionPool {
 
   #agent(Agent: new (options: AgentOptions) => HttpAgent, options: AgentOptions): HttpAgent {
     const agent = new Agent({ ...options, ...POOL_OPTIONS, lookup: this.#lookups.remembering(options.lookup) });
-    return agent.on('free', (socket) => {
+    return limitIdleTime(agent).on('free', (socket) => {
       this.#freedAt.set(socket, performance.now());
       this.#markUsed();
       this.#lookups.refreshOld();

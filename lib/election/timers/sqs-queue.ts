@@ -1,7 +1,8 @@
 /** Sends expiry timers through SQS. The client is loaded only by elections that have a queue, which most do not. */
 import { Agent } from 'node:https';
 import type { SQSClient } from '@aws-sdk/client-sqs';
-import { nodeProxyConfig, proxyEnvOf } from '../../base/node-proxy.js';
+import { idleLimitedAgents } from '../../base/idle-connections.js';
+import { proxyEnvOf } from '../../base/node-proxy.js';
 import { agentsOf, isCustomAgent } from '../../dynamo/agents.js';
 import type { AnyDynamoDBClient } from '../../dynamo/client.js';
 import { reloadingClient } from '../../dynamo/credential-reload.js';
@@ -35,18 +36,21 @@ export function sqsTimerSender(queueUrl: string, tableClient?: AnyDynamoDBClient
 
 async function load(tableClient: AnyDynamoDBClient | undefined): Promise<{ sqs: Sqs; client: SQSClient }> {
   const sqs = await import('@aws-sdk/client-sqs');
-  const { key, config } = await proxyOf(tableClient);
+  const { key, requestHandler } = await proxyOf(tableClient);
   // The retry mode overrides the environment: adaptive mode could delay timers for minutes.
   const client =
     shared.get(key) ??
-    reloadingClient((settings) => new sqs.SQSClient({ maxAttempts: 2, retryMode: 'standard', ...config, ...settings }));
+    reloadingClient(
+      (settings) => new sqs.SQSClient({ maxAttempts: 2, retryMode: 'standard', requestHandler, ...settings }),
+    );
   shared.set(key, client);
   return { sqs, client };
 }
 
-async function proxyOf(tableClient: AnyDynamoDBClient | undefined): Promise<{ key: object; config?: object }> {
-  if (tableClient === undefined) return { key: NODE_PROXY, config: nodeProxyConfig() };
+async function proxyOf(tableClient: AnyDynamoDBClient | undefined): Promise<{ key: object; requestHandler: object }> {
+  if (tableClient === undefined) return { key: NODE_PROXY, requestHandler: idleLimitedAgents() };
   const agents = await agentsOf(tableClient.config?.requestHandler ?? {}); // a test double has no `config`
   const hasProxy = isCustomAgent(agents.httpsAgent, Agent) || proxyEnvOf(agents.httpsAgent) !== undefined;
-  return hasProxy ? { key: agents.httpsAgent as object, config: { requestHandler: agents } } : { key: NO_PROXY };
+  if (hasProxy) return { key: agents.httpsAgent as object, requestHandler: agents };
+  return { key: NO_PROXY, requestHandler: idleLimitedAgents({}) };
 }

@@ -252,6 +252,24 @@ describe('the hidden state of the SDK', () => {
     expect(opened).toBe(300);
   });
 
+  test.for([
+    ['mono', 120_000, 3],
+    ['wall', 120_000, 3],
+    ['wall', 61_000, 0],
+  ] as const)('idle connections: after a freeze (%s + %d ms), %d are new', async ([clock, frozenMs, replaced]) => {
+    const kept = handleOf(theirs(), 600_000);
+    await burst(kept, 3);
+    const { now } = realClock;
+    let shiftMs = 0;
+    vi.spyOn(realClock, 'now').mockImplementation(() => ({ ...now(), [clock]: now()[clock] + shiftMs }));
+    for (const next of [() => kept, () => handleOf(theirs(), 600_000)]) {
+      shiftMs += frozenMs;
+      opened = 0;
+      await burst(next(), 3);
+      expect(opened).toBe(replaced);
+    }
+  });
+
   const handleWith = (httpsAgent: object) => handleOf(theirs({ requestHandler: { httpsAgent } }), 600_000);
 
   test('many clients: new clients, document clients and timeouts reuse the same connections', async () => {

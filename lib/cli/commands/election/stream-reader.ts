@@ -7,7 +7,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import { GetItemCommand } from '@aws-sdk/client-dynamodb';
 import type { _Record } from '@aws-sdk/client-dynamodb-streams';
-import { nodeProxyConfig } from '../../../base/node-proxy.js';
+import { idleLimitedAgents } from '../../../base/idle-connections.js';
 import { reloadingClient } from '../../../dynamo/credential-reload.js';
 import { type Item, keyOf } from '../../../dynamo/item.js';
 import { type AnyClient, sendCommand, withPolicy } from '../../../dynamo/send.js';
@@ -46,7 +46,11 @@ export async function* recordsOf(
   const arn = await streamArn(connection);
   const streams = await import('@aws-sdk/client-dynamodb-streams');
   const create = (settings: object) =>
-    new streams.DynamoDBStreamsClient({ ...nodeProxyConfig(), ...connection.streamsConfig, ...settings });
+    new streams.DynamoDBStreamsClient({
+      requestHandler: idleLimitedAgents(),
+      ...connection.streamsConfig,
+      ...settings,
+    });
   const client = withPolicy(connection.track(reloadingClient(create)), COMMAND_POLICY);
   const current = new Map(await Promise.all(elections.map((election) => currentItem(connection, election))));
   const shards = await shardsOf(streams, client, arn);
