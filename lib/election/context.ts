@@ -14,6 +14,7 @@ import type { RunStore } from './jobs/run-record.js';
 import { DynamoRunStore } from './jobs/run-store.js';
 import type { ElectionOptions } from './options.js';
 import { type ResolvedOptions, resolveOptions } from './options.js';
+import type { OutageSubject } from './outage-warning.js';
 import { DynamoRosterStore, type RosterStore } from './roster/roster-store.js';
 import { type ExpiryTimerSender, ExpiryTimers } from './timers/expiry-timer.js';
 import { sqsTimerSender } from './timers/sqs-queue.js';
@@ -79,6 +80,7 @@ export interface Context
   readonly clock: Clock;
   readonly chance: Random;
   readonly emitter: Emitter;
+  readonly outageSubject?: OutageSubject | undefined;
   readonly view: View;
   readonly expiryTimers: ExpiryTimers;
   readonly guardian: Guardian | undefined;
@@ -122,6 +124,7 @@ export function contextOf(options: ElectionOptions, effects: AcceptedEffects & P
     clock,
     chance,
     emitter,
+    outageSubject: () => (emitter.hasErrorListener ? undefined : `election "${name}" in table "${tableName}"`),
     view: new View(name, clock, emitter),
     expiryTimers: new ExpiryTimers(name, timings, emitter, chance, post),
     clientHandle,

@@ -11,6 +11,7 @@ import type { ReadonlyLatch } from '../base/latch.js';
 import { backoffMs } from '../base/retry.js';
 import { type LeaseRecord, sameVersion, type Version, versionKey } from '../lease/record.js';
 import type { Context } from './context.js';
+import { OutageWarning } from './outage-warning.js';
 import { advance, type HeartbeatPhase, idlePollMs, isStillDue, nextPoll, periodMs } from './poll-schedule.js';
 import { asTenureError, sendRequest } from './request.js';
 import { type Contender, planTakeover, predictRelease, type TakeoverPlan, trustedSince } from './takeover-plan.js';
@@ -31,8 +32,11 @@ export class RecordWatcher {
   #rereads = 0;
   #failures = 0;
   #failure: TenureError | undefined;
+  readonly #outage: OutageWarning;
 
-  constructor(private readonly context: Context) {}
+  constructor(private readonly context: Context) {
+    this.#outage = new OutageWarning(context);
+  }
 
   /** The last observation; undefined before the first poll. */
   get observation(): Observation | undefined {
@@ -65,6 +69,7 @@ export class RecordWatcher {
       const { record, sent } = await this.#read(eventual && view.latest !== undefined, until);
       this.#failures = 0;
       this.#failure = undefined;
+      this.#outage.onSuccess();
       // For safety, expiry counts from after the read returned. The poll schedule uses the time it was sent.
       return this.#observe(record, sent, clock.now());
     } catch (cause) {
@@ -73,6 +78,7 @@ export class RecordWatcher {
       this.#next = { at: clock.now().mono + backoffMs(this.#failures, timings.renewMs, chance.unit()), reread: false };
       this.#failure = asTenureError(cause, `Reading the record of election "${this.context.election}"`);
       emitter.emit('error', this.#failure);
+      this.#outage.onFailure(this.#failure);
       return undefined;
     }
   }

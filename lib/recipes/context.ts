@@ -10,6 +10,7 @@ import { type AnyDynamoDBClient, acquireClient } from '../dynamo/client.js';
 import type { Sender } from '../dynamo/send.js';
 import { checkId, defaultId } from '../election/candidate-id.js';
 import { Emitter } from '../election/events.js';
+import type { OutageSubject } from '../election/outage-warning.js';
 import type { LeaseKeys } from '../lease/key.js';
 import type { LeaseRecord } from '../lease/record.js';
 import type { LeaseStore } from '../lease/store.js';
@@ -33,7 +34,7 @@ export interface RecipeOptions {
   readonly pollMs?: number | undefined;
   /**
    * Called with each failure that the recipe retries. Default: such failures are reported only if the call finally
-   * fails, and a refusal of credentials causes a process warning.
+   * fails. A refusal of credentials, or 30 s of nothing but failures, causes a process warning.
    */
   readonly onError?: ((error: TenureError) => void) | undefined;
 }
@@ -102,6 +103,7 @@ export interface LockContext extends RecipeEffects {
   /** The application's client, by which the objects of one lock recognize each other. Undefined for the default one. */
   readonly givenClient?: object | undefined;
   readonly onError: (error: TenureError) => void;
+  readonly outageSubject?: OutageSubject | undefined;
   readonly onBusy?: ((error: TenureError) => void) | undefined;
 }
 
@@ -145,6 +147,7 @@ export function recipeContext(
     tableName,
     timings,
     onError: contained('onError', onError),
+    outageSubject: () => (onError === undefined ? `"${name}" in table "${tableName}"` : undefined),
     onBusy: contained('onBusy', onBusy),
     pollMs: checkMs('pollMs', pollMs, 10, 60_000),
     maxHoldMs: maxHoldMs === undefined ? undefined : checkMs('maxHoldMs', maxHoldMs, 1, MAX_HOLD_MS),

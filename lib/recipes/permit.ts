@@ -25,7 +25,7 @@ export class Permit {
   readonly #context: Context;
 
   constructor(context: RecipeContext, { election, place }: PermitKeys) {
-    const { tableName, id, timings, clock, gate: limiter, onError, tableTime } = context;
+    const { tableName, id, timings, clock, gate: limiter, onError, outageSubject, tableTime } = context;
     const chance = randomOf(context.chance);
     const store = lockTableOf(context).storeAt(place);
     const base = contextOf({ name: election, tableName, id, ...timings }, { store, clock, chance });
@@ -40,7 +40,7 @@ export class Permit {
     });
     const onUnreleased: Context['onUnreleased'] = (attempt, isMine) =>
       sightingsOf(clock).abandon(place, attempt, isMine);
-    this.#context = { ...base, place, limiter, termFloor: tableTime, onUnreleased };
+    this.#context = { ...base, place, limiter, termFloor: tableTime, onUnreleased, outageSubject };
   }
 
   /** Reads its lease with strong consistency. There is no record if it was never taken. */

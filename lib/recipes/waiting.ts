@@ -4,6 +4,7 @@ import { type Clock, sleep } from '../base/clock.js';
 import { isTenureError, isTransient, TenureError } from '../base/errors.js';
 import type { ReadonlyLatch } from '../base/latch.js';
 import { backoffMs } from '../base/retry.js';
+import { OutageWarning } from '../election/outage-warning.js';
 import { type LeaseRecord, versionKey } from '../lease/record.js';
 import type { LockContext, RecipeContext } from './context.js';
 import { type Holder, holderOf } from './holders.js';
@@ -115,15 +116,17 @@ export function noteHolders({ shared }: Waiter, leases: readonly LeaseRecord[]):
  * @throws a permanent failure, or repeated transient failures past the deadline
  */
 export async function pollUntil<T>(
-  { clock, chance, timings, pollMs, onError }: LockContext,
+  { clock, chance, timings, pollMs, onError, outageSubject }: LockContext,
   waiting: Waiter,
   poll: () => Promise<T | 'wait' | 'again'>,
 ): Promise<T | undefined> {
+  const outage = new OutageWarning({ clock, outageSubject });
   for (let failures = 0; !waiting.stop.isSet; ) {
     let pauseMs = 0;
     try {
       const found = await poll();
       failures = 0;
+      if (!waiting.stop.isSet) outage.onSuccess();
       if (found !== 'again') waiting.failure = undefined;
       if (found !== 'wait' && found !== 'again') return found;
       // Jitter keeps waiters out of step with each other and with the holder.
@@ -134,6 +137,7 @@ export async function pollUntil<T>(
       if (waiting.leftMs() <= 0 && (failures >= MAX_FAILURES || waiting.hasGivenUp)) throw error;
       waiting.failure = error;
       onError(error);
+      outage.onFailure(error);
       pauseMs = backoffMs(failures, timings.renewMs, chance.unit());
     }
     const leftMs = waiting.leftMs();

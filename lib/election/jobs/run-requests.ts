@@ -3,6 +3,7 @@ import { isTenureError, isTransient } from '../../base/errors.js';
 import { anySet, Latch, type ReadonlyLatch } from '../../base/latch.js';
 import { retry } from '../../base/retry.js';
 import type { Context } from '../context.js';
+import { OutageWarning } from '../outage-warning.js';
 import { sendRequest } from '../request.js';
 import { NO_RUN, type RunRecord, type RunStore, withoutTry } from './run-record.js';
 
@@ -82,14 +83,17 @@ export class RunRequests {
 
   async retried<T>(stop: ReadonlyLatch, request: () => Promise<T>): Promise<T | undefined> {
     const { clock, emitter, timings } = this.context;
+    const outage = new OutageWarning(this.context);
     const shouldRetry = (error: unknown) => {
       if (!isTenureError(error) || !isTransient(error)) throw error;
       this.#isFailing = true;
       emitter.emit('error', error);
+      outage.onFailure(error);
       return true;
     };
     const send = async () => {
       const result = await request();
+      outage.onSuccess();
       if (this.#isFailing) this.#recoveredAt = clock.now().mono;
       this.#isFailing = false;
       return result;
