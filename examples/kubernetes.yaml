@@ -4,6 +4,7 @@ kind: ServiceAccount
 metadata:
   name: billing
   annotations:
+    # The role needs the policies of `tenure table print --grant candidate=billing --grant roster=billing`.
     # IRSA. With EKS Pod Identity, omit the annotation.
     eks.amazonaws.com/role-arn: arn:aws:iam::111122223333:role/billing-candidate
 ---
@@ -33,9 +34,14 @@ spec:
       containers:
         - name: billing
           image: registry.example.com/billing:1
+          # The program sets `guardian: true`. The script, from examples/ecs-service, lets the guardian outlive a crash.
+          command: [sh, start.sh, node, server.mjs]
+          ports:
+            - { name: wake, containerPort: 7655, protocol: UDP } # a NetworkPolicy must allow it between these pods
           env:
             - { name: TENURE_ELECTION, value: billing }
             - { name: TENURE_TABLE, value: tenure }
+            - { name: TENURE_WAKE_PORT, value: '7655' }
             - { name: AWS_REGION, value: eu-west-1 }
           resources:
             requests: { cpu: 100m, memory: 128Mi }

@@ -8,7 +8,7 @@ import { reportHourly } from './hourly.js';
 const stopping = new AbortController();
 process.once('SIGTERM', () => stopping.abort());
 
-const election = Election.fromEnvironment(); // TENURE_ELECTION and TENURE_TABLE
+const election = Election.fromEnvironment({ guardian: true }); // TENURE_ELECTION, TENURE_TABLE and TENURE_WAKE_PORT
 election.on('elected', ({ term }) => console.log(`leading term ${term}`));
 election.on('lost', ({ term, reason }) => console.log(`term ${term} is over: ${reason}`));
 election.on('error', (error) => console.error(error.message));

@@ -5,6 +5,7 @@ import {
   FargateService,
   FargateTaskDefinition,
   type ICluster,
+  LinuxParameters,
   LogDrivers,
 } from 'aws-cdk-lib/aws-ecs';
 import type { ITopic } from 'aws-cdk-lib/aws-sns';
@@ -13,7 +14,7 @@ import { ServerlessElection } from 'tenure/cloud';
 
 interface BillingProps extends StackProps {
   readonly cluster: ICluster;
-  /** The service's image, and the variables and secrets with which it reaches PostgreSQL. */
+  /** The service's image, which runs it with start.sh, and the variables and secrets with which it reaches PostgreSQL. */
   readonly container: ContainerDefinitionOptions;
   /** Receives the alarms. It needs a confirmed subscription. */
   readonly topic: ITopic;
@@ -30,21 +31,26 @@ export class BillingServiceStack extends Stack {
     });
 
     const task = new FargateTaskDefinition(this, 'Task');
-    task.addContainer('billing', { ...container, logging: LogDrivers.awsLogs({ streamPrefix: 'billing' }) });
-    billing.connect(task); // sets the environment, and grants a candidate's permissions
+    task.addContainer('billing', {
+      linuxParameters: new LinuxParameters(this, 'Init', { initProcessEnabled: true }),
+      ...container,
+      logging: LogDrivers.awsLogs({ streamPrefix: 'billing' }),
+    });
     const report = ServerlessElection.fromAttributes(this, 'Report', {
       election: 'billing-report',
       table: billing.table,
     });
     report.grantCandidate(task.taskRole);
+    billing.table.grantRoster(task.taskRole, report.election); // TENURE_WAKE_PORT applies to both elections
 
-    new FargateService(this, 'Service', {
+    const service = new FargateService(this, 'Service', {
       cluster,
       taskDefinition: task,
       desiredCount: 2, // a leader and a standby
       minHealthyPercent: 100, // a deploy starts new tasks before it stops old ones
       circuitBreaker: { rollback: true },
     });
+    billing.connect(service, { wakePort: 7655 }); // sets the environment, grants access, and opens the UDP port
     // #endregion
   }
 }

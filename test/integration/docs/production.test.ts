@@ -51,6 +51,11 @@ test.skipIf(POSTGRES_PROGRAMS === undefined)(PAGE, async () => {
     expect(await reader.runNext('TABLE payments')).toMatch(/1 \| +25 \| +2\n\(1 row\)/);
     expect(first.output + second.output).not.toMatch(/denied|not authorized|failed/i);
 
+    const command: string[] = JSON.parse(reader.next('dockerfile', 'start.sh').replace('CMD', ''));
+    const deployed = reader.start(`TENURE_ELECTION=billing TENURE_WAKE_PORT=0 ${command.join(' ')}`);
+    await using election = new Election({ name: 'billing', tableName: 'tenure', client: engineClient(dev) });
+    await until('its entry in the roster', async () => (await election.roster()).length > 0);
+    expect(role.denied, deployed.output).toEqual([]);
     reader.next('ts', 'ServerlessElection');
     await reader.runNext('table print');
     expect(await reader.start('cat tenure.yaml').succeeds()).toContain('election#billing-report');
@@ -76,7 +81,9 @@ test('the stack grants both elections, and sends the alarms that the guide lists
   );
   const policies = Object.entries(template.findResources('AWS::IAM::Policy'));
   const ofTask = JSON.stringify(policies.filter(([id]) => id.startsWith('TaskTaskRole')));
-  for (const grant of GRANTS) expect(ofTask).toContain(`"${grant.replace('candidate=', 'election#')}"`);
+  for (const grant of GRANTS)
+    expect(ofTask).toContain(`"${grant.replace('candidate=', 'election#').replace('=', '#')}"`);
+  template.hasResourceProperties('AWS::EC2::SecurityGroupIngress', { IpProtocol: 'udp', FromPort: 7655 });
 
   const alarms = Object.entries(template.findResources('AWS::CloudWatch::Alarm'));
   const listed = [...read(PAGE).matchAll(/^\| \[(\w+)\]/gm)].map(([, name]) => name!.toLowerCase());

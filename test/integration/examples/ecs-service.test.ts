@@ -142,6 +142,13 @@ test('stack.ts builds the image for the architecture of its task, and has an ala
   expect(Object.keys(template.findResources('AWS::CloudWatch::Alarm')).join()).toMatch(/noLeader/i);
 });
 
+test('stack.ts lets the tasks wake each other, below an init process', () => {
+  const { template, container } = synthesise();
+  expect(container.LinuxParameters).toMatchObject({ InitProcessEnabled: true });
+  expect(container.Environment).toContainEqual({ Name: 'TENURE_WAKE_PORT', Value: '7655' });
+  template.hasResourceProperties('AWS::EC2::SecurityGroupIngress', { IpProtocol: 'udp', FromPort: 7655 });
+});
+
 test('stack.ts runs two tasks, and a deployment starts new tasks before it stops old ones', () => {
   const { template, container } = synthesise();
   template.hasResourceProperties('AWS::ECS::Service', {

@@ -1,0 +1,26 @@
+/** A container's processes without Docker: a PID namespace below tini, the init of `docker run --init` and of ECS. */
+import { spawnSync } from 'node:child_process';
+import { readFileSync } from 'node:fs';
+
+/** The arguments of `unshare` that make the next word PID 1. When that exits, the kernel kills all other processes. */
+export const AS_PID_1 = ['--user', '--map-root-user', '--pid', '--fork', '--kill-child', '--mount-proc'];
+export const BELOW_INIT = [...AS_PID_1, 'tini', '--'];
+
+export const NO_CONTAINERS = 'This needs tini (on Debian: apt-get install tini) and Linux with user namespaces.';
+export const canRunContainers = (): boolean => spawnSync('unshare', [...BELOW_INIT, 'true']).status === 0;
+
+/** How many generations below `unshare` each process is, with an init process and an entry script. */
+const DEPTHS = { init: 1, program: 3 };
+
+/** Signals PID 1, as a platform does, or the program itself. */
+export function signalInside(unsharePid: number, target: keyof typeof DEPTHS, signal: NodeJS.Signals): void {
+  let pid = unsharePid;
+  for (let depth = 0; depth < DEPTHS[target]; depth += 1) pid = firstChildOf(pid);
+  process.kill(pid, signal);
+}
+
+function firstChildOf(pid: number): number {
+  const [child] = readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8').split(' ');
+  if (!child) throw new Error(`Expected process ${pid} to have a child, but it has none.`);
+  return Number(child);
+}
