@@ -17,6 +17,7 @@ export type Order = 'resign';
 const LOAD: Readonly<Record<SystemName, () => Promise<System>>> = {
   tenure: async () => (await import('./systems/tenure.js')).tenure,
   'tenure-guardian': () => LOAD.tenure(),
+  'tenure-container': () => LOAD.tenure(),
   etcd: async () => (await import('./systems/etcd.js')).etcd,
   zookeeper: async () => (await import('./systems/zookeeper.js')).zookeeper,
   deliveryhero: async () => (await import('./systems/deliveryhero.js')).deliveryhero,

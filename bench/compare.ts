@@ -3,6 +3,7 @@ import { createTable } from '../lib/dynamo/table.js';
 import { engineClient, startEngine } from '../lib/local/engine/engine.js';
 import { startEtcd } from '../test/robustness/cells/etcd/server.js';
 import { startZooKeeper } from '../test/robustness/cells/zookeeper/real/server.js';
+import { canRunContainers, NO_CONTAINERS } from '../test/support/container.js';
 import { countTraffic, crash, handOver, loseReplies } from './failovers.js';
 import type { Options } from './options.js';
 import type { Parts, PerSystem } from './results.js';
@@ -19,6 +20,7 @@ const TABLE = 'bench';
 const TICK_MS = 500;
 
 export async function failover({ quick }: Options): Promise<Parts['failover']> {
+  if (!canRunContainers()) throw new Error(NO_CONTAINERS);
   const sizes = quick ? QUICK : FULL;
   const etcd = await startEtcd();
   try {

@@ -22,7 +22,7 @@ export async function crash(team: Team, phase: number): Promise<Crash> {
   await sleep(phase * HEARTBEAT_MS);
   const count = team.elections.length;
   const killedAt = hostMs();
-  await leader.process.end();
+  await leader.crash();
   const { at } = await team.next(count);
   return { gapMs: at - killedAt, beyondLeaseMs: at - leader.renewedAt! - LEASE_MS };
 }
@@ -32,7 +32,7 @@ export async function handOver(team: Team, how: 'close' | 'resign'): Promise<num
   const leader = await team.settle();
   const count = team.elections.length;
   const heard = leader.reports.length;
-  if (how === 'close') void leader.process.end('SIGTERM');
+  if (how === 'close') leader.shutDown();
   else leader.process.send('resign');
   const { at } = await team.next(count);
   if (how === 'close') await leader.process.end(); // in case it is still shutting down

@@ -1,9 +1,14 @@
 /** One candidate process, with a proxy that records its requests, and the events that it reported. */
+import { join } from 'node:path';
 import { hostMs } from '../lib/local/process/host-clock.js';
 import { SupervisedProcess } from '../lib/local/process/supervised-process.js';
+import { BELOW_INIT, signalInside } from '../test/support/container.js';
 import { type FaultProxy, type SeenRequest, startProxy } from '../test/support/fault-proxy.js';
 import type { Order, Report } from './candidate-program.js';
+import { ROOT } from './setup.js';
 import type { Settings } from './systems/system.js';
+
+const CONTAINER = ['unshare', ...BELOW_INIT, 'sh', join(ROOT, 'examples/ecs-service/start.sh')];
 
 /** A request as the proxy saw it, in the host's monotonic time. */
 export interface Sent extends SeenRequest {
@@ -23,6 +28,7 @@ export class MeasuredCandidate {
   leading = false;
   /** When the process exited, for any reason. */
   endedAt: number | undefined;
+  readonly #isInContainer: boolean;
 
   private constructor(
     program: string,
@@ -32,7 +38,9 @@ export class MeasuredCandidate {
   ) {
     const { endpoint } = proxy;
     proxy.on((seen) => this.#note(seen));
+    this.#isInContainer = settings.system === 'tenure-container';
     this.process = new SupervisedProcess({
+      wrapper: this.#isInContainer ? CONTAINER : [],
       program,
       task: { ...settings, endpoint },
       endpoint,
@@ -67,6 +75,18 @@ export class MeasuredCandidate {
   get renewedAt(): number | undefined {
     const reported = this.reports.findLast(({ is }) => is === 'renewed');
     return reported?.at ?? this.sent.findLast((one) => isWrite(one) && one.applied)?.landedAt;
+  }
+
+  /** Kills the program. Its container, if it has one, is left to end by itself. */
+  async crash(): Promise<void> {
+    if (this.#isInContainer) signalInside(this.process.pid, 'program', 'SIGKILL');
+    else this.process.kill('SIGKILL');
+    await this.process.exited;
+  }
+
+  shutDown(): void {
+    if (this.#isInContainer) signalInside(this.process.pid, 'init', 'SIGTERM');
+    else this.process.kill('SIGTERM');
   }
 
   /** The proxy outlives a process that ends earlier, because its guardian still needs it. */

@@ -49,7 +49,7 @@ export function picture(found: Parts['failover'], { release, machine }: Setting)
     text(MARGIN, 36, 'heading', "Milliseconds from the end of one leader's work to the start of the next one's"),
     text(MARGIN, 57, 'note', `${timings} The figure and the bar are the median, and the line ends at the maximum.`),
     ...PANELS.flatMap(({ x, title }) => [text(x, TOP - 16, 'heading', title), axis(x + FIGURES_WIDTH, scaleMs)]),
-    ...SYSTEMS.flatMap((system, row) => {
+    ...SYSTEMS.filter((system) => system in found).flatMap((system, row) => {
       const y = TOP + (row + 0.5) * ROW;
       const isOurs = system.startsWith('tenure');
       return [

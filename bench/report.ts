@@ -6,7 +6,7 @@ import { registryTable } from './registry/report.js';
 import type { Parts, PerSystem, Results, TargetRow, ZooKeeperServer } from './results.js';
 import type { Setting } from './setup.js';
 import { type Spread, spread } from './statistics.js';
-import { SYSTEMS, type SystemName, TITLES } from './systems/system.js';
+import { hasGuardian, SYSTEMS, type SystemName, TITLES } from './systems/system.js';
 import { ms, type Section, table } from './table.js';
 import { LEASE_MS } from './team.js';
 
@@ -56,7 +56,7 @@ function rows<T>(found: PerSystem<T>, cells: (one: T, system: SystemName) => str
 function failoverTable(found: Parts['failover']): Section {
   const body = rows(found, ({ crashes, shutdowns, resignations }, system) => {
     const times = [crashes.map((crash) => crash.gapMs), shutdowns, resignations];
-    const beyond = system === 'tenure-guardian' ? '' : ms(median(crashes.map((crash) => crash.beyondLeaseMs)));
+    const beyond = hasGuardian(system) ? '' : ms(median(crashes.map((crash) => crash.beyondLeaseMs)));
     return [...times.map((values) => `${ms(median(values))} / ${ms(Math.max(...values))}`), beyond];
   });
   const { crashes, shutdowns, resignations } = found.tenure!;

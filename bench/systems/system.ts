@@ -2,12 +2,23 @@
 
 const OTHER_CLIENTS = ['deliveryhero', 'dynamodb-lock-client', 'awslabs-loop', 'client-go-loop'] as const;
 export const DYNAMODB_CLIENTS = ['tenure', ...OTHER_CLIENTS] as const;
-export const SYSTEMS = ['tenure', 'tenure-guardian', 'etcd', 'zookeeper', ...OTHER_CLIENTS] as const;
+export const SYSTEMS = [
+  'tenure',
+  'tenure-guardian',
+  'tenure-container',
+  'etcd',
+  'zookeeper',
+  ...OTHER_CLIENTS,
+] as const;
 export type SystemName = (typeof SYSTEMS)[number];
+
+export const hasGuardian = (system: SystemName): boolean =>
+  system === 'tenure-guardian' || system === 'tenure-container';
 
 export const TITLES: Readonly<Record<SystemName, string>> = {
   tenure: 'Tenure',
   'tenure-guardian': 'Tenure with `guardian` and `wake`',
+  'tenure-container': 'the same in a container',
   etcd: 'etcd 3.7.4',
   zookeeper: 'ZooKeeper 3.9',
   deliveryhero: '@deliveryhero/dynamodb-lock 2.0.0',

@@ -1,9 +1,9 @@
 /** Tenure as a user runs it: `run()` with work that stops when its signal aborts. */
 import { Election, type Leadership } from '../../lib/index.js';
-import type { System } from './system.js';
+import { hasGuardian, type System } from './system.js';
 
 export const tenure: System = ({ system, name, tableName, id, leaseMs, heartbeatMs }, on) => {
-  const options = system === 'tenure-guardian' ? { guardian: true, wake: {} } : {};
+  const options = hasGuardian(system) ? { guardian: true, wake: {} } : {};
   const election = new Election({ name, tableName, id, leaseMs, renewMs: heartbeatMs, ...options });
   const stop = new AbortController();
   let leadership: Leadership | undefined;

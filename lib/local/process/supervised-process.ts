@@ -14,12 +14,15 @@ export interface SupervisedProcessOptions<Report> extends Pick<SubprocessOptions
   readonly endpoint: string;
   /** Added to the environment of this process. */
   readonly env?: Readonly<Record<string, string>>;
+  /** A command that starts Node, such as `['nice']`. */
+  readonly wrapper?: readonly string[];
   readonly onReport: (report: Report) => void;
 }
 
 export class SupervisedProcess<Report, Command> extends Subprocess<Report, Command> {
-  constructor({ program, task, endpoint, env, onReport, ...options }: SupervisedProcessOptions<Report>) {
-    super(process.execPath, [runnable(program), JSON.stringify(task)], {
+  constructor({ program, task, endpoint, env, wrapper = [], onReport, ...options }: SupervisedProcessOptions<Report>) {
+    const [file, ...args] = [...wrapper, process.execPath, runnable(program), JSON.stringify(task)];
+    super(file!, args, {
       ...options,
       env: { ...process.env, ...engineEnv(endpoint), ...env },
       maxOutputChars: MAX_OUTPUT_CHARS,
