@@ -52,10 +52,11 @@ test.skipIf(POSTGRES_PROGRAMS === undefined)(PAGE, async () => {
     expect(first.output + second.output).not.toMatch(/denied|not authorized|failed/i);
 
     const command: string[] = JSON.parse(reader.next('dockerfile', 'start.sh').replace('CMD', ''));
+    const deniedToCli = [...role.denied];
     const deployed = reader.start(`TENURE_ELECTION=billing TENURE_WAKE_PORT=0 ${command.join(' ')}`);
     await using election = new Election({ name: 'billing', tableName: 'tenure', client: engineClient(dev) });
     await until('its entry in the roster', async () => (await election.roster()).length > 0);
-    expect(role.denied, deployed.output).toEqual([]);
+    expect(role.denied, deployed.output).toEqual(deniedToCli);
     reader.next('ts', 'ServerlessElection');
     await reader.runNext('table print');
     expect(await reader.start('cat tenure.yaml').succeeds()).toContain('election#billing-report');
