@@ -52,6 +52,8 @@ interface FunctionProps extends FunctionSettings {
   readonly losesEvents?: string;
 }
 
+const DEFAULT_RUNTIME = Runtime.NODEJS_24_X;
+
 /** The maximum age of an event that the next tick supersedes. */
 export const MAX_EVENT_AGE = Duration.seconds(60);
 /** For events that the next tick supersedes. They need neither retries nor a failure destination. */
@@ -96,7 +98,7 @@ export function makeFunction(parent: Construct, id: string, props: FunctionProps
     functionName: physicalName(scope, props.namePrefix, props.part ?? props.file, 64),
     ...bundleOf(scope, lambdaEntry(scope, props.file), props.work, props.bundling),
     description: props.description,
-    runtime: Runtime.NODEJS_24_X,
+    runtime: DEFAULT_RUNTIME,
     architecture: Architecture.ARM_64,
     memorySize: props.memorySize,
     environment: { ...(dropsInfo(level) && { [ENVIRONMENT.logLevel]: level }), ...environment, ...props.environment },
@@ -112,10 +114,19 @@ export function makeFunction(parent: Construct, id: string, props: FunctionProps
     logGroup,
   });
   markAsBundled(made);
+  if (passed.runtime === undefined && made.runtime.name === DEFAULT_RUNTIME.name) acknowledgeRuntime(made);
   warnOfSettings(made, props);
   if (props.file === 'heartbeater') refuseManagedInstances(made);
   if (props.losesEvents) (made.node.defaultChild as CfnResource).addMetadata(NO_DESTINATION, props.losesEvents);
   return made;
+}
+
+/** cdk-nag demands the newest runtime that the installed CDK knows, so updating the CDK would stop the synthesis. */
+function acknowledgeRuntime(made: NodejsFunction): void {
+  Validations.of(made).acknowledge({
+    id: 'AwsSolutions-L1',
+    reason: `This release of Tenure is tested on ${DEFAULT_RUNTIME.name}. Choose another with functionProps.runtime.`,
+  });
 }
 
 /** Checks at synthesis, because a function can be added to a capacity provider after it is created. */

@@ -3,11 +3,11 @@ import { type App, RemovalPolicy, type Stack, Validations } from 'aws-cdk-lib';
 import { FlowLogDestination, FlowLogTrafficType, Vpc } from 'aws-cdk-lib/aws-ec2';
 import { Cluster, ContainerImage, ContainerInsights, FargateTaskDefinition, LogDrivers } from 'aws-cdk-lib/aws-ecs';
 import { Key } from 'aws-cdk-lib/aws-kms';
-import { Function as LambdaFunction } from 'aws-cdk-lib/aws-lambda';
+import { Function as LambdaFunction, Runtime, RuntimeFamily } from 'aws-cdk-lib/aws-lambda';
 import { Topic } from 'aws-cdk-lib/aws-sns';
 import { Queue } from 'aws-cdk-lib/aws-sqs';
-import { HIPAASecurityChecks, NIST80053R5Checks } from 'cdk-nag';
-import { afterAll, beforeAll, expect, test, vi } from 'vitest';
+import { AwsSolutionsChecks, HIPAASecurityChecks, NIST80053R5Checks } from 'cdk-nag';
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
 import { LeaseTable, ScheduledJob, ServerlessElection } from '../../../lib/cloud/index.js';
 import { makeApp, makeDemo, makeStack, Synthesised, withNag } from './template.js';
 
@@ -139,20 +139,37 @@ function acknowledged(stack: Stack): Record<string, string[]> {
 }
 
 test('each acknowledgement has a reason and covers only its cause', () => {
+  const functions = [
+    'Election/Leases/Shared/OfficeEvents/Publisher',
+    'Election/Leases/Shared/Watchdog/Watchdog',
+    ...['A', 'B', 'C', 'D', 'E', 'F', 'G'].map((letter) => `Election/Heartbeater${letter}/Heartbeater`),
+    'Election/RollCall/RollCall',
+    'Election/ProofOfDeath/Undertaker',
+  ];
   expect(acknowledged(everything())).toEqual({
     'AwsSolutions-ECS2': ['Task'],
-    'AwsSolutions-IAM5[Resource::*]': [
-      'Election/Leases/Shared/OfficeEvents/Publisher/Role',
-      'Election/Leases/Shared/Watchdog/Watchdog/Role',
-      ...['A', 'B', 'C', 'D', 'E', 'F', 'G'].map((letter) => `Election/Heartbeater${letter}/Heartbeater/Role`),
-      'Election/RollCall/RollCall/Role',
-      'Election/ProofOfDeath/Undertaker/Role',
-    ],
+    'AwsSolutions-IAM5[Resource::*]': functions.map((path) => `${path}/Role`),
+    'AwsSolutions-L1': functions.map((path) => `${path}/Function`),
     'AwsSolutions-SQS3': ['Election/Leases/Shared/DeadLetters'],
   });
   expect(acknowledged(makeDemo({ monitoring: false }))).toEqual({
+    'AwsSolutions-L1': expect.toSatisfy((paths: string[]) => paths.every((path) => path.endsWith('/Function'))),
     'AwsSolutions-SQS3': ['Election/Leases/Shared/DeadLetters'],
   });
+});
+
+test('when the CDK knows a newer runtime, only runtimes that the user has chosen are reported', () => {
+  const newer = new Runtime('nodejs98.x', RuntimeFamily.NODEJS); // it adds itself to `Runtime.ALL`
+  onTestFinished(() => void Runtime.ALL.splice(Runtime.ALL.indexOf(newer), 1));
+  const stack = makeStack();
+  new ScheduledJob(stack, 'Unset', JOB);
+  new ScheduledJob(stack, 'Older', { ...JOB, job: 'older', functionProps: { runtime: Runtime.NODEJS_22_X } });
+  new ScheduledJob(stack, 'Pinned', { ...JOB, job: 'pinned', functionProps: { runtime: Runtime.NODEJS_24_X } });
+  const { violations } = new AwsSolutionsChecks(stack).validateScope(stack);
+  const reported = violations
+    .filter(({ ruleName }) => ruleName === 'AwsSolutions-L1')
+    .flatMap(({ violatingResources }) => violatingResources.map(({ constructPath }) => constructPath!.split('/')[1]));
+  expect(reported).toEqual(['Older', 'Pinned']);
 });
 
 test('cdk-nag really runs: it reports a queue that allows plain HTTP', () => {
