@@ -21,17 +21,17 @@ jobs:
       fail-fast: false
       matrix:
         include:
-          - { name: gate, node: 20, command: .ci/run }
+          - { name: gate, node: 24, command: .ci/run }
+          - { name: node-20, node: 20, command: npm test }
           - { name: node-22, node: 22, command: npm test }
-          - { name: node-24, node: 24, command: npm test }
-          - { name: cells, node: 20, command: "npm test -- --suite cells $SINCE" }
-          - { name: tasks, node: 20, command: "npm test -- --suite tasks $SINCE" }
-          - { name: tools, node: 20, command: "npm test -- --suite tools $SINCE" }
-          - { name: aws, node: 20, command: "npm test -- --suite aws $SINCE" }
-          - { name: templates, node: 20, command: "npm test -- --suite templates $SINCE" }
-          - { name: docs, node: 20, command: "npm test -- --suite docs $SINCE" }
-          - { name: package, node: 20, command: "npm test -- --suite package $SINCE" }
-          - { name: harness, node: 20, command: "npm test -- --suite harness $SINCE" }
+          - { name: cells, node: 24, command: "npm test -- --suite cells $SINCE" }
+          - { name: tasks, node: 24, command: "npm test -- --suite tasks $SINCE" }
+          - { name: tools, node: 24, command: "npm test -- --suite tools $SINCE" }
+          - { name: aws, node: 24, command: "npm test -- --suite aws $SINCE" }
+          - { name: templates, node: 24, command: "npm test -- --suite templates $SINCE" }
+          - { name: docs, node: 24, command: "npm test -- --suite docs $SINCE" }
+          - { name: package, node: 24, command: "npm test -- --suite package $SINCE" }
+          - { name: harness, node: 24, command: "npm test -- --suite harness $SINCE" }
     env:
       # A suite ends at once if its subject has not changed. Without a base, as at night or for a new tag, all of them run.
       SINCE: >-

@@ -168,7 +168,7 @@ const OF_COVERED_CODE = GATE_FILES.filter((file) => !/\/(cells|cloud|cli|robustn
 export const LONG_PARTS = {
   versions: {
     steps: [
-      ...['22', '24'].flatMap((node) => tests(`Node ${node}`, OF_UNITS_AND_STORES, { node })),
+      ...['20', '22', '24'].flatMap((node) => tests(`Node ${node}`, OF_UNITS_AND_STORES, { node })),
       requestLayer('newest'),
       vitest("Node's support for proxies", ['test/integration/dynamo/proxy.test.ts'], { node: '24' }),
     ],

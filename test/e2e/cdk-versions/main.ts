@@ -5,13 +5,14 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { ROOT, readJson } from '../../compat/builds.js';
 import { Checks, must } from '../package/checks.js';
-import { createProject, synthesiseExamples } from './project.js';
+import { createProject, synthesiseApp, synthesiseExamples } from './project.js';
 
 const { 'aws-cdk-lib': RANGE, constructs: CONSTRUCTS_RANGE } = readJson(ROOT, 'package.json').peerDependencies;
 /** The lowest, one whose validator rejects the warm-up of an alarm, and the newest. */
 const VERSIONS = [RANGE.slice(1), '2.266.0', RANGE];
 const FIRST_MINOR_WITH_VALIDATOR = 262;
 const FIRST_MINOR_WITH_WARM_UP = 268;
+const LOCKED_MINOR = Number(readJson(ROOT, 'package.json').devDependencies['aws-cdk-lib'].split('.')[1]);
 const APPS = ['stacks', 'container-job', 'function-job', 'scheduled-job'];
 
 interface Violation {
@@ -57,6 +58,13 @@ async function checkVersion(checks: Checks, folder: string, wanted: string): Pro
       }
     },
   );
+  // The app is never installed with a CDK that is older than the lockfile's.
+  if (minor >= LOCKED_MINOR) {
+    const nag = readJson(folder, 'node_modules/cdk-nag/package.json').version;
+    await checks.passes(`${version}: the repository's app passes cdk-nag ${nag}`, () =>
+      must('The app', synthesiseApp(folder)),
+    );
+  }
   if (!hasValidator) return;
   await checks.passes(`${version}: the validator still rejects a mistake in the user's own alarm`, async () => {
     assert.match(findingsIn(assemblyOf('mistake')).join('\n'), /^F3002 .*Treshold/m);
