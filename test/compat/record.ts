@@ -5,9 +5,9 @@
 import '../support/no-aws.js';
 import { mkdirSync, rmSync } from 'node:fs';
 import { engineEnv, startEngine } from '../../lib/local/engine/engine.js';
-import { buildRelease, builtIn, fullCommit } from './builds.js';
+import { buildRelease, builtIn, fullCommit, ROOT } from './builds.js';
 import { INTERFACES } from './interfaces/index.js';
-import { snapshotPath, writeSnapshot } from './snapshots.js';
+import { hideFolders, snapshotPath, writeSnapshot } from './snapshots.js';
 import { recordStoredData } from './stored/record.js';
 
 const [revision, folder, ...rest] = process.argv.slice(2);
@@ -32,6 +32,7 @@ try {
   }
   console.log('Recording stored data');
   await recordStoredData(build, release);
+  hideFolders(release, [build.root, ROOT]);
 } finally {
   await engine.stop();
 }

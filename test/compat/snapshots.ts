@@ -1,5 +1,5 @@
 /** The committed snapshots: a folder for each release, written by `npm run compat:record`. */
-import { existsSync, readdirSync, writeFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { ROOT, readJson } from './builds.js';
 
@@ -14,6 +14,16 @@ export const readSnapshot = (release: string, name: string) => readJson(snapshot
 
 export function writeSnapshot(release: string, name: string, value: unknown): void {
   writeFileSync(snapshotPath(release, `${name}.json`), `${format(JSON.parse(JSON.stringify(value)), '')}\n`);
+}
+
+/** Stored stack traces name the folders in which a release was recorded. This renames them to `/app`. */
+export function hideFolders(release: string, folders: readonly string[]): void {
+  for (const name of readdirSync(snapshotPath(release)).filter((file) => file.endsWith('.json'))) {
+    const path = snapshotPath(release, name);
+    let text = readFileSync(path, 'utf8');
+    for (const folder of folders) text = text.replaceAll(`${folder}/`, '/app/');
+    writeFileSync(path, text);
+  }
 }
 
 /** JSON in which a short value stays on one line. */

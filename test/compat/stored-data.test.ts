@@ -4,7 +4,7 @@ import { mkdtempSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
-import { DeleteItemCommand } from '@aws-sdk/client-dynamodb';
+import { DeleteItemCommand, TransactWriteItemsCommand } from '@aws-sdk/client-dynamodb';
 import { GetCommand, PutCommand, TransactWriteCommand } from '@aws-sdk/lib-dynamodb';
 import zookeeper from 'node-zookeeper-client';
 import type { LeaderStatus, TenureError } from 'tenure';
@@ -20,8 +20,10 @@ import { breakingChanges, changedValues } from './shapes.js';
 import { hasSnapshot, readSnapshot, releases, snapshotPath } from './snapshots.js';
 import { readContainerJob, tickContainer } from './stored/container-job.js';
 import { CRON, type Deployment, deploymentOf, KEYS, LEASE_MS, PERIOD, VALUE } from './stored/deployment.js';
+import { tickFunction } from './stored/function-job.js';
 import { readTree, type StoredCell, startGateway } from './stored/gateway.js';
 import { type Answers, etcdPut, type HttpCellName, startHttpGateway } from './stored/http-cells.js';
+import { type Grants, HTTP_LOCK, postToLock } from './stored/http-locks.js';
 import {
   modelOfOutputs,
   type Outputs,
@@ -295,6 +297,42 @@ describe.concurrent.each(releases())('taking over from the dead processes of rel
       const { runs, container } = await readContainerJob(current);
       expect(container).toBeUndefined();
       expect(runs).toContainEqual(expect.objectContaining({ periodAt: stored.runs[0].periodAt, outcome: 'done' }));
+    });
+  }
+
+  if (hasSnapshot(release, 'function-job')) {
+    test('a held job invokes its function only after the hold, and keeps its history', async () => {
+      const { event, runs, heldUntil } = readSnapshot(release, 'function-job');
+      const tick = (at: number) => tickFunction(current, { handlerFile: built('lambda/function-job.ts'), at });
+      expect(await tick(heldUntil - 300_000)).toEqual([]);
+      expect(await tick(heldUntil + 1_000)).toMatchObject([{ term: expect.toSatisfy((term) => term > event.term) }]);
+      const status = await current.election('job-function').jobStatus();
+      expect(status!.runs).toMatchObject([{ outcome: 'done' }, ...runs]);
+    });
+  }
+
+  if (hasSnapshot(release, 'http-locks')) {
+    const { resigned, alive, dead }: Grants = readSnapshot(release, 'http-locks');
+    const acquireAsRival = (key: string) =>
+      postToLock(current, 'acquire', { key, id: 'ben', attempt: 'attempt-of-ben-1', leaseMs: LEASE_MS });
+
+    test('a lock that was released over HTTP is free, and has the next token', async () => {
+      expect(await acquireAsRival('resigned')).toMatchObject({ status: 200, term: resigned.term + 1 });
+    });
+
+    test('a client keeps, renews and releases the lock that it took over HTTP', async () => {
+      const held = { key: 'alive', term: alive.term };
+      expect(await acquireAsRival('alive')).toMatchObject({ status: 409 });
+      expect(await postToLock(current, 'heartbeat', { ...held, beat: 2 })).toMatchObject({ status: 200 });
+      expect(await postToLock(current, 'resign', { ...held, beat: 3 })).toMatchObject({ status: 200 });
+    });
+
+    test("a mutex waits for a client that took it over HTTP, and then refuses that client's fence", async () => {
+      const write = () => current.client.send(new TransactWriteItemsCommand({ TransactItems: [dead.fence] }));
+      const mutex = new current.recipes.Mutex({ ...current.leased, name: HTTP_LOCK, key: 'dead' });
+      await write();
+      await afterStoredLease(() => mutex.run(() => {}, limited()));
+      await expect(write()).rejects.toMatchObject({ CancellationReasons: [{ Code: 'ConditionalCheckFailed' }] });
     });
   }
 

@@ -1,4 +1,4 @@
-/** The names in the folders of `tenure template`: addresses, logical ids, inputs and outputs. */
+/** The names in the folders of `tenure template`: addresses, logical ids, physical names, inputs and outputs. */
 import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -10,16 +10,41 @@ import { type Build, ROOT, readJson } from '../builds.js';
 import { changedValues } from '../shapes.js';
 
 const mapValues = (object, each) =>
-  Object.fromEntries(Object.entries(object).map(([key, value]) => [key, each(value)]));
+  Object.fromEntries(Object.entries(object).map(([key, value]) => [key, each(value, key)]));
+
+/** The settings that name a resource, or whose change replaces it for another reason. */
+const IDENTIFYING = {
+  cloudformation: /Name$|^(Path|Qualifier|KeySchema|EventSourceArn|StartingPosition|TargetFunctionArn)$/,
+  terraform:
+    /(^|_)name(_prefix)?$|^(path|qualifier|hash_key|range_key|event_source_arn|starting_position|count|for_each)$/,
+};
+/** IAM cannot change the description of a policy. */
+const POLICIES = ['AWS::IAM::ManagedPolicy', 'aws_iam_policy'];
+
+/** The expressions that identify a resource. They form one text, because adding a name replaces the resource too. */
+function identityOf(format: keyof typeof IDENTIFYING, type: string, settings: object = {}): string {
+  const identifies = (key: string): boolean =>
+    type === 'terraform_data' || // the source of every name's prefix
+    IDENTIFYING[format].test(key) ||
+    (POLICIES.includes(type) && key.toLowerCase() === 'description');
+  return Object.entries(settings)
+    .filter(([key]) => identifies(key))
+    .map(([key, value]) => `${key} = ${typeof value === 'string' ? value : JSON.stringify(value)}`)
+    .sort()
+    .join('; ');
+}
 
 /** @param filesIn returns the text files of a format */
 export async function namesOf(filesIn) {
   const { Resources, Parameters, Outputs } = JSON.parse(filesIn('cloudformation')['template.json']);
   const module = Object.entries(filesIn('terraform')).flatMap(([name, text]) => (name.endsWith('.tf') ? [text] : []));
-  const { resource, variable, output } = await parse('main.tf', module.join('\n'));
+  const { resource, locals, variable, output } = await parse('main.tf', module.join('\n'));
   return {
     cloudformation: {
-      ids: mapValues(Resources, ({ Type }) => Type),
+      ids: mapValues(Resources, ({ Type, Properties }) => ({
+        type: Type,
+        identity: identityOf('cloudformation', Type, Properties),
+      })),
       inputs: mapValues(Parameters, ({ Type, Default }) => ({
         type: Type,
         ...(Default !== undefined && { default: Default }),
@@ -27,8 +52,11 @@ export async function namesOf(filesIn) {
       outputs: mapValues(Outputs, () => true),
     },
     terraform: {
-      // A new physical name would replace the resource too.
-      addresses: mapValues(resource, (ofType) => mapValues(ofType, ([one]) => one.name ?? one.function_name ?? true)),
+      addresses: mapValues(resource, (ofType, type) =>
+        mapValues(ofType, ([one]) => identityOf('terraform', type, one)),
+      ),
+      // Physical names are made of these.
+      locals: Object.assign({}, ...locals),
       inputs: mapValues(variable, ([{ description: _, validation: __, ...rest }]) => rest),
       outputs: mapValues(output, () => true),
     },

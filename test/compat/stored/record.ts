@@ -10,8 +10,10 @@ import { type Build, runProgram } from '../builds.js';
 import { readSnapshot, snapshotPath, writeSnapshot } from '../snapshots.js';
 import { recordContainerJob } from './container-job.js';
 import { type Deployment, deploymentOf, LEASE_MS } from './deployment.js';
+import { recordFunctionJob } from './function-job.js';
 import { startGateway } from './gateway.js';
 import { HTTP_CELLS, type HttpCellName, startHttpGateway } from './http-cells.js';
+import { recordHttpLocks } from './http-locks.js';
 import { COMMAND_LINES, readCronJob, readData, readDismissed, readJobs, readPause, runCommands } from './read.js';
 import { recordDelta } from './record-delta.js';
 import { recordRescue } from './record-rescue.js';
@@ -32,6 +34,11 @@ export async function recordStoredData(build: Build, release: string): Promise<v
   await runProgram('write-data.ts', build, { release }).catch((error) => {
     if (error.signal !== 'SIGKILL') throw error;
   });
+  // Function jobs and locks over HTTP were released together with the templates.
+  if ('tenure template' in readSnapshot(release, 'commands').values) {
+    await recordHttpLocks(deployment, release);
+    await recordFunctionJob(deployment, release);
+  }
   if (hasJobHistory) await recordRescue(deployment, release);
   if (hasCells) {
     await recordCell(deployment, release);

@@ -9,6 +9,7 @@ import { synthesise } from '../../../bin/templates/synthesis.js';
 import { terraformFiles } from '../../../bin/templates/terraform.js';
 import { readEvent } from '../../../lambda/shared/job-event.js';
 import { compareTemplates, namesOf } from '../../compat/interfaces/templates.js';
+import { mapValues } from '../../compat/shapes.js';
 
 const ALL = synthesise(mkdtempSync(join(tmpdir(), 'templates-')), { bundles: false });
 const LOCKS = ALL.find(({ kind }) => kind === 'locks');
@@ -78,11 +79,25 @@ test("a job's function keeps the text of `Event`, and refuses it if it is no JSO
   expect(() => read({ Event, Payload: '[7]' })).toThrow('excludes `payload`');
 });
 
+test.each([
+  ['terraform.locals.prefix', 'prefix = "tenure-', 'prefix = "other-'],
+  ['terraform.locals.id', 'instance.id, 0, 8', 'instance.id, 0, 6'],
+  ['terraform.addresses.terraform_data.instance', 'ignore_changes = [input]', 'ignore_changes = []'],
+  ['terraform.addresses.aws_dynamodb_table.table', '}-table"', '}-leases"'],
+  ['cloudformation.ids.Table.identity', '"BillingMode":', '"TableName": "leases", "BillingMode":'],
+])("a release's record reports a physical name that changes with %s", async (path, from, to) => {
+  const filesIn = (format) => folderOf(LOCKS, format).files;
+  const before = await namesOf(filesIn);
+  const after = await namesOf((format) => mapValues(filesIn(format), (text: string) => text.replace(from, to)));
+  expect(compareTemplates({ locks: before }, { locks: after })).toEqual([expect.stringContaining(`${path} changed`)]);
+});
+
 test("a release's record reports a renamed resource, a lost output and a required input, but no optional one", async () => {
   const record = async (template) => ({
     locks: await namesOf((format) => folderOf({ ...LOCKS, template }, format).files),
   });
-  const changed = locksWith(({ Outputs, Parameters }) => {
+  const changed = locksWith(({ Resources, Outputs, Parameters }) => {
+    Resources.Table.Properties.BillingMode = 'PROVISIONED'; // this replaces nothing
     delete Outputs.ApiUrl;
     Object.assign(Parameters, { Family: { Type: 'String' }, TimeZone: { Type: 'String', Default: 'UTC' } });
   });

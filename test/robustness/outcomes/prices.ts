@@ -13,26 +13,4 @@ export interface Price {
   readonly heading: string;
 }
 
-const numberIn = (input: string, pattern: RegExp): number => Number(pattern.exec(input)?.[1] ?? 0);
-
-/** The long tasks that can wait for their turn, if hosts crash often enough to bring them to their last two starts. */
-function waitingSuspects(input: string): number {
-  const hasSuspects = numberIn(input, /(\d+) times a crash/) >= 2 * numberIn(input, /maxDeaths (\d+)/) - 2;
-  return hasSuspects ? numberIn(input, /(\d+) healthy tasks/) - numberIn(input, /(\d+) workers/) : 0;
-}
-
-const SUSPECTS_TAKE_TURNS = {
-  family: 'tasks under faults',
-  example: 282100004,
-  reason: 'Suspects run one after another in their last two starts, so they finish later. No more may be given up.',
-  heading: 'Upgrading from 0.7',
-};
-
-export const PRICES: readonly Price[] = [
-  { ...SUSPECTS_TAKE_TURNS, facts: ['healthy tasks not done'], allowance: waitingSuspects },
-  {
-    ...SUSPECTS_TAKE_TURNS,
-    facts: ['mean delay of a healthy task in s'],
-    allowance: (input) => (waitingSuspects(input) > 0 ? numberIn(input, /healthy tasks of ([\d.]+) s/) : 0),
-  },
-];
+export const PRICES: readonly Price[] = [];

@@ -18,6 +18,7 @@ export const RELEASES = {
   '0.5': '4c43088c',
   '0.6': '6aac3610',
   '0.7': '0760fe4c',
+  '0.8': '9975d773',
 } as const;
 export type Release = keyof typeof RELEASES;
 export type Version = Release | 'working tree';
