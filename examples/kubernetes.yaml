@@ -35,13 +35,13 @@ spec:
         - name: billing
           image: registry.example.com/billing:1
           # The program sets `guardian: true`. The script, from examples/ecs-service, lets the guardian outlive a crash.
-          command: [sh, start.sh, node, server.mjs]
+          args: [sh, start.sh, node, server.mjs]
           ports:
             - { name: wake, containerPort: 7655, protocol: UDP } # a NetworkPolicy must allow it between these pods
           env:
             - { name: TENURE_ELECTION, value: billing }
             - { name: TENURE_TABLE, value: tenure }
-            - { name: TENURE_WAKE_PORT, value: '7655' }
+            - { name: TENURE_WAKE_PORT, value: "7655" }
             - { name: AWS_REGION, value: eu-west-1 }
           resources:
             requests: { cpu: 100m, memory: 128Mi }

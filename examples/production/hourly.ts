@@ -9,7 +9,7 @@ const writeReport: JobHandler = (_leadership, { firing }) =>
   );
 
 export async function reportHourly(signal: AbortSignal): Promise<void> {
-  const election = Election.fromEnvironment({ name: 'billing-report' }); // a job has its own election
+  const election = Election.fromEnvironment({ name: 'billing-report', guardian: true }); // a job has its own election
   election.on('error', (error) => console.error(error));
   await election.schedule(writeReport, { cron: '@hourly', maxTries: 3, timeoutMs: 600_000, signal });
   await election.close();

@@ -21,8 +21,8 @@ export interface FunctionWork {
   /** The event's `payload`: a JSON value of up to about 3 KB, whose strings may be tokens. Default `null`. */
   readonly payload?: unknown;
   /**
-   * The whole event, sent exactly as given, for a handler that expects the event of its old schedule. It is a JSON
-   * value with the limits of `payload`, and excludes `payload`. Default `{ job, firing, tries, term, payload }`.
+   * The whole event, sent exactly as given, for a handler that expects the event of its old schedule. Pass the value,
+   * not its JSON text. It has the limits of `payload`, and excludes it. Default `{ job, firing, tries, term, payload }`.
    */
   readonly event?: unknown;
 }

@@ -53,6 +53,23 @@ describe.for(['dash', 'busybox sh', 'bash --posix'])('%s', ON_LINUX, (shell) => 
     expect(script.out.trim().split('\n')).toEqual(['ready', ...SIGNALS]);
   });
 
+  ifInstalled('a signal to the process group reaches the program only through the script', async () => {
+    const script = start(
+      node(`process.on('SIGTERM', () => console.log('SIGTERM'));
+        process.stdin.on('data', () => setImmediate(() => setImmediate(console.log, 'input')))`),
+    );
+    await untilReady(script);
+    script.child.kill('SIGSTOP');
+    script.kill('SIGTERM');
+    script.child.stdin!.write('x');
+    await script.waitFor('input', 'out');
+    script.child.kill('SIGCONT');
+    await script.waitFor('SIGTERM', 'out');
+    script.child.stdin!.end();
+    await script.closed;
+    expect(script.out.trim().split('\n')).toEqual(['ready', 'input', 'SIGTERM']);
+  });
+
   ifInstalled('an unhandled SIGINT ends Node, and a signal afterwards does not end the script', async () => {
     const script = start(node(''));
     await untilReady(script);
