@@ -70,7 +70,7 @@ export class ElectionTracker {
     return this.#aliveAt === undefined ? undefined : this.#aliveAt + this.#leaseMs;
   }
 
-  /** Records a slow or failed read. A change that the next read finds may have happened at any time in between. */
+  /** Call it before a late read, as after an outage or a suspension. The time of a change that it finds is unknown. */
   missedRead(): void {
     this.#hasMissedReads = true;
   }

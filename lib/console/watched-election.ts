@@ -199,6 +199,8 @@ export class WatchedElection {
     this.#firstRead.set();
     if (term === 0) return;
     const now = this.#now;
+    const pollMs = Math.max(LEADERLESS_POLL_MS, last?.renewMs ?? status.renewMs ?? 0);
+    if (!this.options.oneClock && now - (this.#lastReadAt ?? now) > pollMs + SLOW_MS) this.tracker.missedRead();
     const at = (written: number | undefined) => (this.options.oneClock ? (written ?? now) : now);
     // For a change from before the console started, only the writer's timestamp is available.
     const changedAt = (written: number | undefined) => (isFirst ? Math.min(now, written ?? now) : at(written));
@@ -223,7 +225,6 @@ export class WatchedElection {
   #setOutage(why: string | undefined): void {
     if (why === this.#trouble || this.#stop.signal.aborted) return;
     this.#trouble = why;
-    if (why !== undefined && !this.options.oneClock) this.tracker.missedRead();
     const head = { is: 'trouble', election: this.election.name, at: this.#now, heardAt: this.#lastReadAt } as const;
     if (why === undefined) this.#emit({ ...head, text: 'the table answers again' });
     else this.#emit({ ...head, message: why, text: why, why: 'the data shown may be stale' });

@@ -4,10 +4,12 @@
  */
 import type { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { realClock, sleep } from '../base/clock.js';
+import { isBug } from '../base/errors.js';
 import { Latch } from '../base/latch.js';
 import { processWide } from '../base/process-wide.js';
 import { CredentialHistory, followsSuccess } from './credential-history.js';
 import { areSameKeys, type Credentials } from './credentials.js';
+import { classifyError } from './failure.js';
 import { refusesCredentials } from './refusals.js';
 import type { CredentialObserver } from './send.js';
 
@@ -53,6 +55,8 @@ class CredentialReloader implements CredentialObserver {
   readonly #history: CredentialHistory;
   /** The first keys of the current provider. They are kept because it may fail later. */
   #known: Promise<Credentials | undefined> | undefined;
+  /** The profile with which the SDK first looked for keys. */
+  #profile: string | undefined;
   #pauseMs = MIN_PAUSE_MS;
   /** When the next reload may start, on the monotonic clock. */
   #next = Number.NEGATIVE_INFINITY;
@@ -65,6 +69,10 @@ class CredentialReloader implements CredentialObserver {
     this.#history = history;
   }
 
+  onSending(): void {
+    this.#profile ??= currentProfile();
+  }
+
   onAccepted(): void {
     this.#history.onAccepted();
     void this.#currentKeys();
@@ -73,6 +81,7 @@ class CredentialReloader implements CredentialObserver {
 
   async onFailed(error: unknown): Promise<void> {
     await this.#history.onFailed(error);
+    if (lacksConfiguration(error)) this.#profile = undefined; // the program may yet choose one
     if (!needsReload(error)) return;
     if (performance.now() >= this.#next) this.#start();
     await this.#waiting;
@@ -81,7 +90,7 @@ class CredentialReloader implements CredentialObserver {
   /** Also fixes the profile, once it has signed a request: the SDK would look up `AWS_PROFILE` at each refresh. */
   #currentKeys(): Promise<Credentials | undefined> {
     const { config } = this.#client;
-    config.profile ??= currentProfile();
+    config.profile ??= this.#profile;
     this.#known ??= keysOf(() => config.credentials());
     return this.#known;
   }
@@ -121,6 +130,9 @@ function currentProfile(): string {
   const { AWS_PROFILE, AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY } = process.env;
   return AWS_PROFILE || (AWS_ACCESS_KEY_ID && AWS_SECRET_ACCESS_KEY ? '' : 'default');
 }
+
+const lacksConfiguration = (error: unknown): boolean =>
+  !isBug(error) && ['NoCredentials', 'NoRegion'].includes(classifyError('The request', error).code);
 
 /** A provider that has worked may be failing on the SDK's copy of a file that was half written. */
 const needsReload = (error: unknown): boolean =>

@@ -30,8 +30,8 @@ export interface AnyClient {
   readonly sendPolicy?: SendPolicy;
 }
 
-/** Is told the outcome of each request. */
-export type CredentialObserver = Pick<CredentialHistory, 'onAccepted' | 'onFailed'>;
+/** Is told the start and the outcome of each request. */
+export type CredentialObserver = Pick<CredentialHistory, 'onAccepted' | 'onFailed'> & { onSending?(): void };
 
 /** How the requests of one client are sent. */
 export interface SendPolicy {
@@ -136,6 +136,7 @@ function sendOnce<Output>(client: AnyClient, command: Command<Output>, options: 
     // `requestTimeout: 0` turns off the timeout of the client's handler, which could be shorter.
     const send = async () =>
       client.send(command as never, { abortSignal: controller.signal, requestTimeout: 0 } as never);
+    credentials.onSending?.();
     send().then(
       (output) => {
         credentials.onAccepted();

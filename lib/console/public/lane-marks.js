@@ -79,8 +79,8 @@ function beatsOf({ id, beats }, now, from, msPerPixel) {
 function gapsOf({ terms, vacancy }, now, msPerPixel) {
   return terms.flatMap((term, n) => {
     const next = terms[n + 1];
-    // Terms in between were not observed.
-    if (next !== undefined && next.term !== term.term + 1) return [];
+    // The change, or terms in between, were not observed.
+    if (term.isGapUnknown || (next !== undefined && next.term !== term.term + 1)) return [];
     const to = next?.from ?? now;
     if (next === undefined && term.endedAt === undefined && runsOutAt(term) > now) return [];
     const isOutdated = next === undefined && vacancy?.term > term.term;

@@ -79,6 +79,7 @@ const REDUCERS = {
     const last = known.terms.at(-1);
     if (last !== undefined && last.endedAt === undefined) last.endedAt = Math.min(at, runsOutAt(last));
     if (last?.term === term - 1) last.endReason = reason;
+    if (last !== undefined) last.isGapUnknown = passed === undefined;
     appendBounded(
       known.terms,
       { term, holder, from: at, beatAt: at, beats: [], leaseMs, value: '', endedAt: undefined, expired: false, why },

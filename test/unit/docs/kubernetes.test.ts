@@ -22,7 +22,7 @@ interface Manifest {
 interface PodSpec {
   serviceAccountName: string;
   terminationGracePeriodSeconds: number;
-  containers: { command: string[]; ports: object[]; env: { name: string; value: string }[] }[];
+  containers: { args: string[]; ports: object[]; env: { name: string; value: string }[] }[];
 }
 
 test('the Kubernetes manifest', () => {
@@ -39,7 +39,7 @@ test('the Kubernetes manifest', () => {
   const { name, tableName, ...rest } = optionsFromEnvironment(env);
   expect({ name, tableName }).toEqual({ name: env.TENURE_ELECTION, tableName: env.TENURE_TABLE });
   expect(template.spec.containers[0]).toMatchObject({
-    command: expect.arrayContaining(['start.sh']),
+    args: expect.arrayContaining(['start.sh']),
     ports: [{ containerPort: rest.wake!.port, protocol: 'UDP' }],
   });
   expect(template.spec.terminationGracePeriodSeconds * 1000).toBeGreaterThan(2 * resolveTimings(rest).renewMs);

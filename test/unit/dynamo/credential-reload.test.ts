@@ -35,3 +35,22 @@ test('a provider that hangs blocks no request, and is tried again after a minute
 test.for(['ThrottlingException', 'AccessDeniedException'])('%s reloads nothing', async (name) => {
   expect(await reloadTimes(name, async () => KEYS)).toEqual([]);
 });
+
+test.for([
+  ['TimeoutError', 'first', 'No response'],
+  ['CredentialsProviderError', 'second', 'Could not load credentials from any providers'],
+])(
+  'after a first request with a %s, the client keeps the %s profile',
+  async ([name, kept, message], { onTestFinished }) => {
+    onTestFinished(() => void vi.unstubAllEnvs());
+    const { config, sendPolicy } = reloadingClient(() => ({ config: { credentials: async () => KEYS } }));
+    vi.stubEnv('AWS_PROFILE', 'first');
+    sendPolicy.credentials.onSending();
+    await sendPolicy.credentials.onFailed(Object.assign(new Error(message), { name }));
+    vi.stubEnv('AWS_PROFILE', 'second');
+    sendPolicy.credentials.onSending();
+    vi.stubEnv('AWS_PROFILE', 'third');
+    sendPolicy.credentials.onAccepted();
+    expect(config.profile).toBe(kept);
+  },
+);
