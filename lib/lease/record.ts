@@ -63,6 +63,8 @@ export interface LeaseRecord extends Version {
   readonly challenger?: Challenger;
   /** The leadership change (`elected`, `resigned`, `expired`, `revoked`). Present only in the version that made it. */
   readonly transition?: string;
+  /** Only in a lock: a hint that names the caller whose turn is next. */
+  readonly waiter?: unknown;
 }
 
 /**

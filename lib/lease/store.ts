@@ -131,6 +131,12 @@ export interface WithdrawWrite {
   /** The id of the challenge to withdraw. */
   readonly attempt: string;
 }
+export interface WaiterWrite {
+  /** The new hint. Undefined to withdraw `seen`. */
+  readonly waiter: string | undefined;
+  /** The hint that was last read. No other is replaced. */
+  readonly seen: string | undefined;
+}
 export interface RaiseWrite {
   readonly term: number;
   readonly attempt: string;
@@ -160,6 +166,8 @@ export interface LeaseStore {
   challenge(write: ChallengeWrite, options?: CallOptions): Promise<Reply>;
   /** Withdraws a challenge if it is still pending. */
   withdraw(write: WithdrawWrite, options?: CallOptions): Promise<Reply>;
+  /** Sets or withdraws the hint of a lock's next waiter. Elections never call it. */
+  nameWaiter?(write: WaiterWrite, options?: CallOptions): Promise<Reply>;
   readFence(options?: CallOptions): Promise<FenceRecord | undefined>;
   raise(write: RaiseWrite, options?: CallOptions): Promise<Reply<FenceRecord>>;
 }

@@ -36,6 +36,7 @@ import type {
   RevokeWrite,
   TermOwnership,
   TermSettings,
+  WaiterWrite,
   WithdrawWrite,
   WriteNonces,
 } from './store.js';
@@ -209,6 +210,16 @@ export const withdraw = ({ attempt }: WithdrawWrite): Update => ({
   when: [is('challenger.attempt', attempt), ...WELL_FORMED],
   set: {},
   remove: ['challenger'],
+});
+
+/**
+ * Creates no item, and leaves the version and the TTL as they are. Like a heartbeat, it removes `transition`, so that it
+ * does not invoke the publisher.
+ */
+export const nameWaiter = ({ waiter, seen }: WaiterWrite): Update => ({
+  when: [present('term'), oneOf('waiter', [undefined, seen]), ...WELL_FORMED],
+  set: { waiter },
+  remove: ['transition', ...(waiter === undefined ? ['waiter'] : [])],
 });
 
 export const raise = ({ term, attempt, mark }: RaiseWrite): Update => ({

@@ -11,7 +11,7 @@ import { keyOf } from '../dynamo/item.js';
 import { DynamoLeaseStore } from '../lease/dynamodb.js';
 import type { LeaseKeys } from '../lease/key.js';
 import type { LeaseRecord } from '../lease/record.js';
-import type { ExpireWrite, Reply, ResignWrite, RevokeWrite } from '../lease/store.js';
+import type { AcquireWrite, ExpireWrite, Reply, ResignWrite, RevokeWrite, WaiterWrite } from '../lease/store.js';
 import * as writes from '../lease/writes.js';
 import type { LockTable, RecipeContext } from './context.js';
 import { leasesAt } from './dynamodb.js';
@@ -41,7 +41,10 @@ export const lockTableOf = (context: RecipeContext): LockTable =>
     leasesAt: (place) => leasesAt(context.client, context.tableName, place),
   };
 
-/** Sets the TTL when a lease ends. Acquiring the lease and raising the fence remove it, so a held lock has none. */
+/**
+ * The store of a lock. It sets the TTL when a lease ends. Acquiring the lease and raising the fence remove it, so a held
+ * lock has none.
+ */
 export class ExpiringLeaseStore extends DynamoLeaseStore {
   /** @param isForOthers whether releases come from other programs, which may name a term that they never held */
   constructor(
@@ -50,6 +53,15 @@ export class ExpiringLeaseStore extends DynamoLeaseStore {
     private readonly isForOthers = false,
   ) {
     super(context.client, context.tableName, place);
+  }
+
+  override acquire(write: AcquireWrite, options?: CallOptions): Promise<Reply> {
+    const update = writes.acquire(write);
+    return this.update({ ...update, remove: [...update.remove, 'waiter'] }, options);
+  }
+
+  nameWaiter(write: WaiterWrite, options?: CallOptions): Promise<Reply> {
+    return this.update(writes.nameWaiter(write), options);
   }
 
   override async resign(write: ResignWrite, options?: CallOptions): Promise<Reply> {

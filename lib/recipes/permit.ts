@@ -13,9 +13,10 @@ import { type LeaseRecord, versionKey } from '../lease/record.js';
 import type { RecipeContext } from './context.js';
 import { canExpire, lockTableOf, mayHaveExpired } from './expiry.js';
 import { HeldPermit } from './grant.js';
+import type { Line } from './line.js';
 import type { PermitKeys } from './lock-keys.js';
 import { type Sighting, sightingsOf } from './sightings.js';
-import { noteHolders, pollUntil, type Waiter } from './waiting.js';
+import { lineOf, noteHolders, pollUntil, type Waiter } from './waiting.js';
 
 /** Failed acquisitions are retried for at least this long, and at most this long beyond a caller's deadline. */
 const RETRY_MS = 3_000;
@@ -41,6 +42,10 @@ export class Permit {
     const onUnreleased: Context['onUnreleased'] = (attempt, isMine) =>
       sightingsOf(clock).abandon(place, attempt, isMine);
     this.#context = { ...base, place, limiter, termFloor: tableTime, onUnreleased, outageSubject };
+  }
+
+  get store(): Context['store'] {
+    return this.#context.store;
   }
 
   /** Reads its lease with strong consistency. There is no record if it was never taken. */
@@ -78,7 +83,8 @@ export class Permit {
     const read = { ...sighting, isContended };
     const found = read.record;
     if (found?.holder !== undefined) return undefined;
-    const since = { key: versionKey(found), reservedMs: undefined };
+    // A slow caller that keeps finding the lock free again must return, so that it can name itself.
+    const since = { key: versionKey(found), reservedMs: undefined, evenIfReleased: true };
     const giveUp = new Latch();
     const candidate = new Candidate(this.#context, undefined);
     const cancel = every(this.#context.clock, RETRY_MS, () => {
@@ -122,7 +128,9 @@ export async function takeAny(
 ): Promise<HeldPermit | undefined> {
   const { clock, chance } = context;
   if (waiting.staggers) await sleep(clock, chance.unit() * JITTER_MS, waiting.stop);
+  const line = lineOf(context, waiting);
   let polls = 0;
+  let taken: Permit | undefined;
   return pollUntil(context, waiting, async () => {
     waiting.polledAt = clock.now().mono;
     const seen = await poll();
@@ -130,11 +138,27 @@ export async function takeAny(
     const free = seen.filter(({ record, hasExpired }) => !isHeld(record) || hasExpired);
     waiting.foundSpare = free.length > 1;
     noteHolders(waiting, free.length > 0 ? [] : seen.map(({ record }) => record!));
-    // An operator revoked these. A candidate for one first waits for its lease to run out.
-    const revoked = seen.filter(({ record }) => record !== undefined && record.holder === undefined);
-    const open = free.length > 0 ? free : revoked;
+    const open = openPermits(seen, free, line);
     const choice = open[Math.floor(chance.unit() * open.length)];
-    if (choice !== undefined) return (await choice.permit.take(choice, waiting, polls > 1)) ?? 'again';
+    const held = await choice?.permit.take(choice, waiting, polls > 1 && !line.isNext(choice));
+    if (held !== undefined) {
+      taken = choice!.permit;
+      return held;
+    }
+    waiting.nextPollMs = await line.ask(seen);
+    if (choice !== undefined) return 'again';
+    if (free.length > 0) {
+      waiting.nextPollMs ??= Math.min(...free.map((one) => line.graceMs(one)));
+      return 'wait';
+    }
     return waiting.isOver(seen.map(({ permit, record }) => [permit, record!])) ? undefined : 'wait';
-  });
+  }).finally(() => void line.leave(taken));
+}
+
+/** The permits that a caller may try to take now. */
+function openPermits(seen: readonly SeenPermit[], free: readonly SeenPermit[], line: Line): SeenPermit[] {
+  // An operator revoked these. A candidate for one first waits for its lease to run out.
+  if (free.length === 0) return seen.filter(({ record }) => record !== undefined && record.holder === undefined);
+  const own = free.filter((one) => line.isNext(one));
+  return own.length > 0 ? own : free.filter((one) => line.graceMs(one) === 0);
 }

@@ -8,6 +8,7 @@ import { OutageWarning } from '../election/outage-warning.js';
 import { type LeaseRecord, versionKey } from '../lease/record.js';
 import type { LockContext, RecipeContext } from './context.js';
 import { type Holder, holderOf } from './holders.js';
+import { Line } from './line.js';
 import type { LocalSemaphore } from './local-semaphore.js';
 
 /** After how many consecutive failures a call past its deadline rejects. */
@@ -51,6 +52,8 @@ export class Waiter {
   polledAt?: number | undefined;
   /** Whether that read found a permit for a rival too. */
   foundSpare?: boolean | undefined;
+  /** Set by a poll to limit the pause after it. */
+  nextPollMs?: number | undefined;
   readonly #until: number;
   /** The first version of each lease observed after the deadline. */
   readonly #seen = new Map<unknown, string>();
@@ -105,6 +108,16 @@ export class Waiter {
   }
 }
 
+/** The place of a call among the waiters of other processes. */
+export function lineOf({ clock, chance }: RecipeContext, waiting: Waiter): Line {
+  let drawn: string | undefined;
+  const id = (): string => {
+    drawn ??= chance.id();
+    return drawn;
+  };
+  return new Line(clock, { id, keepsWaiting: () => waiting.leftMs() > 0 && !waiting.stop.isSet });
+}
+
 /** Notes the leases that a poll found in the way. */
 export function noteHolders({ shared }: Waiter, leases: readonly LeaseRecord[]): void {
   if (shared !== undefined) shared.holders = leases.map(holderOf);
@@ -123,6 +136,7 @@ export async function pollUntil<T>(
   const outage = new OutageWarning({ clock, outageSubject });
   for (let failures = 0; !waiting.stop.isSet; ) {
     let pauseMs = 0;
+    waiting.nextPollMs = undefined;
     try {
       const found = await poll();
       failures = 0;
@@ -130,7 +144,9 @@ export async function pollUntil<T>(
       if (found !== 'again') waiting.failure = undefined;
       if (found !== 'wait' && found !== 'again') return found;
       // Jitter keeps waiters out of step with each other and with the holder.
-      if (found === 'wait' && !(await waiting.turn?.take())) pauseMs = pollMs * (0.5 + chance.unit() / 2);
+      if (found === 'wait' && !(await waiting.turn?.take())) {
+        pauseMs = Math.min(pollMs * (0.5 + chance.unit() / 2), waiting.nextPollMs ?? pollMs);
+      }
     } catch (error) {
       if (!isTenureError(error) || (!isTransient(error) && !waiting.keepsTrying)) throw error;
       failures += 1;

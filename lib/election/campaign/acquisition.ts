@@ -31,8 +31,12 @@ export interface CampaignConditions {
   readonly stop: ReadonlyLatch;
   /** Retry permanent failures too, because an operator may fix them. */
   readonly keepTrying: boolean;
-  /** For `tryRun`: give up if another candidate has taken the lease since this version. */
-  readonly since?: { readonly key: string } & Pick<TryHints, 'reservedMs' | 'scheduled'>;
+  /** For `tryRun` and locks: give up if another candidate has taken the lease since this version. */
+  readonly since?: {
+    readonly key: string;
+    /** Also give up if that candidate has released it again. */
+    readonly evenIfReleased?: boolean;
+  } & Pick<TryHints, 'reservedMs' | 'scheduled'>;
   /** The result of the caller's own read. A free lease is then acquired at once, unless others may be waiting for it too. */
   readonly read?: (Pick<Observation, 'record' | 'since'> & { readonly isContended: boolean }) | undefined;
   /** The suffix of the owner token. Default: the option `build`. */
@@ -317,6 +321,7 @@ export class Acquisition {
   #isTaken({ key, record }: Observation, since: NonNullable<CampaignConditions['since']>): boolean {
     if (record === undefined || key === since.key) return false;
     const { id, clock } = this.context;
+    if (since.evenIfReleased && record.holder === undefined && record.previous !== id) return true;
     return isTaken(record, clock.now().wall, { id, reservedMs: since.reservedMs }, this.#claims.isPending);
   }
 

@@ -22,6 +22,7 @@ import { sightingsOf } from '../../recipes/sightings.js';
 import { fenceBody } from './fence-response.js';
 import { lost, writeAsHolder } from './holder-requests.js';
 import { versionOf } from './leader-response.js';
+import { asksAgain, lineOfRequest, type WaitHeaders } from './lock-line.js';
 import { Problem } from './problem.js';
 import type { RequestOf, ResponseOf } from './routes.js';
 import type { ApiTable, ServedLease } from './table.js';
@@ -48,8 +49,9 @@ export async function acquire(
   lease: ServedLease,
   request: RequestOf<'Acquire'>,
   gone: ReadonlyLatch,
+  headers: WaitHeaders,
 ): Promise<ResponseOf<'Acquired'> | undefined> {
-  return new HttpAcquisition(table, lease, request).win(gone);
+  return new HttpAcquisition(table, lease, request, headers).win(gone);
 }
 
 class HttpAcquisition {
@@ -60,6 +62,7 @@ class HttpAcquisition {
     private readonly table: ApiTable,
     private readonly lease: ServedLease,
     private readonly request: RequestOf<'Acquire'>,
+    private readonly headers: WaitHeaders,
   ) {
     const { route, election, store, termFloor } = lease;
     this.#store = store;
@@ -102,24 +105,41 @@ class HttpAcquisition {
    * the process remembers what it has seen, so that short waits add up to the lease of a crashed holder.
    */
   async #takeLock(gone: ReadonlyLatch): Promise<LeaseRecord | undefined> {
-    const { clock, drift } = this.table;
+    const { table, lease: permit, request, headers } = this;
+    const { clock } = table;
     const startedAt = clock.now();
+    const leftMs = (): number => (request.waitMs ?? 0) - this.#since(startedAt);
+    const line = lineOfRequest(table, request.attempt, headers, leftMs);
     let [record, fenceTerm] = await Promise.all([this.#read(), this.#fenceTerm()]);
     while (!this.#isWon(record)) {
-      if (gone.isSet) return undefined;
-      const { since } = sightingsOf(clock).see(this.lease.place, record, drift);
-      const now = clock.now();
-      const plan = this.#plan(record, this.#seenSince(startedAt), now, now.mono - since.mono);
-      const result =
-        plan.do === 'wait' ? { record, retryAfterMs: plan.until - now.mono } : await this.#write(record, fenceTerm);
+      if (gone.isSet) {
+        await line.leave();
+        return undefined;
+      }
+      const isLastTry = leftMs() <= 0;
+      const dueMs = Math.max(this.#untilAvailableMs(record, startedAt), line.graceMs({ permit, record }));
+      const result = dueMs > 0 ? { record, retryAfterMs: dueMs } : await this.#write(record, fenceTerm);
       if ('taken' in result) return result.taken;
-      const leftMs = (this.request.waitMs ?? 0) - this.#since(startedAt);
-      if (leftMs <= 0) throw this.#held(result);
+      const nextPollMs = await line.ask([{ permit, record: result.record }]);
+      const retryAfterMs = Math.min(result.retryAfterMs, nextPollMs ?? Number.POSITIVE_INFINITY);
+      if (isLastTry) {
+        if (!asksAgain(headers)) await line.leave(); // before the response, after which Lambda freezes the process
+        throw this.#held({ ...result, retryAfterMs });
+      }
       const pollMs = LOCK_POLL_MS * (0.5 + this.#context.chance.unit() / 2);
-      await sleep(clock, Math.min(pollMs, leftMs, result.retryAfterMs), gone);
+      await sleep(clock, Math.min(pollMs, leftMs(), retryAfterMs), gone);
       record = await this.#read();
     }
     return record;
+  }
+
+  /** Zero if the lock is free or has expired. */
+  #untilAvailableMs(record: LeaseRecord | undefined, startedAt: Instant): number {
+    const { clock, drift } = this.table;
+    const { since } = sightingsOf(clock).see(this.lease.place, record, drift);
+    const now = clock.now();
+    const plan = this.#plan(record, this.#seenSince(startedAt), now, now.mono - since.mono);
+    return plan.do === 'wait' ? plan.until - now.mono : 0;
   }
 
   /**

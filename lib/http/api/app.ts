@@ -15,7 +15,7 @@ import { fenceCheck, heartbeat, proclaim, resign } from './holder-requests.js';
 import { Observers } from './observers.js';
 import { documentOf } from './openapi.js';
 import { asProblem, invalid, Problem, problemResponse } from './problem.js';
-import { bodyOf, queryOf, validate } from './request-parsing.js';
+import { bodyOf, headersOf, queryOf, validate } from './request-parsing.js';
 import { type RequestOf, type ResponseOf, ROUTES, type Route, type RouteName } from './routes.js';
 import { electionName, lockName, NAMED } from './schemas.js';
 import { ApiTable, type LeaseApiOptions, type ServedLease } from './table.js';
@@ -165,9 +165,10 @@ function stateless(table: ApiTable, observers: Observers, closing: ReadonlyLatch
     };
   }
   const acquireUnlessGone: Action<RequestOf<'Acquire'>> = async (_, lease, request, c) => {
+    const headers = lease.route === 'lock' ? headersOf(c, ROUTES.lockAcquire.headers) : {};
     const gone = firstOf(c.req.raw.signal, closing);
     try {
-      const acquired = await acquire(table, lease, request, gone);
+      const acquired = await acquire(table, lease, request, gone, headers);
       if (acquired === undefined) throw closingProblem();
       return acquired;
     } finally {

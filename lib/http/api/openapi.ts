@@ -4,7 +4,7 @@ import type { Route } from './routes.js';
 import { electionName } from './schemas.js';
 
 /** The API version. The major number changes only with a breaking change. */
-const API_VERSION = '1.1.0';
+const API_VERSION = '1.2.0';
 
 type Json = Record<string, unknown>;
 
@@ -55,7 +55,11 @@ export function documentOf({ routes: all, named, agent }: DocumentParts): Json {
 }
 
 function operation(operationId: string, route: Route, agent: boolean): Json {
-  const parameters = [...pathParameters(route), ...queryParameters(route)];
+  const parameters = [
+    ...pathParameters(route),
+    ...parametersIn('query', route.query),
+    ...parametersIn('header', route.headers),
+  ];
   return {
     operationId,
     summary: route.summary,
@@ -99,10 +103,10 @@ function pathParameters({ path, inPath = { name: electionName } }: Route): Json[
   return names.map((name) => ({ name, in: 'path', required: true, schema: plain(inPath[name]!) }));
 }
 
-function queryParameters({ query }: Route): Json[] {
-  return Object.entries(query?.shape ?? {}).map(([name, schema]) => ({
+function parametersIn(place: 'query' | 'header', fields: z.ZodObject | undefined): Json[] {
+  return Object.entries(fields?.shape ?? {}).map(([name, schema]) => ({
     name,
-    in: 'query',
+    in: place,
     required: !(schema as z.ZodType).safeParse(undefined).success,
     schema: plain(schema as z.ZodType),
   }));

@@ -36,6 +36,12 @@ export function queryOf<S extends z.ZodObject>(c: Context, schema: S): z.output<
   return validate(schema, Object.fromEntries(given.map(([name, [value]]) => [name, value])), 'The query');
 }
 
+/** Parses the headers that the schema names. */
+export function headersOf<S extends z.ZodObject>(c: Context, schema: S): z.output<S> {
+  const given = Object.keys(schema.shape).map((name) => [name, c.req.header(name)]);
+  return validate(schema, Object.fromEntries(given), 'The headers');
+}
+
 /** Validates a value against a schema. */
 export function validate<S extends z.ZodType>(schema: S, value: unknown, what: string): z.output<S> {
   const parsed = schema.safeParse(value);

@@ -13,6 +13,7 @@ export interface Route {
   readonly summary: string;
   readonly description?: string;
   readonly query?: z.ZodObject;
+  readonly headers?: z.ZodObject;
   readonly body?: z.ZodObject;
   readonly answer: z.ZodType | 'document';
   /** Only the agent serves it. */
@@ -123,6 +124,7 @@ export const ROUTES = {
     description:
       'As for an election: 200 grants **no lease yet**, so send a heartbeat immediately. `term` needs a 64-bit ' +
       'integer, and `election` is `mutex.{name}` for every key.',
+    headers: schemas.LockWaitHeaders,
     body: schemas.LockAcquire,
     answer: schemas.Acquired,
     begins: true,

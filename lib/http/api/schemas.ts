@@ -20,7 +20,7 @@ export const ms = (min: number, max: number = MAX_LEASE_MS) => {
 };
 export const matching = (pattern: RegExp, error: string) => z.string({ error }).regex(pattern, { error });
 
-/** Parses a numeric query parameter. */
+/** Parses a numeric query parameter or header. */
 export const inQuery = <S extends z.ZodType>(schema: S) =>
   z.preprocess((value) => (typeof value === 'string' && /^\d{1,15}$/.test(value) ? Number(value) : value), schema);
 
@@ -90,6 +90,14 @@ const key = z
   .optional()
   .describe(`What to lock, such as an order's id: ${keyText}. Default: the name's lock without a key`);
 export const LockAcquire = Acquire.extend({ key });
+export const LockWaitHeaders = z.object({
+  'Tenure-Waited-Ms': inQuery(whole(0))
+    .optional()
+    .describe('How long the caller has waited so far. It keeps its turn after `Held`, so omit this on the last try'),
+  'Tenure-First-Term': inQuery(whole(0))
+    .optional()
+    .describe('`office.term` in the first `Held` of this wait. The caller with the lowest goes first'),
+});
 export const LockHeartbeat = Heartbeat.extend({ key });
 export const LockResign = Resign.extend({ key });
 

@@ -17,6 +17,7 @@ import type {
   ResignWrite,
   RevokeWrite,
   TermOwnership,
+  WaiterWrite,
   WithdrawWrite,
 } from '../../lease/store.js';
 import type { SimulatedHost } from '../kernel/machine.js';
@@ -28,7 +29,7 @@ import {
   SimulatedConnection,
 } from '../kernel/network.js';
 import type { SuccessionChecker } from './succession-checker.js';
-import type { Table } from './table.js';
+import { nameWaiter, type Table } from './table.js';
 
 /** Hooks through which the checkers see a candidate's requests. */
 export interface RequestHooks {
@@ -107,6 +108,10 @@ export class SimulatedStore implements LeaseStore {
 
   withdraw(write: WithdrawWrite, options?: CallOptions): Promise<Reply> {
     return this.#write('other', options, () => this.#table.withdraw(write));
+  }
+
+  nameWaiter(write: WaiterWrite, options?: CallOptions): Promise<Reply> {
+    return this.#write('other', options, () => nameWaiter(this.#table, write));
   }
 
   readFence(options?: CallOptions): Promise<FenceRecord | undefined> {

@@ -19,6 +19,7 @@ import type {
   ResignWrite,
   RevokeWrite,
   TermOwnership,
+  WaiterWrite,
   WithdrawWrite,
   WriteNonces,
 } from '../../lease/store.js';
@@ -114,7 +115,7 @@ export class Table {
     const { seen, ended, hasSecret, office, mark = office.attempt, declare, at } = write;
     return this.update((r) => {
       if (r === undefined || !(isAsSeen(r, write) || isGivenUp(r, write))) return undefined;
-      const { challenger, successor, dead, value, ...kept } = r;
+      const { challenger, successor, dead, value, waiter, ...kept } = r;
       const begun = { ...office, mark, beat: 0, ...declare, acquiredAt: at, renewedAt: at };
       const next = { ...kept, ...begun, transition: 'elected', ...(hasSecret && { vacatedAt: undefined }) };
       if (ended !== undefined) return { ...next, reason: ended.reason, previous: seen.previous };
@@ -215,6 +216,10 @@ export class Table {
   }
 }
 
+/** It is no method, because the type of a {@link Table} is part of the released declaration of `TestCandidate`. */
+export const nameWaiter = (table: Table, { waiter, seen }: WaiterWrite): Reply =>
+  table.update((r) => (r && (r.waiter ?? seen) === seen ? { ...r, waiter, transition: undefined } : undefined));
+
 /** Gives every record the same hidden class, because the checker reads it after every event. */
 const withFixedShape = (record: LeaseRecord): Required<LeaseRecord> => ({
   term: record.term,
@@ -235,6 +240,7 @@ const withFixedShape = (record: LeaseRecord): Required<LeaseRecord> => ({
   successor: record.successor!,
   challenger: record.challenger!,
   transition: record.transition!,
+  waiter: record.waiter,
 });
 
 const ofTerm = (record: LeaseRecord | undefined, { term, attempt, holder }: TermOwnership): record is LeaseRecord =>

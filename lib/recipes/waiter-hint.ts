@@ -1,0 +1,34 @@
+/**
+ * The attribute `waiter` of a lock's record, which names the caller whose turn is next. It is only a hint: it is no part
+ * of the version or of another write's condition, and one that cannot be parsed is ignored.
+ */
+import type { LeaseRecord } from '../lease/record.js';
+
+/** For how long a free lease is left to the named waiter. */
+export const GRACE_MS = 1_000;
+
+export interface WaiterHint {
+  /** The term that the waiter first saw. The lowest goes first, so no clock decides the order. */
+  readonly rank: number;
+  /** The term that it last saw. */
+  readonly term: number;
+  /** When it named itself, on its wall clock. */
+  readonly at: number;
+  readonly id: string;
+}
+
+export const formatHint = ({ rank, term, at, id }: WaiterHint): string => `${rank} ${term} ${Math.round(at)} ${id}`;
+
+export const hintTextOf = (record: LeaseRecord | undefined): string | undefined =>
+  typeof record?.waiter === 'string' ? record.waiter : undefined;
+
+/**
+ * An acquisition removes the hint, except in releases before 0.9. So that a dead waiter cannot keep its turn beside
+ * those, a hint counts only for its own term, and for one that may have begun while it was in flight.
+ */
+export function hintOf(record: LeaseRecord | undefined): WaiterHint | undefined {
+  const [, rank, term, at, id] = /^(\d+) (\d+) (\d+) (\S+)/.exec(hintTextOf(record) ?? '') ?? [];
+  if (record === undefined || id === undefined) return undefined;
+  const hint = { rank: Number(rank), term: Number(term), at: Number(at), id };
+  return hint.term === record.term || Math.abs(record.acquiredAt - hint.at) <= GRACE_MS ? hint : undefined;
+}
