@@ -66,6 +66,26 @@ test.for([undefined, '../a?b#c Zoë'])('HTTP and the library share the key %s', 
   expect((await holder.send('heartbeat')).body.code).toBe('LeadershipLost');
 });
 
+test('a caller keeps its turn between requests, and gives it up with its last try', async ({ scene, host }) => {
+  const body = { key: 'k', id: 'go', attempt: randomUUID() };
+  const ask = (headers = {}) => host.ask('POST', `/locks/${scene.name}/acquire`, body, headers);
+  const hint = async () => (await itemsOf(scene, 'k'))[0]!.waiter?.S;
+  const lease = await mutex(scene, 'k').acquire();
+  await ask({ 'tenure-waited-ms': '0' });
+  expect(await hint()).toBeUndefined();
+  const waited = { 'tenure-waited-ms': '2000', 'tenure-first-term': `${lease.token}` };
+  expect((await ask(waited)).body.retryAfterMs).toBeLessThanOrEqual(500);
+  expect(await hint()).toMatch(`${lease.token} `);
+  expect(await hint()).not.toContain(body.attempt);
+  expect((await ask()).body.code).toBe('Held');
+  expect(await hint()).toBeUndefined();
+  await ask(waited);
+  await lease.release();
+  expect((await ask(waited)).status).toBe(200);
+  expect(await hint()).toBeUndefined();
+  expect((await ask({ 'tenure-waited-ms': '2s' })).body.detail).toMatch(/Tenure-Waited-Ms.*whole number.*2s/);
+});
+
 test('short waits add up to the lease of a silent holder, but not of one that renews', async ({ scene, host }) => {
   const holder = new Holder(host, scene, 'k');
   const rival = (waitMs: number) => new Holder(host, scene, 'k').acquire({ waitMs });

@@ -138,4 +138,25 @@ export const RECIPE_MUTANTS: readonly Mutant[] = [
     patches: [at('lib/recipes/multi-mutex.ts')('.sort();', ';')],
     by: { scenario: 'transfers that lock several keys under random faults' },
   },
+  {
+    number: 1761,
+    name: "a waiter's hint keeps the record's transition",
+    breaks: 'invoked the publisher',
+    patches: [at('lib/lease/writes.ts')("['transition', ...(waiter ===", '[...(waiter ===')],
+    by: { scenario: 'turns under random faults' },
+  },
+  {
+    number: 1762,
+    name: "a waiter's hint changes the version",
+    breaks: 'changed the lease',
+    patches: [at('lib/lease/writes.ts')('set: { waiter },', 'set: { waiter, beat: INCREMENT },')],
+    by: { scenario: 'turns under random faults' },
+  },
+  {
+    number: 1763,
+    name: 'a waiter that gives up leaves its hint',
+    breaks: 'withdraws one hint',
+    patches: [permit('void line.leave(taken)', 'taken')],
+    by: { scenario: 'waiters that come and go fail no write of the holder, and leave no hint' },
+  },
 ];

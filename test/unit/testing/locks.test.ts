@@ -192,3 +192,19 @@ test('a crashed holder of several keys costs about one lease in all', async () =
   ada.kill();
   expect((await world.settle(waiting, 15_000)).fences.size).toBe(3);
 });
+
+test.for([
+  ['alive', ['ben', 'cy']],
+  ['killed', ['cy']],
+])('a caller that has waited 2 s and is %s: the lock goes to %j', async ([fate, expected]) => {
+  const { world, ada, ben, cy } = scene();
+  const order = [];
+  const use = (one) => one.mutex(ORDER).run(() => order.push(one.id));
+  const lease = await world.settle(ada.mutex(ORDER).acquire());
+  void use(ben);
+  await world.settle(ada.wait(5_000));
+  if (fate === 'killed') ben.kill();
+  void lease.release().then(() => use(cy));
+  await world.settle(ada.wait(1_300));
+  expect(order).toEqual(expected);
+});

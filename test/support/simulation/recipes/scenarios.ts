@@ -10,6 +10,7 @@ import { LEASE_MS } from '../tasks/cluster/table.js';
 import { KEYED_SCENARIOS } from './keyed-scenarios.js';
 import { onSeeds, underFaults } from './random-runs.js';
 import { OPTIONS, type Process, RecipeSimulation } from './simulation.js';
+import { TURN_SCENARIOS, waitUnseen } from './turn-scenarios.js';
 
 /** Repeatedly acquires a lock and holds it for a while, counting the acquisitions. */
 async function acquireRepeatedly(sim: RecipeSimulation, process: Process, lock: () => Lock<Lease>): Promise<void> {
@@ -141,7 +142,8 @@ const SCENARIOS = [
   }),
 
   scenario('a process that keeps reacquiring a mutex does not starve others', async () => {
-    const { world: sim, a, ofA, ofB } = twoMutexes();
+    const { world: sim, a, b, ofA, ofB } = twoMutexes();
+    waitUnseen(b);
     void (async () => {
       for (;;) await sim.hold(a, await ofA.acquire(), 1_000);
     })();
@@ -152,7 +154,8 @@ const SCENARIOS = [
   }),
 
   scenario('a queue of callers in one process does not starve others', async () => {
-    const { world: sim, a, ofB } = twoMutexes();
+    const { world: sim, a, b, ofB } = twoMutexes();
+    waitUnseen(b);
     for (let n = 0; n < 200; n += 1) void new Mutex(OPTIONS, a.effects).run(() => sleep(a.machine.clock, 500));
     await sim.pass(5_000);
     const beganAt = sim.world.now;
@@ -236,4 +239,5 @@ const SCENARIOS = [
 export const RECIPE_SCENARIOS: Readonly<Record<string, Scenario>> = Object.fromEntries([
   ...SCENARIOS,
   ...KEYED_SCENARIOS,
+  ...TURN_SCENARIOS,
 ]);
