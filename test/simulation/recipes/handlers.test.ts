@@ -55,16 +55,18 @@ test("a read lock inside that of another key waits for its own key's writer", as
   expect(await read('a').run(() => read('b').tryAcquire())).toBeUndefined();
 });
 
-test('a free mutex takes one read and two writes, and a held one no write', async ({ scene }) => {
+test("a free mutex takes one read and two writes, and a held one only the waiter's hint", async ({ scene }) => {
   for (const id of ['the first holder', 'the next']) {
     const { options, count } = await processIn(scene, id);
     expect(await new Mutex({ ...options, key: 'a' }).run(count)).toEqual({ reads: 1, writes: 2 });
   }
   const [ada, ben] = [await processIn(scene, 'ada'), await processIn(scene, 'ben')];
   const held = await new Mutex({ ...ada.options, key: 'a' }).acquire();
-  await new Mutex({ ...ben.options, key: 'a' }).tryAcquire({ waitMs: 2 * LEASE_MS });
+  await new Mutex({ ...ben.options, key: 'a' }).tryAcquire({ waitMs: 1_900 });
   expect(ben.count().writes).toBe(0);
+  await new Mutex({ ...ben.options, key: 'a' }).tryAcquire({ waitMs: 2 * LEASE_MS });
   await held.release();
+  expect(ben.count().writes).toBe(2); // the hint and its withdrawal
 });
 
 test('processes that want a lock without a key at the same moment do not all write', async () => {
