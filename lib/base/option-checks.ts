@@ -29,7 +29,14 @@ export function warnOfUnknownKeys(
 
 function unknownKeys(what: string, given: unknown, known: readonly string[]): string[] {
   if (typeof given !== 'object' || given === null) throw badOption(`The options of ${what}`, 'an object', given);
+  if (given instanceof AbortSignal) warnOfBareSignal(what, known);
   return Object.keys(given).filter((key) => !known.includes(key));
+}
+
+/** A signal has no keys of its own, so it passes for empty options. Releases have accepted it, so no call rejects it. */
+function warnOfBareSignal(what: string, known: readonly string[]): void {
+  const advice = known.includes('signal') ? 'Pass it in braces: `{ signal }`.' : `It accepts: ${known.join(', ')}.`;
+  warnOnce(`${what} was given an AbortSignal in place of its options, and ignores it. ${advice}`, 'NoEffect');
 }
 
 const unknownMessage = (what: string, unknown: readonly string[], known: readonly string[]): string =>
