@@ -1,5 +1,6 @@
 /** Paginated reads. */
 import { QueryCommand } from '@aws-sdk/client-dynamodb';
+import type { CallOptions } from '../base/call-options.js';
 import { type Item, toItem } from './item.js';
 import { type Sender, sendCommand } from './send.js';
 
@@ -23,6 +24,7 @@ export async function itemsWithPrefix(
   client: Sender,
   tableName: string,
   { pk, prefix }: { readonly pk: string; readonly prefix?: string },
+  options?: CallOptions,
 ): Promise<Item[]> {
   const query = {
     TableName: tableName,
@@ -33,7 +35,7 @@ export async function itemsWithPrefix(
   };
   const items: Item[] = [];
   for await (const page of pages((from) =>
-    sendCommand(client, new QueryCommand({ ...query, ExclusiveStartKey: from })),
+    sendCommand(client, new QueryCommand({ ...query, ExclusiveStartKey: from }), options),
   )) {
     items.push(...(page.Items ?? []));
   }

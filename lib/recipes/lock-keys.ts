@@ -22,6 +22,9 @@ export interface PermitKeys {
 /** The maximum number of permits of a semaphore. */
 export const MAX_PERMITS = 100;
 
+/** The start of the sort keys of a keyed semaphore's permits. */
+export const PERMIT_PREFIX = 'permit#';
+
 /** DynamoDB stores UTF-8, in which all unpaired surrogates would become the same character. */
 const UNPAIRED_SURROGATE = /\p{Surrogate}/u;
 
@@ -42,7 +45,7 @@ export const lockTitle = (kind: string, { name, key }: LockId): string =>
 export const mutexKeys = (lock: LockId): PermitKeys => fencedKeys(lock, `mutex.${lock.name}`, 'mutex', 'mutex');
 
 export const permitKeys = (lock: LockId, number: number): PermitKeys =>
-  fencedKeys(lock, `semaphore.${lock.name}.${number}`, `permit#${number}`, `permit ${number} of semaphore`);
+  fencedKeys(lock, `semaphore.${lock.name}.${number}`, `${PERMIT_PREFIX}${number}`, `permit ${number} of semaphore`);
 
 export const writerKeys = (lock: LockId): PermitKeys =>
   fencedKeys(lock, `lock.${lock.name}`, 'writer', 'read-write lock');

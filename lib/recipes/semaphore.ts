@@ -1,12 +1,12 @@
 /** A semaphore, implemented as a fixed set of permits. */
 
-import { isTenureError } from '../base/errors.js';
 import { checkInteger } from '../base/option-checks.js';
-import { LOCK_OPTIONS, type LockOptions, type RecipeContext, type RecipeEffects, recipeContext } from './context.js';
+import { LOCK_OPTIONS, type LockOptions, type RecipeEffects, recipeContext } from './context.js';
 import { FencedLease } from './lease.js';
 import { Lock } from './lock.js';
-import { lockTitle, MAX_PERMITS, permitKeys } from './lock-keys.js';
-import { Permit, type SeenPermit, takeAny } from './permit.js';
+import { lockTitle, MAX_PERMITS } from './lock-keys.js';
+import { Permit, takeAny } from './permit.js';
+import { readPermits } from './permit-reads.js';
 import { permitParts } from './status.js';
 
 /** Options of a {@link Semaphore}. */
@@ -37,21 +37,12 @@ export class Semaphore extends Lock {
   constructor(options: SemaphoreOptions, effects?: RecipeEffects) {
     const context = recipeContext('A Semaphore', options, [...LOCK_OPTIONS, 'permits'], effects);
     const count = checkInteger('permits', options.permits, 1, MAX_PERMITS);
-    const permits = Array.from({ length: count }, (_, n) => new Permit(context, permitKeys(context, n)));
-    const poll = () => readAll(context, permits);
+    const parts = permitParts(context, count);
+    const permits = parts.map((part) => ({ permit: new Permit(context, part), place: part.place }));
+    const poll = () => readPermits(context, permits);
     super(context, lockTitle('semaphore', context), (waiting) => takeAny(context, waiting, poll), FencedLease, {
       permits: count,
-      parts: () => permitParts(context, count),
+      parts: () => parts,
     });
   }
-}
-
-/** Skips unreadable permits, so that they do not block the others. */
-async function readAll({ onError }: RecipeContext, permits: readonly Permit[]): Promise<SeenPermit[]> {
-  const answers = await Promise.allSettled(permits.map((permit) => permit.read()));
-  const seen = answers.flatMap((answer) => (answer.status === 'fulfilled' ? [answer.value] : []));
-  const failures = answers.flatMap((answer) => (answer.status === 'rejected' ? [answer.reason] : []));
-  if (seen.length === 0) throw failures[0];
-  for (const failure of failures) if (isTenureError(failure)) onError(failure);
-  return seen;
 }

@@ -49,8 +49,12 @@ type Table = Pick<LockContext, 'client' | 'tableName' | 'lockTable'>;
 
 export const mutexParts = (lock: LockId): LockPart[] => [{ part: 'mutex', ...mutexKeys(lock) }];
 
+export const permitPart = (lock: LockId, n: number): LockPart => ({ part: `permit-${n}`, ...permitKeys(lock, n) });
+
+export const readerPart = (lock: LockId, n: number): LockPart => ({ part: `reader-${n}`, ...readerKeys(lock, n) });
+
 export const permitParts = (lock: LockId, length: number): LockPart[] =>
-  Array.from({ length }, (_, n) => ({ part: `permit-${n}`, ...permitKeys(lock, n) }));
+  Array.from({ length }, (_, n) => permitPart(lock, n));
 
 /** The readers are found beside the writer. */
 export const writerParts = (lock: LockId): LockPart[] => [{ part: 'writer', ...writerKeys(lock) }];
@@ -105,6 +109,10 @@ async function readPartition(table: Table, lock: LockId, parts: readonly LockPar
     () => `The request to table ${show(table.tableName)} for the lock ${show(lock.name)}`,
     () => itemsOf(table, parts),
   );
+  return toPartition(items);
+}
+
+export function toPartition(items: readonly Item[]): Partition {
   return new Map(items.map((item) => [item.sk?.S ?? '', (place) => parseRecord(place, item)]));
 }
 
@@ -119,5 +127,5 @@ async function itemsOf({ client, tableName }: Table, parts: readonly LockPart[])
 
 function readersIn(partition: Partition, lock: LockId): LockPart[] {
   const numbers = [...partition.keys()].flatMap((sk) => /^reader#(\d+)$/.exec(sk)?.[1] ?? []).map(Number);
-  return numbers.sort((a, b) => a - b).map((n) => ({ part: `reader-${n}`, ...readerKeys(lock, n) }));
+  return numbers.sort((a, b) => a - b).map((n) => readerPart(lock, n));
 }

@@ -21,11 +21,11 @@ test('a mutex excludes only callers with the same name and key in the same world
   expect(await second.world.settle(second.ada.mutex(ORDER).tryAcquire())).toBeDefined();
 });
 
-test('a semaphore admits as many holders as it has permits', async () => {
+test.each([2, 12])('a semaphore admits as many holders as it has permits: %i', async (permits) => {
   const { world, ada, ben, cy } = scene();
-  const take = (one: TestCandidate) => world.settle(one.semaphore({ ...ORDER, permits: 2 }).tryAcquire());
+  const take = (one: TestCandidate) => world.settle(one.semaphore({ ...ORDER, permits }).tryAcquire());
   const first = await take(ada);
-  expect(await take(ben)).toBeDefined();
+  for (let taken = 1; taken < permits; taken++) expect(await take(ben)).toBeDefined();
   expect(await take(cy)).toBeUndefined();
   await world.settle(first!.release());
   expect(await take(cy)).toBeDefined();
