@@ -6,6 +6,19 @@ import { pages } from '../dynamo/paging.js';
 import { sendCommand } from '../dynamo/send.js';
 import { unexpectedKey } from '../dynamo/table.js';
 
+/** A part of a filter expression. One with `OR` must be in parentheses. */
+export interface ScanCondition {
+  readonly expression: string;
+  readonly names: Readonly<Record<string, string>>;
+  readonly values: Item;
+}
+
+/** What a scan has read so far, including the items that it has filtered out. */
+export interface ScanTally {
+  items: number;
+  readUnits: number;
+}
+
 interface ItemKind {
   /** The start of the partition key, or several. */
   readonly prefix: string | readonly string[];
@@ -13,6 +26,8 @@ interface ItemKind {
   readonly except?: string;
   /** The sort key, or several. Default: any. */
   readonly sk?: string | readonly string[];
+  /** A condition on other attributes. */
+  readonly where?: ScanCondition;
   /** Returns only the keys. */
   readonly keysOnly?: boolean;
   /** The attributes to return with `keysOnly`, besides the keys. */
@@ -23,13 +38,15 @@ interface ItemKind {
 export async function* scanItems(
   client: DynamoDBClient,
   tableName: string,
-  { prefix, except, sk = [], keysOnly, also = [] }: ItemKind,
+  { prefix, except, sk = [], where, keysOnly, also = [] }: ItemKind,
+  tally?: ScanTally,
 ): AsyncGenerator<Item> {
   const sortKeys = Object.fromEntries([sk].flat().map((S, n) => [`:sk${n}`, { S }]));
   const prefixes = Object.fromEntries([prefix].flat().map((S, n) => [`:prefix${n}`, { S }]));
   const others = Object.fromEntries(also.map((name) => [`#${name}`, name]));
   const exception = except === undefined ? '' : ' AND NOT begins_with(#pk, :except)';
-  const ofPartition = Object.keys(prefixes).map((name) => `begins_with(#pk, ${name})${exception}`);
+  const condition = where === undefined ? '' : ` AND ${where.expression}`;
+  const ofPartition = Object.keys(prefixes).map((name) => `begins_with(#pk, ${name})${exception}${condition}`);
   const ofSortKey = Object.keys(sortKeys).join(', ');
   // AND binds more tightly than OR, and DynamoDB rejects redundant parentheses.
   const filter = ofPartition.map((test) => (ofSortKey ? `#sk IN (${ofSortKey}) AND ${test}` : test)).join(' OR ');
@@ -40,18 +57,29 @@ export async function* scanItems(
         TableName: tableName,
         FilterExpression: filter,
         ...(keysOnly && { ProjectionExpression: ['#pk', '#sk', ...Object.keys(others)].join(', ') }),
-        ExpressionAttributeNames: { '#pk': 'pk', ...((keysOnly || ofSortKey) && { '#sk': 'sk' }), ...others },
+        ExpressionAttributeNames: {
+          '#pk': 'pk',
+          ...((keysOnly || ofSortKey) && { '#sk': 'sk' }),
+          ...others,
+          ...where?.names,
+        },
         ExpressionAttributeValues: {
           ...sortKeys,
           ...prefixes,
+          ...where?.values,
           ...(except !== undefined && { ':except': { S: except } }),
         },
+        ...(tally && { ReturnConsumedCapacity: 'TOTAL' }),
         ExclusiveStartKey: from,
       }),
     ),
   );
   let isEmpty = true;
   for await (const page of scan) {
+    if (tally !== undefined) {
+      tally.items += page.ScannedCount ?? 0;
+      tally.readUnits += page.ConsumedCapacity?.CapacityUnits ?? 0;
+    }
     isEmpty &&= !page.Items?.length;
     yield* page.Items ?? [];
   }

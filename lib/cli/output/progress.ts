@@ -13,8 +13,13 @@ export async function withProgress<T>(describe: () => string, work: () => Promis
     return await work();
   } finally {
     clearInterval(timer);
-    if (isTTY) writeErr(CLEAR);
+    clearProgress();
   }
+}
+
+/** Call it before printing during the step. The line is drawn again by itself. */
+export function clearProgress(): void {
+  if (process.stderr.isTTY) writeErr(CLEAR);
 }
 
 export const megabytes = (bytes: number): string => `${(bytes / 1_000_000).toFixed(1)} MB`;

@@ -1,4 +1,5 @@
 /** Output: results go to standard output, and everything else to standard error. */
+import { once } from 'node:events';
 import { stringifyJson } from '../../base/json-source.js';
 import { escapeInvisible, plainText } from '../../base/plain-text.js';
 import { EXIT } from '../failure.js';
@@ -19,8 +20,16 @@ export interface Terminal {
 export const terminal: Terminal = {
   print: (line) => writeOut(`${forTerminal(line)}\n`),
   note: (line) => writeErr(`${forTerminal(line)}\n`),
-  json: (value) => writeOut(`${escapeInvisible(stringifyJson(value, jsonReplacer))}\n`),
+  json: (value) => writeOut(`${jsonText(value)}\n`),
 };
+
+/** A value as JSON that is safe for a terminal. */
+export const jsonText = (value: unknown): string => escapeInvisible(stringifyJson(value, jsonReplacer));
+
+/** Waits for a slow reader of standard output, so that a long result does not pile up in memory. */
+export async function outputDrained(): Promise<void> {
+  if (process.stdout.writableNeedDrain) await once(process.stdout, 'drain');
+}
 
 /** Writes trusted text, such as a script, to standard output without escaping. */
 export const writeOut = (text: string): void => write(process.stdout, text, exitOnOutputError);

@@ -44,6 +44,7 @@ describe.concurrent('completion', () => {
       // The user's own command is not completed.
       [['run', 'billing', '--', 'st'], (found) => expect(found).toEqual([])],
       [['status', '--js'], (found) => expect(found).toEqual(['--json'])],
+      [['lock', 'l'], (found) => expect(found).toEqual(['ls'])],
       [['table', ''], (found) => expect(found).toContain('create')],
     ];
     await Promise.all(lines.map(async ([words, check]) => check(await offers(...words))));

@@ -1,18 +1,21 @@
 /** `tenure lock`, and keyed locks beside the election commands. */
-import { GetItemCommand, PutItemCommand } from '@aws-sdk/client-dynamodb';
+import { BatchWriteItemCommand, GetItemCommand, PutItemCommand } from '@aws-sdk/client-dynamodb';
 import { describe, expect } from 'vitest';
 import { discover } from '../../../lib/cli/commands/local/console-discovery.js';
 import { readLeases, revokeLease } from '../../../lib/cli/commands/lock/leases.js';
+import type { HeldLease } from '../../../lib/cli/commands/lock/table-scan.js';
 import { Connection } from '../../../lib/cli/connection.js';
 import { keyOf } from '../../../lib/dynamo/item.js';
 import { DynamoLeaseStore } from '../../../lib/lease/dynamodb.js';
+import { electionKeys } from '../../../lib/lease/key.js';
 import { onItemsOf } from '../../../lib/names/access.js';
 import { type Lease, type Lock, Mutex, ReadWriteLock, Semaphore } from '../../../lib/recipes/index.js';
-import { mutexKeys, type PermitKeys, permitKeys } from '../../../lib/recipes/lock-keys.js';
+import { mutexKeys, type PermitKeys, permitKeys, writerKeys } from '../../../lib/recipes/lock-keys.js';
 import { tableArn } from '../../support/dynamo-rules/policy.js';
 import { startRulesProxy } from '../../support/dynamo-rules/proxy.js';
 import { ignoreStalls } from '../../support/ignore-stalls.js';
 import { type Scene, untilAborted } from '../../support/scene.js';
+import { freshTable } from '../../support/table.js';
 import { until } from '../../support/until.js';
 import { test } from './cli.js';
 import { type CliResult, tenure } from './in-process.js';
@@ -39,7 +42,12 @@ async function hold<L extends Lease>(scene: Scene, lock: Lock<L>): Promise<L> {
 }
 
 /** Stores the lease of a holder that sends no heartbeats. */
-async function plant({ table }: Scene, { place }: PermitKeys, holder: string, at = Date.now()): Promise<void> {
+async function plant(
+  { table }: Pick<Scene, 'table'>,
+  { place }: PermitKeys,
+  holder: string,
+  at = Date.now(),
+): Promise<void> {
   const office = { term: TOKEN, attempt: `attempt-${place.sk}`, holder };
   const declare = { leaseMs: 600_000, renewMs: 200_000, priority: 0 };
   await new DynamoLeaseStore(table.client, table.tableName, place).create({ office, declare, at });
@@ -220,6 +228,8 @@ describe.concurrent('tenure lock', () => {
     expect(JSON.parse((await lock(scene, 'status', '--json', '--', key)).out)).toMatchObject({ key, leases: [{}] });
     const { out } = await lock(scene, 'status', '--', key);
     const shown = /for key (.*)\n/.exec(out)![1]!;
+    expect((await lock(scene, 'ls')).out).toContain(`  ${shown}\n`);
+    expect(JSON.parse((await lock(scene, 'ls', '--json')).out)).toMatchObject([{ key }]);
     const revoked = await lock(scene, 'revoke', '--json-key', shown, '--token', String(TOKEN), '--yes');
     expect(revoked).toMatchObject({ code: 0, out: expect.stringContaining(shown) });
     expect((out + revoked.out).match(/\p{C}/gu)).toEqual(Array(4).fill('\n'));
@@ -227,12 +237,73 @@ describe.concurrent('tenure lock', () => {
 
   test.for([
     [['status', 'user:42'], 'second argument'],
+    [['ls', 'user:42'], '1 to 48 letters'],
     [['status', 'orders', ''], 'non-empty'],
     [['status', 'orders', 'x'.repeat(1_025)], '1024 bytes'],
     [['status', 'orders', '42', '--json-key'], 'JSON string'],
     [['revoke', 'orders', '--token', 'x'], '--token must be a positive integer'],
   ] as const)('bad input exits with 2: %#', async ([args, message], { cli }) => {
     expect(await cli.runInProcess(['lock', ...args])).toMatchObject({ code: 2, err: expect.stringContaining(message) });
+  });
+});
+
+describe('tenure lock ls', () => {
+  const listed = async (scene: Scene): Promise<HeldLease[]> => JSON.parse((await lock(scene, 'ls', '--json')).out);
+
+  test.for([KEY, undefined])('lists every kind of one name, oldest first: key %s', async (key, { scene }) => {
+    const { name } = scene;
+    await hold(scene, new Mutex(optionsOf(scene, 'ada', key)));
+    await hold(scene, new ReadWriteLock(optionsOf(scene, 'di', key)).readLock);
+    await plant(scene, permitKeys({ name, key }, 99), 'ben', Date.now() - 700_000);
+    await plant(scene, writerKeys({ name, key }), 'cy', Date.now() - 60_000);
+    await plant(scene, permitKeys({ name: `${name}.1`, key }, 0), 'of-a-longer-name');
+    await new Mutex(optionsOf(scene, 'done', 'free')).run(() => {});
+    const leases = await listed(scene);
+    expect(leases.map((one) => [one.name, one.key, one.part, one.holder, one.state])).toEqual([
+      [name, key, 'permit-99', 'ben', 'silent'],
+      [name, key, 'writer', 'cy', 'held'],
+      [name, key, 'mutex', 'ada', 'held'],
+      [name, key, expect.stringMatching(/^reader-\d+$/), 'di', 'held'],
+    ]);
+    expect(leases[0]!.heldMs).toBeGreaterThanOrEqual(700_000);
+    expect(await lock(scene, 'ls')).toEqual({
+      code: 0,
+      out: expect.stringMatching(
+        `^NAME .* KEY\n${name} +permit-99 +ben +${TOKEN} .* looks dead +${key ? `"${key}"` : '-'}\n`,
+      ),
+      err: expect.stringMatching(/Scanned \d+ items.* found 4 holders/),
+    });
+  });
+
+  test('lists a revoked holder until it is declared dead', async ({ scene }) => {
+    await plant(scene, mutexKeys({ name: scene.name, key: KEY }), 'ada');
+    await lock(scene, 'revoke', KEY, '--token', String(TOKEN), '--yes');
+    expect(await listed(scene)).toMatchObject([{ state: 'revoked', previous: 'ada' }]);
+    await lock(scene, 'revoke', KEY, '--token', String(TOKEN), '--yes', '--dead');
+    expect(await lock(scene, 'ls', '--json')).toMatchObject({ code: 0, out: '[]\n' });
+  });
+
+  test('lists all names across pages, without elections, and reports a malformed lease', async () => {
+    const table = await freshTable();
+    const { client, tableName: TableName, endpoint } = table;
+    const place = electionKeys('billing');
+    await plant({ table }, { election: 'billing', place }, 'ada');
+    const read = new GetItemCommand({ TableName, Key: keyOf(place, place.sk), ConsistentRead: true });
+    const { Item } = await client.send(read);
+    const keys = Array.from({ length: 1_025 }, (_, n) => String(n).padEnd(1_024, 'x'));
+    const puts = keys.map((key, n) => ({
+      PutRequest: { Item: { ...Item, ...keyOf(mutexKeys({ name: `name-${n % 2}`, key }).place, 'mutex') } },
+    }));
+    puts.push({ PutRequest: { Item: { ...keyOf(electionKeys('mutex.broken'), 'leader'), holder: { S: 'ben' } } } });
+    while (puts.length > 0) {
+      await client.send(new BatchWriteItemCommand({ RequestItems: { [TableName]: puts.splice(0, 25) } }));
+    }
+    const ls = (...flags: string[]) => tenure('--table', TableName, '--endpoint', endpoint, 'lock', 'ls', ...flags);
+    const { code, out, err } = await ls('--json');
+    expect((JSON.parse(out) as HeldLease[]).map(({ key }) => key).sort()).toEqual(keys.sort());
+    expect(code).toBe(1);
+    expect(err).toMatch(/mutex\.broken.*Scanned 1,027 items.* found 1,025 holders/s);
+    expect((await ls()).out.trimEnd().split('\n')).toHaveLength(1 + keys.length);
   });
 });
 

@@ -210,6 +210,7 @@ const SCENARIOS: Readonly<Record<string, Scenario>> = {
   revoke: after(election, 'revoke billing --term 1 --dead --yes'),
   failover: after(election, 'failover billing --yes'),
   transfer: after(election, 'transfer billing --to ben --timeout 1m'),
+  'lock ls': after(holdLock, 'lock ls'),
   'lock status': after(holdLock, 'lock status orders'),
   'lock revoke': async (account) => account.run(`lock revoke orders 17 --token ${await holdLock(account, '17')} --yes`),
   members: after(pool, 'members shop'),

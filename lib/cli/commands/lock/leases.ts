@@ -55,6 +55,11 @@ export function viewOf({ part, election, record }: LockLease): LeaseView {
   };
 }
 
+export function stateText({ state, reason = 'no reason given', dead }: LeaseView): string {
+  if (state === 'silent') return 'looks dead';
+  return state === 'free' ? `free (${reason}${dead ? ', dead' : ''})` : state;
+}
+
 /** Reads every possible permit too, because the number of permits is not stored. */
 export const readLeases = (connection: Connection, lock: LockId): ReturnType<typeof readParts> =>
   readParts(connection, lock, [...mutexParts(lock), ...permitParts(lock, MAX_PERMITS), ...writerParts(lock)]);

@@ -12,7 +12,8 @@ import { confirmed } from '../../confirm.js';
 import { EXIT, usage } from '../../failure.js';
 import { asTable, type Style } from '../../output/style.js';
 import { termOf } from '../election/revoke.js';
-import { type LeaseView, lastHolder, readLeases, revokeLease, viewOf } from './leases.js';
+import { type LeaseView, lastHolder, readLeases, revokeLease, stateText, viewOf } from './leases.js';
+import { registerLockList } from './list.js';
 
 interface LockFlags {
   readonly jsonKey?: boolean;
@@ -35,11 +36,12 @@ const NEVER_USED = 'was never used, or has expired from the table';
 export function registerLock(program: Command, toAction: ToAction): void {
   const lock = program
     .command('lock')
-    .summary('show or revoke the holders of a lock')
+    .summary('list, show or revoke the holders of locks')
     .description(
       'Operates the mutex, the semaphore and the read-write lock that have a name and key. Put a key that starts ' +
         'with a dash last, after `--`.',
     );
+  registerLockList(lock, toAction);
   const command = (name: string): Command =>
     lock
       .command(name)
@@ -126,11 +128,6 @@ function describe(views: readonly LeaseView[], style: Style): string[] {
     stateText(view),
   ]);
   return asTable(['PART', 'HOLDER', 'TOKEN', 'HEARTBEAT', 'LEASE', 'STATE'], rows, style);
-}
-
-function stateText({ state, reason = 'no reason given', dead }: LeaseView): string {
-  if (state === 'silent') return 'looks dead';
-  return state === 'free' ? `free (${reason}${dead ? ', dead' : ''})` : state;
 }
 
 async function revoke(call: CommandCall<RevokeFlags>): Promise<number> {
