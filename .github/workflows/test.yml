@@ -26,6 +26,7 @@ jobs:
           - { name: node-22, node: 22, command: npm test }
           - { name: cells, node: 24, command: "npm test -- --suite cells $SINCE" }
           - { name: tasks, node: 24, command: "npm test -- --suite tasks $SINCE" }
+          - { name: locks, node: 24, command: "npm test -- --suite locks $SINCE" }
           - { name: tools, node: 24, command: "npm test -- --suite tools $SINCE" }
           - { name: aws, node: 24, command: "npm test -- --suite aws $SINCE" }
           - { name: templates, node: 24, command: "npm test -- --suite templates $SINCE" }

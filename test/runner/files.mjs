@@ -35,6 +35,7 @@ export const TESTS = {
     ),
     'integration/tasks/',
   ],
+  locks: under('simulation/lock-scoreboard', 'mutex', 'http'),
   tools: [
     'simulation/console/',
     ...under('integration', 'cli/', 'http/', 'console/', 'demo/', 'local/', 'permissions/', 'simulation/'),
@@ -62,7 +63,7 @@ export const TEST_FILES = readdirSync(join(ROOT, 'test'), { recursive: true, enc
 const COMPUTING = [
   /^test\/(unit|simulation)\//,
   /^test\/integration\/(\w+\/)?cloud\//,
-  /^test\/compat\/(comparison|interfaces|internal-members)/,
+  /^test\/compat\/(comparison|interfaces|internal-members|lock-scoreboard)/,
   /^test\/smoke\/synthesis/,
   /^test\/robustness\/outcomes\/generated/,
 ];

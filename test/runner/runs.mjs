@@ -90,6 +90,10 @@ export const SUITES = {
     subject: [...TASKS, 'test/support/simulation/tasks/'],
     steps: [mutants('the mutants of tasks', '--in', 'lib/tasks/'), ...tests('tasks')],
   },
+  locks: {
+    subject: ['lib/recipes/', 'lib/http/api/', 'test/support/simulation/lock-scoreboard/'],
+    steps: tests('locks'),
+  },
   tools: {
     subject: ['lib/cli/', 'lib/http/', 'lib/console/', 'lib/local/', 'demo/', 'examples/http/'],
     steps: tests('tools'),
