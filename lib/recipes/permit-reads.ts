@@ -51,7 +51,7 @@ function readEach(context: RecipeContext, permits: readonly PlacedPermit[]): Pro
 
 function readTogether(context: RecipeContext, permits: readonly PlacedPermit[], pk: string): Promise<SeenPermit[]> {
   const partition = query(context, pk);
-  const reads = permits.map(async ({ permit, place }) => permit.see((await partition).get(place.sk)?.(place)));
+  const reads = permits.map(({ permit }) => permit.readFrom(partition));
   return readable(context, reads);
 }
 

@@ -10,7 +10,7 @@ import { readNow } from '../election/request.js';
 import { isFree, JITTER_MS } from '../election/takeover-plan.js';
 import type { LeaseKeys } from '../lease/key.js';
 import { type LeaseRecord, versionKey } from '../lease/record.js';
-import type { RecipeContext } from './context.js';
+import type { Partition, RecipeContext } from './context.js';
 import { canExpire, lockTableOf, mayHaveExpired } from './expiry.js';
 import { HeldPermit } from './grant.js';
 import type { Line } from './line.js';
@@ -51,6 +51,15 @@ export class Permit {
   /** Reads its lease with strong consistency. There is no record if it was never taken. */
   async read(): Promise<SeenPermit> {
     return this.see(await readNow(this.#context));
+  }
+
+  /** As {@link read}, from a strongly consistent read of several permits that has just been started. */
+  async readFrom(partition: Promise<Partition>): Promise<SeenPermit> {
+    const { view, place } = this.#context;
+    const token = view.readToken();
+    const record = (await partition).get(place.sk)?.(place);
+    view.see(record, token);
+    return this.see(record);
   }
 
   /** Takes note of its lease, which was just read. */

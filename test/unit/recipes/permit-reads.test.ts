@@ -1,5 +1,5 @@
 /** The requests with which a semaphore reads its permits. */
-import { PutItemCommand } from '@aws-sdk/client-dynamodb';
+import { DeleteItemCommand, PutItemCommand } from '@aws-sdk/client-dynamodb';
 import { expect } from 'vitest';
 import { keyOf } from '../../../lib/dynamo/item.js';
 import type { TenureError } from '../../../lib/index.js';
@@ -58,6 +58,17 @@ test('a malformed permit is reported, and all others are granted', async ({ scen
   expect(await exhaust(scene, open)).toBe(LOCK.permits - 1);
   expect(new Set(errors)).toEqual(new Set(['MalformedRecord']));
   expect(reads().gets).toBe(0);
+});
+
+test('a caller that finds the item of a held permit deleted reports it', async ({ scene }) => {
+  await exhaust(scene, processIn(scene).open);
+  const { open, errors } = processIn(scene);
+  const semaphore = open();
+  await semaphore.tryAcquire();
+  const { place } = permitKeys(LOCK, 3);
+  await scene.client().send(new DeleteItemCommand({ TableName: scene.table.tableName, Key: keyOf(place, place.sk) }));
+  await semaphore.run(() => {});
+  expect(errors).toEqual(['RecordVanished']);
 });
 
 test('a role without Query is denied once, and gets every permit', async ({ scene }) => {
