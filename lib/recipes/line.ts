@@ -4,11 +4,12 @@
  */
 import type { Clock } from '../base/clock.js';
 import { hedge } from '../base/hedge.js';
+import type { LeaseKeys } from '../lease/key.js';
 import { type LeaseRecord, versionKey } from '../lease/record.js';
 import type { LeaseStore, WaiterWrite } from '../lease/store.js';
 import { formatHint, GRACE_MS, hintOf, hintTextOf } from './waiter-hint.js';
 
-const NAME_AFTER_MS = 2_000;
+export const NAME_AFTER_MS = 2_000;
 /** The limits of the named waiter's poll interval. The lock stands idle until it notices a release. */
 const MIN_POLL_MS = 20;
 const MAX_POLL_MS = GRACE_MS / 2;
@@ -18,7 +19,11 @@ const RETRY_MS = 5_000;
 
 interface Permit {
   readonly store: Pick<LeaseStore, 'nameWaiter'>;
+  readonly place: LeaseKeys;
 }
+
+/** Each lock object has its own objects for the same permits. */
+const keyOf = ({ place }: Permit): string => `${place.sk} ${place.pk}`;
 
 /** One of the lock's leases, as just read. */
 interface Seen {
@@ -29,8 +34,6 @@ interface Seen {
 export interface Caller {
   /** Its name in a hint. */
   id(): string;
-  /** False on its last try, for which it neither names itself nor gives way. */
-  keepsWaiting(): boolean;
   /** How long it has waited before. Default 0. */
   readonly waitedMs?: number | undefined;
   /** Its rank during this term. Default: the first term that it has seen in this line. */
@@ -39,15 +42,18 @@ export interface Caller {
   readonly pause?: { until: number };
 }
 
-/** The place of one call among the waiters. */
+/**
+ * One place among the waiters: that of an HTTP caller, or of all callers in a process. A caller passes `keepsWaiting` as
+ * false on its last try, for which it neither names itself nor gives way.
+ */
 export class Line {
   readonly #namesFrom: number;
   readonly #pause: { until: number };
-  readonly #firstTerms = new Map<Permit, number>();
+  readonly #firstTerms = new Map<string, number>();
   /** Its hints that may be in the table. */
-  readonly #own = new Map<Permit, string>();
+  readonly #own = new Map<string, { readonly permit: Permit; readonly hint: string }>();
   /** When it stops giving way on each free lease, in monotonic ms. */
-  readonly #graces = new Map<Permit, { readonly version: string; readonly until: number }>();
+  readonly #graces = new Map<string, { readonly version: string; readonly until: number }>();
 
   constructor(
     private readonly clock: Clock,
@@ -63,46 +69,49 @@ export class Line {
   }
 
   /** For how much longer to leave an available lease to another caller. A wrong wall clock cannot extend the limit. */
-  graceMs(seen: Seen): number {
+  graceMs(seen: Seen, keepsWaiting: boolean): number {
     const { permit, record } = seen;
     if (record === undefined || record.holder !== undefined || hintOf(record) === undefined) return 0;
-    if (this.isNext(seen) || !this.caller.keepsWaiting()) return 0;
+    if (this.isNext(seen) || !keepsWaiting) return 0;
     const { mono, wall } = this.clock.now();
     const version = versionKey(record);
-    if (this.#graces.get(permit)?.version !== version) {
-      this.#graces.set(permit, { version, until: mono + GRACE_MS - Math.abs(wall - (record.vacatedAt ?? 0)) });
+    if (this.#graces.get(keyOf(permit))?.version !== version) {
+      this.#graces.set(keyOf(permit), { version, until: mono + GRACE_MS - Math.abs(wall - (record.vacatedAt ?? 0)) });
     }
-    return Math.max(0, this.#graces.get(permit)!.until - mono);
+    return Math.max(0, this.#graces.get(keyOf(permit))!.until - mono);
   }
 
   /**
    * Names the caller if its time has come. Call it after each poll that did not get the lock.
    * @returns the longest pause before the next poll, if the caller is next
    */
-  async ask(leases: readonly Seen[]): Promise<number | undefined> {
+  async ask(leases: readonly Seen[], keepsWaiting: boolean): Promise<number | undefined> {
     const choice = this.#choose(leases);
     const { caller } = this;
     const { mono, wall } = this.clock.now();
-    if (choice === undefined || !caller.keepsWaiting()) return undefined;
+    if (choice === undefined || !keepsWaiting) return undefined;
     const { permit, record, rank } = choice;
     const pauseAfter = (namedMs: number): number =>
       Math.min(MAX_POLL_MS, Math.max(MIN_POLL_MS * leases.length, namedMs / 4));
     if (this.isNext(choice)) return pauseAfter(wall - hintOf(record)!.at);
     if (mono < Math.max(this.#namesFrom, this.#pause.until)) return undefined;
     const waiter = formatHint({ rank, term: record.term, at: wall, id: caller.id() });
-    this.#own.set(permit, waiter);
+    this.#own.set(keyOf(permit), { permit, hint: waiter });
     const isNamed = await this.#write(permit, { waiter, seen: hintTextOf(record) });
     if (isNamed === undefined) this.#pause.until = mono + RETRY_MS;
     return isNamed ? pauseAfter(0) : undefined;
   }
 
-  /**
-   * Withdraws its hints. Never rejects.
-   * @param taken the lease that the caller has acquired, which has removed that hint
-   */
-  async leave(taken?: Permit): Promise<void> {
-    const left = [...this.#own].filter(([permit]) => permit !== taken);
-    await Promise.all(left.map(([permit, seen]) => this.#write(permit, { waiter: undefined, seen })));
+  /** Call it after acquiring a lease, which has removed its hint. */
+  took(permit: Permit): void {
+    this.#own.delete(keyOf(permit));
+    this.#firstTerms.delete(keyOf(permit));
+  }
+
+  /** Withdraws its hints. Never rejects. */
+  async leave(): Promise<void> {
+    const own = [...this.#own.values()];
+    await Promise.all(own.map(({ permit, hint }) => this.#write(permit, { waiter: undefined, seen: hint })));
   }
 
   /** Of the leases without an earlier waiter, the one that has changed hands most often during this wait. */
@@ -110,12 +119,12 @@ export class Line {
     let best: { permit: Permit; record: LeaseRecord; rank: number } | undefined;
     for (const { permit, record } of leases) {
       if (record === undefined) continue;
-      if (!this.#firstTerms.has(permit)) this.#firstTerms.set(permit, record.term);
-      const rank = this.caller.rankAt?.(record.term) ?? this.#firstTerms.get(permit)!;
+      if (!this.#firstTerms.has(keyOf(permit))) this.#firstTerms.set(keyOf(permit), record.term);
+      const rank = this.caller.rankAt?.(record.term) ?? this.#firstTerms.get(keyOf(permit))!;
       const hint = hintOf(record);
-      if (this.isNext({ permit, record })) this.#own.set(permit, hintTextOf(record)!);
+      if (this.isNext({ permit, record })) this.#own.set(keyOf(permit), { permit, hint: hintTextOf(record)! });
       else if (hint !== undefined && hint.rank <= rank) {
-        this.#own.delete(permit);
+        this.#own.delete(keyOf(permit));
         continue;
       }
       if (best === undefined || record.term - rank > best.record.term - best.rank) best = { permit, record, rank };

@@ -7,6 +7,7 @@ import { processWide } from '../base/process-wide.js';
 import type { LockContext } from './context.js';
 import type { Grant } from './grant.js';
 import type { Holder } from './holders.js';
+import type { Line } from './line.js';
 import { LocalSemaphore } from './local-semaphore.js';
 import type { ReadShare } from './read-share.js';
 import type { Waiter } from './waiting.js';
@@ -29,6 +30,8 @@ export class LocalLock {
   releasedAt?: number | undefined;
   /** The holders that any of the callers last found in its way. */
   holders?: readonly Holder[] | undefined;
+  /** Their place among the waiters of other processes, until one of them gets the lock or none is left. */
+  line?: Line | undefined;
   /** For a read lock: the lease that the readers share, and when they last found no writer, in monotonic ms. */
   reading: { readonly share: ReadShare; readonly clearAt: number } | undefined;
   /** The monotonic times at which the current run of acquisitions began, and at which a pause would end it. */

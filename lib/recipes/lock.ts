@@ -183,6 +183,10 @@ export class Lock<L extends Lease = FencedLease> {
       waiting.turn?.end();
       local.waiters.delete(waiting);
       if (local.waiters.size === 0) local.holders = undefined;
+      if (grant !== undefined || local.waiters.size === 0) {
+        void local.line?.leave();
+        local.line = undefined;
+      }
       stop.release();
     }
   }

@@ -13,10 +13,9 @@ import { type LeaseRecord, versionKey } from '../lease/record.js';
 import type { Partition, RecipeContext } from './context.js';
 import { canExpire, lockTableOf, mayHaveExpired } from './expiry.js';
 import { HeldPermit } from './grant.js';
-import type { Line } from './line.js';
 import type { PermitKeys } from './lock-keys.js';
 import { type Sighting, sightingsOf } from './sightings.js';
-import { lineOf, noteHolders, pollUntil, type Waiter } from './waiting.js';
+import { keepsWaiting, lineOf, noteHolders, pollUntil, type Waiter } from './waiting.js';
 
 /** Failed acquisitions are retried for at least this long, and at most this long beyond a caller's deadline. */
 const RETRY_MS = 3_000;
@@ -42,6 +41,10 @@ export class Permit {
     const onUnreleased: Context['onUnreleased'] = (attempt, isMine) =>
       sightingsOf(clock).abandon(place, attempt, isMine);
     this.#context = { ...base, place, limiter, termFloor: tableTime, onUnreleased, outageSubject };
+  }
+
+  get place(): LeaseKeys {
+    return this.#context.place;
   }
 
   get store(): Context['store'] {
@@ -137,9 +140,7 @@ export async function takeAny(
 ): Promise<HeldPermit | undefined> {
   const { clock, chance } = context;
   if (waiting.staggers) await sleep(clock, chance.unit() * JITTER_MS, waiting.stop);
-  const line = lineOf(context, waiting);
   let polls = 0;
-  let taken: Permit | undefined;
   return pollUntil(context, waiting, async () => {
     waiting.polledAt = clock.now().mono;
     const seen = await poll();
@@ -147,27 +148,25 @@ export async function takeAny(
     const free = seen.filter(({ record, hasExpired }) => !isHeld(record) || hasExpired);
     waiting.foundSpare = free.length > 1;
     noteHolders(waiting, free.length > 0 ? [] : seen.map(({ record }) => record!));
-    const open = openPermits(seen, free, line);
+    const line = lineOf(context, waiting);
+    const graceMs = (one: SeenPermit): number => line.graceMs(one, keepsWaiting(waiting));
+    // An operator revoked these. A candidate for one first waits for its lease to run out.
+    const revoked = seen.filter(({ record }) => record !== undefined && record.holder === undefined);
+    const available = free.length > 0 ? free.filter((one) => graceMs(one) === 0) : revoked;
+    const own = free.filter((one) => line.isNext(one));
+    const open = own.length > 0 ? own : available;
     const choice = open[Math.floor(chance.unit() * open.length)];
     const held = await choice?.permit.take(choice, waiting, polls > 1 && !line.isNext(choice));
     if (held !== undefined) {
-      taken = choice!.permit;
+      line.took(choice!.permit);
       return held;
     }
-    waiting.nextPollMs = await line.ask(seen);
+    waiting.nextPollMs = await lineOf(context, waiting).ask(seen, keepsWaiting(waiting));
     if (choice !== undefined) return 'again';
     if (free.length > 0) {
-      waiting.nextPollMs ??= Math.min(...free.map((one) => line.graceMs(one)));
+      waiting.nextPollMs ??= Math.min(...free.map(graceMs));
       return 'wait';
     }
     return waiting.isOver(seen.map(({ permit, record }) => [permit, record!])) ? undefined : 'wait';
-  }).finally(() => void line.leave(taken));
-}
-
-/** The permits that a caller may try to take now. */
-function openPermits(seen: readonly SeenPermit[], free: readonly SeenPermit[], line: Line): SeenPermit[] {
-  // An operator revoked these. A candidate for one first waits for its lease to run out.
-  if (free.length === 0) return seen.filter(({ record }) => record !== undefined && record.holder === undefined);
-  const own = free.filter((one) => line.isNext(one));
-  return own.length > 0 ? own : free.filter((one) => line.graceMs(one) === 0);
+  });
 }

@@ -11,14 +11,13 @@ import type { LeaseRecord } from '../lease/record.js';
 import { LOCK_OPTIONS, type LockOptions, type RecipeContext, type RecipeEffects, recipeContext } from './context.js';
 import { lockTableOf } from './expiry.js';
 import { FencedLease, Lease } from './lease.js';
-import type { Line } from './line.js';
 import type { LocalLock } from './local-lock.js';
 import { Lock } from './lock.js';
 import { lockTitle, readerKeys, readersPlace, writerKeys } from './lock-keys.js';
 import { isHeld, Permit, type SeenPermit, takeAny } from './permit.js';
 import { enclosingReads, ReadShare } from './read-share.js';
 import { writerParts } from './status.js';
-import { lineOf, noteHolders, pollUntil, Waiter } from './waiting.js';
+import { keepsWaiting, lineOf, noteHolders, pollUntil, Waiter } from './waiting.js';
 
 /** Readers pick a permit at random from at least this many, to make collisions unlikely. */
 const MIN_FREE_PERMITS = 8;
@@ -95,9 +94,8 @@ export class ReadWriteLock {
     const queued = new Waiter(this.#context, stop, waiting.leftMs(), local);
     queued.staggers = waiting.staggers;
     local.waiters.add(queued);
-    const line = lineOf(this.#context, queued);
     try {
-      const own = await this.#readInTurn(queued, local, line);
+      const own = await this.#readInTurn(queued, local);
       if (own === undefined) return share;
       await share?.resign();
       return own;
@@ -106,7 +104,6 @@ export class ReadWriteLock {
       throw error;
     } finally {
       cancel();
-      void line.leave();
       waiting.failure = queued.failure;
       queued.turn?.end();
       local.waiters.delete(queued);
@@ -122,7 +119,7 @@ export class ReadWriteLock {
     this.#context.onError(new TenureError('Busy', message, { details: { name: this.#context.name } }));
   }
 
-  async #readInTurn(waiting: Waiter, local: LocalLock, line: Line): Promise<ReadShare | undefined> {
+  async #readInTurn(waiting: Waiter, local: LocalLock): Promise<ReadShare | undefined> {
     const { clock } = this.#context;
     const calledAt = clock.now().mono;
     const admit = (share: ReadShare) => {
@@ -134,7 +131,7 @@ export class ReadWriteLock {
     const isChecked = !waiting.stop.isSet && local.reading !== undefined && local.reading.clearAt > calledAt;
     const queued = isChecked ? local.reading?.share.join(false) : undefined;
     if (queued !== undefined) return queued;
-    while (await this.#writerHasGone(waiting, line)) {
+    while (await this.#writerHasGone(waiting)) {
       const joined = local.reading?.share.join(false);
       if (joined !== undefined) return admit(joined);
       const lease = await takeAny(this.#context, waiting, () => this.#readerPermits());
@@ -163,13 +160,13 @@ export class ReadWriteLock {
   }
 
   /** Waits until there is no writer. Undefined if the wait ends first. */
-  #writerHasGone(waiting: Waiter, line: Line): Promise<true | undefined> {
+  #writerHasGone(waiting: Waiter): Promise<true | undefined> {
     return pollUntil(this.#context, waiting, async () => {
       const { seen, isClear } = await this.#readWriter();
       const { record } = seen;
       noteHolders(waiting, isHeld(record) ? [record] : []);
       // Also if it is clear, because a writer with short gaps can overtake a slow reader again and again.
-      waiting.nextPollMs = await line.ask([seen]);
+      waiting.nextPollMs = await lineOf(this.#context, waiting).ask([seen], keepsWaiting(waiting));
       if (isClear) return true;
       if (record?.holder !== undefined && !seen.hasExpired) {
         return waiting.isOver([[this.#writer, record]]) ? undefined : 'wait';

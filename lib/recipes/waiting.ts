@@ -68,7 +68,11 @@ export class Waiter {
     private readonly context: Pick<RecipeContext, 'clock'>,
     readonly stop: ReadonlyLatch,
     timeoutMs = Number.POSITIVE_INFINITY,
-    readonly shared?: { readonly polling: LocalSemaphore; holders?: readonly Holder[] | undefined },
+    readonly shared?: {
+      readonly polling: LocalSemaphore;
+      holders?: readonly Holder[] | undefined;
+      line?: Line | undefined;
+    },
   ) {
     this.#until = context.clock.now().mono + timeoutMs;
     if (shared !== undefined) this.turn = new PollingTurn(shared.polling, context.clock, this);
@@ -108,15 +112,18 @@ export class Waiter {
   }
 }
 
-/** The place of a call among the waiters of other processes. */
-export function lineOf({ clock, chance }: RecipeContext, waiting: Waiter): Line {
+/** The place of this process among the waiters. It outlasts a call that gives up, if another is queued behind that. */
+export function lineOf({ clock, chance }: RecipeContext, { shared }: Waiter): Line {
   let drawn: string | undefined;
   const id = (): string => {
     drawn ??= chance.id();
     return drawn;
   };
-  return new Line(clock, { id, keepsWaiting: () => waiting.leftMs() > 0 && !waiting.stop.isSet });
+  shared!.line ??= new Line(clock, { id });
+  return shared!.line;
 }
+
+export const keepsWaiting = (waiting: Waiter): boolean => waiting.leftMs() > 0 && !waiting.stop.isSet;
 
 /** Notes the leases that a poll found in the way. */
 export function noteHolders({ shared }: Waiter, leases: readonly LeaseRecord[]): void {

@@ -22,7 +22,7 @@ import { sightingsOf } from '../../recipes/sightings.js';
 import { fenceBody } from './fence-response.js';
 import { lost, writeAsHolder } from './holder-requests.js';
 import { versionOf } from './leader-response.js';
-import { asksAgain, lineOfRequest, type WaitHeaders } from './lock-line.js';
+import { asksAgain, lineOfRequest, takesTurns, type WaitHeaders } from './lock-line.js';
 import { Problem } from './problem.js';
 import type { RequestOf, ResponseOf } from './routes.js';
 import type { ApiTable, ServedLease } from './table.js';
@@ -109,7 +109,7 @@ class HttpAcquisition {
     const { clock } = table;
     const startedAt = clock.now();
     const leftMs = (): number => (request.waitMs ?? 0) - this.#since(startedAt);
-    const line = lineOfRequest(table, request.attempt, headers, leftMs);
+    const line = lineOfRequest(table, request.attempt, headers);
     let [record, fenceTerm] = await Promise.all([this.#read(), this.#fenceTerm()]);
     while (!this.#isWon(record)) {
       if (gone.isSet) {
@@ -117,10 +117,11 @@ class HttpAcquisition {
         return undefined;
       }
       const isLastTry = leftMs() <= 0;
-      const dueMs = Math.max(this.#untilAvailableMs(record, startedAt), line.graceMs({ permit, record }));
+      const isInLine = takesTurns(headers, request.waitMs ?? 0, isLastTry);
+      const dueMs = Math.max(this.#untilAvailableMs(record, startedAt), line.graceMs({ permit, record }, isInLine));
       const result = dueMs > 0 ? { record, retryAfterMs: dueMs } : await this.#write(record, fenceTerm);
       if ('taken' in result) return result.taken;
-      const nextPollMs = await line.ask([{ permit, record: result.record }]);
+      const nextPollMs = await line.ask([{ permit, record: result.record }], isInLine);
       const retryAfterMs = Math.min(result.retryAfterMs, nextPollMs ?? Number.POSITIVE_INFINITY);
       if (isLastTry) {
         if (!asksAgain(headers)) await line.leave(); // before the response, after which Lambda freezes the process

@@ -171,3 +171,12 @@ describe('a round of 32 s, which is longer than a long poll', () => {
     ],
   ]);
 });
+
+scoreboard([
+  [
+    'requests that wait for 1 s, without the headers, beside 8 busy workers',
+    300,
+    [workers(8, { holdMs: 500, isScored: false }), workers(1, { holdMs: 10, gapMs: 2_500 }, longPolls(10, 1_000))],
+    { waitMs: 15_000, perSecond: 1.6, writes: 7.4 },
+  ],
+]);

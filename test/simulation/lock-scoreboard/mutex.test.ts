@@ -120,6 +120,12 @@ describe('many callers', () => {
       { waitMs: 6_000, perSecond: 8.8, writes: 4.3 },
     ],
     [
+      'a server whose queued calls time out keeps its place beside 4 busy workers',
+      150,
+      [workers(4, { holdMs: 1_000, isScored: false }), server(1, { holdMs: 10, timeoutMs: 3_000 })],
+      { waitMs: 3_100, failed: 0.46, perSecond: 0.9, writes: 7.4 },
+    ],
+    [
       'two new processes a second',
       120,
       [arrivals(2, { holdMs: 100, timeoutMs: 10_000 })],

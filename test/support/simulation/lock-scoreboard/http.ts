@@ -137,6 +137,7 @@ class ShortPoller extends HttpClient implements Caller {
 /** Sends the requests of the `Lock` in release 0.8's examples/http/tenure.py, and pauses when that does. */
 class LongPoller extends HttpClient implements Caller {
   readonly kind = 'long polls';
+  waitMs = 20_000;
   /** For how long it has held the lock, less the gaps. */
   #streakMs = 0;
   #countedUntil = 0;
@@ -147,7 +148,7 @@ class LongPoller extends HttpClient implements Caller {
     await sleep(this.host.clock, Math.min(this.#pauseMs(), timeoutMs / 2));
     // With a timeout, the first request does not wait.
     for (let waits = !Number.isFinite(timeoutMs); this.now < deadline; waits = true) {
-      const reply = await this.ask(attempt, waits ? Math.ceil(Math.min(20_000, deadline - this.now)) : 0);
+      const reply = await this.ask(attempt, waits ? Math.ceil(Math.min(this.waitMs, deadline - this.now)) : 0);
       if ('release' in reply) return this.#counted(reply);
     }
     return undefined;
@@ -178,6 +179,6 @@ export function shortRequests(latencyMs = 10): CallerFactory {
   return (board) => new ShortPoller(board, latencyMs);
 }
 
-export function longPolls(latencyMs = 10): CallerFactory {
-  return (board) => new LongPoller(board, latencyMs);
+export function longPolls(latencyMs = 10, waitMs = 20_000): CallerFactory {
+  return (board) => Object.assign(new LongPoller(board, latencyMs), { waitMs });
 }
