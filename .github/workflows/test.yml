@@ -28,6 +28,7 @@ jobs:
           - { name: tasks, node: 24, command: "npm test -- --suite tasks $SINCE" }
           - { name: locks, node: 24, command: "npm test -- --suite locks $SINCE" }
           - { name: tools, node: 24, command: "npm test -- --suite tools $SINCE" }
+          - { name: languages, node: 24, command: "npm test -- --suite languages $SINCE" }
           - { name: aws, node: 24, command: "npm test -- --suite aws $SINCE" }
           - { name: templates, node: 24, command: "npm test -- --suite templates $SINCE" }
           - { name: docs, node: 24, command: "npm test -- --suite docs $SINCE" }

@@ -40,6 +40,7 @@ export const TESTS = {
     'simulation/console/',
     ...under('integration', 'cli/', 'http/', 'console/', 'demo/', 'local/', 'permissions/', 'simulation/'),
   ],
+  languages: ['integration/languages/'],
   aws: under('integration/cloud', 'account-run', 'bundles', 'nag', 'work-bundling'),
   docs: ['simulation/docs/', 'integration/docs/', 'integration/examples/'],
   harness: ['integration/support/', 'unit/nemesis/', 'unit/account/'],

@@ -98,6 +98,10 @@ export const SUITES = {
     subject: ['lib/cli/', 'lib/http/', 'lib/console/', 'lib/local/', 'demo/', 'examples/http/'],
     steps: tests('tools'),
   },
+  languages: {
+    subject: ['lib/http/', 'lambda/lease-api', 'examples/http/', 'examples/go-lock/', 'test/integration/languages/'],
+    steps: tests('languages'),
+  },
   aws: {
     subject: [
       ...['lib/cloud/', 'lib/serverless/', 'lib/dynamo/', 'lambda/', 'bin/app', 'bin/config', 'bin/stack'],
