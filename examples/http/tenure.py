@@ -10,7 +10,10 @@ It needs only Python 3.8 and its standard library. Calls to Lambda also need bot
 
 from __future__ import annotations
 
+import atexit
 import base64
+import contextlib
+import contextvars
 import functools
 import http.client
 import json
@@ -20,13 +23,20 @@ import os
 import random
 import re
 import secrets
+import selectors
 import socket
+import ssl
+import sys
 import threading
 import time
 import urllib.error
 import urllib.parse
 import urllib.request
-from typing import Any, Callable
+import weakref
+from typing import TYPE_CHECKING, Any, Callable, Iterator
+
+if TYPE_CHECKING:
+    import asyncio  # slow to load, so only `async with` does that
 
 log = logging.getLogger("tenure")
 
@@ -36,9 +46,24 @@ DRAIN_MS = 25_000  # fits the 30 s that ECS and Kubernetes allow for a shutdown
 GRACE_S = 5  # how long after a timeout a reply may still come, as from a cold start
 RESIGN_MS = 3_000  # for how long a failed release is repeated
 REFUSALS = 6  # how often a 403 is retried if the credentials have worked before, so that they can be renewed
+POLL_S = 0.5  # a lock's waiter must ask this often to keep its turn
+TURN_AFTER_MS = 2_000  # from then on, the server may have reserved a turn for a waiter
+MAX_POLLS = 4  # concurrent polls of one process, so that a function has invocations left for heartbeats
+IDLE_MS = 4_000  # an older connection may have been dropped without notice, as during a freeze
 
 
-class Problem(Exception):
+class _Picklable(Exception):
+    """By default, pickle would call the constructor with the message as its only argument."""
+
+    def __reduce__(self) -> tuple[Any, ...]:
+        return _restore, (type(self), self.args), self.__dict__
+
+
+def _restore(kind: type[Exception], args: tuple[Any, ...]) -> Exception:
+    return kind.__new__(kind, *args)
+
+
+class Problem(_Picklable):
     """An error response (RFC 9457). Branch on `code`."""
 
     def __init__(self, status, body):
@@ -118,9 +143,22 @@ class Lease:
     url: that of the agent or the function URL, or the ARN of the API's function for a plain Invoke.
     token: the agent's. Default: of an agent on this machine, what is in its own file.
     sign(method, url, headers, body) -> headers: for a function URL, which wants requests signed. See `aws_signer`.
+    long_poll: False waits between short requests. That occupies no invocation of a function, but can delay a failover.
     """
 
-    def __init__(self, url, election, candidate, lease_ms=10_000, renew_ms=None, step_down_ms=None, token=None, sign=None):
+    def __init__(
+        self,
+        url,
+        election,
+        candidate,
+        lease_ms=10_000,
+        renew_ms=None,
+        step_down_ms=None,
+        token=None,
+        sign=None,
+        *,
+        long_poll: bool = True,
+    ):
         self.url = f"{url.rstrip('/')}/elections/{urllib.parse.quote(election, safe='')}"
         self.candidate = candidate
         self.lease_ms = lease_ms
@@ -128,16 +166,21 @@ class Lease:
         self.step_down_ms = lease_ms // 10 if step_down_ms is None else step_down_ms
         self.token = token
         self.sign = sign
+        self.long_poll = long_poll
 
     def acquire(self, stop=None):
         """Waits until it leads, and returns the `Term`; or None once `stop` (a threading.Event) is set."""
         return _Acquisition(self, stop or threading.Event(), _Watch()).win()
 
     def post(self, what, body, timeout_s):
+        return self._post(what, body, timeout_s, {})
+
+    def _post(self, what: str, body: dict[str, Any], timeout_s: float, headers: dict[str, str]) -> Any:
         if self.url.startswith("arn:"):
             function, _, path = self.url.partition("/")
-            return _invoke(function, f"/{path}/{what}", body, timeout_s)
-        return ask(f"{self.url}/{what}", body, timeout_s, self.token, self.sign)
+            return _invoke(function, f"/{path}/{what}", body, timeout_s, headers)
+        send = functools.partial(_process().connections.send, timeout_s=timeout_s)
+        return _ask(send, f"{self.url}/{what}", body, headers, self.token, self.sign)
 
     def _term(self, won: dict[str, Any], attempt: str) -> Term:
         return Term(self, won["term"], attempt, won["beat"], won.get("fence"))
@@ -147,7 +190,7 @@ class Lease:
 
 
 class _Acquisition:
-    """One wait for a term or a lock."""
+    """One wait for a term."""
 
     def __init__(self, lease: Lease, stop: threading.Event, watch: _Watch, timeout_s: float = math.inf) -> None:
         self.office: dict[str, Any] = {}  # who held it at the last answer
@@ -157,56 +200,79 @@ class _Acquisition:
         self._watch = watch
         self._deadline = time.monotonic() + timeout_s
         self._attempt = secrets.token_urlsafe(12)
+        self._retry_after_s = 0.0
 
     def win(self) -> Term | None:
         backoff = _Backoff(f"{self._lease.url}/acquire")
         while not self._stop.is_set():
+            is_last_try = self.left_s() == 0
             try:
                 term = self._try()
                 if term is not None:
                     return term
                 self.failure, backoff.failures = None, 0
+                self._pause()
             except (Problem, OSError) as error:
                 lapsed = self.office and isinstance(error, Problem) and error.status == 403
                 if not self._lease._retries(error) and not (lapsed and backoff.failures < REFUSALS):
                     raise
                 self.failure = error  # the outcome is unknown, so the attempt stays the same
                 backoff.failed(error)
-                self._stop.wait(min(backoff.delay_s(), self._left_s()))
-            if self._left_s() == 0:
+                self._stop.wait(min(backoff.delay_s(), self.left_s()))
+            if self.left_s() == 0 and (is_last_try or not self._has_turn()):
                 break
         return None
 
+    def left_s(self) -> float:
+        return max(0.0, self._deadline - time.monotonic())
+
     def _try(self) -> Term | None:
-        lease = self._lease
-        # With a timeout, the first request does not wait, so that the watch starts at once.
-        waits = self.office or self._deadline == math.inf
-        wait_ms = math.ceil(min(WAIT_MS, self._left_s() * 1000)) if waits else 0
-        wish = {
-            "id": lease.candidate,
-            "attempt": self._attempt,
-            "leaseMs": lease.lease_ms,
-            "renewMs": lease.renew_ms,
-            "waitMs": wait_ms,
-            **self._watch.fields(),
-        }
+        self._retry_after_s = 0.0
         try:
-            won = lease.post("acquire", wish, timeout_s=min(wait_ms / 1000 + 10, self._left_s() + GRACE_S))
-            term = lease._term(_having("term", won), self._attempt)
-            if term.begin(self._left_s() + GRACE_S):
+            term = self._lease._term(_having("term", self._request()), self._attempt)
+            if self._begin(term):
                 return term
         except Problem as problem:
             if problem.code == "Held":
-                self.office = problem.body["office"]
-                self._watch.saw(self.office["version"])
+                self._refused(problem.body)
                 return None
             if problem.code not in ("AttemptUsed", "LeadershipLost"):
                 raise
         self._attempt = secrets.token_urlsafe(12)
         return None
 
-    def _left_s(self) -> float:
-        return max(0.0, self._deadline - time.monotonic())
+    def _wish(self, wait_ms: int) -> dict[str, Any]:
+        return {
+            "id": self._lease.candidate,
+            "attempt": self._attempt,
+            "leaseMs": self._lease.lease_ms,
+            "renewMs": self._lease.renew_ms,
+            "waitMs": wait_ms,
+            **self._watch.fields(),
+        }
+
+    def _request(self) -> Any:
+        wait_ms = WAIT_MS if self._lease.long_poll else 0
+        return self._lease.post("acquire", self._wish(wait_ms), timeout_s=wait_ms / 1000 + 10)
+
+    def _begin(self, term: Term) -> bool:
+        return term.begin(self.left_s() + GRACE_S)
+
+    def _refused(self, refusal: dict[str, Any]) -> None:
+        self.office = refusal["office"]
+        self._watch.saw(self.office["version"])
+        self._retry_after_s = max(0.01, refusal.get("retryAfterMs", math.inf) / 1000)
+
+    def _has_turn(self) -> bool:
+        """Whether the last request was answered with `Held`, so that one more must end the wait."""
+        return self._retry_after_s > 0
+
+    def _pause(self) -> None:
+        if not self._lease.long_poll:
+            self._stop.wait(self._poll_s(self._lease.renew_ms / 1000))
+
+    def _poll_s(self, longest_s: float) -> float:
+        return min(longest_s * random.SystemRandom().uniform(0.5, 1), self._retry_after_s, self.left_s())
 
 
 def ask(url, body=None, timeout_s=30, token=None, sign=None):
@@ -214,41 +280,175 @@ def ask(url, body=None, timeout_s=30, token=None, sign=None):
 
     Without `token` and `sign`, it reads the token of a local agent each time: the agent creates it when it first starts.
     """
-    if token or sign:
-        return _send(url, body, timeout_s, token, sign)
-    token = token_beside(url)
-    try:
-        return _send(url, body, timeout_s, token, None)
-    except Problem as problem:
-        if problem.status != 401 or token_beside(url) == token:
-            raise
-    return ask(url, body, timeout_s)  # the agent has started just now
+    return _ask(functools.partial(_send_once, timeout_s=timeout_s), url, body, {}, token, sign)
 
 
-def _send(url, body, timeout_s, token, sign):
+def _ask(
+    send: Callable[[urllib.request.Request], tuple[int, bytes]],
+    url: str,
+    body: Any,
+    more_headers: dict[str, str],
+    token: str | None,
+    sign: Callable[..., dict[str, str]] | None,
+) -> Any:
     method, data = ("GET", None) if body is None else ("POST", json.dumps(body).encode())
-    headers = {"content-type": "application/json"}
-    if token:
-        headers["authorization"] = f"Bearer {token}"
+    headers = {"content-type": "application/json", **more_headers}
+    bearer = token if token or sign else token_beside(url)
+    if bearer:
+        headers["authorization"] = f"Bearer {bearer}"
     if sign:
         headers = sign(method, url, headers, data)
-    request = urllib.request.Request(url, data=data, headers=headers, method=method)
-    opener = urllib.request.build_opener(urllib.request.ProxyHandler({} if _is_local(url) else None), _https())
     try:
-        try:
-            with opener.open(request, timeout=timeout_s) as answer:
-                status, text = answer.status, answer.read()
-        except urllib.error.HTTPError as error:
-            status, text = error.code, error.read()
+        status, text = send(urllib.request.Request(url, data=data, headers=headers, method=method))
     except http.client.HTTPException as error:
         raise OSError(f"the answer was cut off: {error!r}") from error
+    if status == 401 and not (token or sign) and token_beside(url) != bearer:
+        return _ask(send, url, body, more_headers, None, None)  # the agent has started just now
     return _parse(status, text)
+
+
+def _send_once(request: urllib.request.Request, timeout_s: float) -> tuple[int, bytes]:
+    """Uses a new connection, for requests that may not be safe to repeat."""
+    proxies = urllib.request.ProxyHandler({} if _is_local(request.full_url) else None)
+    try:
+        with urllib.request.build_opener(proxies, _https()).open(request, timeout=timeout_s) as answer:
+            return answer.status, answer.read()
+    except urllib.error.HTTPError as error:
+        return error.code, error.read()
 
 
 @functools.lru_cache(maxsize=None)
 def _https() -> urllib.request.HTTPSHandler:
     """Shared, because since Python 3.12 each new handler loads all root certificates."""
     return urllib.request.HTTPSHandler()
+
+
+class _Route:
+    """The way to a server: direct, or through the proxy that urllib would use."""
+
+    def __init__(self, request: urllib.request.Request) -> None:
+        proxy = None if _is_local(request.full_url) else urllib.request.getproxies().get(request.type)
+        if proxy and urllib.request.proxy_bypass(request.host):
+            proxy = None
+        self.key = (request.type, request.host, proxy)
+        self.scheme, self.host = request.type, request.host
+        self.target = request.selector
+        self.headers = {"User-agent": "tenure.py", **request.headers}
+        self.tunnel: dict[str, Any] = {}
+        if proxy:
+            self._use_proxy(proxy, request)
+
+    def _use_proxy(self, proxy: str, request: urllib.request.Request) -> None:
+        scheme, _, rest = proxy.rpartition("://")
+        login, _, address = rest.rpartition("@")
+        self.host = address.partition("/")[0]
+        encoded = base64.b64encode(urllib.parse.unquote_to_bytes(login)).decode()
+        headers = {"Proxy-Authorization": f"Basic {encoded}"} if login else {}
+        if request.type == "https":
+            self.tunnel = {"host": request.host, "headers": headers}
+        else:
+            self.scheme, self.target = scheme.lower() or "http", request.full_url
+            self.headers.update(headers)
+
+
+class _Connections:
+    """Kept connections, for requests that are safe to repeat. A request never waits for one: it opens another."""
+
+    def __init__(self) -> None:
+        self._idle: list[tuple[object, Stamp, http.client.HTTPConnection]] = []  # oldest first
+        self._guard = threading.RLock()  # a signal handler may release a lock
+        self._loading = threading.RLock()
+        atexit.register(self._close)
+
+    def send(self, request: urllib.request.Request, timeout_s: float) -> tuple[int, bytes]:
+        route = _Route(request)
+        kept = self._take(route)
+        if kept is not None:
+            # The server may close it at the moment of the request.
+            with contextlib.suppress(ConnectionError, ssl.SSLError):
+                kept.sock.settimeout(timeout_s)
+                return self._exchange(kept, route, request)
+        return self._exchange(self._open(route, timeout_s), route, request)
+
+    def _take(self, route: _Route) -> http.client.HTTPConnection | None:
+        with self._guard:
+            while self._idle and self._idle[0][1].elapsed_ms() > IDLE_MS:
+                self._idle.pop(0)[2].close()
+            entry = next((entry for entry in reversed(self._idle) if entry[0] == route.key), None)
+            if entry is None:
+                return None
+            self._idle.remove(entry)
+        connection = entry[2]
+        with selectors.DefaultSelector() as selector:
+            selector.register(connection.sock, selectors.EVENT_READ)
+            if not selector.select(0):
+                return connection
+        connection.close()  # an idle connection is readable only if the server has ended it
+        return None
+
+    def _open(self, route: _Route, timeout_s: float) -> http.client.HTTPConnection:
+        if route.scheme == "http":
+            return http.client.HTTPConnection(route.host, timeout=timeout_s)
+        if route.scheme != "https":
+            raise OSError(f"a URL must start with http or https, but starts with {route.scheme!r}")
+        with self._loading:
+            context = _tls_context(os.environ.get("SSL_CERT_FILE"), os.environ.get("SSL_CERT_DIR"))
+        connection = http.client.HTTPSConnection(route.host, timeout=timeout_s, context=context)
+        if route.tunnel:
+            connection.set_tunnel(**route.tunnel)
+        return connection
+
+    def _exchange(
+        self, connection: http.client.HTTPConnection, route: _Route, request: urllib.request.Request
+    ) -> tuple[int, bytes]:
+        try:
+            connection.request(request.get_method(), route.target, request.data, route.headers)
+            with connection.getresponse() as answer:
+                text = answer.read()
+        except BaseException:
+            connection.close()
+            with self._guard:
+                self._close()  # the others may be dead too, and each would cost a heartbeat
+            raise
+        if connection.sock is not None:
+            with self._guard:
+                self._idle.append((route.key, Stamp(), connection))
+        return answer.status, text
+
+    def _close(self) -> None:
+        idle, self._idle = self._idle, []
+        for _, _, connection in idle:
+            connection.close()
+
+
+@functools.lru_cache(maxsize=1)
+def _tls_context(_file: str | None, _folder: str | None) -> ssl.SSLContext:
+    """Loading the root certificates is slow. This is the hook of PEP 476, by which programs configure urllib."""
+    return ssl._create_default_https_context()
+
+
+class _Process:
+    """What the threads of one process share, and a forked child must not use."""
+
+    def __init__(self) -> None:
+        self.connections = _Connections()
+        self.creating_client = threading.Lock()  # a session of botocore is not thread-safe
+        self._guard = threading.RLock()
+        self._shared: weakref.WeakValueDictionary[object, Any] = weakref.WeakValueDictionary()
+
+    def shared(self, key: object, new: Any) -> Any:
+        """The object that is in use under this key, or else `new`."""
+        with self._guard:
+            return self._shared.setdefault(key, new)
+
+
+_processes: dict[int, _Process] = {}
+
+
+def _process() -> _Process:
+    """Found by the process id, because servers that fork in C do not run Python's fork handlers."""
+    pid = os.getpid()
+    return _processes.get(pid) or _processes.setdefault(pid, _Process())
 
 
 def _parse(status: int, text: str | bytes) -> Any:
@@ -269,19 +469,19 @@ def _having(field: str, answer: Any) -> dict[str, Any]:
     raise OSError(f"the answer is not the lease API's: it has no `{field}`")
 
 
-def _invoke(function: str, path: str, body: dict[str, Any], timeout_s: float) -> Any:
+def _invoke(function: str, path: str, body: dict[str, Any], timeout_s: float, headers: dict[str, str]) -> Any:
     """Like `ask`, but by a plain Invoke of the API's function."""
     from botocore.exceptions import BotoCoreError, ClientError, NoCredentialsError, ParamValidationError
 
     event = {
         "version": "2.0",
         "rawPath": path,
-        "headers": {"content-type": "application/json"},
+        "headers": {"content-type": "application/json", **headers},
         "requestContext": {"http": {"method": "POST"}},
         "body": json.dumps(body),
     }
     try:
-        with _creating_client:
+        with _process().creating_client:
             client = _lambda_client(function.split(":")[3], math.ceil(timeout_s), os.getpid())
         reply = client.invoke(FunctionName=function, Payload=json.dumps(event))
         payload = reply["Payload"].read()
@@ -296,9 +496,6 @@ def _invoke(function: str, path: str, body: dict[str, Any], timeout_s: float) ->
     result = _having("statusCode", _parse(200, payload))
     text = result.get("body", "")
     return _parse(result["statusCode"], base64.b64decode(text) if result.get("isBase64Encoded") else text)
-
-
-_creating_client = threading.Lock()  # a session of botocore is not thread-safe
 
 
 @functools.lru_cache(maxsize=None)
@@ -531,6 +728,10 @@ class LockTimeout(TimeoutError):
     holder: str | None = None
 
 
+class LockUnavailable(LockTimeout):
+    """The wait has ended and no holder was seen, as in an outage. Do not assume that somebody else does the work."""
+
+
 class LockLost(Exception):
     """A lock was lost before its work had ended, so another holder may have started."""
 
@@ -544,8 +745,12 @@ class Lock:
         with Lock(api, "orders", key=order_id, timeout=20) as lease:
             dynamodb.transact_write_items(TransactItems=[lease.fence, write])
 
+    In a coroutine, use `async with`. Threads and tasks can share one Lock.
+
     api: the agent's URL, a function URL, or the ARN of the API's function for a plain Invoke.
-    timeout: the seconds to wait before `LockTimeout`. 0 tries once, and None waits without a limit.
+    timeout: the seconds to wait before `LockTimeout`. None waits without a limit. 0 does not wait for a live holder,
+        but takes over from a crashed one, which can take a lease.
+    max_hold_ms: after this time the lock counts as lost, and is no longer renewed. Default: no limit.
     id: the holder's name, for people. Default: the host, the process id and a random part.
     token, sign: as for `Lease`. By default, requests to a function URL are signed with `aws_signer()`.
     """
@@ -558,6 +763,7 @@ class Lock:
         *,
         timeout: float | None = None,
         lease_ms: int = 10_000,
+        max_hold_ms: float | None = None,
         id: str | None = None,
         token: str | None = None,
         sign: Callable[..., dict[str, str]] | None = None,
@@ -568,29 +774,23 @@ class Lock:
             raise TypeError(f"key must be a string, but is {key!r}. Convert a number with str(), or leave it out.")
         if timeout is not None and not (isinstance(timeout, (int, float)) and timeout >= 0):
             raise ValueError(f"timeout must be None or a number of seconds from 0, but is {timeout!r}.")
+        if max_hold_ms is not None and not (type(max_hold_ms) in (int, float) and max_hold_ms >= 1):
+            raise ValueError(f"max_hold_ms must be None or a number of milliseconds from 1, but is {max_hold_ms!r}.")
         if not sign and not token and _function_url_region(api):
             sign = _ambient_signer()
         host = re.sub(r"[^A-Za-z0-9.-]", "", socket.gethostname())[:32]
         holder = f"{host}-{os.getpid()}-{secrets.token_hex(3)}" if id is None else id
         given = None if key is _NO_KEY else key
         self._routes = _LockRoutes(api, name, given, holder, lease_ms=lease_ms, token=token, sign=sign)
+        self._routes.long_poll = not sign and not api.startswith("arn:")  # it would occupy a function's invocation
+        self._routes.max_hold_ms = max_hold_ms or math.inf
         self._timeout_s = math.inf if timeout is None else timeout
         self._entered = threading.local()  # threads may share a Lock
+        self._holds: dict[object, _AsyncHold] = {}  # by task, oldest first
 
     def acquire(self) -> LockLease:
         """Waits for the lock. Call `release()` on the result, or use it in `with`."""
-        routes = self._routes
-        acquisition = _Acquisition(routes, threading.Event(), _watch_of(routes.url, routes.key), self._timeout_s)
-        time.sleep(min(_streak_of(routes.url, routes.key).pause_s(), self._timeout_s / 2))
-        lease = acquisition.win()
-        if isinstance(lease, LockLease):
-            return lease
-        holder = acquisition.office.get("holder")
-        held = f" It is held by {holder}." if holder else ""
-        failed = f" The last request failed: {acquisition.failure}" if acquisition.failure else ""
-        error = LockTimeout(f"{routes.title} was not acquired within {self._timeout_s:g} s.{held}{failed}")
-        error.holder = holder
-        raise error from acquisition.failure
+        return _LockWait(self._routes, self._timeout_s, self._routes.long_poll).run()
 
     def __enter__(self) -> LockLease:
         if hasattr(self._entered, "lease"):
@@ -602,6 +802,280 @@ class Lock:
         lease = self._entered.lease
         del self._entered.lease
         lease.__exit__(*raised)
+
+    async def __aenter__(self) -> LockLease:
+        import asyncio
+
+        task = asyncio.current_task()
+        if task in self._holds:
+            raise RuntimeError(f"{self._routes.title} is already held by this task, and is not reentrant.")
+        wait = _LockWait(self._routes, self._timeout_s, long_poll=False)  # a long poll would outlive a cancellation
+        hold = _AsyncHold(wait, asyncio.get_running_loop())
+        lease = await hold.enter()
+        self._holds[task] = hold
+        return lease
+
+    async def __aexit__(self, kind: object = None, *_: object) -> None:
+        task = None
+        with contextlib.suppress(ImportError, RuntimeError):  # the interpreter or the loop has ended
+            import asyncio
+
+            task = asyncio.current_task()
+        # Another task may end the block, as that of an async generator. Only the newest hold can still be valid, so
+        # ending the oldest never takes the lock from running work.
+        hold = self._holds.pop(task if task in self._holds else next(iter(self._holds)))
+        await hold.exit(kind)
+
+
+class _Line:
+    """The waiters of one process for one lock. Only the first one polls."""
+
+    def __init__(self) -> None:
+        self.holder: str | None = None  # at the last answer
+        self._waits: dict[_LockWait, Callable[[], None]] = {}
+        self._guard = threading.RLock()
+
+    def join(self, wait: _LockWait, on_first: Callable[[], None]) -> None:
+        with self._guard:
+            self._waits[wait] = on_first
+            if self.first() is wait:
+                self.holder = None
+                on_first()
+
+    def leave(self, wait: _LockWait) -> None:
+        with self._guard:
+            was_first = self.first() is wait
+            self._waits.pop(wait, None)
+            following = self.first()
+            if was_first and following is not None:
+                self._waits[following]()
+
+    def first(self) -> _LockWait | None:
+        with self._guard:
+            return next(iter(self._waits), None)
+
+
+class _LockWait(_Acquisition):
+    """One wait for a lock, which keeps its turn across requests."""
+
+    def __init__(self, routes: _LockRoutes, timeout_s: float, long_poll: bool) -> None:
+        super().__init__(routes, threading.Event(), _watch_of(routes.url, routes.key), timeout_s)
+        self.woken = threading.Event()  # by a release in this process, or a cancellation
+        self._routes = routes
+        self._timeout_s = timeout_s
+        self._long_poll = long_poll
+        self._line = routes.line() if timeout_s > 0 and not long_poll else _Line()
+        self._polls = _process().shared(routes.api, threading.Semaphore(MAX_POLLS))
+        self._began = time.monotonic()
+        self._first_office: dict[str, Any] = {}
+        self._holder: str | None = None
+
+    def run(self) -> LockLease:
+        is_first = threading.Event()
+        try:
+            self.join(is_first.set)
+            is_first.wait(min(self.left_s(), threading.TIMEOUT_MAX))
+            return self.take()
+        finally:
+            self.leave()
+
+    def join(self, on_first: Callable[[], None]) -> None:
+        self._line.join(self, on_first)
+
+    def leave(self) -> None:
+        self._line.leave(self)
+
+    def cancel(self) -> None:
+        self._stop.set()
+        self.woken.set()
+
+    def take(self) -> LockLease:
+        """Call it when this wait is the first in its line, or has no time left."""
+        if self._line.first() is not self and self._line.holder:
+            raise self._timeout(self._line.holder)
+        self._give_way()
+        lease = self.win()
+        if isinstance(lease, LockLease):
+            self._line.holder = self._routes.candidate
+            return lease
+        if self._stop.is_set() and (self.failure or (self._has_turn() and self._waited_ms() >= TURN_AFTER_MS)):
+            # A last try gives up the turn, and releases a grant whose reply was lost.
+            self._deadline = -math.inf
+            with contextlib.suppress(Problem, OSError):
+                self._try()
+        raise self._timeout(self._holder) from self.failure
+
+    def _timeout(self, holder: str | None) -> LockTimeout:
+        held = f"It is held by {holder}." if holder else "No holder was seen."
+        failed = f" The last request failed: {self.failure}" if self.failure else ""
+        kind = LockTimeout if holder else LockUnavailable
+        error = kind(f"{self._routes.title} was not acquired within {self._timeout_s:g} s. {held}{failed}")
+        error.holder = holder
+        return error
+
+    def _request(self) -> Any:
+        with self._poll_slot():
+            left_s = self.left_s()
+            headers = {"tenure-waited-ms": str(self._waited_ms())} if left_s > 0 else {}
+            if self._first_office.get("term"):
+                headers["tenure-first-term"] = str(self._first_office["term"])
+            # The first request does not wait, so that the watch starts and the first term is known at once.
+            if self._long_poll and self.office and self._timeout_s > 0:
+                wait_ms = math.ceil(min(WAIT_MS, left_s * 1000))
+                timeout_s = min(wait_ms / 1000 + 10, left_s + GRACE_S)
+            else:
+                wait_ms = 0
+                timeout_s = min(10, left_s + GRACE_S)
+                if self.office:
+                    timeout_s = 10 if timeout_s == 10 else GRACE_S  # each new value costs a client of botocore
+            try:
+                return self._routes._post("acquire", self._wish(wait_ms), timeout_s, headers)
+            except (Problem, OSError) as error:
+                if _is_transient(error):
+                    self._line.holder = None  # later waiters must not take an outage for a holder
+                raise
+
+    @contextlib.contextmanager
+    def _poll_slot(self) -> Iterator[None]:
+        """Limits only repeated requests, so that free locks are not delayed."""
+        is_poll = not self._long_poll and (self.office or self.failure)
+        has_slot = is_poll and self._polls.acquire(timeout=min(self.left_s() + POLL_S, threading.TIMEOUT_MAX))
+        try:
+            yield
+        finally:
+            if has_slot:
+                self._polls.release()
+
+    def _begin(self, term: Term) -> bool:
+        try:
+            if not self._stop.is_set():
+                return super()._begin(term)
+        except BaseException:  # such as KeyboardInterrupt, after which nobody would stop the heartbeats
+            term.resign()
+            raise
+        term.resign()
+        return False
+
+    def _refused(self, refusal: dict[str, Any]) -> None:
+        super()._refused(refusal)
+        self._holder = self._line.holder = self.office.get("holder") or self._holder
+        if self._timeout_s == 0:
+            self._outwait_silence()
+        self._first_office = self._first_office or self.office
+
+    def _outwait_silence(self) -> None:
+        """Extends the wait by one lease if the holder's heartbeat is overdue, and ends it at any sign of life."""
+        if not self._first_office:
+            # The age compares two clocks, so it is only a hint. The watch decides.
+            if abs(self.office.get("ageMs", 0)) > self.office.get("leaseMs", math.inf):
+                self._deadline = time.monotonic() + self.office["takeoverMs"] / 1000 + GRACE_S
+        elif self.office["version"] != self._first_office["version"]:
+            self._deadline = -math.inf
+
+    def _pause(self) -> None:
+        if self._long_poll and self._timeout_s > 0:
+            return
+        if self.woken.wait(self._poll_s(POLL_S)) and not self._stop.is_set():
+            self.woken.clear()
+            self._give_way()
+
+    def _give_way(self) -> None:
+        time.sleep(min(_streak_of(self._routes.url, self._routes.key).pause_s(), self.left_s() / 2))
+
+    def _waited_ms(self) -> int:
+        return max(0, int((time.monotonic() - self._began) * 1000))
+
+
+class _AsyncHold:
+    """One `async with`. A single thread acquires the lock and releases it, so no cancellation can come in between.
+
+    The thread starts when the wait is the first in its line or has no time left, so the other waiters need none.
+    """
+
+    def __init__(self, wait: _LockWait, loop: asyncio.AbstractEventLoop) -> None:
+        self._wait = wait
+        self._loop = loop
+        self._granted: asyncio.Future[LockLease] = loop.create_future()
+        self._released: asyncio.Future[None] = loop.create_future()
+        self._ended = threading.Event()
+        self._once = threading.Lock()  # taken by whoever starts the thread, or prevents that
+        self._finished = threading.Event()
+        self._thread = threading.Thread(target=contextvars.copy_context().run, args=(self._run,), daemon=True)
+
+    async def enter(self) -> LockLease:
+        left_s = self._wait.left_s()
+        timer = self._loop.call_later(left_s, self._start) if left_s < math.inf else None
+        try:
+            self._wait.join(self._start)
+            return await self._granted
+        except BaseException:
+            self._abandon()
+            raise
+        finally:
+            if timer is not None:
+                timer.cancel()
+
+    async def exit(self, kind: object) -> None:
+        self._ended.set()
+        if not self._loop.is_running():
+            return  # the coroutine is being collected
+        try:
+            await self._released
+        except BaseException:
+            self._abandon()
+            raise
+        self._granted.result().__exit__(kind)
+
+    def _start(self) -> None:
+        if self._once.acquire(blocking=False):
+            try:
+                self._thread.start()
+            except RuntimeError as error:  # no more threads
+                self._finished.set()
+                self._settle(self._granted, error)
+
+    def _abandon(self) -> None:
+        """Returns at once. A thread that is no daemon keeps the process alive until the key is free."""
+        self._wait.cancel()
+        self._ended.set()
+        if sys.is_finalizing():
+            return
+        has_started = not self._once.acquire(blocking=False)
+        if has_started and not self._finished.is_set():
+            with contextlib.suppress(RuntimeError):
+                threading.Thread(target=self._finished.wait, args=(2 * GRACE_S,), daemon=False).start()
+        else:
+            self._wait.leave()
+
+    def _run(self) -> None:
+        future: asyncio.Future[Any] = self._granted
+        try:
+            try:
+                lease = self._wait.take()
+            finally:
+                self._wait.leave()
+            self._settle(future, lease)
+            future = self._released
+            while not self._loop.is_closed() and not self._ended.wait(POLL_S):
+                pass
+            lease.release()
+            self._settle(future, None)
+        except BaseException as error:
+            self._settle(future, error)
+        finally:
+            self._finished.set()
+
+    def _settle(self, future: asyncio.Future[Any], outcome: object) -> None:
+        def settle() -> None:
+            if future.done():
+                return  # cancelled
+            if isinstance(outcome, BaseException):
+                future.set_exception(outcome)
+            else:
+                future.set_result(outcome)
+
+        with contextlib.suppress(RuntimeError):  # the loop is closed
+            self._loop.call_soon_threadsafe(settle)
 
 
 _ambient_signer = functools.lru_cache(maxsize=None)(aws_signer)
@@ -649,11 +1123,16 @@ class _LockRoutes(Lease):
     def __init__(self, api: str, name: str, key: str | None, holder: str, **options: Any) -> None:
         super().__init__(api, name, holder, **options)
         self.url = f"{api.rstrip('/')}/locks/{urllib.parse.quote(name, safe='')}"
+        self.api = api
         self.key = key
+        self.max_hold_ms = math.inf
         self.title = f"Lock {name!r}" if key is None else f"Lock {name!r} with key {key!r}"
 
-    def post(self, what: str, body: dict[str, Any], timeout_s: float) -> Any:
-        return super().post(what, body if self.key is None else {**body, "key": self.key}, timeout_s)
+    def line(self) -> _Line:
+        return _process().shared((self.url, self.key), _Line())
+
+    def _post(self, what: str, body: dict[str, Any], timeout_s: float, headers: dict[str, str]) -> Any:
+        return super()._post(what, body if self.key is None else {**body, "key": self.key}, timeout_s, headers)
 
     def _term(self, won: dict[str, Any], attempt: str) -> LockLease:
         return LockLease(self, won, attempt)
@@ -680,10 +1159,22 @@ class LockLease(Term):
         self._released = False
         self._streak = _streak_of(routes.url, routes.key)
         self._acquired_at = time.monotonic()
+        self._work_began: Stamp | None = None
+
+    def remaining_ms(self) -> float:
+        left_ms = super().remaining_ms()
+        if self._work_began is None:
+            return left_ms
+        allowed_ms = self.lease.max_hold_ms - self._work_began.elapsed_ms()
+        if allowed_ms <= 0:
+            with self._lock:
+                self._end(f"held for longer than max_hold_ms, which is {self.lease.max_hold_ms}")
+        return max(0, min(left_ms, allowed_ms))
 
     def begin(self, limit_s: float = math.inf) -> bool:
         began = super().begin(limit_s)
         if began:
+            self._work_began = Stamp()
             threading.Thread(target=self._await_end, daemon=True).start()
         return began
 
@@ -694,6 +1185,9 @@ class LockLease(Term):
             self.remaining_ms()  # notices an expiry during a pause
             self.resign()
             self._streak.released(self._acquired_at)
+            waiter = self.lease.line().first()
+            if waiter is not None:
+                waiter.woken.set()
 
     def __enter__(self) -> LockLease:
         return self
@@ -819,7 +1313,7 @@ class AgentTerm:
         return state["remainingMs"] - asked.elapsed_ms(), state["contactMs"]
 
 
-class Postpone(Exception):
+class Postpone(_Picklable):
     """Raised by a handler to run its task again after delay_ms, without using up a try."""
 
     def __init__(self, delay_ms):
