@@ -157,7 +157,7 @@ class Lease:
         token=None,
         sign=None,
         *,
-        long_poll: bool = True,
+        long_poll=True,
     ):
         self.url = f"{url.rstrip('/')}/elections/{urllib.parse.quote(election, safe='')}"
         self.candidate = candidate
@@ -938,7 +938,7 @@ class _LockWait(_Acquisition):
     @contextlib.contextmanager
     def _poll_slot(self) -> Iterator[None]:
         """Limits only repeated requests, so that free locks are not delayed."""
-        is_poll = not self._long_poll and (self.office or self.failure)
+        is_poll = not self._long_poll and (self.office or self.failure or self._line.first() is not self)
         has_slot = is_poll and self._polls.acquire(timeout=min(self.left_s() + POLL_S, threading.TIMEOUT_MAX))
         try:
             yield

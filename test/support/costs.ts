@@ -309,9 +309,12 @@ export function appTable(): string {
 
 /** The table's requests for one use of a free lock over HTTP: acquire, one heartbeat, and resign. */
 export const HTTP_LOCK = { writes: 5, reads: 2 };
-/** Per million uses. The function is assumed to take 30 ms for each of the three calls. A waiter reads every 187.5 ms. */
+/** Per million uses. The function is assumed to take 30 ms for each of the three calls. */
 export const HTTP_LOCK_PRICES = {
   agent: 1e6 * priceOf(HTTP_LOCK),
   function: 1e6 * (priceOf(HTTP_LOCK) + 3 * invocation(0.03, 256)),
+  /** A request with two reads every 375 ms. */
+  pollingSecond: (1e6 * (invocation(0.03, 256) + 2 * PRICES.read)) / 0.375,
+  /** A long poll reads every 187.5 ms. */
   waitingSecond: 1e6 * (compute(1, 256) + PRICES.read / 0.1875),
 };

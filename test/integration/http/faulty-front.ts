@@ -18,18 +18,22 @@ interface Options {
   readonly faults?: Record<string, (Fault | undefined)[]>;
   /** Shortens each long poll. */
   readonly waitMs?: number;
+  /** Sees each request that passes. */
+  readonly onRequest?: (headers: Record<string, string>, body: { waitMs: number }) => void;
 }
 
 /** @returns its URL */
-export async function faultyFront(scene: Scene, agentUrl: string, { faults, waitMs }: Options): Promise<string> {
+export async function faultyFront(scene: Scene, agentUrl: string, options: Options): Promise<string> {
+  const { faults, waitMs, onRequest } = options;
   const server = createServer(async (request, response) => {
     try {
       const isInvoke = request.url!.endsWith('/invocations');
       const sent = await text(request);
-      const event = isInvoke ? JSON.parse(sent) : { rawPath: request.url, body: sent };
+      const event = isInvoke ? JSON.parse(sent) : { rawPath: request.url, headers: request.headers, body: sent };
       const fault = faults?.[event.rawPath.split('/').at(-1)]?.shift();
       if (fault) return fault(response);
       const wish = JSON.parse(event.body);
+      onRequest?.(event.headers, wish);
       if (wish.waitMs && waitMs) wish.waitMs = waitMs;
       const headers = { 'content-type': 'application/json' };
       const reply = await fetch(agentUrl + event.rawPath, { method: 'POST', headers, body: JSON.stringify(wish) });

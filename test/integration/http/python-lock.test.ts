@@ -5,28 +5,15 @@ import { describe, expect } from 'vitest';
 import { packageRoot } from '../../../lib/base/package-root.js';
 import { engineEnv } from '../../../lib/local/engine/engine.js';
 import { ignoreStalls } from '../../support/ignore-stalls.js';
-import { type Scene, test } from '../../support/scene.js';
-import { file, run } from './client-processes.js';
+import { test } from '../../support/scene.js';
 import { answer, faultyFront, throttled } from './faulty-front.js';
 import { agentHost } from './hosts.js';
+import { agent, python } from './python-program.js';
 import { CREDENTIALS_ENV, REGION, signatureProxy } from './signatures.js';
 
 ignoreStalls();
 
-const agent = (scene: Scene) => agentHost(scene, { locks: ['orders'] });
-const PRELUDE = `
-import sys, threading
-from tenure import *
-api, name = sys.argv[1:]
-lock = lambda key=name, **options: Lock(api, "orders", key=key, **options)`;
 const TAKE = 'with lock(): print("held")';
-
-async function python(scene: Scene, api: string, program: string, env = {}) {
-  const args = ['-c', `${PRELUDE}\n${program}`, api, scene.name];
-  const started = run(scene, 'python3', args, { PYTHONPATH: file('.'), ...env });
-  await started.ended;
-  return started;
-}
 
 describe.concurrent('Lock', () => {
   test("the manual's program loses no update", async ({ scene }) => {
@@ -51,6 +38,15 @@ with lock(id="first", lease_ms=8000) as lease, lock("../ü #" + name, timeout=0)
 print(lease.held(), lease.lost.is_set())`;
     const { out, output } = await python(scene, (await agent(scene)).url, program);
     expect(out, output).toBe('first True True\nfirst True True\nFalse False\n');
+  });
+
+  test('is no longer renewed after its longest hold', async ({ scene }) => {
+    const program = `
+with lock(max_hold_ms=100, lease_ms=8000) as hung:
+    with lock(max_hold_ms=600000) as lease: print(hung.lost.is_set(), hung.held(), lease.held())`;
+    const { out, output } = await python(scene, (await agent(scene)).url, program);
+    expect(out).toBe('True False True\n');
+    expect(output).toMatch(/LockLost: .*max_hold_ms, which is 100\)/);
   });
 
   test('refuses a key of None', async ({ scene }) => {
@@ -121,7 +117,7 @@ while True:
   });
 
   test.for([
-    [throttled, /LockTimeout: .* The last request failed: Rate Exceeded/],
+    [throttled, /LockUnavailable: .* No holder was seen. The last request failed: Rate Exceeded/],
     [answer(500, '{"code":"TableMissing","detail":"No table"}'), /Problem: No table\n$/],
   ] as const)('says why the API has failed: %#', async ([fault, error], { scene }) => {
     const url = await faultyFront(scene, (await agent(scene)).url, { faults: { acquire: Array(9).fill(fault) } });
@@ -132,6 +128,7 @@ while True:
     ['Lock("127.0.0.1:1", "orders")', /ValueError: api must be/],
     ['lock(17)', /TypeError: key must be a string, but is 17/],
     ['lock(timeout=-1)', /ValueError: timeout must be/],
+    ['lock(max_hold_ms=0)', /ValueError: max_hold_ms must be/],
     ['lock("").acquire()', /Problem: .*key/],
     ['Lock(api, "others").acquire()', /Problem: .*others/],
     ['one = lock()\nwith one, one: pass', /not reentrant/],
@@ -168,4 +165,19 @@ test('the term of a Candidate has a fence', async ({ scene }) => {
 stop = threading.Event()
 Candidate(name, port=int(api.split(":")[2])).run(lambda term: (print(*term.fence), stop.set()), stop)`;
   expect((await python(scene, (await agentHost(scene)).url, program)).out).toBe('ConditionCheck\n');
+});
+
+test('every exception can be pickled, with its attributes', async ({ scene }) => {
+  const program = `
+import pickle, tenure
+given = {Problem: (409, {"code": "Held", "detail": "taken"}), Postpone: (5,), Unavailable: (OSError("refused"),)}
+describe = lambda error: (type(error), str(error), vars(error))
+for title, kind in sorted(vars(tenure).items()):
+    if isinstance(kind, type) and issubclass(kind, Exception) and title[0] != "_":
+        error = kind(*given.get(kind, ["text"]))
+        error.holder = "other"
+        assert describe(pickle.loads(pickle.dumps(error))) == describe(error), title
+        print(title, end=" ")`;
+  const { output } = await python(scene, 'unused', program);
+  expect(output).toBe('LockLost LockTimeout LockUnavailable Postpone Problem Unavailable ');
 });

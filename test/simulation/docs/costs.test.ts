@@ -55,5 +55,6 @@ test('the prices of a million locks over HTTP', () => {
   const units = `${HTTP_LOCK.writes} | ${HTTP_LOCK.reads}`;
   expect(page).toContain(`through the agent | ${units} | ${dollars(HTTP_LOCK_PRICES.agent)} |`);
   expect(page).toContain(`with its three invocations | ${units} | ${dollars(HTTP_LOCK_PRICES.function)} |`);
-  expect(page).toContain(`each second of waiting adds ${dollars(HTTP_LOCK_PRICES.waitingSecond)}`);
+  expect(page).toContain(`each second of waiting adds ${dollars(HTTP_LOCK_PRICES.pollingSecond)}`);
+  expect(page).toContain(`A long poll adds ${dollars(HTTP_LOCK_PRICES.waitingSecond)}`);
 });
