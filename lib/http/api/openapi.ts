@@ -6,7 +6,10 @@ import { electionName } from './schemas.js';
 /** The API version. The major number changes only with a breaking change. */
 const API_VERSION = '1.2.0';
 
+const INT32_LIMIT = 2 ** 31;
+
 type Json = Record<string, unknown>;
+type SchemaNode = { readonly jsonSchema: z.core.JSONSchema.BaseSchema };
 
 /** Error statuses that any route can return, in addition to its own `problems`. */
 const ALWAYS: readonly number[] = [400, 401, 403, 404, 405, 406, 413, 415, 421, 500, 503];
@@ -115,14 +118,31 @@ function parametersIn(place: 'query' | 'header', fields: z.ZodObject | undefined
 /** An inline schema, without the `$schema` keyword. */
 function plain(schema: z.ZodType): Json {
   const io = schema instanceof z.ZodObject ? 'input' : 'output';
-  const { $schema: _, ...rest } = z.toJSONSchema(schema, { io, override: dropSafeIntegerBounds });
+  const { $schema: _, ...rest } = z.toJSONSchema(schema, { io, override: adjustNumber });
   return rest;
 }
 
-/** Drops the safe-integer bounds that zod adds to every integer. */
-function dropSafeIntegerBounds({ jsonSchema }: { jsonSchema: { minimum?: number; maximum?: number } }): void {
-  if (jsonSchema.minimum === Number.MIN_SAFE_INTEGER) delete jsonSchema.minimum;
-  if (jsonSchema.maximum === Number.MAX_SAFE_INTEGER) delete jsonSchema.maximum;
+/** States a number's width. Without one, generators for Go and Java use 32 bits, too few for a term or a time. */
+function adjustNumber({ jsonSchema: schema }: SchemaNode): void {
+  if (schema.type === 'number') schema.format = 'double';
+  if (schema.type !== 'integer') return;
+  const { minimum = -Infinity, maximum = Infinity } = schema;
+  if (minimum < -INT32_LIMIT || maximum >= INT32_LIMIT) schema.format = 'int64';
+  // zod adds these bounds to every integer.
+  if (minimum === Number.MIN_SAFE_INTEGER) delete schema.minimum;
+  if (maximum === Number.MAX_SAFE_INTEGER) delete schema.maximum;
+}
+
+/** Adapts a part of a response to generated clients. Requests stay closed, because the server rejects unknown fields. */
+function adjustResponse(node: SchemaNode): void {
+  adjustNumber(node);
+  const schema = node.jsonSchema;
+  if (schema.additionalProperties === false) schema.additionalProperties = true;
+  // The Java that openapi-generator writes for a boolean with `const` does not compile.
+  if (schema.type === 'boolean' && 'const' in schema) {
+    schema['x-const'] = schema.const;
+    delete schema.const;
+  }
 }
 
 function reference(schema: z.ZodType): Json {
@@ -134,7 +154,7 @@ function components(named: DocumentParts['named']): Json {
   for (const schema of Object.values(named)) registry.add(schema, { id: String(schema.meta()?.id) });
   const { schemas } = z.toJSONSchema(registry, {
     uri: (id) => `#/components/schemas/${id}`,
-    override: dropSafeIntegerBounds,
+    override: adjustResponse,
   });
   const entries = Object.entries(schemas).map(([id, { $schema: _, $id: __, id: ___, ...schema }]) => [id, schema]);
   return Object.fromEntries(entries);

@@ -8,6 +8,8 @@ export interface Schema {
   readonly $ref?: string;
   readonly type?: string | string[];
   readonly const?: unknown;
+  /** A `const` that is hidden from client generators. */
+  readonly 'x-const'?: unknown;
   readonly enum?: unknown[];
   readonly anyOf?: Schema[];
   readonly oneOf?: Schema[];
@@ -94,6 +96,7 @@ function shapeOfSchema(schema: Schema = {}): Shape {
   if (schema.allOf) throw new Error('The comparison of schemas does not support `allOf` yet.');
   if ($ref) return `#${$ref.split('/').at(-1)}`;
   if ('const' in schema) return JSON.stringify(schema.const);
+  if ('x-const' in schema) return JSON.stringify(schema['x-const']);
   if (schema.enum) return schema.enum.map((value) => JSON.stringify(value));
   const alternatives = schema.anyOf ?? schema.oneOf;
   if (alternatives) return alternatives.map(shapeOfSchema);

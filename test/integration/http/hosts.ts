@@ -3,11 +3,11 @@
  * document.
  */
 import { randomBytes } from 'node:crypto';
-import { Ajv2020 } from 'ajv/dist/2020.js';
 import type { LambdaEvent } from 'hono/aws-lambda';
 import { type AgentOptions, startAgent } from '../../../lib/http/agent/agent.js';
 import { openApiDocument } from '../../../lib/http/openapi-document.js';
 import { engineEnv } from '../../../lib/local/engine/engine.js';
+import { strictValidator } from '../../support/openapi.js';
 import { type Scene, TIMINGS } from '../../support/scene.js';
 import type { TestTable } from '../../support/table.js';
 
@@ -24,42 +24,8 @@ export interface Host {
   ask(method: string, path: string, body?: unknown, headers?: Record<string, string>): Promise<ApiReply>;
 }
 
-const documents = { agent: openApiDocument({ agent: true }), lambda: openApiDocument({ agent: false }) };
-type Kind = keyof typeof documents;
-
-const validators = Object.fromEntries(
-  Object.entries(documents).map(([kind, document]) => {
-    const ajv = new Ajv2020({ strict: false, allErrors: true });
-    ajv.addSchema(document, kind);
-    return [kind, ajv];
-  }),
-) as unknown as Record<Kind, Ajv2020>;
-
-const escaped = (part: string): string => encodeURIComponent(part.replaceAll('~', '~0').replaceAll('/', '~1'));
-
-/** Throws unless the OpenAPI document allows this response. */
-function validateResponse(kind: Kind, method: string, path: string, { status, headers, body }: ApiReply): void {
-  const paths = documents[kind].paths as Record<string, Record<string, { responses: Record<string, unknown> }>>;
-  const bare = path.split('?')[0]!;
-  const known = Object.keys(paths).find((one) => new RegExp(`^${one.replace(/{\w+}/g, '[^/]*')}$`).test(bare));
-  const operation = known && paths[known]![method.toLowerCase()];
-  // An undocumented route may only return errors.
-  if (!operation && status < 400) throw new Error(`${method} ${path} returned ${status}, but is not in the document`);
-  const type = status < 400 ? 'application/json' : 'application/problem+json';
-  if (headers.get('content-type')?.split(';')[0] !== type) {
-    throw new Error(`${method} ${path}: ${status} with content-type ${headers.get('content-type')}`);
-  }
-  if (operation && !(status in operation.responses))
-    throw new Error(`${method} ${path}: ${status} is not in the document`);
-  const where =
-    status < 400
-      ? `#/paths/${escaped(known!)}/${method.toLowerCase()}/responses/200/content/application~1json/schema`
-      : '#/components/schemas/Problem';
-  const validate = validators[kind].getSchema(`${kind}${where}`);
-  if (validate === undefined) throw new Error(`no schema at ${where}`);
-  if (!validate(body))
-    throw new Error(`${method} ${path}: ${JSON.stringify(validate.errors)} in ${JSON.stringify(body)}`);
-}
+const validateAgent = strictValidator(openApiDocument({ agent: true }));
+const validateLambda = strictValidator(openApiDocument({ agent: false }));
 
 /** An agent on a free port, closed at the end of the test. */
 export async function agentHost(
@@ -90,7 +56,7 @@ async function requestByHttp(
     body: body === undefined ? undefined : typeof body === 'string' ? body : JSON.stringify(body),
   });
   const reply = { status: response.status, headers: response.headers, body: await response.json() };
-  validateResponse('agent', method, path, reply);
+  validateAgent(method, path, reply);
   return reply;
 }
 
@@ -117,7 +83,7 @@ export async function lambdaHost(table: TestTable): Promise<Host> {
       };
       const json = result.isBase64Encoded ? Buffer.from(result.body, 'base64').toString() : result.body;
       const reply = { status: result.statusCode, headers: new Headers(result.headers), body: JSON.parse(json) };
-      validateResponse('lambda', method, path, reply);
+      validateLambda(method, path, reply);
       return reply;
     },
   };
