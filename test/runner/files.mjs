@@ -64,6 +64,7 @@ export const TEST_FILES = readdirSync(join(ROOT, 'test'), { recursive: true, enc
 const COMPUTING = [
   /^test\/(unit|simulation)\//,
   /^test\/integration\/(\w+\/)?cloud\//,
+  /^test\/integration\/languages\/generated\//,
   /^test\/compat\/(comparison|interfaces|internal-members|lock-scoreboard)/,
   /^test\/smoke\/synthesis/,
   /^test\/robustness\/outcomes\/generated/,

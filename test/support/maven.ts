@@ -32,14 +32,15 @@ export function missingJars(name: string, pom: string): string | undefined {
 /**
  * Returns the folder with the jars, which is created atomically.
  * @param name the prefix of the folder's name
+ * @param scope `compile` for the jars that are needed to compile the POM's own sources
  */
-export async function ensureJars(name: string, pom: string): Promise<string> {
+export async function ensureJars(name: string, pom: string, scope: 'runtime' | 'compile' = 'runtime'): Promise<string> {
   const folder = folderOf(name, pom);
   if (existsSync(folder)) return folder;
   await mkdir(dirname(folder), { recursive: true });
   const unfinished = await mkdtemp(`${folder}-unfinished-`);
   // `-C` makes a checksum mismatch an error.
-  const copy = ['-C', 'dependency:copy-dependencies', `-DoutputDirectory=${unfinished}`, '-DincludeScope=runtime'];
+  const copy = ['-C', 'dependency:copy-dependencies', `-DoutputDirectory=${unfinished}`, `-DincludeScope=${scope}`];
   await promisify(execFile)('mvn', ['-q', '-B', '-f', pom, ...copy]);
   // Another process may have finished first.
   await rename(unfinished, folder).catch(() => rm(unfinished, { recursive: true }));
