@@ -118,7 +118,7 @@ function parametersIn(place: 'query' | 'header', fields: z.ZodObject | undefined
 /** An inline schema, without the `$schema` keyword. */
 function plain(schema: z.ZodType): Json {
   const io = schema instanceof z.ZodObject ? 'input' : 'output';
-  const { $schema: _, ...rest } = z.toJSONSchema(schema, { io, override: adjustNumber });
+  const { $schema: _, ...rest } = z.toJSONSchema(schema, { io, override: adjustRequest });
   return rest;
 }
 
@@ -133,7 +133,19 @@ function adjustNumber({ jsonSchema: schema }: SchemaNode): void {
   if (maximum === Number.MAX_SAFE_INTEGER) delete schema.maximum;
 }
 
-/** Adapts a part of a response to generated clients. Requests stay closed, because the server rejects unknown fields. */
+/**
+ * Closes a request's objects with an equivalent keyword. If they have `additionalProperties: false`, openapi-generator
+ * 7.16 also reads the `true` of most responses as `false`.
+ */
+function adjustRequest(node: SchemaNode): void {
+  adjustNumber(node);
+  const schema = node.jsonSchema;
+  if (schema.additionalProperties !== false) return;
+  delete schema.additionalProperties;
+  schema.unevaluatedProperties = false;
+}
+
+/** Adapts a part of a response to generated clients, which reject unknown fields unless they are allowed. */
 function adjustResponse(node: SchemaNode): void {
   adjustNumber(node);
   const schema = node.jsonSchema;

@@ -25,7 +25,8 @@ test('numbers have 64 bits, except integers that are limited to 32', () => {
 test('responses allow unknown fields, and requests do not', () => {
   const objectsIn = (part: unknown): Json[] => schemasIn(part, 'object').filter((one) => 'properties' in one);
   expect(valuesOf(objectsIn(document.components), 'additionalProperties')).toEqual([true]);
-  expect(valuesOf(objectsIn(document.paths), 'additionalProperties')).toEqual([false]);
+  expect(valuesOf(objectsIn(document.paths), 'unevaluatedProperties')).toEqual([false]);
+  expect(valuesOf(objectsIn(document.paths), 'additionalProperties')).toEqual([undefined]);
 });
 
 test.each(['const', 'enum'])('no boolean has the keyword %s', (keyword) => {
