@@ -19,6 +19,7 @@ const EXPECTED: readonly RegExp[] = [
   /^docs\/((elections|tasks|cells|guides|operating|internals|reference)\/)?[\w-]+\.md$/,
   /^docs\/(openapi\.json|events\/[\w-]+\.schema\.json|img\/[\w-]+\.(svg|webp))$/,
   /^examples\/([\w-]+\/)?([\w-]+\.(ts|py|sh|md|sql|tf|yaml|json)|requirements\.txt|Dockerfile)$/,
+  /^examples\/go-lock\/(main\.go|go\.mod|go\.sum)$/,
   /^examples\/http\/(pyproject\.toml|py\.typed)$/,
 ];
 
