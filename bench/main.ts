@@ -9,6 +9,7 @@ import { imports } from './imports.js';
 import { locks } from './locks/locks.js';
 import { type Options, PARTS, type Part, readOptions } from './options.js';
 import { publish, publishedResults } from './publish.js';
+import { python } from './python/python.js';
 import { registry } from './registry/registry.js';
 import { tables } from './report.js';
 import type { Parts, Results } from './results.js';
@@ -24,6 +25,7 @@ const MEASURE: { readonly [Name in Part]: (options: Options) => Promise<Parts[Na
   cpu: heartbeatCpu,
   import: imports,
   locks,
+  python,
   tasks: taskTargets,
   zookeeper,
   etcd,

@@ -10,6 +10,7 @@ export const PARTS = [
   'cpu',
   'import',
   'locks',
+  'python',
   'tasks',
   'zookeeper',
   'etcd',

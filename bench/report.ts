@@ -21,6 +21,7 @@ export function tables(results: Results): string {
     cpu: cpu && heartbeatTable(cpu),
     import: results.import && importTable(results.import),
     locks: locks && locksTable(locks),
+    python: results.python && pythonTable(results.python),
     tasks: tasks && tasksTable(tasks),
     zookeeper: zookeeper && zooKeeperTable(zookeeper),
     etcd: etcd && etcdTable(etcd),
@@ -112,6 +113,17 @@ function heartbeatTable({ heartbeatMs, bareMs }: Parts['cpu']): Section {
     table(
       ['heartbeat, ms', 'a bare SDK call with the same input, ms', 'heartbeat / bare call'],
       [[heartbeat, bare, heartbeat / bare].map((value) => value.toFixed(2))],
+    ),
+  ];
+}
+
+function pythonTable({ version, urlMs, invokeMs }: Parts['python']): Section {
+  const [url, invoke] = [median(urlMs), median(invokeMs)];
+  return [
+    'CPU time of a lock in Python',
+    table(
+      ['Python', 'by a signed URL, ms', 'by `Invoke`, ms', 'URL / `Invoke`'],
+      [[version, ...[url, invoke, url / invoke].map((value) => value.toFixed(2))]],
     ),
   ];
 }

@@ -53,6 +53,8 @@ export interface Parts {
   /** The CPU time of a process that imports a module and exits, for each start. */
   readonly import: readonly { readonly module: string; readonly cpuMs: readonly number[] }[];
   readonly locks: BesideLockClient;
+  /** The client's CPU time for one lock, in each round. */
+  readonly python: { readonly version: string; readonly urlMs: number[]; readonly invokeMs: number[] };
   readonly tasks: {
     readonly tenure: TargetRow;
     readonly bullmq: TargetRow;
