@@ -1,0 +1,45 @@
+"""A FastAPI service that adds a line to an order under its lock, and cancels a request whose client has left."""
+
+from __future__ import annotations
+
+import asyncio
+import os
+
+import boto3
+from fastapi import FastAPI, Request
+from tenure import Lock, aws_signer
+
+TABLE = os.environ["ORDERS_TABLE"]
+dynamodb = boto3.client("dynamodb")
+sign = aws_signer()  # the test's address does not look like a function URL
+
+
+async def add(order: str, line: str) -> None:
+    key = {"id": {"S": order}}
+    state = "waiting"
+    try:
+        async with Lock(os.environ["LEASE_API"], "orders", key=order, sign=sign) as lease:
+            state = "holding"
+            read = await asyncio.to_thread(dynamodb.get_item, TableName=TABLE, Key=key, ConsistentRead=True)
+            lines = read["Item"]["lines"]["L"] if "Item" in read else []
+            write = {"Put": {"TableName": TABLE, "Item": {**key, "lines": {"L": [*lines, {"S": line}]}}}}
+            await asyncio.to_thread(dynamodb.transact_write_items, TransactItems=[lease.fence, write])
+    except asyncio.CancelledError:
+        print("cancelled", line, "while", state, flush=True)
+        raise
+    print("added", line, flush=True)
+
+
+async def post_line(order: str, line: str, request: Request) -> None:
+    await request.body()
+    disconnect = asyncio.ensure_future(request.receive())
+    work = asyncio.ensure_future(add(order, line))
+    done, pending = await asyncio.wait([work, disconnect], return_when=asyncio.FIRST_COMPLETED)
+    for task in pending:
+        task.cancel()
+    if work in done:
+        work.result()
+
+
+app = FastAPI()
+app.add_api_route("/orders/{order}/{line}", post_line, methods=["POST"], response_model=None)
