@@ -364,10 +364,11 @@ class _Connections:
         route = _Route(request)
         kept = self._take(route)
         if kept is not None:
-            # The server may close it at the moment of the request.
-            with contextlib.suppress(ConnectionError, ssl.SSLError):
+            try:
                 kept.sock.settimeout(timeout_s)
                 return self._exchange(kept, route, request)
+            except (ConnectionError, ssl.SSLError) as error:  # the server may close it at the moment of the request
+                log.warning("%s failed (no answer), and is sent on a new connection: %s", request.full_url, error)
         return self._exchange(self._open(route, timeout_s), route, request)
 
     def _take(self, route: _Route) -> http.client.HTTPConnection | None:

@@ -14,6 +14,7 @@ import { python } from './python-program.js';
 
 const TLS = certificate();
 const PRELUDE = `
+log.disabled = True  # client-faults.test.ts checks the warnings
 now = 0
 time.time = lambda: now
 time.monotonic = lambda: 0
