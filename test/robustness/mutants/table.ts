@@ -237,7 +237,7 @@ export const TABLE_MUTANTS: readonly Mutant[] = [
     breaks: 'S4',
     patches: [
       table(
-        'const { challenger, successor, dead, value, ...kept } = r;',
+        'const { challenger, successor, dead, value, waiter, ...kept } = r;',
         'const { successor, dead, value, ...kept } = r;',
       ),
     ],
