@@ -369,7 +369,13 @@ class _Connections:
                 return self._exchange(kept, route, request)
             except (ConnectionError, ssl.SSLError) as error:  # the server may close it at the moment of the request
                 log.warning("%s failed (no answer), and is sent on a new connection: %s", request.full_url, error)
-        return self._exchange(self._open(route, timeout_s), route, request)
+        connection = self._open(route, timeout_s)
+        try:
+            connection.connect()
+        except OSError as error:
+            connection.close()
+            raise urllib.error.URLError(error) from error  # as `ask` does
+        return self._exchange(connection, route, request)
 
     def _take(self, route: _Route) -> http.client.HTTPConnection | None:
         with self._guard:
@@ -730,7 +736,7 @@ class LockTimeout(TimeoutError):
 
 
 class LockUnavailable(LockTimeout):
-    """The wait has ended and no holder was seen, as in an outage. Do not assume that somebody else does the work."""
+    """The wait has ended and no live holder was seen, as in an outage. Do not assume that somebody else does the work."""
 
 
 class LockLost(Exception):
@@ -833,6 +839,7 @@ class _Line:
 
     def __init__(self) -> None:
         self.holder: str | None = None  # at the last answer
+        self.answered_at = -math.inf
         self._waits: dict[_LockWait, Callable[[], None]] = {}
         self._guard = threading.RLock()
 
@@ -892,22 +899,26 @@ class _LockWait(_Acquisition):
 
     def take(self) -> LockLease:
         """Call it when this wait is the first in its line, or has no time left."""
-        if self._line.first() is not self and self._line.holder:
+        # If the first waiter's polls hang, its last answer says nothing about the holder.
+        is_recent = time.monotonic() - self._line.answered_at < 4 * POLL_S
+        if self._line.first() is not self and self._line.holder and is_recent:
             raise self._timeout(self._line.holder)
         self._give_way()
         lease = self.win()
         if isinstance(lease, LockLease):
             self._line.holder = self._routes.candidate
+            self._line.answered_at = time.monotonic()
             return lease
         if self._stop.is_set() and (self.failure or (self._has_turn() and self._waited_ms() >= TURN_AFTER_MS)):
             # A last try gives up the turn, and releases a grant whose reply was lost.
             self._deadline = -math.inf
             with contextlib.suppress(Problem, OSError):
                 self._try()
-        raise self._timeout(self._holder) from self.failure
+        is_failed_takeover = self._timeout_s == 0 and self.failure
+        raise self._timeout(None if is_failed_takeover else self._holder) from self.failure
 
     def _timeout(self, holder: str | None) -> LockTimeout:
-        held = f"It is held by {holder}." if holder else "No holder was seen."
+        held = f"It is held by {holder}." if holder else "No live holder was seen."
         failed = f" The last request failed: {self.failure}" if self.failure else ""
         kind = LockTimeout if holder else LockUnavailable
         error = kind(f"{self._routes.title} was not acquired within {self._timeout_s:g} s. {held}{failed}")
@@ -959,6 +970,7 @@ class _LockWait(_Acquisition):
 
     def _refused(self, refusal: dict[str, Any]) -> None:
         super()._refused(refusal)
+        self._line.answered_at = time.monotonic()
         self._holder = self._line.holder = self.office.get("holder") or self._holder
         if self._timeout_s == 0:
             self._outwait_silence()
@@ -1186,7 +1198,9 @@ class LockLease(Term):
             self.remaining_ms()  # notices an expiry during a pause
             self.resign()
             self._streak.released(self._acquired_at)
-            waiter = self.lease.line().first()
+            line = self.lease.line()
+            line.holder = None
+            waiter = line.first()
             if waiter is not None:
                 waiter.woken.set()
 

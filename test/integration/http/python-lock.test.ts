@@ -117,14 +117,56 @@ while True:
   });
 
   test.for([
-    [throttled, /LockUnavailable: .* No holder was seen. The last request failed: Rate Exceeded/],
+    [throttled, /LockUnavailable: .* No live holder was seen. The last request failed: Rate Exceeded/],
     [answer(500, '{"code":"TableMissing","detail":"No table"}'), /Problem: No table\n$/],
   ] as const)('says why the API has failed: %#', async ([fault, error], { scene }) => {
     const url = await faultyFront(scene, (await agent(scene)).url, { faults: { acquire: Array(9).fill(fault) } });
     expect((await python(scene, url, 'lock(timeout=1).acquire()')).output).toMatch(error);
   });
 
+  const heldFor = (ageMs: number) => {
+    const office = { holder: 'earlier', term: 1, version: '1.1.a', ageMs, leaseMs: 1_000, takeoverMs: 1_010 };
+    return answer(409, JSON.stringify({ code: 'Held', office }));
+  };
+
+  test('does not take a failed takeover for a live holder', async ({ scene }) => {
+    const acquire = [heldFor(86_400_000), ...Array(20).fill(throttled)];
+    const url = await faultyFront(scene, (await agent(scene)).url, { faults: { acquire } });
+    expect((await python(scene, url, 'lock(timeout=0).acquire()')).output).toContain('LockUnavailable: ');
+  });
+
+  test('does not name an old holder while the polls of an earlier waiter hang', async ({ scene }) => {
+    const acquire = [heldFor(0), ...Array(20).fill(() => {})];
+    const url = await faultyFront(scene, (await agent(scene)).url, { faults: { acquire } });
+    const program = `
+polls = threading.Event()
+def sign(method, url, headers, body):
+    if b'"seen"' in body: polls.set()
+    return headers
+threading.Thread(target=lock(sign=sign).acquire, daemon=True).start()
+polls.wait()
+lock(timeout=2.5, sign=sign).acquire()`;
+    expect((await python(scene, url, program)).output).toContain('LockUnavailable: ');
+  });
+
+  test('asks the server at its timeout once this process has released the lock', async ({ scene }) => {
+    const program = `
+polls = threading.Event()
+def hang(method, url, headers, body):
+    if b'"seen"' in body:
+        polls.set()
+        threading.Event().wait()
+    return headers
+with lock():
+    threading.Thread(target=lock(sign=hang).acquire, daemon=True).start()
+    polls.wait()
+with lock(timeout=0.1, sign=lambda method, url, headers, body: headers): print("held")`;
+    const { out, output } = await python(scene, (await agent(scene)).url, program);
+    expect(out, output).toBe('held\n');
+  });
+
   test.for([
+    ['Lease("http://127.0.0.1:1", "billing", "a").post("acquire", {}, 5)', /URLError/],
     ['Lock("127.0.0.1:1", "orders")', /ValueError: api must be/],
     ['lock(17)', /TypeError: key must be a string, but is 17/],
     ['lock(timeout=-1)', /ValueError: timeout must be/],

@@ -238,7 +238,7 @@ export const TABLE_MUTANTS: readonly Mutant[] = [
     patches: [
       table(
         'const { challenger, successor, dead, value, waiter, ...kept } = r;',
-        'const { successor, dead, value, ...kept } = r;',
+        'const { successor, dead, value, waiter, ...kept } = r;',
       ),
     ],
     by: seeds(200),
