@@ -51,6 +51,9 @@ func main() {
 		if err != nil {
 			return err
 		}
+		if len(read.Item) > 0 {
+			item = read.Item
+		}
 		var lines []types.AttributeValue
 		if list, ok := read.Item["lines"].(*types.AttributeValueMemberL); ok {
 			lines = list.Value
@@ -77,10 +80,12 @@ type lock struct {
 // run calls work under the lock, and cancels its context if the lock is lost.
 func (l *lock) run(work func(context.Context, types.TransactWriteItem) error) error {
 	won, err := l.acquire()
+	if l.term != 0 {
+		defer l.release() // also if the first heartbeat has failed
+	}
 	if err != nil {
 		return err
 	}
-	defer l.release()
 	fence, err := won.fenceItem()
 	if err != nil {
 		return err
@@ -130,7 +135,9 @@ func (l *lock) acquire() (reply, error) {
 			won := r
 			l.term, l.beat = won.Term, max(l.beat, won.Beat)
 			// Only a heartbeat grants a lease. If it fails, the same attempt wins the same term again.
-			if r, err = l.heartbeat(requestTimeout); err == nil && until(l.stopAt) > 0 {
+			if r, err = l.heartbeat(requestTimeout); r.Yields {
+				return r, errors.New("the lock was taken away")
+			} else if err == nil && until(l.stopAt) > 0 {
 				return won, nil
 			}
 		}
@@ -147,9 +154,11 @@ func (l *lock) acquire() (reply, error) {
 			}
 			delay = min(poll, time.Duration(r.RetryAfterMs)*time.Millisecond)
 		case r.Code == "AttemptUsed" || r.Code == "LeadershipLost":
-			l.attempt, l.beat = rand.Text(), 0
+			l.attempt, l.term, l.beat = rand.Text(), 0, 0
 		case r.isPermanent():
 			return r, err
+		case err != nil:
+			log.Print(err)
 		}
 		time.Sleep(delay)
 	}
@@ -220,11 +229,12 @@ func (l *lock) post(route string, body map[string]any, headers http.Header, time
 
 // A reply has the fields that this program reads in any response.
 type reply struct {
-	status                                    int
-	Code, Detail, Message                     string
-	Term, Beat, HoldMs, RenewMs, RetryAfterMs int64
-	Yields                                    bool
-	Office                                    struct {
+	status                int
+	Code, Detail, Message string
+	Term, Beat, RenewMs   int64
+	HoldMs, RetryAfterMs  float64
+	Yields                bool
+	Office                struct {
 		Term    int64
 		Version string
 	}
