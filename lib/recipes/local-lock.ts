@@ -30,7 +30,7 @@ export class LocalLock {
   releasedAt?: number | undefined;
   /** The holders that any of the callers last found in its way. */
   holders?: readonly Holder[] | undefined;
-  /** Their place among the waiters of other processes, until one of them gets the lock or none is left. */
+  /** Their place among the waiters of other processes, until they have the whole lock or none is left. */
   line?: Line | undefined;
   /** For a read lock: the lease that the readers share, and when they last found no writer, in monotonic ms. */
   reading: { readonly share: ReadShare; readonly clearAt: number } | undefined;
@@ -79,6 +79,19 @@ export class LocalLock {
     const heldMs = this.#holds.reduce((sum, { from, to }) => sum + Math.max(0, to - Math.max(start, from)), 0);
     return heldMs > (now - start) / 2;
   }
+}
+
+/** Gives up this process's place among the waiters, without delaying the caller. */
+export function leaveLine(local: LocalLock): void {
+  void local.line?.leave();
+  local.line = undefined;
+}
+
+export function removeWaiter(local: LocalLock, waiting: Waiter): void {
+  local.waiters.delete(waiting);
+  if (local.waiters.size > 0) return;
+  local.holders = undefined;
+  leaveLine(local);
 }
 
 interface LocksOfClient {

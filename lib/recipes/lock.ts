@@ -9,7 +9,7 @@ import type { LockContext } from './context.js';
 import { type Grant, limitHold, lossOf } from './grant.js';
 import { busyError, explainTimeout } from './holders.js';
 import { type FencedLease, grantOf, type Lease } from './lease.js';
-import { type LocalLock, localLock } from './local-lock.js';
+import { type LocalLock, leaveLine, localLock, removeWaiter } from './local-lock.js';
 import { type LockHolder, type LockPart, mutexParts, readHolders } from './status.js';
 import { Waiter } from './waiting.js';
 import { workUnder } from './work.js';
@@ -181,12 +181,9 @@ export class Lock<L extends Lease = FencedLease> {
     } finally {
       if (grant === undefined) endTurn?.();
       waiting.turn?.end();
-      local.waiters.delete(waiting);
-      if (local.waiters.size === 0) local.holders = undefined;
-      if (grant !== undefined || local.waiters.size === 0) {
-        void local.line?.leave();
-        local.line = undefined;
-      }
+      // The other callers of a semaphore keep their place for its other permits.
+      if (grant !== undefined && (local.isFull || !Number.isFinite(local.count))) leaveLine(local);
+      removeWaiter(local, waiting);
       stop.release();
     }
   }

@@ -2,17 +2,19 @@
 
 import { every } from '../base/clock.js';
 import { show } from '../base/errors.js';
-import { anySignal } from '../base/latch.js';
+import { anySignal, Latch } from '../base/latch.js';
 import { badOption, checkFlag, checkKeys, checkMs } from '../base/option-checks.js';
 import { checkSignal } from '../election/election-calls.js';
 import { LOCK_OPTIONS, type LockOptions, type RecipeContext, type RecipeEffects, recipeContext } from './context.js';
 import { limitHold } from './grant.js';
 import { type FencedLease, grantOf } from './lease.js';
+import { localLock, removeWaiter } from './local-lock.js';
 import { type AcquireOptions, type Lock, MAX_WAIT_MS, type RunOptions, type TryAcquireOptions } from './lock.js';
-import { checkLockKey, mutexKeys } from './lock-keys.js';
+import { checkLockKey, lockTitle, mutexKeys } from './lock-keys.js';
 import { type MultiLease, multiLease } from './multi-lease.js';
 import { Mutex } from './mutex.js';
 import { Permit } from './permit.js';
+import { Waiter } from './waiting.js';
 import { workUnder } from './work.js';
 
 /** A transaction has at most 100 items, which leaves three writes for each fence's check. */
@@ -107,6 +109,7 @@ export class MultiMutex {
       const isLost = (): boolean => [...held.values()].some((lease) => lease.signal.aborted);
       let all: MultiLease | undefined;
       const stopWatching = this.#watchLaterKeys(held);
+      const stopWaiting = this.#countAsWaiter();
       try {
         if (!(await this.#takeInOrder(held, signal, take))) return undefined;
         if (isLost()) continue;
@@ -117,9 +120,24 @@ export class MultiMutex {
         if (signal?.aborted || !isLost()) throw error;
       } finally {
         stopWatching();
+        stopWaiting();
         if (all === undefined) await Promise.all([...held.values()].map((lease) => lease.release()));
       }
     }
+  }
+
+  /** Keeps this process's turn for a later key when the call that is ahead of this one on an earlier key gives up. */
+  #countAsWaiter(): () => void {
+    const waiting = new Waiter(this.#context, new Latch());
+    const locals = [...this.#mutexes.keys()].slice(1).map((key) => {
+      const context = { ...this.#context, key };
+      const local = localLock(context, lockTitle('mutex', context), 1);
+      local.waiters.add(waiting);
+      return local;
+    });
+    return () => {
+      for (const local of locals) removeWaiter(local, waiting);
+    };
   }
 
   /** Times the leases of the keys that come next, so that a crashed holder costs one lease, and not one for each key. */

@@ -156,7 +156,7 @@ export const RECIPE_MUTANTS: readonly Mutant[] = [
     number: 1763,
     name: 'a waiter that gives up leaves its hint',
     breaks: 'withdraws one hint',
-    patches: [lock('void local.line?.leave();', '')],
+    patches: [at('lib/recipes/local-lock.ts')('void local.line?.leave();', '')],
     by: { scenario: 'waiters that come and go fail no write of the holder, and leave no hint' },
   },
 ];

@@ -126,6 +126,24 @@ describe('many callers', () => {
       { waitMs: 3_100, failed: 0.46, perSecond: 0.9, writes: 7.4 },
     ],
     [
+      'such a server keeps its place for the later key of a MultiMutex',
+      150,
+      [
+        workers(3, { holdMs: 400, isScored: false }, library({ keys: ['b'] })),
+        server(1, { holdMs: 10, timeoutMs: 3_000 }, library({ keys: ['a', 'b'] })),
+      ],
+      { waitMs: 3_100, failed: 0.55, perSecond: 2, writes: 7.4 },
+    ],
+    [
+      'such a server keeps its place for the other permits of a semaphore',
+      120,
+      [
+        workers(5, { holdMs: 800, isScored: false }, library({ permits: 3 })),
+        server(2, { holdMs: 50, timeoutMs: 5_000 }, library({ permits: 3 })),
+      ],
+      { waitMs: 5_100, failed: 0.01, perSecond: 3, writes: 7.4 },
+    ],
+    [
       'two new processes a second',
       120,
       [arrivals(2, { holdMs: 100, timeoutMs: 10_000 })],

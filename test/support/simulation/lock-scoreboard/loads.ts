@@ -53,9 +53,9 @@ export function arrivals(perSecond: number, use: Use, create = library()): Load 
 }
 
 /** Poisson arrivals in one process. */
-export function server(perSecond: number, use: Use): Load {
+export function server(perSecond: number, use: Use, create = library()): Load {
   return (board) => {
-    const caller = library()(board);
+    const caller = create(board);
     return arrivals(perSecond, use, () => caller)(board);
   };
 }
