@@ -20,7 +20,7 @@ import { breakingChanges, changedValues } from './shapes.js';
 import { hasSnapshot, readSnapshot, releases, snapshotPath } from './snapshots.js';
 import { readContainerJob, tickContainer } from './stored/container-job.js';
 import { CRON, type Deployment, deploymentOf, KEYS, LEASE_MS, PERIOD, VALUE } from './stored/deployment.js';
-import { tickFunction } from './stored/function-job.js';
+import { setEndOfHold, tickFunction } from './stored/function-job.js';
 import { readTree, type StoredCell, startGateway } from './stored/gateway.js';
 import { type Answers, etcdPut, type HttpCellName, startHttpGateway } from './stored/http-cells.js';
 import { type Grants, HTTP_LOCK, postToLock } from './stored/http-locks.js';
@@ -103,7 +103,11 @@ describe('before a takeover', () => {
 
     test('commands have the same exit codes and JSON fields as in the release', async () => {
       const before: Outputs = readSnapshot(release, 'outputs');
-      const after = await runCommands(deployments.get(release)!, Object.keys(before));
+      const deployment = deployments.get(release)!;
+      const hasHold = hasSnapshot(release, 'function-job');
+      if (hasHold) await setEndOfHold(deployment, Date.now() + 600_000);
+      const after = await runCommands(deployment, Object.keys(before));
+      if (hasHold) await setEndOfHold(deployment, readSnapshot(release, 'function-job').heldUntil);
       const changes = breakingChanges(modelOfOutputs(before), modelOfOutputs(after));
       expect(unexplained(release, 'outputs', changes)).toEqual([]);
       // The library cannot read an open task or a quota, so their values are compared here.

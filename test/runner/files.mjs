@@ -65,7 +65,7 @@ const COMPUTING = [
   /^test\/(unit|simulation)\//,
   /^test\/integration\/(\w+\/)?cloud\//,
   /^test\/integration\/languages\/generated\//,
-  /^test\/compat\/(comparison|interfaces|internal-members|lock-scoreboard)/,
+  /^test\/compat\/(comparison|interfaces|internal-members|lock-scoreboard|waiter-hint)/,
   /^test\/smoke\/synthesis/,
   /^test\/robustness\/outcomes\/generated/,
 ];

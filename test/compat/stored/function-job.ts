@@ -1,5 +1,6 @@
 /** A job that is held because its function's reply was lost, as the build's own invoker records it. */
 import { join } from 'node:path';
+import { UpdateItemCommand } from '@aws-sdk/client-dynamodb';
 import { runProgram } from '../builds.js';
 import { writeSnapshot } from '../snapshots.js';
 import type { Deployment } from './deployment.js';
@@ -15,6 +16,18 @@ export interface Tick {
 export async function tickFunction({ build, tables }: Deployment, tick: Tick): Promise<{ term: number }[]> {
   const output = await runProgram('tick-function.ts', build, { ...tick, tableName: tables.leases });
   return JSON.parse(output.split('\n').at(-1)!);
+}
+
+/** A job's status shows its hold only until that ends, so a check of the status must move the stored end. */
+export async function setEndOfHold({ client, tables }: Deployment, heldUntil: number): Promise<void> {
+  const command = new UpdateItemCommand({
+    TableName: tables.leases,
+    Key: { pk: { S: 'election#job-function' }, sk: { S: 'run' } },
+    ConditionExpression: 'attribute_exists(heldUntil)',
+    UpdateExpression: 'SET heldUntil = :end',
+    ExpressionAttributeValues: { ':end': { N: `${heldUntil}` } },
+  });
+  await client.send(command);
 }
 
 export async function recordFunctionJob(deployment: Deployment, release: string): Promise<void> {
