@@ -80,10 +80,10 @@ function gapsOf({ terms, vacancy }, now, msPerPixel) {
   return terms.flatMap((term, n) => {
     const next = terms[n + 1];
     // The change, or terms in between, were not observed.
-    if (term.isGapUnknown || (next !== undefined && next.term !== term.term + 1)) return [];
+    if (term.isGapUnknown || (next && next.term !== term.term + 1)) return [];
     const to = next?.from ?? now;
-    if (next === undefined && term.endedAt === undefined && runsOutAt(term) > now) return [];
-    const isOutdated = next === undefined && vacancy?.term > term.term;
+    if (!next && term.endedAt === undefined && runsOutAt(term) > now) return [];
+    const isOutdated = !next && vacancy?.term > term.term;
     const from = Math.min(isOutdated ? vacancy.at : ledUntil(term), to);
     if (to - from < 1) return [];
     return [{ from: Math.min(from, to - MIN_PX * msPerPixel) - now, to: to - now }];

@@ -12,7 +12,6 @@ export class State {
   /** The error, if the table's elections cannot be listed. */
   trouble;
 
-  /** Applies an event. */
   apply(fact) {
     if (fact.isRemoved) return void this.elections.delete(fact.election);
     if (fact.is === 'trouble' && fact.election === '') {
@@ -75,31 +74,23 @@ const REDUCERS = {
     const formerLeaders = [...earlier.candidates].map(([id, one]) => [id, { ...one, isFormer: true }]);
     known.candidates = new Map([...formerLeaders, ...known.candidates]);
   },
-  term(known, { term, holder, at, leaseMs, previous, reason, passed, why }) {
+  term(known, fact) {
+    const { term, at, previous, reason, passed } = fact;
     const last = known.terms.at(-1);
-    if (last !== undefined && last.endedAt === undefined) last.endedAt = Math.min(at, runsOutAt(last));
+    if (last && last.endedAt === undefined) last.endedAt = Math.min(at, runsOutAt(last));
     if (last?.term === term - 1) last.endReason = reason;
-    if (last !== undefined) last.isGapUnknown = passed === undefined;
-    appendBounded(
-      known.terms,
-      { term, holder, from: at, beatAt: at, beats: [], leaseMs, value: '', endedAt: undefined, expired: false, why },
-      MAX_TERMS,
-    );
+    if (last) last.isGapUnknown = passed === undefined;
+    addTerm(known, fact);
     known.vacancy = undefined;
     if (passed !== undefined) appendBounded(known.transitions, { ...passed, term, previous, reason }, MAX_TRANSITIONS);
-    lane(known, holder);
   },
-  heartbeat(known, { term, holder, at, leaseMs }) {
-    let own = known.terms.at(-1);
-    if (own?.term !== term) {
-      // The term's start has dropped out of the history.
-      own = { term, holder, from: at, beatAt: at, beats: [], leaseMs, value: '', endedAt: undefined, expired: false };
-      known.terms.push(own);
-      lane(known, holder);
-    }
-    own.beats.push(at);
+  heartbeat(known, fact) {
+    // The term's start may have dropped out of the history.
+    if (known.terms.at(-1)?.term !== fact.term) addTerm(known, fact);
+    const own = known.terms.at(-1);
+    own.beats.push(fact.at);
     if (own.beats.length > MAX_BEATS) own.beats.splice(0, MAX_BEATS / 2);
-    own.beatAt = Math.max(own.beatAt, at);
+    own.beatAt = Math.max(own.beatAt, fact.at);
     own.expired = false;
   },
   expired(known, { term }) {
@@ -108,11 +99,11 @@ const REDUCERS = {
   },
   proclaimed(known, { value }) {
     const last = known.terms.at(-1);
-    if (last !== undefined) last.value = value;
+    if (last) last.value = value;
   },
   vacancy(known, fact) {
     const last = known.terms.at(-1);
-    if (last !== undefined && last.endedAt === undefined) {
+    if (last && last.endedAt === undefined) {
       last.endedAt = Math.min(fact.at, runsOutAt(last));
       // The lease was released or revoked.
       last.released = true;
@@ -154,6 +145,12 @@ function appendBounded(list, one, max) {
   if (list.length > max) list.shift();
 }
 
+function addTerm(known, { term, holder, at, leaseMs, why }) {
+  const own = { term, holder, from: at, beatAt: at, beats: [], leaseMs, value: '', expired: false, why };
+  appendBounded(known.terms, own, MAX_TERMS);
+  lane(known, holder);
+}
+
 function lane(known, id) {
   const own = known.candidates.get(id) ?? { id, status: undefined, isCutOff: false, pid: undefined, intervals: [] };
   own.isFormer = false;
@@ -187,9 +184,11 @@ export function exitStatusOf(known, { state, last }) {
   return status === 'dead' || status === 'left' ? status : undefined;
 }
 
+const holderOf = ({ vacancy, terms }) => (vacancy ? undefined : terms.at(-1)?.holder);
+
 /** The possible successors, and whether their order is known. */
 export function nextInLine(known) {
-  const leader = known.vacancy === undefined ? known.terms.at(-1)?.holder : undefined;
+  const leader = holderOf(known);
   const line = known.roster.filter(({ id, leads, present }) => present && !leads && id !== leader).map(({ id }) => id);
   if (line.length > 0) return { line, ordered: true };
   const standbys = [...known.candidates.values()]
@@ -205,8 +204,7 @@ export const knowsStandbys = ({ roster, candidates }) =>
 /** A candidate's reported status, or else the status derived from the roster and the record. */
 export function statusOf(known, { id, status }) {
   if (status !== undefined) return status;
-  const leader = known.vacancy === undefined ? known.terms.at(-1)?.holder : undefined;
-  if (id === leader) return 'leading';
+  if (id === holderOf(known)) return 'leading';
   const member = known.roster.find((one) => one.id === id);
   if (member !== undefined) return member.present ? 'standby' : 'gone';
   if (known.roster.length > 0) return 'gone';
