@@ -60,7 +60,7 @@ describe.concurrent('a connection', () => {
     ],
     [
       'needs a trusted certificate',
-      'del os.environ["SSL_CERT_FILE"]\ntry: post()\nexcept OSError as error: print(error.reason)',
+      'del os.environ["SSL_CERT_FILE"]\ntry: post()\nexcept OSError as error: print(error.reason.reason)',
       'CERTIFICATE_VERIFY_FAILED',
     ],
   ] as const)('%s', async ([, program, expected], { scene }) => {
