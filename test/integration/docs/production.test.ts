@@ -57,6 +57,7 @@ test.skipIf(POSTGRES_PROGRAMS === undefined)(PAGE, async () => {
     await using election = new Election({ name: 'billing', tableName: 'tenure', client: engineClient(dev) });
     await until('its entry in the roster', async () => (await election.roster()).length > 0);
     expect(role.denied, deployed.output).toEqual(deniedToCli);
+    await deployed.stop('SIGTERM'); // outside a container, the program would survive a SIGKILL of its script
     reader.next('ts', 'ServerlessElection');
     await reader.runNext('table print');
     expect(await reader.start('cat tenure.yaml').succeeds()).toContain('election#billing-report');
