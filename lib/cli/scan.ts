@@ -13,7 +13,7 @@ export interface ScanCondition {
   readonly values: Item;
 }
 
-/** What a scan has read so far, including the items that it has filtered out. */
+/** The totals of a scan so far, including the items that it has filtered out. */
 export interface ScanTally {
   items: number;
   readUnits: number;

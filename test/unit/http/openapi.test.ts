@@ -1,4 +1,4 @@
-/** What client generators need of the OpenAPI document. The suite `languages` runs a real one. */
+/** The requirements of client generators for the OpenAPI document. The suite `languages` runs a real one. */
 import { expect, test } from 'vitest';
 import { openApiDocument } from '../../../lib/http/openapi-document.js';
 
