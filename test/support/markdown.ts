@@ -18,7 +18,7 @@ export const PAGES = [...readdirSync(ROOT), ...filesIn('docs'), ...filesIn('exam
   (path) => path.endsWith('.md') && !path.startsWith('docs/site/'),
 );
 
-/** Whether a page only keeps an address alive that an earlier release prints. */
+/** Whether a page only keeps an address alive to which a deployed alarm can link. */
 export const isPointer = (page: string): boolean => /^# .*\n\nThis page has moved /.test(read(page));
 
 const withoutCodeBlocks = (markdown: string) => markdown.replace(/^ *```[\s\S]*?^ *```$/gm, '');
