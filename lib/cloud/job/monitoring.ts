@@ -22,10 +22,32 @@ export const JOB_MONITORING: Known<JobMonitoringOptions> = { topic: true, action
 const metricOf = (name: JobMetricName, { job, tableName }: JobNames) =>
   tenureMetric(name, { Election: job, Table: tableName }, { statistic: 'Maximum' });
 
-const firstSteps = (job: JobNames) =>
-  `FIRST run \`${statusCommand(job)}\`. THEN read the errors in the log group ${job.logGroupName}.`;
+/** What fires `failed` for each kind of work, and the step to the work's log, unless that is the job's. */
+const FAILURES = {
+  bundled: { causes: 'The last run threw, timed out or crashed, or the work cannot be loaded.', ownLog: '' },
+  function: {
+    causes: "The function threw, timed out, crashed or could not be invoked, or one of the job's settings is invalid.",
+    ownLog: " THEN, if it ran, read the invoked function's own log.",
+  },
+  container: {
+    causes: "The last task failed, timed out or did not start, or one of the job's settings is invalid.",
+    ownLog: " THEN, if it ran, read the container's own log.",
+  },
+};
 
-export const JOB_ALARMS: Record<JobAlarmName, (job: JobNames) => AlarmSpec> = {
+interface MonitoredJob extends JobNames {
+  readonly kind: keyof typeof FAILURES;
+  /** The function that the tick invokes. */
+  readonly functionName: string;
+}
+
+/** The log is the first step, because a function that cannot start a run records nothing that the status could show. */
+const tail = ({ logGroupName, region }: JobNames, options: string): string =>
+  `\`aws logs tail ${logGroupName} ${options} --region ${region}\``;
+
+const listRuns = (job: JobNames): string => `THEN run \`${statusCommand(job)}\` for the recorded runs.`;
+
+export const JOB_ALARMS: Record<JobAlarmName, (job: MonitoredJob) => AlarmSpec> = {
   failed: (job) => ({
     metric: metricOf('JobFailed', job),
     ...above(0),
@@ -33,8 +55,9 @@ export const JOB_ALARMS: Record<JobAlarmName, (job: JobNames) => AlarmSpec> = {
     // If the function stops reporting, the last run is still a failure.
     treatMissingData: TreatMissingData.IGNORE,
     describe: () =>
-      'The last run threw, timed out or crashed, or the work cannot be loaded. The alarm clears after a run succeeds. ' +
-      firstSteps(job),
+      `${FAILURES[job.kind].causes} After a failed run, the alarm clears when one succeeds. ` +
+      `FIRST read the errors: ${tail(job, '--since 1d --filter-pattern ERROR')}. ` +
+      `${listRuns(job)}${FAILURES[job.kind].ownLog}`,
   }),
   didNotRun: (job) => ({
     metric: metricOf('JobOverdue', job),
@@ -43,8 +66,9 @@ export const JOB_ALARMS: Record<JobAlarmName, (job: JobNames) => AlarmSpec> = {
     treatMissingData: TreatMissingData.BREACHING,
     warmsUp: { minutes: OVERDUE_MINUTES },
     describe: (_, when) =>
-      `A firing was overdue or missed, or the function has not reported, ${when}. ${firstSteps(job)} ` +
-      'THEN, if the log has no new lines, check that the schedule is enabled and that the function is not throttled.',
+      `A firing was overdue or missed, or the job has not reported, ${when}. ` +
+      `FIRST read the log: ${tail(job, '--since 1h')}. If it has no new lines, check that the function ` +
+      `${job.functionName} is not throttled, and that its schedule is enabled. ${listRuns(job)}`,
   }),
 };
 
@@ -53,7 +77,7 @@ export class JobMonitoring extends Monitor<JobAlarmName> {
   /** The alarms by name. A disabled one is `undefined`. */
   readonly alarms: Readonly<Record<JobAlarmName, Alarm | undefined>>;
 
-  constructor(scope: Construct, id: string, props: JobMonitoringOptions & JobNames) {
+  constructor(scope: Construct, id: string, props: JobMonitoringOptions & MonitoredJob) {
     super(scope, id, { ...props, dashboard: false }, JOB_ALARMS);
     const make = (name: JobAlarmName) => this.ensureAlarm(name, `Job ${props.job}`, JOB_ALARMS[name](props));
     this.alarms = { failed: make('failed'), didNotRun: make('didNotRun') };

@@ -158,7 +158,9 @@ export class ScheduledJob extends Construct implements IGrantable {
     };
     outputCommands(this, this.function.node.defaultChild as CfnResource, names, container?.definition.logGroup);
     if (props.monitoring !== false) {
-      this.monitoring = new JobMonitoring(this, 'Monitoring', { ...props.monitoring, ...names });
+      const kind = container ? 'container' : invoked ? 'function' : 'bundled';
+      const { functionName } = this.function;
+      this.monitoring = new JobMonitoring(this, 'Monitoring', { ...props.monitoring, ...names, kind, functionName });
       this.monitoring.node.addDependency(schedule); // the warm-up starts when the ticks do
     }
     acknowledgePacks(this, props.nagPacks ?? []);

@@ -1,7 +1,7 @@
 /**
  * Keeps an alarm's description within CloudWatch's 1,024 characters, including names that are resolved at deployment.
  */
-import { CfnResource, Reference, Tokenization } from 'aws-cdk-lib/core';
+import { Aws, CfnResource, Reference, Tokenization } from 'aws-cdk-lib/core';
 
 const MAX_LENGTH = 1_024;
 
@@ -11,6 +11,7 @@ const NAMES: Readonly<Record<string, { readonly name: number; readonly address: 
   'AWS::SQS::Queue': { name: 80, address: 135 },
 };
 const OTHER = { name: 100, address: 180 };
+const LONGEST_REGION = 'x'.repeat(20);
 
 /**
  * Joins the parts. If the result is too long, trailing steps of `text` (`FIRST ...`, `THEN ...`) are dropped. The
@@ -24,7 +25,8 @@ export function describeWithin(before: string, text: string, after: string): str
 
 /** The length of a text once its tokens are resolved, estimated from above. */
 function lengthOf(text: string): number {
-  const named = Tokenization.reverseString(text).mapTokens({ mapToken: (token) => 'x'.repeat(lengthOfName(token)) });
+  const fragments = Tokenization.reverseString(text.replaceAll(Aws.REGION, LONGEST_REGION));
+  const named = fragments.mapTokens({ mapToken: (token) => 'x'.repeat(lengthOfName(token)) });
   return String(named.join({ join: (left, right) => `${left ?? ''}${right ?? ''}` })).length;
 }
 

@@ -41,4 +41,4 @@ export const tableDimension = (table: { readonly tableName: string } | undefined
 
 /** Tells the readers of a dashboard that it may show other stacks' data. */
 export const SHARED_NOTE =
-  ' Some graphs include other stacks that use this name: see `monitoring.series` in docs/reference/monitoring.md.';
+  ' Some graphs include other stacks that use this name: see docs/reference/monitoring.md#several-stacks-with-one-name.';

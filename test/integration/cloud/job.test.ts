@@ -141,7 +141,7 @@ test("the outputs and the alarms have the job's commands, also with a table in a
   expect(status).toMatch(/^npx --no-install tenure job status report --table .*JobsTable.* --region eu-west-1$/);
   expect(logs).toBe('aws logs tail Report/Job/Logs --since 1d --follow --region eu-west-1');
   const { AlarmDescription } = template.resources['Report/Monitoring/Failed']!.Properties;
-  expect(template.text(AlarmDescription)).toContain(`FIRST run \`${status!.replace('npx --no-install ', '')}\``);
+  expect(template.text(AlarmDescription)).toContain(`THEN run \`${status!.replace('npx --no-install ', '')}\``);
 });
 
 test("the outermost stack repeats a nested job's outputs, as far as its quota allows", () => {

@@ -5,7 +5,7 @@ import type { IQueue } from 'aws-cdk-lib/aws-sqs';
 import { Duration } from 'aws-cdk-lib/core';
 import { waitMs } from '../../../lease/timing.js';
 import { SCHEDULED_RESERVED_MS } from '../../../names/limits.js';
-import type { OwnMetricName } from '../../../names/metrics.js';
+import { type OwnMetricName, TABLE_DIMENSION } from '../../../names/metrics.js';
 import type { ElectionAlarmName } from '../../monitoring/alarm-names.js';
 import { type AlarmSpec, above, belowOrMissing, minutes } from '../../monitoring/alarms.js';
 import { UNTIL_STARTED } from '../../monitoring/warm-up.js';
@@ -29,12 +29,8 @@ export const ALARMS = {
     ...minutes(minutesToRecover(monitored)),
     warmsUp: monitored.leaderCheck && UNTIL_STARTED,
     describe: (_, when) =>
-      `${monitored.mode === 'scheduled' ? 'No scheduled run took place' : 'No leader was seen'} ${when}. The expiry timer, ` +
-      'the leadership event and the minute tick all failed to trigger a failover, or no candidate is running. ' +
-      'If noTick is also firing, start there. ' +
-      `FIRST ${invokeCandidate(monitored)} ` +
-      `THEN read the record: ${readRecord(monitored)}. A holder with an old renewedAt means that candidates cannot read or write (denied, ` +
-      'throttled, malformed record): check their logs.',
+      `${monitored.mode === 'scheduled' ? 'No scheduled run took place' : 'No leader was seen'} ${when}. ` +
+      (hasHeartbeaters(monitored) ? noLeaderAmongHeartbeaters(monitored) : noLeaderAmongProcesses(monitored)),
   }),
 
   flapping: (monitored: MonitoredElection): AlarmSpec => ({
@@ -48,10 +44,14 @@ export const ALARMS = {
     datapointsToAlarm: 1,
     describe: ({ threshold }, when) =>
       `More than ${threshold} leaders were elected ${when}, not counting relays${monitored.electsPerRun ? ' or successful runs' : ''}. Leaders keep failing or ` +
-      `resigning, and each change can leave up to one lease (${monitored.timings.leaseMs} ms) without a leader. ` +
-      'FIRST check the reasons in the leader history on the dashboard. expired: the leader crashes or stalls; check function errors and ' +
-      'duration (timeout, memory), heartbeat latency and remaining lease. resigned: the work returned, threw ' +
-      "or failed its health check; see the leader's log. revoked: its task was stopped; see the events of the ECS service.",
+      `resigning, and each change can leave up to one lease (${leaseOf(monitored)}) without a leader. ` +
+      'FIRST check the reasons in the leader history on the dashboard. expired or crashed: the leader dies or stalls; check ' +
+      (hasHeartbeaters(monitored)
+        ? 'function errors and duration (timeout, memory), heartbeat latency and remaining lease. '
+        : 'its log, timeout and memory, and heartbeat latency and remaining lease if it reports them. ') +
+      "resigned: the work returned, threw or failed its health check; see the leader's log. " +
+      'yielded: it handed over to a challenger. revoked: an operator removed it' +
+      (monitored.functions.crashRelease ? ', or its task was stopped; see the events of the ECS service.' : '.'),
   }),
 
   marginTooSmall: (monitored: MonitoredElection): AlarmSpec => ({
@@ -69,7 +69,7 @@ export const ALARMS = {
       'FIRST check heartbeat latency and unknown outcomes on the dashboard. If both are high, the table is slow or throttled: see its graphs ' +
       "and the AWS Health Dashboard. If both are normal, the leader's process is blocked or starved of CPU, since heartbeats share " +
       'the event loop with its work. Look for long synchronous work, add memory (Lambda allocates CPU by memory), or ' +
-      `choose a lease longer than ${monitored.timings.leaseMs} ms.`,
+      `give the candidates a lease longer than ${monitored.timings.leaseMs} ms.${checkNamesakes(monitored, 'LeaseLeft')}`,
   }),
 
   noStandby: (monitored: MonitoredElection): AlarmSpec =>
@@ -101,13 +101,12 @@ export const ALARMS = {
     // Fires at once and stays visible for an hour, because each candidate reports the decrease only once.
     ...minutes(1, 60),
     describe: () =>
-      'The term decreased: the table was restored, replaced or edited. The term is the fencing token, so new leaders may reuse ' +
-      "tokens. Items with a higher stamp then reject the current leader's writes, and stale writers may pass " +
-      'the fence. ' +
+      'The term decreased: the table was restored, replaced or edited. New leaders may reuse fencing tokens, so ' +
+      "items with a higher stamp reject the leader's writes, and stale writers may pass the fence. " +
       `FIRST read the record: ${readRecord(monitored)}, and find the highest term ever issued in the dashboard's term graph. ` +
-      "THEN raise the term above that: aws dynamodb update-item with the same table and key, --update-expression 'SET term = :t' " +
+      "THEN, if the term is lower, raise it above that: aws dynamodb update-item with the same table and key, --update-expression 'SET term = :t' " +
       `--expression-attribute-values '{":t":{"N":"..."}}'. The leader steps down, and a new one follows within a lease. ` +
-      'Find the cause in CloudTrail: RestoreTable..., UpdateItem.',
+      `Find the cause in CloudTrail: RestoreTable..., UpdateItem.${checkNamesakes(monitored, 'TermFell')}`,
   }),
 
   workFailed: (monitored: MonitoredElection): AlarmSpec => ({
@@ -128,6 +127,33 @@ export const ALARMS = {
   (monitored: MonitoredElection) => AlarmSpec | undefined
 >;
 
+const hasHeartbeaters = ({ functions }: MonitoredElection): boolean => functions.heartbeaters.length > 0;
+
+const leaseOf = (monitored: MonitoredElection): string =>
+  `${monitored.timings.leaseMs} ms${hasHeartbeaters(monitored) ? '' : ', unless the candidates set their own'}`;
+
+/** The last step of an alarm that reads a series by name, to which other stacks may write. */
+const checkNamesakes = ({ metric }: MonitoredElection, name: OwnMetricName): string =>
+  metric(name).dimensions?.[TABLE_DIMENSION] === undefined
+    ? ' THEN check other elections of this name: they fire it too.'
+    : '';
+
+const noLeaderAmongHeartbeaters = (monitored: MonitoredElection): string =>
+  'The expiry timer, the leadership event and the minute tick all failed to trigger a failover, or no candidate is ' +
+  'running. If noTick is also firing, start there. ' +
+  `FIRST ${invokeCandidate(monitored)} ` +
+  `THEN read the record: ${readRecord(monitored)}. A holder with an old renewedAt means that candidates cannot read ` +
+  'or write (denied, throttled, malformed record): check their logs.';
+
+/** Whatever reports the leader can fail while the leader is healthy. Only the record tells those cases apart. */
+const noLeaderAmongProcesses = (monitored: MonitoredElection): string =>
+  `FIRST read the record: ${readRecord(monitored)}. If it has no holder, or an old renewedAt (epoch ms), no candidate ` +
+  'is running, or none can read and write (denied, throttled, malformed record): check the processes and their logs. ' +
+  'THEN, if it has a holder and renewedAt is recent, the leader is only not reported: ' +
+  (monitored.leaderCheck
+    ? `check the log, the throttles and the schedule of the function ${monitored.leaderCheck.functionName}.`
+    : 'check that it uses meter(), or set monitoring.fromTable.');
+
 const deadLettersIn = (queue: IQueue | undefined): AlarmSpec | undefined =>
   queue && {
     metric: queue.metricApproximateNumberOfMessagesVisible({
@@ -143,8 +169,9 @@ const deadLettersIn = (queue: IQueue | undefined): AlarmSpec | undefined =>
       'A message could not be parsed, delivered or handled. The election continues without it, and the alarm ' +
       'fires until the queue is empty. ' +
       `FIRST read it: aws sqs receive-message --queue-url ${queue.queueUrl} --message-attribute-names All. ` +
-      'If it has the attributes source and reason, that function rejected it for that reason. Otherwise it ran out of ' +
-      'retries (an expiry timer, or a pointer to stream records) or was undeliverable (an event): check the errors of the functions. ' +
+      'If it has the attributes source and reason, that function rejected it for that reason. If it has ERROR_MESSAGE, ' +
+      'that says why it was not delivered. Otherwise it ran out of retries (an expiry timer, or a pointer to stream ' +
+      'records): check the errors of the functions, and their logs. ' +
       'Fix the cause, then delete the messages, which are out of date by now. SQS keeps them for two weeks.',
   };
 

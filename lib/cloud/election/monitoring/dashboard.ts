@@ -22,6 +22,8 @@ import { leaderHistory, leaderWidgets } from './changes.js';
 import { functionRows, queueGraphs, tableRow } from './health.js';
 import type { MonitoredElection } from './monitored-parts.js';
 
+const HTTP_NOTE = ' Candidates over HTTP set their own lease, and are not in the graphs of candidates and heartbeats.';
+
 const singleValue =
   (title: string, props: SingleValueWidgetProps): WidgetFactory =>
   (size) =>
@@ -38,7 +40,10 @@ export function electionDashboard(
   const isShared = metric('LeaseLeft').dimensions?.[TABLE_DIMENSION] === undefined;
   return {
     firstRow: leader.length > 0 ? row(3, leader) : undefined,
-    header: header(monitored) + (isShared ? SHARED_NOTE : ''),
+    header:
+      header(monitored) +
+      (monitored.functions.heartbeaters.length === 0 ? HTTP_NOTE : '') +
+      (isShared ? SHARED_NOTE : ''),
     rows: [
       row(3, currentStatus(monitored)),
       ...(changes ? [row(6, [leaderHistory(monitored, changes)])] : []),
