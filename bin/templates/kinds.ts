@@ -3,7 +3,7 @@ import { SecurityGroup, Vpc } from 'aws-cdk-lib/aws-ec2';
 import { Cluster } from 'aws-cdk-lib/aws-ecs';
 import { ManagedPolicy, Role } from 'aws-cdk-lib/aws-iam';
 import { Function as LambdaFunction } from 'aws-cdk-lib/aws-lambda';
-import { CfnRule, Duration, Fn } from 'aws-cdk-lib/core';
+import { CfnRule, Fn } from 'aws-cdk-lib/core';
 import {
   type ContainerFamilyWork,
   type FunctionWork,
@@ -15,6 +15,7 @@ import {
 } from '../../lib/cloud/index.js';
 import { ENVIRONMENT } from '../../lib/names/environment.js';
 import type { TemplateKind } from '../../lib/names/templates.js';
+import { containerSettings, runSettings } from './job-settings.js';
 import { NAME, type TemplateStack } from './stack.js';
 
 export const KINDS: Record<TemplateKind, { readonly description: string; fill(stack: TemplateStack): void }> = {
@@ -87,11 +88,11 @@ function functionJob(stack: TemplateStack): void {
 }
 
 function containerJob(stack: TemplateStack): void {
-  const [subnet, group, role] = ['subnet-marker', 'sg-marker', 'arn:aws:iam::111111111111:role/marker'] as const;
+  const role = 'arn:aws:iam::111111111111:role/marker';
   const vpc = Vpc.fromVpcAttributes(stack, 'Vpc', {
     vpcId: 'unused',
     availabilityZones: ['unused'],
-    privateSubnetIds: [subnet],
+    privateSubnetIds: ['unused'],
     privateSubnetRouteTableIds: ['unused'],
   });
   const work = {
@@ -103,34 +104,17 @@ function containerJob(stack: TemplateStack): void {
     family: stack.text('Family'),
     containerName: stack.text('ContainerName'),
     executionRole: Role.fromRoleArn(stack, 'Role', role, { mutable: false }),
-    securityGroups: [SecurityGroup.fromSecurityGroupId(stack, 'Group', group)],
+    securityGroups: [SecurityGroup.fromSecurityGroupId(stack, 'Group', 'unused')],
   };
-  job(stack, work, Duration.seconds(777));
-  // As tokens, the lists would need a custom resource that turns them into JSON.
-  stack.markers
-    .set(subnet, Fn.join('","', stack.list('SubnetIds')))
-    .set(group, Fn.join('","', stack.list('SecurityGroupIds')))
-    .set(role, stack.list('RoleArns'))
-    .set('"timeoutMs":777000', `"timeoutMs":${stack.text('TimeoutSeconds')}000`)
-    .set('"assignPublicIp":"DISABLED"', `"assignPublicIp":"${stack.ifSet('AssignPublicIp', 'ENABLED', 'DISABLED')}"`);
+  job(stack, work).function.addEnvironment(ENVIRONMENT.jobContainer, containerSettings(stack));
+  stack.markers.set(role, stack.list('RoleArns'));
 }
 
-function job(stack: TemplateStack, work: FunctionWork | ContainerFamilyWork, timeout?: Duration): ScheduledJob {
-  const made = new ScheduledJob(stack, 'Job', {
-    job: NAME,
-    work,
-    timeout,
-    schedule: '@yearly',
-    timeZone: 'Antarctica/Troll',
-    maxTries: 77,
-    suspended: true,
-  });
+function job(stack: TemplateStack, work: FunctionWork | ContainerFamilyWork): ScheduledJob {
+  // The construct takes only a literal schedule, so its settings are replaced as a whole.
+  const made = new ScheduledJob(stack, 'Job', { job: NAME, work, schedule: '@yearly' });
+  made.function.addEnvironment(ENVIRONMENT.job, runSettings(stack));
   made.node.tryRemoveChild('Commands'); // those outputs assume a project in which Tenure is installed
-  stack.markers
-    .set('"cron":"@yearly"', `"schedule":"${stack.text('Schedule')}"`) // lambda/shared/job-inputs.ts reads it
-    .set('Antarctica/Troll', stack.text('TimeZone'))
-    .set('"maxTries":77', `"maxTries":${stack.text('MaxTries')}`)
-    .set('"suspended":true', `"suspended":${stack.text('Suspended')}`);
   outputTable(stack, made.table);
   stack.output('JobFunctionName', made.function.functionName, 'The function that keeps the schedule.');
   stack.output(
