@@ -25,7 +25,12 @@ test.each([
 ])("an upgrade after %s removes stale files, and keeps the user's", (_, edits) => {
   const { write, read } = folderWith({ ...edits, 'override.tf': 'mine' });
   write(NEXT);
-  expect(read()).toEqual({ ...NEXT, 'override.tf': 'mine', '.tenure-template': expect.any(String) });
+  expect(read()).toEqual({
+    ...NEXT,
+    'override.tf': 'mine',
+    '.gitignore': expect.any(String),
+    '.tenure-template': expect.any(String),
+  });
 });
 
 test.each([
@@ -39,4 +44,14 @@ test.each([
   const before = read();
   expect(() => write(NEXT, template)).toThrow(message);
   expect(read()).toEqual(before);
+});
+
+test.each([
+  ['.terraform\n', expect.stringContaining('add the line `!*.zip`')],
+  ['\ufeff!*.zip\r\n', undefined],
+  ['!old.zip', undefined],
+])("the user's .gitignore with %j stays, and does not stop an upgrade", (text, warning) => {
+  const { write, read } = folderWith({ '.gitignore': text });
+  expect(write({ ...NEXT, 'old.zip': 'new code' })).toEqual(warning);
+  expect(read()).toMatchObject({ '.gitignore': text, 'old.zip': 'new code' });
 });

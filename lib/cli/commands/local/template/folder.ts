@@ -6,6 +6,7 @@ import { show } from '../../../../base/errors.js';
 import { tryParseJson } from '../../../../base/json-text.js';
 import { decodeText } from '../../../../base/text-input.js';
 import { Failure } from '../../../failure.js';
+import { includeInGit } from './gitignore.js';
 
 const MANIFEST = '.tenure-template';
 
@@ -20,9 +21,14 @@ const digestOf = (content: Buffer): string => hash('sha256', content.toString('l
 
 /**
  * @param template identifies what the folder holds. Deploying another one from it would destroy the first one's resources
+ * @returns a warning, if git may leave out some of the files
  * @throws Failure before any change, if a file is in the way
  */
-export function writeFolder(folder: string, template: string, contents: ReadonlyMap<string, Buffer>): void {
+export function writeFolder(
+  folder: string,
+  template: string,
+  contents: ReadonlyMap<string, Buffer>,
+): string | undefined {
   try {
     mkdirSync(folder, { recursive: true });
     const files = Object.fromEntries([...contents].map(([name, content]) => [name, digestOf(content)]));
@@ -32,6 +38,7 @@ export function writeFolder(folder: string, template: string, contents: Readonly
     for (const name of Object.keys(earlier.files)) if (!contents.has(name)) rmSync(join(folder, name), { force: true });
     // Last, so that an interrupted upgrade can be repeated.
     writeFileSync(join(folder, MANIFEST), `${JSON.stringify({ template, files }, null, 2)}\n`);
+    return includeInGit(folder, [...contents.keys(), MANIFEST]);
   } catch (error) {
     if (!(error instanceof Error && 'syscall' in error)) throw error;
     throw new Failure(`--out must be a folder that you can write, but ${show(folder)} is not: ${error.message}`);

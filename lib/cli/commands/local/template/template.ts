@@ -44,7 +44,7 @@ Examples:
     .action(toAction(write));
 }
 
-async function write({ args: [kind], options, print, json }: CommandCall<TemplateFlags>): Promise<number> {
+async function write({ args: [kind], options, print, json, warn }: CommandCall<TemplateFlags>): Promise<number> {
   const { format, out } = options;
   if (out === '') throw usage('--out must name a folder, such as modules/tenure, but is empty.');
   const built = join(packageRoot(), 'dist', 'templates');
@@ -53,7 +53,8 @@ async function write({ args: [kind], options, print, json }: CommandCall<Templat
   const contents = new Map<string, Buffer>();
   for (const [name, text] of Object.entries(files)) contents.set(name, Buffer.from(text));
   for (const name of archives) contents.set(name, readFileSync(join(built, name)));
-  writeFolder(out, `${kind} --format ${format}`, contents);
+  const warning = writeFolder(out, `${kind} --format ${format}`, contents);
+  if (warning !== undefined) warn(warning);
   if (options.json) json({ kind, format, out, files: [...contents.keys()] });
   else print(`Wrote ${out}. Commit the whole folder. Its README.md has the inputs and outputs.`);
   return EXIT.done;
