@@ -1,16 +1,23 @@
 /** The files of a template's folder, including its README. */
 
+import { readFileSync } from 'node:fs';
 import { block, Expression } from '../../lib/cli/commands/local/print/hcl.js';
 import type { BuiltTemplate, TemplateFormat } from '../../lib/names/templates.js';
 import { inputsOf } from './inputs.js';
 import { type Synthesised, snakeCase } from './synthesis.js';
 import { terraformFiles, VERSIONS } from './terraform.js';
 
-export function folderOf(synthesised: Synthesised, format: TemplateFormat): BuiltTemplate {
+const { version: VERSION } = JSON.parse(readFileSync(new URL('../../package.json', import.meta.url), 'utf8'));
+const LICENCES = 'TENURE-LICENSES.txt';
+
+export function folderOf(synthesised: Synthesised, format: TemplateFormat, licences = ''): BuiltTemplate {
   const { template, code } = synthesised;
   const files =
     format === 'terraform' ? terraformFiles(template) : { 'template.json': `${JSON.stringify(template, null, 2)}\n` };
-  return { files: { ...files, 'README.md': readmeOf(synthesised, format) }, archives: Object.keys(code) };
+  return {
+    files: { ...files, 'README.md': readmeOf(synthesised, format), [LICENCES]: licences },
+    archives: Object.keys(code),
+  };
 }
 
 function readmeOf({ kind, template }: Synthesised, format: TemplateFormat): string {
@@ -27,6 +34,8 @@ function readmeOf({ kind, template }: Synthesised, format: TemplateFormat): stri
   return `# Tenure: ${kind}
 
 ${template.Description}
+
+Tenure ${VERSION} wrote this folder. \`${LICENCES}\` has the licences of the code in the zip files.
 
 Commit this whole folder, including the zip files and \`.tenure-template\`, and do not edit it. To upgrade, run
 \`tenure template ${kind} --format ${format} --out .\` here with a later release, and deploy.

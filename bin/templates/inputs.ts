@@ -1,6 +1,7 @@
 /** The inputs of the templates. One that is placed inside JSON must have a pattern without quotes and backslashes. */
 import { RetentionDays } from 'aws-cdk-lib/aws-logs';
 import type { TemplateFormat } from '../../lib/names/templates.js';
+import { fitsEnvironment } from './environment-size.js';
 
 export interface Input {
   readonly type: 'string' | 'number' | 'bool' | 'list(string)' | 'map(string)';
@@ -13,6 +14,8 @@ export interface Input {
   readonly values?: readonly (string | number)[];
   /** A further rule, which only Terraform can check. */
   readonly condition?: string;
+  /** Its rules for Lambda's limit on a function's variables. */
+  readonly sizeConditions?: readonly string[];
 }
 
 /** The constructs cut a longer name where they use it in that of a schedule. */
@@ -98,17 +101,20 @@ export const INPUTS = {
   },
   Payload: {
     type: 'string',
-    description: "The `payload` of the function's event, as JSON of up to 3,000 bytes.",
+    description:
+      "The `payload` of the function's event, as JSON of up to 3,000 bytes. It always fits if you count each quote, backslash, tab and line break twice.",
     default: 'null',
     condition: 'can(jsondecode(var.payload)) && length(base64encode(var.payload)) <= 4000',
+    sizeConditions: fitsEnvironment('payload'),
   },
   Event: {
     type: 'string',
     description:
-      "The function's whole event, sent exactly as given: JSON of up to 3,000 bytes, or empty for Tenure's own event. It excludes a payload.",
+      "The function's whole event, sent exactly as given: JSON of up to 3,000 bytes, counted as for a payload, or empty for Tenure's own event. It excludes a payload.",
     default: '',
     condition:
       'var.event == "" || (can(jsondecode(var.event)) && length(base64encode(var.event)) <= 4000 && var.payload == "null")',
+    sizeConditions: fitsEnvironment('event'),
   },
   TimeZone: {
     type: 'string',
@@ -124,6 +130,11 @@ export const INPUTS = {
     pattern: '[1-9][0-9]?|100',
   },
   Suspended: { type: 'bool', description: 'Whether every firing is skipped, without an alarm.', default: false },
+  FunctionUrl: {
+    type: 'bool',
+    description: 'Whether the lease API has a function URL. A plain Invoke needs none, and some Regions have none.',
+    default: true,
+  },
   AlarmTopicArn: {
     type: 'string',
     description: 'The ARN of a standard SNS topic in this Region that the alarms notify, or empty for none.',
@@ -135,6 +146,21 @@ export const INPUTS = {
     description: 'The ARN of the policy that is the permissions boundary of every role, or empty for none.',
     default: '',
     pattern: `(${arn('iam', `policy/${IAM_PATH}`)})?`,
+  },
+  IamPath: {
+    type: 'string',
+    description:
+      'The path of every role and managed policy, with a slash at each end, such as `/platform/`. A change replaces them.',
+    default: '/',
+    pattern: '/([A-Za-z0-9+=,.@_-]+/)*',
+    condition: 'length(var.iam_path) <= 512',
+  },
+  KmsKeyArn: {
+    type: 'string',
+    description:
+      'The ARN of a symmetric customer managed key in this Region (not of an alias), or empty for keys that AWS owns. Its policy must let CloudWatch Logs use it, and for an election also EventBridge.',
+    default: '',
+    pattern: `(${arn('kms', 'key/[A-Za-z0-9-]+')})?`,
   },
   LogRetentionDays: {
     type: 'number',

@@ -1,8 +1,9 @@
 /** The constructs of each kind of template. */
+import { TableEncryptionV2 } from 'aws-cdk-lib/aws-dynamodb';
 import { SecurityGroup, Vpc } from 'aws-cdk-lib/aws-ec2';
 import { Cluster } from 'aws-cdk-lib/aws-ecs';
 import { ManagedPolicy, Role } from 'aws-cdk-lib/aws-iam';
-import { Function as LambdaFunction } from 'aws-cdk-lib/aws-lambda';
+import { type CfnUrl, Function as LambdaFunction } from 'aws-cdk-lib/aws-lambda';
 import { CfnRule, Fn } from 'aws-cdk-lib/core';
 import {
   type ContainerFamilyWork,
@@ -36,12 +37,14 @@ export const KINDS: Record<TemplateKind, { readonly description: string; fill(st
 };
 
 function election(stack: TemplateStack): void {
+  const { encryptionKey } = stack;
   const made = new ServerlessElection(stack, 'Election', {
     election: NAME,
     candidates: 0,
     monitoring: { fromTable: true },
+    encryptionKey,
   });
-  const api = new LeaseApi(stack, 'Api', { table: made.table, elections: [NAME] });
+  const api = new LeaseApi(stack, 'Api', { table: made.table, elections: [NAME], encryptionKey });
   made.grantCandidate(callerPolicy(stack, api, made.table));
   stack.output('EventBusName', made.bus.eventBusName, 'The bus of the leadership events.');
   stack.output('DashboardName', made.monitoring!.dashboard!.dashboardName, 'The CloudWatch dashboard.');
@@ -53,8 +56,10 @@ function election(stack: TemplateStack): void {
 }
 
 function locks(stack: TemplateStack): void {
-  const table = new LeaseTable(stack, 'Leases', { stream: false, expireLocks: true });
-  const api = new LeaseApi(stack, 'Api', { table, locks: [NAME] });
+  const { encryptionKey } = stack;
+  const encryption = encryptionKey && TableEncryptionV2.customerManagedKey(encryptionKey);
+  const table = new LeaseTable(stack, 'Leases', { stream: false, expireLocks: true, encryption });
+  const api = new LeaseApi(stack, 'Api', { table, locks: [NAME], encryptionKey });
   table.grantLock(callerPolicy(stack, api, table), NAME);
 }
 
@@ -69,9 +74,17 @@ function callerPolicy(stack: TemplateStack, api: LeaseApi, table: ILeaseTable): 
     policy.managedPolicyArn,
     "For your roles. It allows the API, the library and the fence's check.",
   );
-  stack.output('ApiUrl', api.url, 'The URL of the lease API.');
+  optionalUrl(stack, api);
   stack.output('ApiFunctionArn', api.function.functionArn, 'The function of the lease API, for a plain Invoke.');
   return policy;
+}
+
+function optionalUrl(stack: TemplateStack, api: LeaseApi): void {
+  const url = api.functionUrl.node.defaultChild as CfnUrl;
+  url.cfnOptions.condition = stack.condition('FunctionUrl');
+  // In a Region without this type, cfn-lint rejects it even if it is told that the input is false.
+  url.addMetadata('cfn-lint', { config: { ignore_checks: ['E3006'] } });
+  stack.output('ApiUrl', api.url, 'The URL of the lease API, if it has one.', url.cfnOptions.condition);
 }
 
 function functionJob(stack: TemplateStack): void {
@@ -79,7 +92,7 @@ function functionJob(stack: TemplateStack): void {
   const [payload, event] = [stack.text('Payload'), stack.text('Event')];
   const invoker = job(stack, work).function;
   invoker.addEnvironment(ENVIRONMENT.jobPayload, payload);
-  invoker.addEnvironment(ENVIRONMENT.jobEvent, event);
+  invoker.addEnvironment(ENVIRONMENT.jobEvent, stack.ifSet('Event', event).toString());
   // In Terraform, the input's condition checks this.
   new CfnRule(stack, 'EventOrPayload').addAssertion(
     Fn.conditionOr(Fn.conditionEquals(event, ''), Fn.conditionEquals(payload, 'null')),
@@ -112,7 +125,12 @@ function containerJob(stack: TemplateStack): void {
 
 function job(stack: TemplateStack, work: FunctionWork | ContainerFamilyWork): ScheduledJob {
   // The construct takes only a literal schedule, so its settings are replaced as a whole.
-  const made = new ScheduledJob(stack, 'Job', { job: NAME, work, schedule: '@yearly' });
+  const made = new ScheduledJob(stack, 'Job', {
+    job: NAME,
+    work,
+    schedule: '@yearly',
+    encryptionKey: stack.encryptionKey,
+  });
   made.function.addEnvironment(ENVIRONMENT.job, runSettings(stack));
   made.node.tryRemoveChild('Commands'); // those outputs assume a project in which Tenure is installed
   outputTable(stack, made.table);

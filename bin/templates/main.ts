@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { zipSync } from 'fflate';
 import { TEMPLATE_FORMATS } from '../../lib/names/templates.js';
 import { folderOf } from './folders.js';
+import { licencesOf, packagesIn } from './licences.js';
 import { synthesise } from './synthesis.js';
 
 /** The same bytes on every machine: a zip file stores local times. Lambda needs files that all users can read. */
@@ -19,8 +20,12 @@ try {
   mkdirSync(out, { recursive: true });
   for (const one of synthesise(assembly)) {
     for (const [archive, folder] of Object.entries(one.code)) writeFileSync(join(out, archive), zipOf(folder));
+    const packages = Object.entries(one.code).flatMap(([archive, folder]) =>
+      packagesIn(join(folder, 'index.mjs'), join('lambda', archive.replace(/zip$/, 'ts'))),
+    );
+    const licences = licencesOf(packages);
     for (const format of TEMPLATE_FORMATS)
-      writeFileSync(join(out, `${one.kind}.${format}.json`), JSON.stringify(folderOf(one, format)));
+      writeFileSync(join(out, `${one.kind}.${format}.json`), JSON.stringify(folderOf(one, format, licences)));
   }
 } finally {
   rmSync(assembly, { recursive: true, force: true });

@@ -1,7 +1,7 @@
 /** Translates CloudFormation's logical ids and intrinsic functions to Terraform's addresses and expressions. */
 import { Expression, expression } from '../../lib/cli/commands/local/print/hcl.js';
 import { INPUTS, type Input } from './inputs.js';
-import { RESOURCE_TYPES } from './resources.js';
+import { Conditional, RESOURCE_TYPES } from './resources.js';
 import { snakeCase, type Template } from './synthesis.js';
 
 const PSEUDO_PARAMETERS: Readonly<Record<string, string>> = {
@@ -62,9 +62,9 @@ function reference(template: Template, id: string, name: string): Expression {
   if (id in template.Parameters) return new Expression(`var.${snakeCase(id)}`);
   if (!(id in template.Resources)) return new Expression(PSEUDO_PARAMETERS[id] ?? untranslatable(id));
   const { type, attributes } = typeOf(template, id);
-  const attribute = new Expression(
-    `${addressOf(template, id)}.${attributes?.[name] ?? untranslatable(`${name} of ${id}`)}`,
-  );
+  const field = attributes?.[name] ?? untranslatable(`${name} of ${id}`);
+  if (template.Resources[id]!.Condition) return new Expression(`one(${addressOf(template, id)}[*].${field})`);
+  const attribute = new Expression(`${addressOf(template, id)}.${field}`);
   // Only CloudFormation's ARN of a log group covers its streams.
   return type === 'aws_cloudwatch_log_group' && name === 'Arn' ? concatenate([attribute, ':*']) : attribute;
 }
@@ -74,11 +74,13 @@ const joined = (separator: string, list: unknown): Expression =>
     ? concatenate(list.flatMap((part) => [separator, part]).slice(1))
     : new Expression(`join(${expression(separator)}, ${expression(list)})`);
 
-/** Knows only the conditions of `TemplateStack.ifSet()`. */
 function conditional([condition, then, otherwise]: [string, unknown, unknown]): Expression {
+  return new Conditional(conditionOf(condition), then, otherwise);
+}
+
+/** Knows only the conditions of `TemplateStack`. */
+export function conditionOf(condition: string): string {
   const name = condition.replace(/^Has/, '');
   const input = (INPUTS as Record<string, Input>)[name] ?? untranslatable(`The condition ${condition}`);
-  return new Expression(
-    `var.${snakeCase(name)} != ${expression(input.default)} ? ${expression(then)} : ${expression(otherwise)}`,
-  );
+  return `var.${snakeCase(name)}${input.type === 'bool' ? '' : ` != ${expression(input.default)}`}`;
 }

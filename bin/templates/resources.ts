@@ -9,6 +9,17 @@ export class Blocks {
   constructor(readonly bodies: readonly Body[]) {}
 }
 
+/** An `Fn::If`. */
+export class Conditional extends Expression {
+  constructor(
+    readonly test: string,
+    readonly value: unknown,
+    otherwise: unknown,
+  ) {
+    super(`${test} ? ${expression(value)} : ${expression(otherwise)}`);
+  }
+}
+
 /** The name of the argument, or a function that returns the arguments and blocks. */
 type Rules = Readonly<Record<string, string | ((value: never) => Body)>>;
 
@@ -21,6 +32,12 @@ interface ResourceType {
   readonly hasTags?: true;
   /** The arguments for the deletion policy `Retain`. */
   readonly retained?: Body;
+  /**
+   * The property that names a resource with which AWS deletes this one. That name stays the same when Terraform replaces
+   * the parent, so it would not notice. A reference to an id, an ARN or a URL needs no such help.
+   */
+  readonly parentIn?: string;
+  readonly lifecycle?: Body;
   readonly rules: Rules;
 }
 
@@ -47,16 +64,28 @@ const withoutNulls =
   (list: unknown[]): Body => ({ [name]: new Expression(`compact([${list.map(expression).join(', ')}])`) });
 const leftOut = (): Body => ({});
 
+/** A list in Terraform cannot leave out an item, so conditional statements are appended. */
+function identityPolicy(document: { Statement: unknown[] }): Body {
+  const always = expression(document.Statement.filter((one) => !(one instanceof Conditional)));
+  const optional = document.Statement.filter((one) => one instanceof Conditional).map(
+    ({ test, value }) => `${test} ? [${expression(value)}] : []`,
+  );
+  const lists = [always, ...optional].map((list) => `${list},`.replace(/^/gm, '  '));
+  return { policy: jsonencode({ ...document, Statement: new Expression(`concat(\n${lists.join('\n')}\n)`) }) };
+}
+
 function only<T>(list: readonly T[]): T {
   if (list.length !== 1) throw new Error(`A list of ${list.length} has no translation to Terraform, which takes one.`);
   return list[0]!;
 }
 
 const NAMED = { Ref: 'name', Arn: 'arn' };
+const KEY = new Expression('var.kms_key_arn');
 const PROTECTION = new Expression('var.deletion_protection');
 
 const REPLICA: Rules = {
   Region: leftOut, // the provider's
+  SSESpecification: leftOut, // the table's own has the key
   DeletionProtectionEnabled: (isOn: boolean) => ({ deletion_protection_enabled: isOn && PROTECTION }),
   PointInTimeRecoverySpecification: blocks('point_in_time_recovery', { PointInTimeRecoveryEnabled: 'enabled' }),
   // It becomes a resource of its own.
@@ -70,13 +99,17 @@ export const RESOURCE_TYPES: Readonly<Record<string, ResourceType>> = {
     nameIn: 'name',
     hasTags: true,
     retained: {}, // by its deletion protection
+    lifecycle: { ignore_changes: new Expression('[name]') }, // so that one instance can import a restored table
     rules: {
       ...same('BillingMode'),
       AttributeDefinitions: blocks('attribute', { AttributeName: 'name', AttributeType: 'type' }),
       KeySchema: (keys: { AttributeName: string; KeyType: string }[]) =>
         Object.fromEntries(keys.map((key) => [`${key.KeyType.toLowerCase()}_key`, key.AttributeName])),
       Replicas: (replicas: object[]) => translate(only(replicas), REPLICA),
-      SSESpecification: blocks('server_side_encryption', { SSEEnabled: 'enabled' }),
+      SSESpecification: blocks('server_side_encryption', {
+        SSEEnabled: 'enabled',
+        SSEType: ({ test }: Conditional) => ({ kms_key_arn: new Conditional(test, KEY, null) }),
+      }),
       StreamSpecification: (stream: object) => ({ stream_enabled: true, ...translate(stream, same('StreamViewType')) }),
       TimeToLiveSpecification: blocks('ttl', same('AttributeName', 'Enabled')),
     },
@@ -87,7 +120,7 @@ export const RESOURCE_TYPES: Readonly<Record<string, ResourceType>> = {
     nameIn: 'name',
     hasTags: true,
     rules: {
-      ...same('SqsManagedSseEnabled'),
+      ...same('SqsManagedSseEnabled', 'KmsMasterKeyId'),
       MessageRetentionPeriod: 'message_retention_seconds',
       VisibilityTimeout: 'visibility_timeout_seconds',
       RedrivePolicy: json('redrive_policy'),
@@ -101,7 +134,7 @@ export const RESOURCE_TYPES: Readonly<Record<string, ResourceType>> = {
     type: 'aws_cloudwatch_event_bus',
     attributes: NAMED,
     hasTags: true,
-    rules: same('Name', 'Description'),
+    rules: same('Name', 'Description', 'KmsKeyIdentifier'),
   },
   'AWS::Logs::LogGroup': {
     type: 'aws_cloudwatch_log_group',
@@ -109,25 +142,28 @@ export const RESOURCE_TYPES: Readonly<Record<string, ResourceType>> = {
     nameIn: 'name',
     hasTags: true,
     retained: { skip_destroy: PROTECTION },
-    rules: same('RetentionInDays'),
+    rules: same('RetentionInDays', 'KmsKeyId'),
   },
   'AWS::IAM::Role': {
     type: 'aws_iam_role',
-    attributes: NAMED,
+    attributes: { Ref: 'id', Arn: 'arn' }, // unlike the name, the id tells its policy of a replacement
     nameIn: 'name',
     hasTags: true,
-    rules: { ...same('Description', 'PermissionsBoundary'), AssumeRolePolicyDocument: json('assume_role_policy') },
+    rules: {
+      ...same('Description', 'Path', 'PermissionsBoundary'),
+      AssumeRolePolicyDocument: json('assume_role_policy'),
+    },
   },
   'AWS::IAM::Policy': {
     type: 'aws_iam_role_policy',
-    rules: { PolicyName: 'name', Roles: (roles: unknown[]) => ({ role: only(roles) }), PolicyDocument: json('policy') },
+    rules: { PolicyName: 'name', Roles: (roles: unknown[]) => ({ role: only(roles) }), PolicyDocument: identityPolicy },
   },
   'AWS::IAM::ManagedPolicy': {
     type: 'aws_iam_policy',
     attributes: { Ref: 'arn' },
     nameIn: 'name',
     hasTags: true,
-    rules: { ...same('Description', 'Path'), PolicyDocument: json('policy') },
+    rules: { ...same('Description', 'Path'), PolicyDocument: identityPolicy },
   },
   'AWS::Lambda::Function': {
     type: 'aws_lambda_function',
@@ -135,7 +171,7 @@ export const RESOURCE_TYPES: Readonly<Record<string, ResourceType>> = {
     nameIn: 'function_name',
     hasTags: true,
     rules: {
-      ...same('Architectures', 'Description', 'Handler', 'MemorySize', 'Role', 'Runtime', 'Timeout'),
+      ...same('Architectures', 'Description', 'Handler', 'KmsKeyArn', 'MemorySize', 'Role', 'Runtime', 'Timeout'),
       Code: (archive: string) => {
         const path = `"\${path.module}/${archive}"`;
         return { filename: new Expression(path), source_code_hash: new Expression(`filebase64sha256(${path})`) };
@@ -146,6 +182,7 @@ export const RESOURCE_TYPES: Readonly<Record<string, ResourceType>> = {
   },
   'AWS::Lambda::EventInvokeConfig': {
     type: 'aws_lambda_function_event_invoke_config',
+    parentIn: 'FunctionName',
     rules: same('FunctionName', 'Qualifier', 'MaximumEventAgeInSeconds', 'MaximumRetryAttempts'),
   },
   'AWS::Lambda::EventSourceMapping': {
@@ -168,6 +205,7 @@ export const RESOURCE_TYPES: Readonly<Record<string, ResourceType>> = {
   'AWS::Lambda::Url': {
     type: 'aws_lambda_function_url',
     attributes: { FunctionUrl: 'function_url' },
+    parentIn: 'TargetFunctionArn',
     rules: {
       ...same('InvokeMode'),
       AuthType: 'authorization_type',
@@ -185,8 +223,10 @@ export const RESOURCE_TYPES: Readonly<Record<string, ResourceType>> = {
   },
   'AWS::Scheduler::Schedule': {
     type: 'aws_scheduler_schedule',
+    parentIn: 'GroupName',
     rules: {
       ...same('Name', 'GroupName', 'Description', 'State', 'ScheduleExpression', 'ScheduleExpressionTimezone'),
+      ...same('KmsKeyArn'),
       FlexibleTimeWindow: blocks('flexible_time_window', same('Mode')),
       Target: blocks('target', {
         ...same('Arn', 'RoleArn', 'Input'),

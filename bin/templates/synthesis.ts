@@ -2,12 +2,14 @@
 import { join } from 'node:path';
 import { App } from 'aws-cdk-lib/core';
 import { TEMPLATE_KINDS, type TemplateKind } from '../../lib/names/templates.js';
+import { addOptionalKey } from './encryption.js';
 import { KINDS } from './kinds.js';
 import { TemplateStack } from './stack.js';
 
 export interface Resource {
   readonly Type: string;
   readonly Properties: Record<string, unknown>;
+  readonly Condition?: string;
   DependsOn?: readonly string[];
   readonly DeletionPolicy?: string;
   readonly UpdateReplacePolicy?: string;
@@ -33,17 +35,19 @@ const LOCAL_PATH_WARNING = 'W3002';
 export const snakeCase = (name: string): string => name.replace(/([a-z\d])([A-Z])/g, '$1_$2').toLowerCase();
 
 export function synthesise(outdir: string, { bundles = true } = {}): Synthesised[] {
-  const context = { 'aws:cdk:bundling-stacks': bundles ? ['**'] : [] };
+  const context = { 'aws:cdk:bundling-stacks': bundles ? TEMPLATE_KINDS : [] };
   const app = new App({ outdir, context, analyticsReporting: false, treeMetadata: false });
-  const stacks = TEMPLATE_KINDS.map((kind) => {
-    const stack = new TemplateStack(app, kind, KINDS[kind].description);
+  const stackOf = (kind: TemplateKind, hasKey: boolean): TemplateStack => {
+    const stack = new TemplateStack(app, kind, KINDS[kind].description, hasKey);
     KINDS[kind].fill(stack);
     stack.applySharedInputs();
-    return { kind, stack };
-  });
+    return stack;
+  };
+  const stacks = TEMPLATE_KINDS.map((kind) => ({ kind, stack: stackOf(kind, false), encrypted: stackOf(kind, true) }));
   const assembly = app.synth();
-  return stacks.map(({ kind, stack }) => {
+  return stacks.map(({ kind, stack, encrypted }) => {
     const template = withInputs(stack, assembly.getStackArtifact(stack.artifactId).template);
+    addOptionalKey(stack, template, assembly.getStackArtifact(encrypted.artifactId).template);
     const code: Record<string, string> = {};
     for (const [id, resource] of Object.entries(template.Resources)) {
       const { Type, Properties } = resource;

@@ -1,19 +1,16 @@
 /** Writes a template as a module of native Terraform resources. */
 import { block, Expression, expression } from '../../lib/cli/commands/local/print/hcl.js';
+import { TOO_LARGE } from './environment-size.js';
 import { type Input, inputsOf } from './inputs.js';
-import { addressOf, labelOf, resolve, typeOf, untranslatable } from './references.js';
+import { addressOf, conditionOf, labelOf, resolve, typeOf, untranslatable } from './references.js';
 import { Blocks, type Body, translate } from './resources.js';
 import { type Resource, snakeCase, type Template } from './synthesis.js';
 
-export const VERSIONS = { terraform: '>= 1.9', provider: '~> 6.46' };
+export const VERSIONS = { terraform: '>= 1.9', provider: '~> 6.0' };
 
-const PREAMBLE = `data "aws_caller_identity" "this" {}
+const DATA_SOURCES = ['aws_caller_identity', 'aws_partition', 'aws_region'];
 
-data "aws_partition" "this" {}
-
-data "aws_region" "this" {}
-
-# Its random id keeps instances apart. It keeps the first name, so that a new one replaces no table, role or function.
+const PREAMBLE = `# Its random id keeps instances apart. It keeps the first name, so that a new one replaces no table, role or function.
 resource "terraform_data" "instance" {
   input = substr(replace(var.name, ".", "-"), 0, 32)
 
@@ -33,10 +30,14 @@ export function terraformFiles(template: Template): Record<string, string> {
   const outputs = Object.entries(template.Outputs).map(([name, { Description, Value }]) =>
     block(`output "${snakeCase(name)}"`, { description: Description, value: resolve(template, Value) }),
   );
+  const text = fileOf([...resources, ...outputs]);
+  const data = DATA_SOURCES.filter((type) => text.includes(`data.${type}.`)).map((type) => [
+    `data "${type}" "this" {}`,
+  ]);
   return {
     'versions.tf': fileOf([block('terraform', { required_version: VERSIONS.terraform }, [providers])]),
     'variables.tf': fileOf(inputsOf(template, 'terraform').map(([name, input]) => variable(snakeCase(name), input))),
-    'main.tf': fileOf([[PREAMBLE], ...resources]),
+    'main.tf': fileOf([...data, [PREAMBLE], ...resources]),
     'outputs.tf': fileOf(outputs),
   };
 }
@@ -48,7 +49,8 @@ function resourcesOf(template: Template, id: string, resource: Resource): string
   const {
     Type,
     Properties,
-    DependsOn,
+    Condition,
+    DependsOn = [],
     DeletionPolicy = 'Delete',
     UpdateReplacePolicy = DeletionPolicy,
     Metadata: _,
@@ -61,16 +63,38 @@ function resourcesOf(template: Template, id: string, resource: Resource): string
     untranslatable(`The deletion policy of ${Type}`);
   const label = labelOf(id);
   const { tablePolicy, ...body } = translate(resolve(template, Properties) as object, rules);
+  const dependencies = [...DependsOn, ...(type === 'aws_dynamodb_table' ? keptLogGroups(template) : [])];
+  const lifecycle = lifecycleOf(template, id);
   const main = nested(`resource "${type}" "${label}"`, {
+    ...(Condition && { count: new Expression(`${conditionOf(Condition)} ? 1 : 0`) }),
     ...(nameIn && { [nameIn]: new Expression(`"\${local.prefix}-${label.replaceAll('_', '-')}"`) }),
     ...body,
     ...onDeletion,
     ...(hasTags && { tags: new Expression('var.tags') }),
-    ...(DependsOn && { depends_on: DependsOn.map((other) => new Expression(addressOf(template, other))) }),
+    ...(dependencies.length > 0 && {
+      depends_on: dependencies.map((other) => new Expression(addressOf(template, other))),
+    }),
+    ...(lifecycle && { lifecycle: new Blocks([lifecycle]) }),
   });
   if (tablePolicy === undefined) return [main];
   const policy = { resource_arn: new Expression(`${type}.${label}.arn`), policy: tablePolicy };
   return [main, block(`resource "aws_dynamodb_resource_policy" "${label}"`, policy)];
+}
+
+/**
+ * The table depends on these, so that they stay in the state when its protection stops a destroy. Otherwise the next
+ * apply would fail to create them again.
+ */
+const keptLogGroups = ({ Resources }: Template): string[] =>
+  Object.keys(Resources).filter((id) => Resources[id]!.Type === 'AWS::Logs::LogGroup');
+
+function lifecycleOf(template: Template, id: string): Body | undefined {
+  const { parentIn, lifecycle } = typeOf(template, id);
+  if (parentIn === undefined) return lifecycle;
+  const parent = template.Resources[id]!.Properties[parentIn] as { Ref: string } | { 'Fn::GetAtt': [string, string] };
+  const address = addressOf(template, 'Ref' in parent ? parent.Ref : parent['Fn::GetAtt'][0]);
+  // With the whole resource instead of its id, every update would count, and new code would change the URL.
+  return { ...lifecycle, replace_triggered_by: new Expression(`[${address}.id]`) };
 }
 
 function nested(header: string, body: Body): string[] {
@@ -82,7 +106,7 @@ function nested(header: string, body: Body): string[] {
 }
 
 function variable(name: string, input: Input): string[] {
-  const { type, description, pattern, values, condition } = input;
+  const { type, description, pattern, values, condition, sizeConditions = [] } = input;
   const matches = (value: string): string => `can(regex(${expression(`^(${pattern})$`)}, ${value}))`;
   const ofList = `length(var.${name}) > 0 && alltrue([for item in var.${name} : ${matches('item')}])`;
   const conditions = [
@@ -90,15 +114,17 @@ function variable(name: string, input: Input): string[] {
     values && `contains([${values.map(expression).join(', ')}], var.${name})`,
     condition,
   ].filter(Boolean);
-  const validation = {
-    condition: new Expression(conditions.join(' && ')),
-    error_message: `Invalid ${name}. ${description}`,
-  };
+  const validation = (test: string, message: string): string[] =>
+    block('validation', { condition: new Expression(test), error_message: `Invalid ${name}. ${message}` });
+  const validations = [
+    ...(conditions.length === 0 ? [] : [validation(conditions.join(' && '), description)]),
+    ...sizeConditions.map((test) => validation(test, TOO_LARGE)),
+  ];
   const settings = {
     description,
     type: new Expression(type),
     ...('default' in input && { default: new Expression(JSON.stringify(input.default)) }),
     nullable: false,
   };
-  return block(`variable "${name}"`, settings, conditions.length === 0 ? [] : [block('validation', validation)]);
+  return block(`variable "${name}"`, settings, validations);
 }

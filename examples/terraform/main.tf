@@ -1,10 +1,12 @@
 # A Python function as a nightly job, with alarms and a lock. docs/elections/terraform-tutorial.md has the steps.
 
 terraform {
+  required_version = ">= 1.9"
+
   required_providers {
     aws = {
       source  = "hashicorp/aws"
-      version = "~> 6.46"
+      version = "~> 6.0"
     }
   }
 }

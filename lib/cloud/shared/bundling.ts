@@ -56,7 +56,7 @@ export const BUNDLING: Known<WorkBundling> = {
   platform: true,
 };
 
-const OWN: BundlingOptions = {
+export const OWN_BUNDLING: BundlingOptions = {
   format: OutputFormat.ESM,
   // `module` first, because only the SDK's ES modules can be tree-shaken, and need no `require`.
   mainFields: ['module', 'main'],
@@ -98,7 +98,7 @@ export function bundleOf(
   work: string | undefined,
   options: WorkBundling = {},
 ): { readonly entry: string; readonly bundling: BundlingOptions } {
-  if (work === undefined) return { entry, bundling: OWN };
+  if (work === undefined) return { entry, bundling: OWN_BUNDLING };
   const given: BundlingOptions = Object.fromEntries(Object.entries(options).filter(([, value]) => value !== undefined));
   if (given.preCompilation) {
     throw synthesisError(
@@ -114,11 +114,11 @@ export function bundleOf(
   return {
     entry: given.nodeModules ? entryInPackageOf(work, entry) : entry,
     bundling: {
-      ...OWN,
+      ...OWN_BUNDLING,
       ...(needsMain && { mainFields: ['main', 'module'] }),
       ...given,
       banner: [banner, given.banner ?? ''].join(' ').trim(),
-      define: { ...define, ...given.define, ...OWN.define },
+      define: { ...define, ...given.define, ...OWN_BUNDLING.define },
       esbuildArgs: { ...given.esbuildArgs, '--alias:tenure-work': alias },
     },
   };
@@ -150,7 +150,7 @@ function inputsOf(work: string, { loader, tsconfig, externalModules = [], nodeMo
       bundle: true,
       platform: 'node',
       format: 'esm',
-      mainFields: OWN.mainFields,
+      mainFields: OWN_BUNDLING.mainFields,
       external: ['@aws-sdk/*', '@smithy/*', 'tenure', ...externalModules, ...nodeModules],
       loader: loader as Esbuild.BuildOptions['loader'],
       tsconfig,

@@ -8,6 +8,7 @@ import { synthesise } from '../../../bin/templates/synthesis.js';
 import { TEMPLATE_KINDS } from '../../../lib/names/templates.js';
 import { type Build, ROOT, readJson } from '../builds.js';
 import { changedValues } from '../shapes.js';
+import { cloudFormationDefault, terraformDefault } from './default-inputs.js';
 
 const mapValues = (object, each) =>
   Object.fromEntries(Object.entries(object).map(([key, value]) => [key, each(value, key)]));
@@ -22,13 +23,15 @@ const IDENTIFYING = {
 const POLICIES = ['AWS::IAM::ManagedPolicy', 'aws_iam_policy'];
 
 /** The expressions that identify a resource. They form one text, because adding a name replaces the resource too. */
-function identityOf(format: keyof typeof IDENTIFYING, type: string, settings: object = {}): string {
+function identityOf(format: keyof typeof IDENTIFYING, type: string, settings: object, byDefault): string {
   const identifies = (key: string): boolean =>
     type === 'terraform_data' || // the source of every name's prefix
     IDENTIFYING[format].test(key) ||
     (POLICIES.includes(type) && key.toLowerCase() === 'description');
   return Object.entries(settings)
     .filter(([key]) => identifies(key))
+    .map(([key, value]) => [key, byDefault(value)])
+    .filter(([key, value]) => value !== undefined && !(key === 'count' && value === '1')) // Terraform moves it to [0]
     .map(([key, value]) => `${key} = ${typeof value === 'string' ? value : JSON.stringify(value)}`)
     .sort()
     .join('; ');
@@ -36,14 +39,15 @@ function identityOf(format: keyof typeof IDENTIFYING, type: string, settings: ob
 
 /** @param filesIn returns the text files of a format */
 export async function namesOf(filesIn) {
-  const { Resources, Parameters, Outputs } = JSON.parse(filesIn('cloudformation')['template.json']);
+  const template = JSON.parse(filesIn('cloudformation')['template.json']);
+  const { Resources, Parameters, Outputs } = template;
   const module = Object.entries(filesIn('terraform')).flatMap(([name, text]) => (name.endsWith('.tf') ? [text] : []));
   const { resource, locals, variable, output } = await parse('main.tf', module.join('\n'));
   return {
     cloudformation: {
-      ids: mapValues(Resources, ({ Type, Properties }) => ({
-        type: Type,
-        identity: identityOf('cloudformation', Type, Properties),
+      ids: mapValues(Resources, ({ Type, Properties = {}, Condition }) => ({
+        type: Condition ? cloudFormationDefault({ 'Fn::If': [Condition, Type, 'left out'] }, template) : Type,
+        identity: identityOf('cloudformation', Type, Properties, (value) => cloudFormationDefault(value, template)),
       })),
       inputs: mapValues(Parameters, ({ Type, Default }) => ({
         type: Type,
@@ -53,7 +57,7 @@ export async function namesOf(filesIn) {
     },
     terraform: {
       addresses: mapValues(resource, (ofType, type) =>
-        mapValues(ofType, ([one]) => identityOf('terraform', type, one)),
+        mapValues(ofType, ([one]) => identityOf('terraform', type, one, (value) => terraformDefault(value, variable))),
       ),
       // Physical names are made of these.
       locals: Object.assign({}, ...locals),

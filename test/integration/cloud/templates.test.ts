@@ -10,6 +10,7 @@ import { terraformFiles } from '../../../bin/templates/terraform.js';
 import { readEvent } from '../../../lambda/shared/job-event.js';
 import { compareTemplates, namesOf } from '../../compat/interfaces/templates.js';
 import { mapValues } from '../../compat/shapes.js';
+import { readSnapshot } from '../../compat/snapshots.js';
 
 const ALL = synthesise(mkdtempSync(join(tmpdir(), 'templates-')), { bundles: false });
 const LOCKS = ALL.find(({ kind }) => kind === 'locks');
@@ -22,7 +23,7 @@ function locksWith(change) {
 
 test.each(ALL)('$kind has no marker left, needs no bootstrap, and uses each input', ({ template }) => {
   const text = JSON.stringify([template.Resources, template.Conditions, template.Outputs]);
-  expect(text).not.toMatch(/qqq|-marker|\/marker|unused|Troll|Token\[|hnb659fds|notify nobody/);
+  expect(text).not.toMatch(/qqq|-marker|\/marker|unused|yearly|Token\[|hnb659fds|notify nobody/);
   for (const name of Object.keys(template.Parameters)) expect(text).toContain(`{"Ref":"${name}"}`);
 });
 
@@ -31,7 +32,8 @@ test.each([
   ['WarmThroughput', (table) => Object.assign(table.Properties, { WarmThroughput: {} })],
   ['TableClass', (table) => Object.assign(table.Properties.Replicas[0], { TableClass: 'STANDARD' })],
   ['Fn::Sub', (table) => Object.assign(table.Properties, { BillingMode: { 'Fn::Sub': 'x' } })],
-  ['Condition', (table) => Object.assign(table, { Condition: 'HasName' })],
+  ['UpdatePolicy', (table) => Object.assign(table, { UpdatePolicy: {} })],
+  ['IsProduction', (table) => Object.assign(table, { Condition: 'IsProduction' })],
 ])('an unknown %s fails the build', (name, change) => {
   expect(() => terraformFiles(locksWith(({ Resources }) => change(Resources.Table)))).toThrow(
     `${name} has no translation`,
@@ -62,6 +64,12 @@ test.each([
   ['TimeZone', ['UTC', 'GMT', 'Etc/GMT+5', 'America/Argentina/Buenos_Aires'], ['CET', 'London', 'Europe/"']],
   ['MaxTries', ['1', '100'], ['0', '1.5', '01', '101']],
   ['TimeoutSeconds', ['60', '86400'], ['59', '60.5']],
+  ['IamPath', ['/', '/a/b-c/'], ['', 'a/', '/a', '//']],
+  [
+    'KmsKeyArn',
+    ['', 'arn:aws-us-gov:kms:us-gov-west-1:123456789012:key/mrk-1'],
+    ['alias/a', 'arn:aws:kms:eu-west-1:123456789012:alias/a'],
+  ],
   ['Family', ['shop-export'], ['shop:7', '*']],
 ])('the pattern of %s tells good values from bad ones', (name, good, bad) => {
   expect([...good, ...bad].filter((value) => new RegExp(`^(${INPUTS[name].pattern})$`).test(value))).toEqual(good);
@@ -69,7 +77,10 @@ test.each([
 
 test("a job's function keeps the text of `Event`, and refuses it if it is no JSON or has a payload beside it", () => {
   const { Parameters, Resources } = ALL.find(({ kind }) => kind === 'function-job').template;
-  const variables = Object.entries(Resources.JobFunction.Properties.Environment.Variables);
+  const variables = Object.entries(Resources.JobFunction.Properties.Environment.Variables).map(([name, value]) => [
+    name,
+    value['Fn::If']?.[1] ?? value,
+  ]);
   const read = (inputs) =>
     readEvent(Object.fromEntries(variables.map(([name, { Ref }]) => [name, inputs[Ref] ?? Parameters[Ref]?.Default])));
   const Event = '{"id": 9007199254740993, "rate": 1.0, "a": {"tenure:value":0}}';
@@ -90,6 +101,19 @@ test.each([
   const before = await namesOf(filesIn);
   const after = await namesOf((format) => mapValues(filesIn(format), (text: string) => text.replace(from, to)));
   expect(compareTemplates({ locks: before }, { locks: after })).toEqual([expect.stringContaining(`${path} changed`)]);
+});
+
+test.each([
+  ['terraform.addresses.aws_iam_role.lease_api', /default += "\/"/, 'default = "/tenure/"'],
+  ['terraform.addresses.aws_lambda_function_url.lease_api', '? 1 : 0', '? 0 : 1'],
+  ['cloudformation.ids.LeaseApiRole.identity', '"Default": "/"', '"Default": "/tenure/"'],
+  ['cloudformation.ids.LeaseApiFunctionUrl.type', '"Default": "true"', '"Default": "false"'],
+])('the record of 0.8 reports a new input whose default changes %s', async (path, from, to) => {
+  const { locks } = readSnapshot('9975d773', 'templates');
+  const after = await namesOf((format) =>
+    mapValues(folderOf(LOCKS, format).files, (text: string) => text.replace(from, to)),
+  );
+  expect(compareTemplates({ locks }, { locks: after })).toContainEqual(expect.stringContaining(`${path} changed`));
 });
 
 test("a release's record reports a renamed resource, a lost output and a required input, but no optional one", async () => {

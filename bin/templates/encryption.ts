@@ -1,0 +1,40 @@
+/**
+ * The input `KmsKeyArn`. The constructs need to know at synthesis whether there is a key, so each kind is also
+ * synthesised with one. Whatever refers to it there is copied to the template, under the input's condition.
+ */
+import { Aws } from 'aws-cdk-lib/core';
+import { KEY_ARN, type TemplateStack } from './stack.js';
+import type { Template } from './synthesis.js';
+
+interface PolicyDocument {
+  readonly Statement: { readonly Action: string | string[]; readonly Resource?: unknown }[];
+}
+
+export function addOptionalKey(stack: TemplateStack, template: Template, encrypted: Template): void {
+  const key = stack.text('KmsKeyArn');
+  const ifKey = <T>(then: T, otherwise?: unknown): T => stack.resolve(stack.ifSet('KmsKeyArn', then, otherwise));
+  for (const [id, { Properties: withKey }] of Object.entries(encrypted.Resources)) {
+    const { Type, Properties } = template.Resources[id]!;
+    for (const [name, value] of Object.entries(withKey)) {
+      if (!JSON.stringify(value).includes(KEY_ARN)) continue;
+      if (value === KEY_ARN) {
+        Properties[name] = ifKey(key);
+      } else if (name === 'PolicyDocument') {
+        const statement = { Action: actionsOnKey(value as PolicyDocument), Effect: 'Allow', Resource: key };
+        (Properties.PolicyDocument as PolicyDocument).Statement.push(ifKey(statement));
+      } else if (name === 'Replicas') {
+        Object.assign((Properties.Replicas as object[])[0]!, { SSESpecification: ifKey({ KMSMasterKeyId: key }) });
+        Properties.SSESpecification = { SSEEnabled: ifKey(true, false), SSEType: ifKey('KMS') };
+      } else {
+        throw new Error(`The key in ${name} of ${id} cannot be made optional.`);
+      }
+    }
+    // A queue has only one kind of encryption.
+    if (Type === 'AWS::SQS::Queue') Properties.SqsManagedSseEnabled = ifKey(Aws.NO_VALUE, true);
+  }
+}
+
+function actionsOnKey({ Statement }: PolicyDocument): string[] {
+  const actions = Statement.filter(({ Resource }) => Resource === KEY_ARN).flatMap(({ Action }) => Action);
+  return [...new Set(actions)].sort();
+}
