@@ -130,9 +130,12 @@ export const SUITES = {
         'lib/cli/commands/local/print/hcl',
       ],
       ...['lib/cloud/', 'lambda/', 'examples/terraform/', 'examples/http/tenure.py', 'test/e2e/templates/'],
-      ...['docs/elections/terraform-tutorial.md', 'test/e2e/aws/requirements.txt'],
+      ...['docs/elections/terraform-tutorial.md', 'docs/elections/templates.md', 'test/e2e/aws/requirements.txt'],
     ],
-    steps: [script('Terraform, SAM and the tutorial on the emulator', 'test/e2e/templates/main.ts')],
+    steps: [
+      script('Terraform, SAM and the tutorial on the emulator', 'test/e2e/templates/main.ts'),
+      script('an upgrade from 0.8, and recoveries', 'test/e2e/templates/main.ts', '--second-day'),
+    ],
   },
   docs: {
     subject: ['README.md', 'docs/', 'examples/', 'test/e2e/site/'],

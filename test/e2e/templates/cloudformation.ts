@@ -20,13 +20,18 @@ export async function cloudFormation(project: Project, { outputs }: State): Prom
         --parameter-overrides "$@"`,
       `Name=${STACK}`,
       `FunctionArn=${outputs.echo_arn}`,
+      'IamPath=/platform/',
+      `KmsKeyArn=${outputs.key_arn}`,
       `Schedule="${schedule}"`,
       `Payload='${JSON.stringify(PAYLOAD)}'`,
     );
   const refusal = await deploy('0 25 * * *').then(() => 'deployed', String);
   report.check('CloudFormation refuses `0 25 * * *`', /Parameter '?Schedule/.test(refusal), refusal);
   await deploy('* * * * *');
-  await project.check('cfn-lint finds nothing in any template', 'cfn-lint stacks/*/template.json');
+  await project.check(
+    'cfn-lint finds nothing in any template',
+    'cfn-lint -t stacks/*/template.json --regions eu-west-1 us-gov-west-1 eu-central-2',
+  );
   report.equal('a job that SAM has deployed runs, with its payload', await payloadOf(project, STACK), PAYLOAD);
   report.unchecked("the protection, backups and policy of a stack's table", 'the emulator ignores `Replicas`');
 

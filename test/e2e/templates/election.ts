@@ -4,7 +4,7 @@ import type { Group } from '../aws/processes.js';
 import { valuesFor } from './metrics.js';
 import { PATIENTLY, type Project, resourcesOf, type State } from './project.js';
 
-const NAME = 'reports.eu';
+export const NAME = 'reports.eu';
 
 export async function election(project: Project, state: State): Promise<void> {
   const { report } = project;
@@ -31,7 +31,7 @@ export async function election(project: Project, state: State): Promise<void> {
   await second.stop();
 }
 
-async function startCandidate(project: Project, { outputs }: State, id: string): Promise<Group> {
+export async function startCandidate(project: Project, { outputs }: State, id: string): Promise<Group> {
   const { endpoint, python, ca } = project.cloud.emulator;
   const role = await project.cloud.assume(outputs.candidate_role);
   // The emulator's host names do not resolve, so this uses its path-based address.
@@ -50,7 +50,7 @@ async function update(project: Project, before: State): Promise<void> {
     'import sys, zipfile\nfor path in sys.argv[1:]:\n  with zipfile.ZipFile(path, "a") as z: z.writestr("new", "")';
   await project.run('python3 -c "$1" modules/election/*.zip', addFile);
   project.setVariable('topic', 'second');
-  const output = await project.run('terraform apply -no-color');
+  const output = await project.run('terraform apply');
   const after = project.state();
   const all = (state: State, type: string, attribute: string): string[] =>
     resourcesOf(state, 'election', type).map(({ attributes }) => String(attributes[attribute]));

@@ -13,6 +13,7 @@ export async function payloadOf(project: Project, job: string): Promise<unknown>
 export async function functionJobs(project: Project, state: State): Promise<void> {
   const { report } = project;
   report.equal('a function job runs, and its payload stays text', await payloadOf(project, 'twin'), { note: TEXT });
+  report.equal('another sends its own event', await payloadOf(project, 'as-given'), 7);
   const failures = async (module: string): Promise<number[]> => {
     const read = () => valuesFor(project, state, [module, 'job_failed']);
     await until(`JobFailed of the ${module} job`, async () => (await read()).length > 0, PATIENTLY);

@@ -2,6 +2,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { parseArgs } from 'node:util';
 import { quietSdk } from '../../../lib/local/engine/client.js';
 import { isolateFromAws } from '../../../lib/local/engine/isolate-from-aws.js';
 import { Cloud } from '../aws/cloud.js';
@@ -15,18 +16,27 @@ import { cloudFormation } from './cloudformation.js';
 import { election } from './election.js';
 import { containerJob, functionJobs } from './jobs.js';
 import { Project } from './project.js';
+import { repository } from './repository.js';
+import { secondDay } from './second-day.js';
 import { plans, settings } from './settings.js';
-import { configureTools, installTools } from './tools.js';
+import { configureTools, installTools, PROVIDERS } from './tools.js';
 import { follow, runTutorialJob } from './tutorial.js';
 
 async function run(report: Report, folder: string): Promise<void> {
-  const tools = await installTools((line) => report.log(line));
+  const isSecondDay = parseArgs({ options: { 'second-day': { type: 'boolean' } } }).values['second-day'];
+  const tools = await installTools(isSecondDay ? PROVIDERS.recent : PROVIDERS.oldest, (line) => report.log(line));
   const cloud = await Cloud.open(await startEmulator(tools.python, folder), folder);
   const project = new Project(cloud, report, configureTools(tools, join(folder, 'tools')));
-  const before = await everythingIn(cloud);
   report.log('npm pack ...');
   await pack(ROOT, project.folder);
+  await (isSecondDay ? secondDay : firstDay)(project);
+}
+
+async function firstDay(project: Project): Promise<void> {
+  const { cloud, report } = project;
+  const before = await everythingIn(cloud);
   await follow(project, 'Write the modules');
+  await repository(project);
   await follow(project, 'Add the function');
   await project.addSuite();
   await follow(project, 'Deploy');
@@ -35,7 +45,7 @@ async function run(report: Report, folder: string): Promise<void> {
   // These mostly wait for ticks and leases. Only the first plans or applies.
   await Promise.all([
     report
-      .scenario('plans', () => plans(project))
+      .scenario('plans', () => plans(project, state))
       .then(() => report.scenario('an election', () => election(project, state))),
     report.scenario('the settings as deployed', () => settings(project, state)),
     report.scenario("the tutorial's job", () => runTutorialJob(project, state)),
@@ -44,6 +54,7 @@ async function run(report: Report, folder: string): Promise<void> {
     report.scenario('cfn-lint and SAM', () => cloudFormation(project, state)),
   ]);
   report.unchecked('an alarm fires and notifies its topic', 'the emulator extracts no metrics from logs');
+  report.unchecked("a key's policy and grants suffice", 'the emulator encrypts nothing');
 
   const removedAt = Date.now();
   await follow(project, 'Remove everything');

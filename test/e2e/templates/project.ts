@@ -21,9 +21,9 @@ const SERVICES = 'cloudwatch dynamodb ecs events iam kms lambda logs scheduler s
 type JobOutputs = Record<'table_name' | 'job_function_name' | 'log_group_name', string>;
 
 /** The output of `project/suite.tf`. */
-type Outputs = Record<'election' | 'locks', Record<'table_name' | 'api_url', string>> &
+type Outputs = Record<'election' | 'locks' | 'private', Record<'table_name' | 'api_url', string>> &
   Record<'job' | 'healthy' | 'broken' | 'container', JobOutputs> &
-  Record<'boundary_arn' | 'candidate_role' | 'cluster_arn' | 'echo_arn', string>;
+  Record<'boundary_arn' | 'candidate_role' | 'cluster_arn' | 'echo_arn' | 'key_arn', string>;
 
 /** A resource, as the provider last read it from the account. */
 export interface Resource {
@@ -54,6 +54,9 @@ export class Project {
   ) {
     this.folder = join(cloud.folder, 'project');
     mkdirSync(this.folder, { recursive: true });
+    const endpoints = Object.fromEntries(SERVICES.map((service) => [service, this.cloud.emulator.endpoint]));
+    const provider = { aws: { skip_metadata_api_check: true, endpoints } };
+    writeFileSync(join(this.folder, 'emulator.tf.json'), JSON.stringify({ provider }));
   }
 
   /**
@@ -74,12 +77,9 @@ export class Project {
     return startGroup(file, args, this.#options(env));
   }
 
-  /** Adds the emulator's address and the suite's own resources to the tutorial's. */
+  /** Adds the suite's own resources to the tutorial's. */
   async addSuite(): Promise<void> {
     cpSync(fileURLToPath(new URL('project', import.meta.url)), this.folder, { recursive: true });
-    const endpoints = Object.fromEntries(SERVICES.map((service) => [service, this.cloud.emulator.endpoint]));
-    const provider = { aws: { skip_metadata_api_check: true, endpoints } };
-    writeFileSync(join(this.folder, 'emulator.tf.json'), JSON.stringify({ provider }));
     this.setVariable('text', TEXT);
     this.setVariable('tag', TAG);
     await this.run('python3 -m zipfile -c echo.zip echo.py');

@@ -9,25 +9,29 @@ import { EMULATOR } from '../aws/emulator.js';
 import { REGION } from '../aws/signed.js';
 
 const OPENTOFU = '1.11.5';
-const PROVIDER = '6.46.0';
+const TFLINT = '0.62.1';
+/** The oldest AWS provider that the modules allow, and the oldest that those of 0.8 do. */
+export const PROVIDERS = { oldest: '6.0.0', recent: '6.46.0' };
 
 /** The path of each program. `python` has the emulator and boto3. */
-export type Tools = Readonly<Record<'python' | 'terraform' | 'sam' | 'cfn-lint' | 'aws', string>>;
+export type Tools = Readonly<Record<'python' | 'terraform' | 'tflint' | 'sam' | 'cfn-lint' | 'aws', string>>;
 
-export async function installTools(log: (line: string) => void): Promise<Tools> {
+export async function installTools(provider: string, log: (line: string) => void): Promise<Tools> {
   const pip = async (title: string, folder: string, modules: readonly string[]): Promise<string> => {
     const requirements = fileURLToPath(new URL(`requirements/${folder}.txt`, import.meta.url));
     return dirname(await ensurePython({ title, folder, requirements, modules }, log));
   };
-  const [emulator, sam, aws, tofu] = await Promise.all([
+  const [emulator, sam, aws, tofu, tflint] = await Promise.all([
     pip(EMULATOR.title, 'ministack-cbor', [...EMULATOR.modules, 'cbor2']),
     pip('SAM and cfn-lint', 'sam', ['samcli']),
     pip('the AWS CLI', 'awscli', ['awscli']),
-    ensureConda(`opentofu-${OPENTOFU}-aws-${PROVIDER}`, [`opentofu=${OPENTOFU}`, `terraform-provider-aws=${PROVIDER}`]),
+    ensureConda(`opentofu-${OPENTOFU}-aws-${provider}`, [`opentofu=${OPENTOFU}`, `terraform-provider-aws=${provider}`]),
+    ensureConda(`tflint-${TFLINT}`, [`tflint=${TFLINT}`]),
   ]);
   return {
     python: join(emulator, 'python'),
     terraform: join(tofu, 'tofu'),
+    tflint: join(tflint, 'tflint'),
     sam: join(sam, 'sam'),
     'cfn-lint': join(sam, 'cfn-lint'),
     aws: join(aws, 'aws'),
@@ -52,6 +56,8 @@ export function configureTools({ python, aws, ...programs }: Tools, folder: stri
     TF_CLI_CONFIG_FILE: join(folder, 'tofurc'),
     TF_CLI_ARGS_apply: unattended,
     TF_CLI_ARGS_destroy: unattended,
+    TF_CLI_ARGS: '-no-color',
+    TFLINT_DISABLE_VERSION_CHECK: '1',
     TF_INPUT: '0',
     CHECKPOINT_DISABLE: '1',
     SAM_CLI_TELEMETRY: '0',
@@ -71,7 +77,7 @@ function providerInstallation(tofu: string, folder: string): string {
   const [, host] = /provider\[([^/]+)/.exec(
     execFileSync(tofu, ['providers'], { cwd: folder, encoding: 'utf8', stdio: 'pipe' }),
   )!;
-  const platform = onlyChild(join(installed, 'hashicorp', 'aws', PROVIDER));
+  const platform = onlyChild(onlyChild(join(installed, 'hashicorp', 'aws')));
   const mirrored = platform.replace(installed, join(folder, 'mirror', host!));
   mkdirSync(mirrored, { recursive: true });
   for (const name of readdirSync(platform)) symlinkSync(join(platform, name), join(mirrored, name));

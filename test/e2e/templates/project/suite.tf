@@ -12,6 +12,14 @@ variable "zone_of_rate" {
   default = "UTC"
 }
 
+variable "payload" {
+  default = "null"
+}
+
+variable "event" {
+  default = "{\"job\": \"as-given\", \"payload\": 7}"
+}
+
 variable "tag" {
   type = string
 }
@@ -34,11 +42,23 @@ resource "aws_iam_policy" "boundary" {
   })
 }
 
+# Its ARN is unknown in the first plan.
+resource "aws_kms_key" "key" {}
+
+module "private" {
+  source              = "./modules/tenure-locks"
+  name                = "private"
+  function_url        = false
+  deletion_protection = var.deletion_protection
+}
+
 module "election" {
   source                   = "./modules/election"
   name                     = "reports.eu"
   alarm_topic_arn          = aws_sns_topic.election.arn
   permissions_boundary_arn = aws_iam_policy.boundary.arn
+  iam_path                 = "/platform/tenure/"
+  kms_key_arn              = aws_kms_key.key.arn
   log_retention_days       = 30
   tags                     = { note = var.tag }
   deletion_protection      = var.deletion_protection
@@ -91,6 +111,16 @@ module "broken" {
   name                = "twin"
   function_arn        = aws_lambda_function.echo.arn
   schedule            = var.bad_schedule
+  payload             = var.payload
+  deletion_protection = var.deletion_protection
+}
+
+module "given" {
+  source              = "./modules/tenure-job"
+  name                = "a-name-that-is-longer-than-the-prefix-keeps"
+  function_arn        = aws_lambda_function.echo.arn
+  schedule            = "* * * * *"
+  event               = var.event
   deletion_protection = var.deletion_protection
 }
 
@@ -140,6 +170,8 @@ output "suite" {
   value = {
     election       = module.election
     locks          = module.locks
+    private        = module.private
+    key_arn        = aws_kms_key.key.arn
     job            = module.job
     healthy        = module.healthy
     broken         = module.broken

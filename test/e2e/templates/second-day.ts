@@ -1,0 +1,107 @@
+/** An upgrade from 0.8, and the recoveries of the manual. Each step starts from the state that the last one has left. */
+import { cpSync } from 'node:fs';
+import { join } from 'node:path';
+import { TEMPLATE_KINDS } from '../../../lib/names/templates.js';
+import { buildRelease } from '../../compat/builds.js';
+import { commandsIn, sectionOf } from '../../support/markdown.js';
+import { until } from '../../support/until.js';
+import { NAME, startCandidate } from './election.js';
+import { PATIENTLY, type Project, type Resource, resourcesOf, TENURE } from './project.js';
+import { follow } from './tutorial.js';
+
+const PAGE = 'docs/elections/templates.md';
+const EMPTY_PLAN = 'terraform plan -detailed-exitcode';
+
+const addressOf = ({ module, type, name }: Resource): string => `${module}.${type}.${name}`;
+const reported = (output: string, action: 'Creating' | 'Destroying'): string[] =>
+  [...output.matchAll(new RegExp(`^(module[\\w.]+)\\S*: ${action}`, 'gm'))].map(([, address]) => address!).sort();
+
+export async function secondDay(project: Project): Promise<void> {
+  cpSync(join(import.meta.dirname, 'second-day'), project.folder, { recursive: true });
+  cpSync(join(import.meta.dirname, 'project/candidate.py'), join(project.folder, 'candidate.py'));
+  await follow(project, 'Write the modules');
+  await project.run('cp node_modules/tenure/examples/http/tenure.py .');
+  await writeModules(project, (await buildRelease('9975d773')).cli);
+  await project.run('terraform init && terraform apply');
+  for (const step of [upgrade, restoredTable, replacedParents, stoppedDestroy])
+    await project.report.scenario(step.name, () => step(project));
+}
+
+async function writeModules(project: Project, cli: string): Promise<void> {
+  for (const kind of TEMPLATE_KINDS)
+    await project.run('node "$1" template "$2" --format terraform --out "modules/$2"', cli, kind);
+}
+
+/** A stopped destroy has left the instance `other` without its log groups. The other four are healthy. */
+async function upgrade(project: Project): Promise<void> {
+  const { report } = project;
+  const before = project.state();
+  await project.run('! terraform destroy -target module.other');
+  const errors = await project.run('! terraform apply -target module.other');
+  const groups = [...errors.matchAll(/creating CloudWatch Logs Log Group \((\S+)\)[\s\S]*?with (\S+),/g)];
+  report.equal('with 0.8, the apply after a stopped destroy fails for each log group', groups.length, 4);
+  const [importGroup] = commandsIn(sectionOf(PAGE, 'Recover from a stopped destroy'));
+  for (const [, name, address] of groups) await project.run(`GROUP=$1 ADDRESS=$2\n${importGroup}`, name!, address!);
+
+  await using observer = project.election(NAME, before.outputs.election.table_name);
+  const leader = await startCandidate(project, before, 'first');
+  await leader.waitFor('leads in term 1');
+  await writeModules(project, TENURE);
+  const output = await project.run('terraform apply');
+  const upgradedAt = Date.now();
+  const after = project.state();
+  report.equal('the upgrade replaces nothing', reported(output, 'Destroying'), []);
+  report.equal('every output stays, with both URLs', after.outputs, before.outputs);
+  report.equal('the imports bring back all resources', after.resources.map(addressOf), before.resources.map(addressOf));
+  const codeOf = ({ resources }) => resources.flatMap(({ attributes }) => attributes.code_sha256 ?? []);
+  const unchanged = codeOf(after).filter((hash) => codeOf(before).includes(hash));
+  report.equal('all functions have the new code', [codeOf(after).length, unchanged], [11, []]);
+  await until('a heartbeat', async () => ((await observer.leader()).renewedAt ?? 0) > upgradedAt, PATIENTLY);
+  report.equal('the leader keeps its term', [leader.isAlive, (await observer.leader()).term], [true, 1]);
+  await leader.stop();
+  await project.check('the next plan is empty', EMPTY_PLAN);
+}
+
+async function restoredTable(project: Project): Promise<void> {
+  const { report } = project;
+  const [table] = resourcesOf(project.state(), 'other', 'aws_dynamodb_table');
+  await project.run(
+    'aws dynamodb restore-table-to-point-in-time --source-table-name "$1" --target-table-name restored --use-latest-restorable-time',
+    String(table!.attributes.name),
+  );
+  const [steps] = commandsIn(sectionOf(PAGE, 'Use a restored table'));
+  const output = await project.run(`MODULE=module.other LABEL=table TABLE=restored\n${steps}`);
+  report.equal("a restored table replaces only its own stream's mapping", reported(output, 'Destroying'), [
+    'module.other.aws_lambda_event_source_mapping.changes',
+  ]);
+  const usesIt = ({ type, attributes }: Resource): boolean =>
+    type === 'aws_lambda_function' && JSON.stringify(attributes.environment).includes('"restored"');
+  const modules = project.state().resources.flatMap((one) => (usesIt(one) ? one.module : []));
+  report.equal("only that instance's functions use it", modules, Array(4).fill('module.other'));
+}
+
+async function replacedParents(project: Project): Promise<void> {
+  const resources = ['election', 'job'].flatMap((module) => resourcesOf(project.state(), module));
+  const all = (types: RegExp): string[] => resources.filter(({ type }) => types.test(type)).map(addressOf);
+  const parents = all(/_(role|function|queue|schedule_group)$/);
+  const output = await project.run('terraform apply "$@"', ...parents.map((one) => `-replace=${one}`));
+  // The emulator keeps some of those that AWS deletes, so an empty plan alone would not prove it.
+  const children = all(/_(role_policy|function_url|event_invoke_config|queue_policy|schedule)$/);
+  const missing = children.filter((one) => !reported(output, 'Creating').includes(one));
+  project.report.equal('what is deleted with a parent is created with it', [children.length, missing], [14, []]);
+  await project.check('the plan after those replacements is empty', EMPTY_PLAN);
+}
+
+async function stoppedDestroy(project: Project): Promise<void> {
+  const { report } = project;
+  const before = project.state().resources.map(addressOf);
+  const output = await project.run('! terraform destroy');
+  report.equal(
+    'the protection of each table stops a destroy',
+    output.match(/^Error: deleting.*Table.*protect/gim)?.length,
+    5,
+  );
+  await project.run('terraform apply');
+  report.equal('the next apply brings everything back', project.state().resources.map(addressOf), before);
+  await project.check('the plan after it is empty', EMPTY_PLAN);
+}
