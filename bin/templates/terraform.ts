@@ -6,7 +6,8 @@ import { addressOf, conditionOf, labelOf, resolve, typeOf, untranslatable } from
 import { Blocks, type Body, translate } from './resources.js';
 import { type Resource, snakeCase, type Template } from './synthesis.js';
 
-export const VERSIONS = { terraform: '>= 1.9', provider: '~> 6.0' };
+/** An older provider refuses the runtime `nodejs24.x`. */
+export const VERSIONS = { terraform: '>= 1.9', provider: '~> 6.19' };
 
 const DATA_SOURCES = ['aws_caller_identity', 'aws_partition', 'aws_region'];
 

@@ -11,7 +11,7 @@ import { REGION } from '../aws/signed.js';
 const OPENTOFU = '1.11.5';
 const TFLINT = '0.62.1';
 /** The oldest AWS provider that the modules allow, and the oldest that those of 0.8 do. */
-export const PROVIDERS = { oldest: '6.0.0', recent: '6.46.0' };
+export const PROVIDERS = { oldest: '6.19.0', recent: '6.46.0' };
 
 /** The path of each program. `python` has the emulator and boto3. */
 export type Tools = Readonly<Record<'python' | 'terraform' | 'tflint' | 'sam' | 'cfn-lint' | 'aws', string>>;
