@@ -48,8 +48,10 @@ export async function settings(project: Project, state: State): Promise<void> {
   const ttl = await cloud.dynamodb.send(new DescribeTimeToLiveCommand({ TableName: state.outputs.locks.table_name }));
   report.equal('the table of the locks has a TTL', ttl.TimeToLiveDescription?.TimeToLiveStatus, 'ENABLED');
 
-  const checkAll = (what: string, attribute: string, expected: unknown): void => {
-    const having = resourcesOf(state, 'election').filter(({ attributes }) => attribute in attributes);
+  const checkAll = (what: string, attribute: string, expected: unknown, except?: string): void => {
+    const having = resourcesOf(state, 'election').filter(
+      ({ type, attributes }) => type !== except && attribute in attributes,
+    );
     const values = new Set(having.map(({ attributes }) => JSON.stringify(attributes[attribute])));
     report.equal(`all ${having.length} ${what}`, [...values], [JSON.stringify(expected)]);
   };
@@ -57,8 +59,14 @@ export async function settings(project: Project, state: State): Promise<void> {
   checkAll('roles have the boundary', 'permissions_boundary', state.outputs.boundary_arn);
   checkAll('log groups have the retention', 'retention_in_days', 30);
   checkAll('roles and policies have the path', 'path', '/platform/tenure/');
+  // As in the constructs, a mapping has no key. It would only encrypt the filter's pattern.
   for (const attribute of ['kms_key_arn', 'kms_key_id', 'kms_master_key_id', 'kms_key_identifier'])
-    checkAll(`resources with ${attribute} have the key`, attribute, state.outputs.key_arn);
+    checkAll(
+      `resources with ${attribute} have the key`,
+      attribute,
+      state.outputs.key_arn,
+      'aws_lambda_event_source_mapping',
+    );
   checkAll('tables have the key', 'server_side_encryption', [{ enabled: true, kms_key_arn: state.outputs.key_arn }]);
   const mayDecrypt = (module: string): number =>
     resourcesOf(state, module).filter(({ attributes }) => String(attributes.policy).includes('kms:Decrypt')).length;
