@@ -134,7 +134,8 @@ export const SUITES = {
     ],
     steps: [
       script('Terraform, SAM and the tutorial on the emulator', 'test/e2e/templates/main.ts'),
-      script('an upgrade from 0.8, and recoveries', 'test/e2e/templates/main.ts', '--second-day'),
+      script('an upgrade from 0.8, and recoveries', 'test/e2e/templates/main.ts', 'second-day'),
+      script('the oldest AWS provider', 'test/e2e/templates/main.ts', 'oldest-provider'),
     ],
   },
   docs: {

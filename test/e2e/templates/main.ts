@@ -2,7 +2,6 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { parseArgs } from 'node:util';
 import { quietSdk } from '../../../lib/local/engine/client.js';
 import { isolateFromAws } from '../../../lib/local/engine/isolate-from-aws.js';
 import { Cloud } from '../aws/cloud.js';
@@ -15,6 +14,7 @@ import { pack, ROOT } from '../package/packed.js';
 import { cloudFormation } from './cloudformation.js';
 import { election } from './election.js';
 import { containerJob, functionJobs } from './jobs.js';
+import { oldestProvider } from './oldest-provider.js';
 import { Project } from './project.js';
 import { repository } from './repository.js';
 import { secondDay } from './second-day.js';
@@ -22,14 +22,23 @@ import { plans, settings } from './settings.js';
 import { configureTools, installTools, PROVIDERS } from './tools.js';
 import { follow, runTutorialJob } from './tutorial.js';
 
+/** The first argument chooses one. */
+const PARTS = {
+  'first-day': { provider: PROVIDERS.recent, steps: firstDay },
+  'second-day': { provider: PROVIDERS.recent, steps: secondDay },
+  'oldest-provider': { provider: PROVIDERS.oldest, steps: oldestProvider },
+};
+
 async function run(report: Report, folder: string): Promise<void> {
-  const isSecondDay = parseArgs({ options: { 'second-day': { type: 'boolean' } } }).values['second-day'];
-  const tools = await installTools(isSecondDay ? PROVIDERS.recent : PROVIDERS.oldest, (line) => report.log(line));
+  const [name = 'first-day'] = process.argv.slice(2);
+  if (!(name in PARTS)) throw new Error(`The part must be one of ${Object.keys(PARTS).join(', ')}, but is ${name}.`);
+  const { provider, steps } = PARTS[name];
+  const tools = await installTools(provider, (line) => report.log(line));
   const cloud = await Cloud.open(await startEmulator(tools.python, folder), folder);
   const project = new Project(cloud, report, configureTools(tools, join(folder, 'tools')));
   report.log('npm pack ...');
   await pack(ROOT, project.folder);
-  await (isSecondDay ? secondDay : firstDay)(project);
+  await steps(project);
 }
 
 async function firstDay(project: Project): Promise<void> {

@@ -1,0 +1,24 @@
+/** Deploys every kind with the oldest AWS provider that the modules allow. */
+import { read } from '../../support/markdown.js';
+import type { Project } from './project.js';
+import { PROVIDERS } from './tools.js';
+import { follow } from './tutorial.js';
+
+export async function oldestProvider(project: Project): Promise<void> {
+  const { report } = project;
+  await follow(project, 'Write the modules');
+  await follow(project, 'Add the function');
+  await project.addSuite();
+  const constraint = `"~> ${PROVIDERS.oldest.replace(/\.0$/, '')}"`;
+  const files = [await project.run('cat modules/election/versions.tf'), read('examples/terraform/main.tf')];
+  report.check(
+    `the modules and the example require ${constraint}`,
+    files.every((text) => text.includes(constraint)),
+  );
+  await follow(project, 'Deploy');
+  const plan = await project.run('terraform plan');
+  const changed = [...plan.matchAll(/^ {2}# (\S+) (?:will|must) be/gm)].map(([, address]) => address!);
+  const types = new Set(changed.map((address) => address.split('.').at(-2)));
+  report.equal('a second plan changes only alarms', [...types], ['aws_cloudwatch_metric_alarm']);
+  report.unchecked('it changes no alarm', "in this provider's protocol, the emulator returns only part of an alarm");
+}
