@@ -83,6 +83,26 @@ const NAMED = { Ref: 'name', Arn: 'arn' };
 const KEY = new Expression('var.kms_key_arn');
 const PROTECTION = new Expression('var.deletion_protection');
 
+const KEYS_OF_REGION = `arn:\${data.aws_partition.this.partition}:kms:\${data.aws_region.this.region}:`;
+
+const checkOfKey = (condition: string, message: string): Blocks =>
+  new Blocks([
+    { condition: new Expression(`${KEY.text} == "" || ${condition}`), error_message: new Expression(`"${message}"`) },
+  ]);
+
+const TABLE_LIFECYCLE: Body = {
+  ignore_changes: new Expression('[name]'), // so that one instance can import a restored table
+  precondition: checkOfKey(
+    `startswith(${KEY.text}, "${KEYS_OF_REGION}")`,
+    `Invalid kms_key_arn. It must be in this Region, like ${KEYS_OF_REGION}\${data.aws_caller_identity.this.account_id}:key/ID.`,
+  ),
+  // For an existing table, the provider plans no change while the key's ARN is unknown.
+  postcondition: checkOfKey(
+    `contains(self.server_side_encryption[*].kms_key_arn, ${KEY.text})`,
+    'The table does not have the key yet, because the key did not exist during the plan. Apply again.',
+  ),
+};
+
 const REPLICA: Rules = {
   Region: leftOut, // the provider's
   SSESpecification: leftOut, // the table's own has the key
@@ -99,7 +119,7 @@ export const RESOURCE_TYPES: Readonly<Record<string, ResourceType>> = {
     nameIn: 'name',
     hasTags: true,
     retained: {}, // by its deletion protection
-    lifecycle: { ignore_changes: new Expression('[name]') }, // so that one instance can import a restored table
+    lifecycle: TABLE_LIFECYCLE,
     rules: {
       ...same('BillingMode'),
       AttributeDefinitions: blocks('attribute', { AttributeName: 'name', AttributeType: 'type' }),

@@ -9,9 +9,14 @@ import { type Resource, snakeCase, type Template } from './synthesis.js';
 /** An older provider refuses the runtime `nodejs24.x`. */
 export const VERSIONS = { terraform: '>= 1.9', provider: '~> 6.19' };
 
-const DATA_SOURCES = ['aws_caller_identity', 'aws_partition', 'aws_region'];
+/** Every module has all three data sources, because users' override files may refer to them. */
+const PREAMBLE = `data "aws_caller_identity" "this" {}
 
-const PREAMBLE = `# Its random id keeps instances apart. It keeps the first name, so that a new one replaces no table, role or function.
+data "aws_partition" "this" {}
+
+data "aws_region" "this" {}
+
+# Its random id keeps instances apart. It keeps the first name, so that a new one replaces no table, role or function.
 resource "terraform_data" "instance" {
   input = substr(replace(var.name, ".", "-"), 0, 32)
 
@@ -31,14 +36,10 @@ export function terraformFiles(template: Template): Record<string, string> {
   const outputs = Object.entries(template.Outputs).map(([name, { Description, Value }]) =>
     block(`output "${snakeCase(name)}"`, { description: Description, value: resolve(template, Value) }),
   );
-  const text = fileOf([...resources, ...outputs]);
-  const data = DATA_SOURCES.filter((type) => text.includes(`data.${type}.`)).map((type) => [
-    `data "${type}" "this" {}`,
-  ]);
   return {
     'versions.tf': fileOf([block('terraform', { required_version: VERSIONS.terraform }, [providers])]),
     'variables.tf': fileOf(inputsOf(template, 'terraform').map(([name, input]) => variable(snakeCase(name), input))),
-    'main.tf': fileOf([...data, [PREAMBLE], ...resources]),
+    'main.tf': fileOf([[PREAMBLE], ...resources]),
     'outputs.tf': fileOf(outputs),
   };
 }

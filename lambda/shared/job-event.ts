@@ -4,7 +4,7 @@ import { eventText, parsePayload } from '../../lib/names/job-function.js';
 import type { InvokedWork } from '../../lib/serverless/jobs/function/invoker.js';
 import { readInput } from './job-inputs.js';
 
-/** A template sets both variables: by default, the payload is `null` and the event is empty. */
+/** A template always sets the payload, which is `null` by default. */
 export function readEvent(variables: NodeJS.ProcessEnv): Omit<InvokedWork, 'lambda'> {
   const { [ENVIRONMENT.jobPayload]: payloadJson, [ENVIRONMENT.jobEvent]: eventJson } = variables;
   const payload = readInput('`payload` (`Payload`)', () => parsePayload(payloadJson || 'null', variables));

@@ -56,7 +56,7 @@ export const JOB_ALARMS: Record<JobAlarmName, (job: MonitoredJob) => AlarmSpec> 
     treatMissingData: TreatMissingData.IGNORE,
     describe: () =>
       `${FAILURES[job.kind].causes} After a failed run, the alarm clears when one succeeds. ` +
-      `FIRST read the errors: ${tail(job, '--since 1d --filter-pattern ERROR')}. ` +
+      `FIRST read the errors: ${tail(job, '--since 2w --filter-pattern ERROR')}. ` +
       `${listRuns(job)}${FAILURES[job.kind].ownLog}`,
   }),
   didNotRun: (job) => ({

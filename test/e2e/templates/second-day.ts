@@ -1,5 +1,5 @@
 /** An upgrade from 0.8, and the recoveries of the manual. Each step starts from the state that the last one has left. */
-import { cpSync } from 'node:fs';
+import { cpSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { TEMPLATE_KINDS } from '../../../lib/names/templates.js';
 import { buildRelease } from '../../compat/builds.js';
@@ -23,7 +23,7 @@ export async function secondDay(project: Project): Promise<void> {
   await project.run('cp node_modules/tenure/examples/http/tenure.py .');
   await writeModules(project, (await buildRelease('9975d773')).cli);
   await project.run('terraform init && terraform apply');
-  for (const step of [upgrade, restoredTable, replacedParents, stoppedDestroy])
+  for (const step of [upgrade, restoredTable, laterKey, replacedParents, stoppedDestroy])
     await project.report.scenario(step.name, () => step(project));
 }
 
@@ -78,6 +78,29 @@ async function restoredTable(project: Project): Promise<void> {
     type === 'aws_lambda_function' && JSON.stringify(attributes.environment).includes('"restored"');
   const modules = project.state().resources.flatMap((one) => (usesIt(one) ? one.module : []));
   report.equal("only that instance's functions use it", modules, Array(4).fill('module.other'));
+}
+
+async function laterKey(project: Project): Promise<void> {
+  const { report } = project;
+  const write = (name: string, value: object) =>
+    writeFileSync(join(project.folder, `${name}.tf.json`), JSON.stringify(value));
+  const setKey = (arn: string) => write('key_override', { module: { locks: { kms_key_arn: arn } } });
+  setKey('arn:aws:kms:eu-north-1:123456789012:key/abc');
+  const refusal = await project.run('! terraform plan -target module.locks');
+  report.check('a key of another Region is refused', refusal.includes('It must be in this Region'), refusal);
+
+  // The emulator cannot add a key to a log group. This also shows that an override can use the data sources of 0.8.
+  const group = { kms_key_id: null, tags: { region: `\${data.aws_region.this.region}` } };
+  write('modules/locks/override', { resource: { aws_cloudwatch_log_group: { lease_api: group } } });
+  write('key', { resource: { aws_kms_key: { later: {} } } });
+  setKey(`\${aws_kms_key.later.arn}`);
+  const output = await project.run('! terraform apply -target module.locks');
+  report.check(
+    'an apply fails if it cannot give a table a new key',
+    output.includes('does not have the key yet'),
+    output,
+  );
+  await project.check('the next one succeeds', 'terraform apply -target module.locks');
 }
 
 async function replacedParents(project: Project): Promise<void> {
