@@ -1,7 +1,8 @@
-/** Writes results to `bench/results.json`, the picture and the manual. */
+/** Writes results to `bench/results.json`, the picture, the manual and the README. */
 import { existsSync } from 'node:fs';
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { headline } from './headline.js';
 import { picture } from './picture.js';
 import { tables } from './report.js';
 import type { Results } from './results.js';
@@ -10,17 +11,24 @@ import { ROOT } from './setup.js';
 const RESULTS = join(ROOT, 'bench', 'results.json');
 const PICTURE = join(ROOT, 'docs', 'img', 'bench.svg');
 const PAGE = join(ROOT, 'docs', 'reference', 'benchmarks.md');
+const README = join(ROOT, 'README.md');
 const TABLES = /(<!-- tables: [^>]*-->\n)[\s\S]*(\n<!-- end of the tables -->)/;
 
 export async function publish(results: Results): Promise<void> {
   const round = (_: string, value: unknown) => (typeof value === 'number' ? Math.round(value * 1e3) / 1e3 : value);
   await writeFile(RESULTS, `${JSON.stringify(results, round)}\n`);
   const { failover, setting, partSettings } = results;
-  if (failover !== undefined) await writeFile(PICTURE, picture(failover, partSettings?.failover ?? setting));
-  const page = await readFile(PAGE, 'utf8');
+  await replaceTables(PAGE, tables(results));
+  if (failover === undefined) return;
+  await writeFile(PICTURE, picture(failover, partSettings?.failover ?? setting));
+  await replaceTables(README, headline(failover));
+}
+
+async function replaceTables(file: string, markdown: string): Promise<void> {
+  const page = await readFile(file, 'utf8');
   await writeFile(
-    PAGE,
-    page.replace(TABLES, (_, begin: string, end: string) => `${begin}\n${tables(results)}\n${end}`),
+    file,
+    page.replace(TABLES, (_, begin: string, end: string) => `${begin}\n${markdown}\n${end}`),
   );
 }
 

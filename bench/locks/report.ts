@@ -51,12 +51,13 @@ export interface BesideLockClient extends FreeLock {
   readonly heap: { readonly released: HeapGrowth; readonly held: HeapGrowth; readonly server?: HeapGrowth };
 }
 
-function pacedRows({ peer, tenure }: Record<LockSystem, Spread>): string[][] {
-  const cells = ({ p50, p99 }: Spread) => [p99.toFixed(1), p50.toFixed(1), (p99 / p50).toFixed(2)];
-  return [
-    ['one process uses one key twice a second: an acquisition with Tenure, ms, p99 / p50', ...cells(tenure)],
-    ['the same with dynamodb-lock-client', ...cells(peer)],
+function pacedTable({ peer, tenure }: Record<LockSystem, Spread>): string {
+  const cells = ({ p50, p99 }: Spread) => [p50.toFixed(1), p99.toFixed(1), (p99 / p50).toFixed(2)];
+  const rows = [
+    ['Tenure', ...cells(tenure)],
+    ['dynamodb-lock-client', ...cells(peer)],
   ];
+  return table(['one process acquires one key twice a second', 'p50, ms', 'p99, ms', 'p99 / p50'], rows);
 }
 
 function contentionRow({ durationMs, acquisitions: { peer, tenure } }: Contention): string[] {
@@ -66,9 +67,11 @@ function contentionRow({ durationMs, acquisitions: { peer, tenure } }: Contentio
   return [what, cell(peer), cell(tenure), (perSecond(tenure) / perSecond(peer)).toFixed(2)];
 }
 
-function contendersRow({ uses, workMs, libraryMs, httpMs }: Contenders): string[] {
-  const what = `five contenders each hold one key ${uses} times for ${workMs} ms: over HTTP / with the library, ms, p50`;
-  return [what, ms(httpMs), ms(libraryMs), (httpMs / libraryMs).toFixed(2)];
+function contendersText({ uses, workMs, libraryMs, httpMs }: Contenders): string {
+  return (
+    `Five contenders that each hold one key ${uses} times for ${workMs} ms take ${ms(libraryMs)} ms with the library, ` +
+    `and ${ms(httpMs)} ms over HTTP (${(httpMs / libraryMs).toFixed(2)} times as long).`
+  );
 }
 
 export function locksTable({ delayMs, uses, paced, contention, contenders, keys, heap }: BesideLockClient): Section {
@@ -86,8 +89,8 @@ export function locksTable({ delayMs, uses, paced, contention, contenders, keys,
   ];
   const growth = (what: string, { fewMb, manyMb }: HeapGrowth) => [
     what,
-    manyMb.toFixed(1),
     fewMb.toFixed(1),
+    manyMb.toFixed(1),
     (manyMb / fewMb).toFixed(2),
   ];
   const rows = [
@@ -98,19 +101,16 @@ export function locksTable({ delayMs, uses, paced, contention, contenders, keys,
     time('the same, new key', uses.new),
     ...(contention ? [contentionRow(contention)] : []),
   ];
-  const pairs = [
-    ...(paced ? pacedRows(paced) : []),
-    growth(
-      `Tenure's heap after ${whole(keys.many)} / ${whole(keys.few)} keys were locked and released, MB`,
-      heap.released,
-    ),
-    growth('the same, for keys that another process holds', heap.held),
-    ...(heap.server ? [growth('the same, in the lease API, for keys that were locked and released', heap.server)] : []),
-    ...(contenders ? [contendersRow(contenders)] : []),
+  const heaps = [
+    growth('keys that were locked and released', heap.released),
+    ...(heap.server ? [growth('the same in the lease API', heap.server)] : []),
+    growth('keys that another process holds', heap.held),
   ];
   return [
     'A mutex beside dynamodb-lock-client',
     table(['', 'dynamodb-lock-client 0.7.3', 'Tenure', 'Tenure / dynamodb-lock-client'], rows),
-    table(['', 'first', 'second', 'first / second'], pairs),
+    ...(paced ? [pacedTable(paced)] : []),
+    table(["Tenure's heap, MB", `after ${whole(keys.few)} keys`, `after ${whole(keys.many)}`, 'ratio'], heaps),
+    ...(contenders ? [contendersText(contenders)] : []),
   ];
 }

@@ -16,6 +16,29 @@ async function startDynamoDb(reader: TutorialReader): Promise<Terminal> {
   return dev;
 }
 
+test.concurrent('README.md', () =>
+  TutorialReader.follow('README.md', async (reader) => {
+    reader.next('sh', 'npm start'); // test/integration/demo/start.test.ts runs it
+    await reader.install();
+    await reader.start('npx --no-install tenure dev').prints('export ');
+
+    reader.save('worker.mjs');
+    const worker = await reader.startNext('node worker.mjs').prints('leading term 1\nworking\n');
+    await worker.stop();
+    const [setEnvironment] = worker.commands.split('\n');
+    const startInSameTerminal = (expected: string) => reader.start(`${setEnvironment}\n${reader.next('sh', expected)}`);
+
+    reader.save('lock.mjs');
+    const imports = await startInSameTerminal('node lock.mjs').succeeds();
+    expect(imports.match(/^(importing|done)/gm)).toEqual(['importing', 'done', 'importing', 'done']);
+
+    reader.save('job.mjs');
+    await startInSameTerminal('node job.mjs').prints('sending the invoices of 2');
+
+    // test/e2e/aws and test/e2e/package run these.
+    for (const command of ['cdk deploy', 'cdk destroy', '--omit=optional']) reader.next('sh', command);
+  }));
+
 test.concurrent('docs/elections/tutorial.md', () =>
   TutorialReader.follow('docs/elections/tutorial.md', async (reader) => {
     await reader.install();

@@ -45,6 +45,8 @@ const module: Scenario = async (account, file) => {
 
 const SCENARIOS: Readonly<Record<string, Scenario>> = {
   'worker.ts': program('working'),
+  'lock.ts': (account, file) => account.start(`examples/${file}`).waitFor('done'),
+  'job.ts': program('sending the invoices'),
   'nestjs/main.ts': program('sending invoices'),
   'leader.ts': program(['UpdateItem', 'work#billing']),
   'ecs-service/server.ts': program(['PutItem', 'order#1']),
