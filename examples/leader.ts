@@ -6,11 +6,11 @@
 // #region leader
 import { setTimeout as wait } from 'node:timers/promises';
 import { DynamoDBClient } from '@aws-sdk/client-dynamodb';
-import { DynamoDBDocumentClient, UpdateCommand } from '@aws-sdk/lib-dynamodb';
+import { DynamoDBDocument } from '@aws-sdk/lib-dynamodb';
 import { Election } from 'tenure';
 
 const tableName = process.env.TENURE_TABLE ?? 'tenure';
-const documents = DynamoDBDocumentClient.from(new DynamoDBClient({}));
+const documents = DynamoDBDocument.from(new DynamoDBClient({}));
 
 const election = new Election({ name: 'billing', tableName });
 election.on('elected', ({ term }) => console.log(`leading term ${term}`));
@@ -26,8 +26,8 @@ await election.run(async (leadership) => {
       UpdateExpression: 'ADD charged :one',
       ExpressionAttributeValues: { ':one': 1 },
     };
-    // If the leader is paused just here, the fence rejects its write once its successor has written.
-    await documents.send(new UpdateCommand(leadership.fence.stamp(charge)));
+    // If the leader is paused just here, the fence rejects its write once its successor has started.
+    await documents.transactWrite({ TransactItems: [leadership.fence.check(), { Update: charge }] });
     await wait(200);
   }
 });

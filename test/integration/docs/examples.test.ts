@@ -1,6 +1,6 @@
 /** Runs the library's examples against a local DynamoDB. */
 
-import { DynamoDBDocumentClient, GetCommand } from '@aws-sdk/lib-dynamodb';
+import { DynamoDBDocumentClient, GetCommand, UpdateCommand } from '@aws-sdk/lib-dynamodb';
 import { afterEach, beforeAll, expect, test, vi } from 'vitest';
 import { byHand, consuming, fenced, guarded, observing, operating, withSuccession } from '../../../examples/api.js';
 import { Election } from '../../../lib/index.js';
@@ -35,11 +35,21 @@ test('leader.ts: leads, makes fenced writes, and releases the lease on SIGTERM',
   await child.waitFor('leading term 1');
   const key = { pk: 'work#billing', sk: 'invoices' };
   const work = async () => (await documents.send(new GetCommand({ TableName: table.tableName, Key: key }))).Item;
-  const item = await until('a charge', work);
-  expect(item['fence:billing']).toBe(1);
+  await until('a charge', work);
+  // Heartbeats do not read the fence, so only a fenced write can end the term after this.
+  await documents.send(
+    new UpdateCommand({
+      TableName: table.tableName,
+      Key: { pk: 'election#billing', sk: 'fence' },
+      UpdateExpression: 'SET attempt = :other',
+      ExpressionAttributeValues: { ':other': 'another' },
+    }),
+  );
+  await child.waitFor('ConditionalCheckFailed');
+  await child.waitFor('leading term 2');
   child.kill('SIGTERM');
   expect((await child.closed).code).toBe(0);
-  expect(child.output).toContain('term 1 is over: closed');
+  expect(child.output).toContain('term 2 is over: closed');
   const record = await table.item('billing');
   expect(record?.holder).toBeUndefined();
   expect(record?.reason?.S).toBe('resigned');
