@@ -12,7 +12,7 @@ const HEAD = '| fault | alarm | within |\n| --- | --- | --- |\n';
 type Variants = Readonly<Record<string, string>>;
 
 const TABLES: Readonly<Record<string, Variants>> = {
-  '`ScheduledJob` with a function': { job: '' },
+  '`ScheduledJob` with bundled code': { job: '' },
   '`ScheduledJob` with a container': { 'container job': '' },
   '`ServerlessElection` with functions in `candidates`': {
     always: 'mode `always`',
