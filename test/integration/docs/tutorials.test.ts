@@ -23,9 +23,10 @@ test.concurrent('README.md', () =>
     await reader.start('npx --no-install tenure dev').prints('export ');
 
     reader.save('worker.mjs');
-    const worker = await reader.startNext('node worker.mjs').prints('leading term 1\nworking\n');
+    const commands = reader.next('sh', 'node worker.mjs');
+    const worker = await reader.start(commands).prints('leading term 1\nworking\n');
     await worker.stop();
-    const [setEnvironment] = worker.commands.split('\n');
+    const [setEnvironment] = commands.split('\n');
     const startInSameTerminal = (expected: string) => reader.start(`${setEnvironment}\n${reader.next('sh', expected)}`);
 
     reader.save('lock.mjs');
