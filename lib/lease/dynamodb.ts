@@ -59,7 +59,7 @@ export class DynamoLeaseStore implements LeaseStore {
   }
 
   bury(write: write.CrashReleaseWrite, options?: CallOptions) {
-    return this.update(writes.bury(write), options);
+    return this.update(writes.releaseCrashed(write), options);
   }
 
   challenge(write: write.ChallengeWrite, options?: CallOptions) {

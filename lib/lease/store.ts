@@ -161,7 +161,7 @@ export interface LeaseStore {
   expire(write: ExpireWrite, options?: CallOptions): Promise<Reply>;
   /** Removes the holder of `seen`. If the lease is already revoked, records that its holder is dead. */
   revoke(write: RevokeWrite, options?: CallOptions): Promise<Reply>;
-  /** Releases the lease of a crashed process. Only its guardian sends this. */
+  /** Releases the lease of a crashed process. Only its guardian sends this. Users' own stores have this name. */
   bury(write: CrashReleaseWrite, options?: CallOptions): Promise<Reply>;
   challenge(write: ChallengeWrite, options?: CallOptions): Promise<Reply>;
   /** Withdraws a challenge if it is still pending. */

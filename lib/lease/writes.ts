@@ -53,9 +53,9 @@ const ownedBy = (ownership: TermOwnership, marks: Pick<WriteNonces, 'known'>) =>
   oneOf('mark', marks.known),
 ];
 
-export const create = ({ office, mark, declare, at }: CreateWrite): Update => ({
+export const create = ({ office: ownership, mark, declare, at }: CreateWrite): Update => ({
   when: [absent('pk')],
-  set: { format: FORMAT, ...newTerm(office, mark, declare, at), transition: 'elected' },
+  set: { format: FORMAT, ...newTerm(ownership, mark, declare, at), transition: 'elected' },
   remove: [],
 });
 
@@ -72,20 +72,20 @@ const notAskedForOther = (id: string) => [
   either(absent('challenger'), either(is('challenger.stands', false), is('challenger.id', id))),
 ];
 
-function acquirable({ seen, freeAfter, ended, office }: AcquireWrite): Comparison[] {
-  const asSeen = [...atVersion(seen), ...(freeAfter ? freeTo(office.holder, freeAfter) : [])];
+function acquirable({ seen, freeAfter, ended, office: ownership }: AcquireWrite): Comparison[] {
+  const asSeen = [...atVersion(seen), ...(freeAfter ? freeTo(ownership.holder, freeAfter) : [])];
   if (ended === undefined) return asSeen;
   const unreleased = [...atVersion({ ...seen, beat: ended.beat }), present('holder')];
-  if (ended.reason === 'yielded') return [...unreleased, is('challenger.attempt', office.attempt)];
-  return [either(all(...asSeen), all(...unreleased, ...notAskedForOther(office.holder)))];
+  if (ended.reason === 'yielded') return [...unreleased, is('challenger.attempt', ownership.attempt)];
+  return [either(all(...asSeen), all(...unreleased, ...notAskedForOther(ownership.holder)))];
 }
 
 export const acquire = (write: AcquireWrite): Update => {
-  const { seen, ended, hasSecret, office, mark, declare, at } = write;
+  const { seen, ended, hasSecret, office: ownership, mark, declare, at } = write;
   return {
     when: [...acquirable(write), ...WELL_FORMED],
     set: {
-      ...newTerm(office, mark, declare, at),
+      ...newTerm(ownership, mark, declare, at),
       transition: 'elected',
       ...(seen.holder !== undefined && { reason: 'expired', previous: seen.holder }),
       ...(ended !== undefined && { reason: ended.reason, previous: seen.previous }),
@@ -101,11 +101,11 @@ export const acquire = (write: AcquireWrite): Update => {
   };
 };
 
-export const renew = ({ office, marks, beat, unread, at, declare, proclaim }: RenewWrite): Update => {
+export const renew = ({ office: ownership, marks, beat, unread, at, declare, proclaim }: RenewWrite): Update => {
   const value = proclaim === undefined ? declare && { value: declare.value } : { value: proclaim.value };
   return {
     when: [
-      ...(unread ? [...ofTerm(office), is('beat', 0)] : [...ownedBy(office, marks), below('beat', beat)]),
+      ...(unread ? [...ofTerm(ownership), is('beat', 0)] : [...ownedBy(ownership, marks), below('beat', beat)]),
       ...WELL_FORMED,
     ],
     set: { beat, renewedAt: at, mark: marks.next, ...(declare && settingsOf(declare)), ...value },
@@ -123,9 +123,9 @@ export const extend = (ownership: TermOwnership, at: number): Update => ({
   remove: ['transition'],
 });
 
-export const resign = ({ office, marks, beat, at, successor, expired, answers }: ResignWrite): Update => ({
+export const resign = ({ office: ownership, marks, beat, at, successor, expired, answers }: ResignWrite): Update => ({
   when: [
-    ...ownedBy(office, marks),
+    ...ownedBy(ownership, marks),
     below('beat', beat),
     ...(answers === undefined ? [] : [either(absent('challenger'), is('challenger.attempt', answers))]),
     ...WELL_FORMED,
@@ -134,7 +134,7 @@ export const resign = ({ office, marks, beat, at, successor, expired, answers }:
     beat,
     vacatedAt: at,
     reason: expired ? 'expired' : 'resigned',
-    previous: office.holder,
+    previous: ownership.holder,
     transition: expired ? 'expired' : 'resigned',
     successor,
     mark: marks.next,
@@ -142,17 +142,17 @@ export const resign = ({ office, marks, beat, at, successor, expired, answers }:
   remove: ['holder', 'challenger', 'value', 'dead', ...(successor === undefined ? ['successor'] : [])],
 });
 
-export const handOver = ({ office, marks, challenger, at }: HandOverWrite): Update => ({
-  when: [...ownedBy(office, marks), is('challenger.attempt', challenger.attempt), ...WELL_FORMED],
+export const handOver = ({ office: ownership, marks, challenger, at }: HandOverWrite): Update => ({
+  when: [...ownedBy(ownership, marks), is('challenger.attempt', challenger.attempt), ...WELL_FORMED],
   set: {
-    term: office.term + 1,
+    term: ownership.term + 1,
     beat: 0,
     holder: challenger.id,
     attempt: challenger.attempt,
     mark: marks.next,
     acquiredAt: at,
     renewedAt: at,
-    previous: office.holder,
+    previous: ownership.holder,
     reason: 'yielded',
     transition: 'elected',
   },
@@ -182,14 +182,14 @@ export const revoke = ({ seen, dead, at }: RevokeWrite): Update =>
       };
 
 /** Releases the lease of a crashed holder. The holder signs this write in advance, and its guardian sends it. */
-export const bury = ({ office, marks, at }: CrashReleaseWrite): Update => ({
+export const releaseCrashed = ({ office: ownership, marks, at }: CrashReleaseWrite): Update => ({
   // Compare the nonces too: a clone of the crashed process may still be leading.
-  when: [...ownedBy(office, marks), ...WELL_FORMED],
+  when: [...ownedBy(ownership, marks), ...WELL_FORMED],
   set: {
     beat: INCREMENT,
     vacatedAt: at,
     reason: 'crashed',
-    previous: office.holder,
+    previous: ownership.holder,
     transition: 'revoked',
     dead: true,
   },

@@ -200,13 +200,13 @@ class HttpAcquisition {
     const { id, attempt } = this.request;
     const { timings, priority, value } = this.#context;
     const lastTerm = seen?.term ?? this.lease.termFloor?.() ?? 0;
-    const tenancy = { term: Math.max(lastTerm, fenceTerm) + 1, attempt, holder: id };
+    const ownership = { term: Math.max(lastTerm, fenceTerm) + 1, attempt, holder: id };
     const declare = { leaseMs: timings.leaseMs, renewMs: timings.renewMs, priority, value };
     const at = table.at();
     const { applied, record } = await table.send((o) =>
       seen === undefined
-        ? this.#store.create({ office: tenancy, declare, at }, o)
-        : this.#store.acquire({ seen, office: tenancy, declare, at }, o),
+        ? this.#store.create({ office: ownership, declare, at }, o)
+        : this.#store.acquire({ seen, office: ownership, declare, at }, o),
     );
     if (record !== undefined && (applied || showsOwnAcquisition(record, id, attempt))) return { taken: record };
     return { record, retryAfterMs: record === undefined ? 0 : waitMs(record.leaseMs, table.drift) };
@@ -258,8 +258,8 @@ class HttpAcquisition {
   /** Resigns a term that no client will use, so that standbys need not wait for it to expire. */
   async #resign({ term, beat }: LeaseRecord, successor?: string): Promise<void> {
     const { table, request } = this;
-    const tenancy = { term, attempt: request.attempt, holder: request.id };
-    const write = { office: tenancy, beat: beat + 1, at: table.at(), successor };
+    const ownership = { term, attempt: request.attempt, holder: request.id };
+    const write = { office: ownership, beat: beat + 1, at: table.at(), successor };
     await writeAsHolder(table, write, (marked, o) => this.#store.resign(marked, o));
   }
 

@@ -21,25 +21,25 @@ import type { ApiTable, ServedLease } from './table.js';
 
 export async function heartbeat(table: ApiTable, lease: ServedLease, request: RequestOf<'Heartbeat'>) {
   const { store } = lease;
-  const office = tenancyOf(request);
+  const ownership = ownershipOf(request);
   const { beat } = request;
-  const write = { office, beat, at: table.at() };
+  const write = { office: ownership, beat, at: table.at() };
   const reply = await writeAsHolder(table, write, (marked, o) => store.renew(marked, o));
-  return extended(table, lease, office, reply);
+  return extended(table, lease, ownership, reply);
 }
 
 export async function proclaim(table: ApiTable, lease: ServedLease, request: RequestOf<'Proclaim'>) {
   const { beat, value } = request;
   copyValue(value); // throws if the value cannot be stored
   const { store } = lease;
-  const office = tenancyOf(request);
+  const ownership = ownershipOf(request);
   const seen = await table.send((o) => store.read(o));
-  const ended = seen === undefined ? 'superseded' : endReasonOf(office, seen);
-  if (ended !== undefined) throw lost(table, lease, office, ended, seen);
+  const ended = seen === undefined ? 'superseded' : endReasonOf(ownership, seen);
+  if (ended !== undefined) throw lost(table, lease, ownership, ended, seen);
   checkFits(lease.place, { ...seen!, beat, value });
-  const write = { office, beat, at: table.at(), proclaim: { value } };
+  const write = { office: ownership, beat, at: table.at(), proclaim: { value } };
   const reply = await writeAsHolder(table, write, (marked, o) => store.renew(marked, o));
-  return extended(table, lease, office, reply);
+  return extended(table, lease, ownership, reply);
 }
 
 export async function resign(
@@ -48,14 +48,14 @@ export async function resign(
   request: RequestOf<'Resign'>,
 ): Promise<ResponseOf<'Released'>> {
   const { store } = lease;
-  const office = tenancyOf(request);
-  const write = { office, beat: request.beat, at: table.at(), successor: request.to };
+  const ownership = ownershipOf(request);
+  const write = { office: ownership, beat: request.beat, at: table.at(), successor: request.to };
   const reply = await writeAsHolder(table, write, (marked, o) => store.resign(marked, o));
-  if (outcomeOfRelease(office, reply, () => true).is === 'unclear') throw beatTaken(reply.record!);
-  return { election: lease.election, term: office.term, released: true };
+  if (outcomeOfRelease(ownership, reply, () => true).is === 'unclear') throw beatTaken(reply.record!);
+  return { election: lease.election, term: ownership.term, released: true };
 }
 
-function tenancyOf({ id, term, attempt }: { id: string; term: number; attempt: string }): TermOwnership {
+function ownershipOf({ id, term, attempt }: { id: string; term: number; attempt: string }): TermOwnership {
   return { term, attempt, holder: id };
 }
 
@@ -72,25 +72,25 @@ export async function writeAsHolder<W extends { readonly office: TermOwnership; 
   write: W,
   send: (marked: W & { readonly marks: WriteNonces }, options: CallOptions) => Promise<Reply>,
 ): Promise<Reply> {
-  const { office, beat } = write;
-  const known = [office.attempt, undefined];
+  const { office: ownership, beat } = write;
+  const known = [ownership.attempt, undefined];
   const sendOver = (marks: WriteNonces['known']): Promise<Reply> =>
-    table.send((options) => send({ ...write, marks: { known: marks, next: office.attempt } }, options));
+    table.send((options) => send({ ...write, marks: { known: marks, next: ownership.attempt } }, options));
   const reply = await sendOver(known);
   const { applied, record } = reply;
   if (applied || record === undefined || known.includes(record.mark)) return reply;
-  return endReasonOf(office, record) === undefined && record.beat < beat ? sendOver([...known, record.mark]) : reply;
+  return endReasonOf(ownership, record) === undefined && record.beat < beat ? sendOver([...known, record.mark]) : reply;
 }
 
 function extended(
   table: ApiTable,
   lease: ServedLease,
-  office: TermOwnership,
+  ownership: TermOwnership,
   { applied, record }: Reply,
 ): ResponseOf<'Extended'> {
   if (!applied || record === undefined) {
-    const ended = record === undefined ? 'superseded' : endReasonOf(office, record);
-    throw ended === undefined ? beatTaken(record!) : lost(table, lease, office, ended, record);
+    const ended = record === undefined ? 'superseded' : endReasonOf(ownership, record);
+    throw ended === undefined ? beatTaken(record!) : lost(table, lease, ownership, ended, record);
   }
   const { term, beat, leaseMs, renewMs, priority, challenger } = record;
   return {
@@ -101,7 +101,8 @@ function extended(
     renewMs,
     holdMs: holdMs(leaseMs, table.drift),
     challenger: challengerBody(challenger),
-    yields: challenger !== undefined && shouldYield(challenger, { id: office.holder, priority, yieldTo: 'operator' }),
+    yields:
+      challenger !== undefined && shouldYield(challenger, { id: ownership.holder, priority, yieldTo: 'operator' }),
   };
 }
 
@@ -109,12 +110,12 @@ function extended(
 export function lost(
   table: ApiTable,
   lease: ServedLease,
-  office: TermOwnership,
+  ownership: TermOwnership,
   reason: LostReason,
   record: LeaseRecord | undefined,
 ): Problem {
   const detail =
-    `Term ${office.term} of ${office.holder} in ${lease.place.title} is over (${reason}). Stop working. To ` +
+    `Term ${ownership.term} of ${ownership.holder} in ${lease.place.title} is over (${reason}). Stop working. To ` +
     `lead again, acquire with a new \`attempt\`.`;
   return new Problem(409, 'LeadershipLost', detail, { reason, office: table.state(lease.election, record) });
 }

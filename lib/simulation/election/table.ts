@@ -103,29 +103,29 @@ export class Table {
     return stale ? this.#before.record : this.record;
   }
 
-  create({ office, mark = office.attempt, declare, at }: CreateWrite): Reply {
+  create({ office: ownership, mark = ownership.attempt, declare, at }: CreateWrite): Reply {
     return this.update((r) =>
       r === undefined
-        ? { ...office, mark, beat: 0, ...declare, acquiredAt: at, renewedAt: at, transition: 'elected' }
+        ? { ...ownership, mark, beat: 0, ...declare, acquiredAt: at, renewedAt: at, transition: 'elected' }
         : undefined,
     );
   }
 
   acquire(write: AcquireWrite): Reply {
-    const { seen, ended, hasSecret, office, mark = office.attempt, declare, at } = write;
+    const { seen, ended, hasSecret, office: ownership, mark = ownership.attempt, declare, at } = write;
     return this.update((r) => {
       if (r === undefined || !(isAsSeen(r, write) || isGivenUp(r, write))) return undefined;
       const { challenger, successor, dead, value, waiter, ...kept } = r;
-      const begun = { ...office, mark, beat: 0, ...declare, acquiredAt: at, renewedAt: at };
+      const begun = { ...ownership, mark, beat: 0, ...declare, acquiredAt: at, renewedAt: at };
       const next = { ...kept, ...begun, transition: 'elected', ...(hasSecret && { vacatedAt: undefined }) };
       if (ended !== undefined) return { ...next, reason: ended.reason, previous: seen.previous };
       return r.holder === undefined ? next : { ...next, reason: 'expired', previous: r.holder, vacatedAt: undefined };
     });
   }
 
-  renew({ office, marks, beat, unread, at, declare, proclaim }: RenewWrite): Reply {
+  renew({ office: ownership, marks, beat, unread, at, declare, proclaim }: RenewWrite): Reply {
     return this.update((r) => {
-      const isMine = unread ? ofTerm(r, office) && r.beat === 0 : mine(r, office, marks) && r.beat < beat;
+      const isMine = unread ? ofTerm(r, ownership) && r.beat === 0 : mine(r, ownership, marks) && r.beat < beat;
       if (r === undefined || !isMine) return undefined;
       return { ...r, ...declare, ...proclaim, beat, mark: marks.next, renewedAt: at, transition: undefined };
     });
@@ -137,9 +137,9 @@ export class Table {
     );
   }
 
-  resign({ office, marks, beat, at, successor, expired, answers }: ResignWrite): Reply {
+  resign({ office: ownership, marks, beat, at, successor, expired, answers }: ResignWrite): Reply {
     return this.update((r) =>
-      mine(r, office, marks) &&
+      mine(r, ownership, marks) &&
       r.beat < beat &&
       (r.challenger?.attempt ?? answers) === (answers ?? r.challenger?.attempt)
         ? { ...released(r, expired ? 'expired' : 'resigned', at), beat, mark: marks.next, successor, dead: undefined }
@@ -147,19 +147,19 @@ export class Table {
     );
   }
 
-  handOver({ office, marks, challenger, at }: HandOverWrite): Reply {
+  handOver({ office: ownership, marks, challenger, at }: HandOverWrite): Reply {
     return this.update((r) => {
-      if (!mine(r, office, marks) || r.challenger?.attempt !== challenger.attempt) return undefined;
+      if (!mine(r, ownership, marks) || r.challenger?.attempt !== challenger.attempt) return undefined;
       const { challenger: _, value, vacatedAt, successor, dead, ...kept } = r;
       const { id: holder, attempt } = challenger;
       const times = {
         acquiredAt: at,
         renewedAt: at,
-        previous: office.holder,
+        previous: ownership.holder,
         reason: 'yielded',
         transition: 'elected',
       };
-      return { ...kept, ...times, term: office.term + 1, beat: 0, holder, attempt, mark: marks.next };
+      return { ...kept, ...times, term: ownership.term + 1, beat: 0, holder, attempt, mark: marks.next };
     });
   }
 
@@ -180,9 +180,9 @@ export class Table {
     });
   }
 
-  bury({ office, marks, at }: CrashReleaseWrite): Reply {
+  releaseCrashed({ office: ownership, marks, at }: CrashReleaseWrite): Reply {
     return this.update((r) =>
-      mine(r, office, marks) ? { ...released(r, 'revoked', at), reason: 'crashed', dead: true } : undefined,
+      mine(r, ownership, marks) ? { ...released(r, 'revoked', at), reason: 'crashed', dead: true } : undefined,
     );
   }
 
@@ -248,24 +248,24 @@ const ofTerm = (record: LeaseRecord | undefined, { term, attempt, holder }: Term
 
 const mine = (
   record: LeaseRecord | undefined,
-  office: TermOwnership,
+  ownership: TermOwnership,
   marks: Pick<WriteNonces, 'known'>,
-): record is LeaseRecord => ofTerm(record, office) && marks.known.includes(record.mark);
+): record is LeaseRecord => ofTerm(record, ownership) && marks.known.includes(record.mark);
 
-function isAsSeen(r: LeaseRecord, { seen, freeAfter, ended, office }: AcquireWrite): boolean {
+function isAsSeen(r: LeaseRecord, { seen, freeAfter, ended, office: ownership }: AcquireWrite): boolean {
   if (!sameVersion(r, seen) || ended?.reason === 'yielded') return false;
-  const isFree = r.holder === undefined && (r.successor ?? office.holder) === office.holder;
+  const isFree = r.holder === undefined && (r.successor ?? ownership.holder) === ownership.holder;
   return freeAfter === undefined || (isFree && freeAfter.includes(r.reason ?? ''));
 }
 
 /** Whether the record is still as its holder left it when its work ended, and this candidate may succeed it. */
-function isGivenUp(r: LeaseRecord, { seen, ended, office }: AcquireWrite): boolean {
+function isGivenUp(r: LeaseRecord, { seen, ended, office: ownership }: AcquireWrite): boolean {
   if (ended === undefined || r.holder === undefined) return false;
   if (r.term !== seen.term || r.attempt !== seen.attempt || r.beat !== ended.beat) return false;
   const { challenger } = r;
-  if (ended.reason === 'yielded') return challenger?.attempt === office.attempt;
+  if (ended.reason === 'yielded') return challenger?.attempt === ownership.attempt;
   return [challenger?.to, challenger?.stands ? challenger.id : undefined].every(
-    (id) => (id ?? office.holder) === office.holder,
+    (id) => (id ?? ownership.holder) === ownership.holder,
   );
 }
 

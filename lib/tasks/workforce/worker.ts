@@ -122,8 +122,8 @@ async function replaceOlderAssigners({ cluster }: PoolContext, election: Electio
   const { clock, pollMs } = cluster;
   let changed = new Latch();
   let mayBeOlder = false;
-  election.on('office', (office) => {
-    mayBeOlder = isOlderAssigner(office);
+  election.on('office', (status) => {
+    mayBeOlder = isOlderAssigner(status);
     changed.set();
   });
   while (!stop.isSet) {

@@ -4,7 +4,7 @@ import { at, type Mutant } from './mutant.js';
 const guardian = at('lib/simulation/election/guardian.ts');
 const LOOK = 'if (this.parent.alive) return;';
 const table = at('lib/simulation/election/table.ts');
-const BURY = "mine(r, office, marks) ? { ...released(r, 'revoked', at), reason: 'crashed'";
+const CRASH_RELEASE = "mine(r, ownership, marks) ? { ...released(r, 'revoked', at), reason: 'crashed'";
 const writes = at('lib/lease/writes.ts');
 const acquisition = at('lib/election/campaign/acquisition.ts');
 const fastPath = at('lib/election/wake/fast-path.ts');
@@ -32,7 +32,13 @@ export const GUARDIAN_MUTANTS: readonly Mutant[] = [
     name: 'a guardian compares term and holder, but not the owner token',
     breaks: 'S2',
     patches: [
-      table(BURY, BURY.replace('mine(r, office, marks)', 'r?.term === office.term && r.holder === office.holder')),
+      table(
+        CRASH_RELEASE,
+        CRASH_RELEASE.replace(
+          'mine(r, ownership, marks)',
+          'r?.term === ownership.term && r.holder === ownership.holder',
+        ),
+      ),
     ],
     by: { scenario: 'a guardian that writes when another record has the same numbers' },
   },
@@ -42,8 +48,11 @@ export const GUARDIAN_MUTANTS: readonly Mutant[] = [
     breaks: 'L3',
     patches: [
       table(
-        BURY,
-        BURY.replace('mine(r, office, marks)', 'r?.attempt === office.attempt && r.holder === office.holder'),
+        CRASH_RELEASE,
+        CRASH_RELEASE.replace(
+          'mine(r, ownership, marks)',
+          'r?.attempt === ownership.attempt && r.holder === ownership.holder',
+        ),
       ),
     ],
     by: { scenario: 'the guardian of a clone' },
@@ -54,8 +63,8 @@ export const GUARDIAN_MUTANTS: readonly Mutant[] = [
     breaks: 'simulated',
     patches: [
       writes(
-        'when: [...ownedBy(office, marks), ...WELL_FORMED],\n  set: {\n    beat: INCREMENT,',
-        'when: [...held(office), ...WELL_FORMED],\n  set: {\n    beat: INCREMENT,',
+        'when: [...ownedBy(ownership, marks), ...WELL_FORMED],\n  set: {\n    beat: INCREMENT,',
+        'when: [...held(ownership), ...WELL_FORMED],\n  set: {\n    beat: INCREMENT,',
       ),
     ],
     by: { engine: true },
@@ -94,7 +103,7 @@ export const GUARDIAN_MUTANTS: readonly Mutant[] = [
     breaks: 'b took a lease that was reserved for c',
     patches: [
       table(
-        'const isFree = r.holder === undefined && (r.successor ?? office.holder) === office.holder;',
+        'const isFree = r.holder === undefined && (r.successor ?? ownership.holder) === ownership.holder;',
         'const isFree = r.holder === undefined;',
       ),
     ],
@@ -111,7 +120,7 @@ export const GUARDIAN_MUTANTS: readonly Mutant[] = [
     number: 273,
     name: 'the DynamoDB condition of an unread acquisition compares only the version',
     breaks: 'simulated',
-    patches: [writes(', ...(freeAfter ? freeTo(office.holder, freeAfter) : [])', '')],
+    patches: [writes(', ...(freeAfter ? freeTo(ownership.holder, freeAfter) : [])', '')],
     by: { engine: true },
   },
   {
@@ -139,14 +148,14 @@ export const GUARDIAN_MUTANTS: readonly Mutant[] = [
     number: 277,
     name: 'an unread renewal succeeds although the handed-over term was already renewed',
     breaks: 'S3',
-    patches: [table('ofTerm(r, office) && r.beat === 0', 'ofTerm(r, office)')],
+    patches: [table('ofTerm(r, ownership) && r.beat === 0', 'ofTerm(r, ownership)')],
     by: { scenario: HANDED_LATE },
   },
   {
     number: 278,
     name: 'the DynamoDB condition of an unread renewal does not compare the heartbeat counter',
     breaks: 'simulated',
-    patches: [writes("[...ofTerm(office), is('beat', 0)]", 'ofTerm(office)')],
+    patches: [writes("[...ofTerm(ownership), is('beat', 0)]", 'ofTerm(ownership)')],
     by: { engine: true },
   },
   {

@@ -41,7 +41,7 @@ export const PROOF_MUTANTS: readonly Mutant[] = [
     number: 413,
     name: 'a challenger takes over by proof although its challenge is gone',
     breaks: 'a challenge that it withdrew',
-    patches: [table('return challenger?.attempt === office.attempt;', 'return true;')],
+    patches: [table('return challenger?.attempt === ownership.attempt;', 'return true;')],
     by: { scenario: "a challenger's write arrives after it has withdrawn" },
   },
   {
@@ -85,7 +85,7 @@ export const PROOF_MUTANTS: readonly Mutant[] = [
     number: 419,
     name: 'the DynamoDB condition of a hand-over by proof does not require the challenge',
     breaks: 'simulated',
-    patches: [writes("[...unreleased, is('challenger.attempt', office.attempt)]", 'unreleased')],
+    patches: [writes("[...unreleased, is('challenger.attempt', ownership.attempt)]", 'unreleased')],
     by: { engine: true },
   },
 ];

@@ -99,8 +99,8 @@ export const BIASED_RUN_MUTANTS: readonly Mutant[] = [
     breaks: 'the second clone to renew took the term over',
     patches: [
       at('lib/simulation/election/table.ts')(
-        'ofTerm(record, office) && marks.known.includes(record.mark);',
-        'ofTerm(record, office) && !!marks;',
+        'ofTerm(record, ownership) && marks.known.includes(record.mark);',
+        'ofTerm(record, ownership) && !!marks;',
       ),
     ],
     by: { scenario: "a leader's clone renews second, with a higher counter" },

@@ -30,8 +30,8 @@ export const TABLE_MUTANTS: readonly Mutant[] = [
     breaks: 'simulated',
     patches: [
       writes(
-        "is('beat', 0)] : [...ownedBy(office, marks), below('beat', beat)]",
-        "is('beat', 0)] : ownedBy(office, marks)",
+        "is('beat', 0)] : [...ownedBy(ownership, marks), below('beat', beat)]",
+        "is('beat', 0)] : ownedBy(ownership, marks)",
       ),
     ],
     by: { engine: true },
@@ -107,8 +107,8 @@ export const TABLE_MUTANTS: readonly Mutant[] = [
     breaks: 'S2',
     patches: [
       table(
-        'mine(r, office, marks) &&\n      r.beat < beat &&',
-        'r !== undefined &&\n      r.holder === office.holder &&',
+        'mine(r, ownership, marks) &&\n      r.beat < beat &&',
+        'r !== undefined &&\n      r.holder === ownership.holder &&',
       ),
     ],
     by: seeds(1_000),
