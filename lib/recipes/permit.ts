@@ -15,6 +15,7 @@ import { canExpire, lockTableOf, mayHaveExpired } from './expiry.js';
 import { HeldPermit } from './grant.js';
 import type { PermitKeys } from './lock-keys.js';
 import { type Sighting, sightingsOf } from './sightings.js';
+import { dueMsOf, type LeaseOutlook, planWait } from './wait-plan.js';
 import { keepsWaiting, lineOf, noteHolders, pollUntil, type Waiter } from './waiting.js';
 
 /** Failed acquisitions are retried for at least this long, and at most this long beyond a caller's deadline. */
@@ -149,13 +150,12 @@ export async function takeAny(
     waiting.foundSpare = free.length > 1;
     noteHolders(waiting, free.length > 0 ? [] : seen.map(({ record }) => record!));
     const line = lineOf(context, waiting);
-    const graceMs = (one: SeenPermit): number => line.graceMs(one, keepsWaiting(waiting));
-    // An operator revoked these. A candidate for one first waits for its lease to run out.
-    const revoked = seen.filter(({ record }) => record !== undefined && record.holder === undefined);
-    const available = free.length > 0 ? free.filter((one) => graceMs(one) === 0) : revoked;
-    const own = free.filter((one) => line.isNext(one));
-    const open = own.length > 0 ? own : available;
-    const choice = open[Math.floor(chance.unit() * open.length)];
+    const outlookOf = (one: SeenPermit): LeaseOutlook & { seen: SeenPermit } =>
+      free.includes(one)
+        ? { seen: one, freeInMs: 0, graceMs: line.graceMs(one, keepsWaiting(waiting)), isNext: line.isNext(one) }
+        : { seen: one, freeInMs: Number.POSITIVE_INFINITY, graceMs: 0, isRevoked: one.record!.holder === undefined };
+    const plan = planWait(seen.map(outlookOf), chance.unit());
+    const choice = plan.do === 'take' ? plan.lease.seen : undefined;
     const held = await choice?.permit.take(choice, waiting, polls > 1 && !line.isNext(choice));
     if (held !== undefined) {
       line.took(choice!.permit);
@@ -164,7 +164,7 @@ export async function takeAny(
     waiting.nextPollMs = await lineOf(context, waiting).ask(seen, keepsWaiting(waiting));
     if (choice !== undefined) return 'again';
     if (free.length > 0) {
-      waiting.nextPollMs ??= Math.min(...free.map(graceMs));
+      waiting.nextPollMs ??= dueMsOf(free.map(outlookOf));
       return 'wait';
     }
     return waiting.isOver(seen.map(({ permit, record }) => [permit, record!])) ? undefined : 'wait';

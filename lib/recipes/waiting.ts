@@ -10,6 +10,7 @@ import type { LockContext, RecipeContext } from './context.js';
 import { type Holder, holderOf } from './holders.js';
 import { Line } from './line.js';
 import type { LocalSemaphore } from './local-semaphore.js';
+import { pollPauseMs } from './wait-plan.js';
 
 /** After how many consecutive failures a call past its deadline rejects. */
 const MAX_FAILURES = 3;
@@ -150,9 +151,8 @@ export async function pollUntil<T>(
       if (!waiting.stop.isSet) outage.onSuccess();
       if (found !== 'again') waiting.failure = undefined;
       if (found !== 'wait' && found !== 'again') return found;
-      // Jitter keeps waiters out of step with each other and with the holder.
       if (found === 'wait' && !(await waiting.turn?.take())) {
-        pauseMs = Math.min(pollMs * (0.5 + chance.unit() / 2), waiting.nextPollMs ?? pollMs);
+        pauseMs = pollPauseMs(pollMs, chance.unit(), waiting.nextPollMs);
       }
     } catch (error) {
       if (!isTenureError(error) || (!isTransient(error) && !waiting.keepsTrying)) throw error;

@@ -19,6 +19,7 @@ import { type LeaseRecord, versionKey } from '../../lease/record.js';
 import type { LeaseStore } from '../../lease/store.js';
 import { waitMs } from '../../lease/timing.js';
 import { sightingsOf } from '../../recipes/sightings.js';
+import { planWait, pollPauseMs } from '../../recipes/wait-plan.js';
 import { fenceBody } from './fence-response.js';
 import { lost, writeAsHolder } from './holder-requests.js';
 import { versionOf } from './leader-response.js';
@@ -27,7 +28,7 @@ import { Problem } from './problem.js';
 import type { RequestOf, ResponseOf } from './routes.js';
 import type { ApiTable, ServedLease } from './table.js';
 
-/** Half of the library's default, because a waiting function costs more than its reads. Jitter takes off up to half. */
+/** Half of the library's default, because a waiting function costs more than its reads. */
 const LOCK_POLL_MS = 250;
 
 /** The client's own observation of an unchanged version. */
@@ -118,8 +119,9 @@ class HttpAcquisition {
       }
       const isLastTry = leftMs() <= 0;
       const isInLine = takesTurns(headers, request.waitMs ?? 0, isLastTry);
-      const dueMs = Math.max(this.#untilAvailableMs(record, startedAt), line.graceMs({ permit, record }, isInLine));
-      const result = dueMs > 0 ? { record, retryAfterMs: dueMs } : await this.#write(record, fenceTerm);
+      const freeInMs = this.#untilAvailableMs(record, startedAt);
+      const plan = planWait([{ freeInMs, graceMs: line.graceMs({ permit, record }, isInLine) }]);
+      const result = plan.do === 'wait' ? { record, retryAfterMs: plan.dueMs } : await this.#write(record, fenceTerm);
       if ('taken' in result) return result.taken;
       const nextPollMs = await line.ask([{ permit, record: result.record }], isInLine);
       const retryAfterMs = Math.min(result.retryAfterMs, nextPollMs ?? Number.POSITIVE_INFINITY);
@@ -127,8 +129,8 @@ class HttpAcquisition {
         if (!asksAgain(headers)) await line.leave(); // before the response, after which Lambda freezes the process
         throw this.#held({ ...result, retryAfterMs });
       }
-      const pollMs = LOCK_POLL_MS * (0.5 + this.#context.chance.unit() / 2);
-      await sleep(clock, Math.min(pollMs, leftMs(), retryAfterMs), gone);
+      const pauseMs = pollPauseMs(LOCK_POLL_MS, this.#context.chance.unit(), retryAfterMs);
+      await sleep(clock, Math.min(pauseMs, leftMs()), gone);
       record = await this.#read();
     }
     return record;
