@@ -5,7 +5,7 @@ import { beforeAll, describe, expect, test } from 'vitest';
 import { ACCEPTED, type Part, unexplained } from './accepted.js';
 import { ROOT, workingTree } from './builds.js';
 import { INTERFACES } from './interfaces/index.js';
-import { readSnapshot, releases } from './snapshots.js';
+import { hasSnapshot, readSnapshot, releases } from './snapshots.js';
 
 describe.each(Object.entries(INTERFACES))('%s', (part, { describe: describeBuild, compare }) => {
   let current: unknown;
@@ -13,7 +13,9 @@ describe.each(Object.entries(INTERFACES))('%s', (part, { describe: describeBuild
     current = await describeBuild(workingTree());
   });
 
-  test.each(releases())('nothing of release %s is broken', (release) => {
+  // The templates came with 0.8.
+  const recorded = releases().filter((release) => part !== 'templates' || hasSnapshot(release, part));
+  test.each(recorded)('nothing of release %s is broken', (release) => {
     expect(unexplained(release, part as Part, compare(readSnapshot(release, part), current))).toEqual([]);
   });
 });

@@ -28,7 +28,8 @@ try {
   mkdirSync(snapshotPath(release), { recursive: true });
   for (const [name, { describe }] of Object.entries(INTERFACES)) {
     console.log(`Recording ${name}`);
-    writeSnapshot(release, name, await describe(build));
+    const described = await describe(build);
+    if (Object.keys(described).length > 0) writeSnapshot(release, name, described);
   }
   console.log('Recording stored data');
   await recordStoredData(build, release);
