@@ -1,28 +1,34 @@
-/** The committed snapshots: a folder for each release, written by `npm run compat:record`. */
+/** The committed snapshots: a folder for each release, written by `npm run compat:record`. `zless` shows one. */
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { ROOT, readJson } from './builds.js';
+import { gunzipSync, gzipSync } from 'node:zlib';
+import { ROOT } from './builds.js';
 
 const FOLDER = join(ROOT, 'test/compat/releases');
 const LINE_WIDTH = 160;
+const EXTENSION = '.json.gz';
+
+const readText = (path: string): string => gunzipSync(readFileSync(path)).toString();
+const writeText = (path: string, text: string): void => writeFileSync(path, gzipSync(text, { level: 9 }));
 
 export const releases = (): string[] => readdirSync(FOLDER).sort();
 export const snapshotPath = (release: string, file = ''): string => join(FOLDER, release, file);
 export const hasSnapshot = (release: string, name: string): boolean =>
-  existsSync(snapshotPath(release, `${name}.json`));
-export const readSnapshot = (release: string, name: string) => readJson(snapshotPath(release, `${name}.json`));
+  existsSync(snapshotPath(release, name + EXTENSION));
+export const readSnapshot = (release: string, name: string) =>
+  JSON.parse(readText(snapshotPath(release, name + EXTENSION)));
 
 export function writeSnapshot(release: string, name: string, value: unknown): void {
-  writeFileSync(snapshotPath(release, `${name}.json`), `${format(JSON.parse(JSON.stringify(value)), '')}\n`);
+  writeText(snapshotPath(release, name + EXTENSION), `${format(JSON.parse(JSON.stringify(value)), '')}\n`);
 }
 
 /** Stored stack traces name the folders in which a release was recorded. This renames them to `/app`. */
 export function hideFolders(release: string, folders: readonly string[]): void {
-  for (const name of readdirSync(snapshotPath(release)).filter((file) => file.endsWith('.json'))) {
+  for (const name of readdirSync(snapshotPath(release)).filter((file) => file.endsWith(EXTENSION))) {
     const path = snapshotPath(release, name);
-    let text = readFileSync(path, 'utf8');
+    let text = readText(path);
     for (const folder of folders) text = text.replaceAll(`${folder}/`, '/app/');
-    writeFileSync(path, text);
+    writeText(path, text);
   }
 }
 
