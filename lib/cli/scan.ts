@@ -83,7 +83,19 @@ export async function* scanItems(
     isEmpty &&= !page.Items?.length;
     yield* page.Items ?? [];
   }
-  if (!isEmpty) return;
+  if (isEmpty) await checkKeySchema(client, tableName);
+}
+
+/**
+ * Checks that the table can be read, by scanning one item.
+ * @throws TenureError `WrongKey` if it has a different key schema
+ */
+export async function probeTable(client: DynamoDBClient, tableName: string): Promise<void> {
+  const { LastEvaluatedKey: key } = await sendCommand(client, new ScanCommand({ TableName: tableName, Limit: 1 }));
+  if (key?.pk?.S === undefined || key.sk?.S === undefined) await checkKeySchema(client, tableName);
+}
+
+async function checkKeySchema(client: DynamoDBClient, tableName: string): Promise<void> {
   const found = await unexpectedKey(client, tableName).catch(() => undefined); // DescribeTable permission is optional
   if (found !== undefined) throw new TenureError('WrongKey', `The key of table ${show(tableName)} is ${found}.`);
 }

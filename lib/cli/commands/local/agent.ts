@@ -9,7 +9,7 @@ import { type MetricsFlags, metricsOption, serveMetrics } from '../../metrics.js
 import { parsePort } from '../../option-values.js';
 import { explainError } from '../../output/explain-error.js';
 import { untilTerminated } from '../../process/termination.js';
-import { electionNames } from '../election/table-scan.js';
+import { probeTable } from '../../scan.js';
 
 interface AgentFlags extends MetricsFlags {
   readonly port: number;
@@ -107,7 +107,7 @@ async function preflight({ args, options, connection, note }: CommandCall<AgentF
   const lock = options.lock?.[0];
   const name = args[0] ?? (lock && mutexKeys({ name: lock }).election);
   try {
-    if (name === undefined) return void (await electionNames(connection.client, connection.tableName));
+    if (name === undefined) return await probeTable(connection.client, connection.tableName);
     await using election = connection.election(name);
     await election.leader();
   } catch (error) {
