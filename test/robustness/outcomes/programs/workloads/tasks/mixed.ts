@@ -4,9 +4,12 @@ import { drawFaults, scheduleFaults, spanOf, textOf } from '../harness/faults.js
 import { type Inputs, listOf, MINUTE_MS, SECOND_MS, seconds } from '../harness/inputs.js';
 import { LEASE_TABLE, WORK_TABLE } from '../harness/tables.js';
 import { MANNERS } from '../harness/work.js';
+import type { World } from '../harness/world.js';
 import { Pool, type PoolSettings, type TaskPlan, type TaskRecord, type Trouble, textOfPool } from './pool.js';
 
 const WARM_UP_MS = 10 * SECOND_MS;
+/** The time for the backoffs of a task that is lost until it is dead. */
+const BACKOFFS_MS = 30 * MINUTE_MS;
 
 /** Blocking is the commonest, because any large input causes it. */
 const TROUBLES: readonly Trouble[] = [
@@ -81,6 +84,8 @@ export function mixedTasks(inputs: Inputs, cause: 'faults' | 'neighbours'): Work
       await world.runUntil(troubleMs);
       const requestRate = pool.tables.requests / (troubleMs / MINUTE_MS);
       await world.runUntil(endMs, () => pool.records.every(isSettled));
+      // Suspects run one at a time.
+      await finish(world, pool, endMs + 2 * sum(plans.map(({ workMs }) => workMs)) + BACKOFFS_MS, leaseMs);
       await world.runUntil(world.nowMs + 2 * leaseMs);
       return { ...(await measure(pool, endMs, leaseMs)), 'requests a minute': cost(requestRate) };
     },
@@ -89,6 +94,16 @@ export function mixedTasks(inputs: Inputs, cause: 'faults' | 'neighbours'): Work
 
 /** A task that always makes trouble is watched to the end, to see whether it repeats without limit. */
 const isSettled = ({ plan, finishesMs }: TaskRecord) => finishesMs.length > 0 && !plan.trouble?.startsWith('always');
+
+/** @throws Error unless every task ends by `limitMs`. No tolerance applies, and neither does the old build's result */
+async function finish(world: World, pool: Pool, limitMs: number, stepMs: number): Promise<void> {
+  for (;;) {
+    const open = (await pool.states()).filter((state) => ![undefined, 'done', 'dead', 'failed'].includes(state));
+    if (open.length === 0) return;
+    if (world.nowMs > limitMs) throw new Error(`After ${seconds(limitMs)}, tasks are still ${open.join(', ')}.`);
+    await world.runUntil(world.nowMs + stepMs);
+  }
+}
 
 async function measure(pool: Pool, endMs: number, leaseMs: number): Promise<Measures> {
   const states = await pool.states();
