@@ -17,10 +17,16 @@ const ENDED_BY: Record<string, string> = {
 export async function chain({ report }: Environment, { hearing, watch, stack, heardFrom }: Deployed): Promise<void> {
   const { election } = stack;
   const last = watch.latest?.record;
-  await hearing.until(
-    `of the newest term of ${election}`,
-    ({ type, detail }) => type === 'Leader Elected' && detail.term === last?.term,
-  );
+  // Delivery is unordered, so the end of a term can arrive after the start of the next.
+  for (let term = heardFrom; term <= last!.term; term += 1) {
+    const hear = (what: string, of: number, isStart: boolean): Promise<Heard> =>
+      hearing.until(
+        `that ${what} term ${of} of ${election}`,
+        ({ type, detail }) => detail.term === of && (type === 'Leader Elected') === isStart,
+      );
+    const { detail } = await hear('starts', term, true);
+    if (term > heardFrom && detail.reason !== 'yielded') await hear('ends', term - 1, false);
+  }
   const schemas = readSchemas();
   const wrong = hearing.heard.flatMap((event) => complaints(event, schemas, election));
   report.equal(`${election}: each of ${hearing.heard.length} events is as its schema says`, wrong, []);
