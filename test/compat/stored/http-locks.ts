@@ -22,12 +22,13 @@ export async function postToLock(
   { build, place }: Deployment,
   route: 'acquire' | 'heartbeat' | 'resign',
   body: object,
+  headers: Record<string, string> = {},
 ): Promise<Grant & { status: number }> {
   const { leaseApi }: typeof Http = await load(build, 'tenure/http');
   const api = leaseApi({ ...place, locks: [HTTP_LOCK] });
   const request = new Request(`http://localhost/locks/${HTTP_LOCK}/${route}`, {
     method: 'POST',
-    headers: { 'content-type': 'application/json' },
+    headers: { 'content-type': 'application/json', ...headers },
     body: JSON.stringify({ id: 'ada', attempt: 'attempt-of-ada-1', ...body }),
   });
   try {
@@ -46,5 +47,8 @@ export async function recordHttpLocks(deployment: Deployment, release: string): 
     assert.equal(reply.status, 200, JSON.stringify(reply));
     grants[key] = { term, fence };
   }
+  // Since 0.9, this leaves the hint of a waiter that never returns.
+  const waiter = { key: 'dead', id: 'eve', attempt: 'attempt-of-eve-1', leaseMs: LEASE_MS };
+  assert.equal((await postToLock(deployment, 'acquire', waiter, { 'Tenure-Waited-Ms': '5000' })).status, 409);
   writeSnapshot(release, 'http-locks', grants);
 }
