@@ -1,5 +1,5 @@
 /** Runs checks from a fresh clone, installing what they need, and ends with the line `N passed, N failed`. */
-import { ensureInstalled } from '../bin/install.mjs';
+import { ensureInstalled } from '../scripts/install.mjs';
 import { recordPass } from './runner/last-passed.mjs';
 import { planOf, USAGE } from './runner/plan.mjs';
 import { FETCH_ENGINE } from './runner/runs.mjs';

@@ -1,5 +1,5 @@
 /**
- * Sends a `SignedRequest` with Node's modules alone, for the programs that `bin/build/programs.mjs` turns into strings.
+ * Sends a `SignedRequest` with Node's modules alone, for the programs that `scripts/build/programs.mjs` turns into strings.
  * Those are CommonJS, and load a module with `require()` only when they need it.
  */
 import type * as Http from 'node:http';

@@ -75,10 +75,12 @@ export async function buildRelease(commit: string): Promise<Build> {
   return builtIn(folder);
 }
 
-/** Whether this clone has every package that the checkout locks, in the same version. That saves the checkout's install. */
+/** Whether this clone has every package of the checkout's build, in the same version. That saves its install. */
 function hasPackagesOf(checkout: string): boolean {
   const [ours, theirs] = [ROOT, checkout].map((folder) => readJson(folder, 'package-lock.json').packages);
-  return Object.keys(theirs).every((path) => path === '' || ours[path]?.version === theirs[path].version);
+  return Object.keys(theirs).every(
+    (path) => !path.startsWith('node_modules/') || ours[path]?.version === theirs[path].version,
+  );
 }
 
 export function fullCommit(revision: string): string {

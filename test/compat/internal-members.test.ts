@@ -3,11 +3,11 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import type TS from '../../docs/reference/node_modules/typescript/lib/typescript.js';
+import type TS from '../../scripts/reference/node_modules/typescript/lib/typescript.js';
 import { ROOT } from './builds.js';
 
 // The project's own compiler has no API.
-const ts: typeof TS = createRequire(join(ROOT, 'docs/reference/package.json'))('typescript');
+const ts: typeof TS = createRequire(join(ROOT, 'scripts/reference/package.json'))('typescript');
 
 /** By the release that first shipped them. */
 const SHIPPED: Readonly<Record<string, readonly string[]>> = {

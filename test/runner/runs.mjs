@@ -124,8 +124,8 @@ export const SUITES = {
   templates: {
     subject: [
       ...[
-        'bin/templates/',
-        'bin/build/templates',
+        'scripts/templates/',
+        'scripts/build/templates',
         'lib/cli/commands/local/template/',
         'lib/cli/commands/local/print/hcl',
       ],
@@ -139,11 +139,11 @@ export const SUITES = {
     ],
   },
   docs: {
-    subject: ['README.md', 'docs/', 'examples/', 'test/e2e/site/'],
+    subject: ['README.md', 'docs/', 'examples/', 'scripts/reference/', 'test/e2e/site/'],
     steps: [FETCH_CONSUL, script('the docs site', 'test/e2e/site/main.ts'), ...tests('docs')],
   },
   package: {
-    subject: ['package.json', 'entries/', 'bin/build/', 'bin/install', 'bin/prepare', 'test/e2e/package/'],
+    subject: ['package.json', 'entries/', 'scripts/build/', 'scripts/install', 'scripts/prepare', 'test/e2e/package/'],
     steps: [script('the package, installed from git and by each package manager', PACKAGE)],
   },
   harness: {

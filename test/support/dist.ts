@@ -5,14 +5,14 @@ import { rename } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { writeCharts } from '../../bin/build/charts.mjs';
-import { writeModules } from '../../bin/build/modules.mjs';
+import { writeCharts } from '../../scripts/build/charts.mjs';
+import { writeModules } from '../../scripts/build/modules.mjs';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 
 /** Bundling takes several seconds, so the result is kept until a file that it depends on changes. */
 export async function cachedDist(): Promise<string> {
-  const sources = ['bin', 'lambda', 'lib'].flatMap((folder) =>
+  const sources = ['bin', 'lambda', 'lib', 'scripts/build'].flatMap((folder) =>
     readdirSync(join(ROOT, folder), { recursive: true, withFileTypes: true })
       .filter((entry) => entry.isFile())
       .map(({ parentPath, name }) => join(parentPath, name)),

@@ -1,12 +1,12 @@
 /** The exported names and types of every entry, as shapes. A type without an exported name is named after its first use. */
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
-import type TS from '../../../docs/reference/node_modules/typescript/lib/typescript.js';
+import type TS from '../../../scripts/reference/node_modules/typescript/lib/typescript.js';
 import { type Build, ROOT } from '../builds.js';
 import type { Model, Shape } from '../shapes.js';
 
 // The project's own compiler has no API.
-const ts: typeof TS = createRequire(join(ROOT, 'docs/reference/package.json'))('typescript');
+const ts: typeof TS = createRequire(join(ROOT, 'scripts/reference/package.json'))('typescript');
 const { TypeFlags, SymbolFlags } = ts;
 
 const PRIMITIVES: [TS.TypeFlags, Shape][] = [

@@ -4,7 +4,7 @@
  * corrupts messages. It needs only Node and Python.
  */
 import { fileURLToPath } from 'node:url';
-import { ensureInstalled } from '../../../bin/install.mjs';
+import { ensureInstalled } from '../../../scripts/install.mjs';
 
 const root = fileURLToPath(new URL('../../..', import.meta.url));
 try {

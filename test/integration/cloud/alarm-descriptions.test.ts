@@ -3,10 +3,10 @@ import { mkdtempSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { MAX_NAME_CHARS } from '../../../bin/templates/inputs.js';
-import { synthesise, type Template } from '../../../bin/templates/synthesis.js';
 import { ScheduledJob, ServerlessElection } from '../../../lib/cloud/index.js';
 import type { TemplateKind } from '../../../lib/names/templates.js';
+import { MAX_NAME_CHARS } from '../../../scripts/templates/inputs.js';
+import { synthesise, type Template } from '../../../scripts/templates/synthesis.js';
 import { makeStack, Synthesised } from './template.js';
 
 const ALL = synthesise(mkdtempSync(join(tmpdir(), 'descriptions-')), { bundles: false });

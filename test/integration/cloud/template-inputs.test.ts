@@ -7,8 +7,8 @@ import { Cluster } from 'aws-cdk-lib/aws-ecs';
 import { Role } from 'aws-cdk-lib/aws-iam';
 import { Duration } from 'aws-cdk-lib/core';
 import { expect, test } from 'vitest';
-import { synthesise } from '../../../bin/templates/synthesis.js';
 import { ScheduledJob } from '../../../lib/cloud/index.js';
+import { synthesise } from '../../../scripts/templates/synthesis.js';
 import { checkedTemplate, makeStack } from './template.js';
 
 const ALL = synthesise(mkdtempSync(join(tmpdir(), 'templates-')), { bundles: false });

@@ -5,7 +5,7 @@ import type { TestContext } from 'vitest';
 import { packageRoot } from '../../../lib/base/package-root.js';
 import { Subprocess } from '../../../lib/local/process/subprocess.js';
 
-const PROGRAM = [process.execPath, join(packageRoot(), 'bin', 'start.mjs')] as const;
+const PROGRAM = [process.execPath, join(packageRoot(), 'scripts', 'start.mjs')] as const;
 
 type Test = Pick<TestContext, 'onTestFinished'>;
 

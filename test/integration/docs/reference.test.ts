@@ -21,7 +21,7 @@ afterAll(() => rmSync(scratch, { recursive: true }));
 
 test('matches the doc comments (if not, run `npm run reference`)', async () => {
   const made = join(scratch, 'made');
-  await run(process.execPath, [join(reference, '../make.mjs'), made]);
+  await run(process.execPath, [join(root, 'scripts/reference/make.mjs'), made]);
   expect(readdirSync(made).sort()).toEqual([...pages].sort());
   for (const page of pages) expect(read(made, page), `docs/reference/api/${page}`).toBe(read(reference, page));
 });

@@ -2,8 +2,8 @@
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, test, vi } from 'vitest';
-import { ensureInstalled, nodeVersionError, whatIsMissing } from '../../../bin/install.mjs';
 import { packageRoot } from '../../../lib/base/package-root.js';
+import { ensureInstalled, nodeVersionError, whatIsMissing } from '../../../scripts/install.mjs';
 import { isolateEachTest, program, tempFolder } from './helpers.js';
 
 isolateEachTest();

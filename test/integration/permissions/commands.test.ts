@@ -6,7 +6,6 @@ import { join } from 'node:path';
 import { PutItemCommand } from '@aws-sdk/client-dynamodb';
 import type { Command } from 'commander';
 import { expect, inject, test } from 'vitest';
-import { writeTemplates } from '../../../bin/build/templates.mjs';
 import { etcdProtocol } from '../../../lib/cells/etcd/protocol.js';
 import { startGateway } from '../../../lib/cells/gateway/gateway.js';
 import { makeProgram } from '../../../lib/cli/program.js';
@@ -17,6 +16,7 @@ import { CELL_ROLES, CLUSTER_ROLES, ELECTION_ROLES, LOCK_ROLES, POOL_ROLES } fro
 import { Mutex } from '../../../lib/recipes/index.js';
 import { Cluster } from '../../../lib/tasks/cluster/index.js';
 import { NonRetryableError } from '../../../lib/tasks/workforce/index.js';
+import { writeTemplates } from '../../../scripts/build/templates.mjs';
 import { CONTAINER_RUN } from '../../compat/stored/container-run.js';
 import { JsonApi } from '../../support/cells/etcd/json-api.js';
 import { type PolicyStatement, tableArn } from '../../support/dynamo-rules/policy.js';

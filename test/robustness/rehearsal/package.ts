@@ -1,7 +1,7 @@
 /** The package as users get it, and the build context that it writes. */
 import { existsSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
-import { whatIsMissing } from '../../../bin/install.mjs';
+import { whatIsMissing } from '../../../scripts/install.mjs';
 import { must, run } from '../../e2e/package/checks.js';
 import { freshClone, MANIFEST, pack, ROOT } from '../../e2e/package/packed.js';
 

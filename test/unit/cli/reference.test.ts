@@ -1,8 +1,8 @@
 /** The CLI reference and the top-level help. */
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { CLI_PAGE, cliPage } from '../../../docs/reference/cli-page.js';
 import { makeProgram } from '../../../lib/cli/program.js';
+import { CLI_PAGE, cliPage } from '../../../scripts/reference/cli-page.js';
 
 test('docs/reference/cli.md matches the command definitions (else: npm run reference)', () => {
   expect(readFileSync(CLI_PAGE, 'utf8')).toBe(cliPage());

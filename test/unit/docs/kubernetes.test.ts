@@ -6,7 +6,7 @@ import { optionsFromEnvironment } from '../../../lib/election/environment.js';
 import { resolveTimings } from '../../../lib/lease/timing.js';
 
 // Borrows TypeDoc's YAML parser.
-const typedoc = createRequire(new URL('../../../docs/reference/package.json', import.meta.url)).resolve('typedoc');
+const typedoc = createRequire(new URL('../../../scripts/reference/package.json', import.meta.url)).resolve('typedoc');
 const { parseAllDocuments } = createRequire(typedoc)('yaml') as {
   parseAllDocuments(text: string): { errors: unknown[]; warnings: unknown[]; toJS(): Manifest }[];
 };

@@ -20,7 +20,9 @@ test('relative links in Markdown files resolve', () => {
 });
 
 test('pages that the source cites exist', () => {
-  const sources = ['lib', 'demo', 'lambda', 'bin'].flatMap(filesIn).filter((path) => /\.(ts|m?js|html)$/.test(path));
+  const sources = ['lib', 'demo', 'lambda', 'bin', 'scripts']
+    .flatMap(filesIn)
+    .filter((path) => /\.(ts|m?js|html)$/.test(path));
   const broken = sources.flatMap((source) =>
     [...read(source).matchAll(/\b(docs\/[\w/-]+\.md)(?:#([\w-]+))?/g)]
       .filter(([, target, anchor]) => !resolves(target!, anchor))

@@ -11,7 +11,7 @@ test('the table has the commit of each recorded release', () => {
 });
 
 test('no other page, example, help text or message names the commit of a release', () => {
-  const sources = ['lib', 'demo', 'lambda', 'bin', 'entries', 'examples'].flatMap(filesIn);
+  const sources = ['lib', 'demo', 'lambda', 'bin', 'scripts', 'entries', 'examples'].flatMap(filesIn);
   const commit = new RegExp(
     releases()
       .map((release) => release.slice(0, 7))

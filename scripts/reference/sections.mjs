@@ -300,7 +300,7 @@ export function sectionsOf({ name, sections }, children) {
     exports: names.map((it) => {
       const child = byName.get(it);
       if (child === undefined)
-        throw new Error(`${name} does not export ${it}. Remove it from docs/reference/sections.mjs.`);
+        throw new Error(`${name} does not export ${it}. Remove it from scripts/reference/sections.mjs.`);
       byName.delete(it);
       return child;
     }),

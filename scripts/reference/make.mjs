@@ -1,6 +1,6 @@
 /**
- * Generates the API reference from the doc comments of the package's entry points. `node docs/reference/make.mjs [DIR]`
- * writes the pages to DIR, or to `api/`. TypeDoc uses this workspace's older TypeScript, because the project's compiler
+ * Generates the API reference from the doc comments of the package's entry points. It writes the pages to the given
+ * folder, or to `docs/reference/api`. TypeDoc uses this workspace's older TypeScript, because the project's compiler
  * has no API for it.
  */
 import { mkdirSync, writeFileSync } from 'node:fs';
@@ -18,7 +18,7 @@ are wall-clock times in epoch milliseconds. The [glossary](../../reference/gloss
 
 const here = fileURLToPath(new URL('./', import.meta.url));
 const root = resolve(here, '../..');
-const out = resolve(process.argv[2] ?? join(here, 'api'));
+const out = resolve(process.argv[2] ?? join(root, 'docs/reference/api'));
 
 const app = await Application.bootstrap({
   // A name is documented in the first entry that exports it. `tenure` has deprecated aliases, so it goes last.

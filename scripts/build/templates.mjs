@@ -1,4 +1,4 @@
-/** Runs `bin/templates` in a process of its own, whose output is shown only if it fails. */
+/** Runs `scripts/templates` in a process of its own, whose output is shown only if it fails. */
 import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -12,6 +12,6 @@ export async function writeTemplates(dist) {
   const inherited = Object.entries(process.env).filter(([name]) => !/^(CDK_|npm_config_)/i.test(name));
   // CDK's validation is slow, and would see markers in place of the inputs. The tests run cfn-lint on the result.
   const env = { ...Object.fromEntries(inherited), CDK_DOCKER: 'false', CDK_VALIDATION: 'false' };
-  const args = ['--import', 'tsx', 'bin/templates/main.ts', join(dist, 'templates')];
+  const args = ['--import', 'tsx', 'scripts/templates/main.ts', join(dist, 'templates')];
   await promisify(execFile)(process.execPath, args, { cwd: ROOT, env });
 }
