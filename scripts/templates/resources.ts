@@ -32,11 +32,6 @@ interface ResourceType {
   readonly hasTags?: true;
   /** The arguments for the deletion policy `Retain`. */
   readonly retained?: Body;
-  /**
-   * The property that names a resource with which AWS deletes this one. That name stays the same when Terraform replaces
-   * the parent, so it would not notice. A reference to an id, an ARN or a URL needs no such help.
-   */
-  readonly parentIn?: string;
   readonly lifecycle?: Body;
   readonly rules: Rules;
 }
@@ -63,6 +58,14 @@ const withoutNulls =
   (name: string) =>
   (list: unknown[]): Body => ({ [name]: new Expression(`compact([${list.map(expression).join(', ')}])`) });
 const leftOut = (): Body => ({});
+
+/**
+ * Names a resource with which AWS deletes this one. Its id equals its name, but is unknown while it is replaced, so
+ * Terraform replaces this one too. With `replace_triggered_by`, OpenTofu misses some if several parents are replaced.
+ */
+const parent =
+  (name: string) =>
+  ({ text }: Expression): Body => ({ [name]: new Expression(text.replace(/\w+$/, 'id')) });
 
 /** A list in Terraform cannot leave out an item, so conditional statements are appended. */
 function identityPolicy(document: { Statement: unknown[] }): Body {
@@ -166,7 +169,7 @@ export const RESOURCE_TYPES: Readonly<Record<string, ResourceType>> = {
   },
   'AWS::IAM::Role': {
     type: 'aws_iam_role',
-    attributes: { Ref: 'id', Arn: 'arn' }, // unlike the name, the id tells its policy of a replacement
+    attributes: NAMED,
     nameIn: 'name',
     hasTags: true,
     rules: {
@@ -176,7 +179,11 @@ export const RESOURCE_TYPES: Readonly<Record<string, ResourceType>> = {
   },
   'AWS::IAM::Policy': {
     type: 'aws_iam_role_policy',
-    rules: { PolicyName: 'name', Roles: (roles: unknown[]) => ({ role: only(roles) }), PolicyDocument: identityPolicy },
+    rules: {
+      PolicyName: 'name',
+      Roles: (roles: Expression[]) => parent('role')(only(roles)),
+      PolicyDocument: identityPolicy,
+    },
   },
   'AWS::IAM::ManagedPolicy': {
     type: 'aws_iam_policy',
@@ -202,8 +209,10 @@ export const RESOURCE_TYPES: Readonly<Record<string, ResourceType>> = {
   },
   'AWS::Lambda::EventInvokeConfig': {
     type: 'aws_lambda_function_event_invoke_config',
-    parentIn: 'FunctionName',
-    rules: same('FunctionName', 'Qualifier', 'MaximumEventAgeInSeconds', 'MaximumRetryAttempts'),
+    rules: {
+      FunctionName: parent('function_name'),
+      ...same('Qualifier', 'MaximumEventAgeInSeconds', 'MaximumRetryAttempts'),
+    },
   },
   'AWS::Lambda::EventSourceMapping': {
     type: 'aws_lambda_event_source_mapping',
@@ -225,14 +234,10 @@ export const RESOURCE_TYPES: Readonly<Record<string, ResourceType>> = {
   'AWS::Lambda::Url': {
     type: 'aws_lambda_function_url',
     attributes: { FunctionUrl: 'function_url' },
-    parentIn: 'TargetFunctionArn',
     rules: {
       ...same('InvokeMode'),
       AuthType: 'authorization_type',
-      // The provider reads back the name.
-      TargetFunctionArn: ({ text }: Expression) => ({
-        function_name: new Expression(text.replace(/arn$/, 'function_name')),
-      }),
+      TargetFunctionArn: parent('function_name'),
     },
   },
   'AWS::Scheduler::ScheduleGroup': {
@@ -243,10 +248,9 @@ export const RESOURCE_TYPES: Readonly<Record<string, ResourceType>> = {
   },
   'AWS::Scheduler::Schedule': {
     type: 'aws_scheduler_schedule',
-    parentIn: 'GroupName',
     rules: {
-      ...same('Name', 'GroupName', 'Description', 'State', 'ScheduleExpression', 'ScheduleExpressionTimezone'),
-      ...same('KmsKeyArn'),
+      ...same('Name', 'KmsKeyArn', 'Description', 'State', 'ScheduleExpression', 'ScheduleExpressionTimezone'),
+      GroupName: parent('group_name'),
       FlexibleTimeWindow: blocks('flexible_time_window', same('Mode')),
       Target: blocks('target', {
         ...same('Arn', 'RoleArn', 'Input'),

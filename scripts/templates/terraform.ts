@@ -58,7 +58,7 @@ function resourcesOf(template: Template, id: string, resource: Resource): string
     Metadata: _,
     ...unknown
   } = resource;
-  const { type, nameIn, hasTags, retained, rules } = typeOf(template, id);
+  const { type, nameIn, hasTags, retained, lifecycle, rules } = typeOf(template, id);
   for (const name of Object.keys(unknown)) untranslatable(`The attribute ${name}`);
   const onDeletion = { Delete: {}, Retain: retained }[DeletionPolicy];
   if (onDeletion === undefined || UpdateReplacePolicy !== DeletionPolicy)
@@ -66,7 +66,6 @@ function resourcesOf(template: Template, id: string, resource: Resource): string
   const label = labelOf(id);
   const { tablePolicy, ...body } = translate(resolve(template, Properties) as object, rules);
   const dependencies = [...DependsOn, ...(type === 'aws_dynamodb_table' ? keptLogGroups(template) : [])];
-  const lifecycle = lifecycleOf(template, id);
   const main = nested(`resource "${type}" "${label}"`, {
     ...(Condition && { count: new Expression(`${conditionOf(Condition)} ? 1 : 0`) }),
     ...(nameIn && { [nameIn]: new Expression(`"\${local.prefix}-${label.replaceAll('_', '-')}"`) }),
@@ -89,15 +88,6 @@ function resourcesOf(template: Template, id: string, resource: Resource): string
  */
 const keptLogGroups = ({ Resources }: Template): string[] =>
   Object.keys(Resources).filter((id) => Resources[id]!.Type === 'AWS::Logs::LogGroup');
-
-function lifecycleOf(template: Template, id: string): Body | undefined {
-  const { parentIn, lifecycle } = typeOf(template, id);
-  if (parentIn === undefined) return lifecycle;
-  const parent = template.Resources[id]!.Properties[parentIn] as { Ref: string } | { 'Fn::GetAtt': [string, string] };
-  const address = addressOf(template, 'Ref' in parent ? parent.Ref : parent['Fn::GetAtt'][0]);
-  // With the whole resource instead of its id, every update would count, and new code would change the URL.
-  return { ...lifecycle, replace_triggered_by: new Expression(`[${address}.id]`) };
-}
 
 function nested(header: string, body: Body): string[] {
   const entries = Object.entries(body);

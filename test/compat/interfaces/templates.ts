@@ -34,7 +34,9 @@ function identityOf(format: keyof typeof IDENTIFYING, type: string, settings: ob
     .filter(([key, value]) => value !== undefined && !(key === 'count' && value === '1')) // Terraform moves it to [0]
     .map(([key, value]) => `${key} = ${typeof value === 'string' ? value : JSON.stringify(value)}`)
     .sort()
-    .join('; ');
+    .join('; ')
+    .replace(/(aws_lambda_function\.\w+)\.id\b/, '$1.function_name') // these ids are the names
+    .replace(/(aws_scheduler_schedule_group\.\w+)\.id\b/, '$1.name');
 }
 
 /** @param filesIn returns the text files of a format */
