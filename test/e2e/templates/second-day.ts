@@ -36,7 +36,9 @@ async function writeModules(project: Project, cli: string): Promise<void> {
 async function upgrade(project: Project): Promise<void> {
   const { report } = project;
   const before = project.state();
-  await project.run('! terraform destroy -target module.other');
+  // This spares the queues, whose deletion takes the provider minutes.
+  const kept = resourcesOf(before, 'other').filter(({ type }) => /_(table|log_group)$/.test(type));
+  await project.run('! terraform destroy "$@"', ...kept.map((one) => `-target=${addressOf(one)}`));
   const errors = await project.run('! terraform apply -target module.other');
   const groups = [...errors.matchAll(/creating CloudWatch Logs Log Group \((\S+)\)[\s\S]*?with (\S+),/g)];
   report.equal('with 0.8, the apply after a stopped destroy fails for each log group', groups.length, 4);
