@@ -105,7 +105,14 @@ export const SUITES = {
   aws: {
     subject: [
       ...['lib/cloud/', 'lib/serverless/', 'lib/dynamo/', 'lambda/', 'bin/app', 'bin/config', 'bin/stack'],
-      ...['bin/ecs-candidate', 'bin/printed-commands', 'cdk.json', 'README.md', 'docs/elections/app.md'],
+      ...[
+        'bin/ecs-candidate',
+        'bin/printed-commands',
+        'scripts/templates/',
+        'cdk.json',
+        'README.md',
+        'docs/elections/app.md',
+      ],
       ...['test/e2e/aws/', 'test/e2e/contract/', 'test/robustness/alarms/', 'test/support/account'],
       ...['test/e2e/cdk-versions/', 'examples/order-locks/', 'lib/recipes/', 'examples/http/', 'lib/http/api/'],
     ],
