@@ -98,7 +98,7 @@ export class SimulatedStore implements LeaseStore {
   }
 
   bury(write: CrashReleaseWrite, options?: CallOptions): Promise<Reply> {
-    return this.#write('other', options, () => this.#table.releaseCrashed(write));
+    return this.#write('other', options, () => this.#table.bury(write));
   }
 
   challenge(write: ChallengeWrite, options?: CallOptions): Promise<Reply> {

@@ -180,7 +180,8 @@ export class Table {
     });
   }
 
-  releaseCrashed({ office: ownership, marks, at }: CrashReleaseWrite): Reply {
+  /** The crash release. `tenure/testing` has released this name in its types. */
+  bury({ office: ownership, marks, at }: CrashReleaseWrite): Reply {
     return this.update((r) =>
       mine(r, ownership, marks) ? { ...released(r, 'revoked', at), reason: 'crashed', dead: true } : undefined,
     );
