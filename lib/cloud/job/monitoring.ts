@@ -22,7 +22,7 @@ export const JOB_MONITORING: Known<JobMonitoringOptions> = { topic: true, action
 const metricOf = (name: JobMetricName, { job, tableName }: JobNames) =>
   tenureMetric(name, { Election: job, Table: tableName }, { statistic: 'Maximum' });
 
-/** What fires `failed` for each kind of work, and the step to the work's log, unless that is the job's. */
+/** The causes of `failed` for each kind of work, and the step to the work's log, unless that is the job's. */
 const FAILURES = {
   bundled: { causes: 'The last run threw, timed out or crashed, or the work cannot be loaded.', ownLog: '' },
   function: {
