@@ -34,6 +34,7 @@ export const TESTS = {
       'workforce/scoreboard',
     ),
     'integration/tasks/',
+    'integration/tasks/workforce/processes',
   ],
   locks: under('simulation/lock-scoreboard', 'mutex', 'http'),
   tools: [

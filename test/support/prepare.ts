@@ -1,10 +1,16 @@
-/** `tsx test/support/prepare.ts engine|package`: downloads or builds it before the tests, so that this never runs beside their leases. */
+/**
+ * `tsx test/support/prepare.ts engine|package|releases COMMIT...`: downloads or builds it before the tests, so that
+ * this happens once, and never beside their leases.
+ */
 import './no-aws.js';
 import { findDynamoDbLocal } from '../../lib/local/engine/dynamodb-local.js';
 
 if (process.argv[2] === 'package') {
   const { cachedDist } = await import('./dist.js');
   await cachedDist();
+} else if (process.argv[2] === 'releases') {
+  const { buildRelease } = await import('../compat/builds.js');
+  for (const commit of process.argv.slice(3)) await buildRelease(commit);
 } else if (!process.env.AWS_ENDPOINT_URL_DYNAMODB) {
   const engine = await findDynamoDbLocal();
   if ('prepare' in engine) await engine.prepare(console.log);
