@@ -99,12 +99,18 @@ const TABLE_LIFECYCLE: Body = {
     `startswith(${KEY.text}, "${KEYS_OF_REGION}")`,
     `Invalid kms_key_arn. It must be in this Region, like ${KEYS_OF_REGION}\${data.aws_caller_identity.this.account_id}:key/ID.`,
   ),
-  // For an existing table, the provider plans no change while the key's ARN is unknown.
-  postcondition: checkOfKey(
-    `contains(self.server_side_encryption[*].kms_key_arn, ${KEY.text})`,
-    'The table does not have the key yet, because the key did not exist during the plan. Apply again.',
-  ),
 };
+
+/**
+ * For an existing table, the provider plans no change while the key's ARN is unknown. Nothing may depend on this check:
+ * as the table's postcondition, it would skip the policies, and leave the roles unable to use the encrypted queues.
+ */
+export const tableHasKey = (address: string): Blocks =>
+  checkOfKey(
+    `contains(${address}.server_side_encryption[*].kms_key_arn, ${KEY.text})`,
+    'The table does not have the key yet. If the key did not exist during the plan, apply again. ' +
+      'If an override file sets server_side_encryption, remove that setting or leave kms_key_arn empty.',
+  );
 
 const REPLICA: Rules = {
   Region: leftOut, // the provider's

@@ -3,7 +3,7 @@ import { block, Expression, expression } from '../../lib/cli/commands/local/prin
 import { TOO_LARGE } from './environment-size.js';
 import { type Input, inputsOf } from './inputs.js';
 import { addressOf, conditionOf, labelOf, resolve, typeOf, untranslatable } from './references.js';
-import { Blocks, type Body, translate } from './resources.js';
+import { Blocks, type Body, tableHasKey, translate } from './resources.js';
 import { type Resource, snakeCase, type Template } from './synthesis.js';
 
 /** An older provider refuses the runtime `nodejs24.x`. */
@@ -39,7 +39,7 @@ export function terraformFiles(template: Template): Record<string, string> {
   return {
     'versions.tf': fileOf([block('terraform', { required_version: VERSIONS.terraform }, [providers])]),
     'variables.tf': fileOf(inputsOf(template, 'terraform').map(([name, input]) => variable(snakeCase(name), input))),
-    'main.tf': fileOf([[PREAMBLE], ...resources]),
+    'main.tf': fileOf([[PREAMBLE], ...resources, keyCheck(template)]),
     'outputs.tf': fileOf(outputs),
   };
 }
@@ -88,6 +88,12 @@ function resourcesOf(template: Template, id: string, resource: Resource): string
  */
 const keptLogGroups = ({ Resources }: Template): string[] =>
   Object.keys(Resources).filter((id) => Resources[id]!.Type === 'AWS::Logs::LogGroup');
+
+function keyCheck(template: Template): string[] {
+  const table = Object.keys(template.Resources).find((id) => typeOf(template, id).type === 'aws_dynamodb_table')!;
+  const precondition = tableHasKey(addressOf(template, table));
+  return nested('resource "terraform_data" "key_check"', { lifecycle: new Blocks([{ precondition }]) });
+}
 
 function nested(header: string, body: Body): string[] {
   const entries = Object.entries(body);

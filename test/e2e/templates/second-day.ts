@@ -13,7 +13,7 @@ const PAGE = 'docs/elections/templates.md';
 const EMPTY_PLAN = 'terraform plan -detailed-exitcode';
 
 const addressOf = ({ module, type, name }: Resource): string => `${module}.${type}.${name}`;
-const reported = (output: string, action: 'Creating' | 'Destroying'): string[] =>
+const reported = (output: string, action: 'Creating' | 'Modifying' | 'Destroying'): string[] =>
   [...output.matchAll(new RegExp(`^(module[\\w.]+)\\S*: ${action}`, 'gm'))].map(([, address]) => address!).sort();
 
 export async function secondDay(project: Project): Promise<void> {
@@ -54,7 +54,8 @@ async function upgrade(project: Project): Promise<void> {
   const after = project.state();
   report.equal('the upgrade replaces nothing', reported(output, 'Destroying'), []);
   report.equal('every output stays, with both URLs', after.outputs, before.outputs);
-  report.equal('the imports bring back all resources', after.resources.map(addressOf), before.resources.map(addressOf));
+  const known = after.resources.filter(({ name }) => name !== 'key_check'); // which 0.8 lacks
+  report.equal('the imports bring back all resources', known.map(addressOf), before.resources.map(addressOf));
   const codeOf = ({ resources }) => resources.flatMap(({ attributes }) => attributes.code_sha256 ?? []);
   const unchanged = codeOf(after).filter((hash) => codeOf(before).includes(hash));
   report.equal('all functions have the new code', [codeOf(after).length, unchanged], [11, []]);
@@ -102,6 +103,11 @@ async function laterKey(project: Project): Promise<void> {
     output.includes('does not have the key yet'),
     output,
   );
+  const policies = reported(output, 'Modifying').filter((address) => address.includes('.aws_iam_'));
+  report.equal('it still lets the roles use the key', policies, [
+    'module.locks.aws_iam_policy.caller',
+    'module.locks.aws_iam_role_policy.lease_api',
+  ]);
   await project.check('the next one succeeds', 'terraform apply -target module.locks');
 }
 

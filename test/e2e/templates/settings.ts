@@ -80,7 +80,7 @@ export async function settings(project: Project, state: State): Promise<void> {
 
   // Two instances would silently share an alarm, a queue or a dashboard of the same name.
   const shared = state.resources.flatMap(({ module, type, attributes: { arn, dashboard_arn } }) => {
-    const instance = state.resources.find((one) => one.module === module && one.type === 'terraform_data')!;
+    const instance = state.resources.find((one) => one.module === module && one.name === 'instance')!;
     const name = type === 'aws_lambda_event_source_mapping' ? undefined : (arn ?? dashboard_arn); // Lambda names it
     return typeof name !== 'string' || name.includes(String(instance.attributes.id).slice(0, 8)) ? [] : name;
   });
