@@ -108,7 +108,7 @@ const TABLE_LIFECYCLE: Body = {
 export const tableHasKey = (address: string): Blocks =>
   checkOfKey(
     `contains(${address}.server_side_encryption[*].kms_key_arn, ${KEY.text})`,
-    'The table does not have the key yet. If the key did not exist during the plan, apply again. ' +
+    'The table does not have the key yet. If the key is new or the table was imported, apply again. ' +
       'If an override file sets server_side_encryption, remove that setting or leave kms_key_arn empty.',
   );
 

@@ -25,7 +25,7 @@ const POLICIES = ['AWS::IAM::ManagedPolicy', 'aws_iam_policy'];
 /** The expressions that identify a resource. They form one text, because adding a name replaces the resource too. */
 function identityOf(format: keyof typeof IDENTIFYING, type: string, settings: object, byDefault): string {
   const identifies = (key: string): boolean =>
-    type === 'terraform_data' || // the source of every name's prefix
+    (type === 'terraform_data' && 'input' in settings) || // the source of every name's prefix
     IDENTIFYING[format].test(key) ||
     (POLICIES.includes(type) && key.toLowerCase() === 'description');
   return Object.entries(settings)
