@@ -61,7 +61,16 @@ export const GATE = {
     tool('unused files, exports and dependencies', 'knip'),
     script('ruff and mypy', 'test/runner/python/main.ts'),
     BUILD,
-    script('the releases that the tests run', PREPARE, 'releases', '4c43088c', '6aac3610', '0760fe4c', '9975d773'),
+    script(
+      'the releases that the tests run',
+      PREPARE,
+      'releases',
+      '4c43088c',
+      '6aac3610',
+      '0760fe4c',
+      '9975d773',
+      'af1d6fab',
+    ),
   ],
   steps: [
     ...computing('gate', GATE_FILES),
