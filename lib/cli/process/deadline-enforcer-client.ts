@@ -1,9 +1,12 @@
 /** Starts the deadline enforcer, sends it deadlines, and restarts it if it is killed. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
+import { realClock, sleep } from '../../base/clock.js';
 import { helperEnvironment, reap, unrefChild } from '../../base/helper-process.js';
+import { Latch } from '../../base/latch.js';
 import { programBeside } from '../../base/thread.js';
 import { hostMs } from '../../local/process/host-clock.js';
+import { isShutdownSignal, type ShutdownSignal } from './shutdown-signals.js';
 
 const PROGRAM = programBeside(import.meta.url, 'deadline-enforcer');
 
@@ -12,6 +15,8 @@ const NEEDS_LOADERS = PROGRAM.endsWith('.ts') || process.versions.pnp !== undefi
 
 /** The delay before a restart, which prevents a tight crash loop. */
 const RESTART_DELAY_MS = 200;
+/** How long an enforcer that hangs can delay a command's result. */
+const REPLY_TIMEOUT_MS = 5_000;
 
 /** A message to the enforcer, as one line of JSON. The enforcer acknowledges it with `n`. */
 export interface DeadlineMessage {
@@ -41,6 +46,8 @@ export class DeadlineEnforcerClient {
   /** The latest message per group, resent after a restart. */
   readonly #messages = new Map<number, DeadlineMessage>();
   #waiting: { n: number; acknowledged: () => void }[] = [];
+  /** By group, the shutdown signal that the enforcer received while the group had a deadline. */
+  readonly #signals = new Map<number, ShutdownSignal>();
   #closed = false;
 
   /** Starts the enforcer ahead of its first use. */
@@ -58,10 +65,16 @@ export class DeadlineEnforcerClient {
       this.#process = undefined;
       setTimeout(() => this.#closed || this.start(), RESTART_DELAY_MS).unref();
     };
-    enforcer.on('exit', restart);
+    enforcer.on('exit', (_code, signal) => {
+      if (isShutdownSignal(signal)) this.#recordSignal(signal); // it was still starting, and had no handlers
+      restart();
+    });
     enforcer.on('error', restart);
     enforcer.stdin.on('error', () => {}); // its exit is handled above
-    createInterface({ input: enforcer.stdout }).on('line', (line) => this.#acknowledge(Number(line)));
+    createInterface({ input: enforcer.stdout }).on('line', (line) => {
+      if (isShutdownSignal(line)) this.#recordSignal(line);
+      else this.#acknowledge(Number(line));
+    });
     unrefChild(enforcer);
     for (const message of [...this.#messages.values()].sort((a, b) => a.n - b.n)) this.#send(message);
   }
@@ -76,10 +89,25 @@ export class DeadlineEnforcerClient {
     return acknowledged;
   }
 
+  /**
+   * The shutdown signal that a supervisor has sent to all processes while the group ran, if any. The enforcer has its
+   * own session, as the command does, so a signal to this process or to its group reaches neither.
+   */
+  async signalToAll(group: number): Promise<ShutdownSignal | undefined> {
+    const deadline = this.#messages.get(group)?.deadline;
+    if (deadline === undefined) return undefined;
+    // The enforcer reports all earlier signals before it acknowledges a message, so repeat the last one.
+    const acknowledged = new Latch();
+    void this.enforce(group, deadline).then(() => acknowledged.set());
+    await sleep(realClock, REPLY_TIMEOUT_MS, acknowledged);
+    return this.#signals.get(group);
+  }
+
   /** Cancels the deadline of a group that has exited. */
   release(group: number): void {
     this.#sent += 1;
     this.#messages.delete(group);
+    this.#signals.delete(group);
     this.#send({ n: this.#sent, group });
   }
 
@@ -93,6 +121,10 @@ export class DeadlineEnforcerClient {
 
   #send(message: DeadlineMessage): void {
     if (this.#process?.stdin?.writable) this.#process.stdin.write(`${JSON.stringify(message)}\n`);
+  }
+
+  #recordSignal(signal: ShutdownSignal): void {
+    for (const group of this.#messages.keys()) this.#signals.set(group, signal);
   }
 
   #acknowledge(n: number): void {

@@ -4,11 +4,13 @@
  * (SIGKILL).
  *
  * Each input line holds a group and a deadline. Only the parent holds the input pipe, so EOF means that the parent has
- * exited. This file is a program and must not be imported.
+ * exited. Each output line is an acknowledgement, or the name of a shutdown signal that this process has received.
+ * This file is a program and must not be imported.
  */
 import { createInterface } from 'node:readline';
 import { hostMs } from '../../local/process/host-clock.js';
 import type { Deadline, DeadlineMessage } from './deadline-enforcer-client.js';
+import { SHUTDOWN_SIGNALS } from './shutdown-signals.js';
 
 /** Timers stop while the machine is suspended, so the clocks are also polled. */
 const CHECK_EVERY_MS = 1_000;
@@ -42,12 +44,14 @@ createInterface({ input: process.stdin })
     if (deadline === undefined) deadlines.delete(group);
     else deadlines.set(group, deadline);
     check();
-    process.stdout.write(`${n}\n`);
+    // Let the event loop poll once more, so that a signal that arrived before this line is reported first.
+    setImmediate(() => setImmediate(() => process.stdout.write(`${n}\n`)));
   })
   .on('close', () => {
     for (const group of deadlines.keys()) kill(group);
     process.exit();
   });
 // Survive the signals that stop the parent. EOF on the pipe ends this process.
-for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGQUIT'] as const) process.on(signal, () => {});
+for (const signal of SHUTDOWN_SIGNALS) process.on(signal, () => process.stdout.write(`${signal}\n`));
+process.on('SIGUSR2', () => {}); // nodemon sends it to all processes
 process.stdout.on('error', () => {});

@@ -2,6 +2,7 @@
 import { anySet } from '../../base/latch.js';
 import { watchParents } from '../../local/process/npm-parent.js';
 import { countForwardingNpms, npmThatWaits } from '../../local/process/run-by-npm.js';
+import { SHUTDOWN_SIGNALS, type ShutdownSignal } from './shutdown-signals.js';
 import { StopRequests } from './stop-requests.js';
 
 const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
@@ -69,14 +70,11 @@ export function untilTerminated(): Promise<void> {
   return anySet(terminationSignal());
 }
 
-/** The first of these requests a graceful shutdown, and a second an immediate one. */
-const SHUTDOWN_SIGNALS = ['SIGTERM', 'SIGINT', 'SIGHUP', 'SIGQUIT'] as const;
-
 /**
- * Calls `handler` on each termination signal, for commands that shut down gracefully.
+ * Calls `handler` on each shutdown signal. The first requests a graceful shutdown, and a second an immediate one.
  * @returns a function that removes the listeners
  */
-export function onShutdown(handler: (signal: (typeof SHUTDOWN_SIGNALS)[number], again: boolean) => void): () => void {
+export function onShutdown(handler: (signal: ShutdownSignal, again: boolean) => void): () => void {
   let signalled = false;
   const release = onSignals(SHUTDOWN_SIGNALS, (signal) => {
     handler(signal, signalled);

@@ -33,8 +33,9 @@ let timer: NodeJS.Timeout | undefined;
 if (process.ppid !== parent && process.platform === 'linux' && !isInPidNamespace(process.argv[2])) {
   process.exit(EXIT_PARENT_INVISIBLE);
 }
-// Survive the signals that kill the parent. The guardian cannot linger, because it keeps checking the parent.
-for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGQUIT']) process.on(signal, ignore);
+// Survive the signals that kill the parent, including nodemon's SIGUSR2. The guardian cannot linger, because it keeps
+// checking the parent.
+for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGQUIT', 'SIGUSR2']) process.on(signal, ignore);
 // The process list then has the name that the parent gave, instead of `node` and the text of this program.
 process.title = process.argv0;
 

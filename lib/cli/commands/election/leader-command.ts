@@ -17,6 +17,7 @@ import {
   leftUntil,
 } from '../../process/deadline-enforcer-client.js';
 import { type ExitStatus, exitCodeOf, ProcessGroup } from '../../process/process-group.js';
+import type { ShutdownSignal } from '../../process/shutdown-signals.js';
 
 export interface LeaderCommandOptions {
   readonly command: readonly string[];
@@ -31,7 +32,7 @@ export interface LeaderCommandOptions {
 
 /** How the command ended: it exited by itself, or was stopped with `exitCode` because leadership was lost. */
 export type CommandEnd =
-  | { readonly ended: ExitStatus }
+  | { readonly ended: ExitStatus; readonly signalToAll: ShutdownSignal | undefined }
   | { readonly lost: LostReason; readonly killed: boolean; readonly exitCode: number };
 
 /** The reasons for which the command may drain. A leader resigns under a running command only at a job's timeout. */
@@ -117,8 +118,9 @@ export class LeaderCommand {
     // Reading the signal checks the clock, so a command that the enforcer killed does not count as having exited by
     // itself.
     if (first !== undefined && !leadership.signal.aborted) {
+      const signalToAll = this.enforcer.signalToAll(group.pid);
       if (group.isAlive()) await group.end(this.options.graceMs);
-      return { ended: first };
+      return { ended: first, signalToAll: await signalToAll };
     }
     const lost = reasonOf(leadership);
     const drains = this.#mayDrain && VOLUNTARY.includes(lost);

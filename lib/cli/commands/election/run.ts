@@ -53,7 +53,8 @@ export function registerRun(program: Command, toAction: ToAction): void {
         'With --cron or --period, it keeps a schedule instead: start it on every host, and one of them runs the ' +
         'command for each firing from then on. The environment then also has TENURE_FIRING (the time of the firing, ' +
         'in ISO 8601 and UTC) and TENURE_TRY (from 1). A try fails if the command exits with a code other than 0, ' +
-        'ends by a signal, or is stopped. With --once, it runs the latest firing unless another host has, and exits. ' +
+        'ends by a signal, or is stopped. It also fails if a supervisor signals all processes, as systemd and PM2 do ' +
+        'by default. With --once, it runs the latest firing unless another host has, and exits. ' +
         'Prefer --cron without --once, which needs no crontab, and notices a crash between two firings.',
     )
     .usage('[options] <election> -- <command> [arguments...]')

@@ -9,6 +9,7 @@ import { runText, scheduleText } from '../../../election/jobs/job-view.js';
 import { lostSentence } from '../../../names/reasons.js';
 import { EXIT } from '../../failure.js';
 import { describeExit, exitCodeOf } from '../../process/process-group.js';
+import { describeSignalToAll } from '../../process/shutdown-signals.js';
 import type { LeaderCommand } from './leader-command.js';
 import type { ReportEvent } from './run-report.js';
 
@@ -117,7 +118,11 @@ function jobOf({ command, report, reportProblem }: ScheduledCommand): JobHandler
     });
     if ('lost' in end) throw new CommandFailed(`the command was stopped: ${lostSentence(end.lost)}`, EXIT.notLeading);
     const exitCode = exitCodeOf(end.ended);
-    if (exitCode !== 0) throw new CommandFailed(`the command ended ${describeExit(end.ended)}`, exitCode);
+    const ending = `the command ended ${describeExit(end.ended)}`;
+    if (end.signalToAll !== undefined) {
+      throw new CommandFailed(`${ending}. ${describeSignalToAll(end.signalToAll)}`, exitCode || EXIT.notLeading);
+    }
+    if (exitCode !== 0) throw new CommandFailed(ending, exitCode);
   };
 }
 

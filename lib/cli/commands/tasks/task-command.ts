@@ -20,6 +20,7 @@ import {
   leftUntil,
 } from '../../process/deadline-enforcer-client.js';
 import { describeExit, ProcessGroup } from '../../process/process-group.js';
+import { describeSignalToAll } from '../../process/shutdown-signals.js';
 import { ErrorSummary } from './error-summary.js';
 
 export interface TaskCommandOptions {
@@ -32,7 +33,7 @@ export interface TaskCommandOptions {
   readonly postpone: { readonly code: number; readonly delayMs: number } | undefined;
   /** Receives each line of a command's standard error. */
   readonly note: (key: string, line: string) => void;
-  /** Receives the warning about processes that a command has left behind. */
+  /** Receives the warnings about processes that a command has left behind, and about a signal to all processes. */
   readonly warn: (key: string, sentence: string) => void;
 }
 
@@ -61,8 +62,8 @@ export class TaskCommands {
   /**
    * Runs the command for a task.
    * @returns its standard output, as JSON if it is valid, if it has succeeded before it was told to stop
-   * @throws ReleaseTask if the task was lost or the command was killed; PostponeError if it asked for that;
-   * Error with a summary of standard error if it failed
+   * @throws ReleaseTask if the task was lost, the command was killed, or a supervisor signalled all processes;
+   * PostponeError if the command asked for that; Error with a summary of standard error if it failed
    */
   async run(task: Task): Promise<Finished> {
     const { command, timeoutMs, postpone, note, warn } = this.options;
@@ -90,13 +91,20 @@ export class TaskCommands {
         await group.end(this.#end.isSet ? 0 : leftUntil(deadline.last()) / 2);
         throw new ReleaseTask();
       }
+      // Ask now: a signal that arrives during the clean-up has not interrupted the command.
+      const pendingSignal = ended && this.enforcer.signalToAll(group.pid);
       if (group.isAlive()) await group.end(Math.min(GRACE_MS, leftUntil(deadline.last()) / 2));
       const drained = new Latch();
       void Promise.all([output.closed, errors.closed]).then(() => drained.set());
       await sleep(realClock, DRAIN_MS, drained);
-      if (hasSucceeded) return new Finished(output.value());
+      const signalToAll = await pendingSignal;
+      if (hasSucceeded && signalToAll === undefined) return new Finished(output.value());
       if (task.signal.aborted) throw new ReleaseTask(); // the worker would not record the outcome
       if (postpone !== undefined && ended?.code === postpone.code) throw new PostponeError(postpone.delayMs);
+      if (signalToAll !== undefined) {
+        warn(task.key, describeSignalToAll(signalToAll));
+        throw new ReleaseTask();
+      }
       const how = ended === undefined ? 'stopped by --timeout' : describeExit(ended);
       const message = [how, errors.text()].filter(Boolean).join(': ');
       throw Object.assign(new Error(message), { stack: message }); // these frames say nothing about the command

@@ -12,7 +12,11 @@ import { until } from '../../../support/until.js';
 async function start() {
   const script = `trap 'echo sent; exit 0' USR1 TERM; echo $$ >&2; while :; do sleep 0.05; done`;
   const lines: string[] = [];
-  const enforcer = { enforce: async () => {}, release() {} } as unknown as DeadlineEnforcerClient;
+  const enforcer = {
+    enforce: async () => {},
+    signalToAll: async () => {},
+    release() {},
+  } as unknown as DeadlineEnforcerClient;
   const commands = new TaskCommands(enforcer, {
     command: ['sh', '-c', script],
     environment: {},

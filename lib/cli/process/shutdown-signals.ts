@@ -1,0 +1,12 @@
+/** The signals that ask `tenure run` and `tenure work` to shut down. */
+export const SHUTDOWN_SIGNALS = ['SIGTERM', 'SIGINT', 'SIGHUP', 'SIGQUIT'] as const;
+
+export type ShutdownSignal = (typeof SHUTDOWN_SIGNALS)[number];
+
+export const isShutdownSignal = (name: string | null): name is ShutdownSignal =>
+  SHUTDOWN_SIGNALS.some((signal) => signal === name);
+
+/** Explains why a command's exit code does not count. */
+export const describeSignalToAll = (signal: ShutdownSignal): string =>
+  `${signal} went to all processes, so the command may not have finished. ` +
+  'Signal only Tenure: set KillMode=mixed in systemd, or treekill: false in PM2';
