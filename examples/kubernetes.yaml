@@ -35,6 +35,7 @@ spec:
         - name: billing
           image: registry.example.com/billing:1
           # The program sets `guardian: true`. The script, from examples/ecs-service, lets the guardian outlive a crash.
+          # It kills the program's other children, unless they are detached.
           args: [sh, start.sh, node, server.mjs]
           ports:
             - { name: wake, containerPort: 7655, protocol: UDP } # a NetworkPolicy must allow it between these pods

@@ -157,9 +157,12 @@ export interface ElectionOptions {
   readonly wake?: WakeOptions | undefined;
   /**
    * Start a small child process, shared by all elections in this process, that releases the lease as soon as this
-   * process dies. It does not act while the process is alive, even if it is stopped or hung. Other child processes and
-   * requests in flight can outlive the leader, so still fence your writes. Where a guardian cannot run (AWS Lambda,
-   * Windows, PID 1 of a container), the election emits `error`. Default `false`.
+   * process dies. It does not act while the process is alive, even if it is stopped or hung. Where a guardian cannot
+   * run (AWS Lambda, Windows, PID 1 of a container), the election emits `error`. Default `false`.
+   *
+   * It does not stop your other child processes. On a host, they work on beside the next leader. In a container, the
+   * entry script `start.sh` kills them, unless they are detached. To supervise a program, use `tenure run`. Requests in
+   * flight can also outlive the leader, so still fence your writes.
    */
   readonly guardian?: boolean | undefined;
   /**
