@@ -14,13 +14,25 @@ const DEPTHS = { init: 1, program: 3 };
 
 /** Signals PID 1, as a platform does, or the program itself. */
 export function signalInside(unsharePid: number, target: keyof typeof DEPTHS, signal: NodeJS.Signals): void {
+  process.kill(pidInside(unsharePid, target), signal);
+}
+
+/** The host's ids of the processes below the program, each followed by its own descendants. */
+export const descendantsOfProgram = (unsharePid: number): number[] => descendantsOf(pidInside(unsharePid, 'program'));
+
+const descendantsOf = (pid: number): number[] => childrenOf(pid).flatMap((child) => [child, ...descendantsOf(child)]);
+
+const childrenOf = (pid: number): number[] =>
+  readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8').split(' ').filter(Boolean).map(Number);
+
+function pidInside(unsharePid: number, target: keyof typeof DEPTHS): number {
   let pid = unsharePid;
   for (let depth = 0; depth < DEPTHS[target]; depth += 1) pid = firstChildOf(pid);
-  process.kill(pid, signal);
+  return pid;
 }
 
 function firstChildOf(pid: number): number {
-  const [child] = readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8').split(' ');
+  const [child] = childrenOf(pid);
   if (!child) throw new Error(`Expected process ${pid} to have a child, but it has none.`);
-  return Number(child);
+  return child;
 }
