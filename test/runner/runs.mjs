@@ -231,11 +231,24 @@ export const LONG_PARTS = {
   },
   models: { subject: [...PROTOCOL_OF_ELECTIONS, 'spec/'], steps: [script('models', 'spec/main.ts', '--nightly')] },
   nemesis: {
-    subject: [...PROTOCOL_OF_ELECTIONS, 'lib/tasks/', 'lib/cells/cell/', 'test/robustness/nemesis/'],
+    subject: [
+      ...PROTOCOL_OF_ELECTIONS,
+      'lib/tasks/',
+      'lib/cells/cell/',
+      'lib/recipes/',
+      'lib/cli/process/',
+      'lib/cli/commands/election/',
+      'lib/cli/commands/tasks/',
+      'examples/ecs-service/start.sh',
+      'test/robustness/nemesis/',
+    ],
     steps: [
       script('nemesis: elections', NEMESIS, '--seconds', '60'),
       script('nemesis: workers', NEMESIS, '--workers', '--each', '24'),
       script('nemesis: gateways', NEMESIS, '--gateways', '--each', '24'),
+      script('nemesis: locks', NEMESIS, '--locks', '--each', '12'),
+      script('nemesis: containers', NEMESIS, '--containers', '--each', '4'),
+      script('nemesis: commands', NEMESIS, '--commands', '--each', '4'),
     ],
   },
   rehearsal: {

@@ -1,10 +1,11 @@
-/** Injects faults into processes: the workers of a pool, or the gateways of a cell. */
+/** Injects faults into processes: the workers of a pool, the gateways of a cell, or the holders of a lock. */
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { SeededRandom } from '../../../lib/base/seeded-random.js';
 import type { SupervisedProcess } from '../../../lib/local/process/supervised-process.js';
 import type { Clocks } from './clocks.js';
 import type { Network } from './network.js';
+import { shuffled } from './schedule.js';
 
 const FAULTS = ['kill', 'stop', 'partition', 'deaf', 'half-open', 'storm', 'clock step'] as const;
 type Fault = (typeof FAULTS)[number];
@@ -36,9 +37,7 @@ export async function injectFaults(
   random: SeededRandom,
 ): Promise<Record<string, number>> {
   const pause = (leases: number) => sleep(leases * leaseMs, undefined, { signal }).catch(() => {});
-  const pending = FAULTS.flatMap((fault) => Array.from({ length: each }, () => ({ fault, order: random.unit() })))
-    .sort((a, b) => a.order - b.order)
-    .map(({ fault }) => fault);
+  const pending = shuffled(FAULTS, each, random);
   const injected: Record<string, number> = {};
 
   const inject = async (slot: number, fault: Fault) => {

@@ -14,11 +14,15 @@ import { Clocks, missingFaketime } from './clocks.js';
 import { runGateways } from './gateways.js';
 import type { Peer, PeerName } from './messages.js';
 import { commandOf, HELP, parseOptions, type RunSize, type Settings } from './options.js';
-import { catches, GATEWAY_PLANT, PLANTS, type Plant, WORK_PLANT } from './plants.js';
+import { catches, GATEWAY_PLANT, PLANTS, type Plant, WORK_PLANT, WORKLOAD_PLANTS } from './plants.js';
 import { type Caught, counted, findings, table, violationsOf } from './report.js';
 import { type Outcome, runElections } from './run.js';
-import { electionsFor, leaseFor } from './timings.js';
+import { electionsFor, leaseFor, STEADY_LEASE_MS } from './timings.js';
 import { ROUNDS, warmUp } from './warm.js';
+import { runCommands } from './work/commands.js';
+import { runContainers } from './work/containers.js';
+import { runLocks } from './work/locks.js';
+import type { Workload } from './work/workload.js';
 import { runWorkers } from './workforce.js';
 
 const PROGRAM = 'test/robustness/nemesis/candidates.ts';
@@ -32,6 +36,8 @@ const PLANT_LIMIT_SECONDS = 180;
 /** Fewer than for the correct build, so that leaders emerge quickly on a busy machine too. */
 const PLANT_PROCESSES = 4;
 const PLANT_ELECTIONS = 8;
+
+const WORKLOADS = { locks: runLocks, containers: runContainers, commands: runCommands };
 
 /** The resources shared by all runs. */
 interface Environment {
@@ -71,10 +77,15 @@ async function main(argv: readonly string[]): Promise<number> {
 }
 
 async function runAndCheck(settings: Settings, environment: Environment): Promise<number> {
-  const size = await sizeRun(settings, environment, ROUNDS);
+  const { subject } = settings;
+  const size =
+    subject === 'containers' || subject === 'commands'
+      ? { elections: 1, leaseMs: settings.leaseMs ?? STEADY_LEASE_MS }
+      : await sizeRun(settings, environment, ROUNDS);
   console.log(commandOf(settings, size));
-  if (settings.workers) return (await checkWorkers(settings, size, environment)) ? 0 : 1;
-  if (settings.gateways) return (await checkGateways(settings, size, environment)) ? 0 : 1;
+  if (subject === 'workers') return (await checkWorkers(settings, size, environment)) ? 0 : 1;
+  if (subject === 'gateways') return (await checkGateways(settings, size, environment)) ? 0 : 1;
+  if (subject !== undefined) return (await checkWorkload(subject, settings, size, environment)) ? 0 : 1;
   if (settings.peer !== undefined) return checkPeer(settings.peer, settings, size, environment);
   const outcome = await run(settings, size, environment);
   const caught: Caught[] = [];
@@ -138,6 +149,21 @@ async function checkGateways(
   } finally {
     await Promise.all([correct.remove(), faulty.remove()]);
   }
+}
+
+async function checkWorkload(
+  name: keyof typeof WORKLOADS,
+  { seed, each }: Settings,
+  { leaseMs }: RunSize,
+  { engine, ...rest }: Environment,
+): Promise<boolean> {
+  const workload: Workload = WORKLOADS[name];
+  const shared = { endpoint: engine.endpoint, leaseMs, ...rest };
+  const { summary, faults, violations } = await workload({ ...shared, patches: [], seed, each });
+  console.log(`\n${name}: ${summary}\n  faults: ${counted(faults)}`);
+  if (!reportViolations(violations)) return false;
+  const plant = WORKLOAD_PLANTS[name];
+  return hunt(plant, (round) => workload({ ...shared, patches: plant.patches, seed: seed + round, each: 1 }));
 }
 
 /** @returns whether there were none */

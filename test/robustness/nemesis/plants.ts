@@ -35,6 +35,37 @@ export const WORK_PLANT: Plant = {
 /** For gateways: a write is acknowledged although its outcome is unknown. */
 export const GATEWAY_PLANT: Plant = { ...mutantOf(306), breaks: 'C3' }; // an acknowledged write is stored
 
+/** For the workloads that are judged by their work. Release 0.9 had the last two bugs. */
+export const WORKLOAD_PLANTS = {
+  locks: {
+    name: "a fence's check passes after a later holder has begun",
+    breaks: 'lost update',
+    patches: [
+      {
+        file: 'lib/election/fence.ts',
+        find: '#term = :term AND #attempt = :attempt',
+        replace: '#term >= :term OR #attempt = :attempt',
+      },
+    ],
+  },
+  containers: {
+    name: "the entry script lets a crashed leader's children live",
+    breaks: 'overlap',
+    patches: [{ file: 'examples/ecs-service/start.sh', find: '"-$child"', replace: '"$child"' }],
+  },
+  commands: {
+    name: 'the deadline enforcer does not report its signals',
+    breaks: 'unfinished',
+    patches: [
+      {
+        file: 'lib/cli/process/deadline-enforcer.ts',
+        find: 'process.on(signal, () => ',
+        replace: 'process.on(signal, () => false && ',
+      },
+    ],
+  },
+} satisfies Record<string, Plant>;
+
 export const PLANTS: readonly Plant[] = [
   { ...mutantOf(23), breaks: 'S1' }, // steps down only when a renewal fails
   { ...mutantOf(7), breaks: 'S4' }, // takeover keeps the term

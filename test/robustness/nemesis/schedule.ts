@@ -129,3 +129,11 @@ export function standsFor(slot: number, election: number, processes: number): bo
   const step = 1 + (Math.floor(election / processes) % Math.max(1, Math.floor((processes - 1) / (CANDIDATES - 1))));
   return Array.from({ length: CANDIDATES }, (_, n) => (election + n * step) % processes).includes(slot);
 }
+
+/** `each` of every kind, in random order. */
+export function shuffled<Kind>(kinds: readonly Kind[], each: number, random: SeededRandom): Kind[] {
+  return kinds
+    .flatMap((kind) => Array.from({ length: each }, () => ({ kind, order: random.unit() })))
+    .sort((a, b) => a.order - b.order)
+    .map(({ kind }) => kind);
+}

@@ -2,6 +2,8 @@
 import { resolveTimings, type Timings } from '../../../lib/lease/timing.js';
 
 export const MIN_LEASE_MS = 1_800;
+/** For containers and commands, where only a dead process should lose its lease. */
+export const STEADY_LEASE_MS = 10_000;
 const MAX_LEASE_MS = 6_000;
 const STEP_MS = 200;
 /** An election's load: the leader's heartbeats, two standbys' reads, and its journal. */

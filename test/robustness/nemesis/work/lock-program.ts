@@ -1,0 +1,59 @@
+/** Increments counters by reading and then writing them, each under its own key of a mutex. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { DynamoDBClient } from '@aws-sdk/client-dynamodb';
+import { DynamoDBDocumentClient, GetCommand, TransactWriteCommand } from '@aws-sdk/lib-dynamodb';
+import { SeededRandom } from '../../../../lib/base/seeded-random.js';
+import { leaseClientConfig } from '../../../../lib/dynamo/client.js';
+import { givenTask, SupervisorChannel } from '../../../../lib/local/process/supervisor-channel.js';
+import { type FencedLease, Mutex } from '../../../../lib/recipes/index.js';
+
+export interface LockTask {
+  readonly tableName: string;
+  readonly keys: readonly string[];
+  readonly leaseMs: number;
+  readonly seed: number;
+}
+
+/** A write that the table has acknowledged. */
+export interface Update {
+  readonly key: string;
+  readonly count: number;
+}
+
+/** Callers in one process share a queue if they pick the same key. */
+const CALLERS = 3;
+const MAX_WORK_MS = 100;
+/** The share of writes that are sent after the release, as by a holder that was paused. */
+const HELD_BACK = 0.1;
+
+const { tableName, keys, leaseMs, seed } = givenTask<LockTask>();
+const channel = new SupervisorChannel<Update, never>();
+const random = new SeededRandom(seed);
+const documents = DynamoDBDocumentClient.from(new DynamoDBClient(leaseClientConfig(leaseMs / 2)));
+
+/** A failed request ends the update without a report. */
+async function increment(key: string, { fence }: FencedLease): Promise<void> {
+  const Key = { pk: 'counter', sk: key };
+  const read = await documents
+    .send(new GetCommand({ TableName: tableName, Key, ConsistentRead: true }))
+    .catch(() => {});
+  if (!read) return;
+  const count: number = (read.Item?.count ?? 0) + 1;
+  const TransactItems = [fence.check(), { Put: { TableName: tableName, Item: { ...Key, count } } }];
+  const writeAfter = async (delayMs: number): Promise<void> => {
+    await sleep(delayMs);
+    const reply = await documents.send(new TransactWriteCommand({ TransactItems })).catch(() => {});
+    if (reply) channel.report({ key, count });
+  };
+  if (random.unit() < HELD_BACK) void writeAfter(random.between(0, leaseMs));
+  else await writeAfter(random.between(0, MAX_WORK_MS));
+}
+
+async function keepUpdating(): Promise<never> {
+  for (;;) {
+    const key = random.pick(keys);
+    await new Mutex({ name: 'counters', key, tableName, leaseMs }).run((lease) => increment(key, lease));
+  }
+}
+
+await Promise.all(Array.from({ length: CALLERS }, keepUpdating));
