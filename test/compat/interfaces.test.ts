@@ -20,6 +20,21 @@ describe.each(Object.entries(INTERFACES))('%s', (part, { describe: describeBuild
   });
 });
 
+test.each([
+  ['iam_path', 'IamPath'],
+  ['function_url', 'FunctionUrl'],
+  ['kms_key_arn', 'KmsKeyArn'],
+])("the record of 0.9 reports the loss of the templates' input %s", (variable, parameter) => {
+  const recorded = readSnapshot('af1d6fab', 'templates');
+  const changed = structuredClone(recorded);
+  delete changed.locks.cloudformation.inputs[parameter];
+  delete changed.locks.terraform.inputs[variable];
+  expect(INTERFACES.templates.compare(recorded, changed)).toEqual([
+    `locks.cloudformation.inputs.${parameter} was removed`,
+    `locks.terraform.inputs.${variable} was removed`,
+  ]);
+});
+
 test.each(ACCEPTED)('the accepted difference "$heading" has a release and an upgrade step', ({ release, heading }) => {
   const page = ['docs/reference/compatibility.md', 'CHANGELOG.md']
     .map((file) => readFileSync(join(ROOT, file), 'utf8'))

@@ -151,6 +151,19 @@ describe('before a takeover', () => {
     }
   });
 
+  test.concurrent('a waiter that release 0.9 named keeps its turn against a later one', async () => {
+    const current = deployments.get('af1d6fab')!;
+    const dumps: TableDump[] = readSnapshot('af1d6fab', 'tables');
+    const hinted = dumps.flatMap(({ items }) => items as Item[]).filter(({ waiter }) => waiter !== undefined);
+    expect(hinted).toHaveLength(1);
+    const { pk, sk, waiter } = hinted[0]!;
+    // This caller would replace a hint that it cannot parse.
+    const rival = { key: 'dead', id: 'ben', attempt: 'attempt-of-ben-1', leaseMs: LEASE_MS };
+    expect(await postToLock(current, 'acquire', rival, { 'Tenure-Waited-Ms': '5000' })).toMatchObject({ status: 409 });
+    const read = { TableName: current.tables.leases, Key: { pk: pk!.S, sk: sk!.S }, ConsistentRead: true };
+    expect((await current.documents.send(new GetCommand(read))).Item).toMatchObject({ waiter: waiter!.S });
+  });
+
   test.concurrent.each(releases())('an item that release %s stamped in term 2 refuses term 1', async (release) => {
     const current = deployments.get(release)!;
     // The same election starts again from term 1 in another table.

@@ -203,7 +203,7 @@ test('gateways of eca13c7 are replaced one by one, and the cell is upgraded, whi
   expect((await observer.read()).slot).toBe(slot);
 }, 600_000);
 
-test.each(['ed588e9c', 'ca12654a', '4c43088c', '6aac3610', '0760fe4c', '9975d773'])(
+test.each(['ed588e9c', 'ca12654a', '4c43088c', '6aac3610', '0760fe4c', '9975d773', 'af1d6fab'])(
   'gateways of %s follow, overwrite and start from a log that a current one trims',
   async (release) => {
     const RING = 200;

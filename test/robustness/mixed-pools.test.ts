@@ -61,6 +61,7 @@ describe.each([
   ['0.6', '6aac3610'],
   ['0.7', '0760fe4c'],
   ['0.8', '9975d773'],
+  ['0.9', 'af1d6fab'],
 ])('with release %s', (_, commit) => {
   test('old and new workers share a pool through an update and a rollback, and each task has one effect', async () => {
     const [old, current] = [await buildRelease(commit), workingTree()];

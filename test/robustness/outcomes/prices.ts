@@ -13,19 +13,4 @@ export interface Price {
   readonly heading: string;
 }
 
-/** The hint, and the 13 more polls with which the named waiter goes from an interval of 20 ms to the usual one. */
-const REQUESTS_PER_TURN = 14;
-
-export const PRICES: readonly Price[] = [
-  {
-    family: 'locks',
-    example: 2,
-    facts: ['requests a minute'],
-    allowance(input) {
-      const holdS = /hold a mutex for ([\d.]+) s/.exec(input)?.[1];
-      return holdS === undefined ? 0 : (REQUESTS_PER_TURN * 60) / Number(holdS);
-    },
-    reason: 'A caller that has waited 2 s names itself, and then polls more often, so that no caller starves.',
-    heading: 'Upgrading from 0.8',
-  },
-];
+export const PRICES: readonly Price[] = [];

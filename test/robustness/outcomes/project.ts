@@ -19,6 +19,7 @@ export const RELEASES = {
   '0.6': '6aac3610',
   '0.7': '0760fe4c',
   '0.8': '9975d773',
+  '0.9': 'af1d6fab',
 } as const;
 export type Release = keyof typeof RELEASES;
 export type Version = Release | 'working tree';
