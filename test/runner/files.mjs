@@ -12,7 +12,7 @@ export const TESTS = {
   gate: [
     ...['simulation/', 'contract/', 'compat/', 'smoke/', 'robustness/outcomes/generated'],
     ...under('integration', 'base/', 'dynamo/', 'lease/', 'election/', 'serverless/', 'recipes/', 'cloud/', 'package/'),
-    ...under('integration/cli', 'run', 'job', 'shutdown'),
+    ...under('integration/cli', 'run', 'job', 'shutdown', 'signal-to-all'),
     ...under('integration/tasks', 'cluster/', 'workforce/'),
     ...under('integration/cells', 'gateway/', 'zookeeper/', 'etcd/'),
   ],

@@ -12,6 +12,7 @@ const PACKAGES = {
   busybox: onPath('busybox'),
   dash: onPath('dash'),
   tini: onPath('tini'),
+  systemd: onPath('systemd-analyze'),
   spin: onPath('spin'),
   gcc: onPath('gcc'),
   faketime: onPath('faketime'),

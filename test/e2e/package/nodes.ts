@@ -1,4 +1,4 @@
-/** The versions of Node, Bun and pnpm on which the package is tested. Each binary is fetched once, as an npm package, and cached. */
+/** The versions of Node, Bun, pnpm and PM2 on which the package is tested. Each binary is fetched once, as an npm package, and cached. */
 import { execFile } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { mkdir, mkdtemp, rename, rm, writeFile } from 'node:fs/promises';
@@ -14,6 +14,7 @@ export const OLDEST = '20.12.0';
 const VERSIONS = ['20.20.2', '22.23.3', '24.21.0'];
 const BUN_VERSION = '1.5.0';
 const PNPM_VERSION = '10.34.10';
+const PM2_VERSION = '7.0.4';
 
 export interface NodeRelease {
   readonly version: string;
@@ -40,6 +41,9 @@ export function bunRelease(say: (line: string) => void): Promise<string> {
 /** The path of pnpm's program, which Node runs. */
 export const pnpmRelease = (say: (line: string) => void): Promise<string> =>
   binary('pnpm', PNPM_VERSION, 'pnpm.cjs', say);
+
+/** The path of PM2's program, which Node runs. */
+export const pm2Release = (say: (line: string) => void): Promise<string> => binary('pm2', PM2_VERSION, 'pm2', say);
 
 async function binary(name: string, version: string, program: string, say: (line: string) => void): Promise<string> {
   const folder = join(packageRoot(), 'node_modules', '.cache', 'tenure-nodes', `${basename(name)}-${version}`);

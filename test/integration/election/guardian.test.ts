@@ -143,6 +143,15 @@ describe.concurrent('with a guardian (these tests read /proc)', ON_LINUX, () => 
     await gone(one.guardian);
   });
 
+  test('a restart by nodemon, which sends SIGUSR2 to all processes, releases the lease', async ({ scene }) => {
+    const one = await leader(scene);
+    await until('the guardian has started', () => stat(one.guardian)?.includes('tenure-guardian'));
+    process.kill(one.guardian, 'SIGUSR2');
+    one.child.kill('SIGUSR2');
+    await releasedByGuardian(scene);
+    await gone(one.guardian);
+  });
+
   test('a guardian that was killed is replaced', async ({ scene }) => {
     const one = await leader(scene);
     process.kill(one.guardian, 'SIGKILL');
