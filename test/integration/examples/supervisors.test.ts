@@ -9,7 +9,7 @@ import { pm2Release } from '../../e2e/package/nodes.js';
 import { ON_LINUX } from '../../support/skips.js';
 import { freshTable } from '../../support/table.js';
 import { until } from '../../support/until.js';
-import { type Cli, linesOf, test } from '../cli/cli.js';
+import { type Cli, linesOf, PROGRAM, test } from '../cli/cli.js';
 
 const run = promisify(execFile);
 const PM2 = await pm2Release(console.log);
@@ -30,7 +30,8 @@ function project(cli: Cli): string {
   cpSync(new URL('../../../examples/supervisors', import.meta.url), cli.file(''), { recursive: true });
   mkdirSync(cli.file('node_modules/.bin'), { recursive: true });
   symlinkSync(inject('builtPackage'), cli.file('node_modules/tenure'));
-  symlinkSync('../tenure/entries/tenure.js', cli.file('node_modules/.bin/tenure'));
+  const entry = `#!/usr/bin/env node\nimport(${JSON.stringify(PROGRAM)});`;
+  writeFileSync(cli.file('node_modules/.bin/tenure'), entry, { mode: 0o755 });
   for (const name of ['convert.sh', 'report.sh']) writeFileSync(cli.file(name), COMMAND, { mode: 0o755 });
   return cli.file('');
 }
