@@ -152,10 +152,13 @@ describe('before a takeover', () => {
   });
 
   test.concurrent('a waiter that release 0.9 named keeps its turn against a later one', async () => {
-    const current = deployments.get('af1d6fab')!;
+    // A process remembers since when it has seen a lease. A separate table keeps that from shortening later waits.
+    const current = await deploymentOf(BUILD, 'hinted');
     const dumps: TableDump[] = readSnapshot('af1d6fab', 'tables');
-    const hinted = dumps.flatMap(({ items }) => items as Item[]).filter(({ waiter }) => waiter !== undefined);
+    const { definition, items } = dumps.find((dump) => dump.definition.TableName === 'af1d6fab-leases')!;
+    const hinted = (items as Item[]).filter(({ waiter }) => waiter !== undefined);
     expect(hinted).toHaveLength(1);
+    await loadTable(current.client, { definition: { ...definition, TableName: current.tables.leases }, items });
     const { pk, sk, waiter } = hinted[0]!;
     // This caller would replace a hint that it cannot parse.
     const rival = { key: 'dead', id: 'ben', attempt: 'attempt-of-ben-1', leaseMs: LEASE_MS };
