@@ -49,7 +49,7 @@ export default defineConfig({
           if (/^https?:/.test(href)) continue;
           link.attrSet(
             'href',
-            href.replace(/README\.md/, 'index.md').replace(/\.(ts|py|go|tf|sh)$|Dockerfile$/, '$&.txt'),
+            href.replace(/README\.md/, 'index.md').replace(/\.(ts|[cm]js|py|go|tf|sh|service)$|Dockerfile$/, '$&.txt'),
           );
         }
       });
@@ -67,7 +67,7 @@ export default defineConfig({
   /** Copies the linked files that are not pages: source code, as plain text, and data. */
   buildEnd({ outDir }) {
     for (const file of readdirSync(join(ROOT, 'examples'), { recursive: true, encoding: 'utf8' })) {
-      if (/\.(ts|py|go|tf|sh)$|Dockerfile$/.test(file)) {
+      if (/\.(ts|[cm]js|py|go|tf|sh|service)$|Dockerfile$/.test(file)) {
         cpSync(join(ROOT, 'examples', file), join(outDir, 'examples', `${file}.txt`));
       }
     }
