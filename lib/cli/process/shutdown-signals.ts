@@ -9,4 +9,4 @@ export const isShutdownSignal = (name: string | null): name is ShutdownSignal =>
 /** Explains why a command's exit code does not count. */
 export const describeSignalToAll = (signal: ShutdownSignal): string =>
   `${signal} went to all processes, so the command may not have finished. ` +
-  'Signal only Tenure: set KillMode=mixed in systemd, or treekill: false in PM2';
+  'Set KillMode=mixed and TimeoutStopSec in systemd, or treekill: false and kill_timeout in PM2';

@@ -118,11 +118,10 @@ function jobOf({ command, report, reportProblem }: ScheduledCommand): JobHandler
     });
     if ('lost' in end) throw new CommandFailed(`the command was stopped: ${lostSentence(end.lost)}`, EXIT.notLeading);
     const exitCode = exitCodeOf(end.ended);
-    const ending = `the command ended ${describeExit(end.ended)}`;
     if (end.signalToAll !== undefined) {
-      throw new CommandFailed(`${ending}. ${describeSignalToAll(end.signalToAll)}`, exitCode || EXIT.notLeading);
+      throw new CommandFailed(describeSignalToAll(end.signalToAll), exitCode || EXIT.notLeading);
     }
-    if (exitCode !== 0) throw new CommandFailed(ending, exitCode);
+    if (exitCode !== 0) throw new CommandFailed(`the command ended ${describeExit(end.ended)}`, exitCode);
   };
 }
 
