@@ -1,5 +1,5 @@
 /** The proxy's connection to the engine, and what it remembers of the engine's tables and items. */
-import { Agent, type IncomingHttpHeaders } from 'node:http';
+import { Agent, type IncomingHttpHeaders, type IncomingMessage } from 'node:http';
 import type { KeySchemaElement, TableDescription } from '@aws-sdk/client-dynamodb';
 import type { Item } from '../../../lib/dynamo/item.js';
 import type { KeyNames } from '../../../lib/names/tables.js';
@@ -45,6 +45,11 @@ export class EngineLink {
     return forward(this.target, this.#agent, request, bytes);
   }
 
+  /** Sends a client's request on unchanged. */
+  pass(request: IncomingMessage, body: Buffer): Promise<Reply> {
+    return forward(this.target, this.#agent, request, body);
+  }
+
   /** Undefined if there is no such table. */
   async schema(headers: IncomingHttpHeaders, TableName: string): Promise<Schema | undefined> {
     if (!this.#schemas.has(TableName)) {
@@ -66,7 +71,7 @@ export class EngineLink {
 
   /** The item as it was last seen. It is read only the first time. */
   async remembered(headers: IncomingHttpHeaders, access: Access): Promise<Item | undefined> {
-    const id = this.#idOf(access);
+    const id = this.idOf(access);
     return this.#items.has(id) ? this.#items.get(id) : this.read(headers, access);
   }
 
@@ -76,12 +81,12 @@ export class EngineLink {
   }
 
   remember(access: Access, item: Item | undefined): void {
-    this.#items.set(this.#idOf(access), item);
+    this.#items.set(this.idOf(access), item);
   }
 
   /** Runs `write` after all earlier writes of the same items, so that each sees its own old and new item. */
   inTurn<T>(accesses: readonly Access[], write: () => Promise<T>): Promise<T> {
-    const ids = accesses.map((access) => this.#idOf(access));
+    const ids = accesses.map((access) => this.idOf(access));
     const turn = Promise.allSettled(ids.map((id) => this.#turns.get(id))).then(write);
     for (const id of ids) this.#turns.set(id, turn);
     return turn.finally(() => {
@@ -98,7 +103,8 @@ export class EngineLink {
     return Object.fromEntries([partitionKey, sortKey].map((name) => [name, item[name] && withBase64(item[name])]));
   }
 
-  #idOf(access: Access): string {
+  /** Identifies an item of a table whose schema has been read. */
+  idOf(access: Access): string {
     return `${access.tableName} ${JSON.stringify(this.#keyOf(access))}`;
   }
 }

@@ -1,6 +1,6 @@
 /**
  * An HTTP proxy that puts DynamoDB's rules before a local engine, which has none: permissions, throughput limits,
- * billing and latency. To inject faults as well, put the fault proxy before it.
+ * transaction conflicts, billing and latency. To inject faults as well, put the fault proxy before it.
  *
  * It remembers the items that were written through it, so it misjudges the next write of one that was changed past it.
  * A batch is throttled as a whole, and a full index throttles only its queries.
@@ -15,6 +15,7 @@ import { errorReply, type Reply } from '../faults.js';
 import { sleep } from '../until.js';
 import { type Access, accessesOf } from './accesses.js';
 import { bill, type Request } from './billing.js';
+import { Conflicts } from './conflicts.js';
 import { decode, EngineLink, textOf } from './engine.js';
 import { latencyMs } from './latency.js';
 import { isAllowed, type PolicyStatement, tableArn } from './policy.js';
@@ -44,7 +45,7 @@ export interface RuledRequest extends Readonly<Units> {
   readonly accesses: readonly Access[];
   /** The client's IP address. */
   readonly from: string | undefined;
-  /** `failed` is any error of the engine, such as a condition that does not hold. */
+  /** `failed` is a conflict or any error of the engine, such as a condition that does not hold. */
   readonly outcome: 'done' | 'failed' | 'throttled' | 'denied';
 }
 
@@ -64,6 +65,7 @@ export async function startRulesProxy(options: RulesOptions): Promise<RulesProxy
   const { host = '127.0.0.1', policy, provisioned, nowMs = () => performance.now(), onRequest } = options;
   const engine = new EngineLink(new URL(options.target));
   const throughput = new Throughput(nowMs, provisioned);
+  const conflicts = new Conflicts(engine);
   const random = new SeededRandom(options.seed);
   const billed: Units = { writes: 0, reads: 0 };
 
@@ -94,9 +96,13 @@ export async function startRulesProxy(options: RulesOptions): Promise<RulesProxy
       const message = 'Throughput exceeds the current capacity of your table or index.';
       return { outcome: 'throttled', reply: errorReply(400, type, message) };
     }
-    const { reply, charges } = await bill(engine, { ...request, accesses });
-    for (const [draw, units] of charges) throughput.charge(draw, units);
-    const total = charges.reduce((sum, [, units]) => sum + units, 0);
+    let total = 0;
+    const reply = await conflicts.answer(headers, op, body, async () => {
+      const { reply, charges } = await bill(engine, { ...request, accesses });
+      for (const [draw, units] of charges) throughput.charge(draw, units);
+      total = charges.reduce((sum, [, units]) => sum + units, 0);
+      return reply;
+    });
     billed[kind] += total;
     return { outcome: outcomeOf(reply), reply, [kind]: total };
   }
