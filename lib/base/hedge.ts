@@ -42,8 +42,8 @@ export interface HedgedCall<T> extends HedgePolicy {
   readonly isWanted?: (() => boolean) | undefined;
   /** Called when a try is overdue. Return false to send no hedge. */
   readonly onOverdue?: (() => boolean) | undefined;
-  /** Called once for each try that was sent, with its reply if it got one. */
-  readonly onTry?: ((sent: Instant, result: { readonly reply: T } | undefined) => void) | undefined;
+  /** Called once for each try that was sent, with its reply or its failure if it got one. */
+  readonly onTry?: ((sent: Instant, result: { readonly reply: T } | undefined, error?: unknown) => void) | undefined;
 }
 
 /**
@@ -101,7 +101,7 @@ export function hedge<T>(call: HedgedCall<T>): Promise<T> {
     const onError = (one: Try, cause: unknown) => {
       if (!inFlight.delete(one)) return;
       const error = call.toError?.(cause) ?? cause;
-      call.onTry?.(one.sent, undefined);
+      call.onTry?.(one.sent, undefined, error);
       if (!isTransient(error)) fail(error);
       else if (inFlight.size > 0 || isQueued) return;
       else if (call.retries && tries === 1 && !isOver) {

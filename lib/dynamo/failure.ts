@@ -86,6 +86,11 @@ const KINDS: readonly {
     remedy: "It will be retried with a corrected time. If this continues, synchronise the host's clock.",
   },
   {
+    code: 'RequestFailed',
+    matches: (name) => name === 'TransactionConflictException',
+    remedy: 'The write had no effect. If this continues, look for work that ignores its signal and keeps writing.',
+  },
+  {
     code: 'NoRegion',
     matches: (_name, message) => message === NO_REGION,
     remedy: 'Set AWS_REGION, or pass a `client` that has a Region.',

@@ -5,6 +5,7 @@ import type { Instant } from '../base/clock.js';
 
 import { internalError, isBug, isTenureError, show, TenureError } from '../base/errors.js';
 import { type HedgedCall, hedge, hedgePolicy } from '../base/hedge.js';
+import { wasOccupied } from '../dynamo/occupied.js';
 import type { LeaseRecord } from '../lease/record.js';
 import type { Reply } from '../lease/store.js';
 import type { Context } from './context.js';
@@ -73,8 +74,9 @@ export function sendRequest<T>(
     send,
     toError: (cause) => asTenureError(cause, `\`${operation}\``),
     isWanted: () => (kind === 'read' || context.id === id) && isWanted?.() !== false,
-    onTry(sent, result) {
-      const outcome = result === undefined ? 'unknown' : isRefused(result.reply) ? 'refused' : 'applied';
+    onTry(sent, result, error) {
+      const failed = wasOccupied(error) ? 'refused' : 'unknown';
+      const outcome = result === undefined ? failed : isRefused(result.reply) ? 'refused' : 'applied';
       emitter.emit('request', { operation, kind, outcome, latencyMs: clock.now().mono - sent.mono });
     },
   });

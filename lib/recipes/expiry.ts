@@ -8,6 +8,7 @@ import type { CallOptions } from '../base/call-options.js';
 import { sendUpdate } from '../dynamo/conditional-update.js';
 import { atMost, type Comparison, is, type Update } from '../dynamo/expression.js';
 import { keyOf } from '../dynamo/item.js';
+import { retryWhileOccupied } from '../dynamo/occupied.js';
 import { DynamoLeaseStore } from '../lease/dynamodb.js';
 import type { LeaseKeys } from '../lease/key.js';
 import type { LeaseRecord } from '../lease/record.js';
@@ -18,6 +19,9 @@ import { leasesAt } from './dynamodb.js';
 
 /** How long an unused lock or a barrier is kept: 30 days. */
 const RETENTION_MS = 30 * 86_400_000;
+
+/** How long a release waits to set the TTL of an occupied fence: enough for a transaction that is still in flight. */
+const FENCE_WAIT_MS = 100;
 
 /** The TTL, in epoch seconds, of an item that was last used at this time. */
 export const expiresAt = (usedAt: number): number => Math.ceil((usedAt + RETENTION_MS) / 1000);
@@ -98,6 +102,7 @@ export class ExpiringLeaseStore extends DynamoLeaseStore {
     const { fenceSk } = this.place;
     if (fenceSk === undefined || !canExpire(term)) return;
     const update = this.#withTtl({ when, set: {}, remove: [] }, term);
-    await sendUpdate(client, tableName, keyOf(this.place, fenceSk), update, options).catch(() => {});
+    const write = () => sendUpdate(client, tableName, keyOf(this.place, fenceSk), update, options);
+    await retryWhileOccupied({ clock: client.sendPolicy?.clock, limitMs: FENCE_WAIT_MS }, write).catch(() => {});
   }
 }

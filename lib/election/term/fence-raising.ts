@@ -3,12 +3,13 @@ import { sleep } from '../../base/clock.js';
 import { TenureError } from '../../base/errors.js';
 import { wasAbandoned } from '../../base/hedge.js';
 import type { ReadonlyLatch } from '../../base/latch.js';
+import { OCCUPIED_PAUSE_MS, wasOccupied } from '../../dynamo/occupied.js';
 import type { FenceRecord } from '../../lease/record.js';
 import type { Context } from '../context.js';
 import { asTenureError, sendRequest } from '../request.js';
 import type { Term } from './term.js';
 
-/** The first delay between tries. It doubles. */
+/** The first delay after a failure other than an occupied item. It doubles. */
 const FIRST_PAUSE_MS = 25;
 
 /**
@@ -49,6 +50,10 @@ export async function raiseFence(
     } catch (cause) {
       if (wasAbandoned(cause)) break;
       failure = asTenureError(cause, `Raising the fence to term ${term}`);
+      if (wasOccupied(failure)) {
+        await sleep(clock, OCCUPIED_PAUSE_MS, stop, ended);
+        continue;
+      }
       emitter.emit('error', failure);
       if (failure.permanent) break;
     }

@@ -7,8 +7,10 @@
  */
 
 import { type Instant, sleep } from '../../base/clock.js';
+import { hedgePolicy } from '../../base/hedge.js';
 import { firstOf, Latch, type ReadonlyLatch } from '../../base/latch.js';
 import { systemRandom } from '../../base/random.js';
+import { retryWhileOccupied, wasOccupied } from '../../dynamo/occupied.js';
 import { Acquisition } from '../../election/campaign/acquisition.js';
 import { HoldOff } from '../../election/campaign/hold-off.js';
 import { type Context, contextOf } from '../../election/context.js';
@@ -79,7 +81,10 @@ class HttpAcquisition {
   async win(gone: ReadonlyLatch): Promise<ResponseOf<'Acquired'> | undefined> {
     const taken = await (this.lease.route === 'lock' ? this.#takeLock(gone) : this.#take(gone));
     if (taken === undefined) return undefined;
-    const entered = await this.#raiseFence(taken);
+    const entered = await this.#raiseFence(taken, gone).catch((error) => {
+      if (gone.isSet && wasOccupied(error)) return undefined;
+      throw error;
+    });
     if (!gone.isSet) return entered;
     await this.#resign(taken);
     return undefined;
@@ -241,11 +246,14 @@ class HttpAcquisition {
   }
 
   /** Raises the fence before the client learns of its term ("no late write"). */
-  async #raiseFence(record: LeaseRecord): Promise<ResponseOf<'Acquired'>> {
+  async #raiseFence(record: LeaseRecord, gone: ReadonlyLatch): Promise<ResponseOf<'Acquired'>> {
     const { id, attempt } = this.request;
     const { term, beat, leaseMs, renewMs } = record;
-    const { applied, record: fence } = await this.table.send((o) =>
-      this.#store.raise({ term, attempt, mark: attempt }, o),
+    const { clock, requestTimeoutMs } = this.table;
+    // A lease can be longer than the function may run. The client continues by repeating its request.
+    const limitMs = Math.min(leaseMs, hedgePolicy(requestTimeoutMs).deadlineMs);
+    const { applied, record: fence } = await retryWhileOccupied({ clock, limitMs, stop: gone }, () =>
+      this.table.send((o) => this.#store.raise({ term, attempt, mark: attempt }, o)),
     );
     if (!applied && !(fence?.term === term && fence.attempt === attempt)) {
       // The record was restored or edited, or a later leader exists, so this term is unusable.

@@ -2,6 +2,7 @@
 
 import { sleep } from '../../../base/clock.js';
 import { show, TenureError } from '../../../base/errors.js';
+import { retryWhileOccupied } from '../../../dynamo/occupied.js';
 import { Fence } from '../../../election/fence.js';
 import { asTenureError } from '../../../election/request.js';
 import { electionKeys } from '../../../lease/key.js';
@@ -39,7 +40,9 @@ export async function workOn(context: PoolContext, lane: HeldLane, worker: strin
   const signal = workSignal(revoked, () => lane.hasLapsed());
   while (!revoked.isSet) {
     try {
-      await context.laneLimiter.run(async () => revoked.isSet || raise(context, election, token, worker));
+      await retryWhileOccupied({ clock, limitMs: cluster.timings.leaseMs, stop: revoked }, () =>
+        context.laneLimiter.run(async () => revoked.isSet || raise(context, election, token, worker)),
+      );
       if (!revoked.isSet)
         await work({
           number,

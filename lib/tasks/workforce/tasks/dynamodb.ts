@@ -27,9 +27,10 @@ import {
 import { isTenureError, show, type TenureError } from '../../../base/errors.js';
 import { encodeJson as textOf } from '../../../base/json-text.js';
 import { sendUpdate } from '../../../dynamo/conditional-update.js';
-import { absent, atMost, DECREMENT, INCREMENT, is, oneOf, shapeOf, type Update } from '../../../dynamo/expression.js';
+import { absent, all, atMost, DECREMENT, either, INCREMENT, is, oneOf, shapeOf, type Update } from '../../../dynamo/expression.js';
 import { withClassifiedErrors } from '../../../dynamo/failure.js';
 import { type Item, keyOf, toItem } from '../../../dynamo/item.js';
+import { retryWhileOccupied } from '../../../dynamo/occupied.js';
 import {
   type Attributes,
   flag,
@@ -175,12 +176,18 @@ export function submit(scope: TaskScope, { lane, due, at, ...fields }: Submissio
   };
   if (replaced === undefined) return { when: [absent('pk')], set, remove: [] };
   const when = [is('by', replaced.by), is('state', replaced.state), hasAttempt(replaced.attempt), ...READABLE];
-  return {
-    when,
-    set,
-    remove: ['lane', ...Object.keys({ ...TASK, ...DETAILS })].filter((name) => set[name] === undefined),
-  };
+  return { when, set, remove: attributesNotIn(set) };
 }
+
+/** A submission that gets no second request. So it also takes an expired key, whose item TTL may delete days later. */
+export function submitIfFree(scope: TaskScope, submission: Submission): Update {
+  const { set } = submit(scope, submission);
+  const hasExpired = all(atMost('expiresAt', Math.floor(submission.at / 1000) - 1), ...READABLE);
+  return { when: [either(absent('pk'), hasExpired)], set, remove: attributesNotIn(set) };
+}
+
+const attributesNotIn = (set: Update['set']): string[] =>
+  ['lane', ...Object.keys({ ...TASK, ...DETAILS })].filter((name) => set[name] === undefined);
 
 const claim = (
   scope: TaskScope,
@@ -268,9 +275,9 @@ const cancel = (by: string, set: Pick<Ending, 'expiresAt'>): Update => ({
 });
 
 /**
- * Stores the tasks of one pool. Each write is one conditional request, without retries. Failed requests and malformed
- * items reject with a `TenureError`; after `RequestFailed`, the outcome of a write is unknown. Queries of the index are
- * eventually consistent.
+ * Stores the tasks of one pool. Each write is one conditional request, repeated only while a transaction occupies the
+ * task. Failed requests and malformed items reject with a `TenureError`; after `RequestFailed`, the outcome of a write
+ * is unknown. Queries of the index are eventually consistent.
  */
 export class TaskStore {
   /** @deprecated Use `release`. */
@@ -337,6 +344,11 @@ export class TaskStore {
         }),
       );
     }
+    await retryWhileOccupied({ clock: this.client.sendPolicy?.clock }, () => this.#insertAll(all, existing));
+  }
+
+  async #insertAll(all: Map<string, Submission>, existing: Set<string> | undefined): Promise<void> {
+    const { tableName } = this.scope;
     // INSERT has the same condition as `submit`: the item must not exist.
     const items = [...all].map(([key, one]) => ({ ...this.#key(key), ...toItem(submit(this.scope, one).set) }));
     const Statements = items.map((item) => insertion(tableName, item));
@@ -353,7 +365,7 @@ export class TaskStore {
         all.delete(key);
         return [];
       });
-      if (errors.length > 0) throw errorOf(errors[0]!);
+      if (errors.length > 0) throw errorOf(errors.find(({ Code }) => Code !== 'TransactionConflict') ?? errors[0]!);
     });
   }
 
@@ -489,7 +501,9 @@ export class TaskStore {
 
   async #update(key: string, update: Update): Promise<TaskReply> {
     const { applied, item } = await inPool(this.scope, () =>
-      sendUpdate(this.client, this.scope.tableName, this.#key(key), update),
+      retryWhileOccupied({ clock: this.client.sendPolicy?.clock }, () =>
+        sendUpdate(this.client, this.scope.tableName, this.#key(key), update),
+      ),
     );
     return { applied, task: item && this.#parse(key, item) };
   }

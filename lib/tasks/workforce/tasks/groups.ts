@@ -15,6 +15,7 @@ import { sendUpdate, updateInput } from '../../../dynamo/conditional-update.js';
 import { absent, either, is, present, shapeOf, type Update } from '../../../dynamo/expression.js';
 import { withClassifiedErrors } from '../../../dynamo/failure.js';
 import { keyOf } from '../../../dynamo/item.js';
+import { retryWhileOccupied } from '../../../dynamo/occupied.js';
 import { type Attributes, integer, optional, parse, required, text } from '../../../dynamo/schema.js';
 import { type Sender, sendCommand } from '../../../dynamo/send.js';
 import { Due } from './due.js';
@@ -298,7 +299,9 @@ export class Groups {
   }
 
   #update(name: string, sk: string, update: Update): Promise<{ readonly applied: boolean }> {
-    return sendUpdate(this.client, this.scope.tableName, this.#key(name, sk), update, { returns: 'NONE' });
+    return retryWhileOccupied({ clock: this.client.sendPolicy?.clock }, () =>
+      sendUpdate(this.client, this.scope.tableName, this.#key(name, sk), update, { returns: 'NONE' }),
+    );
   }
 
   /** A group shares the partition of a task with its name, so that the permissions for tasks cover it. */
