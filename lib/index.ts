@@ -14,6 +14,7 @@ export { Election } from './election/election.js';
 export type { CampaignOptions, Challenged, UntilOptions } from './election/election-calls.js';
 export type { CandidateState, ElectionEvents, EventName, Listener, Operation } from './election/events.js';
 export type { Fence, FenceCheck, StampableInput, Stamped, StampOptions } from './election/fence.js';
+export type { FencedWriteOptions, TransactItem } from './election/fenced-write.js';
 export type { JobSchedule } from './election/jobs/calendar.js';
 export type {
   CronJobOptions,

@@ -1,6 +1,6 @@
 /** Conversion between DynamoDB items and plain values, and item sizes as DynamoDB counts them. */
 import type { AttributeValue } from '@aws-sdk/client-dynamodb';
-import { marshall, NumberValueImpl, unmarshall } from '@aws-sdk/util-dynamodb';
+import { convertToAttr, marshall, NumberValueImpl, unmarshall } from '@aws-sdk/util-dynamodb';
 
 /**
  * The application's document client may use another copy of the SDK, with its own class for exact numbers. `marshall`
@@ -33,6 +33,12 @@ export function exactValue(value: AttributeValue): unknown {
 /** Marshals plain values, omitting undefined ones. */
 export function toItem(values: Record<string, unknown>): Item {
   return marshall(values, { removeUndefinedValues: true });
+}
+
+/** Marshals attributes as a document client does, which omits undefined ones and functions whatever its options. */
+export function toDocumentItem(values: object, options: object | undefined): Item {
+  const stored = Object.entries(values).filter(([, value]) => value !== undefined && typeof value !== 'function');
+  return Object.fromEntries(stored.map(([name, value]) => [name, convertToAttr(value, options)]));
 }
 
 /** The size of an item in bytes, as DynamoDB counts it. An upper bound for numbers. */

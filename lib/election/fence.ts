@@ -3,10 +3,12 @@
  * clocks. Inputs have the shapes of the commands of `@aws-sdk/lib-dynamodb`.
  */
 
+import type { DynamoDBDocumentClient } from '@aws-sdk/lib-dynamodb';
 import { show, TenureError } from '../base/errors.js';
 import { badOption, checkFlag, warnOfUnknownKeys } from '../base/option-checks.js';
 import { warnOnce } from '../base/warnings.js';
 import { type LeaseKeys, partitionKey } from '../lease/key.js';
+import { type FencedWriteOptions, type TransactItem, writeFenced } from './fenced-write.js';
 
 /** The table, election and term that a fence is bound to. */
 export interface FenceScope {
@@ -87,10 +89,33 @@ export class Fence {
   }
 
   /**
+   * Writes the items in one transaction, which commits only if no later leader has started its work. Their tables must
+   * be in the Region and account of the lease table.
+   *
+   * The calls on one fence are sent one at a time, in order, so put up to 99 items into a call for throughput. A
+   * transaction that only conflicts have cancelled is repeated for about 5 s, and is applied at most once.
+   *
+   * @param documents a `DynamoDBDocument` or a `DynamoDBDocumentClient`
+   * @param items 1 to 99 elements of `TransactItems`, without {@link check}
+   * @param options see {@link FencedWriteOptions}
+   * @throws the SDK's error, whose `CancellationReasons` have the indexes of `items`: see {@link refused}. TenureError
+   * `BadOption` or `FenceUnsupported` before any request, or `RequestFailed` if it is too late to repeat one safely
+   * @example
+   * await leadership.fence.write(documents, [{ Put: invoice }]);
+   */
+  async write(
+    documents: DynamoDBDocumentClient,
+    items: readonly TransactItem[],
+    options: FencedWriteOptions = {},
+  ): Promise<void> {
+    return writeFenced({ documents, items, options, fences: [this], checks: [this.check()] });
+  }
+
+  /**
    * Returns a condition check for your own transaction in the same Region and account. The transaction commits only if
    * no later leader has started its work; otherwise it fails with `TransactionCanceledException`, with the later fence
-   * in its cancellation reasons. All such transactions of an election contend on one item, so use {@link stamp} for
-   * throughput.
+   * in its cancellation reasons. All such transactions share one item, so DynamoDB cancels those that overlap in time,
+   * although `tenure dev` does not. Send them one at a time and retry after a conflict, or use {@link write}.
    *
    * @throws TenureError `FenceUnsupported` on a multi-Region strongly consistent table, which has no transactions
    * @example
@@ -102,7 +127,7 @@ export class Fence {
       throw new TenureError(
         'FenceUnsupported',
         `Table ${show(tableName)} is a multi-Region strongly consistent table, which has no transactions: ` +
-          '`fence.check()` cannot work there. Use `fence.stamp(input)` on each write instead.',
+          '`fence.write()` and `fence.check()` cannot work there. Use `fence.stamp(input)` on each write instead.',
       );
     }
     return {
@@ -165,7 +190,7 @@ export class Fence {
   }
 
   /**
-   * Returns whether {@link check} or {@link stamp} rejected a write because a later term has started. If so, the
+   * Returns whether {@link write}, {@link check} or {@link stamp} failed because a later term has started. If so, the
    * election emits `fenced`. Returns false if only your own condition failed, and for any other error.
    *
    * @param error the error that a command was rejected with

@@ -1,7 +1,9 @@
 /** The leases of several keys, which are lost and released together. */
 
+import type { DynamoDBDocumentClient } from '@aws-sdk/lib-dynamodb';
 import { anySignal } from '../base/latch.js';
 import type { Fence, FenceCheck } from '../election/fence.js';
+import { type FencedWriteOptions, type TransactItem, writeFenced } from '../election/fenced-write.js';
 import type { Grant, ReleaseOutcome } from './grant.js';
 import { type FencedLease, grantOf, Lease } from './lease.js';
 
@@ -9,8 +11,12 @@ import { type FencedLease, grantOf, Lease } from './lease.js';
 export interface MultiLease extends Lease {
   /** The fence of each key, in sorted order. Its `term` is that key's fencing token. */
   readonly fences: ReadonlyMap<string, Fence>;
+  /** As {@link Fence.write}, under all fences. Each key takes one of the transaction's 100 items. */
+  write(documents: DynamoDBDocumentClient, items: readonly TransactItem[], options?: FencedWriteOptions): Promise<void>;
+  /** Whether a write failed because any of the keys has a later holder. */
+  refused(error: unknown): boolean;
   /**
-   * The checks of all fences, for the `TransactItems` of one transaction.
+   * The checks of all fences, for the `TransactItems` of your own transaction. It can conflict: see {@link Fence.check}.
    * @throws as {@link Fence.check}
    */
   checks(): FenceCheck[];
@@ -18,8 +24,12 @@ export interface MultiLease extends Lease {
 
 export function multiLease(byKey: ReadonlyMap<string, FencedLease>): MultiLease {
   const fences = new Map([...byKey].map(([key, { fence }]) => [key, fence]));
-  const checks = (): FenceCheck[] => [...fences.values()].map((fence) => fence.check());
-  return Object.assign(new Lease(new JointGrant([...byKey.values()]), () => {}), { fences, checks });
+  const all = [...fences.values()];
+  const checks = (): FenceCheck[] => all.map((fence) => fence.check());
+  const write: MultiLease['write'] = async (documents, items, options = {}) =>
+    writeFenced({ documents, items, options, fences: all, checks: checks() });
+  const refused = (error: unknown): boolean => all.some((fence) => fence.refused(error));
+  return Object.assign(new Lease(new JointGrant([...byKey.values()]), () => {}), { fences, write, refused, checks });
 }
 
 class JointGrant implements Grant {

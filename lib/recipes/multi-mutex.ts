@@ -38,9 +38,7 @@ type TakeOne = (mutex: Lock, signal: AbortSignal) => Promise<FencedLease | undef
  *
  * @example
  * const accounts = new MultiMutex({ name: 'accounts', keys: ['ann', 'bob'], tableName: 'tenure' });
- * await accounts.run((lease) =>
- *   documents.send(new TransactWriteCommand({ TransactItems: [...lease.checks(), { Update: input }] })),
- * );
+ * await accounts.run((lease) => lease.write(documents, [{ Update: input }]));
  */
 export class MultiMutex {
   readonly #context: RecipeContext;

@@ -12,7 +12,7 @@ import { Permit, takeAny } from './permit.js';
  * @example
  * const mutex = new Mutex({ name: 'orders', key: 'order-17', tableName: 'tenure' });
  * await using lease = await mutex.acquire();
- * await documents.send(new TransactWriteCommand({ TransactItems: [lease.fence.check(), { Update: input }] }));
+ * await lease.fence.write(documents, [{ Update: input }]);
  */
 export class Mutex extends Lock {
   /**

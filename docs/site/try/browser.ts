@@ -45,6 +45,7 @@ export const hostname = () => 'browser';
 export const marshall = (item: object) =>
   Object.fromEntries(Object.entries(item).map(([name, value]) => [name, { S: JSON.stringify(value) ?? '' }]));
 export const unmarshall = unavailable('items');
+export const convertToAttr = unavailable('items');
 export const setMaxListeners = () => {};
 export const types = { isNativeError: (value: unknown) => value instanceof Error };
 export const isDeepStrictEqual = (a: unknown, b: unknown) => JSON.stringify(a) === JSON.stringify(b);

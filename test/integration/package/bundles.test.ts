@@ -111,3 +111,11 @@ test("a user's bundler drops what the program does not use", async () => {
   const { outputFiles } = await build({ ...BUNDLE, stdin: { contents, resolveDir: built('.') }, minify: true });
   expect(outputFiles[0]!.contents.length).toBeLessThan(25_000);
 });
+
+test('no entry with a fence imports the document client, even lazily', async () => {
+  const entryPoints = ['lib/index.js', 'lib/recipes/index.js', 'lib/tasks/workforce/index.js'].map(built);
+  const { metafile } = await build({ ...BUNDLE, entryPoints, outdir: 'none', metafile: true, logLevel: 'error' });
+  const imported = Object.values(metafile.inputs).flatMap(({ imports }) => imports.map(({ path }) => path));
+  expect(imported).toContain(CLIENT);
+  expect(imported).not.toContain('@aws-sdk/lib-dynamodb');
+});

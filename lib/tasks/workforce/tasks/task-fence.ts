@@ -3,8 +3,11 @@
  * write). They have the shapes that `@aws-sdk/lib-dynamodb` expects.
  */
 
+import type { DynamoDBDocumentClient } from '@aws-sdk/lib-dynamodb';
 import { renderUpdate, type Update } from '../../../dynamo/expression.js';
+import { cancellationCodes } from '../../../dynamo/transaction.js';
 import { Fence, type StampableInput, type Stamped, type StampOptions } from '../../../election/fence.js';
+import { type FencedWriteOptions, type TransactItem, writeFenced } from '../../../election/fenced-write.js';
 import { claimed, end, jsonText, type TaskScope, taskKey } from './dynamodb.js';
 
 /** The claim that a fence is bound to. */
@@ -24,6 +27,15 @@ interface Condition {
   readonly ExpressionAttributeNames: Record<string, string>;
   readonly ExpressionAttributeValues: Record<string, unknown>;
 }
+
+/** An element of the document client's `TransactItems` that creates or completes a task. */
+export type TaskWrite = {
+  /** The conditional update of the task's item. */
+  Update: Condition & { readonly UpdateExpression: string };
+};
+
+/** The errors with which a fence has refused a `write()`. The SDK's error does not say which item was the task's. */
+const refusals = new WeakMap<object, TaskFence>();
 
 /** The fence of one worker's claim on a task. */
 export class TaskFence {
@@ -53,13 +65,57 @@ export class TaskFence {
   }
 
   /**
+   * Writes the items in one transaction, which commits only while this worker owns the task. It queues, retries and
+   * throws as `leadership.fence.write()` does.
+   *
+   * @param documents a `DynamoDBDocument` or a `DynamoDBDocumentClient`
+   * @param items up to 99 elements of `TransactItems`, and optionally {@link complete}
+   * @param options.signal rejects the call, and lets the next one start
+   * @example
+   * await task.fence.write(documents, [{ Put: invoice }]);
+   */
+  async write(
+    documents: DynamoDBDocumentClient,
+    items: readonly TransactItem[],
+    options: FencedWriteOptions = {},
+  ): Promise<void> {
+    // A transaction may name an item only once, and the completion has the check's condition.
+    const completion = Array.isArray(items) ? items.findIndex((item) => this.#isCompletion(item)) : -1;
+    const checks = completion === -1 ? [this.check()] : [];
+    try {
+      await writeFenced({ documents, items, options, fences: [this], checks });
+    } catch (error) {
+      // Without a completion, -1 selects the check, which comes last.
+      if (cancellationCodes(error).at(completion) === 'ConditionalCheckFailed') refusals.set(error as object, this);
+      throw error;
+    }
+  }
+
+  /**
+   * Returns whether {@link write} failed because the task was lost, cancelled or already completed. Returns false for
+   * any other error, including those of requests that you have sent yourself.
+   *
+   * @param error the error that `write()` was rejected with
+   * @example
+   * try { await task.fence.write(documents, [{ Put: invoice }]); }
+   * catch (error) { if (task.fence.refused(error)) return; throw error; }
+   */
+  refused(error: unknown): boolean {
+    return refusals.get(error as object) === this;
+  }
+
+  /**
    * Returns a condition check that lets your transaction commit only while this worker owns the task. The transaction
-   * must be in the same Region and account.
+   * must be in the same Region and account. DynamoDB cancels it if it overlaps with another write on the task, although
+   * `tenure dev` does not. {@link write} handles that.
    * @example
    * await documents.send(new TransactWriteCommand({ TransactItems: [task.fence.check(), { Put: invoice }] }));
    */
   check(): { ConditionCheck: Condition } {
-    return { ConditionCheck: this.#conditionOf({ when: claimed(this.claim.attempt), set: {}, remove: [] }).condition };
+    const { scope, key, attempt } = this.claim;
+    const write = taskWrite(scope, key, { when: claimed(attempt), set: {}, remove: [] });
+    const { UpdateExpression: _, ...ConditionCheck } = write.Update;
+    return { ConditionCheck };
   }
 
   /**
@@ -70,14 +126,13 @@ export class TaskFence {
    * @param result the value for `Workforce.result`: at most 8 KB of JSON
    * @throws TenureError `BadOption` or `RecordTooLarge`
    * @example
-   * await documents.send(new TransactWriteCommand({ TransactItems: [task.fence.complete('paid'), { Put: payment }] }));
+   * await task.fence.write(documents, [{ Put: payment }, task.fence.complete('paid')]);
    */
-  complete(result?: unknown): { Update: Condition & { readonly UpdateExpression: string } } {
-    const { attempt, expiresAt } = this.claim;
+  complete(result?: unknown): TaskWrite {
+    const { scope, key, attempt, expiresAt } = this.claim;
     const ending = { state: 'done', result: jsonText('The result', result), expiresAt: expiresAt() } as const;
-    const { condition, update } = this.#conditionOf(end(attempt, ending));
     this.#completes = true;
-    return { Update: { ...condition, UpdateExpression: update } };
+    return taskWrite(scope, key, end(attempt, ending));
   }
 
   /**
@@ -103,18 +158,26 @@ export class TaskFence {
       );
   }
 
-  #conditionOf(update: Update): { condition: Condition; update: string } {
-    const { scope, key } = this.claim;
-    const { condition, update: expression, names, values } = renderUpdate(update);
-    return {
-      condition: {
-        TableName: scope.tableName,
-        Key: taskKey(scope, key),
-        ConditionExpression: condition,
-        ExpressionAttributeNames: names,
-        ExpressionAttributeValues: values,
-      },
-      update: expression,
-    };
+  /** Whether an item is the result of {@link complete}, or a copy of it. */
+  #isCompletion(item: TransactItem | undefined): boolean {
+    const { scope, key, attempt } = this.claim;
+    const { TableName, Key, ExpressionAttributeValues = {} } = item?.Update ?? {};
+    const { pk, sk } = taskKey(scope, key);
+    const isOfTask = TableName === scope.tableName && Key?.pk === pk && Key.sk === sk;
+    return isOfTask && Object.values(ExpressionAttributeValues).includes(attempt);
   }
+}
+
+export function taskWrite(scope: TaskScope, key: string, update: Update): TaskWrite {
+  const { condition, update: expression, names, values } = renderUpdate(update);
+  return {
+    Update: {
+      TableName: scope.tableName,
+      Key: taskKey(scope, key),
+      ConditionExpression: condition,
+      ExpressionAttributeNames: names,
+      ExpressionAttributeValues: values,
+      UpdateExpression: expression,
+    },
+  };
 }

@@ -1,0 +1,36 @@
+/** The items of an application's transaction, and the reasons for which DynamoDB has cancelled one. */
+import type { CancellationReason, TransactWriteItem } from '@aws-sdk/client-dynamodb';
+import type { DynamoDBDocumentClient } from '@aws-sdk/lib-dynamodb';
+import { toDocumentItem } from './item.js';
+
+export const MAX_TRANSACTION_ITEMS = 100;
+
+/** The code for each item of a cancelled transaction. Empty for any other error. */
+export function cancellationCodes(error: unknown): (string | undefined)[] {
+  const { CancellationReasons = [] } = (error ?? {}) as { CancellationReasons?: CancellationReason[] };
+  return CancellationReasons.map(({ Code }) => Code);
+}
+
+/** Whether a transaction was cancelled by other requests on its items, and by nothing else. */
+export function hasOnlyConflicts(error: unknown): boolean {
+  const causes = cancellationCodes(error).filter((code) => code !== undefined && code !== 'None');
+  return causes.length > 0 && causes.every((code) => code === 'TransactionConflict');
+}
+
+/**
+ * Marshals an element of `TransactItems` with the options of a document client. `TransactWriteCommand` would do that,
+ * but importing it, even lazily, would put `@aws-sdk/lib-dynamodb` into the bundle of every application.
+ */
+export function marshallTransactItem(item: object, documents: DynamoDBDocumentClient): TransactWriteItem {
+  const options = documents.config?.translateConfig?.marshallOptions;
+  const actions = Object.entries(item).filter(([, input]) => input);
+  return Object.fromEntries(
+    actions.map(([action, input]) => {
+      const copy = { ...input };
+      for (const name of ['Key', 'Item', 'ExpressionAttributeValues'])
+        copy[name] &&= toDocumentItem(copy[name], options);
+      copy.ExpressionAttributeNames &&= { ...copy.ExpressionAttributeNames };
+      return [action, copy];
+    }),
+  );
+}

@@ -1,0 +1,125 @@
+/**
+ * Sends the transactions of `fence.write()`. DynamoDB cancels a transaction while another one uses any of its items,
+ * and all transactions of a holder check the same item. So they are queued, and repeated after a conflict.
+ */
+import { isDeepStrictEqual } from 'node:util';
+import { type DynamoDBClient, type TransactWriteItem, TransactWriteItemsCommand } from '@aws-sdk/client-dynamodb';
+import type { DynamoDBDocumentClient, TransactWriteCommandInput } from '@aws-sdk/lib-dynamodb';
+import { type Clock, realClock } from '../base/clock.js';
+import { TenureError } from '../base/errors.js';
+import { anySet, firstOf, type ReadonlyLatch } from '../base/latch.js';
+import { badOption, checkKeys } from '../base/option-checks.js';
+import { type Random, systemRandom } from '../base/random.js';
+import { retry } from '../base/retry.js';
+import { hasOnlyConflicts, MAX_TRANSACTION_ITEMS, marshallTransactItem } from '../dynamo/transaction.js';
+
+/** A `Put`, `Update`, `Delete` or `ConditionCheck` with plain values, as for the document client's `TransactItems`. */
+export type TransactItem = NonNullable<TransactWriteCommandInput['TransactItems']>[number];
+
+/** The options of {@link Fence.write}. */
+export interface FencedWriteOptions {
+  /**
+   * Rejects the call with the signal's reason, and lets the next call start. A call that was still waiting is never
+   * sent. One that was in flight may still commit, even after later calls.
+   */
+  readonly signal?: AbortSignal | undefined;
+}
+
+export interface FencedWrite {
+  readonly documents: DynamoDBDocumentClient;
+  readonly items: readonly TransactItem[];
+  readonly options: FencedWriteOptions;
+  /** The fences whose earlier calls must end first. */
+  readonly fences: readonly object[];
+  /** They follow the items, so that those keep their indexes in `CancellationReasons`. */
+  readonly checks: readonly TransactItem[];
+}
+
+interface Effects {
+  readonly clock: Clock;
+  readonly chance: Random;
+}
+
+/** Together about 5 s. A rival that writes without a pause occupies an item most of the time, so tries must be many. */
+const MAX_TRIES = 30;
+const MAX_DELAY_MS = 250;
+/** DynamoDB remembers a `ClientRequestToken` for ten minutes. The other half is for the request's way there. */
+const RESEND_WITHIN_MS = 5 * 60_000;
+
+/** By fence, resolves when all calls so far have ended. */
+const queues = new WeakMap<object, Promise<void>>();
+
+/** The application's client runs in real time even beside a simulated election, so the effects are the real ones. */
+export async function writeFenced(
+  write: FencedWrite,
+  effects: Effects = { clock: realClock, chance: systemRandom },
+): Promise<void> {
+  checkWrite(write);
+  const { documents, items, checks, fences, options } = write;
+  // Marshalling copies the items, so the caller may change them while the call waits.
+  const marshalled = [...items, ...checks].map((item) => marshallTransactItem(item, documents));
+  const aborted = firstOf(options.signal);
+  const earlier = Promise.all(fences.map((fence) => queues.get(fence)));
+  const outcome = Promise.race([
+    anySet(aborted).then(() => options.signal?.throwIfAborted()),
+    earlier.then(() => send(write, marshalled, aborted, effects)),
+  ]);
+  const ended = Promise.allSettled([earlier, outcome]).then(() => {});
+  for (const fence of fences) queues.set(fence, ended);
+  return outcome.finally(aborted.release);
+}
+
+async function send(
+  { documents, options: { signal } }: FencedWrite,
+  TransactItems: TransactWriteItem[],
+  aborted: ReadonlyLatch,
+  effects: Effects,
+): Promise<void> {
+  // All tries share the token, because a request that the SDK has given up on can still arrive.
+  const command = new TransactWriteItemsCommand({ TransactItems, ClientRequestToken: effects.chance.id() });
+  refuseLateResends(command, effects.clock);
+  const shouldRetry = (error: unknown, failures: number): boolean => {
+    if (failures < MAX_TRIES && hasOnlyConflicts(error)) return true;
+    throw error;
+  };
+  const sendOnce = () => (documents as DynamoDBClient).send(command, signal ? { abortSignal: signal } : {});
+  const response = await retry(effects, sendOnce, { maxDelayMs: MAX_DELAY_MS, shouldRetry, stop: aborted });
+  if (response === undefined) signal?.throwIfAborted();
+}
+
+/** Runs before each request, also those that the SDK repeats after a connection has hung or the process has paused. */
+function refuseLateResends(command: TransactWriteItemsCommand, clock: Clock): void {
+  const first = clock.now();
+  command.middlewareStack.add(
+    (next) => async (request) => {
+      const { mono, wall } = clock.now();
+      if (Math.max(mono - first.mono, wall - first.wall) < RESEND_WITHIN_MS) return next(request);
+      throw new TenureError(
+        'RequestFailed',
+        'A fenced write is unconfirmed after five minutes, and sending it again could apply it twice. ' +
+          'Read its items to see whether it has committed.',
+      );
+    },
+    { step: 'deserialize' },
+  );
+}
+
+function checkWrite({ documents, items, checks, options }: FencedWrite): void {
+  if (typeof documents?.send !== 'function')
+    throw badOption('The first argument of write()', 'a document client of @aws-sdk/lib-dynamodb', documents);
+  checkKeys('write()', options, ['signal']);
+  const { signal } = options;
+  if (signal !== undefined && !(signal instanceof AbortSignal)) throw badOption('`signal`', 'an AbortSignal', signal);
+  if (!Array.isArray(items)) throw badOption('The items of write()', 'an array, such as [{ Put: input }]', items);
+  const max = MAX_TRANSACTION_ITEMS - checks.length;
+  if (items.length === 0 || items.length > max) {
+    const advice = items.length === 0 ? 'Skip the call if there is nothing to write' : 'Split them into several calls';
+    throw new TenureError('BadOption', `write() takes 1 to ${max} items, but got ${items.length}. ${advice}.`);
+  }
+  for (const [index, item] of items.entries()) {
+    if (!(item?.Put ?? item?.Update ?? item?.Delete ?? item?.ConditionCheck))
+      throw badOption(`Item ${index} of write()`, 'an object with Put, Update, Delete or ConditionCheck', item);
+    if (checks.some((check) => isDeepStrictEqual(check, item)))
+      throw new TenureError('BadOption', `Item ${index} is the fence's check, which write() adds itself. Remove it.`);
+  }
+}

@@ -1,0 +1,62 @@
+/** `fence.write()` on a real engine, with DynamoDB's rule for transactions that conflict. */
+import { DynamoDBDocument, DynamoDBDocumentClient } from '@aws-sdk/lib-dynamodb';
+import { afterAll, expect, inject, onTestFinished, test } from 'vitest';
+import { MultiMutex, Mutex } from '../../../lib/recipes/index.js';
+import { startConflictProxy } from '../../support/dynamo-rules/conflict-proxy.js';
+import { startProxy } from '../../support/fault-proxy.js';
+import { ignoreStalls } from '../../support/ignore-stalls.js';
+import { freshTable } from '../../support/table.js';
+
+ignoreStalls();
+
+const proxy = await startConflictProxy(inject('engines').main.endpoint);
+afterAll(() => proxy.stop());
+const table = await freshTable(proxy.endpoint);
+const { client, tableName: TableName } = table;
+const documents = DynamoDBDocument.from(client);
+
+const LOCK = { name: 'import', tableName: TableName, client, leaseMs: 120_000 };
+const locked = (key, work) => new Mutex({ ...LOCK, key }).run(work);
+const many = (length, one) => Promise.all(Array.from({ length }, (_, n) => one(n)));
+const at = (row) => ({ TableName, Key: { pk: `row#${row}`, sk: 'v1' } });
+const add = (row, ConditionExpression?) => ({
+  Update: { ...at(row), UpdateExpression: 'ADD n :one', ExpressionAttributeValues: { ':one': 1 }, ConditionExpression },
+});
+const count = async (row) => (await documents.get({ ...at(row), ConsistentRead: true })).Item?.n ?? 0;
+const errorOf = (call) => call.catch((error) => error);
+
+test('parallel writes under several keys, and under one of them, never cancel each other', async () => {
+  const { cancelled } = proxy.seen;
+  await new MultiMutex({ ...LOCK, keys: ['a', 'b'] }).run((lease) =>
+    many(20, (row) => (row % 2 ? lease : lease.fences.get('b')).write(DynamoDBDocumentClient.from(client), [add(row)])),
+  );
+  expect(await many(20, count)).toEqual(Array(20).fill(1));
+  expect(proxy.seen.cancelled).toBe(cancelled);
+});
+
+test('the holders of ten keys add to one total', async () => {
+  const leases = await many(10, (key) => new Mutex({ ...LOCK, key: `${key}` }).acquire());
+  await Promise.all(leases.map((lease) => lease.fence.write(documents, [add('total')]).finally(() => lease.release())));
+  expect(await count('total')).toBe(10);
+});
+
+test("the caller's condition fails at its index, and only a later holder of a key is a refusal", async () => {
+  const lease = await new MultiMutex({ ...LOCK, keys: ['c', 'd'] }).acquire();
+  const own = await errorOf(lease.write(documents, [add('late'), add('absent', 'attribute_exists(pk)')]));
+  expect(own.CancellationReasons.map(({ Code }) => Code)).toEqual(['None', 'ConditionalCheckFailed', 'None', 'None']);
+  expect(lease.refused(own)).toBe(false);
+  await lease.release();
+  await locked('d', async () => {});
+  for (const old of [lease, lease.fences.get('d')])
+    expect(old.refused(await errorOf(old.write(documents, [add('late')])))).toBe(true);
+  expect(await count('late')).toBe(0);
+});
+
+test('a write whose reply is lost is applied once', async () => {
+  const faulty = await startProxy({ target: proxy.endpoint });
+  onTestFinished(() => faulty.stop());
+  faulty.next(() => true, { kind: 'lose-reply', by: 'reset' });
+  const retrying = DynamoDBDocument.from(table.clientAt(faulty.endpoint, { maxAttempts: 3 }));
+  await locked('e', ({ fence }) => fence.write(retrying, [add('once')]));
+  expect([faulty.requests.TransactWriteItems, await count('once')]).toEqual([2, 1]);
+});
