@@ -18,7 +18,7 @@ export type { EarlierOutcome, Retried, RetryOptions } from './tasks/redrive.js';
 export type { TaskResult } from './tasks/results.js';
 export type { RetryableState, TaskState } from './tasks/store.js';
 export type { RescheduleOptions, SubmitOptions, Submitted } from './tasks/submission.js';
-export type { TaskFence } from './tasks/task-fence.js';
+export type { TaskFence, TaskWrite } from './tasks/task-fence.js';
 export type { TraceContext } from './tasks/trace-context.js';
 export { createWorkTable } from './tasks/work-table.js';
 export type { Worker } from './worker.js';

@@ -59,6 +59,8 @@ import {
   submit,
   submitAll,
 } from './tasks/submission.js';
+import type { TaskWrite } from './tasks/task-fence.js';
+import { transact } from './tasks/transact.js';
 import { TaskWaker } from './tasks/wake.js';
 import { Worker } from './worker.js';
 
@@ -296,6 +298,26 @@ export class Workforce<Payload = unknown, Result = unknown> implements AsyncDisp
    */
   async submitAll(tasks: Iterable<{ payload: Payload | JsonText } & SubmitOptions>): Promise<Submitted[]> {
     return submitAll(this.#open(), tasks, true);
+  }
+
+  /**
+   * Submits tasks within your own DynamoDB transaction, so that they exist only if it commits. A key that is taken
+   * cancels the whole transaction. Your tables must be in the Region and account of the work table.
+   *
+   * @param tasks each with its `payload` and the options of {@link submit}, except `ordered` and `replace`
+   * @param commit is called once, with a write and a key for each task, and must send the writes with a document client
+   * @returns the result of `commit`
+   * @throws the error of `commit`, unchanged. TenureError as {@link submit}, but only before `commit` is called
+   * @example
+   * await pool.transact([{ payload: 17, key: 'mail-17' }], (writes) =>
+   *   leadership.fence.write(documents, [{ Put: invoice }, ...writes]),
+   * );
+   */
+  async transact<T>(
+    tasks: Iterable<{ payload: Payload | JsonText } & Omit<SubmitOptions, 'ordered' | 'replace'>>,
+    commit: (writes: TaskWrite[], keys: string[]) => PromiseLike<T>,
+  ): Promise<T> {
+    return transact(this.#open(), tasks, commit);
   }
 
   /**

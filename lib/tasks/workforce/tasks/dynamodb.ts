@@ -27,7 +27,18 @@ import {
 import { isTenureError, show, type TenureError } from '../../../base/errors.js';
 import { encodeJson as textOf } from '../../../base/json-text.js';
 import { sendUpdate } from '../../../dynamo/conditional-update.js';
-import { absent, all, atMost, DECREMENT, either, INCREMENT, is, oneOf, shapeOf, type Update } from '../../../dynamo/expression.js';
+import {
+  absent,
+  all,
+  atMost,
+  DECREMENT,
+  either,
+  INCREMENT,
+  is,
+  oneOf,
+  shapeOf,
+  type Update,
+} from '../../../dynamo/expression.js';
 import { withClassifiedErrors } from '../../../dynamo/failure.js';
 import { type Item, keyOf, toItem } from '../../../dynamo/item.js';
 import { retryWhileOccupied } from '../../../dynamo/occupied.js';

@@ -81,7 +81,7 @@ export const waitAfterRace =
     sleep(clock, backoffMs(races, CONFLICTS.longestPauseMs, chance.unit()));
 
 /** Waits for a hint to be sent, because Lambda freezes a process once its handler returns; but not for a slow one. */
-export async function waitForHint({ cluster }: PoolContext, sending: Promise<void>): Promise<void> {
+export async function waitForHint({ cluster }: PoolContext, sending: Promise<unknown>): Promise<void> {
   const sent = new Latch();
   void sending.then(() => sent.set());
   await sleep(cluster.clock, HINT_WAIT_MS, sent);

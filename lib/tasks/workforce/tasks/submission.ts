@@ -72,7 +72,7 @@ export interface Submitted {
 }
 
 /** An element of the list passed to `scatter()`. */
-type ListedTask = { payload: unknown } & SubmitOptions;
+export type ListedTask = { payload: unknown } & SubmitOptions;
 
 /** The state shared by the requests of one call. */
 interface SubmitProgress {
@@ -215,7 +215,10 @@ export async function submitAll(
   return reports.flat();
 }
 
-function* resolveEach(context: PoolContext, tasks: Iterable<ListedTask>): Generator<ResolvedTask, void, undefined> {
+export function* resolveEach(
+  context: PoolContext,
+  tasks: Iterable<ListedTask>,
+): Generator<ResolvedTask, void, undefined> {
   let index = 0;
   for (const task of checkList('`tasks`', tasks)) {
     try {
@@ -291,13 +294,13 @@ function append(context: PoolContext, progress: SubmitProgress, task: ResolvedTa
   return appended;
 }
 
-async function inLane(context: PoolContext, { key, group, submission }: ResolvedTask): Promise<Submission> {
+export async function inLane(context: PoolContext, { key, group, submission }: ResolvedTask): Promise<Submission> {
   const lanes = await withRetries(context, context.lanes);
   const isTogether = submission.ordered || (group !== key && mayHaveOlderWorkers(await context.waker.recentPlan()));
   return { ...submission, lane: laneOf(isTogether ? group : key, lanes) };
 }
 
-interface ResolvedTask {
+export interface ResolvedTask {
   readonly key: string;
   readonly group: string;
   readonly replace: boolean;
