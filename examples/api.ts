@@ -1,11 +1,6 @@
 /** Snippets of the election API. The docs show them, and the tests run them. */
 import { once } from 'node:events';
-import {
-  type DynamoDBDocumentClient,
-  TransactWriteCommand,
-  UpdateCommand,
-  type UpdateCommandInput,
-} from '@aws-sdk/lib-dynamodb';
+import { type DynamoDBDocumentClient, UpdateCommand, type UpdateCommandInput } from '@aws-sdk/lib-dynamodb';
 import { Election, type LeaderStatus, type Leadership } from 'tenure';
 
 /** Campaigning and resigning explicitly. */
@@ -34,15 +29,9 @@ export async function consuming(election: Election, startConsumer: () => Promise
 /** Fenced writes. */
 export async function fenced(leadership: Leadership, documents: DynamoDBDocumentClient, TableName: string) {
   // #region fence
-  // In your own transaction: commits only if no later leader has started its work.
-  await documents.send(
-    new TransactWriteCommand({
-      TransactItems: [
-        leadership.fence.check(),
-        { Put: { TableName, Item: { pk: 'invoice#7', sk: 'v1', amount: 100 } } },
-      ],
-    }),
-  );
+  // One transaction, which commits only if no later leader has started its work.
+  const invoice = { TableName, Item: { pk: 'invoice#7', sk: 'v1', amount: 100 } };
+  await leadership.fence.write(documents, [{ Put: invoice }]);
   // Stamp only a write that depends on no read. It is rejected once a later leader has written the item.
   const input = leadership.fence.stamp({
     TableName,

@@ -27,7 +27,7 @@ await election.run(async (leadership) => {
       ExpressionAttributeValues: { ':one': 1 },
     };
     // If the leader is paused just here, the fence rejects its write once its successor has started.
-    await documents.transactWrite({ TransactItems: [leadership.fence.check(), { Update: charge }] });
+    await leadership.fence.write(documents, [{ Update: charge }]);
     await wait(200);
   }
 });

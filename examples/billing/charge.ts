@@ -3,7 +3,7 @@
  * duplicate. The leader checks the ledger first, and the fence makes that check sufficient.
  */
 // #region billing-charge
-import { type DynamoDBDocumentClient, PutCommand, QueryCommand, TransactWriteCommand } from '@aws-sdk/lib-dynamodb';
+import { type DynamoDBDocumentClient, PutCommand, QueryCommand } from '@aws-sdk/lib-dynamodb';
 import type { Leadership } from 'tenure';
 
 /** The amount, the subscribers and the ledger. */
@@ -54,8 +54,7 @@ async function charge({ term, id, fence }: Leadership, bill: Bill, subscriber: s
   const { documents, tableName: TableName, ledger, amount, fenced } = bill;
   // The key includes the term, so a leader's retry after a lost reply overwrites its own payment.
   const Item = { pk: `ledger#${ledger}`, sk: `${subscriber}#${term}`, subscriber, amount, term, by: id };
-  if (fenced)
-    await documents.send(new TransactWriteCommand({ TransactItems: [fence.check(), { Put: { TableName, Item } }] }));
+  if (fenced) await fence.write(documents, [{ Put: { TableName, Item } }]);
   else await documents.send(new PutCommand({ TableName, Item }));
 }
 // #endregion

@@ -5,7 +5,7 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { DynamoDBClient } from '@aws-sdk/client-dynamodb';
-import { DynamoDBDocumentClient, TransactWriteCommand, UpdateCommand } from '@aws-sdk/lib-dynamodb';
+import { DynamoDBDocumentClient, UpdateCommand } from '@aws-sdk/lib-dynamodb';
 import { Cluster } from 'tenure/cluster';
 import { Workforce } from 'tenure/workforce';
 
@@ -32,7 +32,7 @@ pool.work(await cluster.join(), async ({ key: subscriber, payload: amount, fence
   };
   if (process.env.WITHOUT_FENCE === undefined) {
     // The charge and the task's completion are one transaction.
-    await documents.send(new TransactWriteCommand({ TransactItems: [fence.complete('charged'), { Update: charge }] }));
+    await fence.write(documents, [{ Update: charge }, fence.complete('charged')]);
   } else {
     await documents.send(new UpdateCommand(charge)); // only to show what happens then
   }

@@ -4,7 +4,7 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { DynamoDBClient } from '@aws-sdk/client-dynamodb';
-import { DynamoDBDocumentClient, GetCommand, TransactWriteCommand } from '@aws-sdk/lib-dynamodb';
+import { DynamoDBDocumentClient, GetCommand } from '@aws-sdk/lib-dynamodb';
 import type { Context, SQSBatchResponse, SQSEvent } from 'aws-lambda';
 import { Mutex } from 'tenure/recipes';
 
@@ -57,9 +57,9 @@ async function addLine({ orderId, lineId, cents }: Message, origin: Origin): Pro
   order.totalCents += await withTax(cents, lease.signal);
   order.lines.push({ lineId, cents, ...origin, addedAt: Date.now() });
 
-  // If this process was paused and another has taken the lock, the check cancels the write.
+  // If this process was paused and another has taken the lock, the fence cancels the write.
   const write = { Put: { TableName: ORDERS_TABLE, Item: order } };
-  await client.send(new TransactWriteCommand({ TransactItems: [lease.fence.check(), write] }));
+  await lease.fence.write(client, [write]);
   // `fence.stamp()` would not do here. It lets the late write pass between the next holder's read and its write, which
   // then overwrites the line.
 }

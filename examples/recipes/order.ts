@@ -14,7 +14,7 @@ await mutex.run(
     const { Item } = await documents.get({ TableName, Key, ConsistentRead: true });
     const total = (Item?.total ?? 0) + 30;
     const write = { Put: { TableName, Item: { ...Key, total } } };
-    await documents.transactWrite({ TransactItems: [fence.check(), write] });
+    await fence.write(documents, [write]);
     console.log(`The total is ${total}`);
   },
   { signal: AbortSignal.timeout(30_000) },

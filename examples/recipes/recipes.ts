@@ -1,10 +1,5 @@
 /** The snippets of docs/elections/locks.md and recipes.md: each function uses one recipe. */
-import {
-  type DynamoDBDocumentClient,
-  PutCommand,
-  TransactWriteCommand,
-  type TransactWriteCommandInput,
-} from '@aws-sdk/lib-dynamodb';
+import { type DynamoDBDocumentClient, PutCommand, type TransactWriteCommandInput } from '@aws-sdk/lib-dynamodb';
 import { Agreement, Barrier, Configuration, MultiMutex, Mutex, ReadWriteLock, Semaphore } from 'tenure/recipes';
 
 /** One process at a time; its late writes are refused. */
@@ -41,7 +36,7 @@ export async function transfer(
   const accounts = new MultiMutex({ name: 'accounts', keys: [from, to], tableName });
   await accounts.run(async (lease) => {
     const writes = await planTransfer(from, to, lease.signal); // reads both balances
-    await documents.send(new TransactWriteCommand({ TransactItems: [...lease.checks(), ...writes] }));
+    await lease.write(documents, writes);
   });
   // #endregion
 }

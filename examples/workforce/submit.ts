@@ -16,6 +16,22 @@ export async function submitting(pool: Workforce, print: (line: string) => void)
   // #endregion
 }
 
+/** An order and its task are stored together, or not at all. */
+export async function ordering(
+  pool: Workforce,
+  documents: DynamoDBDocumentClient,
+  TableName: string,
+  { id, body }: { id: number; body: string },
+): Promise<void> {
+  // #region workforce-transact
+  const Key = { pk: `order#${id}`, sk: 'v1' };
+  const order = { Put: { TableName, Item: { ...Key, body } } }; // the body may exceed 8 KB
+  await pool.transact([{ key: `ship-${id}`, payload: Key }], (writes) =>
+    documents.send(new TransactWriteCommand({ TransactItems: [order, ...writes] })),
+  );
+  // #endregion
+}
+
 /** A payment that is booked exactly once, however often its task starts. */
 export function paying(pool: Workforce, me: Membership, documents: DynamoDBDocumentClient, TableName: string) {
   // #region workforce-once
@@ -27,7 +43,7 @@ export function paying(pool: Workforce, me: Membership, documents: DynamoDBDocum
       UpdateExpression: 'ADD balance :amount',
       ExpressionAttributeValues: { ':amount': amount },
     };
-    await documents.send(new TransactWriteCommand({ TransactItems: [fence.complete('paid'), { Update: payment }] }));
+    await fence.write(documents, [{ Update: payment }, fence.complete('paid')]);
   });
   // #endregion
 }

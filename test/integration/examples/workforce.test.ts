@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import { DynamoDBDocumentClient, GetCommand } from '@aws-sdk/lib-dynamodb';
 import { afterEach, expect, onTestFinished, test, vi } from 'vitest';
-import { downloading, owning, paying, retrying, submitting } from '../../../examples/workforce/submit.js';
+import { downloading, ordering, owning, paying, retrying, submitting } from '../../../examples/workforce/submit.js';
 import { Cluster } from '../../../lib/tasks/cluster/index.js';
 import { createWorkTable, Workforce } from '../../../lib/tasks/workforce/index.js';
 import { ignoreStalls } from '../../support/ignore-stalls.js';
@@ -57,6 +57,20 @@ test('a payment is booked with its result, and parts have owners', async () => {
   await until('all parts are owned', () => owned.size === 64);
   expect(worker.lanes.length).toBe(64);
   await Promise.all([parts.close(), pool.close()]);
+  await cluster.close();
+});
+
+test("a handler finds an order's large body by its task's payload", async () => {
+  const { client, work, cluster, poolOf } = await scene();
+  const documents = DynamoDBDocumentClient.from(client);
+  await using pool = poolOf('orders');
+  await ordering(pool, documents, work, { id: 17, body: 'x'.repeat(100_000) });
+  pool.work(await cluster.join(), async ({ payload }) => {
+    const { Item } = await documents.send(new GetCommand({ TableName: work, Key: payload, ConsistentRead: true }));
+    return Item?.body.length;
+  });
+  expect(await pool.result('ship-17')).toMatchObject({ state: 'done', value: 100_000 });
+  await pool.close();
   await cluster.close();
 });
 

@@ -77,6 +77,7 @@ const MODULES: Readonly<Record<string, () => Promise<unknown>>> = {
     const paying = tasks.paying(pool, me, documents, `${tableName}-work`);
     assert.equal((await pool.result((await pool.submit({ account: 'ann', amount: 5 })).key)).value, 'paid');
     await paying.close();
+    await tasks.ordering(pool, documents, `${tableName}-work`, { id: 17, body: 'books' });
     await tasks.retrying(pool, ignore);
     let isOwner = false;
     tasks.owning(pool, me, async (_, signal) => {
