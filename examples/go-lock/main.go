@@ -13,6 +13,7 @@ import (
 	"errors"
 	"fmt"
 	"log"
+	mathrand "math/rand/v2"
 	"net/http"
 	"os"
 	"strings"
@@ -60,13 +61,36 @@ func main() {
 		}
 		item["lines"] = &types.AttributeValueMemberL{Value: append(lines, &types.AttributeValueMemberS{Value: line})}
 		writes := []types.TransactWriteItem{fence, {Put: &types.Put{TableName: &table, Item: item}}}
-		_, err = db.TransactWriteItems(ctx, &dynamodb.TransactWriteItemsInput{TransactItems: writes})
-		return err
+		return transact(ctx, db, writes)
 	})
 	if err != nil {
 		log.Fatal(err)
 	}
 	fmt.Println("added", line)
+}
+
+// transact repeats a transaction that only conflicts have cancelled, which the SDK does not do.
+func transact(ctx context.Context, db *dynamodb.Client, writes []types.TransactWriteItem) error {
+	for pause := 10 * time.Millisecond; ; pause *= 2 {
+		_, err := db.TransactWriteItems(ctx, &dynamodb.TransactWriteItemsInput{TransactItems: writes})
+		if !isConflict(err) || pause > time.Second {
+			return err
+		}
+		time.Sleep(mathrand.N(pause))
+	}
+}
+
+func isConflict(err error) bool {
+	var cancelled *types.TransactionCanceledException
+	if !errors.As(err, &cancelled) {
+		return false
+	}
+	codes := map[string]bool{}
+	for _, reason := range cancelled.CancellationReasons {
+		codes[aws.ToString(reason.Code)] = true
+	}
+	delete(codes, "None")
+	return len(codes) == 1 && codes["TransactionConflict"]
 }
 
 // A lock is one wait for a key, and the hold that follows.

@@ -6,7 +6,8 @@
 # It waits for the lease, runs the command with TENURE_TERM (the fencing token) and TENURE_ATTEMPT in its environment, sends
 # the heartbeats, and resigns when the command has ended. When the lease is about to expire, or is lost, the command gets
 # TERM, and KILL at the end of the lease. After TERM or a hand-over, heartbeats continue for up to 25 s while the command finishes.
-# TENURE_FENCE is an item for TransactWriteItems, as JSON. Transient errors are reported, and retried with a backoff.
+# TENURE_FENCE is an item for TransactWriteItems, as JSON. Send such transactions one at a time, and repeat one that only
+# TransactionConflict has cancelled. The lease API's transient errors are reported, and retried with a backoff.
 # If this script is killed (kill -9), its command keeps running, so a fence must stop its writes.
 #
 # LEASE_MS (default 10000). TENURE_TOKEN: the agent's token; of an agent on this machine it is read from the agent's own file, or
