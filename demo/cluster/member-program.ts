@@ -4,7 +4,7 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { DynamoDBClient, TransactionCanceledException } from '@aws-sdk/client-dynamodb';
-import { DynamoDBDocumentClient, TransactWriteCommand } from '@aws-sdk/lib-dynamodb';
+import { DynamoDBDocumentClient } from '@aws-sdk/lib-dynamodb';
 import { givenTask, SupervisorChannel } from '../../lib/local/process/supervisor-channel.js';
 import { Cluster } from '../../lib/tasks/cluster/index.js';
 import { type Task, Workforce } from '../../lib/tasks/workforce/index.js';
@@ -35,7 +35,7 @@ async function pay({ key, fence }: Task): Promise<void> {
     ExpressionAttributeValues: { ':one': 1 },
   };
   try {
-    await documents.send(new TransactWriteCommand({ TransactItems: [fence.complete(id), { Update: payment }] }));
+    await fence.write(documents, [fence.complete(id), { Update: payment }]);
     channel.report({ is: 'ended', key, how: 'paid' });
   } catch (error) {
     const [reason] = (error instanceof TransactionCanceledException && error.CancellationReasons) || [];

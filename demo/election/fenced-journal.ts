@@ -9,13 +9,7 @@ import {
   DynamoDBClient,
   TransactionCanceledException,
 } from '@aws-sdk/client-dynamodb';
-import {
-  DynamoDBDocumentClient,
-  GetCommand,
-  TransactWriteCommand,
-  type TransactWriteCommandInput,
-  UpdateCommand,
-} from '@aws-sdk/lib-dynamodb';
+import { DynamoDBDocumentClient, GetCommand, UpdateCommand } from '@aws-sdk/lib-dynamodb';
 import { leaseClientConfig } from '../../lib/dynamo/client.js';
 import type { Fence } from '../../lib/election/fence.js';
 import type { FencedBy } from './candidate-messages.js';
@@ -72,25 +66,18 @@ export class FencedJournal {
    */
   checked(fence: Fence, by: string, seq?: number): PreparedWrite {
     const { tableName } = this.options;
-    const input: TransactWriteCommandInput = {
-      TransactItems: [
-        fence.check(),
-        {
-          Update: {
-            TableName: tableName,
-            Key: this.#key(seq === undefined ? 'late' : 'checked'),
-            UpdateExpression: 'SET seq = :seq, writtenBy = :by',
-            ExpressionAttributeValues: { ':seq': seq ?? 0, ':by': by },
-          },
-        },
-      ],
+    const Update = {
+      TableName: tableName,
+      Key: this.#key(seq === undefined ? 'late' : 'checked'),
+      UpdateExpression: 'SET seq = :seq, writtenBy = :by',
+      ExpressionAttributeValues: { ':seq': seq ?? 0, ':by': by },
     };
     return async () => {
       try {
-        await this.#documents.send(new TransactWriteCommand(input));
+        await fence.write(this.#documents, [{ Update }]);
         return { accepted: true, by: 'check', term: fence.term, seq };
       } catch (error) {
-        const reason = error instanceof TransactionCanceledException ? error.CancellationReasons?.[0] : undefined;
+        const reason = error instanceof TransactionCanceledException ? error.CancellationReasons?.at(-1) : undefined;
         if (reason?.Code !== 'ConditionalCheckFailed') throw error;
         return { accepted: false, by: 'check', term: fence.term, found: number(reason.Item, 'term') };
       }

@@ -1,6 +1,6 @@
 /**
  * Starts the engines once per test run, for all its tiers: DynamoDB Local if Java and Maven are available, and dynoxide for the contract
- * tests. Prints which engines run, and why.
+ * tests. The main one has DynamoDB's rule for transaction conflicts. Prints which engines run, and why.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -9,6 +9,7 @@ import { performance } from 'node:perf_hooks';
 import type { ProvidedContext } from 'vitest';
 import type { TestProject } from 'vitest/node';
 import { type Engine, startEngine } from '../../lib/local/engine/engine.js';
+import { withConflicts } from './dynamo-rules/conflict-proxy.js';
 
 declare module 'vitest' {
   interface ProvidedContext {
@@ -34,7 +35,9 @@ export default async function setup(project: TestProject): Promise<(() => Promis
 async function start(): Promise<{ context: ProvidedContext; stop(): Promise<void> }> {
   const began = performance.now();
   const onProgress = (line: string) => console.log(`[engines] ${line}`);
-  const main = await startEngine({ onProgress });
+  const engine = await startEngine({ onProgress });
+  // `npm run contract:aws` must see the account's own conflicts.
+  const main = process.env.ACCOUNT_UNDER_TEST ? engine : await withConflicts(engine);
   onProgress(main.line);
   const second = await secondEngine(main);
   if ('missing' in second) onProgress(`the store's contract is not run on dynoxide: ${second.missing}`);

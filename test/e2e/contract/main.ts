@@ -52,7 +52,7 @@ isolateFromAws(env);
 const vitest = join(packageRoot(), 'node_modules', 'vitest', 'vitest.mjs');
 const tests = new Subprocess(process.execPath, [vitest, 'run', '--project', 'contract', ...positionals], {
   cwd: packageRoot(),
-  env: { ...env, AWS_ENDPOINT_URL_DYNAMODB: proxy.endpoint },
+  env: { ...env, AWS_ENDPOINT_URL_DYNAMODB: proxy.endpoint, ACCOUNT_UNDER_TEST: 'true' },
   group: true,
 });
 tests.child.stdout!.pipe(process.stdout);

@@ -6,6 +6,7 @@ import { type Console, startConsole } from '../../../lib/console/console.js';
 import { createTable } from '../../../lib/index.js';
 import { resolveTimings } from '../../../lib/lease/timing.js';
 import { engineClient, startEngine } from '../../../lib/local/engine/engine.js';
+import { withConflicts } from '../../support/dynamo-rules/conflict-proxy.js';
 
 export const TOKEN = 'a-token-of-the-tests';
 const TABLE = 'tenure-console';
@@ -34,7 +35,8 @@ export async function startTestGroup({
   leaseMs = 3_000,
   ...given
 }: TestGroupOptions = {}): Promise<TestGroup> {
-  const engine = given.endpoint === undefined ? await startEngine({ prefer: 'dynoxide' }) : undefined;
+  const engine =
+    given.endpoint === undefined ? await startEngine({ prefer: 'dynoxide' }).then(withConflicts) : undefined;
   const endpoint = engine?.endpoint ?? given.endpoint!;
   const client = engineClient(endpoint);
   await createTable({ client, tableName: TABLE, stream: false });

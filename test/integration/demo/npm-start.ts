@@ -3,7 +3,9 @@
 import { join } from 'node:path';
 import type { TestContext } from 'vitest';
 import { packageRoot } from '../../../lib/base/package-root.js';
+import { startEngine } from '../../../lib/local/engine/engine.js';
 import { Subprocess } from '../../../lib/local/process/subprocess.js';
+import { withConflicts } from '../../support/dynamo-rules/conflict-proxy.js';
 
 const PROGRAM = [process.execPath, join(packageRoot(), 'scripts', 'start.mjs')] as const;
 
@@ -18,6 +20,13 @@ const OWN_ENV = Object.fromEntries(
 
 export function start(test: Test, ...argv: string[]): Subprocess {
   return launch(test, [...PROGRAM, ...argv]);
+}
+
+/** Gives the tour an engine that has DynamoDB's transaction conflicts. */
+export async function startWithConflicts(test: Test, ...argv: string[]): Promise<Subprocess> {
+  const { endpoint, stop } = await withConflicts(await startEngine({ engine: 'dynoxide' }));
+  test.onTestFinished(stop);
+  return launch(test, [...PROGRAM, ...argv], { AWS_ENDPOINT_URL_DYNAMODB: endpoint });
 }
 
 export function launch(

@@ -4,7 +4,7 @@ import { packageRoot } from '../../../lib/base/package-root.js';
 import type { Subprocess } from '../../../lib/local/process/subprocess.js';
 import { until } from '../../support/until.js';
 import { isDead, isGone } from '../local/helpers.js';
-import { launch, start } from './npm-start.js';
+import { launch, start, startWithConflicts } from './npm-start.js';
 
 /** For concurrent tests. A long lease lengthens the request timeouts, and does not delay the first election. */
 const LONG_LEASE = ['--tour', '--lease', '15000', '--engine', 'dynoxide'];
@@ -25,11 +25,11 @@ async function untilAllGone({ pids, endpoint }: { pids: number[]; endpoint: stri
 
 describe('npm start without a terminal', () => {
   test('prints the whole tour and its summary, and exits with code 0', async (context) => {
-    const tour = start(context, '--tour', '--lease', '8000', '--heartbeat', '1200', '--engine', 'dynoxide');
-    const ends = await elected(tour);
+    const tour = await startWithConflicts(context, '--tour', '--lease', '8000', '--heartbeat', '1200');
+    const { pids } = await elected(tour);
     expect(await tour.closed, tour.output).toEqual({ code: 0, signal: null });
     const steps = [
-      /engine: dynoxide .*as requested/,
+      /engine: http.*nothing was started/,
       /lease 8,000 ms, heartbeat every 1,200 ms/,
       /1\. An election/,
       /is elected: term 1/,
@@ -75,7 +75,8 @@ describe('npm start without a terminal', () => {
       const [, carried, met] = refusal.exec(tour.output) ?? [];
       expect(Number(met)).toBeGreaterThan(Number(carried));
     }
-    await untilAllGone(ends);
+    expect(pids).toHaveLength(3);
+    await until('the candidates to be gone', () => pids.every(isGone));
   });
 });
 

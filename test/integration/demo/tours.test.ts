@@ -1,8 +1,8 @@
 /** Runs the cluster and cell tours to completion. Two run at a time: they mostly wait for leases, but each has many processes. */
 import { describe, expect, test } from 'vitest';
 import { until } from '../../support/until.js';
-import { isGone } from '../local/helpers.js';
-import { start } from './npm-start.js';
+import { isDead, isGone } from '../local/helpers.js';
+import { start, startWithConflicts } from './npm-start.js';
 
 /** For each line that counts watches, their sum over the gateways. */
 const watchTotals = (output: string) =>
@@ -12,7 +12,7 @@ const watchTotals = (output: string) =>
 
 describe('a tour', () => {
   test.concurrent('members are killed and paused, others join, and each task has one result', async (context) => {
-    const tour = start(context, '--cluster', '--tour', '--tasks', '50', '--lease', '8000', '--engine', 'dynoxide');
+    const tour = await startWithConflicts(context, '--cluster', '--tour', '--tasks', '50', '--lease', '8000');
     expect(await tour.closed, tour.output).toEqual({ code: 0, signal: null });
     const steps = [
       /all have joined; (\w+) leads/,
@@ -39,6 +39,9 @@ describe('a tour', () => {
   test.concurrent("a stock client's election survives its gateway, and a dead leader is replaced", async (context) => {
     const tour = start(context, '--cell', '--lease', '8000', '--engine', 'dynoxide');
     expect(await tour.closed, tour.output).toEqual({ code: 0, signal: null });
+    const [, endpoint] = /engine: dynoxide .*on (http:\S+) .*as requested/.exec(tour.output) ?? [];
+    expect(endpoint, tour.output).toBeDefined();
+    await until('the engine to be gone', () => isDead(endpoint!));
     const said = tour.output;
     const [, leader] = /(\w+) leads: candidate-0000000000 is the lowest node/.exec(said)!;
     expect(said).toMatch(new RegExp(`gateway \\d \\(process \\d+\\), which serves ${leader}, is killed`));

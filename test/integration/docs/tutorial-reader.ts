@@ -17,12 +17,15 @@ import { packageRoot } from '../../../lib/base/package-root.js';
 import { freePort } from '../../../lib/local/engine/server.js';
 import { Subprocess } from '../../../lib/local/process/subprocess.js';
 import { built } from '../../support/built.js';
+import { type ConflictProxy, startConflictProxy } from '../../support/dynamo-rules/conflict-proxy.js';
 import { PATIENT_ETCDCTL } from '../../support/etcdctl.js';
 
 const ROOT = packageRoot();
 const TARBALL = `/path/to/tenure/tenure-${JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8')).version}.tgz`;
 /** A fenced block, and the comment `<!-- not run: REASON -->` if that is on the line before it. */
 const BLOCK = /^(<!-- not run: \S.* -->\n)? *```(\w*).*\n([\s\S]*?)^ *```$/gm;
+/** `tenure dev` moves here, so that a proxy with DynamoDB's transaction conflicts can take its port, 8000. */
+const DEV_PORT = 8001;
 
 /** A shell that runs one block. Its process group stands for the terminal's foreground job. */
 export class Terminal extends Subprocess {
@@ -86,13 +89,16 @@ export class TutorialReader {
   /** Runs `steps`, which must use every block of the page that is not marked as not run. */
   static async follow(page: string, steps: (reader: TutorialReader) => Promise<void>): Promise<void> {
     const reader = new TutorialReader(page);
+    let proxy: ConflictProxy | undefined;
     try {
-      for (const port of [8000, 2181, 2182, 2379, 2479, 7655, 8500, 8600, 8761, 8762])
+      for (const port of [8000, DEV_PORT, 2181, 2182, 2379, 2479, 7655, 8500, 8600, 8761, 8762])
         reader.#ports.set(port, await freePort('127.0.0.1'));
+      proxy = await startConflictProxy(`http://127.0.0.1:${reader.port(DEV_PORT)}`, { port: reader.port(8000) });
       await steps(reader);
       expect(reader.#blocks, `blocks of ${page} that are neither run nor marked <!-- not run: REASON -->`).toEqual([]);
     } finally {
       await Promise.all(reader.#terminals.map((terminal) => terminal.stop('SIGKILL')));
+      await proxy?.stop();
       rmSync(reader.#folder, { recursive: true, force: true });
     }
   }
@@ -114,7 +120,8 @@ export class TutorialReader {
    */
   start(commands: string): Terminal {
     const onFreePorts = commands
-      .replace(/tenure dev\b/, '$& --port 8000')
+      .replace(/tenure dev\b(?=.*--env)/, '$& --port 8000')
+      .replace(/tenure dev\b(?!.*--env)/, `$& --port ${DEV_PORT}`)
       .replace(/tenure serve\b(?!.*--(zookeeper|etcd|consul|eureka))/, '$& --zookeeper 2181')
       .replace(/tenure serve\b/, '$& --lease 8s')
       .replace(/tenure console\b/, '$& --port 7655')

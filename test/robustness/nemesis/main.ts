@@ -8,6 +8,7 @@ import { installPeers } from '../../../bench/setup.js';
 import { TITLES } from '../../../bench/systems/system.js';
 import { type Engine, quietSdk, startEngine } from '../../../lib/local/engine/engine.js';
 import { BadArguments } from '../../../lib/local/process/arguments.js';
+import { withConflicts } from '../../support/dynamo-rules/conflict-proxy.js';
 import { collectInternalErrors, takeInternalErrors } from '../../support/internal-errors.js';
 import { bundle } from '../../support/simulation/build.js';
 import { Clocks, missingFaketime } from './clocks.js';
@@ -62,11 +63,13 @@ async function main(argv: readonly string[]): Promise<number> {
   }
   const missing = missingFaketime();
   if (missing !== undefined) console.log(missing);
-  const engine = await startEngine({ onProgress: console.log, engine: settings.engine });
+  const engine = await withConflicts(await startEngine({ onProgress: console.log, engine: settings.engine }));
   console.log(engine.line);
   const clocks = await Clocks.open();
   try {
     const code = await runAndCheck(settings, { engine, clocks, signal: stop.signal });
+    const { cancelled, refused } = engine.seen;
+    console.log(`Conflicts cancelled ${cancelled} transactions, and refused ${refused} plain writes.`);
     const bugs = new Set(takeInternalErrors());
     for (const bug of bugs) console.log(`INTERNAL ERROR ${bug}`);
     return bugs.size > 0 ? 1 : code;
@@ -244,7 +247,7 @@ async function plantIn(plant: Plant, settings: Settings, environment: Environmen
   console.log(`\nplanted: ${name}`);
   // A fresh engine, because retained stream records slow an engine down. This run tests the nemesis itself, so it can
   // use dynoxide, which needs no warm-up.
-  const engine = await startEngine({ engine: settings.engine, prefer: 'dynoxide' });
+  const engine = await withConflicts(await startEngine({ engine: settings.engine, prefer: 'dynoxide' }));
   const { engine: _, ...rest } = environment;
   const size = await sizeRun(settings, { ...rest, engine }, ROUNDS, PLANT_ELECTIONS);
   const program = await bundle(PROGRAM, patches);

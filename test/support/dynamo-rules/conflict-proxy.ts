@@ -2,6 +2,7 @@
 import { once } from 'node:events';
 import { createServer, type IncomingMessage } from 'node:http';
 import type { AddressInfo } from 'node:net';
+import type { Engine } from '../../../lib/local/engine/engine.js';
 import { operationOf, readAll, send } from '../fault-proxy.js';
 import type { Reply } from '../faults.js';
 import { type ConflictCounts, type ConflictOptions, Conflicts } from './conflicts.js';
@@ -15,7 +16,10 @@ export interface ConflictProxy {
 }
 
 /** @param target the engine's URL */
-export async function startConflictProxy(target: string, options?: ConflictOptions): Promise<ConflictProxy> {
+export async function startConflictProxy(
+  target: string,
+  options: ConflictOptions & { readonly port?: number } = {},
+): Promise<ConflictProxy> {
   const engine = new EngineLink(new URL(target));
   const conflicts = new Conflicts(engine, options);
 
@@ -34,7 +38,7 @@ export async function startConflictProxy(target: string, options?: ConflictOptio
       () => outgoing.destroy(), // as an engine that is down would
     );
   });
-  await once(server.listen(0, '127.0.0.1').unref(), 'listening');
+  await once(server.listen(options.port ?? 0, '127.0.0.1').unref(), 'listening');
   return {
     endpoint: `http://127.0.0.1:${(server.address() as AddressInfo).port}`,
     seen: conflicts.seen,
@@ -45,4 +49,11 @@ export async function startConflictProxy(target: string, options?: ConflictOptio
       await closed;
     },
   };
+}
+
+/** The same engine, with the proxy as its endpoint. */
+export async function withConflicts(engine: Engine): Promise<Engine & ConflictProxy> {
+  const proxy = await startConflictProxy(engine.endpoint);
+  const line = `${engine.line}, with transaction conflicts on ${proxy.endpoint}`;
+  return { ...engine, ...proxy, line, stop: () => proxy.stop().then(() => engine.stop()) };
 }

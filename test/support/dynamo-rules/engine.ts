@@ -29,7 +29,8 @@ const namesOf = (keys: KeySchemaElement[] = []): KeyNames => ({
 });
 
 export class EngineLink {
-  readonly #agent = new Agent({ keepAlive: true });
+  /** Closes idle connections long before the engine does, which could reset a request. */
+  readonly #agent = new Agent({ keepAlive: true, timeout: 5_000 });
   readonly #schemas = new Map<string, Schema>();
   /** Each item as it was last written through the proxy, which saves a read for each write. */
   readonly #items = new Map<string, Item | undefined>();
