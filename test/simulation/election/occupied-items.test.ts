@@ -15,7 +15,7 @@ import { test } from '../../support/virtual-scene.js';
 const OCCUPIED: Fault = { kind: 'refuse', name: 'TransactionConflictException' };
 const FENCE = /"fence"/;
 
-/** A client with the SDK's default retries. Its writes to matching keys fail for `forMs` after the first one. */
+/** A client whose writes to matching keys fail for `forMs` after the first one. */
 async function refusing(scene: Scene, key: RegExp, forMs: number, fault: Fault = OCCUPIED) {
   const proxy = await scene.proxy();
   const sentAt: number[] = [];
@@ -25,7 +25,8 @@ async function refusing(scene: Scene, key: RegExp, forMs: number, fault: Fault =
       sentAt.push(performance.now());
       return performance.now() < sentAt[0]! + forMs ? fault : undefined;
     });
-  const client = scene.table.clientAt(proxy.endpoint, { maxAttempts: 3 });
+  // The SDK's default retries, except where their backoff would hide the lack of ours.
+  const client = scene.table.clientAt(proxy.endpoint, { maxAttempts: fault === OCCUPIED ? 3 : 1 });
   scene.afterwards(() => client.destroy());
   return { table: { client, tableName: scene.table.tableName }, sentAt, refuse };
 }
