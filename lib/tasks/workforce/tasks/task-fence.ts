@@ -28,11 +28,11 @@ interface Condition {
   readonly ExpressionAttributeValues: Record<string, unknown>;
 }
 
-/** An element of the document client's `TransactItems` that creates or completes a task. */
-export type TaskWrite = {
+/** An element of the document client's `TransactItems` that creates a task. */
+export interface TaskWrite {
   /** The conditional update of the task's item. */
   Update: Condition & { readonly UpdateExpression: string };
-};
+}
 
 /** The errors with which a fence has refused a `write()`. The SDK's error does not say which item was the task's. */
 const refusals = new WeakMap<object, TaskFence>();
@@ -128,7 +128,7 @@ export class TaskFence {
    * @example
    * await task.fence.write(documents, [{ Put: payment }, task.fence.complete('paid')]);
    */
-  complete(result?: unknown): TaskWrite {
+  complete(result?: unknown): { Update: Condition & { readonly UpdateExpression: string } } {
     const { scope, key, attempt, expiresAt } = this.claim;
     const ending = { state: 'done', result: jsonText('The result', result), expiresAt: expiresAt() } as const;
     this.#completes = true;
