@@ -6,6 +6,7 @@ import { randomBytes } from 'node:crypto';
 import { UpdateItemCommand } from '@aws-sdk/client-dynamodb';
 import { beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import type { Sender } from '../../../../lib/dynamo/send.js';
+import { cancellationCodes } from '../../../../lib/dynamo/transaction.js';
 import { engineClient } from '../../../../lib/local/engine/engine.js';
 import { PlanStore, poolsOf } from '../../../../lib/tasks/workforce/lanes/dynamodb.js';
 import { Due, type Priority } from '../../../../lib/tasks/workforce/tasks/due.js';
@@ -128,7 +129,14 @@ function contract(given: () => { client: Sender; tableName: string }): void {
 
     test('contains each task of concurrent submitters exactly once', async () => {
       const keys = [...'abcde'];
-      await Promise.all([...keys, ...keys].map((key) => append(key)));
+      // The store leaves it to its caller to repeat a transaction that a conflict has cancelled.
+      const submit = (key: string): Promise<boolean> =>
+        append(key).catch((error) => {
+          expect(error.code).toBe('RequestFailed');
+          expect(cancellationCodes(error.cause)).toContain('TransactionConflict');
+          return submit(key);
+        });
+      await Promise.all([...keys, ...keys].map(submit));
       const found: string[] = [];
       for (let key = await first(); key !== undefined; key = await first()) {
         found.push(key);
