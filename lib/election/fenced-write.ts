@@ -2,6 +2,7 @@
  * Sends the transactions of `fence.write()`. DynamoDB cancels a transaction while another one uses any of its items,
  * and all transactions of a holder check the same item. So they are queued, and repeated after a conflict.
  */
+import { setMaxListeners } from 'node:events';
 import { isDeepStrictEqual } from 'node:util';
 import { type DynamoDBClient, type TransactWriteItem, TransactWriteItemsCommand } from '@aws-sdk/client-dynamodb';
 import type { DynamoDBDocumentClient, TransactWriteCommandInput } from '@aws-sdk/lib-dynamodb';
@@ -56,8 +57,9 @@ export async function writeFenced(
 ): Promise<void> {
   checkWrite(write);
   const { documents, items, checks, fences, options } = write;
-  // Marshalling copies the items, so the caller may change them while the call waits.
+  // Marshalling copies the items, except binary values, so the caller may reuse its objects while the call waits.
   const marshalled = [...items, ...checks].map((item) => marshallTransactItem(item, documents));
+  if (options.signal) setMaxListeners(0, options.signal); // any number of waiting calls may share it
   const aborted = firstOf(options.signal);
   const earlier = Promise.all(fences.map((fence) => queues.get(fence)));
   const outcome = Promise.race([

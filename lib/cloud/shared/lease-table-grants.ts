@@ -58,7 +58,7 @@ export interface ILeaseTable extends IConstruct {
   readonly shared: SharedSettings;
   /**
    * Lets `grantee` campaign in `electionName`, or in every election if it is omitted. Allows `GetItem`, `UpdateItem`,
-   * and `ConditionCheckItem` for transactions with `fence.check()`, in every Region of the table. A candidate can
+   * and `ConditionCheckItem` for fenced transactions, in every Region of the table. A candidate can
    * neither delete nor replace a record.
    */
   grantCandidate(grantee: IGrantable, electionName?: string): Grant;
@@ -85,7 +85,7 @@ export interface ILeaseTable extends IConstruct {
 export interface ILockTable extends ILeaseTable {
   /**
    * Lets `grantee` take the `Mutex`, the `Semaphore` and the `ReadWriteLock` called `lockName`, with any key or without
-   * one. Allows `GetItem`, `Query`, `UpdateItem`, and `ConditionCheckItem` for `fence.check()`, in every Region of the
+   * one. Allows `GetItem`, `Query`, `UpdateItem`, and `ConditionCheckItem` for fenced writes, in every Region of the
    * table. Synthesis warns if the table is known to have no TTL, because unused keys would then stay.
    */
   grantLock(grantee: IGrantable, lockName: string): Grant;

@@ -1,8 +1,9 @@
 /** The queue, the retries and the checks of `fence.write()`, with the real SDK and a table that the test answers for. */
+import { getEventListeners } from 'node:events';
 import { setImmediate } from 'node:timers/promises';
 import { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { DynamoDBDocument, NumberValue } from '@aws-sdk/lib-dynamodb';
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { systemRandom } from '../../../lib/base/random.js';
 import { Fence } from '../../../lib/election/fence.js';
 import { writeFenced } from '../../../lib/election/fenced-write.js';
@@ -68,6 +69,15 @@ test('a signal removes a waiting call without letting the next one overtake, and
   await last;
   await expect(fence.write(documents, [put('late')], { signal: first.signal })).rejects.toBe('too slow');
   expect(ids()).toEqual(['hung', 'other fence', 'last']);
+});
+
+test('many waiting calls share a signal without a warning, and leave no listener on it', async () => {
+  const { fence, documents } = setUp();
+  const { signal } = new AbortController();
+  using warn = vi.spyOn(process, 'emitWarning');
+  await Promise.all(Array.from({ length: 20 }, () => fence.write(documents, [put('a')], { signal })));
+  expect(warn).not.toHaveBeenCalled();
+  expect(getEventListeners(signal, 'abort')).toEqual([]);
 });
 
 test.each([

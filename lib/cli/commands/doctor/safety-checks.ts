@@ -17,7 +17,7 @@ const UNSAFE = 'Do not use this endpoint: it allows two leaders. Connect to Dyna
 
 const NO_TRANSACTIONS = unchecked(
   'the table refuses transactions, as a multi-Region table does',
-  'Use fence.stamp() instead of fence.check().',
+  'Use fence.stamp() instead of fence.check() and fence.write().',
 );
 
 /** @param usesTransactions whether the role is meant to use `fence.check()` */
