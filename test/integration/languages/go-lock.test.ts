@@ -40,7 +40,7 @@ beforeAll(() =>
 test('the Go example passes gofmt and go vet', async () => {
   const gofmt = join((await go('env', 'GOROOT')).trim(), 'bin/gofmt');
   expect(execFileSync(gofmt, ['-l', SOURCE], { encoding: 'utf8' })).toBe('');
-  await go('vet', '.');
+  await go('vet', './...');
 });
 
 describe.concurrent('the Go example', () => {
@@ -82,6 +82,23 @@ describe.concurrent('the Go example', () => {
     order.api.throttles = () => false;
     expect(await add(scene, order, 'next').ended).toBe(0);
     expect([await write.deliver(), await order.lines()]).toEqual([400, ['next']]);
+  });
+
+  test('gives up its turn, or releases the lock, when its context ends', async ({ scene }) => {
+    const order = await open(scene);
+    const holder = add(scene, order, 'first');
+    await order.holdWrite('first');
+    const waiter = add(scene, order, 'second');
+    await until('a wait', () => calls(order, 'acquire', 409).length > 1);
+    waiter.kill('SIGTERM');
+    expect([await waiter.ended, waiter.err]).toEqual([1, expect.stringContaining('not acquired: context canceled')]);
+    await until('its last request', () =>
+      calls(order, 'acquire', 409).some(({ headers }) => !headers['tenure-waited-ms']),
+    );
+    expect(calls(order, 'resign', 200)).toEqual([]);
+    holder.kill('SIGTERM');
+    expect([await holder.ended, holder.err]).toEqual([1, expect.stringContaining('context canceled')]);
+    await until('the release', () => calls(order, 'resign', 200).length);
   });
 
   test('repeats each throttled request', async ({ scene }) => {
