@@ -29,6 +29,7 @@ jobs:
           - { name: locks, node: 24, command: "npm test -- --suite locks $SINCE" }
           - { name: tools, node: 24, command: "npm test -- --suite tools $SINCE" }
           - { name: languages, node: 24, command: "npm test -- --suite languages $SINCE" }
+          - { name: python, node: 24, command: "npm test -- --suite python $SINCE" }
           - { name: aws, node: 24, command: "npm test -- --suite aws $SINCE" }
           - { name: templates, node: 24, command: "npm test -- --suite templates $SINCE" }
           - { name: docs, node: 24, command: "npm test -- --suite docs $SINCE" }

@@ -3,7 +3,7 @@ import signal
 import sys
 import threading
 
-sys.path.append(os.path.join(sys.path[0], "../http"))  # or copy tenure.py beside this file
+sys.path.append(os.path.join(sys.path[0], "../http"))  # not needed after pip install
 from tenure import Candidate
 
 stop = threading.Event()

@@ -1,7 +1,7 @@
 /** The steps of `npm test`, of the gate, of each suite and of each part of the long tier. CONTRIBUTING.md describes them. */
 import { isComputing, runOf, TEST_FILES } from './files.mjs';
 import { firstSeedOf } from './first-seed.mjs';
-import { endToEnd, script, tool, vitest } from './steps.mjs';
+import { endToEnd, pytest, script, tool, vitest } from './steps.mjs';
 
 /**
  * @typedef {object} Run
@@ -76,6 +76,7 @@ export const GATE = {
     ...computing('gate', GATE_FILES),
     mutants('the fixed mutants', '--fixed'),
     ...waiting('gate', GATE_FILES),
+    pytest('the Python client', 'system'),
     script('the packed package, installed and imported', PACKAGE, '--short'),
   ],
 };
@@ -111,6 +112,14 @@ export const SUITES = {
   languages: {
     subject: ['lib/http/', 'lambda/lease-api', 'examples/http/', 'examples/go-lock/', 'test/integration/languages/'],
     steps: tests('languages'),
+  },
+  python: {
+    subject: ['clients/python/', 'examples/http/', 'lib/http/', 'test/runner/python/'],
+    steps: [
+      pytest('the Python client as a single file', 'system', '-o', 'pythonpath=../../examples/http'),
+      ...['3.8', '3.15'].map((version) => pytest(`the Python client on Python ${version}`, version)),
+      pytest('the Python client, installed in each way', 'system', '-n', '2', 'tests/installs.py'),
+    ],
   },
   aws: {
     subject: [

@@ -70,6 +70,23 @@ function countTests(tally, title, file, cpuTimes) {
   }
 }
 
+/**
+ * The Python client's tests, counted by pytest's summary.
+ * @param {string} python a version, or `system`
+ * @returns {Step}
+ */
+export function pytest(title, python, ...args) {
+  const count = (tally, output) => {
+    const passed = Number(/(\d+) passed.* in [\d.]+s/.exec(output)?.[1] ?? 0);
+    tally.passed += passed;
+    const summary = output.split('short test summary info')[1] ?? '';
+    for (const [, what] of summary.matchAll(/^(?:FAILED|ERROR) (.*)/gm)) tally.fail(`${title}: ${what}`);
+    for (const [, what] of summary.matchAll(/^SKIPPED (.*)/gm)) tally.skip(`${title}: ${what}`);
+    if (passed === 0 && summary === '') tally.fail(`${title}: no test ran`, output);
+  };
+  return { ...script(title, 'test/runner/python/pytest.ts', python, '--color=no', ...args), count };
+}
+
 /** Scenarios on the AWS emulator, counted by the run's own summary. @returns {Step} */
 export function endToEnd(title, ...args) {
   const count = (tally, output) => {

@@ -14,9 +14,12 @@ export const filesIn = (folder: string): string[] =>
     .flatMap((entry) => (entry.isDirectory() ? filesIn(join(folder, entry.name)) : [join(folder, entry.name)]));
 
 /** The Markdown files that ship in the package. The site's own pages use its routes as links, and its build checks them. */
-export const PAGES = [...readdirSync(ROOT), ...filesIn('docs'), ...filesIn('examples')].filter(
-  (path) => path.endsWith('.md') && !path.startsWith('docs/site/'),
-);
+export const PAGES = [
+  ...readdirSync(ROOT),
+  ...filesIn('docs'),
+  ...filesIn('examples'),
+  'clients/python/README.md',
+].filter((path) => path.endsWith('.md') && !path.startsWith('docs/site/'));
 
 /** Whether a page only keeps an address alive to which a deployed alarm can link. */
 export const isPointer = (page: string): boolean => /^# .*\n\nThis page has moved /.test(read(page));

@@ -27,6 +27,8 @@ export interface PythonPackages {
   readonly modules: readonly string[];
   /** An interpreter to try before those on the PATH. */
   readonly preferred?: string;
+  /** The only interpreter to use, whatever its version. */
+  readonly interpreter?: string;
 }
 
 /**
@@ -42,7 +44,7 @@ export async function ensurePython(packages: PythonPackages, log: (line: string)
   const marker = join(folder, 'installed');
   const wanted = createHash('sha256').update(pinsOf(requirements)).digest('hex');
   if (existsSync(marker) && readFileSync(marker, 'utf8') === wanted && (await works(own, modules))) return own;
-  const python = await findPython(packages);
+  const python = packages.interpreter ?? (await findPython(packages));
   log(`installing ${title} into .engines/${packages.folder} (once, up to two minutes) ...`);
   rmSync(folder, { recursive: true, force: true });
   await attempt(title, 'its virtual environment could not be created', python, ['-m', 'venv', folder]);

@@ -22,6 +22,7 @@ const EXPECTED: readonly RegExp[] = [
   /^examples\/go-lock\/(main\.go|lock\/lock\.go|go\.mod|go\.sum)$/,
   /^examples\/ecs-service\/\.gitattributes$/, // keeps the line endings of start.sh in a copy of the folder
   /^examples\/http\/(pyproject\.toml|py\.typed)$/,
+  /^clients\/python\/(pyproject\.toml|README\.md|src\/tenure\/(\w+\.py|py\.typed))$/,
 ];
 
 /** The only other package that `import 'tenure'` may load: the DynamoDB client. */
@@ -47,6 +48,9 @@ export function checkContents(checks: Checks, { files }: Packed, clone: string):
     'README.md',
     'LICENSE',
     'docs/README.md',
+    'clients/python/pyproject.toml',
+    'clients/python/src/tenure/__init__.py',
+    'examples/http/tenure.py',
   ];
   const missing = entries.filter((path) => !paths.includes(path));
   checks.that('nothing is missing', missing.join('\n'));

@@ -62,7 +62,9 @@ async function deployment({ onTestFinished }: TestContext, ...otherGrants: strin
 test('ECS runs the same commands as Kubernetes, and the guide shows the program', () => {
   const { containerDefinitions } = JSON.parse(read('ecs-task-definition.json'));
   expect(containerDefinitions).toMatchObject([{ command: AGENT }, { command: REPORTER }]);
-  expect(read('../../docs/reference/http.md')).toContain(read('reporter.py'));
+  // The example also runs without pip.
+  const installed = read('reporter.py').replace(/^(import sys|sys\.path\..*)\n/gm, '');
+  expect(read('../../docs/reference/http.md')).toContain(installed);
 });
 
 test.concurrent('it starts before the agent and its token, and releases the lease on SIGTERM', async (context) => {

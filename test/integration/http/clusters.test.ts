@@ -317,25 +317,6 @@ describe.concurrent('a cluster', () => {
     await host.ask('POST', `${path}/membership/leave`, { program });
   });
 
-  test('does the same for the Python client', async ({ scene }) => {
-    const { host, pool } = await programsOf(scene);
-    await pool.submit(1, { key: 'a', delayMs: 3_600_000 });
-    const program = `
-import sys
-from tasks import Pool, Postpone
-pool, seen = Pool(*sys.argv[1:]), []
-def handler(payload):
-    seen.append(payload)
-    raise Postpone(0) if len(seen) == 1 else SystemExit(str(seen))
-print(pool.pause()["paused"], pool.submit(2, "a", replace=True), pool.reschedule("a", priority=1), pool.reschedule("b", 0))
-pool.resume()
-pool.work(handler)`;
-    const client = run(scene, 'python3', ['-c', program, host.url, `${scene.name}/sums`], { PYTHONPATH: file('') });
-    await client.ended;
-    expect([client.out, client.err]).toEqual(['True True True False\n', '[2, 2]\n']);
-    expect(await pool.get('a')).toMatchObject({ state: 'open', tries: 0, priority: 1 });
-  });
-
   test('counts, lists, shows and retries failed tasks', async ({ scene }) => {
     const { host, pool, path } = await programsOf(scene);
     const ask = async (method: 'GET' | 'POST', route: string, body?: object) =>

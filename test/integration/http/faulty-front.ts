@@ -1,4 +1,4 @@
-/** A server in front of an agent, which fails as a function URL can. It also answers a plain Invoke. */
+/** A server in front of an agent, which fails as a function URL can. */
 import { once } from 'node:events';
 import { createServer, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
@@ -18,28 +18,22 @@ interface Options {
   readonly faults?: Record<string, (Fault | undefined)[]>;
   /** Shortens each long poll. */
   readonly waitMs?: number;
-  /** Sees each request that passes. */
-  readonly onRequest?: (headers: Record<string, string>, body: { waitMs: number }) => void;
 }
 
 /** @returns its URL */
 export async function faultyFront(scene: Scene, agentUrl: string, options: Options): Promise<string> {
-  const { faults, waitMs, onRequest } = options;
+  const { faults, waitMs } = options;
   const server = createServer(async (request, response) => {
     try {
-      const isInvoke = request.url!.endsWith('/invocations');
       const sent = await text(request);
-      const event = isInvoke ? JSON.parse(sent) : { rawPath: request.url, headers: request.headers, body: sent };
-      const fault = faults?.[event.rawPath.split('/').at(-1)]?.shift();
+      const fault = faults?.[request.url!.split('/').at(-1)!]?.shift();
       if (fault) return fault(response);
-      const wish = JSON.parse(event.body);
-      onRequest?.(event.headers, wish);
+      const wish = JSON.parse(sent);
       if (wish.waitMs && waitMs) wish.waitMs = waitMs;
       const headers = { 'content-type': 'application/json' };
-      const reply = await fetch(agentUrl + event.rawPath, { method: 'POST', headers, body: JSON.stringify(wish) });
+      const reply = await fetch(agentUrl + request.url, { method: 'POST', headers, body: JSON.stringify(wish) });
       const body = await reply.text();
-      if (isInvoke) response.end(JSON.stringify({ statusCode: reply.status, body }));
-      else response.writeHead(reply.status, headers).end(body);
+      response.writeHead(reply.status, headers).end(body);
     } catch {
       response.destroy(); // the test has ended
     }

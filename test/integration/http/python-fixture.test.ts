@@ -5,7 +5,7 @@ import { packageRoot } from '../../../lib/base/package-root.js';
 import { ensurePython } from '../../support/python.js';
 import { test } from '../../support/scene.js';
 import { PROGRAM } from '../cli/cli.js';
-import { file, folder, run } from './client-processes.js';
+import { folder, run } from './client-processes.js';
 
 const requirements = join(packageRoot(), 'test/integration/http/python-requirements.txt');
 const packages = { title: 'pytest', folder: 'python-pytest', requirements, modules: ['pytest', 'freezegun'] };
@@ -22,7 +22,7 @@ test("the manual's pytest fixture and tests pass, and freezegun needs the remedy
   const command = `#!/bin/sh\nexec "${process.execPath}" "${PROGRAM}" "$@"\n`;
   writeFileSync(join(project, 'node_modules/.bin/tenure'), command, { mode: 0o755 });
   const args = ['-c', 'cd "$0" && exec "$1" -m pytest -q --color=no', project, python];
-  const pytest = run(scene, 'sh', args, { PYTHONPATH: file('.'), COLUMNS: '200' });
+  const pytest = run(scene, 'sh', args, { PYTHONPATH: join(packageRoot(), 'clients/python/src'), COLUMNS: '200' });
   await pytest.ended;
   expect(pytest.output).toMatch(/FAILED test_without.py.*LockLost.*\n1 failed, 3 passed/);
 });

@@ -1,4 +1,4 @@
-/** The example clients sign requests as the AWS SDK does, and report a missing signer. */
+/** The example clients sign requests as the AWS SDK does. */
 import { execFileSync } from 'node:child_process';
 import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -9,7 +9,7 @@ import { test } from '../../support/scene.js';
 import { until } from '../../support/until.js';
 import { file, folder, run } from './client-processes.js';
 import { agentHost } from './hosts.js';
-import { CREDENTIALS, CREDENTIALS_ENV, expectedAuthorization, REGION, signatureProxy } from './signatures.js';
+import { CREDENTIALS, CREDENTIALS_ENV, REGION, signatureProxy } from './signatures.js';
 
 ignoreStalls();
 
@@ -34,72 +34,6 @@ const CURL = (() => {
     return false;
   }
 })();
-
-/** Runs Python lines with `tenure.py` imported, and returns their output. */
-function python(program: string, lines: string[], env: Record<string, string>, ...flags: string[]): string {
-  const code = [`import sys; sys.path.insert(0, ${JSON.stringify(file(''))})`, 'import json, tenure', ...lines].join(
-    '\n',
-  );
-  const all = { PATH: process.env.PATH ?? '', PYTHONDONTWRITEBYTECODE: '1', ...env };
-  return execFileSync(program, [...flags, '-c', code], {
-    encoding: 'utf8',
-    env: all,
-    stdio: ['ignore', 'pipe', 'pipe'],
-  });
-}
-
-/** The standard error of Python lines that should fail. */
-function refusalOf(...given: Parameters<typeof python>): string {
-  try {
-    return `none: ${python(...given)}`;
-  } catch (error) {
-    return (error as { stderr: string }).stderr;
-  }
-}
-
-describe('aws_signer() of tenure.py', () => {
-  const HOST = `abcdefghijklmnopqrstuvwxyz012345.lambda-url.${REGION}.on.aws`;
-
-  const cases = [
-    ['a function URL, which contains its Region', `https://${HOST}/elections/billing/acquire`, 'us-west-1'],
-    ['a URL with a port, in the Region of the environment', 'http://127.0.0.1:7654/elections/a.b_c-1/resign', REGION],
-    ['a query', `https://${HOST}/elections/billing/observe?waitMs=5&after=1.2`, REGION],
-  ] as const;
-  test.for(cases)('signs as the SDK does: %s', async ([, url, region], { skip }) => {
-    if (PYTHON === undefined) return skip(NO_BOTOCORE);
-    const body = '{"id": "ä", "term": 1}';
-    const lines = [
-      `url, body = ${JSON.stringify(url)}, ${JSON.stringify(body)}.encode()`,
-      'headers = tenure.aws_signer()("POST", url, {"content-type": "application/json"}, body)',
-      'print(json.dumps(headers))',
-    ];
-    const headers = JSON.parse(python(PYTHON, lines, { ...CREDENTIALS_ENV, AWS_REGION: region }));
-    expect(headers).toMatchObject({
-      'content-type': 'application/json',
-      'X-Amz-Security-Token': CREDENTIALS.sessionToken,
-    });
-    expect(headers.Authorization).toContain(`/${REGION}/lambda/aws4_request`);
-    expect(headers.Authorization).toBe(await expectedAuthorization({ method: 'POST', url, headers, body }));
-  });
-
-  test('without botocore, names the package and the alternative', () => {
-    const refusal = refusalOf('python3', ['tenure.aws_signer()'], {}, '-I', '-S');
-    expect(refusal).toMatch(
-      /RuntimeError: aws_signer\(\) signs with botocore.*pip install botocore.*`sign` of your own/,
-    );
-  });
-
-  test('reports missing credentials or a missing Region', ({ skip }) => {
-    if (PYTHON === undefined) return skip(NO_BOTOCORE);
-    const lines = (url: string) => [`tenure.aws_signer()("POST", "${url}", {}, b"")`];
-    const { AWS_REGION: _, ...noRegion } = CREDENTIALS_ENV;
-    expect(refusalOf(PYTHON, lines('http://127.0.0.1/'), noRegion)).toMatch(
-      /cannot tell the Region of http:\/\/127.0.0.1\//,
-    );
-    const nothing = { ...CREDENTIALS_ENV, AWS_ACCESS_KEY_ID: '', AWS_SECRET_ACCESS_KEY: '', HOME: '/nonexistent' };
-    expect(refusalOf(PYTHON, lines('http://127.0.0.1/'), nothing)).toMatch(/found no AWS credentials/);
-  });
-});
 
 describe.concurrent('behind a proxy that verifies signatures', () => {
   test('worker.py leads with SIGN=aws, and is rejected without it', async ({ scene, skip }) => {

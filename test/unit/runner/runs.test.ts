@@ -39,6 +39,7 @@ test('the gate or the long tier runs every test file, and the gate all those of 
 test('every listed path exists', () => {
   const files = [
     ...['lib', 'lambda', 'bin', 'scripts', 'demo', 'entries', 'docs', 'examples', 'spec', 'test'].flatMap(filesIn),
+    ...filesIn('clients'),
     'README.md',
     'package.json',
     'cdk.json',

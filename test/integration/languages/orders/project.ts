@@ -37,7 +37,7 @@ export async function installProject(folder: string): Promise<Project> {
 
   const python = await ensurePython(PACKAGES, console.log);
   const service = join(root, 'service');
-  await promisify(execFile)(python, ['-m', 'pip', 'install', '--target', service, shipped('examples/http')]);
+  await promisify(execFile)(python, ['-m', 'pip', 'install', '--target', service, shipped('clients/python')]);
   cpSync(join(HERE, 'service.py'), join(service, 'service.py'));
   return { api, go, node, python, service };
 }

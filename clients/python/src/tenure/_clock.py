@@ -1,0 +1,16 @@
+"""Measures time across a sleep of the machine."""
+
+from __future__ import annotations
+
+import time
+
+
+class Stamp:
+    """One moment on both clocks."""
+
+    def __init__(self):
+        self.mono = time.monotonic()
+        self.wall = time.time()
+
+    def elapsed_ms(self):
+        return max(time.monotonic() - self.mono, time.time() - self.wall) * 1000

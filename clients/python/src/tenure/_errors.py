@@ -1,0 +1,53 @@
+"""The exceptions."""
+
+from __future__ import annotations
+
+from typing import Any
+
+
+class _Picklable(Exception):
+    """By default, pickle would call the constructor with the message as its only argument."""
+
+    def __reduce__(self) -> tuple[Any, ...]:
+        return _restore, (type(self), self.args), self.__dict__
+
+
+def _restore(kind: type[Exception], args: tuple[Any, ...]) -> Exception:
+    return kind.__new__(kind, *args)
+
+
+class Problem(_Picklable):
+    """An error response (RFC 9457). Branch on `code`."""
+
+    def __init__(self, status, body):
+        # If IAM refuses a request, AWS answers, with other fields.
+        super().__init__(body.get("detail") or body.get("Message") or body.get("message") or f"status {status}")
+        self.status = status
+        self.code = body.get("code", "")
+        self.body = body
+
+
+class LockTimeout(TimeoutError):
+    """A lock was not acquired in time. `holder` is the id of its holder, or None if none was seen."""
+
+    holder: str | None = None
+
+
+class LockUnavailable(LockTimeout):
+    """The wait has ended and no live holder was seen, as in an outage. Do not assume that somebody else does the work."""
+
+
+class LockLost(Exception):
+    """A lock was lost before its work had ended, so another holder may have started."""
+
+
+class Unavailable(Exception):
+    """The agent is not running, has restarted, or still serves an earlier process. Retrying helps."""
+
+
+class Postpone(_Picklable):
+    """Raised by a handler to run its task again after delay_ms, without using up a try."""
+
+    def __init__(self, delay_ms):
+        super().__init__(f"postponed by {delay_ms} ms")
+        self.delay_ms = round(delay_ms)

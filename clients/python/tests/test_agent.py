@@ -1,0 +1,38 @@
+"""`Candidate` and `Pool`, for which the agent keeps the lease."""
+
+from __future__ import annotations
+
+import os
+import threading
+
+import pytest
+from support import own_key
+from tenure import Candidate, Pool, Postpone, ask
+
+
+def test_the_term_of_a_candidate_has_a_fence() -> None:
+    stop, fences = threading.Event(), []
+    candidate = Candidate(own_key(), port=int(os.environ["ELECTION_API"].split(":")[2]))
+    candidate.run(lambda term: (fences.extend(term.fence), stop.set()), stop)
+    assert fences == ["ConditionCheck"]
+
+
+def test_a_pool_pauses_replaces_reschedules_and_postpones(caplog: pytest.LogCaptureFixture) -> None:
+    pool, seen = Pool(os.environ["ELECTION_API"], "shop/sums"), []
+    assert pool.submit(1, "a") is False  # the servers have submitted it, with a delay of an hour
+
+    def handler(payload: int) -> None:
+        seen.append(payload)
+        raise Postpone(0) if len(seen) == 1 else SystemExit
+
+    assert pool.pause()["paused"] is True
+    assert pool.submit(2, "a", replace=True) is True
+    assert pool.reschedule("a", priority=1) is True
+    assert pool.reschedule("b", 0) is False
+    pool.resume()
+    with pytest.raises(SystemExit):
+        pool.work(handler)
+    assert seen == [2, 2]
+    task = ask(f"{pool.pool}/tasks/a?details=true")
+    assert (task["state"], task["tries"], task["priority"]) == ("open", 0, 1)
+    assert caplog.text == ""

@@ -1,0 +1,39 @@
+"""The names, the version and the generated file."""
+
+from __future__ import annotations
+
+import json
+import pickle
+import runpy
+
+import tenure
+from support import ROOT, python
+from tenure import LockLost, LockTimeout, LockUnavailable, Pool, Postpone, Problem, Unavailable
+
+
+def test_the_single_file_is_current() -> None:
+    checked = python(ROOT / "clients/python/scripts/single_file.py", "--check")
+    assert checked.returncode == 0, checked.stderr
+
+
+def test_has_the_version_of_the_npm_package() -> None:
+    assert tenure.__version__ == json.loads((ROOT / "package.json").read_text())["version"]
+
+
+def test_the_example_of_tasks_still_exports_its_classes() -> None:
+    example = runpy.run_path(str(ROOT / "examples/http/tasks.py"))
+    assert (example["Pool"], example["Postpone"]) == (Pool, Postpone)
+
+
+def test_every_exception_is_pickled_with_its_attributes_and_its_public_name() -> None:
+    given = {Problem: (409, {"code": "Held", "detail": "taken"}), Postpone: (5,), Unavailable: (OSError("refused"),)}
+    public = [value for name, value in sorted(vars(tenure).items()) if name[0] != "_"]
+    kinds = [kind for kind in public if isinstance(kind, type) and issubclass(kind, Exception)]
+    assert kinds == [LockLost, LockTimeout, LockUnavailable, Postpone, Problem, Unavailable]
+    for kind in kinds:
+        error = kind(*given.get(kind, ["text"]))
+        error.holder = "other"
+        pickled = pickle.dumps(error)
+        restored = pickle.loads(pickled)
+        assert (type(restored), str(restored), vars(restored)) == (kind, str(error), vars(error))
+        assert b"tenure._" not in pickled
