@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import json
 import os
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
@@ -29,8 +30,14 @@ class Handler(BaseHTTPRequestHandler):
         self.close_connection = True
 
 
+class Server(ThreadingHTTPServer):
+    def finish_request(self, *args: object) -> None:
+        with contextlib.suppress(OSError):  # the client has left, or has refused the certificate
+            super().finish_request(*args)
+
+
 def serve(handler: type) -> int:
-    server = ThreadingHTTPServer(("127.0.0.1", 0), handler)
+    server = Server(("127.0.0.1", 0), handler)
     background(server.serve_forever)
     return server.server_port
 

@@ -33,6 +33,6 @@ def test_a_pool_pauses_replaces_reschedules_and_postpones(caplog: pytest.LogCapt
     with pytest.raises(SystemExit):
         pool.work(handler)
     assert seen == [2, 2]
-    task = ask(f"{pool.pool}/tasks/a?details=true")
+    task = ask(os.environ["LIBRARY_API"] + "/task")
     assert (task["state"], task["tries"], task["priority"]) == ("open", 0, 1)
     assert caplog.text == ""

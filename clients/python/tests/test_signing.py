@@ -17,7 +17,7 @@ HOST = "abcdefghijklmnopqrstuvwxyz012345.lambda-url.eu-west-1.on.aws"
 
 
 def expected(url: str, headers: dict, body: str) -> str:
-    return ask(os.environ["SDK_SIGNER"], {"method": "POST", "url": url, "headers": headers, "body": body})
+    return ask(os.environ["LIBRARY_API"], {"method": "POST", "url": url, "headers": headers, "body": body})
 
 
 @pytest.mark.parametrize(

@@ -27,10 +27,12 @@ try {
   const pool = new Workforce({ cluster, name: 'sums', tableName: 'tasks', lanes: 1 });
   await pool.submit(1, { key: 'a', delayMs: 3_600_000 });
   const options = { ...table, port: 0, token: false, requestTimeoutMs: 10_000 } as const;
-  const signer = createServer(async (request, response) => {
-    response.end(JSON.stringify((await expectedAuthorization((await json(request)) as Sent)) ?? 'unsigned'));
+  // Answers what only the libraries know: the stored task, and a request's correct signature.
+  const library = createServer(async (request, response) => {
+    const answer = request.url === '/task' ? pool.get('a') : expectedAuthorization((await json(request)) as Sent);
+    response.end(JSON.stringify(await answer));
   }).listen(0, '127.0.0.1');
-  await once(signer, 'listening');
+  await once(library, 'listening');
   const { key, cert } = certificate();
   const env = {
     ...CREDENTIALS_ENV,
@@ -38,7 +40,7 @@ try {
     TENURE_TABLE: table.tableName,
     LEASE_API: (await startAgent({ ...options, locks: ['orders'] })).url,
     ELECTION_API: (await startAgent(options)).url,
-    SDK_SIGNER: `http://127.0.0.1:${(signer.address() as AddressInfo).port}`,
+    LIBRARY_API: `http://127.0.0.1:${(library.address() as AddressInfo).port}`,
     TLS_PEM: key + cert,
   };
   console.log(JSON.stringify(env));
