@@ -117,7 +117,7 @@ export const WORKFORCE_MUTANTS: readonly Mutant[] = [
     breaks: 'S16',
     patches: [
       tasks("[isOpen, is('attempt', attempt), ...READABLE]", "[isOpen, present('attempt'), ...READABLE]"),
-      tasks('INCREMENT, is,', 'INCREMENT, is, present,'),
+      tasks('  oneOf,', '  oneOf, present,'),
     ],
     by: LATE_END,
   },
