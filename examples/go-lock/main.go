@@ -22,7 +22,7 @@ import (
 
 func main() {
 	api, table := os.Getenv("LEASE_API"), os.Getenv("ORDERS_TABLE")
-	if len(os.Args) != 3 || api == "" || table == "" {
+	if len(os.Args) != 3 || os.Args[1] == "" || api == "" || table == "" {
 		log.Fatal("usage: LEASE_API=URL ORDERS_TABLE=NAME go-lock ORDER LINE")
 	}
 	order, line := os.Args[1], os.Args[2]

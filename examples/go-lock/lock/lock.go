@@ -1,5 +1,5 @@
 // Package lock takes a fenced lock through the function URL of Tenure's lease API.
-// Copy this file unchanged into a folder named lock in your module, and run "go mod tidy".
+// Copy this file unchanged into a folder named lock in your module, and run "go mod tidy". It needs Go 1.24.
 package lock
 
 import (
@@ -17,6 +17,7 @@ import (
 	"net/url"
 	"os"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
@@ -27,10 +28,11 @@ import (
 )
 
 const (
-	requestTimeout = 3 * time.Second
-	giveUpTimeout  = time.Second
-	poll           = 250 * time.Millisecond
-	stepDown       = time.Second // the work is cancelled this long before the lease ends
+	requestTimeout  = 3 * time.Second
+	giveUpTimeout   = time.Second
+	poll            = 250 * time.Millisecond
+	stepDown        = time.Second // the work is cancelled this long before the lease ends
+	maxObservations = 10_000
 )
 
 // ErrLost is wrapped by the cause of the work's context if the lock expires or is taken away.
@@ -43,7 +45,7 @@ type Mutex struct {
 	Config  aws.Config    // the credentials and Region that sign the requests
 	URL     string        // the function URL
 	Name    string        // the lock's name
-	Key     string        // optional: each key has a lock of its own
+	Key     string        // each key has a lock of its own; if empty, all callers of the name share one
 	ID      string        // optional: the holder's name, which operators see
 	MaxWait time.Duration // optional: limits the wait, but not the work
 }
@@ -54,7 +56,7 @@ type Mutex struct {
 // The work's context ends with ctx, or when the lock is lost. The lock is renewed until the work has returned.
 func (m Mutex) Run(ctx context.Context, work func(ctx context.Context, fence types.TransactWriteItem) error) error {
 	if !strings.HasPrefix(m.URL, "http") || m.Name == "" || m.Config.Credentials == nil {
-		return fmt.Errorf("a Mutex needs a Config with credentials, an HTTPS URL (got %q) and a Name (got %q)", m.URL, m.Name)
+		return fmt.Errorf("a Mutex needs a Config with credentials, a URL (got %q) and a Name (got %q)", m.URL, m.Name)
 	}
 	if err := ctx.Err(); err != nil {
 		return err
@@ -146,13 +148,12 @@ func (l *lease) acquire(ctx context.Context) (reply, error) {
 	}
 	l.attempt = rand.Text()
 	began, headers := time.Now(), http.Header{}
-	var version string
-	var seenAt time.Time
+	seen := l.lastSeen()
 	for ctx.Err() == nil {
 		headers.Set("Tenure-Waited-Ms", fmt.Sprint(time.Since(began).Milliseconds()))
 		body := map[string]any{}
-		if version != "" {
-			body["seen"] = map[string]any{"version": version, "unchangedMs": time.Since(seenAt).Milliseconds()}
+		if seen.version != "" {
+			body["seen"] = map[string]any{"version": seen.version, "unchangedMs": time.Since(seen.at).Milliseconds()}
 		}
 		r, err := l.post(ctx, "acquire", body, headers, requestTimeout)
 		if err == nil {
@@ -168,11 +169,12 @@ func (l *lease) acquire(ctx context.Context) (reply, error) {
 		delay := poll
 		switch {
 		case r.Code == "Held":
-			if version == "" {
+			if headers.Get("Tenure-First-Term") == "" {
 				headers.Set("Tenure-First-Term", fmt.Sprint(r.Office.Term))
 			}
-			if version != r.Office.Version {
-				version, seenAt = r.Office.Version, time.Now()
+			if seen.version != r.Office.Version {
+				seen = observation{r.Office.Version, time.Now()}
+				l.remember(seen)
 			}
 			delay = min(poll, time.Duration(r.RetryAfterMs)*time.Millisecond)
 		case r.Code == "AttemptUsed" || r.Code == "LeadershipLost":
@@ -191,6 +193,33 @@ func (l *lease) acquire(ctx context.Context) (reply, error) {
 		l.term, l.beat = r.Term, max(l.beat, r.Beat)
 	}
 	return r, errors.Join(fmt.Errorf("the lock was not acquired: %w", ctx.Err()), err)
+}
+
+// An observation says since when a lock's record has had a version. A holder whose version stays for a lease is dead.
+type observation struct {
+	version string
+	at      time.Time
+}
+
+// Observations outlast a call, so that waits shorter than a lease add up, and take over from a dead holder.
+var (
+	observations   = map[[3]string]observation{}
+	observationsMu sync.Mutex
+)
+
+func (m Mutex) lastSeen() observation {
+	observationsMu.Lock()
+	defer observationsMu.Unlock()
+	return observations[[3]string{m.URL, m.Name, m.Key}]
+}
+
+func (m Mutex) remember(seen observation) {
+	observationsMu.Lock()
+	defer observationsMu.Unlock()
+	if len(observations) >= maxObservations {
+		clear(observations)
+	}
+	observations[[3]string{m.URL, m.Name, m.Key}] = seen
 }
 
 func (l *lease) heartbeat(ctx context.Context, timeout time.Duration) (reply, error) {

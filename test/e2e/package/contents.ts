@@ -19,7 +19,7 @@ const EXPECTED: readonly RegExp[] = [
   /^docs\/((elections|tasks|cells|operating|internals|reference)\/)?[\w-]+\.md$/,
   /^docs\/(openapi\.json|events\/[\w-]+\.schema\.json|img\/[\w-]+\.(svg|webp))$/,
   /^examples\/([\w-]+\/)?([\w-]+\.(ts|py|sh|md|sql|tf|yaml|json)|requirements\.txt|Dockerfile)$/,
-  /^examples\/go-lock\/(main\.go|lock\/lock\.go|go\.mod|go\.sum)$/,
+  /^examples\/go-lock\/(main\.go|lock\/lock(_test)?\.go|go\.mod|go\.sum)$/,
   /^examples\/ecs-service\/\.gitattributes$/, // keeps the line endings of start.sh in a copy of the folder
   /^examples\/http\/(pyproject\.toml|py\.typed)$/,
   /^clients\/python\/(pyproject\.toml|README\.md|src\/tenure\/(\w+\.py|py\.typed))$/,

@@ -37,10 +37,11 @@ beforeAll(() =>
   }),
 );
 
-test('the Go example passes gofmt and go vet', async () => {
+test('the Go example passes gofmt, go vet and its own tests', async () => {
   const gofmt = join((await go('env', 'GOROOT')).trim(), 'bin/gofmt');
   expect(execFileSync(gofmt, ['-l', SOURCE], { encoding: 'utf8' })).toBe('');
   await go('vet', './...');
+  expect(await go('test', './lock')).toMatch(/^ok/);
 });
 
 describe.concurrent('the Go example', () => {

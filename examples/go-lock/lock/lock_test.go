@@ -1,0 +1,65 @@
+package lock
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"testing"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
+	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
+)
+
+var testConfig = aws.Config{
+	Region: "us-east-1",
+	Credentials: aws.CredentialsProviderFunc(func(context.Context) (aws.Credentials, error) {
+		return aws.Credentials{AccessKeyID: "a", SecretAccessKey: "b"}, nil
+	}),
+}
+
+func TestAWaitContinuesTheObservationOfItsOwnKey(t *testing.T) {
+	versions := make(chan string, 100)
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		var body struct{ Seen struct{ Version string } }
+		json.NewDecoder(r.Body).Decode(&body)
+		versions <- body.Seen.Version
+		if body.Seen.Version != "" {
+			w.WriteHeader(http.StatusForbidden) // ends the wait
+			return
+		}
+		w.WriteHeader(http.StatusConflict)
+		fmt.Fprint(w, `{"code": "Held", "office": {"term": 1, "version": "1.5"}}`)
+	}))
+	defer server.Close()
+	for _, call := range []struct{ key, want string }{{"a", ""}, {"a", "1.5"}, {"b", ""}} {
+		Mutex{Config: testConfig, URL: server.URL, Name: "orders", Key: call.key}.Run(t.Context(), nil)
+		if got := <-versions; got != call.want {
+			t.Errorf("a wait for %s began with the version %q, want %q", call.key, got, call.want)
+		}
+		for len(versions) > 0 {
+			<-versions
+		}
+	}
+}
+
+func TestTransactRepeatsOnlyAfterAConflict(t *testing.T) {
+	codes := make(chan string, 2)
+	codes <- "TransactionConflict"
+	codes <- "ConditionalCheckFailed"
+	close(codes)
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		w.WriteHeader(http.StatusBadRequest)
+		fmt.Fprintf(w, `{"__type": "TransactionCanceledException", "CancellationReasons": [{"Code": %q}]}`, <-codes)
+	}))
+	defer server.Close()
+	db := dynamodb.NewFromConfig(testConfig, func(o *dynamodb.Options) { o.BaseEndpoint = &server.URL })
+	err := Transact(t.Context(), db, []types.TransactWriteItem{{}})
+	var cancelled *types.TransactionCanceledException
+	if !errors.As(err, &cancelled) || *cancelled.CancellationReasons[0].Code != "ConditionalCheckFailed" {
+		t.Errorf("got %v, want the second cancellation", err)
+	}
+}
