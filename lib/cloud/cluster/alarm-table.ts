@@ -1,6 +1,6 @@
 /** The alarms of a cluster and its pools. */
 
-import type { Metric } from 'aws-cdk-lib/aws-cloudwatch';
+import type { Metric, MetricOptions } from 'aws-cdk-lib/aws-cloudwatch';
 import type { IFunction } from 'aws-cdk-lib/aws-lambda';
 import type { IQueue } from 'aws-cdk-lib/aws-sqs';
 import { Duration } from 'aws-cdk-lib/core';
@@ -17,8 +17,8 @@ export interface MonitoredCluster {
   readonly registrar: IFunction;
   readonly deadLetterQueue: IQueue;
   readonly metrics: {
-    metric(name: ClusterMetricName): Metric;
-    metricOfPool(pool: string, name: PoolMetricName): Metric;
+    metric(name: ClusterMetricName, options?: MetricOptions): Metric;
+    metricOfPool(pool: string, name: PoolMetricName | 'DueTasks', options?: MetricOptions): Metric;
   };
 }
 

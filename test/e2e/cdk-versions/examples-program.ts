@@ -22,6 +22,7 @@ import { withEtcd } from '../../../examples/etcd/stack.js';
 import { OrderLocksStack } from '../../../examples/order-locks/stack.js';
 import { BillingServiceStack } from '../../../examples/production/stack.js';
 import { withDns, withEureka, withRegistry } from '../../../examples/registry/stack.js';
+import { ScaledWorkersStack } from '../../../examples/scaled-workers/stack.js';
 import { StatementsStack } from '../../../examples/scheduled/stack.js';
 import { shopCluster } from '../../../examples/workforce/stack.js';
 import { withCloudMap, withGateways, withSidecar } from '../../../examples/zookeeper/stack.js';
@@ -86,7 +87,8 @@ function addJobInOtherStack(app: App): Stack {
 }
 
 function addCluster(app: App): void {
-  const { stack, service } = serviceStack(app, 'Cluster');
+  const { stack, cluster, service } = serviceStack(app, 'Cluster');
+  new ScaledWorkersStack(app, 'ScaledWorkers', { env, cluster, image });
   shopCluster(stack, service, service, service.taskDefinition.taskRole);
 }
 

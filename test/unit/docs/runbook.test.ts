@@ -14,7 +14,7 @@ import { ALARMS } from '../../../lib/cloud/election/monitoring/alarm-table.js';
 import { CANDIDATE_ALARMS } from '../../../lib/cloud/election/monitoring/candidate-alarms.js';
 import { JOB_ALARMS } from '../../../lib/cloud/job/monitoring.js';
 import { ALL_CELL_METRICS } from '../../../lib/names/cell-metrics.js';
-import { CLUSTER_METRICS, POOL_METRICS } from '../../../lib/names/cluster-metrics.js';
+import { CLUSTER_METRICS, OPTIONAL_POOL_METRICS, POOL_METRICS } from '../../../lib/names/cluster-metrics.js';
 import { METRICS, WORK_METRICS } from '../../../lib/names/metrics.js';
 import { sectionOf } from '../../support/markdown.js';
 
@@ -42,6 +42,7 @@ test('every metric is listed', () => {
     ...WORK_METRICS,
     ...CLUSTER_METRICS,
     ...POOL_METRICS,
+    ...OPTIONAL_POOL_METRICS,
     ...ALL_CELL_METRICS,
   })) {
     expect(sectionOf('docs/reference/metrics.md', 'CloudWatch')).toContain(`\`${name}\``);
