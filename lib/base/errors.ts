@@ -125,11 +125,11 @@ export class TenureError extends Error {
    */
   readonly details: Readonly<Record<string, unknown>>;
   /**
-   * Whether retrying is pointless until the cause is fixed: a missing table, permission, Region or credentials, or a
-   * wrong key. A failure of credentials that have worked in this process is not permanent, and is retried.
+   * Whether retrying is pointless until the cause is fixed: a missing table, permission, Region or credentials, a wrong
+   * key, or a mocked client. A failure of credentials that have worked in this process is not permanent.
    */
   get permanent(): boolean {
-    return PERMANENT.has(this.code) && this.details.transient !== true;
+    return this.details.permanent === true || (PERMANENT.has(this.code) && this.details.transient !== true);
   }
 
   constructor(code: TenureErrorCode, message: string, options: { cause?: unknown; details?: object } = {}) {
@@ -164,6 +164,9 @@ export function isTenureError(error: unknown, code?: TenureErrorCode): error is 
 
 /** Whether credentials that have worked were refused, or could not be renewed. */
 export const isCredentialLapse = (error: unknown): boolean => isTenureError(error) && error.details.transient === true;
+
+/** Follows an unknown outcome. It promises no retry, because the same error may be emitted or reject a caller. */
+export const REPEAT_ADVICE = 'A read or an idempotent call is safe to repeat; otherwise check its effect first.';
 
 /** Whether a request has failed in a way that a retry may overcome. */
 export const isTransient = (error: unknown): boolean =>

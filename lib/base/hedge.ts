@@ -5,7 +5,7 @@
 import { bindContext } from './async-context.js';
 import type { CallOptions } from './call-options.js';
 import type { Clock, Instant } from './clock.js';
-import { isTenureError, isTransient, TenureError } from './errors.js';
+import { isTenureError, isTransient, REPEAT_ADVICE, TenureError } from './errors.js';
 import { Latch, type ReadonlyLatch } from './latch.js';
 import type { Limiter, RequestPriority } from './limiter.js';
 
@@ -155,7 +155,7 @@ const NOOP = () => {};
 const timeoutError = (operation: string, limitMs: number) =>
   new TenureError(
     'RequestFailed',
-    `No reply to \`${operation}\` within ${Math.round(limitMs)} ms: its outcome is unknown.`,
+    `No reply to \`${operation}\` within ${Math.round(limitMs)} ms: its outcome is unknown. ${REPEAT_ADVICE}`,
     { details: { operation, limitMs } },
   );
 

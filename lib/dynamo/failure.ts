@@ -1,5 +1,13 @@
 /** Classification of SDK errors as permanent or transient `TenureError`s, each with a remedy. */
-import { internalError, isBug, isTenureError, show, TenureError, type TenureErrorCode } from '../base/errors.js';
+import {
+  internalError,
+  isBug,
+  isTenureError,
+  REPEAT_ADVICE,
+  show,
+  TenureError,
+  type TenureErrorCode,
+} from '../base/errors.js';
 import { followsSuccess } from './credential-history.js';
 import type { Item } from './item.js';
 import { PERMISSION_NAMES, refusesClock, refusesCredentials, THROTTLED_NAMES, withoutRequest } from './refusals.js';
@@ -83,7 +91,7 @@ const KINDS: readonly {
   {
     code: 'RequestFailed',
     matches: (name, message) => refusesClock({ name, message }),
-    remedy: "It will be retried with a corrected time. If this continues, synchronise the host's clock.",
+    remedy: `If this continues, synchronise the host's clock. ${REPEAT_ADVICE}`,
   },
   {
     code: 'RequestFailed',
@@ -126,7 +134,7 @@ export async function withClassifiedErrors<T>(what: () => string, send: () => Pr
   }
 }
 
-const TRANSIENT_REMEDY = 'Its outcome is unknown; it will be retried.';
+const TRANSIENT_REMEDY = `Its outcome is unknown. ${REPEAT_ADVICE}`;
 
 /** Follows the remedy for a failure of credentials that have worked. */
 const LAPSE_NOTE = 'The credentials have worked before, so this may be temporary.';

@@ -17,6 +17,8 @@ import { firstOf, onceSet } from '../base/latch.js';
 import type { Limiter } from '../base/limiter.js';
 import { CredentialHistory } from './credential-history.js';
 import { isConditionFailure, wasEvaluated } from './failure.js';
+import { incompleteReplyError } from './incomplete-reply.js';
+import { requestHook } from './request-hook.js';
 
 /** The deadline of a request, unless its caller or its client sets another. */
 export const DEFAULT_TIMEOUT_MS = 5_000;
@@ -44,6 +46,8 @@ export interface SendPolicy {
   readonly limiter?: Limiter | undefined;
   /** Passes the history of a client's credentials on to its views. */
   readonly credentials?: CredentialObserver | undefined;
+  /** Whether requests are only signed, and so get no reply. */
+  readonly signsOnly?: boolean | undefined;
 }
 
 /** The history of the credentials with which a client, or a view of one, signs. */
@@ -112,7 +116,7 @@ function hedging(client: AnyClient, hedgeAfterMs: number): AnyClient {
 }
 
 function sendOnce<Output>(client: AnyClient, command: Command<Output>, options: CallOptions): Promise<Output> {
-  const { clock = realClock, timeoutMs: defaultMs = DEFAULT_TIMEOUT_MS } = client.sendPolicy ?? {};
+  const { clock = realClock, timeoutMs: defaultMs = DEFAULT_TIMEOUT_MS, signsOnly } = client.sendPolicy ?? {};
   const stop = options.cutOff ?? options.signal;
   const timeoutMs = options.timeoutMs ?? (options.cutOff === undefined ? defaultMs : undefined);
   const controller = new AbortController();
@@ -137,11 +141,13 @@ function sendOnce<Output>(client: AnyClient, command: Command<Output>, options: 
     const send = async () =>
       client.send(command as never, { abortSignal: controller.signal, requestTimeout: 0 } as never);
     credentials.onSending?.();
-    send().then(
+    (requestHook.around?.(send, !signsOnly) ?? send()).then(
       (output) => {
         credentials.onAccepted();
         cleanUp();
-        resolve(output as Output);
+        const incomplete = signsOnly ? undefined : incompleteReplyError(command, output);
+        if (incomplete === undefined) resolve(output as Output);
+        else reject(incomplete);
       },
       async (error) => {
         if (wasEvaluated(error)) credentials.onAccepted();

@@ -52,6 +52,7 @@ export async function signedRequest(
     return { response: undefined, output: { $metadata: {} } };
   };
   const sender = {
+    sendPolicy: { signsOnly: true },
     send: (command: Parameters<DynamoDBClient['send']>[0]) => {
       command.middlewareStack.add(capture, { name: 'keepBack', step: 'finalizeRequest', priority: 'low' });
       return client.send(command);

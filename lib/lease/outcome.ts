@@ -94,7 +94,7 @@ export function refusedUnchangedError(doing: string, record: LeaseRecord): Tenur
   return new TenureError(
     'RefusedUnchanged',
     `${doing} was rejected although the record has the expected version: another attribute is not as this version ` +
-      "of Tenure expects, or the table's responses are inconsistent. It will be retried with backoff.",
+      "of Tenure expects, or the table's responses are inconsistent. It had no effect. If this continues, run `tenure doctor`.",
     { details: { record } },
   );
 }

@@ -10,6 +10,8 @@ import { instrument } from '../tasks/workforce/tasks/instrumentation.js';
 import { measureTasks } from '../tasks/workforce/tasks/metrics.js';
 import { taskTracing } from './task-tracing.js';
 
+export { suppressBackgroundSpans } from './background-spans.js';
+
 /** Options of {@link instrumentElections}. */
 export interface InstrumentationOptions {
   /** Receives the metrics. Default: the global meter provider at the time of the call. */

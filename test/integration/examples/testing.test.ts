@@ -5,6 +5,7 @@ import { promisify } from 'node:util';
 import { TestWorld } from 'tenure/testing';
 import { describe, expect, test } from 'vitest';
 import { sendInvoices } from '../../../examples/testing/invoices.js';
+import '../../../examples/testing/handler.js';
 import '../../../examples/testing/job.js';
 import '../../../examples/testing/locks.js';
 import '../../../examples/testing/vitest.js';

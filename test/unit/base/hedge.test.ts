@@ -32,7 +32,9 @@ test('hedges at growing intervals, and fails at the deadline with all tries abor
     [2_250, false],
   ]);
   await pass(250);
-  expect((await outcome).message).toBe('No reply to `read` within 4500 ms: its outcome is unknown.');
+  expect((await outcome).message).toBe(
+    'No reply to `read` within 4500 ms: its outcome is unknown. A read or an idempotent call is safe to repeat; otherwise check its effect first.',
+  );
   expect([tries.every(({ signal }) => signal.aborted), timers.size]).toEqual([true, 0]);
 });
 

@@ -63,7 +63,7 @@ test('the message has the request, the cause and the remedy, in complete sentenc
     /^The request failed with ResourceNotFoundException: Requested resource not found\. The table does not exist/,
   );
   expect(failed('Error', 'It is over!').message).toBe(
-    'The request failed with Error: It is over! Its outcome is unknown; it will be retried.',
+    'The request failed with Error: It is over! Its outcome is unknown. A read or an idempotent call is safe to repeat; otherwise check its effect first.',
   );
 });
 
@@ -74,7 +74,7 @@ test('the message of a wrong signature omits the request that AWS quotes', () =>
 
 test('a thrown non-error is shown, and a TenureError is passed through', () => {
   expect(classifyError('The request', 'gone').message).toBe(
-    'The request failed with string: "gone". Its outcome is unknown; it will be retried.',
+    'The request failed with string: "gone". Its outcome is unknown. A read or an idempotent call is safe to repeat; otherwise check its effect first.',
   );
   const known = new TenureError('RecordTooLarge', 'too large');
   expect(classifyError('The request', known)).toBe(known);

@@ -1,7 +1,7 @@
 /** Validates and submits tasks, retrying after transient failures. */
 
 import { sleep } from '../../../base/clock.js';
-import { isDenied, isTenureError, TenureError } from '../../../base/errors.js';
+import { isDenied, isTenureError, isTransient, REPEAT_ADVICE, show, TenureError } from '../../../base/errors.js';
 import { isSameJson } from '../../../base/json-text.js';
 import { badOption, checkFlag, checkInteger, checkKeys } from '../../../base/option-checks.js';
 import { isPlain, PLAIN_TEXT_RULE } from '../../../base/plain-text.js';
@@ -115,9 +115,23 @@ export function submit(context: PoolContext, payload: unknown, options: SubmitOp
   const task = resolve(context, payload, options);
   const { appending } = context;
   const progress = { appending, taken: 0 };
-  if (!task.submission.ordered) return store(context, progress, task);
+  const { key } = task;
+  const giveUp = (error: unknown): never => {
+    const advice = task.replace
+      ? `Check with get(${show(key)}): another submission with \`replace\` can run it twice.`
+      : `It is safe to submit it again with the key ${show(key)}.`;
+    throw withAdvice(error, `The task may or may not be stored. ${advice}`, { key });
+  };
+  if (!task.submission.ordered) return store(context, progress, task).catch(giveUp);
   const appended = append(context, progress, task);
-  return appended.finally(() => appending.get(task.group) === appended && appending.delete(task.group));
+  return appended.finally(() => appending.get(task.group) === appended && appending.delete(task.group)).catch(giveUp);
+}
+
+/** Tells the caller what to do about a transient failure that is no longer retried. */
+function withAdvice(error: unknown, advice: string, details: object = {}): unknown {
+  if (!isTenureError(error) || !isTransient(error)) return error;
+  const message = `${error.message.replace(` ${REPEAT_ADVICE}`, '')} ${advice}`;
+  return new TenureError(error.code, message, { cause: error.cause, details: { ...error.details, ...details } });
 }
 
 /** Stores one task, unless its key has another that must stay. @param found the key's task, if it is known to have one */
@@ -211,7 +225,10 @@ export async function submitAll(
       reports[position] = await Promise.all(outcomes);
     }
   };
-  await settleAll(Array.from({ length: CONCURRENT_BATCHES }, sendBatches));
+  await settleAll(Array.from({ length: CONCURRENT_BATCHES }, sendBatches)).catch((error) => {
+    const advice = 'It is safe to submit again those that have a `key` and no `replace`; others can then run twice.';
+    throw withAdvice(error, `Some of the tasks may be stored. ${advice}`);
+  });
   return reports.flat();
 }
 
