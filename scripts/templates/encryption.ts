@@ -3,11 +3,17 @@
  * synthesised with one. Whatever refers to it there is copied to the template, under the input's condition.
  */
 import { Aws } from 'aws-cdk-lib/core';
-import { KEY_ARN, type TemplateStack } from './stack.js';
+import { KEY_ARN, KEY_ENVIRONMENT, type TemplateStack } from './stack.js';
 import type { Template } from './synthesis.js';
 
+interface Statement {
+  readonly Action: string | string[];
+  readonly Resource?: unknown;
+  readonly Condition?: object;
+}
+
 interface PolicyDocument {
-  readonly Statement: { readonly Action: string | string[]; readonly Resource?: unknown }[];
+  readonly Statement: Statement[];
 }
 
 export function addOptionalKey(stack: TemplateStack, template: Template, encrypted: Template): void {
@@ -20,8 +26,10 @@ export function addOptionalKey(stack: TemplateStack, template: Template, encrypt
       if (value === KEY_ARN) {
         Properties[name] = ifKey(key);
       } else if (name === 'PolicyDocument') {
-        const statement = { Action: actionsOnKey(value as PolicyDocument), Effect: 'Allow', Resource: key };
-        (Properties.PolicyDocument as PolicyDocument).Statement.push(ifKey(statement));
+        for (const statement of statementsOnKey(value as PolicyDocument))
+          (Properties.PolicyDocument as PolicyDocument).Statement.push(
+            ifKey({ ...statement, Effect: 'Allow', Resource: key }),
+          );
       } else if (name === 'Replicas') {
         Object.assign((Properties.Replicas as object[])[0]!, { SSESpecification: ifKey({ KMSMasterKeyId: key }) });
         Properties.SSESpecification = { SSEEnabled: ifKey(true, false), SSEType: ifKey('KMS') };
@@ -34,7 +42,11 @@ export function addOptionalKey(stack: TemplateStack, template: Template, encrypt
   }
 }
 
-function actionsOnKey({ Statement }: PolicyDocument): string[] {
-  const actions = Statement.filter(({ Resource }) => Resource === KEY_ARN).flatMap(({ Action }) => Action);
-  return [...new Set(actions)].sort();
+/** One statement for all unconditional actions, and each conditional statement that allows more than those. */
+function statementsOnKey({ Statement }: PolicyDocument): Statement[] {
+  const onKey = Statement.filter(({ Resource }) => Resource === KEY_ARN);
+  const always = new Set(onKey.filter(({ Condition }) => !Condition).flatMap(({ Action }) => Action));
+  const others = onKey.filter(({ Action }) => [Action].flat().some((action) => !always.has(action)));
+  const inAnyRegion: Statement[] = JSON.parse(JSON.stringify(others).replaceAll(KEY_ENVIRONMENT.region, Aws.REGION));
+  return [{ Action: [...always].sort() }, ...inAnyRegion];
 }

@@ -23,7 +23,7 @@ type InputName = keyof typeof INPUTS;
 export const NAME = 'Name'.padEnd(MAX_NAME_CHARS, 'q');
 
 /** The CDK needs a Region for a table with a key. */
-const KEY_ENVIRONMENT = { account: '111111111111', region: 'us-east-1' };
+export const KEY_ENVIRONMENT = { account: '111111111111', region: 'us-east-1' };
 export const KEY_ARN = `arn:aws:kms:${KEY_ENVIRONMENT.region}:${KEY_ENVIRONMENT.account}:key/marker`;
 
 /** The parts of construct paths that logical ids omit or replace. Released ids never change. */

@@ -47,6 +47,7 @@ export const TESTS = {
     'account-run',
     'alarm-descriptions',
     'bundles',
+    'keys',
     'nag',
     'template-inputs',
     'work-bundling',

@@ -14,6 +14,7 @@ import { DEFAULT_PROTOCOL, PROTOCOLS, type ProtocolDescription, type ProtocolNam
 import { MONITOR } from '../monitoring/monitor.js';
 import { checkInteger, checkName, show, synthesisError } from '../shared/errors.js';
 import { grantKeyToLogs } from '../shared/function.js';
+import { grantKeyToLogWriter } from '../shared/grants.js';
 import { problemsOfCellTable } from '../shared/table-rules.js';
 import { type Known, warnOfUnknownOptions, warnOfUnknownProps } from '../shared/unknown-props.js';
 import { grantCell, makeCellTable } from './cell-table.js';
@@ -355,9 +356,10 @@ export class Cell extends Construct implements IConnectable {
 
   /** @param architecture is not called for the user's own image */
   #addGateway(task: TaskDefinition, placement: Placement, architecture: () => Architecture): ContainerDefinition {
-    const { image: own, writeBudget } = this.#props;
+    const { image: own, writeBudget, encryptionKey } = this.#props;
     const image = own ?? ContainerImage.fromDockerImageAsset(gatewayImage(this, architecture()));
     grantCell(this, this.table, this.cell, task.taskRole);
+    if (encryptionKey) grantKeyToLogWriter(this, encryptionKey, task.obtainExecutionRole());
     this.#hasGateways = true;
     if (own) this.monitoring?.readLog(this.#logGroup());
     const series = Lazy.string({ produce: () => this.#series() });

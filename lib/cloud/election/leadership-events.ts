@@ -16,7 +16,7 @@ import { ENVIRONMENT } from '../../names/environment.js';
 import { checkName, synthesisError } from '../shared/errors.js';
 import { makeFunction } from '../shared/function.js';
 import { FUNCTION_SETTINGS, type FunctionSettings, physicalName, settingsOf } from '../shared/function-settings.js';
-import { grantSend, grantTableKey } from '../shared/grants.js';
+import { grantKeyToBus, grantSend, grantTableKey } from '../shared/grants.js';
 import type { ILeaseTable } from '../shared/lease-table-grants.js';
 import { permit } from '../shared/permit.js';
 import { deadLetters } from '../shared/queues.js';
@@ -64,7 +64,7 @@ export class LeadershipEvents extends Construct {
   constructor(scope: Construct, id: string, props: LeadershipEventsProps) {
     super(scope, id);
     warnOfUnknownProps(this, props, LEADERSHIP_EVENTS);
-    const { table, election, encryptionKey, namePrefix } = props;
+    const { table, election } = props;
     if (election !== undefined) checkName(this, 'an election', election);
     const { tableStreamArn } = table;
     if (tableStreamArn === undefined) {
@@ -76,13 +76,7 @@ export class LeadershipEvents extends Construct {
     }
     this.node.addValidation({ validate: () => streamProblemsOf(table.table) });
     this.deadLetterQueue = deadLetters(this, props, props.deadLetterQueue);
-    this.bus =
-      (props.bus && checkBus(this, props.bus)) ??
-      new EventBus(this, 'Bus', {
-        eventBusName: physicalName(this, namePrefix, 'office', 256) ?? defaultBusName(this),
-        description: `Tenure: leadership events${election ? ` of election ${election}` : ''}`,
-        kmsKey: encryptionKey,
-      });
+    this.bus = props.bus ? checkBus(this, props.bus) : makeBus(this, props);
     const publisher = makeFunction(this, 'Publisher', {
       ...settingsOf(props),
       file: 'publisher',
@@ -134,6 +128,13 @@ export class LeadershipEvents extends Construct {
       ],
     });
   }
+}
+
+function makeBus(scope: Construct, { election, encryptionKey, namePrefix }: LeadershipEventsProps): EventBus {
+  const eventBusName = physicalName(scope, namePrefix, 'office', 256) ?? defaultBusName(scope);
+  if (encryptionKey) grantKeyToBus(scope, encryptionKey, eventBusName);
+  const description = `Tenure: leadership events${election ? ` of election ${election}` : ''}`;
+  return new EventBus(scope, 'Bus', { eventBusName, description, kmsKey: encryptionKey });
 }
 
 /**

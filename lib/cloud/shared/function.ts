@@ -19,7 +19,7 @@ import { bundleOf, type WorkBundling } from './bundling.js';
 import { synthesisError } from './errors.js';
 import { type FunctionSettings, physicalName } from './function-settings.js';
 import { warnOfSettings } from './function-warnings.js';
-import { grantKey, grantKeyToService } from './grants.js';
+import { grantKey, grantKeyToLogWriter, grantKeyToService } from './grants.js';
 
 interface FunctionProps extends FunctionSettings {
   /** The suffix of its name, if `namePrefix` is set. Default: `file`. */
@@ -93,6 +93,7 @@ export function makeFunction(parent: Construct, id: string, props: FunctionProps
   if (props.encryptionKey) {
     grantKey(props.encryptionKey, role, 'kms:Decrypt'); // for its environment variables
     grantKeyToLogs(scope, props.encryptionKey);
+    grantKeyToLogWriter(scope, props.encryptionKey, role);
   }
   const made = new NodejsFunction(scope, 'Function', {
     functionName: physicalName(scope, props.namePrefix, props.part ?? props.file, 64),

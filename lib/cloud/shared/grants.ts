@@ -1,9 +1,9 @@
 /** The building blocks of grants. Each lists its actions and resources without wildcards. */
 
-import { type Grant, type IGrantable, PolicyStatement, ServicePrincipal } from 'aws-cdk-lib/aws-iam';
+import { Grant, type IGrantable, PolicyStatement, ServicePrincipal } from 'aws-cdk-lib/aws-iam';
 import type { IKey } from 'aws-cdk-lib/aws-kms';
 import type { IQueue } from 'aws-cdk-lib/aws-sqs';
-import { CfnResource, Stack } from 'aws-cdk-lib/core';
+import { CfnResource, Stack, Token } from 'aws-cdk-lib/core';
 import type { IConstruct } from 'constructs';
 import { permit } from './permit.js';
 import { warnAtSynthesis } from './resolving.js';
@@ -42,6 +42,37 @@ export function grantKeyToService(
   if (isDefinedInApp(key)) key.grant(principal, ...actions);
   else
     warnAboutServiceAccess(key, service, new PolicyStatement({ actions, resources: ['*'], principals: [principal] }));
+}
+
+/** Lets `grantee` write to log groups that have the key. CloudWatch Logs calls KMS on the writer's behalf. */
+export function grantKeyToLogWriter(scope: IConstruct, key: IKey, grantee: IGrantable): void {
+  // For a key that is imported from another account, `key.grant()` does not return the role's statement.
+  const { principalStatements, resourceStatements } =
+    isDefinedInApp(key) || 'aliasName' in key
+      ? key.grant(grantee, ...KEY_WRITE)
+      : Grant.addToPrincipal({ grantee, actions: KEY_WRITE, resourceArns: [key.keyArn] });
+  for (const statement of [...principalStatements, ...resourceStatements])
+    statement.addCondition('StringEquals', { 'kms:ViaService': `logs.${Stack.of(scope).region}.amazonaws.com` });
+}
+
+/**
+ * Lets EventBridge encrypt a bus. CDK's own statement resolves the bus's name in the key's stack, where the stack name
+ * differs, and requires an encryption context for `DescribeKey`, which has none.
+ */
+export function grantKeyToBus(scope: IConstruct, key: IKey, name: string): void {
+  const resourceName = Token.isUnresolved(name) ? `*${name.slice(name.lastIndexOf('-'))}` : name;
+  const bus = Stack.of(scope).formatArn({ service: 'events', resource: 'event-bus', resourceName });
+  const conditions = { ArnLike: { 'kms:EncryptionContext:aws:events:event-bus:arn': bus } };
+  const common = { principals: [new ServicePrincipal('events.amazonaws.com')], resources: ['*'] };
+  const statements = [
+    new PolicyStatement({ ...common, actions: ['kms:DescribeKey'] }),
+    new PolicyStatement({ ...common, actions: ['kms:Decrypt', 'kms:GenerateDataKey'], conditions }),
+  ];
+  for (const statement of statements) {
+    if (key.addToResourcePolicy(statement).statementAdded) continue;
+    // The publisher's role already warns with this id. Another id would fail apps that synthesise with `--strict`.
+    warnAboutImportedKey(key, 'account', 'the event bus', statement.toStatementJson());
+  }
 }
 
 /** Warns about the usual first statement of a key policy. Without it, IAM policies have no effect on the key. */

@@ -59,10 +59,11 @@ test('every role of the app has exactly these permissions', () => {
   });
 });
 
-/** The permissions that a key adds for users of the table, of queues, and of environment variables. */
+/** The permissions that a key adds for users of the table, of logs, of queues, and of environment variables. */
 const environmentKey = 'kms:Decrypt on Key.Arn';
 const tableKey =
   'kms:Decrypt, kms:DescribeKey, kms:Encrypt, kms:GenerateDataKey, kms:ReEncryptFrom, kms:ReEncryptTo on Key.Arn';
+const logKey = `${tableKey} if {"StringEquals":{"kms:ViaService":"logs.eu-west-1.amazonaws.com"}}`;
 const sendKey = 'kms:Decrypt, kms:GenerateDataKey on Key.Arn';
 const NETWORK =
   'ec2:CreateNetworkInterface, ec2:DescribeNetworkInterfaces, ec2:DescribeSubnets, ec2:DeleteNetworkInterface, ' +
@@ -91,10 +92,18 @@ test('with a VPC and a key, each role may also use those', () => {
   expect(found).toEqual({
     // The key also encrypts the schedules.
     'Election/ReElection/Tick/Role': sorted([...tick('A')['Election/ReElection/Tick/Role'], environmentKey, sendKey]),
-    'Election/HeartbeaterA/Heartbeater/Role': sorted([...heartbeater('A'), NETWORK, environmentKey, tableKey, sendKey]),
+    'Election/HeartbeaterA/Heartbeater/Role': sorted([
+      ...heartbeater('A'),
+      NETWORK,
+      logKey,
+      environmentKey,
+      tableKey,
+      sendKey,
+    ]),
     'Election/Leases/Shared/Watchdog/Watchdog/Role': sorted([
       ...REST['Election/Leases/Shared/Watchdog/Watchdog/Role'],
       NETWORK,
+      logKey,
       environmentKey,
       tableKey,
       sendKey,
@@ -102,6 +111,7 @@ test('with a VPC and a key, each role may also use those', () => {
     'Election/Leases/Shared/OfficeEvents/Publisher/Role': sorted([
       ...REST['Election/Leases/Shared/OfficeEvents/Publisher/Role'],
       NETWORK,
+      logKey,
       environmentKey,
       'kms:Decrypt, kms:DescribeKey on Key.Arn',
       sendKey,
@@ -109,6 +119,7 @@ test('with a VPC and a key, each role may also use those', () => {
     'Election/ProofOfDeath/Undertaker/Role': sorted([
       ...REST['Election/ProofOfDeath/Undertaker/Role'],
       NETWORK,
+      logKey,
       environmentKey,
       tableKey,
       sendKey,
