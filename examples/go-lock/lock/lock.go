@@ -29,7 +29,6 @@ import (
 
 const (
 	requestTimeout  = 3 * time.Second
-	giveUpTimeout   = time.Second
 	poll            = 250 * time.Millisecond
 	stepDown        = time.Second // the work is cancelled this long before the lease ends
 	maxObservations = 10_000
@@ -53,6 +52,7 @@ type Mutex struct {
 // Run waits for the lock, calls work, and releases the lock. Put the fence into each transaction of the work.
 //
 // If ctx ends or MaxWait passes during the wait, Run gives up its turn and returns an error that wraps the context's.
+// It first finishes its requests, which takes several seconds if the API does not answer.
 // The work's context ends with ctx, or when the lock is lost. The lock is renewed until the work has returned.
 func (m Mutex) Run(ctx context.Context, work func(ctx context.Context, fence types.TransactWriteItem) error) error {
 	if !strings.HasPrefix(m.URL, "http") || m.Name == "" || m.Config.Credentials == nil {
@@ -149,20 +149,22 @@ func (l *lease) acquire(ctx context.Context) (reply, error) {
 	l.attempt = rand.Text()
 	began, headers := time.Now(), http.Header{}
 	seen := l.lastSeen()
+	// A cancelled request could still win the lock, which nobody would then release.
+	detached := context.WithoutCancel(ctx)
 	for ctx.Err() == nil {
 		headers.Set("Tenure-Waited-Ms", fmt.Sprint(time.Since(began).Milliseconds()))
 		body := map[string]any{}
 		if seen.version != "" {
 			body["seen"] = map[string]any{"version": seen.version, "unchangedMs": time.Since(seen.at).Milliseconds()}
 		}
-		r, err := l.post(ctx, "acquire", body, headers, requestTimeout)
+		r, err := l.post(detached, "acquire", body, headers, requestTimeout)
 		if err == nil {
 			won := r
 			l.term, l.beat = won.Term, max(l.beat, won.Beat)
 			// Only a heartbeat grants a lease. If it fails, the same attempt wins the same term again.
-			if r, err = l.heartbeat(ctx, requestTimeout); r.Yields {
+			if r, err = l.heartbeat(detached, requestTimeout); r.Yields {
 				return r, errTakenAway
-			} else if err == nil && until(l.stopAt) > 0 {
+			} else if err == nil && until(l.stopAt) > 0 && ctx.Err() == nil {
 				return won, nil
 			}
 		}
@@ -181,14 +183,14 @@ func (l *lease) acquire(ctx context.Context) (reply, error) {
 			l.attempt, l.term, l.beat = rand.Text(), 0, 0
 		case r.isPermanent():
 			return r, err
-		case err != nil && ctx.Err() == nil:
+		case err != nil:
 			log.Print(err)
 		}
 		sleep(ctx, delay)
 	}
-	// A request without this header gives up the turn. It also finds a term that a cancelled request has won.
+	// A request without this header gives up the turn. It also finds a term whose reply was lost.
 	headers.Del("Tenure-Waited-Ms")
-	r, err := l.post(context.WithoutCancel(ctx), "acquire", map[string]any{}, headers, giveUpTimeout)
+	r, err := l.post(detached, "acquire", map[string]any{}, headers, requestTimeout)
 	if err == nil {
 		l.term, l.beat = r.Term, max(l.beat, r.Beat)
 	}
