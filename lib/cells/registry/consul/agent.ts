@@ -2,6 +2,7 @@
 import { SLICE_ITEMS, type Sliced } from '../../gateway/slices.js';
 import { checkNodes } from '../access/commands.js';
 import { SERF_HEALTH } from '../machine/catalog.js';
+import { serviceTopic, type View } from '../machine/state.js';
 import type { Check, CheckDefinition, Health, Service } from '../machine/types.js';
 import { MAX_BODY_BYTES } from '../server/call.js';
 import { register } from './catalog.js';
@@ -12,10 +13,14 @@ import { fields, parseBoolean, refuse, text } from './input.js';
 import { Lazy, mapped } from './json.js';
 import { forceLeave, leave } from './leave.js';
 import { type ConsulRequest, plain, type Routes } from './request.js';
-import { agentServiceView, byId, checksFor, checkView, inParts, nodeView, withChecks } from './views.js';
+import { agentServiceView, byId, checksFor, checkView, contentHashOf, inParts, nodeView, withChecks } from './views.js';
 
 /** Nomad places no job with a service below this release. */
 const VERSION = '1.8.0';
+/** The versions of that release's gossip. A gateway does not gossip, but typed clients require them. */
+const PROTOCOLS = { ProtocolMin: 1, ProtocolMax: 5, ProtocolCur: 2, DelegateMin: 2, DelegateMax: 5, DelegateCur: 4 };
+/** What `consul info` prints. */
+const STATS = { build: { prerelease: '', revision: '', version: VERSION }, consul: { server: 'false' } };
 const CHECK_UPDATE = fields({ Status: health, Output: text });
 const HTTP_STATUS = { passing: 200, warning: 429, critical: 503, maintenance: 503 } as const;
 
@@ -27,11 +32,12 @@ export const agentRoutes: Routes = {
       PrimaryDatacenter: Datacenter,
       NodeName: Node,
       NodeID: ID,
+      Revision: '',
       Server: false,
       Version: VERSION,
     };
-    const Member = { Name: Node, Addr: Address, Port: 8301, Status: 1, Tags: { dc: Datacenter, id: ID } };
-    return request.json({ Config, DebugConfig: {}, Member, Meta });
+    const Member = { Name: Node, Addr: Address, Port: 8301, Status: 1, Tags: { dc: Datacenter, id: ID }, ...PROTOCOLS };
+    return request.json({ Config, DebugConfig: {}, Coord: null, Member, Stats: STATS, Meta });
   },
   async 'GET agent/services'(request) {
     const filter = filterOf(request, SERVICE_FIELDS);
@@ -41,8 +47,14 @@ export const agentRoutes: Routes = {
     return request.largeJson(() => request.jsonParts(byId(selected(), agentServiceView)));
   },
   async 'GET agent/service/'(request) {
-    const service = (await request.currentView()).services.get({ node: request.node.name, id: request.rest });
-    return request.json(agentServiceView(service ?? refuse(404, `unknown service ID: ${request.rest}`)));
+    const find = ({ services }: View) =>
+      services.get({ node: request.node.name, id: request.rest }) ?? refuse(404, `unknown service ID: ${request.rest}`);
+    const seen = request.params.get('hash');
+    const hasChanged = (view: View) => contentHashOf(find(view)) !== seen;
+    let service = find(await request.currentView());
+    if (seen) service = find(await request.waitUntil({ topics: [serviceTopic(service.name)] }, hasChanged));
+    const ContentHash = contentHashOf(service);
+    return request.json({ ...agentServiceView(service), ContentHash }, 200, { 'X-Consul-ContentHash': ContentHash });
   },
   async 'GET agent/checks'(request) {
     const filter = filterOf(request, CHECK_FIELDS);

@@ -35,7 +35,6 @@ const REFUSED_OPTIONS: readonly (readonly [option: string, why: string, header?:
   ['partition', 'there are no partitions', 'x-consul-partition'],
   ['peer', 'there are no peers'],
   ['sameness-group', 'there are no peers'],
-  ['hash', 'wait with ?index on health/service'],
 ];
 
 const NO_ACCESS = new Access([]);
@@ -99,6 +98,8 @@ function serve(context: RegistryContext, c: Context<Env>, route: string, handle:
     const value = params.get(option) || (header && req.header(header));
     if (value && !(header && value === 'default')) refuse(400, `?${option} is not supported: ${why}.`);
   }
+  if (params.get('hash') && route !== '/v1/agent/service/')
+    refuse(400, '?hash is not supported: only agent/service/ID has a hash. Wait with ?index on health/service.');
   const isLocal = route.startsWith('/v1/agent/') || route === '/v1/catalog/datacenters';
   if (!isLocal && (params.get('dc') || context.settings.datacenter) !== context.settings.datacenter)
     refuse(500, 'No path to datacenter');

@@ -248,18 +248,20 @@ function hasNodeMeta(request: ConsulRequest, record: NodeRecord): boolean {
   });
 }
 
-/** Reads the node that the path names, with its services. */
+/** Reads the node that the path names, with its services. A caller finds its own node even if that is not stored. */
 function readNode(
   request: ConsulRequest,
   ifMissing: unknown,
   servicesOf: (view: View, node: string) => unknown,
 ): Promise<Response> {
   const name = request.name('node name');
-  return request.read({ topics: ['nodes', 'services'] }, (view) => {
-    const node = view.nodes.get({ name });
+  const own = name === request.node.name ? { ...request.node, createIndex: 0, modifyIndex: 0 } : undefined;
+  const json = (view: View) => {
+    const node = view.nodes.get({ name }) ?? (request.access.readsSomeService ? own : undefined);
     if (node === undefined) return ifMissing;
     return Lazy.object(Object.entries({ Node: fullNodeView(request, node), Services: servicesOf(view, name) }));
-  });
+  };
+  return request.read({ topics: ['nodes', 'services'] }, json, own);
 }
 
 /** Reads something of all the nodes that `node-meta` selects. */

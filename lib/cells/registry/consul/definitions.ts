@@ -87,7 +87,7 @@ export const AGENT_SERVICE = fields(
     Checks: z.array(AGENT_CHECK).default([]),
   },
   NOT_IN_SERVICE,
-  'Token',
+  'Token ContentHash',
 );
 
 /** Clients send back what they have read. */

@@ -7,7 +7,7 @@ import { MAX_BODY_BYTES } from '../server/call.js';
 import type { Parts } from '../server/chunks.js';
 import { fields, isUint64, refuse, text } from './input.js';
 import { Lazy, mapped } from './json.js';
-import type { ConsulRequest, Routes } from './request.js';
+import { type ConsulRequest, CURRENT, type Routes } from './request.js';
 import { indexesOf } from './views.js';
 
 const MAX_KEY_BYTES = 4 << 10;
@@ -131,12 +131,13 @@ async function transact(request: ConsulRequest): Promise<Response> {
     };
   });
   operations.forEach(checkSize);
-  const failed = (Errors: object[]) => request.json({ Results: null, Errors }, 409);
+  const isRead = operations.every(({ verb }) => READ_VERBS.some((read) => read === verb));
+  const headers = isRead ? CURRENT : {};
+  const failed = (Errors: object[]) => request.json({ Results: null, Errors }, 409, headers);
   const keyless = operations.flatMap(({ verb, key }, OpIndex) =>
     key === '' && verb !== 'delete-tree' ? [{ OpIndex, What: 'Must provide key' }] : [],
   );
   if (keyless.length > 0) return failed(keyless);
-  const isRead = operations.every(({ verb }) => READ_VERBS.some((read) => read === verb));
   if (isRead) for (const { key } of operations) request.access.checkKey('read', key);
   const { error, failures, entries } = isRead
     ? await request.context.inSlices(new Transaction(await request.current()).runInSlices(operations))
@@ -146,9 +147,8 @@ async function transact(request: ConsulRequest): Promise<Response> {
   if (failures)
     return failed(failures.map((one) => ({ OpIndex: one.step, What: explain(operations[one.step]!, one) })));
   const results = () => mapped(entries!, (entry) => Lazy.object([['KV', entryView(entry)]]));
-  return request.largeJson(() =>
-    withFlags(request, Lazy.object(Object.entries({ Results: Lazy.list(results()), Errors: null }))),
-  );
+  const render = () => withFlags(request, Lazy.object(Object.entries({ Results: Lazy.list(results()), Errors: null })));
+  return request.largeJson(render, 200, headers);
 }
 
 /** Consul's text for a failure. Clients match on some of them. */

@@ -27,7 +27,7 @@ const JSON_TYPE = { 'Content-Type': 'application/json' };
 /** Users' text must not run in a browser. */
 const TEXT_TYPE = { 'Content-Type': 'text/plain; charset=utf-8', 'X-Content-Type-Options': 'nosniff' };
 
-const CURRENT = { 'X-Consul-KnownLeader': 'true', 'X-Consul-LastContact': '0' };
+export const CURRENT = { 'X-Consul-KnownLeader': 'true', 'X-Consul-LastContact': '0' };
 
 export const plain = (text = '', status = 200, headers = {}): Response =>
   new Response(text, { status, headers: { ...TEXT_TYPE, ...headers } });
@@ -78,8 +78,8 @@ export class ConsulRequest {
     return JSON.stringify(value, null, this.params.has('pretty') ? 4 : 0);
   }
 
-  json(value: unknown, status = 200): Response {
-    return new Response(this.stringify(value), { status, headers: JSON_TYPE });
+  json(value: unknown, status = 200, headers = {}): Response {
+    return new Response(this.stringify(value), { status, headers: { ...JSON_TYPE, ...headers } });
   }
 
   /** @param value may be `Lazy` */
@@ -88,8 +88,9 @@ export class ConsulRequest {
   }
 
   /** Answers with JSON that may be large, and that no other request shares. */
-  async largeJson(render: () => Parts, status = 200): Promise<Response> {
-    return new Response(await this.context.bodies.make(this.call, render), { status, headers: JSON_TYPE });
+  async largeJson(render: () => Parts, status = 200, headers = {}): Promise<Response> {
+    const body = await this.context.bodies.make(this.call, render);
+    return new Response(body, { status, headers: { ...JSON_TYPE, ...headers } });
   }
 
   /** Refuses the errors that any command can have, and returns the others. */
@@ -116,17 +117,37 @@ export class ConsulRequest {
     return this.context.state;
   }
 
+  /** The view once it meets the condition, or when `?wait` is over. It does not read the table. */
+  async waitUntil(watch: Watch, isMet: (view: View) => boolean): Promise<View> {
+    const { context } = this;
+    const now = () => context.host.clock.now().mono;
+    const deadline = now() + this.#query().waitMs;
+    for (let index: number | undefined; ; ) {
+      const query: Query = { index, waitMs: deadline - now(), consistency: 'stale' };
+      index = await context.query(watch, query, this.call, (_, latest) => latest);
+      const view = visibleTo(this.access, context.state.view());
+      if (isMet(view) || now() >= deadline || context.isClosing) return view;
+    }
+  }
+
   /**
    * Answers a read that may block.
    * @param json may return a `Lazy`. It must depend only on what is watched, and on the request's path and options.
+   * @param variant anything else on which it depends. Only requests with an equal one share a cached body.
    */
-  read(watch: Watch, json: (view: View) => unknown): Promise<Response> {
-    return this.readParts(watch, (view) => () => this.jsonParts(json(view)));
+  read(watch: Watch, json: (view: View) => unknown, variant?: object): Promise<Response> {
+    return this.readParts(watch, (view) => () => this.jsonParts(json(view)), true, variant);
   }
 
   /** @param find returns undefined for 404 */
-  readParts(watch: Watch, find: (view: View) => (() => Parts) | undefined, isJson = true): Promise<Response> {
-    const key = JSON.stringify([this.path, ...[...this.params].filter(([name]) => !NOT_IN_CACHE_KEY.has(name))]);
+  readParts(
+    watch: Watch,
+    find: (view: View) => (() => Parts) | undefined,
+    isJson = true,
+    variant?: object,
+  ): Promise<Response> {
+    const options = [...this.params].filter(([name]) => !NOT_IN_CACHE_KEY.has(name));
+    const key = JSON.stringify([this.path, options, variant]);
     return this.context.query(watch, this.#query(), this.call, async (state, index) => {
       const { access } = this;
       const render = find(visibleTo(access, state.view()));

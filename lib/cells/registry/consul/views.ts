@@ -34,6 +34,10 @@ export function agentServiceView({ id, name, tags, meta, port, address, fields }
   return { ...service, TaggedAddresses, Weights, EnableTagOverride, Locality };
 }
 
+/** The same at every gateway. Checks are no part of it. */
+export const contentHashOf = (service: Service): string =>
+  hash('sha256', JSON.stringify(agentServiceView(service))).slice(0, 16);
+
 const NO_MESH = { Proxy: { MeshGateway: {}, Expose: {} }, Connect: {} };
 
 export function serviceView(service: Service): object {

@@ -1,4 +1,4 @@
-/** `consul lock` and the npm package `consul` on two gateways. What one client does at one, another sees at the other. */
+/** Consul's commands and the npm package `consul` on two gateways. What one client does at one, another sees at the other. */
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
@@ -27,6 +27,13 @@ beforeAll(async () => {
 afterAll(() => gateways.stop());
 
 // Consul comes from conda-forge, which needs micromamba, mamba or conda.
+test.skipIf(missingProgram('consul') !== undefined)('consul info prints the release', async ({ expect }) => {
+  const info = consulCommand(await ensureProgram('consul'), first, ['info']);
+  expect(await info.closed, info.output).toMatchObject({ code: 0 });
+  expect(info.output).toContain('version = 1.8.0');
+});
+
+// Skipped without Consul, as above.
 describe.skipIf(missingProgram('consul') !== undefined).concurrent('consul lock', () => {
   let program: string;
   beforeAll(async () => {

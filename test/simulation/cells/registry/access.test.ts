@@ -233,6 +233,14 @@ test.each(ROWS)('$line is for $who', async ({ line, who, body, shows }) => {
   expect(granted.sort()).toEqual([...allowed].sort());
 });
 
+test("the caller's empty node is for the tokens that may read nodes", async () => {
+  const { as } = await start();
+  const granted: Caller[] = [];
+  for (const caller of KNOWN)
+    if ((await as(caller, `GET /v1/catalog/node/${NODE}`)).text.includes(NODE)) granted.push(caller);
+  expect(granted).toEqual(WHO.readsSomeService);
+});
+
 test('a list has the keys of all permitted prefixes, in order', async () => {
   const { as } = await start(`${FILE[0]}\n${tokenOf('owner')} read:key:b/ write:key:/a%20a/* read:key:b/c`);
   for (const key of ['a%20a/1', 'a/1', 'b/c', 'b/d', 'c']) await as('admin', `PUT /v1/kv/${key}`);

@@ -13,6 +13,7 @@ import { grpcAndRedirects } from './probes.js';
 import { Requests } from './requests.js';
 import {
   activeChecks,
+  agentReads,
   blockingQuery,
   deferredOutputs,
   expiry,
@@ -39,7 +40,7 @@ export async function compare(seed: number, count: number): Promise<Comparison> 
     // A Consul server lists itself, so its node always exists.
     const body = JSON.stringify({ Name: 'consul' });
     await fetch(`http://127.0.0.1:${gateways[0]!.port}/v1/agent/service/register`, { method: 'PUT', body });
-    for (const scenario of [keyEdges, sessionEdges, serviceEdges, deferredOutputs, unknownFields, filters])
+    for (const scenario of [keyEdges, sessionEdges, serviceEdges, agentReads, deferredOutputs, unknownFields, filters])
       await scenario(pair);
     const [step, end] = [stepsOf(pair), pair.compared + count];
     while (pair.compared < end) await step();

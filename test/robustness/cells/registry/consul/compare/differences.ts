@@ -6,6 +6,8 @@ export type Json = any;
 export interface Reply {
   status: number;
   body: Json;
+  /** The names of a successful response's `X-Consul-*` headers. */
+  headers: string[];
   /** How `X-Consul-Index` moved since the last read of this URL. */
   index?: string;
   /** How the body relates to that of the last read. */
@@ -55,7 +57,7 @@ export const KNOWN_DIFFERENCES: readonly KnownDifference[] = [
     },
   },
   {
-    what: "the service `consul`, the leader's address, and the values of ids and indexes",
+    what: "the service `consul`, the leader's address, and the values of ids, hashes and indexes",
     reason: 'a cell has no Consul servers and a log of its own. Each gateway names itself as the leader',
     hide(path, ...replies) {
       for (const reply of replies) {
@@ -92,7 +94,7 @@ export const KNOWN_DIFFERENCES: readonly KnownDifference[] = [
   },
   {
     what: 'the output of an HTTP check and of a failing gRPC check, the default reason for maintenance, and fields of the agent that carry nothing',
-    reason: "an output never has the response's body. Nothing blocks on `ContentHash`",
+    reason: "an output never has the response's body",
     hide(path, real, ours) {
       if (path.startsWith('agent/health') && real.status === 404 && path.includes('format=text')) real.body = ours.body;
       walk(real.body, ours.body, (theirs, own) => {
@@ -100,12 +102,36 @@ export const KNOWN_DIFFERENCES: readonly KnownDifference[] = [
         const hasFailed = theirs.Type === 'grpc' || theirs.Output?.includes('stopped after 10 redirects');
         if (hasFailed && theirs.Status === 'critical' && theirs.Output && own.Output) theirs.Output = own.Output;
         if (theirs.Notes?.endsWith('This is a default message.') && own.Notes) theirs.Notes = own.Notes;
-        for (const name of ['ContentHash', 'Namespace', 'Index', 'LastContact', 'KnownLeader', 'ConsistencyLevel'])
-          delete theirs[name];
         if (!path.startsWith('agent/') || !theirs.CheckID) return;
         const unset = ['CreateIndex', 'ModifyIndex', ...(path.includes('health') ? ['Type', 'Definition'] : [])];
         for (const name of unset) theirs[name] = own[name];
       });
+    },
+  },
+  {
+    what: "the headers X-Consul-Effective-Consistency and X-Consul-Reason, the query metadata in a transaction's body, and the empty `Namespace` of a session's checks",
+    reason: 'the clients for Go and Java do not require them',
+    hide(path, real) {
+      real.headers = real.headers.filter((name) => !/-(effective-consistency|reason)$/.test(name));
+      if (path.startsWith('session/')) walk(real.body, real.body, (one) => delete one.Namespace);
+      if (path.startsWith('txn'))
+        for (const name of ['Index', 'LastContact', 'KnownLeader', 'ConsistencyLevel']) delete real.body[name];
+    },
+  },
+  {
+    what: 'in agent/self, the release, role, id, port and tags, `PrimaryDatacenter`, and the contents of `DebugConfig` and `Stats`',
+    reason: 'a gateway presents itself as a client agent of a later release, and has neither Raft nor gossip',
+    hide(path, ...replies) {
+      if (path !== 'agent/self') return;
+      const keepTypes = (of: Json, ...names: string[]) => {
+        for (const name of names) of[name] = typeof of[name];
+      };
+      for (const { body } of replies) {
+        delete body.Config.PrimaryDatacenter;
+        keepTypes(body, 'DebugConfig', 'Stats');
+        keepTypes(body.Config, 'NodeID', 'Server', 'Version');
+        keepTypes(body.Member, 'Port', 'Tags');
+      }
     },
   },
   {

@@ -14,6 +14,8 @@ export type Request = readonly [method: string, path: string, body?: unknown];
 export const NO_SESSION = '00000000-1111-2222-3333-444444444444';
 /** The placeholder for the `ModifyIndex` with which a key was last read. */
 export const indexOf = (key: string): string => `~index-${Buffer.from(key).toString('hex')}~`;
+/** The placeholder for the `ContentHash` with which a service was last read. */
+export const hashOf = (id: string): string => `~hash-${Buffer.from(id).toString('hex')}~`;
 /** The placeholder for a JSON number of any size. */
 export const number = (digits: string): string => `#${digits}#`;
 
@@ -64,14 +66,20 @@ class Side {
     const [content, before] = [JSON.stringify(body), this.#bodies.get(url)];
     const index = status <= 404 && status !== 400 ? headers['x-consul-index'] : undefined;
     if (!url.startsWith('agent/')) this.#replaceIndexes(body, url === 'txn');
-    if (index === undefined) return { status, body };
+    if (body?.ContentHash) {
+      const movement = body.ContentHash === this.values.get(hashOf(body.ID)) ? 'same' : 'new';
+      this.values.set(hashOf(body.ID), body.ContentHash);
+      body.ContentHash = body.ContentHash === headers['x-consul-contenthash'] ? movement : 'not in the header';
+    }
+    const names = Object.keys(headers).filter((name) => status === 200 && name.startsWith('x-consul-'));
+    const reply = { status, body, headers: names.sort() };
+    if (index === undefined) return reply;
     this.#bodies.set(url, content);
     const isValid =
       Number(index) > 0 && headers['x-consul-knownleader'] === 'true' && 'x-consul-lastcontact' in headers;
     const wasEmpty = before === '""' || before === '[]';
     return {
-      status,
-      body,
+      ...reply,
       index: isValid ? this.#movement(url, Number(index)) : 'invalid',
       history: { hasChanged: content !== before, wasEmpty },
       ...(body?.[0]?.Key &&

@@ -2,7 +2,7 @@
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { indexOf, NO_SESSION, type Pair, type Request } from './pair.js';
+import { hashOf, indexOf, NO_SESSION, type Pair, type Request } from './pair.js';
 
 export async function callAll(pair: Pair, requests: readonly Request[]): Promise<void> {
   for (const request of requests) await pair.call(...request);
@@ -130,6 +130,20 @@ export async function blockingQuery(pair: Pair): Promise<void> {
   const index = indexOf('watched');
   await pair.call('GET', `kv/watched?index=${index}&wait=20ms`);
   await Promise.all([pair.call('GET', `kv/watched?index=${index}&wait=60s`), pair.call('PUT', 'kv/watched', value)]);
+}
+
+/** The agent's description of itself, and blocking on the hash of one of its services. */
+export async function agentReads(pair: Pair): Promise<void> {
+  await pair.call('GET', 'agent/self');
+  const register = (Meta: object) => pair.call('PUT', 'agent/service/register', { Name: 'hashed', Meta });
+  const read = (wait: string) => pair.call('GET', `agent/service/hashed?hash=${hashOf('hashed')}&wait=${wait}`);
+  await register({ a: '1', b: '2' });
+  await read('60s');
+  await register({ b: '2', a: '1' });
+  await read('20ms');
+  await read('soon');
+  await Promise.all([read('60s'), register({ a: '2' })]);
+  await Promise.all([read('60s'), pair.call('PUT', 'agent/service/deregister/hashed')]);
 }
 
 /** A TTL check, a session and its lock delay run out. */
