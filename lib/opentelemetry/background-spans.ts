@@ -6,7 +6,7 @@ import { requestHook } from '../dynamo/request-hook.js';
 const SUPPRESS_TRACING = createContextKey('OpenTelemetry SDK Context Key SUPPRESS_TRACING');
 
 /**
- * From now on, Tenure's requests make spans only inside a span that is still open. So heartbeats and polls start no
+ * Lets Tenure's requests make spans only inside a span that is still open. So heartbeats and polls start no
  * traces, and add nothing to one that has ended. Your work and your own requests keep their spans and their context.
  *
  * @returns a function that undoes it for the whole process

@@ -275,6 +275,7 @@ export const ENTRIES = [
         'instrumentElections',
         'InstrumentationOptions',
         'instrumentTasks',
+        'suppressBackgroundSpans',
         'TaskInstrumentationOptions',
       ],
     },

@@ -52,7 +52,8 @@ type Mutex struct {
 // Run waits for the lock, calls work, and releases the lock. Put the fence into each transaction of the work.
 //
 // If ctx ends or MaxWait passes during the wait, Run gives up its turn and returns an error that wraps the context's.
-// It first finishes its requests, which takes several seconds if the API does not answer.
+// It first finishes its requests: that takes about 6 s if the API is silent, and at most about 15 s. Even a free lock
+// needs two round trips, so allow for those.
 // The work's context ends with ctx, or when the lock is lost. The lock is renewed until the work has returned.
 func (m Mutex) Run(ctx context.Context, work func(ctx context.Context, fence types.TransactWriteItem) error) error {
 	if !strings.HasPrefix(m.URL, "http") || m.Name == "" || m.Config.Credentials == nil {
