@@ -56,7 +56,7 @@ test.each([
     const isRefused = Buffer.concat(await request.toArray()).includes('attribute_not_exists');
     const refusal = { __type: 'com.amazonaws.dynamodb.v20120810#ConditionalCheckFailedException', ...returned };
     response.writeHead(isRefused ? 400 : 200, { 'content-type': 'application/x-amz-json-1.0', connection: 'close' });
-    response.end(JSON.stringify(isRefused ? refusal : {}));
+    response.end(JSON.stringify(isRefused ? refusal : { Attributes: { word: { S: 'old' } } }));
   });
   await once(server.listen(0, '127.0.0.1'), 'listening');
   onTestFinished(() => void server.close());
