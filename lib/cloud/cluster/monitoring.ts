@@ -35,7 +35,7 @@ interface ClusterMonitoringProps extends ClusterMonitoringOptions {
 }
 
 /** @param table `false` for the series by name */
-function metricsOf(cluster: string, table: ILeaseTable | false): MonitoredCluster['metrics'] {
+export function metricsOf(cluster: string, table: ILeaseTable | false): MonitoredCluster['metrics'] {
   const dimensions = { Cluster: cluster, ...tableDimension(table) };
   return {
     metric: (name, options) => tenureMetric(name, dimensions, { statistic: Stats.MAXIMUM, ...options }),
@@ -100,11 +100,6 @@ export class ClusterMonitoring extends Monitor<ClusterAlarmName> {
   /** Returns a metric of one pool. */
   metricOfPool(pool: string, name: PoolMetricName, options: MetricOptions = {}): Metric {
     return metricsOf(this.cluster, this.isByTable && this.#monitored.table).metricOfPool(pool, name, options);
-  }
-
-  /** @internal Reads the same series as the alarms, so that a namesake in another stack scales no workers here. */
-  metricDueTasks(pool: string, options: MetricOptions): Metric {
-    return this.#monitored.metrics.metricOfPool(pool, 'DueTasks', options);
   }
 
   /** @internal */
