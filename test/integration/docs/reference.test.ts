@@ -62,7 +62,7 @@ const IMPORTS: Record<string, string> = {
     'declare const mutex: Mutex, lock: ReadWriteLock, limits: Configuration<{ perSecond: number }>;\n' +
     'declare const readPrices: any, replacePrices: any, addUp: any, limiter: any, query: any;\n',
   'opentelemetry.md':
-    "import { instrumentElections, instrumentTasks } from 'tenure/opentelemetry';\n" +
+    "import { instrumentElections, instrumentTasks, suppressBackgroundSpans } from 'tenure/opentelemetry';\n" +
     'declare const me: any, handler: any;\n',
   'testing.md':
     "import { type TestCandidate, TestWorld } from 'tenure/testing';\n" +
