@@ -21,7 +21,7 @@ export interface Settings {
   readonly engine: EngineName | undefined;
   /** Another library to run under the same faults, instead of Tenure. */
   readonly peer: PeerName | undefined;
-  /** What to test instead of elections. */
+  /** The subject to test instead of elections. */
   readonly subject: (typeof SUBJECTS)[number] | undefined;
   readonly help: boolean;
 }

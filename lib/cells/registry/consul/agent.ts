@@ -19,7 +19,7 @@ import { agentServiceView, byId, checksFor, checkView, contentHashOf, inParts, n
 const VERSION = '1.8.0';
 /** The versions of that release's gossip. A gateway does not gossip, but typed clients require them. */
 const PROTOCOLS = { ProtocolMin: 1, ProtocolMax: 5, ProtocolCur: 2, DelegateMin: 2, DelegateMax: 5, DelegateCur: 4 };
-/** What `consul info` prints. */
+/** The output of `consul info`. */
 const STATS = { build: { prerelease: '', revision: '', version: VERSION }, consul: { server: 'false' } };
 const CHECK_UPDATE = fields({ Status: health, Output: text });
 const HTTP_STATUS = { passing: 200, warning: 429, critical: 503, maintenance: 503 } as const;

@@ -28,7 +28,7 @@ interface Context {
   readonly signal: AbortSignal;
 }
 
-/** What Tenure has recorded about a command. */
+/** Tenure's record of a command. */
 interface Recorded {
   readonly key: Reaction;
   readonly state: string | undefined;

@@ -34,7 +34,7 @@ export interface StoppedWork {
   /** How often the command has recorded its start, and its end. */
   readonly starts: number;
   readonly finishes: number;
-  /** What Tenure has recorded. For a task, that is after another worker has had its turn. */
+  /** Tenure's record. For a task, that is after another worker has had its turn. */
   readonly state: string | undefined;
 }
 

@@ -1,4 +1,4 @@
-/** What the workloads have in common. Each is judged by what its work has recorded, and not by its leases. */
+/** The workloads' common parts. Each is judged by what its work has recorded, and not by its leases. */
 import type { Patch } from '../../../support/simulation/build.js';
 import { until } from '../../../support/until.js';
 import type { Clocks } from '../clocks.js';

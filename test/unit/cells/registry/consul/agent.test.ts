@@ -1,4 +1,4 @@
-/** What Consul's tools expect of their agent: its node in the catalog, and the hashes of its services. */
+/** The data that Consul's tools expect of their agent: its node in the catalog, and the hashes of its services. */
 import { expect, test } from 'vitest';
 import { startVirtualConsul } from '../../../../support/cells/registry/virtual-consul.js';
 import type { VirtualReply } from '../../../../support/cells/registry/virtual-registry.js';
