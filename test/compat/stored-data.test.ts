@@ -51,6 +51,12 @@ async function afterStoredLease<T>(acquire: () => Promise<T>): Promise<T> {
   return acquired;
 }
 
+/**
+ * A process tells leases apart by their owner token, which is unique in real use. The recorded HTTP holders of all
+ * releases have the same one, so two waits at once would keep restarting each other.
+ */
+const httpTakeovers = new Limiter(1);
+
 /** A gateway needs seconds of CPU to start, and more than two at once would starve the engine. */
 const gateways = new Limiter(2);
 async function gatewayTurn({ onTestFinished }: TestContext): Promise<void> {
@@ -152,13 +158,14 @@ describe('before a takeover', () => {
   });
 
   test.concurrent('a waiter that release 0.9 named keeps its turn against a later one', async () => {
-    // A process remembers since when it has seen a lease. A separate table keeps that from shortening later waits.
+    // A process remembers since when it has seen a lease. Another owner token keeps that from shortening later waits.
     const current = await deploymentOf(BUILD, 'hinted');
     const dumps: TableDump[] = readSnapshot('af1d6fab', 'tables');
     const { definition, items } = dumps.find((dump) => dump.definition.TableName === 'af1d6fab-leases')!;
     const hinted = (items as Item[]).filter(({ waiter }) => waiter !== undefined);
     expect(hinted).toHaveLength(1);
-    await loadTable(current.client, { definition: { ...definition, TableName: current.tables.leases }, items });
+    const copy = { ...hinted[0], attempt: { S: 'attempt-of-ada-2' } };
+    await loadTable(current.client, { definition: { ...definition, TableName: current.tables.leases }, items: [copy] });
     const { pk, sk, waiter } = hinted[0]!;
     // This caller would replace a hint that it cannot parse.
     const rival = { key: 'dead', id: 'ben', attempt: 'attempt-of-ben-1', leaseMs: LEASE_MS };
@@ -351,7 +358,7 @@ describe.concurrent.each(releases())('taking over from the dead processes of rel
       const write = () => current.client.send(new TransactWriteItemsCommand({ TransactItems: [dead.fence] }));
       const mutex = new current.recipes.Mutex({ ...current.leased, name: HTTP_LOCK, key: 'dead' });
       await write();
-      await afterStoredLease(() => mutex.run(() => {}, limited()));
+      await httpTakeovers.run(() => afterStoredLease(() => mutex.run(() => {}, limited())));
       await expect(write()).rejects.toMatchObject({ CancellationReasons: [{ Code: 'ConditionalCheckFailed' }] });
     });
   }
