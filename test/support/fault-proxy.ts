@@ -196,9 +196,9 @@ export function forward(
   body: Buffer,
 ): Promise<Reply> {
   return new Promise((resolve, reject) => {
-    const { hostname, port } = target;
+    const { protocol, hostname, port } = target;
     const { method, url: path, headers } = incoming;
-    request({ agent, hostname, port, method, path, headers }, (response) => {
+    request({ agent, protocol, hostname, port, method, path, headers }, (response) => {
       readAll(response).then((body) => {
         // Drop hop-by-hop headers; the body is sent in one piece.
         const { connection, 'keep-alive': _, 'transfer-encoding': __, ...kept } = response.headers;

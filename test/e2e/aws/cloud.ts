@@ -14,7 +14,7 @@ import { packageRoot } from '../../../lib/base/package-root.js';
 import { withoutAws } from '../../support/python.js';
 import type { Emulator } from './emulator.js';
 import { runGroup } from './processes.js';
-import { type Account, type Credentials, query, REGION, texts } from './signed.js';
+import { type Account, type Credentials, query, REGION, ROOT_CREDENTIALS, texts } from './signed.js';
 
 const CDK = join(packageRoot(), 'node_modules', '.bin', 'cdk');
 /** The emulator's only account, unless others are made. */
@@ -22,8 +22,6 @@ const ACCOUNT = '000000000000';
 const CDK_LIMIT_MS = 5 * 60_000;
 /** A real deployment is slow. */
 const AWS_CDK_LIMIT_MS = 30 * 60_000;
-/** The emulator's root credentials, used until a user exists. */
-const ROOT = { accessKeyId: 'test', secretAccessKey: 'test' };
 const ALLOW_ALL = { Version: '2012-10-17', Statement: [{ Effect: 'Allow', Action: '*', Resource: '*' }] };
 
 /** The app's settings, each passed as `--context name=value`. */
@@ -216,7 +214,7 @@ const environmentOf = ({ endpoint, ca }: Emulator, credentials: Credentials): No
 
 async function makeUser(emulator: Emulator, name: string, policy?: object): Promise<Credentials> {
   const { endpoint, agent } = emulator;
-  const root: Account = { endpoint, agent, region: REGION, credentials: async () => ROOT };
+  const root: Account = { endpoint, agent, region: REGION, credentials: async () => ROOT_CREDENTIALS };
   const iam = (input: Record<string, string>) => query(root, 'iam', '2010-05-08', { ...input, UserName: name });
   await iam({ Action: 'CreateUser' });
   if (policy !== undefined) {

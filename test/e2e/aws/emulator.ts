@@ -1,17 +1,20 @@
 /**
  * Starts the AWS emulator with IAM enforced, and finds the processes of its functions. It uses TLS, because clients
- * sign differently without it.
+ * sign differently without it. Its endpoint is a proxy with DynamoDB's rule for transaction conflicts.
  */
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { Agent, request } from 'node:https';
+import type { IncomingMessage } from 'node:http';
+import { Agent, get } from 'node:https';
 import { createServer } from 'node:net';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
+import { json } from 'node:stream/consumers';
 import { packageRoot } from '../../../lib/base/package-root.js';
+import type { ConflictCounts } from '../../support/dynamo-rules/conflicts.js';
 import { childrenOf } from '../../support/guardians.js';
 import { type PythonPackages, UnavailableError, withoutAws } from '../../support/python.js';
 import { until } from '../../support/until.js';
-import { startGroup } from './processes.js';
+import { type Group, startGroup } from './processes.js';
 
 /** Its Python packages. */
 export const EMULATOR: PythonPackages = {
@@ -20,6 +23,10 @@ export const EMULATOR: PythonPackages = {
   requirements: join(packageRoot(), 'test', 'e2e', 'aws', 'requirements.txt'),
   modules: ['ministack', 'hypercorn', 'botocore'],
 };
+
+/** The emulator tells its functions to use 127.0.0.1 and its own port, so it leaves that address to the proxy. */
+const BEHIND_PROXY = '127.0.0.2';
+const PROXY = join(packageRoot(), 'test', 'e2e', 'aws', 'conflict-proxy-program.ts');
 
 export interface Emulator {
   readonly endpoint: string;
@@ -32,6 +39,7 @@ export interface Emulator {
   readonly python: string;
   /** The current processes of a function, busy or idle. */
   workers(functionName: string): number[];
+  conflicts(): Promise<ConflictCounts>;
   stop(): Promise<void>;
 }
 
@@ -56,7 +64,7 @@ export async function startEmulator(
     GATEWAY_PORT: String(port),
     AUTH: 'true',
     USE_SSL: '1',
-    BIND_HOST: '127.0.0.1',
+    BIND_HOST: BEHIND_PROXY,
     MINISTACK_HOST: '127.0.0.1',
     TMPDIR: tmp,
     // It opens no other ports, and neither it nor its functions look for Docker or for an instance's credentials.
@@ -74,16 +82,20 @@ export async function startEmulator(
   const group = startGroup(python, ['-m', 'ministack'], { env, log });
   const endpoint = `https://127.0.0.1:${port}`;
   const ca = join(tmp, 'ministack-tls', 'server.crt');
+  const target = `https://${BEHIND_PROXY}:${port}`;
+  const started = [group];
+  const stop = async () => void (await Promise.all(started.map((one) => one.stop())));
   try {
-    const agent = await until('the emulator to answer', async () => {
-      if (group.child.exitCode !== null) return 'gone' as const;
-      const trusting = new Agent({ ca: readFileSync(ca), keepAlive: true, maxSockets: 64 });
-      return (await answers(`${endpoint}/_ministack/health`, trusting)) ? trusting : undefined;
-    });
-    if (agent === 'gone') throw new Error(`it ended with exit code ${group.child.exitCode}`);
-    return { endpoint, ca, agent, pid: group.pid, python, workers, stop: () => group.stop() };
+    await untilHealthy(group, target, () => new Agent({ ca: readFileSync(ca), checkServerIdentity: () => undefined }));
+    const args = ['--import', 'tsx', PROXY, endpoint, target, dirname(ca)];
+    const proxy = startGroup(process.execPath, args, { cwd: packageRoot(), env, log });
+    started.push(proxy);
+    const agent = new Agent({ ca: readFileSync(ca), keepAlive: true, maxSockets: 64 });
+    await untilHealthy(proxy, endpoint, () => agent);
+    const conflicts = () => getJson(`${endpoint}/_conflicts`, agent) as Promise<ConflictCounts>;
+    return { endpoint, ca, agent, pid: group.pid, python, workers, conflicts, stop };
   } catch (error) {
-    await group.stop();
+    await stop();
     const said = readFileSync(log, 'utf8').trim().split('\n').slice(-15).join('\n');
     throw new Error(`The emulator did not start: ${(error as Error).message}. Its last output:\n${said}`);
   }
@@ -128,14 +140,19 @@ function demand(): void {
   }
 }
 
-function answers(url: string, agent: Agent): Promise<boolean> {
-  return new Promise((resolve) => {
-    request(url, { agent, timeout: 2_000 }, (response) => {
-      response.resume().on('end', () => resolve(response.statusCode === 200));
-    })
-      .on('error', () => resolve(false))
-      .end();
-  });
+/** @param agent may throw until the certificate has been written */
+async function untilHealthy({ child }: Group, url: string, agent: () => Agent): Promise<void> {
+  await until(`${url} to answer`, () => child.exitCode !== null || getJson(`${url}/_ministack/health`, agent()));
+  if (child.exitCode !== null) throw new Error(`it ended with exit code ${child.exitCode}`);
+}
+
+async function getJson(url: string, agent: Agent): Promise<unknown> {
+  const response = await new Promise<IncomingMessage>((resolve, reject) =>
+    get(url, { agent }, resolve).on('error', reject),
+  );
+  const body = await json(response);
+  if (response.statusCode !== 200) throw new Error(`${url} answered with ${response.statusCode}`);
+  return body;
 }
 
 function freePort(): Promise<number> {

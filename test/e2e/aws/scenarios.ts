@@ -3,6 +3,7 @@
  * a time meanwhile, because their cold starts compete with the emulator for CPU.
  */
 import { join } from 'node:path';
+import { behindConflictRule } from './conflicts.js';
 import type { Deployed, Environment } from './environment.js';
 import { inventory } from './inventory.js';
 import { saveLogs } from './logs.js';
@@ -87,6 +88,8 @@ export async function runScenarios(
   // Deployed last, because its runs are counted from the first one on.
   const dutiful = chosen(5) ? await world.deploy('duty', { mode: 'scheduled' }) : undefined;
   dutiful?.watch.relax(); // its times are read from the events
+  const transacting = (scenario: (world: Environment) => Promise<void>) =>
+    behindConflictRule(world.cloud.emulator, report, () => scenario(world));
   const inTurn = async () => {
     if (shared) await run('elections that share a table', 10, () => sharedTable(world, shared));
     if (failing) await fail(world, failing, run);
@@ -96,8 +99,8 @@ export async function runScenarios(
     await run('printed tables, without the CDK', 13, () => printed(world));
     await run('the contract tests on an account', 14, () => contract(world));
     await run('a container as a job', 17, () => containerJob(world));
-    await run('a lock for each order', 18, () => orderLocks(world));
-    await run('Python and Node under one lock, and a Python job', 21, () => languages(world));
+    await run('a lock for each order', 18, () => transacting(orderLocks));
+    await run('Python and Node under one lock, and a Python job', 21, () => transacting(languages));
   };
   await Promise.all([
     steady && watchSteady(world, steady, run),

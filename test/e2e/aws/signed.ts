@@ -32,6 +32,8 @@ export interface Answer {
 
 /** The emulator's Region. */
 export const REGION = 'us-east-1';
+/** The emulator's root user. */
+export const ROOT_CREDENTIALS = { accessKeyId: 'test', secretAccessKey: 'test' };
 
 /** A service of the JSON protocol, e.g. `json(account, 'logs', 'Logs_20140328.DescribeLogGroups', {})`. */
 export async function json<T>(account: Account, service: string, target: string, input: object): Promise<T> {

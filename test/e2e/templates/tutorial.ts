@@ -1,5 +1,6 @@
 /** Follows the tutorial, by running its shell blocks as they are. */
 import { commandsIn, read, sectionOf } from '../../support/markdown.js';
+import { behindConflictRule } from '../aws/conflicts.js';
 import type { Project, State } from './project.js';
 
 const PAGE = 'docs/elections/terraform-tutorial.md';
@@ -26,7 +27,7 @@ export async function runTutorialJob(project: Project, { outputs }: State): Prom
     const quoted = read(PAGE).split(`\`\`\`${language}\n`)[1]!.split('```')[0]!;
     report.check(`it quotes ${file}`, read(`examples/terraform/${file}`).includes(quoted), quoted);
   }
-  const output = await follow(project, 'Run the job');
+  const output = await behindConflictRule(project.cloud.emulator, report, () => follow(project, 'Run the job'));
   // The nightly firing may fall into this run.
   await using job = project.election('billing', outputs.job.table_name);
   const runs = (await job.jobStatus())!.runs;

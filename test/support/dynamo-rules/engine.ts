@@ -29,14 +29,19 @@ const namesOf = (keys: KeySchemaElement[] = []): KeyNames => ({
 });
 
 export class EngineLink {
-  /** Closes idle connections long before the engine does, which could reset a request. */
-  readonly #agent = new Agent({ keepAlive: true, timeout: 5_000 });
+  readonly #agent: Agent;
   readonly #schemas = new Map<string, Schema>();
   /** Each item as it was last written through the proxy, which saves a read for each write. */
   readonly #items = new Map<string, Item | undefined>();
   readonly #turns = new Map<string, Promise<unknown>>();
 
-  constructor(private readonly target: URL) {}
+  /** @param agent the default closes idle connections long before the engine does, which could reset a request */
+  constructor(
+    private readonly target: URL,
+    agent = new Agent({ keepAlive: true, timeout: 5_000 }),
+  ) {
+    this.#agent = agent;
+  }
 
   /** @param headers those of a client's request. Engines need its credentials, but check no signature */
   send(headers: IncomingHttpHeaders, op: string, body: Buffer | object): Promise<Reply> {
@@ -54,14 +59,16 @@ export class EngineLink {
   /** Undefined if there is no such table. */
   async schema(headers: IncomingHttpHeaders, TableName: string): Promise<Schema | undefined> {
     if (!this.#schemas.has(TableName)) {
-      const { Table }: { Table?: TableDescription } = decode(
-        (await this.send(headers, 'DescribeTable', { TableName })).body,
-      );
+      const Table = await this.describe(headers, TableName);
       if (Table === undefined) return undefined;
       const indexes = new Map(Table.GlobalSecondaryIndexes?.map((one) => [one.IndexName!, namesOf(one.KeySchema)]));
       this.#schemas.set(TableName, { ...namesOf(Table.KeySchema), indexes });
     }
     return this.#schemas.get(TableName);
+  }
+
+  protected async describe(headers: IncomingHttpHeaders, TableName: string): Promise<TableDescription | undefined> {
+    return decode((await this.send(headers, 'DescribeTable', { TableName })).body).Table;
   }
 
   /** Call it when a table is created, changed or deleted. */
