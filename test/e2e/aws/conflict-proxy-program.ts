@@ -11,7 +11,7 @@ import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { DescribeTableCommand, DynamoDBClient, ResourceNotFoundException } from '@aws-sdk/client-dynamodb';
 import { Conflicts } from '../../support/dynamo-rules/conflicts.js';
-import { EngineLink } from '../../support/dynamo-rules/engine.js';
+import { decode, EngineLink } from '../../support/dynamo-rules/engine.js';
 import { operationOf, readAll, send } from '../../support/fault-proxy.js';
 import { REGION, ROOT_CREDENTIALS } from './signed.js';
 
@@ -47,7 +47,9 @@ async function answer(incoming: IncomingMessage, outgoing: ServerResponse): Prom
   if (!`${incoming.headers['x-amz-target']}`.startsWith('DynamoDB_')) return stream(incoming, outgoing);
   const body = await readAll(incoming);
   const pass = () => emulator.pass(incoming, body);
-  send(outgoing, await conflicts.answer(incoming.headers, operationOf(incoming), body, pass));
+  const op = operationOf(incoming);
+  send(outgoing, await conflicts.answer(incoming.headers, op, body, pass));
+  if (op === 'DeleteTable') emulator.forget(decode(body).TableName);
 }
 
 async function stream(incoming: IncomingMessage, outgoing: ServerResponse): Promise<void> {
