@@ -19,6 +19,7 @@ async function startDynamoDb(reader: TutorialReader): Promise<Terminal> {
 test.concurrent('README.md', () =>
   TutorialReader.follow('README.md', async (reader) => {
     reader.next('sh', 'npm start'); // test/integration/demo/start.test.ts runs it
+    for (const command of ['cdk deploy', 'cdk destroy']) reader.next('sh', command); // test/e2e/aws runs them
     await reader.install();
     await reader.start('npx --no-install tenure dev').prints('export ');
 
@@ -36,8 +37,7 @@ test.concurrent('README.md', () =>
     reader.save('job.mjs');
     await startInSameTerminal('node job.mjs').prints('sending the invoices of 2');
 
-    // test/e2e/aws and test/e2e/package run these.
-    for (const command of ['cdk deploy', 'cdk destroy', '--omit=optional']) reader.next('sh', command);
+    reader.next('sh', '--omit=optional'); // test/e2e/package runs it
   }));
 
 test.concurrent('docs/elections/tutorial.md', () =>
