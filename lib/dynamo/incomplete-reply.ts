@@ -6,8 +6,9 @@ const TESTING_ADVICE = 'A mocked client cannot evaluate conditions: use `tenure/
 /** The member that DynamoDB always returns for this input, if there is one. */
 function requiredMember(input: Readonly<Record<string, unknown>>): string | undefined {
   if (input.ReturnValues === 'ALL_NEW') return 'Attributes';
+  const listsItems = (input.KeyConditionExpression ?? input.FilterExpression) !== undefined;
   // A count only guards a limit, so a table in memory works without it.
-  if (input.KeyConditionExpression !== undefined && input.Select !== 'COUNT') return 'Items';
+  if (listsItems && input.Select !== 'COUNT') return 'Items';
   return (input.RequestItems ?? input.Statements) === undefined ? undefined : 'Responses';
 }
 

@@ -1,7 +1,10 @@
 /** The names of the elections that Tenure creates for itself. */
 
-/** Registrars of clusters, assigners of pools, and the three kinds of lock. */
-const INTERNAL_PREFIXES = ['cluster.', 'work.', 'mutex.', 'semaphore.', 'lock.'];
+const LOCK_PREFIXES = ['mutex.', 'semaphore.', 'lock.'];
+/** Registrars of clusters, assigners of pools, and locks. */
+const INTERNAL_PREFIXES = ['cluster.', 'work.', ...LOCK_PREFIXES];
+
+export const isLockElection = (name: string): boolean => LOCK_PREFIXES.some((prefix) => name.startsWith(prefix));
 
 export const isInternalElection = (name: string): boolean =>
   INTERNAL_PREFIXES.some((prefix) => name.startsWith(prefix));

@@ -5,6 +5,7 @@ import { absent, is } from '../../../dynamo/expression.js';
 import { isConditionFailure } from '../../../dynamo/failure.js';
 import { type Item, plain, toItem } from '../../../dynamo/item.js';
 import { sendCommand } from '../../../dynamo/send.js';
+import { cancellationCodes } from '../../../dynamo/transaction.js';
 import { Fence } from '../../../election/fence.js';
 import { type Check, failed, lacksTransactions, passed, type Result, unchecked } from './findings.js';
 import type { Scratch } from './scratch.js';
@@ -113,7 +114,7 @@ async function fenceCheck(scratch: Scratch): Promise<Result> {
     ];
     return sendCommand(scratch.client, new TransactWriteItemsCommand({ TransactItems })).then(
       () => true,
-      (error: Error) => (error.name === 'TransactionCanceledException' ? false : Promise.reject(error)),
+      (error) => (cancellationCodes(error)[0] === 'ConditionalCheckFailed' ? false : Promise.reject(error)),
     );
   }).catch((error: Error) => (lacksTransactions(error) ? NO_TRANSACTIONS : Promise.reject(error)));
 }

@@ -4,7 +4,8 @@ import type { Command } from 'commander';
 import { formatDuration } from '../../../base/durations.js';
 import { plainText } from '../../../base/plain-text.js';
 import type { LeaderStatus } from '../../../election/leader-status.js';
-import { isInternalElection } from '../../../names/elections.js';
+import { isInternalElection, isLockElection } from '../../../names/elections.js';
+import { endingOf } from '../../../names/reasons.js';
 import type { CommandCall, ToAction } from '../../command.js';
 import { EXIT } from '../../failure.js';
 import { inColumns, MAX_COLUMN_CHARS, type Style, shortened } from '../../output/style.js';
@@ -19,10 +20,11 @@ export function registerList(program: Command, toAction: ToAction): void {
     .summary('list all elections and jobs')
     .description(
       'Lists all elections with an eventually consistent scan, which costs half a read unit per 4 KB in the ' +
-        'table. Scheduled jobs, and the internal elections of clusters, pools and locks, are listed separately.\n\n' +
+        'table. Scheduled jobs, locks without a key, and the internal elections of clusters and pools are listed separately.\n\n' +
         'The state is `led`, `expired` (the lease appears to have expired), `no leader`, or `new` (no leader ' +
         'yet). In JSON, `expired` is `silent`, and `no leader` is `vacant`. The state of a job is `waiting` (for its ' +
-        'first firing), `ok`, `running`, or a problem that `tenure job status` explains.',
+        'first firing), `ok`, `running`, or a problem that `tenure job status` explains. A lock is `held`, ' +
+        '`free`, `expired` or `revoked`; in JSON, it has the states of an election.',
     )
     .addHelpText(
       'after',
@@ -31,7 +33,8 @@ export function registerList(program: Command, toAction: ToAction): void {
     .action(toAction(list));
 }
 
-const COLUMNS = ['STATE', 'TERM', 'LEADER', 'FOR', 'LEASE LEFT', 'PREVIOUS'];
+const TITLES = ['ELECTION', 'LOCK', 'INTERNAL ELECTION'] as const;
+type Title = (typeof TITLES)[number];
 
 const STATE_TEXT: Readonly<Record<LeadershipState, string>> = {
   led: 'led',
@@ -61,15 +64,26 @@ function tables({ statuses, jobs }: ElectionScan, style: Style): string[] {
   return [...jobTable(jobs, style), ...(elections.length === 0 ? [] : ['', ...elections])];
 }
 
-/** The user's elections, then the internal ones, in the same columns. */
+/** The user's elections and locks, then the internal elections, in the same columns. */
 function electionTables(statuses: readonly LeaderStatus[], { dim }: Style): string[] {
-  const table = (title: string, isInternal: boolean): string[][] => {
-    const rows = statuses.filter(({ election }) => isInternalElection(election) === isInternal).map(row);
-    return rows.length === 0 ? [] : [[], [title, ...COLUMNS], ...rows];
+  const table = (title: Title): string[][] => {
+    const rows = statuses.filter(({ election }) => titleOf(election) === title).map(row);
+    const head = [title, 'STATE', 'TERM', title === 'LOCK' ? 'HOLDER' : 'LEADER', 'FOR', 'LEASE LEFT', 'PREVIOUS'];
+    return rows.length === 0 ? [] : [[], head, ...rows];
   };
-  const rows = [...table('ELECTION', false), ...table('INTERNAL ELECTION', true)].slice(1);
+  const rows = TITLES.flatMap(table).slice(1);
   const isHead = (n: number) => n === 0 || rows[n - 1]!.length === 0;
   return inColumns(rows, (cell, n) => (isHead(n) ? dim(cell) : cell));
+}
+
+function titleOf(election: string): Title {
+  if (isLockElection(election)) return 'LOCK';
+  return isInternalElection(election) ? 'INTERNAL ELECTION' : 'ELECTION';
+}
+
+function lockState(status: LeaderStatus): string {
+  if (status.holder !== undefined) return stateOf(status) === 'led' ? 'held' : 'expired';
+  return status.term === 0 || endingOf(status).isFree ? 'free' : 'revoked';
 }
 
 function row(status: LeaderStatus): string[] {
@@ -78,7 +92,7 @@ function row(status: LeaderStatus): string[] {
   const left = leaseLeftMs(status);
   return [
     election,
-    STATE_TEXT[stateOf(status)],
+    isLockElection(election) ? lockState(status) : STATE_TEXT[stateOf(status)],
     String(term),
     plainText(holder ?? '-', MAX_COLUMN_CHARS),
     from === undefined ? '-' : formatDuration(Math.max(0, Date.now() - from)),

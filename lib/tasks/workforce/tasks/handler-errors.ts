@@ -1,6 +1,5 @@
 /** The errors with which a handler decides what becomes of its task. */
-import { checkMs } from '../../../base/option-checks.js';
-import { YEAR_MS } from './policy.js';
+import { checkDelayMs } from './policy.js';
 
 /** A process may load this module twice, by `import` and by `require`, so `instanceof` is not enough. */
 const NEXT_TRY = Symbol.for('tenure.nextTry');
@@ -61,7 +60,7 @@ export class PostponeError extends Error {
 }
 
 const checkDelay = (delayMs: number): number =>
-  checkMs('delayMs', typeof delayMs === 'number' ? Math.ceil(delayMs) : delayMs, 0, YEAR_MS);
+  checkDelayMs(typeof delayMs === 'number' ? Math.ceil(delayMs) : delayMs);
 
 /** Thrown by a handler to release the task without counting a claim or a failure. */
 export class ReleaseTask extends Error {

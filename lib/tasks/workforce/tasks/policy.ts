@@ -1,4 +1,5 @@
 /** A task's backoff and retention. Both are stored with the task, so that every worker applies the same. */
+import { TenureError } from '../../../base/errors.js';
 import { badOption, checkKeys, checkMs } from '../../../base/option-checks.js';
 
 export const DAY_MS = 86_400_000;
@@ -35,6 +36,17 @@ export function checkBackoff(options: BackoffOptions): Policy {
   if (factor !== undefined && !(typeof factor === 'number' && factor >= 1 && factor <= 100))
     throw badOption('`backoff.factor`', 'a number from 1 to 100', factor);
   return { backoffMs: initialMs, backoffPercent: factor && Math.round(100 * factor), backoffMaxMs: maxMs };
+}
+
+/** A delay that is computed from a time can be negative or fractional, so the error then says what to write. */
+export function checkDelayMs(delayMs: number): number {
+  try {
+    return checkMs('delayMs', delayMs, 0, YEAR_MS);
+  } catch (error) {
+    if (!Number.isFinite(delayMs) || delayMs > YEAR_MS) throw error;
+    const { code, message, details } = error as TenureError;
+    throw new TenureError(code, `${message} For a computed delay, write \`Math.max(0, Math.ceil(ms))\`.`, { details });
+  }
 }
 
 /** A key must outlast the retries of its own submission, hence the minimum. */

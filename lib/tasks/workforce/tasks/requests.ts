@@ -3,6 +3,7 @@ import { sleep } from '../../../base/clock.js';
 import { isTenureError, isTransient, show, TenureError } from '../../../base/errors.js';
 import { Latch, type ReadonlyLatch } from '../../../base/latch.js';
 import { backoffMs, retry } from '../../../base/retry.js';
+import { cancellationCodes } from '../../../dynamo/transaction.js';
 import type { PoolContext } from '../context.js';
 import { batchesOf } from './batches.js';
 import { expiresAt } from './policy.js';
@@ -70,8 +71,7 @@ export async function untilAnswered<T>(
 }
 
 function isConflict(cause: unknown): boolean {
-  const { CancellationReasons = [] } = (cause ?? {}) as { CancellationReasons?: { Code?: string }[] };
-  return CancellationReasons.some(({ Code }) => Code === 'TransactionConflict');
+  return cancellationCodes(cause).includes('TransactionConflict');
 }
 
 /** Returns the pause after lost races for the end of an ordered group. */

@@ -11,7 +11,7 @@ import { batchesOf, checkList, settleAll } from './batches.js';
 import { Due, type Priority } from './due.js';
 import { jsonText, MAX_KEY_BYTES } from './dynamodb.js';
 import { instrumentations } from './instrumentation.js';
-import { type BackoffOptions, checkBackoff, checkRetention, YEAR_MS } from './policy.js';
+import { type BackoffOptions, checkBackoff, checkDelayMs, checkRetention } from './policy.js';
 import { readEach, ringing, updateGroupOf, waitAfterRace, waitForHint, withRetries } from './requests.js';
 import { laneOf, MAX_SUBMIT_BATCH, type Submission, type TaskReads, type TaskRecord } from './store.js';
 import { checkTraceContext, type TraceContext } from './trace-context.js';
@@ -130,7 +130,9 @@ export function submit(context: PoolContext, payload: unknown, options: SubmitOp
 /** Tells the caller what to do about a transient failure that is no longer retried. */
 function withAdvice(error: unknown, advice: string, details: object = {}): unknown {
   if (!isTenureError(error) || !isTransient(error)) return error;
-  const message = `${error.message.replace(` ${REPEAT_ADVICE}`, '')} ${advice}`;
+  // Only the last try is known to have had no effect. An earlier one may have stored the task.
+  const failure = error.message.replace(` ${REPEAT_ADVICE}`, '').replace(' The write had no effect.', '');
+  const message = `${failure} ${advice}`;
   return new TenureError(error.code, message, { cause: error.cause, details: { ...error.details, ...details } });
 }
 
@@ -362,7 +364,7 @@ function resolve(
 
 export function dueAfter(now: number, key: string, { priority = 2, delayMs = 0 }: RescheduleOptions): Due {
   checkInteger('priority', priority, 1, 3);
-  checkInteger('delayMs', delayMs, 0, YEAR_MS, 'milliseconds');
+  checkDelayMs(delayMs);
   return Due.of(priority, now + delayMs, key, delayMs > 0 ? '!' : '#');
 }
 
