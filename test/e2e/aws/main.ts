@@ -14,16 +14,17 @@ import { EMULATOR, startEmulator } from './emulator.js';
 import { Environment } from './environment.js';
 import { stopAll } from './processes.js';
 import { Report } from './report.js';
-import { runScenarios, SCENARIOS } from './scenarios.js';
+import { runScenarios, SCENARIOS, type ScenarioName } from './scenarios.js';
 
 const PART_NAMES = PARTS.map(({ name }) => name);
-const USAGE = `Usage: npm run e2e -- [--only 1,3] [--parts NAME,...] [--keep]
+const SCENARIO_NAMES = Object.keys(SCENARIOS) as ScenarioName[];
+const USAGE = `Usage: npm run e2e -- [--only NAME,...] [--parts NAME,...] [--keep]
        npm run e2e -- --aws --region REGION [--profile NAME] [--parts NAME,...] [--id ID] [--remove] [--yes]
 
-  --only N,...  these scenarios alone: ${SCENARIOS.map((title, at) => `${at + 1} ${title}`).join('; ')}
+  --only        these scenarios alone: ${SCENARIO_NAMES.join(', ')}
   --keep        leaves the emulator running at the end, until Ctrl-C, and prints how to talk to it
   --aws         in a real account: deploys stacks of its own, checks them, and removes them. Without --yes it only
-                says what it would create, and what that costs. Scenario 19 runs the same on the emulator
+                says what it would create, and what that costs. The scenario account-run does so on the emulator
   --parts       only these parts of that run: ${PART_NAMES.join(', ')}
   --id ID       names the stacks Tenure-e2e-ID-PART: 1 to 12 lower-case letters or digits. Default: random
   --remove      only removes the stacks of that --id, after a run that was killed`;
@@ -65,7 +66,7 @@ export async function main(args: readonly string[]): Promise<number> {
 interface Options {
   /** The parts of the run for an account. */
   readonly parts: readonly string[];
-  readonly only: ReadonlySet<number>;
+  readonly only: ReadonlySet<ScenarioName>;
   readonly keep: boolean;
   /** Uses a real account instead of the emulator. */
   readonly aws?: AwsOptions | undefined;
@@ -87,9 +88,9 @@ function parse(args: readonly string[]): Options | string {
     const parts = values.parts?.split(',') ?? PART_NAMES;
     const strange = parts.filter((name) => !PART_NAMES.includes(name));
     if (strange.length > 0) return `There is no part "${strange.join(', ')}".\n${USAGE}`;
-    const all = SCENARIOS.map((_, at) => at + 1);
-    const only = values.only === undefined ? all : values.only.split(',').map(Number);
-    const unknown = only.filter((number) => !all.includes(number));
+    const nameOf = (word: string) => SCENARIO_NAMES[Number(word) - 1] ?? (word as ScenarioName);
+    const only = values.only?.split(',').map(nameOf) ?? SCENARIO_NAMES;
+    const unknown = only.filter((name) => !SCENARIO_NAMES.includes(name));
     if (unknown.length > 0) return `There is no scenario ${unknown.join(', ')}.\n${USAGE}`;
     const chosen = PARTS.filter(({ name }) => parts.includes(name));
     const aws = values.aws && region !== undefined ? { region, profile, parts: chosen, id, remove, yes } : undefined;

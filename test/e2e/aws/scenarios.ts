@@ -31,92 +31,96 @@ import { deploySharedTable, sharedTable } from './scenarios/shared-table.js';
 import { standbyCounter } from './scenarios/standby-counter.js';
 import { destroy, noChange, update } from './scenarios/update.js';
 
-export const SCENARIOS = [
-  'first leader',
-  'relay',
-  'crash',
-  'lost timers and events',
-  'hand-over, crash release, scheduled mode',
-  'events',
-  'poison',
-  'update and destroy',
-  'lease API, standby counter',
-  'elections that share a table',
-  'a cluster',
-  'a cell',
-  'printed tables, without the CDK',
-  'the contract tests on an account',
-  'scheduled jobs, from the packed package',
-  "the README's steps, from a fresh clone",
-  'a container as a job, from the packed package',
-  'a lock for each order, from the packed package',
-  'the run for an account',
-  'the run for an account, when it fails or is interrupted',
-  'Python and Node under one lock, and a Python job, from the packed package',
-] as const;
+/** Each name and title. Add new ones at the end, because `--only` also takes their positions. */
+export const SCENARIOS = {
+  'first-leader': 'first leader',
+  relay: 'relay',
+  crash: 'crash',
+  'lost-events': 'lost timers and events',
+  'hand-over': 'hand-over, crash release, scheduled mode',
+  events: 'events',
+  poison: 'poison',
+  update: 'update and destroy',
+  'lease-api': 'lease API, standby counter',
+  'shared-table': 'elections that share a table',
+  cluster: 'a cluster',
+  cell: 'a cell',
+  printed: 'printed tables, without the CDK',
+  contract: 'the contract tests on an account',
+  jobs: 'scheduled jobs, from the packed package',
+  readme: "the README's steps, from a fresh clone",
+  'container-job': 'a container as a job, from the packed package',
+  'order-locks': 'a lock for each order, from the packed package',
+  'account-run': 'the run for an account',
+  'account-faults': 'the run for an account, when it fails or is interrupted',
+  languages: 'Python and Node under one lock, and a Python job, from the packed package',
+} as const;
+export type ScenarioName = keyof typeof SCENARIOS;
 
-type Run = (title: string, number: number, run: () => Promise<void>) => Promise<void>;
+type Run = (title: string, name: ScenarioName, run: () => Promise<void>) => Promise<void>;
 
 /** @param parts the parts of the run for an account */
 export async function runScenarios(
   world: Environment,
-  only: ReadonlySet<number>,
+  only: ReadonlySet<ScenarioName>,
   parts: readonly string[],
 ): Promise<void> {
   const { report } = world;
-  const chosen = (...numbers: number[]) => numbers.some((number) => only.has(number));
-  const run: Run = async (title, number, scenario) => {
-    if (only.has(number)) await report.scenario(`${number}. ${title}`, scenario);
+  const chosen = (...names: ScenarioName[]) => names.some((name) => only.has(name));
+  const run: Run = async (title, name, scenario) => {
+    if (only.has(name)) await report.scenario(`${name}: ${title}`, scenario);
   };
   // First, because its steps include the bootstrap.
-  await run("the README's steps", 16, () => readme(world));
+  await run("the README's steps", 'readme', () => readme(world));
   report.log('cdk bootstrap ...');
   await world.cloud.bootstrap();
   const before = await inventory(world.cloud);
 
   // One stack is left undisturbed, and one has its leaders killed.
-  const steady = chosen(1, 2, 6, 8) ? await world.deploy('steady') : undefined;
-  const failing = chosen(1, 3, 4, 5, 6, 7) ? await world.deploy('failing') : undefined;
+  const steady = chosen('first-leader', 'relay', 'events', 'update') ? await world.deploy('steady') : undefined;
+  const failing = chosen('first-leader', 'crash', 'lost-events', 'hand-over', 'events', 'poison')
+    ? await world.deploy('failing')
+    : undefined;
   if (failing) await firstCall(world, failing, run); // it is timed, so the other deployments wait
   const [api, shared, members, zookeeper, scheduled] = await Promise.all([
-    chosen(9) ? deployLeaseApi(world) : undefined,
-    chosen(10) ? deploySharedTable(world) : undefined,
-    chosen(11) ? deployCluster(world) : undefined,
-    chosen(12) ? deployCell(world) : undefined,
-    chosen(15) ? deployJobs(world) : undefined,
+    chosen('lease-api') ? deployLeaseApi(world) : undefined,
+    chosen('shared-table') ? deploySharedTable(world) : undefined,
+    chosen('cluster') ? deployCluster(world) : undefined,
+    chosen('cell') ? deployCell(world) : undefined,
+    chosen('jobs') ? deployJobs(world) : undefined,
   ]);
   // Deployed last, because its runs are counted from the first one on.
-  const dutiful = chosen(5) ? await world.deploy('duty', { mode: 'scheduled' }) : undefined;
+  const dutiful = chosen('hand-over') ? await world.deploy('duty', { mode: 'scheduled' }) : undefined;
   dutiful?.watch.relax(); // its times are read from the events
   const transacting = (scenario: (world: Environment) => Promise<void>) =>
     behindConflictRule(world.cloud.emulator, report, () => scenario(world));
   const inTurn = async () => {
-    if (shared) await run('elections that share a table', 10, () => sharedTable(world, shared));
+    if (shared) await run('elections that share a table', 'shared-table', () => sharedTable(world, shared));
     if (failing) await fail(world, failing, run);
     if (api) await byHttp(world, api, run);
-    if (members) await run('a cluster: members, events, tasks', 11, () => cluster(world, members));
-    if (zookeeper) await run('a cell: a stock ZooKeeper client', 12, () => cell(world, zookeeper));
-    await run('printed tables, without the CDK', 13, () => printed(world));
-    await run('the contract tests on an account', 14, () => contract(world));
-    await run('a container as a job', 17, () => containerJob(world));
-    await run('a lock for each order', 18, () => transacting(orderLocks));
-    await run('Python and Node under one lock, and a Python job', 21, () => transacting(languages));
+    if (members) await run('a cluster: members, events, tasks', 'cluster', () => cluster(world, members));
+    if (zookeeper) await run('a cell: a stock ZooKeeper client', 'cell', () => cell(world, zookeeper));
+    await run('printed tables, without the CDK', 'printed', () => printed(world));
+    await run('the contract tests on an account', 'contract', () => contract(world));
+    await run('a container as a job', 'container-job', () => containerJob(world));
+    await run('a lock for each order', 'order-locks', () => transacting(orderLocks));
+    await run('Python and Node under one lock, and a Python job', 'languages', () => transacting(languages));
   };
   await Promise.all([
     steady && watchSteady(world, steady, run),
-    dutiful && run('scheduled mode: leads once a tick', 5, () => scheduledMode(world, dutiful)),
-    scheduled && run('scheduled jobs: one run per firing', 15, () => jobs(world, scheduled)),
+    dutiful && run('scheduled mode: leads once a tick', 'hand-over', () => scheduledMode(world, dutiful)),
+    scheduled && run('scheduled jobs: one run per firing', 'jobs', () => jobs(world, scheduled)),
     inTurn(),
   ]);
 
   if (steady !== undefined) {
     let latest = steady;
-    await run('an update in place', 8, async () => {
+    await run('an update in place', 'update', async () => {
       latest = await update(world, steady);
     });
-    await run('a deploy without changes', 8, () => noChange(world, latest));
+    await run('a deploy without changes', 'update', () => noChange(world, latest));
   }
-  await run('the events on the bus are one chain', 6, async () => {
+  await run('the events on the bus are one chain', 'events', async () => {
     for (const deployed of world.all) await chain(world, deployed);
   });
   const stacks = [
@@ -132,41 +136,41 @@ export async function runScenarios(
   await world.quiet();
   const destroyedAt = Date.now();
   await Promise.all([
-    api && run('the stack of the lease API is destroyed', 9, () => api.destroy()),
-    shared && run('the stack of the shared table is destroyed', 10, () => shared.destroy()),
-    members && run('the stack of the cluster is destroyed', 11, () => members.destroy()),
-    zookeeper && run('the stack of the cell is destroyed', 12, () => zookeeper.destroy()),
-    scheduled && run('the stack of the jobs is destroyed', 15, () => scheduled.destroy()),
+    api && run('the stack of the lease API is destroyed', 'lease-api', () => api.destroy()),
+    shared && run('the stack of the shared table is destroyed', 'shared-table', () => shared.destroy()),
+    members && run('the stack of the cluster is destroyed', 'cluster', () => members.destroy()),
+    zookeeper && run('the stack of the cell is destroyed', 'cell', () => zookeeper.destroy()),
+    scheduled && run('the stack of the jobs is destroyed', 'jobs', () => scheduled.destroy()),
   ]);
-  await run('cdk destroy', 8, () => destroy(world, before, destroyedAt));
-  await run('the run for an account', 19, () => inNewAccount(world, (own) => accountRun(own, parts)));
-  await run('the run for an account, when it fails or is interrupted', 20, () =>
+  await run('cdk destroy', 'update', () => destroy(world, before, destroyedAt));
+  await run('the run for an account', 'account-run', () => inNewAccount(world, (own) => accountRun(own, parts)));
+  await run('the run for an account, when it fails or is interrupted', 'account-faults', () =>
     inNewAccount(world, accountRunFaults, LOW_QUOTA),
   );
 }
 
 async function firstCall(world: Environment, failing: Deployed, run: Run): Promise<void> {
-  await run('the first leader, by a call', 1, () => firstByCall(world, failing));
+  await run('the first leader, by a call', 'first-leader', () => firstByCall(world, failing));
   const [one] = failing.stack.candidates.values();
-  await world.cloud.wake(one!.name); // the other scenarios need a leader, even if scenario 1 is not selected
+  await world.cloud.wake(one!.name); // the other scenarios need a leader, even if this one is not selected
 }
 
 async function watchSteady(world: Environment, steady: Deployed, run: Run): Promise<void> {
-  await run('the first leader, by the tick', 1, () => firstByTick(world, steady));
-  await run('strangers are refused', 1, () => strangersAreRefused(world, steady));
-  await run('the relay', 2, () => relay(world, steady));
+  await run('the first leader, by the tick', 'first-leader', () => firstByTick(world, steady));
+  await run('strangers are refused', 'first-leader', () => strangersAreRefused(world, steady));
+  await run('the relay', 'relay', () => relay(world, steady));
 }
 
 async function fail(world: Environment, failing: Deployed, run: Run): Promise<void> {
-  await run('poison', 7, () => poison(world, failing));
-  await run('the leader is killed', 3, () => crash(world, failing));
-  await run('a challenge, and a named successor', 5, () => handOver(world, failing));
-  await run('crash release', 5, () => crashRelease(world, failing));
-  await run('the leader is killed, timers and events are lost', 4, () => tickRecovers(world, failing));
+  await run('poison', 'poison', () => poison(world, failing));
+  await run('the leader is killed', 'crash', () => crash(world, failing));
+  await run('a challenge, and a named successor', 'hand-over', () => handOver(world, failing));
+  await run('crash release', 'hand-over', () => crashRelease(world, failing));
+  await run('the leader is killed, timers and events are lost', 'lost-events', () => tickRecovers(world, failing));
   failing.watch.relax();
 }
 
 async function byHttp(world: Environment, api: DeployedApi, run: Run): Promise<void> {
-  await run('the lease API by its function URL', 9, () => leaseApi(world, api));
-  await run('the standby counter', 9, () => standbyCounter(world, api.stack, api.rollCall));
+  await run('the lease API by its function URL', 'lease-api', () => leaseApi(world, api));
+  await run('the standby counter', 'lease-api', () => standbyCounter(world, api.stack, api.rollCall));
 }

@@ -7,7 +7,7 @@ import { Report } from '../../e2e/aws/report.js';
 import { SCENARIOS } from '../../e2e/aws/scenarios.js';
 
 test('each scenario of the emulator is either covered or left out with a reason', () => {
-  expect([...COVERED, ...Object.keys(LEFT_OUT)].sort()).toEqual([...SCENARIOS].sort());
+  expect([...COVERED, ...Object.keys(LEFT_OUT)].sort()).toEqual(Object.values(SCENARIOS).sort());
 });
 
 test.each([

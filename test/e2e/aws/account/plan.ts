@@ -2,11 +2,11 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { dollars } from '../../../support/costs.js';
-import type { SCENARIOS } from '../scenarios.js';
+import type { SCENARIOS, ScenarioName } from '../scenarios.js';
 import type { Pace } from './concurrency.js';
 import type { Part } from './part.js';
 
-type Scenario = (typeof SCENARIOS)[number];
+type Scenario = (typeof SCENARIOS)[ScenarioName];
 
 /** The emulator's scenarios whose subject a part checks. A test requires each scenario to be here or in `LEFT_OUT`. */
 export const COVERED: readonly Scenario[] = [

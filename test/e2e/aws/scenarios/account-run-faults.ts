@@ -1,4 +1,4 @@
-/** Scenario 20: the run for an account removes its stacks and reports every check, whatever goes wrong. */
+/** The run for an account removes its stacks and reports every check, whatever goes wrong. */
 import type { Environment } from '../environment.js';
 import { inventory } from '../inventory.js';
 import type { Group } from '../processes.js';

@@ -1,4 +1,4 @@
-/** Scenario 19: `npm run e2e -- --aws`, with the emulator as the account. */
+/** `npm run e2e -- --aws`, with the emulator as the account. */
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,5 +1,5 @@
 /**
- * Scenario 12: a deployed cell. The emulator runs no containers, so the gateways are local processes with a role's
+ * A deployed cell. The emulator runs no containers, so the gateways are local processes with a role's
  * credentials. A stock ZooKeeper client elects a leader through them.
  */
 import { readFileSync } from 'node:fs';

@@ -1,4 +1,4 @@
-/** Scenario 6: the events on the bus match their schemas, and form one unbroken chain by (term, beat). */
+/** The events on the bus match their schemas, and form one unbroken chain by (term, beat). */
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Ajv2020, type ValidateFunction } from 'ajv/dist/2020.js';

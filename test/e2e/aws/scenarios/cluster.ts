@@ -1,5 +1,5 @@
 /**
- * Scenario 11: a deployed cluster. Members are local processes with a role's credentials, and one is killed. Joins and
+ * A deployed cluster. Members are local processes with a role's credentials, and one is killed. Joins and
  * leaves reach the bus, the registrar counts members, and a Lambda worker runs the tasks.
  */
 import { readFileSync } from 'node:fs';

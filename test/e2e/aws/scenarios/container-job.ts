@@ -1,5 +1,5 @@
 /**
- * Scenario 17: a container as a job, from the packed package in a new app. Without Docker, the emulator's tasks run nothing
+ * A container as a job, from the packed package in a new app. Without Docker, the emulator's tasks run nothing
  * and never end by themselves. It ignores client tokens, and misreads policies for ECS. So a success, a repeated launch and
  * the role's limits are left to the model of ECS.
  */

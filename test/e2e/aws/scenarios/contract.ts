@@ -1,4 +1,4 @@
-/** Scenario 14: `npm run contract:aws`, with the emulator as the account. */
+/** `npm run contract:aws`, with the emulator as the account. */
 import { join } from 'node:path';
 import { DeleteTableCommand, ListTablesCommand } from '@aws-sdk/client-dynamodb';
 import { packageRoot } from '../../../../lib/base/package-root.js';

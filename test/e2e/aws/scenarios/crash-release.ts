@@ -1,5 +1,5 @@
 /**
- * Scenario 5: when ECS reports that a leader's task has stopped, its lease is released without waiting for the expiry.
+ * When ECS reports that a leader's task has stopped, its lease is released without waiting for the expiry.
  */
 import { randomBytes } from 'node:crypto';
 import { join } from 'node:path';

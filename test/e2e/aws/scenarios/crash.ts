@@ -1,5 +1,5 @@
 /**
- * Scenarios 3 and 4: the leader's process is killed. Its expiry timer detects that, or the tick does if timers and
+ * The leader's process is killed. Its expiry timer detects that, or the tick does if timers and
  * events are lost.
  */
 import { formatSeconds } from '../../../../lib/base/durations.js';
@@ -109,7 +109,7 @@ async function forgedNotices({ report }: Environment, { watch, stack, hearing }:
   report.equal('and no release is published', deposed, []);
 }
 
-/** Scenario 4: timers and events are both lost. */
+/** Timers and events are both lost. */
 export async function tickRecovers(world: Environment, deployed: Deployed): Promise<void> {
   const { report } = world;
   const { stack, watch } = deployed;

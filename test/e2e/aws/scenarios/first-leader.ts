@@ -1,5 +1,5 @@
 /**
- * Scenario 1: after a deployment, the tick or an invocation elects a leader. It keeps renewing, and standbys return
+ * After a deployment, the tick or an invocation elects a leader. It keeps renewing, and standbys return
  * quickly.
  */
 import { GetItemCommand } from '@aws-sdk/client-dynamodb';

@@ -1,4 +1,4 @@
-/** Scenario 5: a challenged leader hands over in one write, and a resigning leader's named successor leads next. */
+/** A challenged leader hands over in one write, and a resigning leader's named successor leads next. */
 import { Election, type Leadership } from '../../../../lib/index.js';
 import type { Deployed, Environment } from '../environment.js';
 

@@ -1,4 +1,4 @@
-/** Scenario 15: `ScheduledJob`, from the packed package in a new app. */
+/** `ScheduledJob`, from the packed package in a new app. */
 import { cpSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';

@@ -1,4 +1,4 @@
-/** Scenario 21: Python and Node functions under one lock, and a Python job, from the packed package. */
+/** Python and Node functions under one lock, and a Python job, from the packed package. */
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { GetItemCommand } from '@aws-sdk/client-dynamodb';

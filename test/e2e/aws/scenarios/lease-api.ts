@@ -1,5 +1,5 @@
 /**
- * Scenario 9: the lease API behind its function URL. IAM authorises signed requests, a leader's whole term runs over
+ * The lease API behind its function URL. IAM authorises signed requests, a leader's whole term runs over
  * HTTP, and the example Python client takes over from a dead leader.
  */
 import { readFileSync } from 'node:fs';

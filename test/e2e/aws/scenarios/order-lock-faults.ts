@@ -1,4 +1,4 @@
-/** Scenario 18 on the emulator, whose functions are local processes: a lock's holder is killed, and another is paused. */
+/** On the emulator, whose functions are local processes: a lock's holder is killed, and another is paused. */
 import { GetItemCommand } from '@aws-sdk/client-dynamodb';
 import { parseRecord } from '../../../../lib/lease/attributes.js';
 import type { LeaseRecord } from '../../../../lib/lease/record.js';

@@ -1,5 +1,5 @@
 /**
- * Scenario 18: examples/order-locks, from the packed package in a new app. This file uses only DynamoDB, SQS and the CDK, so
+ * Runs examples/order-locks, from the packed package in a new app. This file uses only DynamoDB, SQS and the CDK, so
  * it suits a real account too. The faults that need the emulator are in order-lock-faults.ts.
  */
 import { GetQueueAttributesCommand, SendMessageBatchCommand, SetQueueAttributesCommand } from '@aws-sdk/client-sqs';

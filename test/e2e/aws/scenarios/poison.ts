@@ -1,5 +1,5 @@
 /**
- * Scenario 7: malformed messages reach the dead-letter queue intact and with a reason, and later messages are handled.
+ * Malformed messages reach the dead-letter queue intact and with a reason, and later messages are handled.
  */
 
 import { UpdateItemCommand } from '@aws-sdk/client-dynamodb';

@@ -1,4 +1,4 @@
-/** Scenario 13: the output of `tenure table print`, deployed by CloudFormation alone, and used with its own policies. */
+/** The output of `tenure table print`, deployed by CloudFormation alone, and used with its own policies. */
 import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { promisify } from 'node:util';

@@ -1,5 +1,5 @@
 /**
- * Scenario 16: a new user's first hour, in an account that is not bootstrapped. The commands are read from the README,
+ * A new user's first hour, in an account that is not bootstrapped. The commands are read from the README,
  * from the app's page and from what `cdk deploy` prints.
  */
 import { readFileSync, writeFileSync } from 'node:fs';

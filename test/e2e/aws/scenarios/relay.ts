@@ -1,4 +1,4 @@
-/** Scenario 2: one candidate leads through several invocations, with a valid lease at every moment. */
+/** One candidate leads through several invocations, with a valid lease at every moment. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Deployed, Environment } from '../environment.js';
 import { invocationsOf } from '../logs.js';

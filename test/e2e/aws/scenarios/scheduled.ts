@@ -1,5 +1,5 @@
 /**
- * Scenario 5: scheduled mode. On each tick one candidate leads, works, and resigns in its own favour. A run can take
+ * Scheduled mode. On each tick one candidate leads, works, and resigns in its own favour. A run can take
  * only milliseconds, too short for polling, so the checks use the events.
  */
 import { setTimeout as sleep } from 'node:timers/promises';

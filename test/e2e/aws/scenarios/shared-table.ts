@@ -1,5 +1,5 @@
 /**
- * Scenario 10: several elections on an existing table. Each has its own leader and gets only its own events. An update
+ * Several elections on an existing table. Each has its own leader and gets only its own events. An update
  * adds an election and removes a candidate without disturbing the leaders, and an alarm reaches its topic.
  */
 import { join } from 'node:path';

@@ -1,4 +1,4 @@
-/** Scenario 9: the deployed standby counter counts the roster's standbys, and logs the metric. */
+/** The deployed standby counter counts the roster's standbys, and logs the metric. */
 import { Election } from '../../../../lib/index.js';
 import type { StandbyCount } from '../../../../lib/serverless/standby-counter.js';
 import { until } from '../../../support/until.js';

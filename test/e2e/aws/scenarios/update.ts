@@ -1,5 +1,5 @@
 /**
- * Scenario 8: the app is redeployed with changed and with unchanged settings. Destroying it then leaves nothing behind.
+ * The app is redeployed with changed and with unchanged settings. Destroying it then leaves nothing behind.
  */
 
 import type { Deployed, Environment } from '../environment.js';
