@@ -26,6 +26,7 @@ jobs:
             alarms,
             e2e,
             robustness,
+            releases,
             outcomes,
             package,
             coverage,
@@ -42,14 +43,9 @@ jobs:
         with:
           persist-credentials: false
           fetch-depth: 0 # earlier releases are built from their commits
-      - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
+      - uses: ./.github/actions/setup
         with:
-          node-version: 24
-      - uses: actions/setup-java@b6effb05e454b25005698d916606bdc6ffcbf961 # v5.7.0
-        with:
-          distribution: temurin
-          java-version: 21
-      - run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0 # for the rehearsal and the guardian's test
+          cache: long-${{ matrix.part }}
       - run: npm run test:long -- --due ${{ matrix.part }}
       - uses: actions/upload-artifact@043fb46d1a93c77aae656e7c1c64a875d1fc6a0a # v7.0.1
         if: ${{ !cancelled() }}

@@ -36,7 +36,7 @@ jobs:
           - { name: package, node: 24, command: "npm test -- --suite package $SINCE" }
           - { name: harness, node: 24, command: "npm test -- --suite harness $SINCE" }
     env:
-      # A suite ends at once if its subject has not changed. Without a base, as at night or for a new tag, all of them run.
+      # A suite ends at once if nothing that it depends on has changed. Without a base, as at night or for a new tag, all of them run.
       SINCE: >-
         ${{ github.event.pull_request.base.sha && format('--since {0}', github.event.pull_request.base.sha)
         || github.event.before && !github.event.created && !github.event.forced && format('--since {0}', github.event.before)
@@ -46,14 +46,10 @@ jobs:
         with:
           persist-credentials: false
           fetch-depth: 0 # the last release is built from its commit
-      - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
+      - uses: ./.github/actions/setup
         with:
-          node-version: ${{ matrix.node }}
-      - uses: actions/setup-java@b6effb05e454b25005698d916606bdc6ffcbf961 # v5.7.0
-        with:
-          distribution: temurin
-          java-version: 21
-      - run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0 # for the rehearsal and the guardian's test
+          node: ${{ matrix.node }}
+          cache: ${{ matrix.name }}
       - run: ${{ matrix.command }}
       - uses: actions/upload-artifact@043fb46d1a93c77aae656e7c1c64a875d1fc6a0a # v7.0.1
         if: ${{ !cancelled() }}
