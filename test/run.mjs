@@ -1,6 +1,6 @@
 /** Runs checks from a fresh clone, installing what they need, and ends with the line `N passed, N failed`. */
 import { ensureInstalled } from '../scripts/install.mjs';
-import { recordPass } from './runner/last-passed.mjs';
+import { beginRecord } from './runner/last-passed.mjs';
 import { planOf, USAGE } from './runner/plan.mjs';
 import { FETCH_ENGINE } from './runner/runs.mjs';
 import { ROOT, run } from './runner/steps.mjs';
@@ -15,7 +15,8 @@ try {
   process.exit(2);
 }
 const { first, runs, budget, allowsSkips = false, needsSystemPackages, unchanged = [] } = plan;
-if (unchanged.length > 0) console.log(`Left out, because their subject has not changed: ${unchanged.join(', ')}`);
+if (unchanged.length > 0)
+  console.log(`Left out, because nothing that they depend on has changed: ${unchanged.join(', ')}`);
 if (runs.length === 0) {
   console.log('0 passed, 0 failed');
   process.exit(0);
@@ -43,8 +44,9 @@ if (needsSystemPackages) await installSystemPackages(tally);
 await Promise.all([run(tally, FETCH_ENGINE), runAll(first)]);
 for (const { steps, recordAs } of runs) {
   const failedBefore = tally.failed;
+  const record = recordAs === undefined ? undefined : beginRecord(recordAs);
   await runAll(steps);
-  if (recordAs && tally.failed === failedBefore) recordPass(recordAs);
+  if (tally.failed === failedBefore) record?.();
 }
 tally.saveTimes(new URL('../test-times.json', import.meta.url));
 process.exitCode = tally.close();

@@ -1,5 +1,6 @@
 /** Differences from a release that are intended. Each has an upgrade step. */
 import type { INTERFACES } from './interfaces/index.js';
+import { commitOf } from './release-table.js';
 
 export type Part = keyof typeof INTERFACES | 'data' | 'outputs';
 
@@ -14,13 +15,13 @@ export interface Accepted {
 
 export const ACCEPTED: readonly Accepted[] = [
   {
-    release: '8c5b21f',
+    release: commitOf('0.1'),
     heading: 'The exit code of status',
     reason: 'Nobody leads once the lease has run out, so 0 was a wrong result.',
     changes: { outputs: [/^tenure status (held|handed-over): exit code no longer has 0$/] },
   },
   {
-    release: '8c5b21f',
+    release: commitOf('0.1'),
     heading: "A challenger's attempt",
     reason: 'The token let a reader act as the next leader. It is still stored, but no longer shown.',
     changes: {
@@ -29,7 +30,7 @@ export const ACCEPTED: readonly Accepted[] = [
     },
   },
   {
-    release: '8c5b21f',
+    release: commitOf('0.1'),
     heading: 'Death notices',
     reason: 'Without a key, anyone who could read the record could forge a notice.',
     changes: {
@@ -37,27 +38,27 @@ export const ACCEPTED: readonly Accepted[] = [
     },
   },
   {
-    release: '8c5b21f',
+    release: commitOf('0.1'),
     heading: 'Effects and roster members',
-    reason: 'Programs written against eca13c7 rely on the later types.',
+    reason: 'Programs written against 0.2 rely on the later types.',
     changes: {
       types: [/^tenure: Effects\.store\..*\.marks? is now required$/, /^tenure: Member\.order may now be missing$/],
     },
   },
   {
-    release: '8c5b21f',
+    release: commitOf('0.1'),
     heading: 'A lease table of your own',
-    reason: 'Programs written against eca13c7 may use these members of any lease table.',
+    reason: 'Programs written against 0.2 may use these members of any lease table.',
     changes: { types: [/^tenure\/cloud: ILeaseTable\.(grantItems|isNew|shared) is now required$/] },
   },
   {
-    release: '8c5b21f',
+    release: commitOf('0.1'),
     heading: 'The minute tick',
     reason: 'The output named a rule that a schedule has replaced.',
     changes: { stacks: [/^Tenure-demo\.output TickRule1 was removed$/] },
   },
   {
-    release: '8c5b21f',
+    release: commitOf('0.1'),
     heading: 'The bus and the queues',
     reason: 'The releases have different logical ids, and only one set can be kept.',
     changes: {
@@ -70,7 +71,7 @@ export const ACCEPTED: readonly Accepted[] = [
     },
   },
   {
-    release: '8c5b21f',
+    release: commitOf('0.1'),
     heading: 'An app of two stacks',
     reason: 'Export names contain the logical ids of the bus and the notice queue.',
     changes: { stacks: [/^Shared\.export \S+Billing(WatchdogNotices|OfficeEventsBus)\w+ was removed$/] },

@@ -7,12 +7,13 @@ import { ecsContainers } from '../../lib/serverless/jobs/container/ecs-container
 import { ignoreStalls } from '../support/ignore-stalls.js';
 import { freshTable } from '../support/table.js';
 import { buildRelease, load } from './builds.js';
+import { commitOf } from './release-table.js';
 import { CLUSTER, CONTAINER_RUN, FIRING_AT, TASK } from './stored/container-run.js';
 
 ignoreStalls();
 
 const OPTIONS = { periodMs: 86_400_000, maxTries: 2, backoffMs: 1, at: new Date(FIRING_AT) };
-const old = await load(await buildRelease('4c43088c'), 'tenure');
+const old = await load(await buildRelease(commitOf('0.5')), 'tenure');
 
 const succeeded: Ecs = async (operation, input) => {
   expect([operation, input]).toEqual(['DescribeTasks', { cluster: CLUSTER, tasks: [TASK] }]);

@@ -1,4 +1,4 @@
-/** An HTTP holder whose term was begun by release 8c5b21f, which leaves the `mark` of an earlier term in the record. */
+/** An HTTP holder whose term was begun by release 0.1, which leaves the `mark` of an earlier term in the record. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { type LeaseApi, leaseApi } from '../../lib/http/index.js';
 import { ignoreStalls } from '../support/ignore-stalls.js';
@@ -19,7 +19,7 @@ beforeAll(async () => {
 });
 afterAll(() => api.close());
 
-/** Stores the record as 8c5b21f leaves it after an acquire and one heartbeat. @returns the election's name */
+/** Stores the record as 0.1 leaves it after an acquire and one heartbeat. @returns the election's name */
 async function heldThroughOldApi(id = HOLDER.id): Promise<string> {
   elections += 1;
   const name = `e${elections}`;

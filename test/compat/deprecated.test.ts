@@ -1,4 +1,4 @@
-/** Names and calls of release 8c5b21f that are deprecated and still work. See docs/reference/compatibility.md. */
+/** Names and calls of release 0.1 that are deprecated and still work. See docs/reference/compatibility.md. */
 import {
   afterEach,
   beforeAll,

@@ -4,11 +4,12 @@ import { Election } from '../../lib/index.js';
 import { ignoreStalls } from '../support/ignore-stalls.js';
 import { freshTable } from '../support/table.js';
 import { buildRelease, load } from './builds.js';
+import { commitOf } from './release-table.js';
 import { FIRING_AT, HELD_RUN, HELD_UNTIL } from './stored/held-run.js';
 
 ignoreStalls();
 
-const old = await load(await buildRelease('0760fe4c'), 'tenure');
+const old = await load(await buildRelease(commitOf('0.7')), 'tenure');
 
 test("0.7 opens a held job, its operator's actions keep the hold, and any current host obeys it", async () => {
   const table = await freshTable();

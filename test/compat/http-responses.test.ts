@@ -11,6 +11,7 @@ import { type Scene, test } from '../support/scene.js';
 import { until } from '../support/until.js';
 import { responseAdditions } from './interfaces/response-additions.js';
 import type { OpenApi } from './interfaces/schemas.js';
+import { commitOf } from './release-table.js';
 import { readSnapshot, releases } from './snapshots.js';
 
 ignoreStalls();
@@ -147,7 +148,7 @@ describe.each(PROMISED)('the document of release %s', (release) => {
 
 describe('the checks themselves', () => {
   test('report the field with which 0.8 broke the clients of 0.7, and not its new routes', () => {
-    const added = responseAdditions(readSnapshot('0760fe4c', 'openapi'), readSnapshot('9975d773', 'openapi'));
+    const added = responseAdditions(readSnapshot(commitOf('0.7'), 'openapi'), readSnapshot(commitOf('0.8'), 'openapi'));
     expect(added).toEqual(['InOffice.fence', 'Leadership.fence']);
   });
 

@@ -5,6 +5,7 @@ import { beforeAll, describe, expect, test } from 'vitest';
 import { ACCEPTED, type Part, unexplained } from './accepted.js';
 import { ROOT, workingTree } from './builds.js';
 import { INTERFACES } from './interfaces/index.js';
+import { commitOf } from './release-table.js';
 import { hasSnapshot, readSnapshot, releases } from './snapshots.js';
 
 describe.each(Object.entries(INTERFACES))('%s', (part, { describe: describeBuild, compare }) => {
@@ -25,7 +26,7 @@ test.each([
   ['function_url', 'FunctionUrl'],
   ['kms_key_arn', 'KmsKeyArn'],
 ])("the record of 0.9 reports the loss of the templates' input %s", (variable, parameter) => {
-  const recorded = readSnapshot('af1d6fab', 'templates');
+  const recorded = readSnapshot(commitOf('0.9'), 'templates');
   const changed = structuredClone(recorded);
   delete changed.locks.cloudformation.inputs[parameter];
   delete changed.locks.terraform.inputs[variable];

@@ -13,8 +13,9 @@ import {
 } from '../support/simulation/lock-scoreboard/loads.js';
 import { scoreboard } from '../support/simulation/lock-scoreboard/rows.js';
 import { buildRelease, load } from './builds.js';
+import { commitOf } from './release-table.js';
 
-const release = await load(await buildRelease('9975d773'), 'tenure/recipes');
+const release = await load(await buildRelease(commitOf('0.8')), 'tenure/recipes');
 const old = library({ release });
 const oldReader = library({ release, side: 'readLock' });
 

@@ -16,6 +16,7 @@ import { ignoreStalls } from '../support/ignore-stalls.js';
 import { until } from '../support/until.js';
 import { unexplained } from './accepted.js';
 import { workingTree } from './builds.js';
+import { commitOf } from './release-table.js';
 import { breakingChanges, changedValues } from './shapes.js';
 import { hasSnapshot, readSnapshot, releases, snapshotPath } from './snapshots.js';
 import { readContainerJob, tickContainer } from './stored/container-job.js';
@@ -69,7 +70,7 @@ const stampedItem = ({ tables }: Deployment, election: string) => ({
   Item: { pk: election === 'handed-over' ? 'invoice' : election, sk: '1' },
 });
 
-/** The last token of a lock. Since `ed588e9c`, the first token of a lock is the time. */
+/** The last token of a lock. Since 0.3, the first token of a lock is the time. */
 function storedToken(release: string, lock: string): number {
   const dumps: TableDump[] = readSnapshot(release, 'tables');
   const isFence = ({ pk, sk }: Item) => pk!.S!.endsWith(`.${lock}`) && sk!.S === 'fence';
@@ -160,8 +161,8 @@ describe('before a takeover', () => {
   test.concurrent('a waiter that release 0.9 named keeps its turn against a later one', async () => {
     // A process remembers since when it has seen a lease. Another owner token keeps that from shortening later waits.
     const current = await deploymentOf(BUILD, 'hinted');
-    const dumps: TableDump[] = readSnapshot('af1d6fab', 'tables');
-    const { definition, items } = dumps.find((dump) => dump.definition.TableName === 'af1d6fab-leases')!;
+    const dumps: TableDump[] = readSnapshot(commitOf('0.9'), 'tables');
+    const { definition, items } = dumps.find((dump) => dump.definition.TableName === `${commitOf('0.9')}-leases`)!;
     const hinted = (items as Item[]).filter(({ waiter }) => waiter !== undefined);
     expect(hinted).toHaveLength(1);
     const copy = { ...hinted[0], attempt: { S: 'attempt-of-ada-2' } };
@@ -495,7 +496,7 @@ describe.concurrent.each(releases())('taking over from the dead processes of rel
   if (hasSnapshot(release, 'rescued')) {
     test('`cell repair` continues a cell from the state that its gateway saved in a new table', async (context) => {
       // A state of release 0.5 cannot prove that it lacks no write, so its repair is a restore, which needs consent.
-      const isRestore = release === '4c43088c';
+      const isRestore = release === commitOf('0.5');
       const line = `cell repair --cell rescued${isRestore ? ' --accept-loss' : ''}`;
       const outputs = await runCommands(current, [line]);
       expect(outputs[line]).toMatchObject({ exitCode: 0, json: { continued: { absent: 0 } } });

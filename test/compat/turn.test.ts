@@ -11,14 +11,15 @@ import { ignoreStalls } from '../support/ignore-stalls.js';
 import { latch } from '../support/scene.js';
 import { freshTable, type TestTable } from '../support/table.js';
 import { buildRelease, load } from './builds.js';
+import { commitOf } from './release-table.js';
 
 ignoreStalls();
 
 const NAME = 'remind';
 const CURRENT = { Election, leaderOnly };
-const release = await buildRelease('4c43088c');
+const release = await buildRelease(commitOf('0.5'));
 const RELEASED: typeof CURRENT = { ...(await load(release, 'tenure')), ...(await load(release, 'tenure/lambda')) };
-const skipping = await buildRelease('6aac3610');
+const skipping = await buildRelease(commitOf('0.6'));
 const SKIPPING: typeof CURRENT = { ...(await load(skipping, 'tenure')), ...(await load(skipping, 'tenure/lambda')) };
 
 beforeEach(() => void vi.spyOn(process.stdout, 'write').mockReturnValue(true)); // the functions' log

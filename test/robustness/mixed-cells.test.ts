@@ -19,6 +19,7 @@ import { engineEnv } from '../../lib/local/engine/engine.js';
 import { Subprocess } from '../../lib/local/process/subprocess.js';
 import { TRIMMED } from '../../lib/log/store.js';
 import { buildRelease } from '../compat/builds.js';
+import { commitOf, releasesFrom } from '../compat/release-table.js';
 import { built } from '../support/built.js';
 import { freshTable } from '../support/table.js';
 import { sleep, until } from '../support/until.js';
@@ -89,8 +90,8 @@ class Writer {
   }
 }
 
-test('gateways of eca13c7 are replaced one by one, and the cell is upgraded, while clients keep their sessions', async () => {
-  const [old, current] = [(await buildRelease('eca13c7')).cli, built('bin/tenure.ts')];
+test('gateways of 0.2 are replaced one by one, and the cell is upgraded, while clients keep their sessions', async () => {
+  const [old, current] = [(await buildRelease(commitOf('0.2'))).cli, built('bin/tenure.ts')];
   const { tableName, endpoint, client } = await freshTable();
   const place = { client, tableName, name: 'shop' };
   const tenure = (cli: string, ...args: string[]) => {
@@ -203,11 +204,11 @@ test('gateways of eca13c7 are replaced one by one, and the cell is upgraded, whi
   expect((await observer.read()).slot).toBe(slot);
 }, 600_000);
 
-test.each(['ed588e9c', 'ca12654a', '4c43088c', '6aac3610', '0760fe4c', '9975d773', 'af1d6fab'])(
+test.each(releasesFrom('0.3'))(
   'gateways of %s follow, overwrite and start from a log that a current one trims',
   async (release) => {
     const RING = 200;
-    const [old, current] = [(await buildRelease(release)).cli, built('bin/tenure.ts')];
+    const [old, current] = [(await buildRelease(commitOf(release))).cli, built('bin/tenure.ts')];
     const { tableName, endpoint, client } = await freshTable();
     const place = { client, tableName, name: 'shop' };
     const { log } = effectsOf(
@@ -246,8 +247,8 @@ test.each(['ed588e9c', 'ca12654a', '4c43088c', '6aac3610', '0760fe4c', '9975d773
   600_000,
 );
 
-test('a gateway of ca12654a shares limited tokens, a budget and an interruption with a current one, and reads its export', async () => {
-  const [old, current] = [(await buildRelease('ca12654a')).cli, built('bin/tenure.ts')];
+test('a gateway of 0.4 shares limited tokens, a budget and an interruption with a current one, and reads its export', async () => {
+  const [old, current] = [(await buildRelease(commitOf('0.4'))).cli, built('bin/tenure.ts')];
   const { tableName, endpoint } = await freshTable();
   const folder = mkdtempSync(join(tmpdir(), 'tenure-mixed-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));
@@ -291,9 +292,9 @@ test('a gateway of ca12654a shares limited tokens, a budget and an interruption 
   expect(await (await serve(old, 'copy')).call('GET', 'kv/shop/after')).toHaveLength(1);
 }, 600_000);
 
-test('gateways of 4c43088c take turns with current ones, and start from the fallback that those leave', async () => {
+test('gateways of 0.5 take turns with current ones, and start from the fallback that those leave', async () => {
   const RING = 64;
-  const [old, current] = [(await buildRelease('4c43088c')).cli, built('bin/tenure.ts')];
+  const [old, current] = [(await buildRelease(commitOf('0.5'))).cli, built('bin/tenure.ts')];
   const { tableName, endpoint, client } = await freshTable();
   const place = { client, tableName, name: 'shop' };
   const head = await headOf(place, { machine: registry.name, incarnation: 'a', ring: RING });
@@ -325,9 +326,9 @@ test('gateways of 4c43088c take turns with current ones, and start from the fall
   await serveLaps(old, 0);
 }, 600_000);
 
-test('a cell can be rolled back to ca12654a until its upgrade, and only then gets deltas, at which that release stops', async () => {
+test('a cell can be rolled back to 0.4 until its upgrade, and only then gets deltas, at which that release stops', async () => {
   const RING = 64;
-  const [old, current] = [(await buildRelease('ca12654a')).cli, built('bin/tenure.ts')];
+  const [old, current] = [(await buildRelease(commitOf('0.4'))).cli, built('bin/tenure.ts')];
   const { tableName, endpoint, client } = await freshTable();
   const place = { client, tableName, name: 'shop' };
   const head = await headOf(place, { machine: registry.name, incarnation: 'a', ring: RING });

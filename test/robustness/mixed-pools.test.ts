@@ -9,6 +9,7 @@ import { Subprocess } from '../../lib/local/process/subprocess.js';
 import { createWorkTable } from '../../lib/tasks/workforce/index.js';
 import { type Build, buildRelease, programArgs, workingTree } from '../compat/builds.js';
 import type { WorkerCommand, WorkerReport } from '../compat/programs/worker.js';
+import { commitOf, releasesFrom } from '../compat/release-table.js';
 import { freshTable } from '../support/table.js';
 import { until } from '../support/until.js';
 
@@ -53,16 +54,9 @@ async function freshPool() {
   return { reports, start, runnersOf, submit, finish, stamp };
 }
 
-describe.each([
-  ['0.2', 'eca13c7'],
-  ['0.3', 'ed588e9c'],
-  ['0.4', 'ca12654a'],
-  ['0.5', '4c43088c'],
-  ['0.6', '6aac3610'],
-  ['0.7', '0760fe4c'],
-  ['0.8', '9975d773'],
-  ['0.9', 'af1d6fab'],
-])('with release %s', (_, commit) => {
+describe.each(releasesFrom('0.2'))('with release %s', (release) => {
+  const commit = commitOf(release);
+
   test('old and new workers share a pool through an update and a rollback, and each task has one effect', async () => {
     const [old, current] = [await buildRelease(commit), workingTree()];
     const { reports, start, runnersOf, submit, finish } = await freshPool();

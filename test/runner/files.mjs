@@ -1,4 +1,4 @@
-/** Which run each test file belongs to, and which suites a change concerns. */
+/** Which run each test file belongs to, and which files have changed. */
 import { execFileSync } from 'node:child_process';
 import { readdirSync } from 'node:fs';
 import { join, sep } from 'node:path';
@@ -13,6 +13,7 @@ export const TESTS = {
     ...['simulation/', 'contract/', 'compat/', 'smoke/', 'robustness/outcomes/generated'],
     ...under('integration', 'base/', 'dynamo/', 'lease/', 'election/', 'serverless/', 'recipes/', 'cloud/', 'package/'),
     ...under('integration/cli', 'run', 'job', 'shutdown', 'signal-to-all'),
+    ...under('integration/http', 'leases', 'locks'),
     ...under('integration/tasks', 'cluster/', 'workforce/'),
     ...under('integration/cells', 'gateway/', 'zookeeper/', 'etcd/'),
   ],
@@ -55,6 +56,11 @@ export const TESTS = {
   docs: ['simulation/docs/', 'integration/docs/', 'integration/examples/'],
   harness: ['integration/support/', 'unit/nemesis/', 'unit/account/'],
   robustness: ['robustness/'],
+  // These build releases before the last one.
+  releases: [
+    'robustness/mixed-',
+    ...under('compat', 'container-run', 'held-run', 'lock-scoreboard', 'turn', 'waiter-hint'),
+  ],
   outcomes: ['robustness/outcomes/'],
 };
 
@@ -94,10 +100,3 @@ export function changedSince(commit) {
     throw new Error(`${commit} is not a commit of this clone. If it is shallow: git fetch --unshallow`, { cause });
   }
 }
-
-/**
- * Whether a change touches a run's subject or its own tests.
- * @param {string} name @param {readonly string[]} subject prefixes of paths @param {readonly string[]} changed
- */
-export const concerns = (name, subject, changed) =>
-  changed.some((file) => runOf(file) === name || subject.some((prefix) => file.startsWith(prefix)));

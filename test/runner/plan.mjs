@@ -1,18 +1,20 @@
 /** Turns the command line of `test/run.mjs` into what is to run. */
 import { parseArgs } from 'node:util';
-import { changedSince, concerns } from './files.mjs';
-import { lastPassed } from './last-passed.mjs';
-import { BUILD, GATE, LONG_PARTS, QUICK, SUITES } from './runs.mjs';
+import { changesFor } from './dependencies.mjs';
+import { changedSince } from './files.mjs';
+import { whyDue } from './last-passed.mjs';
+import { BUILD, GATE, LONG_PARTS, LONG_TIER, QUICK, SUITES } from './runs.mjs';
 import { vitest } from './steps.mjs';
 
 export const USAGE = `Usage:
   npm test                                  lint, types, the unit tests and real failovers
   npm test -- FILE_OR_FOLDER ...            only these test files, of any tier
   npm test -- --ci                          the gate: everything that each change must pass
-  npm test -- --since COMMIT                the suites whose subject differs from that commit
+  npm test -- --since COMMIT                the suites that depend on a file that differs from that commit
   npm test -- --suite NAME [--suite ...]    ${Object.keys(SUITES).join(', ')}; with --since, only if changed
-  npm run test:long                         all suites, and the parts that are due
-  npm run test:long -- [--due] PART ...     ${Object.keys(LONG_PARTS).join(', ')}`;
+  npm run test:long                         all suites and parts; the slowest parts only if they are due
+  npm run test:long -- [--due] PART ...     ${Object.keys(LONG_PARTS).join(', ')}, or suite:NAME
+  npm run test:due                          lists what must still pass before a release`;
 
 /**
  * @typedef {import('./steps.mjs').Step} Step
@@ -42,19 +44,18 @@ function known(kind, names, all) {
 
 function suites(names, changed) {
   const asked = known('suite', names, SUITES);
-  const chosen = asked.filter((name) => changed === undefined || concerns(name, SUITES[name].subject, changed));
+  const chosen = asked.filter((name) => changed === undefined || changesFor(SUITES[name], changed).length > 0);
   const unchanged = asked.filter((name) => !chosen.includes(name));
   return { first: [BUILD], runs: chosen.map((name) => SUITES[name]), unchanged, needsSystemPackages: true };
 }
 
 function long(names, onlyDue, changes) {
-  const isDue = (name, { subject }) => subject === undefined || concerns(name, subject, changes(lastPassed()[name]));
-  const asked = known('part', names, LONG_PARTS);
-  const chosen = asked.filter((name) => !onlyDue || isDue(name, LONG_PARTS[name]));
-  const parts = chosen.map((name) => ({ ...LONG_PARTS[name], recordAs: LONG_PARTS[name].subject && name }));
+  const canWait = (name) => LONG_TIER[name].onlyIfDue && whyDue(name, changes) === undefined;
+  const asked = known('part', names, LONG_TIER);
+  const chosen = asked.filter((name) => !(onlyDue && canWait(name)));
   return {
     first: [BUILD],
-    runs: names.length > 0 ? parts : [...Object.values(SUITES), ...parts],
+    runs: chosen.map((name) => ({ ...LONG_TIER[name], recordAs: name })),
     unchanged: asked.filter((name) => !chosen.includes(name)),
     needsSystemPackages: true,
   };

@@ -6,7 +6,8 @@ import { endToEnd, pytest, script, tool, vitest } from './steps.mjs';
 /**
  * @typedef {object} Run
  * @property {import('./steps.mjs').Step[]} steps
- * @property {string[]} [subject] the prefixes of the paths whose change calls for it, besides its own test files
+ * @property {string[]} subject prefixes of paths: what it tests, and what it reads or starts without an import
+ * @property {boolean} [onlyIfDue] it is too slow to repeat each night without a change
  */
 
 const SIMULATE = 'test/robustness/simulation/main.ts';
@@ -39,6 +40,7 @@ const tests = (title, files = filesOf(title), options = {}) => [
 
 export const FETCH_ENGINE = script('DynamoDB Local', PREPARE, 'engine');
 export const BUILD = script('the build for the tests', PREPARE, 'package');
+const BUILD_RELEASES = script('the builds of all releases', PREPARE, 'releases');
 const FETCH_CONSUL = script('Consul, from conda-forge', 'test/robustness/cells/registry/prepare.ts');
 const LINT_AND_TYPES = [
   tool('lint and format', 'biome', 'check', '--error-on-warnings', '.'),
@@ -61,16 +63,7 @@ export const GATE = {
     tool('unused files, exports and dependencies', 'knip'),
     script('ruff and mypy', 'test/runner/python/main.ts'),
     BUILD,
-    script(
-      'the releases that the tests run',
-      PREPARE,
-      'releases',
-      '4c43088c',
-      '6aac3610',
-      '0760fe4c',
-      '9975d773',
-      'af1d6fab',
-    ),
+    script('the build of the last release', PREPARE, 'last-release'),
   ],
   steps: [
     ...computing('gate', GATE_FILES),
@@ -85,7 +78,12 @@ const CELLS = ['lib/cells/', 'lib/log/', 'lib/cli/commands/cell/', 'lib/cloud/ce
 const TASKS = ['lib/tasks/', 'lib/cli/commands/tasks/', 'lib/cli/commands/cluster/', 'lib/cloud/cluster/'];
 const PROTOCOL_OF_ELECTIONS = ['lib/lease/', 'lib/election/'];
 
-/** Shared code, such as `lib/base`, is the subject of none, because the gate covers it. @type {Record<string, Run>} */
+const GATEWAY = ['lib/cells/gateway/', 'lib/cli/commands/cell/', 'test/robustness/clients/'];
+const SIMULATIONS = ['test/support/simulation/', 'test/robustness/simulation/'];
+const DEPLOYED = ['lib/cloud/', 'lib/serverless/', 'lambda/', 'bin/', 'scripts/build/', 'scripts/templates/'];
+const PACKED = ['package.json', 'entries/', 'scripts/build/', 'scripts/install', 'scripts/prepare', 'lib/index.ts'];
+
+/** Shared code, such as `lib/base`, selects the suites that import it. @type {Record<string, Run>} */
 export const SUITES = {
   cells: {
     subject: [...CELLS, 'test/support/simulation/cells/', 'test/robustness/cells/zookeeper/clients/kazoo/'],
@@ -141,7 +139,7 @@ export const SUITES = {
       endToEnd(
         "the README's steps, the printed template, a crash, a job, locks, Python and an account run's removal on the emulator",
         '--only',
-        '3,13,14,15,16,17,18,20,21',
+        'crash,printed,contract,jobs,readme,container-job,order-locks,account-faults,languages',
       ),
       script('the examples across the peer range of the CDK', 'test/e2e/cdk-versions/main.ts'),
       requestLayer('lowest'),
@@ -157,6 +155,7 @@ export const SUITES = {
       ],
       ...['lib/cloud/', 'lambda/', 'examples/terraform/', 'examples/http/tenure.py', 'test/e2e/templates/'],
       ...['docs/elections/terraform-tutorial.md', 'docs/elections/templates.md', 'test/e2e/aws/requirements.txt'],
+      'test/e2e/aws/conflict-proxy-program',
     ],
     steps: [
       script('Terraform, SAM and the tutorial on the emulator', 'test/e2e/templates/main.ts'),
@@ -169,7 +168,7 @@ export const SUITES = {
     steps: [FETCH_CONSUL, script('the docs site', 'test/e2e/site/main.ts'), ...tests('docs')],
   },
   package: {
-    subject: ['package.json', 'entries/', 'scripts/build/', 'scripts/install', 'scripts/prepare', 'test/e2e/package/'],
+    subject: [...PACKED, 'test/e2e/package/'],
     steps: [script('the package, installed from git and by each package manager', PACKAGE)],
   },
   harness: {
@@ -202,9 +201,10 @@ const OF_UNITS_AND_STORES = GATE_FILES.filter((file) => /^test\/(unit|contract)\
 /** Coverage is measured for the lease, the election and the functions, which the other products' tests add nothing to. */
 const OF_COVERED_CODE = GATE_FILES.filter((file) => !/\/(cells|cloud|cli|robustness|package)\//.test(file));
 
-/** A part with a subject runs only if that has changed since its commit in `last-passed.json`. @type {Record<string, Run>} */
+/** @type {Record<string, Run>} */
 export const LONG_PARTS = {
   versions: {
+    subject: ['lib/', 'test/integration/dynamo/'],
     steps: [
       ...['20', '22', '24'].flatMap((node) => tests(`Node ${node}`, OF_UNITS_AND_STORES, { node })),
       requestLayer('newest'),
@@ -212,6 +212,7 @@ export const LONG_PARTS = {
     ],
   },
   seeds: {
+    subject: [...SIMULATIONS, 'test/contract/simulation/'],
     steps: [
       ...Object.keys(ALL_SEEDS).map((kind) => seeds(kind, kind === 'election' ? 3_000 : 100)),
       vitest('the simulated table beside the engines', ['test/contract/simulation/'], {
@@ -219,11 +220,22 @@ export const LONG_PARTS = {
       }),
     ],
   },
-  mutants: { steps: [mutants('all mutants')] },
-  alarms: { steps: [script('functions and their alarms', ALARMS)] },
-  e2e: { steps: [endToEnd('all scenarios on the emulator')] },
-  robustness: { steps: tests('robustness') },
+  mutants: {
+    subject: [...SIMULATIONS, 'lib/', 'test/robustness/mutants/', 'test/contract/'],
+    steps: [mutants('all mutants')],
+  },
+  alarms: {
+    subject: [...DEPLOYED, 'test/robustness/alarms/', 'test/support/account'],
+    steps: [script('functions and their alarms', ALARMS)],
+  },
+  e2e: { subject: [...SUITES.aws.subject, ...DEPLOYED], steps: [endToEnd('all scenarios on the emulator')] },
+  robustness: {
+    subject: [...CELLS, 'test/robustness/cells/', 'test/robustness/settings/'],
+    steps: tests('robustness'),
+  },
+  releases: { subject: ['lib/', 'test/compat/programs/'], steps: [BUILD_RELEASES, ...tests('releases')] },
   outcomes: {
+    subject: ['lib/', 'lambda/', 'test/robustness/outcomes/'],
     steps: [
       vitest('generated inputs, beside the last release', ['test/robustness/outcomes/generated'], {
         env: { TENURE_FORM: 'full', TENURE_SEED: `${TONIGHT}` },
@@ -232,14 +244,23 @@ export const LONG_PARTS = {
       vitest('ordinary programs on each release', [...filesOf('outcomes'), '--no-file-parallelism']),
     ],
   },
-  package: { steps: [script('the package, on each Node', PACKAGE, '--long')] },
-  coverage: { steps: [vitest('branch coverage', [...OF_COVERED_CODE, '--coverage'])] },
+  package: {
+    subject: [...SUITES.package.subject, 'lib/', 'lambda/', 'bin/'],
+    steps: [script('the package, on each Node', PACKAGE, '--long')],
+  },
+  coverage: { subject: PROTOCOL_OF_ELECTIONS, steps: [vitest('branch coverage', [...OF_COVERED_CODE, '--coverage'])] },
   'all-seeds': {
-    subject: [...PROTOCOL_OF_ELECTIONS, 'lib/log/', 'lib/tasks/', 'lib/cells/', 'test/support/simulation/'],
+    onlyIfDue: true,
+    subject: [...PROTOCOL_OF_ELECTIONS, 'lib/log/', 'lib/tasks/', 'lib/cells/', ...SIMULATIONS],
     steps: Object.entries(ALL_SEEDS).map(([kind, count]) => seeds(kind, count)),
   },
-  models: { subject: [...PROTOCOL_OF_ELECTIONS, 'spec/'], steps: [script('models', 'spec/main.ts', '--nightly')] },
+  models: {
+    onlyIfDue: true,
+    subject: [...PROTOCOL_OF_ELECTIONS, 'spec/'],
+    steps: [script('models', 'spec/main.ts', '--nightly')],
+  },
   nemesis: {
+    onlyIfDue: true,
     subject: [
       ...PROTOCOL_OF_ELECTIONS,
       'lib/tasks/',
@@ -261,6 +282,7 @@ export const LONG_PARTS = {
     ],
   },
   rehearsal: {
+    onlyIfDue: true,
     subject: [...CELLS, 'test/robustness/rehearsal/'],
     steps: [
       rehearsal('each protocol'),
@@ -279,15 +301,24 @@ export const LONG_PARTS = {
     ],
   },
   clients: {
-    subject: ['lib/cells/zookeeper/', 'lib/cells/gateway/', 'test/robustness/cells/zookeeper/clients/'],
+    onlyIfDue: true,
+    subject: ['lib/cells/zookeeper/', ...GATEWAY, 'test/robustness/cells/zookeeper/clients/'],
     steps: ['kazoo', 'go', 'curator', 'kafka', 'sasl', 'solr'].map(client),
   },
   etcd: {
-    subject: ['lib/cells/etcd/', 'lib/cells/gateway/', 'test/robustness/cells/etcd/'],
+    onlyIfDue: true,
+    subject: ['lib/cells/etcd/', ...GATEWAY, 'test/robustness/cells/etcd/'],
     steps: ['etcdctl', 'python', 'patroni', 'jetcd', 'locks', 'concurrency', 'robustness', 'kubernetes'].map(client),
   },
   registry: {
-    subject: ['lib/cells/registry/', 'lib/cells/gateway/', 'test/robustness/cells/registry/'],
+    onlyIfDue: true,
+    subject: ['lib/cells/registry/', ...GATEWAY, 'test/robustness/cells/registry/'],
     steps: ['consul', 'eureka', 'rolling'].map(client),
   },
+};
+
+/** Everything that a release must pass besides the gate. @type {Record<string, Run>} */
+export const LONG_TIER = {
+  ...Object.fromEntries(Object.entries(SUITES).map(([name, suite]) => [`suite:${name}`, suite])),
+  ...LONG_PARTS,
 };

@@ -9,6 +9,7 @@ import { fileURLToPath } from 'node:url';
 export const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 /** The line by which a program reports a suite that it could not run. */
 const LEFT_OUT = /^[\w -]+: left out \(.*/gm;
+const VITEST_SETUP = ['vitest.config.ts', 'test/support/engines.ts'];
 
 /**
  * @typedef {import('./tally.mjs').Tally} Tally
@@ -16,6 +17,7 @@ const LEFT_OUT = /^[\w -]+: left out \(.*/gm;
  * @property {string} title
  * @property {string[]} command
  * @property {Record<string, string>} [env]
+ * @property {string[]} [uses] the files that it runs, besides those in its command
  * @property {(tally: Tally, output: string) => void} [count] counts its single checks; without it, the step is one check
  */
 
@@ -38,7 +40,7 @@ export function vitest(title, args, { node, sdk, env } = {}) {
   if (node) step = script(title, 'test/runner/on-node.ts', node, 'node_modules/vitest/vitest.mjs', ...all);
   if (sdk) step = script(title, 'test/compat/sdk.ts', sdk, ...all);
   const count = (tally) => countTests(tally, title, report, takeCpuTimes(cpuReport));
-  return { ...step, env: { ...env, TENURE_CPU_REPORT: cpuReport }, count };
+  return { ...step, env: { ...env, TENURE_CPU_REPORT: cpuReport }, uses: VITEST_SETUP, count };
 }
 
 /** The seconds of each file, as `test/support/cpu-time.ts` has reported them. */

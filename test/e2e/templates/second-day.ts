@@ -3,6 +3,7 @@ import { cpSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { TEMPLATE_KINDS } from '../../../lib/names/templates.js';
 import { buildRelease } from '../../compat/builds.js';
+import { commitOf } from '../../compat/release-table.js';
 import { commandsIn, sectionOf } from '../../support/markdown.js';
 import { until } from '../../support/until.js';
 import { NAME, startCandidate } from './election.js';
@@ -21,7 +22,7 @@ export async function secondDay(project: Project): Promise<void> {
   cpSync(join(import.meta.dirname, 'project/candidate.py'), join(project.folder, 'candidate.py'));
   await follow(project, 'Write the modules');
   await project.run('cp node_modules/tenure/examples/http/tenure.py .');
-  await writeModules(project, (await buildRelease('9975d773')).cli);
+  await writeModules(project, (await buildRelease(commitOf('0.8'))).cli);
   await project.run('terraform init && terraform apply');
   for (const step of [upgrade, restoredTable, laterKey, replacedParents, stoppedDestroy])
     await project.report.scenario(step.name, () => step(project));

@@ -9,6 +9,7 @@ import { INPUTS } from '../../../scripts/templates/inputs.js';
 import { synthesise } from '../../../scripts/templates/synthesis.js';
 import { terraformFiles } from '../../../scripts/templates/terraform.js';
 import { compareTemplates, namesOf } from '../../compat/interfaces/templates.js';
+import { commitOf } from '../../compat/release-table.js';
 import { mapValues } from '../../compat/shapes.js';
 import { readSnapshot } from '../../compat/snapshots.js';
 
@@ -109,7 +110,7 @@ test.each([
   ['cloudformation.ids.LeaseApiRole.identity', '"Default": "/"', '"Default": "/tenure/"'],
   ['cloudformation.ids.LeaseApiFunctionUrl.type', '"Default": "true"', '"Default": "false"'],
 ])('the record of 0.8 reports a new input whose default changes %s', async (path, from, to) => {
-  const { locks } = readSnapshot('9975d773', 'templates');
+  const { locks } = readSnapshot(commitOf('0.8'), 'templates');
   const after = await namesOf((format) =>
     mapValues(folderOf(LOCKS, format).files, (text: string) => text.replace(from, to)),
   );

@@ -1,9 +1,10 @@
 /** Gives two builds the same generated inputs. A worse result of the newer one fails, unless it is the price of a listed correction. */
 import { beforeAll, test } from 'vitest';
 import { buildRelease } from '../../compat/builds.js';
+import { commitOf, LAST_RELEASE, RELEASES } from '../../compat/release-table.js';
 import { PRICES } from './prices.js';
 import type { Result } from './programs/generated.js';
-import { outcomesOf, RELEASES, type Release, type Version } from './project.js';
+import { outcomesOf, type Version } from './project.js';
 import { needs, type Pair, regressionsOf, regressionsOfSums } from './regressions.js';
 
 /** The files of `programs` that call `runFamilies()`. */
@@ -15,12 +16,11 @@ function setting<T extends string>(name: string, choices: readonly T[], fallback
   throw new Error(`${name} must be one of ${choices.join(', ')}, but is ${value}.`);
 }
 
-const ALL_RELEASES = Object.keys(RELEASES) as Release[];
-const OLD = setting('TENURE_OLD', ALL_RELEASES, ALL_RELEASES.at(-1)!);
-const NEW = setting<Version>('TENURE_NEW', [...ALL_RELEASES, 'working tree'], 'working tree');
+const OLD = setting('TENURE_OLD', RELEASES, LAST_RELEASE);
+const NEW = setting<Version>('TENURE_NEW', [...RELEASES, 'working tree'], 'working tree');
 const FORM = setting('TENURE_FORM', ['one', 'short', 'full'], 'short');
 /** The prices are those of the working tree against the last release. */
-const PRICED = OLD === ALL_RELEASES.at(-1) && NEW === 'working tree' ? PRICES : [];
+const PRICED = OLD === LAST_RELEASE && NEW === 'working tree' ? PRICES : [];
 const EXEMPLIFIED =
   FORM === 'one' ? [] : PRICED.filter(({ family }) => family.includes(process.env.TENURE_FAMILY ?? ''));
 const INPUTS = {
@@ -38,7 +38,7 @@ const reportOf = (heading: string, lines: readonly string[]) =>
 
 beforeAll(async () => {
   console.log(`Comparing ${NEW} with ${OLD}: the ${INPUTS.TENURE_FORM} form, from seed ${INPUTS.TENURE_SEED}`);
-  for (const version of [OLD, NEW]) if (version !== 'working tree') await buildRelease(RELEASES[version]);
+  for (const version of [OLD, NEW]) if (version !== 'working tree') await buildRelease(commitOf(version));
 }, 600_000);
 
 test.for(FILES)('%s: nothing is worse than in the old build', async (file, context) => {

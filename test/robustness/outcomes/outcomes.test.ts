@@ -4,10 +4,11 @@ import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { beforeAll, expect, test } from 'vitest';
 import { buildRelease, ROOT } from '../../compat/builds.js';
+import { commitOf, RELEASES, releasesFrom } from '../../compat/release-table.js';
 import { CORRECTIONS } from './corrections.js';
 import { PRICES } from './prices.js';
 import type { Outcome } from './programs/report.js';
-import { outcomesOf, RELEASES, type Release, type Version } from './project.js';
+import { outcomesOf, type Release, type Version } from './project.js';
 
 /** The files of `programs`, each with the first release that has its features. */
 const FIRST_RELEASE: Record<string, Release> = {
@@ -20,8 +21,7 @@ const FIRST_RELEASE: Record<string, Release> = {
 };
 
 const BUILD_LIMIT_MS = 1_800_000;
-const ALL_RELEASES = Object.keys(RELEASES) as Release[];
-const releasesFor = (file: string) => ALL_RELEASES.slice(ALL_RELEASES.indexOf(FIRST_RELEASE[file]!));
+const releasesFor = (file: string) => releasesFrom(FIRST_RELEASE[file]!);
 
 /** The facts that differ, for each program that has any. */
 function differences(earlier: Map<string, Outcome>, current: Map<string, Outcome>) {
@@ -40,7 +40,7 @@ function listedFor(file: string, release: Release) {
 }
 
 beforeAll(async () => {
-  for (const commit of Object.values(RELEASES)) await buildRelease(commit);
+  for (const release of RELEASES) await buildRelease(commitOf(release));
 }, BUILD_LIMIT_MS);
 
 test.concurrent.for(Object.keys(FIRST_RELEASE))('%s: only the listed outcomes differ', async (file, context) => {

@@ -7,21 +7,12 @@ import { inject, type TestContext } from 'vitest';
 import { engineEnv } from '../../../lib/local/engine/engine.js';
 import { Subprocess } from '../../../lib/local/process/subprocess.js';
 import { buildRelease, ROOT } from '../../compat/builds.js';
+import { commitOf } from '../../compat/release-table.js';
 import { built, stallFreeEnv } from '../../support/built.js';
 import type { Outcome, Report } from './programs/report.js';
 
-export const RELEASES = {
-  '0.1': '8c5b21f',
-  '0.2': 'eca13c7',
-  '0.3': 'ed588e9c',
-  '0.4': 'ca12654a',
-  '0.5': '4c43088c',
-  '0.6': '6aac3610',
-  '0.7': '0760fe4c',
-  '0.8': '9975d773',
-  '0.9': 'af1d6fab',
-} as const;
-export type Release = keyof typeof RELEASES;
+/** A release's number, such as `0.9`. */
+export type Release = string;
 export type Version = Release | 'working tree';
 
 const PROGRAMS = 'test/robustness/outcomes/programs';
@@ -39,7 +30,7 @@ export async function startProgram<Message, Command = never>(
   const { root, cli } =
     version === 'working tree'
       ? { root: inject('builtPackage'), cli: built('bin/tenure.ts') }
-      : await buildRelease(RELEASES[version]);
+      : await buildRelease(commitOf(version));
   const project = mkdtempSync(join(tmpdir(), 'project-'));
   writeFileSync(join(project, 'package.json'), JSON.stringify({ type: 'module' }));
   for (const path of COPIED)

@@ -1,4 +1,4 @@
-/** The TTL of locks and barriers, under wrong clocks and beside release eca13c7. */
+/** The TTL of locks and barriers, under wrong clocks and beside release 0.2. */
 import { DeleteItemCommand, GetItemCommand, UpdateItemCommand } from '@aws-sdk/client-dynamodb';
 import { expect, vi } from 'vitest';
 import { Barrier, Mutex } from '../../../lib/recipes/index.js';
@@ -66,7 +66,7 @@ test("a clock that is a year behind is corrected by the table's responses", asyn
   expect(await ttlOf({ pk: { S: 'barrier#x' }, sk: { S: 'arrivals' } })).toBeGreaterThan(now + 29 * DAY_MS);
 });
 
-test('a lock that counts from 1, as those of release eca13c7 do, never expires', async ({ scene }) => {
+test('a lock that counts from 1, as those of release 0.2 do, never expires', async ({ scene }) => {
   const { options, client, TableName, ttls } = tableOf(scene);
   await new Mutex(options).run(() => {});
   const update = {

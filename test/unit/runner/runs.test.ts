@@ -5,13 +5,13 @@ import { CLIENTS } from '../../robustness/clients/clients.js';
 import { KINDS } from '../../robustness/simulation/kinds.js';
 import { runOf, TEST_FILES, TESTS } from '../../runner/files.mjs';
 import { firstSeedOf } from '../../runner/first-seed.mjs';
-import { lastPassed } from '../../runner/last-passed.mjs';
+import { lastPassed, whyDue } from '../../runner/last-passed.mjs';
 import { planOf } from '../../runner/plan.mjs';
-import { LONG_PARTS, SUITES } from '../../runner/runs.mjs';
+import { LONG_PARTS, LONG_TIER, SUITES } from '../../runner/runs.mjs';
 import { filesIn, read } from '../../support/markdown.js';
 
 const commandsOf = (...args: string[]): string[][] => {
-  const { first, runs } = planOf(args, () => ['lib/lease/', 'lib/cells/gateway/']);
+  const { first, runs } = planOf(args, () => ['package-lock.json']);
   return [...first, ...runs.flatMap(({ steps }) => steps)].map(({ command }) => command);
 };
 const LONG = commandsOf('--long');
@@ -46,7 +46,7 @@ test('every listed path exists', () => {
   ];
   const prefixes = [
     ...Object.values(TESTS).flatMap((listed) => listed.map((prefix) => `test/${prefix}`)),
-    ...[...Object.values(SUITES), ...Object.values(LONG_PARTS)].flatMap(({ subject = [] }) => subject),
+    ...Object.values(LONG_TIER).flatMap(({ subject }) => subject),
   ];
   expect(prefixes.filter((prefix) => !files.some((file) => file.startsWith(prefix)))).toEqual([]);
 });
@@ -58,21 +58,56 @@ describe('a change selects', () => {
   };
 
   test.each([
-    ['lib/cells/etcd/protocol.ts', ['cells']],
-    ['lib/cli/commands/tasks/work.ts', ['tasks', 'tools']],
+    ['package-lock.json', Object.keys(SUITES)],
+    ['lib/lease/writes.ts', Object.keys(SUITES)],
     ['lambda/job.ts', ['aws', 'templates']],
     ['test/integration/console/page.test.ts', ['tools']],
     ['test/integration/cli/run.test.ts', []],
-    ['lib/base/clock.ts', []],
+    ['CHANGELOG.md', []],
   ])('for %s the suites %j', (file, suites) => {
     expect(chosen(SUITES, ['--since', 'base'], file)).toEqual(suites);
   });
 
+  test.each([
+    ['lib/recipes/lock.ts', ['locks', 'tools', 'languages'], 'cells'],
+    ['lib/cells/etcd/protocol.ts', ['cells', 'tools'], 'locks'],
+    ['test/support/dynamo-rules/conflicts.ts', ['tasks', 'aws', 'templates'], 'package'],
+  ])('for %s the suites %j, which import it, but not %s', (file, suites, other) => {
+    const selected = chosen(SUITES, ['--since', 'base'], file);
+    expect(selected).toEqual(expect.arrayContaining(suites));
+    expect(selected).not.toContain(other);
+  });
+
   test('of the slowest parts, those whose subject it touches, unless one is named', () => {
-    expect(chosen(lastPassed(), ['--long'], 'spec/main.ts')).toEqual(['models']);
+    const selected = chosen(LONG_TIER, ['--long'], 'spec/main.ts');
+    expect(selected.filter((name) => LONG_TIER[name].onlyIfDue)).toEqual(['models']);
+    expect(selected).toEqual(expect.arrayContaining(['suite:cells', 'seeds']));
     expect(planOf(['--long', 'etcd'], () => []).runs).toMatchObject([{ recordAs: 'etcd' }]);
     expect(planOf(['--long', '--due', 'etcd'], () => []).runs).toEqual([]);
   });
+});
+
+describe('before a release', () => {
+  test('a part is due until it has passed, and again after a change since its own commit', () => {
+    const changes = (commit: string) => (commit === 'monday' ? ['lib/base/clock.ts', 'lib/lease/writes.ts'] : []);
+    const passed = { models: 'monday', 'suite:locks': 'tuesday' };
+    expect(['seeds', 'models', 'suite:locks'].map((part) => whyDue(part, changes, passed))).toEqual([
+      'no pass is recorded',
+      'changed since monday: lib/base/clock.ts and 1 more',
+      undefined,
+    ]);
+  });
+
+  test('the record of one part makes no other part due, and names only parts that exist', () => {
+    const isDue = (part: string) => whyDue(part, () => ['test/runner/last-passed.json'], { [part]: 'monday' });
+    expect(Object.keys(LONG_TIER).filter(isDue)).toEqual([]);
+    expect(Object.keys(LONG_TIER)).toEqual(expect.arrayContaining(Object.keys(lastPassed())));
+  });
+});
+
+test('of the tests in the gate, only the comparison with the last release builds a release', () => {
+  const building = TEST_FILES.filter((file) => runOf(file) === 'gate' && read(file).includes('buildRelease('));
+  expect(building).toEqual(['test/robustness/outcomes/generated.test.ts']);
 });
 
 test.each([

@@ -1,4 +1,4 @@
-/** CDK apps of several stacks, written against release 8c5b21f. They take CDK and Tenure as arguments, to run with either release. */
+/** CDK apps of several stacks, written against release 0.1. They take CDK and Tenure as arguments, to run with either release. */
 import type * as Cdk from 'aws-cdk-lib';
 import type * as Cloud from '../../../../lib/cloud/index.js';
 

@@ -1,4 +1,4 @@
-/** Prints templates-8c5b21f.json. In a built clone of that release, run: npx tsx <path of this file> */
+/** Prints templates-0.1.json. In a built clone of that release, run: npx tsx <path of this file> */
 import { createRequire } from 'node:module';
 import { resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';

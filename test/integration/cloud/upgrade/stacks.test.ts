@@ -1,4 +1,4 @@
-/** The upgrade of an app of several stacks from release 8c5b21f, as the changelog describes it. */
+/** The upgrade of an app of several stacks from release 0.1, as the changelog describes it. */
 import { readFileSync } from 'node:fs';
 import * as cdk from 'aws-cdk-lib';
 import { describe, expect, test } from 'vitest';
@@ -8,7 +8,7 @@ import { Account } from './account.js';
 import { APPS, synthesize, type Templates } from './apps.js';
 
 const RELEASED: Record<string, Templates> = JSON.parse(
-  readFileSync(new URL('templates-8c5b21f.json', import.meta.url), 'utf8'),
+  readFileSync(new URL('templates-0.1.json', import.meta.url), 'utf8'),
 );
 
 function deployed(name: string): Account {

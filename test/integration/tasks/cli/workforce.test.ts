@@ -261,7 +261,7 @@ describe('without a worker', () => {
     expect(JSON.parse(err)).toMatchObject({ read: 121, created: 3, existing: 118, conflicts: 0 });
   });
 
-  test('a file keeps the keys that release eca13c7 gave it, which counted blank lines', async ({ scene }) => {
+  test('a file keeps the keys that release 0.2 gave it, which counted blank lines', async ({ scene }) => {
     const { pool, title } = await poolOf(scene);
     await pool.submit({ sum: 1 }, { key: 'k-1' });
     await pool.submit('bob', { key: 'k-3' });

@@ -75,7 +75,7 @@ test('retryAll() retries each task once, although they fail again at once', asyn
   expect(new Set(sim.runs.values())).toEqual(new Set([2]));
 });
 
-test('a task that release eca13c7 failed is retried by its key', async () => {
+test('a task that release 0.2 failed is retried by its key', async () => {
   const { sim, node } = await scene();
   await sim.answer(sim.submit(node, 'x', FAILS));
   await done(sim);
