@@ -9,7 +9,7 @@ import { type RecipeContext, type RecipeEffects, type RecipeOptions, recipeConte
 import { type Arrivals, RecipeItem } from './dynamodb.js';
 import { expiresAt } from './expiry.js';
 import type { AcquireOptions } from './lock.js';
-import { pollUntil, Waiter } from './waiting.js';
+import { type PollResult, Waiter } from './waiting.js';
 
 /** Options of a {@link Barrier}. */
 export interface BarrierOptions extends RecipeOptions {
@@ -97,10 +97,12 @@ export class Barrier {
     const signal = checkSignal('wait()', options, ['signal']);
     const stop = firstOf(signal);
     const waiting = new Waiter(this.#context, stop);
-    const isOpen = await pollUntil(this.#context, waiting, async () => {
+    const poll = async (): Promise<PollResult<true>> => {
       const found = await this.#item.readArrivals({ eventual: true });
-      return found !== undefined && this.#checked(found).arrived.length >= this.#parties ? true : 'wait';
-    }).finally(() => stop.release());
+      const haveAllArrived = found !== undefined && this.#checked(found).arrived.length >= this.#parties;
+      return haveAllArrived ? { do: 'return', value: true } : { do: 'wait' };
+    };
+    const isOpen = await waiting.pollUntil(poll).finally(() => stop.release());
     if (isOpen === undefined) throw waiting.ended(`barrier ${show(this.#context.name)}`, signal!.reason);
   }
 

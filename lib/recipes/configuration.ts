@@ -7,7 +7,7 @@ import { badOption, checkInteger, checkKeys } from '../base/option-checks.js';
 import { checkSignal } from '../election/election-calls.js';
 import { type RecipeContext, type RecipeEffects, type RecipeOptions, recipeContext } from './context.js';
 import { MAX_VALUE_BYTES, RecipeItem } from './dynamodb.js';
-import { pollUntil, Waiter } from './waiting.js';
+import { type PollResult, Waiter } from './waiting.js';
 
 /** A value of a {@link Configuration}. */
 export interface ConfigurationValue<T> {
@@ -119,20 +119,19 @@ export class Configuration<T = unknown> {
     let seen = 0;
     // Compare the value too: a deleted or restored item reuses version numbers.
     let seenText = '';
-    const poll = async () => {
+    const poll = async (): Promise<PollResult<ConfigurationValue<unknown>>> => {
       const found = await this.#item.readValue({ eventual: seen > 0 });
-      if (JSON.stringify(found) === seenText) return 'wait';
+      if (JSON.stringify(found) === seenText) return { do: 'wait' };
       // The half-price read may be stale. Only a strongly consistent one can distinguish that from a restored table.
       const now = found === undefined || found.version <= seen ? await this.#item.readValue() : found;
-      return now === undefined || JSON.stringify(now) === seenText ? 'wait' : now;
+      return now === undefined || JSON.stringify(now) === seenText ? { do: 'wait' } : { do: 'return', value: now };
     };
     try {
       for (;;) {
-        const found = await pollUntil(this.#context, waiting, poll);
+        const found = await waiting.pollUntil(poll, { keepsTrying: seenText !== '' });
         if (found === undefined) return;
         seen = found.version;
         seenText = JSON.stringify(found);
-        waiting.keepsTrying = true;
         yield found as ConfigurationValue<T>;
       }
     } finally {

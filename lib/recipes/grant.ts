@@ -21,6 +21,15 @@ export interface Grant extends Pick<Leadership, 'signal' | 'remainingMs' | 'asse
   runOut?(why: string): void;
 }
 
+/** A grant, and the poll that led to it. A read lock reports no poll, because readers never back off. */
+export interface Acquired<G extends Grant = Grant> {
+  readonly grant: G;
+  /** When the poll began, in monotonic ms. */
+  readonly polledAt?: number;
+  /** Whether the poll found a permit for a rival too. */
+  readonly foundSpare?: boolean;
+}
+
 export type FencedGrant = Grant & Pick<Leadership, 'term' | 'fence'>;
 
 /** The term with which a permit is held. */

@@ -32,13 +32,13 @@ interface Seen {
 }
 
 export interface Caller {
-  /** Its name in a hint. */
+  /** The caller's name in a hint. */
   id(): string;
-  /** How long it has waited before. Default 0. */
+  /** How long the caller has waited before. Default 0. */
   readonly waitedMs?: number | undefined;
-  /** Its rank during this term. Default: the first term that it has seen in this line. */
+  /** The caller's rank during this term. Default: the first term that it has seen in this line. */
   rankAt?(term: number): number | undefined;
-  /** The end of the pause after a failed write, in monotonic ms, if it shares that with other callers. */
+  /** The end of the pause after a failed write, in monotonic ms, if several callers share that pause. */
   readonly pause?: { until: number };
 }
 
@@ -50,9 +50,9 @@ export class Line {
   readonly #namesFrom: number;
   readonly #pause: { until: number };
   readonly #firstTerms = new Map<string, number>();
-  /** Its hints that may be in the table. */
+  /** The caller's hints that may be in the table. */
   readonly #own = new Map<string, { readonly permit: Permit; readonly hint: string }>();
-  /** When it stops giving way on each free lease, in monotonic ms. */
+  /** When the caller stops giving way on each free lease, in monotonic ms. */
   readonly #graces = new Map<string, { readonly version: string; readonly until: number }>();
 
   constructor(
@@ -108,7 +108,7 @@ export class Line {
     this.#firstTerms.delete(keyOf(permit));
   }
 
-  /** Withdraws its hints. Never rejects. */
+  /** Withdraws the caller's hints. Never rejects. */
   async leave(): Promise<void> {
     const own = [...this.#own.values()];
     await Promise.all(own.map(({ permit, hint }) => this.#write(permit, { waiter: undefined, seen: hint })));
@@ -132,7 +132,7 @@ export class Line {
     return best;
   }
 
-  /** Whether it was applied. Undefined after a failure, which is not reported because it costs only a turn. */
+  /** Whether the write was applied. Undefined after a failure, which costs only a turn and so is not reported. */
   #write({ store }: Permit, write: WaiterWrite): Promise<boolean | undefined> {
     return hedge({
       clock: this.clock,

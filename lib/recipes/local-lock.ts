@@ -15,13 +15,24 @@ import type { Waiter } from './waiting.js';
 /** After using a lock for this long, and mostly holding it, a process backs off so that others can acquire it. */
 const MAX_STREAK_MS = 2_000;
 
-/** How far back its holds count. A gap that others may not notice must be less than half of that. */
+/**
+ * The period in which a process's holds are added up, to decide whether the process must back off. Other processes
+ * can miss a gap shorter than `restMs`, so the period is long enough that one such gap leaves the lock mostly held.
+ */
 const windowMs = (restMs: number): number => Math.max(MAX_STREAK_MS, 2 * restMs);
 
+/** A call that is about to ask the table for a lock. */
+export interface LockCall {
+  readonly waiting: Waiter;
+  readonly local: LocalLock;
+  /** Whether to pause for a moment before the first read, so that processes that start together do not all write. */
+  readonly staggers: boolean;
+}
+
 export class LocalLock {
-  /** One turn per permit, from before the first request until the lease has ended. */
+  /** One slot for each permit. A call has its slot from before its first request until its lease has ended. */
   readonly permits: LocalSemaphore;
-  /** Of the callers that wait for other processes, one polls. */
+  /** One slot, so that only one of the callers that wait for other processes polls. */
   readonly polling = new LocalSemaphore(1);
   /** The calls in progress. */
   readonly waiters = new Set<Waiter>();
@@ -30,7 +41,7 @@ export class LocalLock {
   releasedAt?: number | undefined;
   /** The holders that any of the callers last found in its way. */
   holders?: readonly Holder[] | undefined;
-  /** Their place among the waiters of other processes, until they have the whole lock or none is left. */
+  /** This process's place among the waiters, until the process holds the whole lock or has no caller left. */
   line?: Line | undefined;
   /** For a read lock: the lease that the readers share, and when they last found no writer, in monotonic ms. */
   reading: { readonly share: ReadShare; readonly clearAt: number } | undefined;
@@ -50,15 +61,15 @@ export class LocalLock {
     );
   }
 
-  /** Whether forgetting it would change nothing. */
+  /** Whether forgetting this state would change nothing. */
   isIdle(now: number): boolean {
     return this.waiters.size + this.held.size === 0 && now >= this.#streak.lapses;
   }
 
   /**
    * @param restMs how long other processes need to notice that the lock is free
-   * @param from when the requests that acquired it began. A rival is too late from then on. Undefined for a permit
-   * that left another one free
+   * @param from when the requests that acquired the grant began. A rival is too late from then on. Undefined for a
+   * permit that left another one free
    */
   released(grant: Grant, now: number, restMs: number, from = now): void {
     if (!this.held.delete(grant)) return;

@@ -1,7 +1,7 @@
 import { type Clock, sleep } from '../base/clock.js';
 import { anySet, Latch, type ReadonlyLatch } from '../base/latch.js';
 
-/** Gives a limited number of turns, in order of arrival. Unlike a `Limiter`, it lets a caller stop waiting. */
+/** Gives a limited number of slots, in order of arrival. Unlike a `Limiter`, it lets a caller stop waiting. */
 export class LocalSemaphore {
   readonly #queue = new Set<Latch>();
   #free: number;
@@ -14,14 +14,14 @@ export class LocalSemaphore {
     return this.#free > 0;
   }
 
-  /** Resolves with an idempotent function that ends the turn, or with undefined if the wait ends first. */
+  /** Resolves with an idempotent function that frees the slot, or with undefined if the wait ends first. */
   async take(clock: Clock, stop: ReadonlyLatch, timeoutMs: number): Promise<(() => void) | undefined> {
-    const turn = new Latch();
-    this.#queue.add(turn);
+    const admitted = new Latch();
+    this.#queue.add(admitted);
     this.#admit();
-    if (Number.isFinite(timeoutMs)) await sleep(clock, timeoutMs, stop, turn);
-    else await anySet(stop, turn);
-    if (this.#queue.delete(turn)) return undefined;
+    if (Number.isFinite(timeoutMs)) await sleep(clock, timeoutMs, stop, admitted);
+    else await anySet(stop, admitted);
+    if (this.#queue.delete(admitted)) return undefined;
     const ended = new Latch();
     ended.onceSet(() => {
       this.#free += 1;
@@ -31,11 +31,11 @@ export class LocalSemaphore {
   }
 
   #admit(): void {
-    for (const turn of this.#queue) {
+    for (const admitted of this.#queue) {
       if (!this.isFree) return;
       this.#free -= 1;
-      this.#queue.delete(turn);
-      turn.set();
+      this.#queue.delete(admitted);
+      admitted.set();
     }
   }
 }

@@ -6,10 +6,10 @@ import { badOption, checkFlag, checkMs, warnOfUnknownKeys } from '../base/option
 import { checkSignal } from '../election/election-calls.js';
 import type { Leadership } from '../election/term/leadership.js';
 import type { LockContext } from './context.js';
-import { type Grant, limitHold, lossOf } from './grant.js';
+import { type Acquired, type Grant, limitHold, lossOf } from './grant.js';
 import { busyError, explainTimeout } from './holders.js';
 import { type FencedLease, grantOf, type Lease } from './lease.js';
-import { type LocalLock, leaveLine, localLock, removeWaiter } from './local-lock.js';
+import { type LocalLock, type LockCall, leaveLine, localLock, removeWaiter } from './local-lock.js';
 import { type LockHolder, type LockPart, mutexParts, readHolders } from './status.js';
 import { Waiter } from './waiting.js';
 import { workUnder } from './work.js';
@@ -57,18 +57,18 @@ interface Sharing {
 export class Lock<L extends Lease = FencedLease> {
   readonly #context: LockContext;
   readonly #title: string;
-  readonly #take: (waiting: Waiter, local: LocalLock) => Promise<Grant | undefined>;
+  readonly #take: (call: LockCall) => Promise<Acquired | undefined>;
   readonly #Held: new (
     leadership: Leadership,
     released: () => void,
   ) => L;
   readonly #sharing: Sharing;
 
-  /** @internal Created by the recipes. `take` must return a `Leadership` if `Held` needs one. */
+  /** @internal Created by the recipes. `take` must grant a `Leadership` if `Held` needs one. */
   constructor(
     context: LockContext,
     title: string,
-    take: (waiting: Waiter, local: LocalLock) => Promise<Grant | undefined>,
+    take: (call: LockCall) => Promise<Acquired | undefined>,
     Held: new (leadership: Leadership, released: () => void) => L,
     sharing: Sharing = { permits: 1 },
   ) {
@@ -169,51 +169,48 @@ export class Lock<L extends Lease = FencedLease> {
     const waiting = new Waiter(this.#context, stop, waitMs, local);
     local.waiters.add(waiting);
     // 1. Queue behind this process's other callers.
-    const endTurn = await local.permits.take(this.#context.clock, stop, waiting.leftMs());
-    let grant: Grant | undefined;
+    const freeSlot = await local.permits.take(this.#context.clock, stop, waiting.leftMs());
+    let acquired: Acquired | undefined;
     try {
-      // 2. Ask the table, even without a turn at the deadline: those ahead may be waiting for a crashed holder.
-      if (endTurn !== undefined || !local.isFull) grant = await this.#contend(waiting, local);
-      // 3. Hold the lock, and with it the turn.
-      if (grant !== undefined) return { lease: this.#hold(grant, local, waiting, endTurn), waiting };
+      // 2. Ask the table, even without a slot at the deadline: those ahead may be waiting for a crashed holder.
+      if (freeSlot !== undefined || !local.isFull) acquired = await this.#contend(waiting, local);
+      // 3. Hold the lock, and keep the slot until the lease ends.
+      if (acquired !== undefined) return { lease: this.#hold(acquired, local, freeSlot), waiting };
       if (waiting.failure === undefined) this.#reportHolders(local, signal);
       return { waiting };
     } finally {
-      if (grant === undefined) endTurn?.();
-      waiting.turn?.end();
+      if (acquired === undefined) freeSlot?.();
+      waiting.freePollingSlot();
       // The other callers of a semaphore keep their place for its other permits.
-      if (grant !== undefined && (local.isFull || !Number.isFinite(local.count))) leaveLine(local);
+      if (acquired !== undefined && (local.isFull || !Number.isFinite(local.count))) leaveLine(local);
       removeWaiter(local, waiting);
       stop.release();
     }
   }
 
   /** Competes with other processes. Returns undefined if the wait ends first. */
-  async #contend(waiting: Waiter, local: LocalLock): Promise<Grant | undefined> {
+  async #contend(waiting: Waiter, local: LocalLock): Promise<Acquired | undefined> {
     const { clock, key } = this.#context;
     const { stop } = waiting;
     const backoffMs = local.backoffMs(clock.now().mono, this.#restMs);
     if (backoffMs > 0) await sleep(clock, backoffMs, stop); // even a timer of 0 ms takes 1 ms
-    // The pause saves writes if many processes start together. Keyed locks and a process's next use prefer speed.
-    waiting.staggers =
+    // For speed, a keyed lock has no stagger delay. Nor has a lock that this process has just released.
+    const staggers =
       key === undefined && clock.now().mono - (local.releasedAt ?? Number.NEGATIVE_INFINITY) > this.#restMs;
-    const grant = stop.isSet ? undefined : await this.#take(waiting, local);
-    // A queued caller has sent no request, so it reports the failure of those ahead.
-    if (grant === undefined && stop.isSet)
-      waiting.failure ??= [...local.waiters].find(({ failure }) => failure)?.failure;
-    return grant;
+    const acquired = stop.isSet ? undefined : await this.#take({ waiting, local, staggers });
+    if (acquired === undefined && stop.isSet) waiting.inheritFailure(local.waiters);
+    return acquired;
   }
 
-  #hold(grant: Grant, local: LocalLock, waiting: Waiter, endTurn: (() => void) | undefined): L {
+  #hold({ grant, polledAt, foundSpare }: Acquired, local: LocalLock, freeSlot: (() => void) | undefined): L {
     const { clock } = this.#context;
-    const { polledAt = clock.now().mono } = waiting;
     local.holders = undefined;
     local.held.add(grant);
-    const excludesFrom = !waiting.foundSpare || local.isFull ? polledAt : undefined;
+    const excludesFrom = !foundSpare || local.isFull ? polledAt : undefined;
     const ended = (): void => {
       local.releasedAt = clock.now().mono;
       local.released(grant, local.releasedAt, this.#restMs, excludesFrom);
-      endTurn?.();
+      freeSlot?.();
     };
     // A lost lease may never be released. After a release, the next caller waits until that is stored.
     onceSet(grant.signal, () => lossOf(grant) !== undefined && ended());
@@ -221,7 +218,10 @@ export class Lock<L extends Lease = FencedLease> {
     return new this.#Held(grant as Leadership, ended);
   }
 
-  /** How long other processes need to notice that the lock is free. Readers keep nobody from asking. */
+  /**
+   * How long other processes need to notice that the lock is free. Zero for a read lock, because a writer can
+   * store its lease while readers hold theirs, and so needs no gap between them.
+   */
   get #restMs(): number {
     return Number.isFinite(this.#sharing.permits) ? 1.5 * this.#context.pollMs : 0;
   }

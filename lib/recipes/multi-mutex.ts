@@ -124,7 +124,7 @@ export class MultiMutex {
     }
   }
 
-  /** Keeps this process's turn for a later key when the call that is ahead of this one on an earlier key gives up. */
+  /** Keeps this process's place in line for a later key when the call ahead of this one on an earlier key gives up. */
   #countAsWaiter(): () => void {
     const waiting = new Waiter(this.#context, new Latch());
     const locals = [...this.#mutexes.keys()].slice(1).map((key) => {
@@ -144,7 +144,7 @@ export class MultiMutex {
     const read = (): void => {
       for (const key of [...this.#mutexes.keys()].slice(held.size + 1)) {
         const permit = new Permit(this.#context, mutexKeys({ name, key }));
-        permit.read().catch(() => {}); // its own turn reports a failure
+        permit.read().catch(() => {}); // the acquisition of that key reports a failure
       }
     };
     read();

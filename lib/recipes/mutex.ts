@@ -25,7 +25,7 @@ export class Mutex extends Lock {
   constructor(options: LockOptions, effects?: RecipeEffects) {
     const context = recipeContext('A Mutex', options, LOCK_OPTIONS, effects);
     const permit = new Permit(context, mutexKeys(context));
-    const poll = async () => [await permit.read()];
-    super(context, lockTitle('mutex', context), (waiting) => takeAny(context, waiting, poll), FencedLease);
+    const read = async () => [await permit.read()];
+    super(context, lockTitle('mutex', context), (call) => takeAny(context, call, read), FencedLease);
   }
 }

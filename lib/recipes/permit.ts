@@ -1,8 +1,7 @@
 /** Permits are exclusive leases. A mutex has one, and a semaphore several. */
 
-import { every, sleep } from '../base/clock.js';
+import { sleep } from '../base/clock.js';
 import { TenureError } from '../base/errors.js';
-import { Latch } from '../base/latch.js';
 import { randomOf } from '../base/random.js';
 import { Candidate } from '../election/campaign/candidate.js';
 import { type Context, contextOf } from '../election/context.js';
@@ -12,14 +11,12 @@ import type { LeaseKeys } from '../lease/key.js';
 import { type LeaseRecord, versionKey } from '../lease/record.js';
 import type { Partition, RecipeContext } from './context.js';
 import { canExpire, lockTableOf, mayHaveExpired } from './expiry.js';
-import { HeldPermit } from './grant.js';
+import { type Acquired, HeldPermit } from './grant.js';
+import type { LockCall } from './local-lock.js';
 import type { PermitKeys } from './lock-keys.js';
 import { type Sighting, sightingsOf } from './sightings.js';
 import { dueMsOf, type LeaseOutlook, planWait } from './wait-plan.js';
-import { keepsWaiting, lineOf, noteHolders, pollUntil, type Waiter } from './waiting.js';
-
-/** Failed acquisitions are retried for at least this long, and at most this long beyond a caller's deadline. */
-const RETRY_MS = 3_000;
+import type { Waiter } from './waiting.js';
 
 /** One permit. Taking it is winning an election, with the same candidate, writes and clocks. */
 export class Permit {
@@ -52,7 +49,7 @@ export class Permit {
     return this.#context.store;
   }
 
-  /** Reads its lease with strong consistency. There is no record if it was never taken. */
+  /** Reads the permit's lease with strong consistency. There is no record if it was never taken. */
   async read(): Promise<SeenPermit> {
     return this.see(await readNow(this.#context));
   }
@@ -66,7 +63,7 @@ export class Permit {
     return this.see(record);
   }
 
-  /** Takes note of its lease, which was just read. */
+  /** Takes note of the permit's lease, which was just read. */
   see(record: LeaseRecord | undefined): SeenPermit {
     const { clock, place, timings } = this.#context;
     return { permit: this, ...sightingsOf(clock).see(place, record, timings.drift) };
@@ -98,15 +95,9 @@ export class Permit {
     if (found?.holder !== undefined) return undefined;
     // A slow caller that keeps finding the lock free again must return, so that it can name itself.
     const since = { key: versionKey(found), reservedMs: undefined, evenIfReleased: true };
-    const giveUp = new Latch();
     const candidate = new Candidate(this.#context, undefined);
-    const cancel = every(this.#context.clock, RETRY_MS, () => {
-      if (waiting.leftMs() <= 0 && candidate.failure !== undefined) giveUp.set();
-    });
-    const won = await candidate.elect({ stop: waiting.stop, keepTrying: false, since, read }, giveUp).finally(cancel);
-    waiting.failure = won === undefined ? candidate.failure : undefined;
-    waiting.hasGivenUp = giveUp.isSet && waiting.failure !== undefined;
-    if (waiting.hasGivenUp) throw waiting.failure;
+    const options = { stop: waiting.stop, keepTrying: false, since, read };
+    const won = await waiting.limitRetries(candidate, (giveUp) => candidate.elect(options, giveUp));
     return won && new HeldPermit(won.term, won.leadership.fence);
   }
 }
@@ -131,42 +122,39 @@ export const isHeld = (record: LeaseRecord | undefined): record is LeaseRecord =
 
 /**
  * Takes any one of several permits as soon as one is available.
- * @param poll reads the candidate permits
+ * @param read reads the candidate permits
  * @returns undefined if the wait ends first
  */
 export async function takeAny(
   context: RecipeContext,
-  waiting: Waiter,
-  poll: () => Promise<readonly SeenPermit[]>,
-): Promise<HeldPermit | undefined> {
+  { waiting, staggers }: LockCall,
+  read: () => Promise<readonly SeenPermit[]>,
+): Promise<Acquired<HeldPermit> | undefined> {
   const { clock, chance } = context;
-  if (waiting.staggers) await sleep(clock, chance.unit() * JITTER_MS, waiting.stop);
+  if (staggers) await sleep(clock, chance.unit() * JITTER_MS, waiting.stop);
   let polls = 0;
-  return pollUntil(context, waiting, async () => {
-    waiting.polledAt = clock.now().mono;
-    const seen = await poll();
+  return waiting.pollUntil<Acquired<HeldPermit> | undefined>(async () => {
+    const polledAt = clock.now().mono;
+    const seen = await read();
     polls += 1;
     const free = seen.filter(({ record, hasExpired }) => !isHeld(record) || hasExpired);
-    waiting.foundSpare = free.length > 1;
-    noteHolders(waiting, free.length > 0 ? [] : seen.map(({ record }) => record!));
-    const line = lineOf(context, waiting);
+    waiting.noteHolders(free.length > 0 ? [] : seen.map(({ record }) => record!));
+    const line = waiting.line(context);
     const outlookOf = (one: SeenPermit): LeaseOutlook & { seen: SeenPermit } =>
       free.includes(one)
-        ? { seen: one, freeInMs: 0, graceMs: line.graceMs(one, keepsWaiting(waiting)), isNext: line.isNext(one) }
+        ? { seen: one, freeInMs: 0, graceMs: line.graceMs(one, waiting.keepsWaiting), isNext: line.isNext(one) }
         : { seen: one, freeInMs: Number.POSITIVE_INFINITY, graceMs: 0, isRevoked: one.record!.holder === undefined };
     const plan = planWait(seen.map(outlookOf), chance.unit());
     const choice = plan.do === 'take' ? plan.lease.seen : undefined;
     const held = await choice?.permit.take(choice, waiting, polls > 1 && !line.isNext(choice));
     if (held !== undefined) {
       line.took(choice!.permit);
-      return held;
+      return { do: 'return', value: { grant: held, polledAt, foundSpare: free.length > 1 } };
     }
-    waiting.nextPollMs = await lineOf(context, waiting).ask(seen, keepsWaiting(waiting));
-    if (choice !== undefined) return 'again';
-    if (free.length > 0) {
-      waiting.nextPollMs ??= dueMsOf(free.map(outlookOf));
-      return 'wait';
-    }
-    return waiting.isOver(seen.map(({ permit, record }) => [permit, record!])) ? undefined : 'wait';
+    const maxPauseMs = await waiting.line(context).ask(seen, waiting.keepsWaiting);
+    if (choice !== undefined) return { do: 'repeat' };
+    if (free.length > 0) return { do: 'wait', maxPauseMs: maxPauseMs ?? dueMsOf(free.map(outlookOf)) };
+    const leases = seen.map(({ permit, record }) => [permit, record!] as const);
+    return waiting.waitOrGiveUp(leases, maxPauseMs);
   });
 }

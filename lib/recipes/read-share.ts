@@ -11,10 +11,10 @@ import type { Grant, ReleaseOutcome } from './grant.js';
 export class ReadShare implements Grant {
   readonly #stop = new ContextAbortController();
   #released: Promise<ReleaseOutcome> | undefined;
-  /** Why it keeps the lease alive no longer. */
+  /** Why this share no longer keeps the lease alive. */
   #ranOut: string | undefined;
 
-  /** @param hasOvertaken whether it was granted without regard to a waiting writer */
+  /** @param hasOvertaken whether the share was granted without regard to a waiting writer */
   constructor(
     readonly lease: Grant,
     readonly hasOvertaken = false,

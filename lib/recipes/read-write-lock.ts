@@ -10,14 +10,15 @@ import type { Leadership } from '../election/term/leadership.js';
 import type { LeaseRecord } from '../lease/record.js';
 import { LOCK_OPTIONS, type LockOptions, type RecipeContext, type RecipeEffects, recipeContext } from './context.js';
 import { lockTableOf } from './expiry.js';
+import type { Acquired } from './grant.js';
 import { FencedLease, Lease } from './lease.js';
-import type { LocalLock } from './local-lock.js';
+import type { LockCall } from './local-lock.js';
 import { Lock } from './lock.js';
 import { lockTitle, readerKeys, readersPlace, writerKeys } from './lock-keys.js';
 import { isHeld, Permit, type SeenPermit, takeAny } from './permit.js';
 import { enclosingReads, ReadShare } from './read-share.js';
 import { writerParts } from './status.js';
-import { keepsWaiting, lineOf, noteHolders, pollUntil, Waiter } from './waiting.js';
+import { Waiter } from './waiting.js';
 
 /** Readers pick a permit at random from at least this many, to make collisions unlikely. */
 const MIN_FREE_PERMITS = 8;
@@ -57,55 +58,48 @@ export class ReadWriteLock {
     this.#writer = new Permit(context, writerKeys(context));
     this.#key = `${context.tableName} ${context.name}${context.key === undefined ? '' : `#${context.key}`}`;
     const parts = () => writerParts(context);
-    this.readLock = new Lock(
-      context,
-      `the read lock of ${title}`,
-      (waiting, local) => this.#read(waiting, local),
-      Lease,
-      {
-        permits: Number.POSITIVE_INFINITY,
-        parts,
-        enclose: (grant, work) => enclosingReads.run([...heldEnclosingReads(), { lock: this.#key, grant }], work),
-      },
-    );
-    this.writeLock = new Lock(context, `the write lock of ${title}`, (waiting) => this.#write(waiting), FencedLease, {
+    this.readLock = new Lock(context, `the read lock of ${title}`, (call) => this.#read(call), Lease, {
+      permits: Number.POSITIVE_INFINITY,
+      parts,
+      enclose: (grant, work) => enclosingReads.run([...heldEnclosingReads(), { lock: this.#key, grant }], work),
+    });
+    this.writeLock = new Lock(context, `the write lock of ${title}`, (call) => this.#write(call), FencedLease, {
       permits: 1,
       parts,
     });
   }
 
   /** A nested reader must not wait for a writer, which waits for the outer reader. It shares the outer lease instead. */
-  async #read(waiting: Waiter, local: LocalLock): Promise<ReadShare | undefined> {
+  async #read({ waiting, local, staggers }: LockCall): Promise<Acquired | undefined> {
     const enclosing = heldEnclosingReads().flatMap(({ lock, grant }) => (lock === this.#key ? [grant] : []));
     const outer = enclosing.find((grant) => local.held.has(grant)) as ReadShare | undefined;
     const nested = outer?.join(true);
-    if (nested !== undefined) return nested;
+    if (nested !== undefined) return { grant: nested };
     // Nesting in `acquire()` cannot be detected. It is presumed when an earlier reader outlasts a lease of waiting.
     const earlier = [...local.held] as ReadShare[];
     const presumed = new Latch();
     let share: ReadShare | undefined;
     const cancel = this.#context.clock.after(this.#context.timings.leaseMs, () => {
-      // Readers that overtook the writer let no more in, or they could starve it.
+      // Readers that overtook the writer admit no further readers, or the writer could starve.
       share = earlier.find((one) => !one.hasOvertaken && !one.signal.aborted)?.join(true);
       if (share !== undefined) presumed.set();
       else if ([...earlier, ...enclosing].some(({ signal }) => !signal.aborted)) this.#warnOfDeadlock();
     });
     const stop = firstOf(waiting.stop, presumed);
     const queued = new Waiter(this.#context, stop, waiting.leftMs(), local);
-    queued.staggers = waiting.staggers;
     local.waiters.add(queued);
     try {
-      const own = await this.#readInTurn(queued, local);
-      if (own === undefined) return share;
+      const own = await this.#readAfterWriter({ waiting: queued, local, staggers });
+      if (own === undefined) return share && { grant: share };
       await share?.resign();
-      return own;
+      return { grant: own };
     } catch (error) {
       await share?.resign();
       throw error;
     } finally {
       cancel();
-      waiting.failure = queued.failure;
-      queued.turn?.end();
+      waiting.inheritFailure([queued]);
+      queued.freePollingSlot();
       local.waiters.delete(queued);
       stop.release();
     }
@@ -119,14 +113,15 @@ export class ReadWriteLock {
     this.#context.onError(new TenureError('Busy', message, { details: { name: this.#context.name } }));
   }
 
-  async #readInTurn(waiting: Waiter, local: LocalLock): Promise<ReadShare | undefined> {
+  async #readAfterWriter(call: LockCall): Promise<ReadShare | undefined> {
+    const { waiting, local } = call;
     const { clock } = this.#context;
     const calledAt = clock.now().mono;
     const admit = (share: ReadShare) => {
       local.reading = { share, clearAt: clock.now().mono };
       return share;
     };
-    await waiting.turn?.take();
+    await waiting.takePollingSlot();
     // One check for a writer serves all the readers that were queued behind it.
     const isChecked = !waiting.stop.isSet && local.reading !== undefined && local.reading.clearAt > calledAt;
     const queued = isChecked ? local.reading?.share.join(false) : undefined;
@@ -134,7 +129,7 @@ export class ReadWriteLock {
     while (await this.#writerHasGone(waiting)) {
       const joined = local.reading?.share.join(false);
       if (joined !== undefined) return admit(joined);
-      const lease = await takeAny(this.#context, waiting, () => this.#readerPermits());
+      const lease = (await takeAny(this.#context, call, () => this.#readerPermits()))?.grant;
       if (lease === undefined) return undefined;
       // A writer may have arrived since the first check. Only this read, after our write, is decisive.
       const { isClear } = await this.#readWriter().catch(() => ({ isClear: false }));
@@ -144,16 +139,17 @@ export class ReadWriteLock {
     return undefined;
   }
 
-  async #write(waiting: Waiter): Promise<Leadership | undefined> {
-    const poll = async () => [await this.#writer.read()];
+  async #write(call: LockCall): Promise<Acquired<Leadership> | undefined> {
+    const read = async () => [await this.#writer.read()];
     for (;;) {
-      const lease = await takeAny(this.#context, waiting, poll);
-      if (lease === undefined) return undefined;
-      const found = await this.#readersHaveGone(lease, waiting).catch(async (error) => {
+      const acquired = await takeAny(this.#context, call, read);
+      if (acquired === undefined) return undefined;
+      const lease = acquired.grant;
+      const found = await this.#readersHaveGone(lease, call.waiting).catch(async (error) => {
         await lease.resign();
         throw error;
       });
-      if (found === 'gone') return lease;
+      if (found === 'gone') return acquired;
       await lease.resign();
       if (found === undefined) return undefined; // the wait ended; otherwise the lease was lost, so retry
     }
@@ -161,19 +157,19 @@ export class ReadWriteLock {
 
   /** Waits until there is no writer. Undefined if the wait ends first. */
   #writerHasGone(waiting: Waiter): Promise<true | undefined> {
-    return pollUntil(this.#context, waiting, async () => {
+    return waiting.pollUntil<true | undefined>(async () => {
       const { seen, isClear } = await this.#readWriter();
       const { record } = seen;
-      noteHolders(waiting, isHeld(record) ? [record] : []);
-      // Also if it is clear, because a writer with short gaps can overtake a slow reader again and again.
-      waiting.nextPollMs = await lineOf(this.#context, waiting).ask([seen], keepsWaiting(waiting));
-      if (isClear) return true;
+      waiting.noteHolders(isHeld(record) ? [record] : []);
+      // The reader asks for a turn even if there is no writer now: one with short gaps could keep overtaking it.
+      const maxPauseMs = await waiting.line(this.#context).ask([seen], waiting.keepsWaiting);
+      if (isClear) return { do: 'return', value: true };
       if (record?.holder !== undefined && !seen.hasExpired) {
-        return waiting.isOver([[this.#writer, record]]) ? undefined : 'wait';
+        return waiting.waitOrGiveUp([[this.#writer, record]], maxPauseMs);
       }
       // The writer did not resign, so its writes may still land. Raise the fence before anyone reads.
       await (await this.#writer.take(seen, waiting))?.resign();
-      return 'again';
+      return { do: 'repeat' };
     });
   }
 
@@ -188,8 +184,8 @@ export class ReadWriteLock {
   /** Waits for the readers that preceded the writer. Later readers see the writer and withdraw. */
   #readersHaveGone(writer: Leadership, waiting: Waiter): Promise<'gone' | 'lost' | undefined> {
     let before: ReadonlySet<string> | undefined;
-    return pollUntil(this.#context, waiting, async () => {
-      if (writer.remainingMs() === 0) return 'lost';
+    return waiting.pollUntil<'gone' | 'lost' | undefined>(async () => {
+      if (writer.remainingMs() === 0) return { do: 'return', value: 'lost' };
       const readers = (await this.#readerLeases()).filter(({ record }) => isHeld(record));
       before ??= new Set(readers.map(({ record }) => record.attempt));
       const left: [Permit, LeaseRecord][] = [];
@@ -197,12 +193,9 @@ export class ReadWriteLock {
         const now = seen.hasExpired ? await this.#free(seen, waiting) : seen.record;
         if (isHeld(now)) left.push([seen.permit, now]);
       }
-      noteHolders(
-        waiting,
-        left.map(([, record]) => record),
-      );
-      if (left.length === 0) return writer.remainingMs() > 0 ? 'gone' : 'lost';
-      return waiting.isOver(left) ? undefined : 'wait';
+      waiting.noteHolders(left.map(([, record]) => record));
+      if (left.length === 0) return { do: 'return', value: writer.remainingMs() > 0 ? 'gone' : 'lost' };
+      return waiting.waitOrGiveUp(left);
     });
   }
 
@@ -210,7 +203,7 @@ export class ReadWriteLock {
   async #free(seen: SeenPermit, waiting: Waiter): Promise<LeaseRecord | undefined> {
     if (seen.record?.holder !== undefined) return seen.permit.expire(seen.record);
     await (await seen.permit.take(seen, waiting))?.resign();
-    // Otherwise it is free, or whoever has taken it came after the writer.
+    // Unless the acquisition was cancelled or failed, the lease is now free, or its new holder came after the writer.
     return waiting.stop.isSet || waiting.failure !== undefined ? seen.record : undefined;
   }
 
@@ -222,7 +215,7 @@ export class ReadWriteLock {
     const seen = await this.#readerLeases();
     const known = new Set(seen.map(({ permit }) => permit));
     const choice: SeenPermit[] = seen.filter(({ record }) => !isHeld(record));
-    const held = seen.length - choice.length; // not all ever used, since items outlast their readers
+    const held = seen.length - choice.length; // items outlast their readers, so count only the held ones
     for (let n = 0; choice.length < Math.max(MIN_FREE_PERMITS, held); n += 1) {
       const permit = this.#reader(n);
       if (!known.has(permit)) choice.push(permit.see(undefined));

@@ -39,8 +39,8 @@ export class Semaphore extends Lock {
     const count = checkInteger('permits', options.permits, 1, MAX_PERMITS);
     const parts = permitParts(context, count);
     const permits = parts.map((part) => ({ permit: new Permit(context, part), place: part.place }));
-    const poll = () => readPermits(context, permits);
-    super(context, lockTitle('semaphore', context), (waiting) => takeAny(context, waiting, poll), FencedLease, {
+    const read = () => readPermits(context, permits);
+    super(context, lockTitle('semaphore', context), (call) => takeAny(context, call, read), FencedLease, {
       permits: count,
       parts: () => parts,
     });

@@ -14,7 +14,7 @@ import { MAX_LEASE_MS } from '../lease/timing.js';
 import type { LockContext, Partition } from './context.js';
 import { holderOf } from './holders.js';
 import { type LockId, mutexKeys, type PermitKeys, permitKeys, readerKeys, writerKeys } from './lock-keys.js';
-import { pollUntil, Waiter } from './waiting.js';
+import { Waiter } from './waiting.js';
 
 /** A process that holds a lock, as {@link Lock.holders} has read it. */
 export interface LockHolder {
@@ -65,9 +65,8 @@ export function leaseStateOf(record: LeaseRecord, wall: number): LockHolder['sta
 }
 
 export async function readHolders(context: LockContext, parts: readonly LockPart[]): Promise<LockHolder[]> {
-  const { leases, malformed } = (await pollUntil(context, new Waiter(context, new Latch(), 0), () =>
-    readParts(context, context, parts),
-  ))!;
+  const poll = async () => ({ do: 'return', value: await readParts(context, context, parts) }) as const;
+  const { leases, malformed } = (await new Waiter(context, new Latch(), 0).pollUntil(poll))!;
   if (malformed.length > 0) throw malformed[0];
   const { wall } = context.clock.now();
   return leases.flatMap(({ part, record }) => {

@@ -2,13 +2,13 @@
 
 /** One of the lock's leases, as this waiter sees it. */
 export interface LeaseOutlook {
-  /** Zero if it is free or has expired. Infinite if only a later read can tell. */
+  /** Zero if the lease is free or has expired. Infinite if only a later read can tell. */
   readonly freeInMs: number;
-  /** For how much longer it is left to the waiter whose turn it is. */
+  /** For how much longer the lease is left to the waiter whose turn it is. */
   readonly graceMs: number;
   /** Whether it is this waiter's turn. */
   readonly isNext?: boolean;
-  /** Whether it is revoked, and taking it would itself wait for it to run out. */
+  /** Whether the lease is revoked. An acquisition then waits for the lease to run out. */
   readonly isRevoked?: boolean;
 }
 
@@ -25,7 +25,7 @@ export function planWait<L extends LeaseOutlook>(leases: readonly L[], unit = 0)
   return { do: 'wait', dueMs: dueMsOf(leases) };
 }
 
-/** The time until the first of them is available. */
+/** The time until the first of the leases is available. */
 export const dueMsOf = (leases: readonly LeaseOutlook[]): number =>
   Math.min(...leases.map(({ freeInMs, graceMs }) => Math.max(freeInMs, graceMs)));
 

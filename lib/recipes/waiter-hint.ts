@@ -10,9 +10,9 @@ export const GRACE_MS = 1_000;
 export interface WaiterHint {
   /** The term that the waiter first saw. The lowest goes first, so no clock decides the order. */
   readonly rank: number;
-  /** The term that it last saw. */
+  /** The term that the waiter last saw. */
   readonly term: number;
-  /** When it named itself, on its wall clock. */
+  /** When the waiter named itself, on its wall clock. */
   readonly at: number;
   readonly id: string;
 }

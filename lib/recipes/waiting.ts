@@ -1,8 +1,8 @@
 /** The polling loop that recipes use to wait for other processes. */
 
-import { type Clock, sleep } from '../base/clock.js';
+import { every, sleep } from '../base/clock.js';
 import { isTenureError, isTransient, TenureError } from '../base/errors.js';
-import type { ReadonlyLatch } from '../base/latch.js';
+import { Latch, type ReadonlyLatch } from '../base/latch.js';
 import { backoffMs } from '../base/retry.js';
 import { OutageWarning } from '../election/outage-warning.js';
 import { type LeaseRecord, versionKey } from '../lease/record.js';
@@ -14,69 +14,133 @@ import { pollPauseMs } from './wait-plan.js';
 
 /** After how many consecutive failures a call past its deadline rejects. */
 const MAX_FAILURES = 3;
+/** Failed acquisitions are retried for at least this long, and at most this long beyond a caller's deadline. */
+const RETRY_MS = 3_000;
 
-/** Lets one of the callers in a process poll at a time. */
-class PollingTurn {
-  #end: (() => void) | undefined;
+/** A poll tells the loop to return a value, to poll again after a pause, or to repeat the poll at once. */
+export type PollResult<T> =
+  | { readonly do: 'return'; readonly value: T }
+  | { readonly do: 'wait'; readonly maxPauseMs?: number | undefined }
+  | { readonly do: 'repeat' };
 
-  constructor(
-    private readonly polling: LocalSemaphore,
-    private readonly clock: Clock,
-    private readonly waiter: Waiter,
-  ) {}
-
-  /** Waits until no other caller polls, or the wait ends. Returns whether it had to wait. */
-  async take(): Promise<boolean> {
-    const { polling, clock, waiter } = this;
-    if (this.#end !== undefined || waiter.leftMs() <= 0) return false;
-    const { isFree } = polling;
-    this.#end = await polling.take(clock, waiter.stop, waiter.leftMs());
-    return !isFree;
-  }
-
-  end(): void {
-    this.#end?.();
-  }
+/** The state that a call shares with the others in its process that wait for the same lock. */
+interface SharedWait {
+  readonly polling: LocalSemaphore;
+  holders?: readonly Holder[] | undefined;
+  line?: Line | undefined;
 }
 
-/** The deadline and failure state of one waiting call. */
+/** One waiting call: its loop, its deadline and its last failure. */
 export class Waiter {
-  /** The last failure, while requests are failing. */
-  failure: TenureError | undefined;
-  /** Set by a step that has made its own retries past the deadline. */
-  hasGivenUp?: boolean | undefined;
-  /** Whether to retry permanent failures too, in case their cause is fixed. */
-  keepsTrying = false;
-  /** Whether to pause for a moment before the first read, so that processes that start together do not all write. */
-  staggers?: boolean | undefined;
-  /** When its last read of the permits began, in monotonic ms. */
-  polledAt?: number | undefined;
-  /** Whether that read found a permit for a rival too. */
-  foundSpare?: boolean | undefined;
-  /** Set by a poll to limit the pause after it. */
-  nextPollMs?: number | undefined;
   readonly #until: number;
   /** The first version of each lease observed after the deadline. */
   readonly #seen = new Map<unknown, string>();
-  /** Its turn to poll, if it shares the polling with other callers. */
-  readonly turn?: PollingTurn;
+  #failure: TenureError | undefined;
+  /** Whether an acquisition has already made its own retries past the deadline. */
+  #hasGivenUp = false;
+  #freePollingSlot: (() => void) | undefined;
 
-  /**
-   * @param timeoutMs how long to wait for live holders
-   * @param shared shared with the other callers in this process that wait for the same thing
-   */
+  /** @param timeoutMs how long to wait for live holders */
   constructor(
-    private readonly context: Pick<RecipeContext, 'clock'>,
+    private readonly context: LockContext,
     readonly stop: ReadonlyLatch,
     timeoutMs = Number.POSITIVE_INFINITY,
-    readonly shared?: {
-      readonly polling: LocalSemaphore;
-      holders?: readonly Holder[] | undefined;
-      line?: Line | undefined;
-    },
+    private readonly shared?: SharedWait,
   ) {
     this.#until = context.clock.now().mono + timeoutMs;
-    if (shared !== undefined) this.turn = new PollingTurn(shared.polling, context.clock, this);
+  }
+
+  /**
+   * Calls `poll` until it has a value to return.
+   * @param options.keepsTrying whether to retry permanent failures too, in case their cause is fixed
+   * @returns undefined if the wait is cancelled first
+   * @throws a permanent failure, or repeated transient failures past the deadline
+   */
+  async pollUntil<T>(poll: () => Promise<PollResult<T>>, { keepsTrying = false } = {}): Promise<T | undefined> {
+    const { clock, chance, timings, pollMs, onError, outageSubject } = this.context;
+    const outage = new OutageWarning({ clock, outageSubject });
+    for (let failures = 0; !this.stop.isSet; ) {
+      let pauseMs = 0;
+      try {
+        const result = await poll();
+        failures = 0;
+        if (!this.stop.isSet) outage.onSuccess();
+        if (result.do !== 'repeat') this.#failure = undefined;
+        if (result.do === 'return') return result.value;
+        if (result.do === 'wait' && !(await this.takePollingSlot())) {
+          pauseMs = pollPauseMs(pollMs, chance.unit(), result.maxPauseMs);
+        }
+      } catch (error) {
+        if (!isTenureError(error) || (!isTransient(error) && !keepsTrying)) throw error;
+        failures += 1;
+        if (this.leftMs() <= 0 && (failures >= MAX_FAILURES || this.#hasGivenUp)) throw error;
+        this.#failure = error;
+        onError(error);
+        outage.onFailure(error);
+        pauseMs = backoffMs(failures, timings.renewMs, chance.unit());
+      }
+      const leftMs = this.leftMs();
+      await sleep(clock, leftMs > 0 ? Math.min(pauseMs, leftMs) : pauseMs, this.stop);
+    }
+    return undefined;
+  }
+
+  /**
+   * Runs an acquisition, whose candidate retries failed requests itself.
+   * @throws the candidate's failure, if that lasts beyond the deadline
+   */
+  async limitRetries<T>(candidate: Pick<Waiter, 'failure'>, acquire: (giveUp: Latch) => Promise<T>): Promise<T> {
+    const giveUp = new Latch();
+    const cancel = every(this.context.clock, RETRY_MS, () => {
+      if (this.leftMs() <= 0 && candidate.failure !== undefined) giveUp.set();
+    });
+    const won = await acquire(giveUp).finally(cancel);
+    this.#failure = won === undefined ? candidate.failure : undefined;
+    this.#hasGivenUp = giveUp.isSet && this.#failure !== undefined;
+    if (this.#hasGivenUp) throw this.#failure;
+    return won;
+  }
+
+  /** The last failure, while requests are failing. */
+  get failure(): TenureError | undefined {
+    return this.#failure;
+  }
+
+  /** A call that has sent no request reports the failure of the calls that it waited for. */
+  inheritFailure(others: Iterable<Waiter>): void {
+    this.#failure ??= [...others].find(({ failure }) => failure)?.failure;
+  }
+
+  /** Waits until no other caller in this process polls, or the wait ends. Returns whether it had to wait. */
+  async takePollingSlot(): Promise<boolean> {
+    if (this.shared === undefined || this.#freePollingSlot !== undefined || this.leftMs() <= 0) return false;
+    const { isFree } = this.shared.polling;
+    this.#freePollingSlot = await this.shared.polling.take(this.context.clock, this.stop, this.leftMs());
+    return !isFree;
+  }
+
+  freePollingSlot(): void {
+    this.#freePollingSlot?.();
+  }
+
+  /** This process's place among the waiters. The place outlasts a call that gives up, if another call is queued. */
+  line({ clock, chance }: RecipeContext): Line {
+    let drawn: string | undefined;
+    const id = (): string => {
+      drawn ??= chance.id();
+      return drawn;
+    };
+    this.shared!.line ??= new Line(clock, { id });
+    return this.shared!.line;
+  }
+
+  /** Notes the leases that a poll found in the way, so that a queued call can name their holders too. */
+  noteHolders(leases: readonly LeaseRecord[]): void {
+    if (this.shared !== undefined) this.shared.holders = leases.map(holderOf);
+  }
+
+  get keepsWaiting(): boolean {
+    return this.leftMs() > 0 && !this.stop.isSet;
   }
 
   /** The ms until the deadline; zero or less once it has passed. */
@@ -85,13 +149,13 @@ export class Waiter {
   }
 
   /**
-   * Whether to give up, because the deadline has passed and all holders are alive. A holder that appears dead is waited
-   * out; otherwise a process that never waits for a whole lease could never take over from a crashed one.
+   * The result of a poll that found these leases held: give up if the deadline has passed and all holders are alive.
+   * A holder that appears dead is waited out, or a process whose waits are short could never take over after a crash.
    *
    * @param held each lease, with a key that identifies it
    */
-  isOver(held: readonly (readonly [unknown, LeaseRecord])[]): boolean {
-    if (this.leftMs() > 0) return false;
+  waitOrGiveUp(held: readonly (readonly [unknown, LeaseRecord])[], maxPauseMs?: number): PollResult<undefined> {
+    if (this.leftMs() > 0) return { do: 'wait', maxPauseMs };
     const { wall } = this.context.clock.now();
     const live = held.map(([what, record]) => {
       const version = versionKey(record);
@@ -100,7 +164,7 @@ export class Waiter {
       // This compares two clocks, so it is only a hint. If it is wrong, the next heartbeat corrects it.
       return Math.abs(wall - record.renewedAt) <= record.leaseMs || first !== version;
     });
-    return live.every(Boolean);
+    return live.every(Boolean) ? { do: 'return', value: undefined } : { do: 'wait', maxPauseMs };
   }
 
   /** The rejection of a cancelled call: the abort reason, or the failure that kept the call from completing. */
@@ -111,60 +175,4 @@ export class Waiter {
     const message = `The wait for ${what} has ended (${how}). The last failure: ${failure.message}`;
     return new TenureError(failure.code, message, { cause: failure, details: { ...failure.details, reason } });
   }
-}
-
-/** The place of this process among the waiters. It outlasts a call that gives up, if another is queued behind that. */
-export function lineOf({ clock, chance }: RecipeContext, { shared }: Waiter): Line {
-  let drawn: string | undefined;
-  const id = (): string => {
-    drawn ??= chance.id();
-    return drawn;
-  };
-  shared!.line ??= new Line(clock, { id });
-  return shared!.line;
-}
-
-export const keepsWaiting = (waiting: Waiter): boolean => waiting.leftMs() > 0 && !waiting.stop.isSet;
-
-/** Notes the leases that a poll found in the way. */
-export function noteHolders({ shared }: Waiter, leases: readonly LeaseRecord[]): void {
-  if (shared !== undefined) shared.holders = leases.map(holderOf);
-}
-
-/**
- * Calls `poll` until it returns something other than `wait` (poll after a delay) or `again` (poll immediately).
- * @returns undefined if the wait is cancelled first
- * @throws a permanent failure, or repeated transient failures past the deadline
- */
-export async function pollUntil<T>(
-  { clock, chance, timings, pollMs, onError, outageSubject }: LockContext,
-  waiting: Waiter,
-  poll: () => Promise<T | 'wait' | 'again'>,
-): Promise<T | undefined> {
-  const outage = new OutageWarning({ clock, outageSubject });
-  for (let failures = 0; !waiting.stop.isSet; ) {
-    let pauseMs = 0;
-    waiting.nextPollMs = undefined;
-    try {
-      const found = await poll();
-      failures = 0;
-      if (!waiting.stop.isSet) outage.onSuccess();
-      if (found !== 'again') waiting.failure = undefined;
-      if (found !== 'wait' && found !== 'again') return found;
-      if (found === 'wait' && !(await waiting.turn?.take())) {
-        pauseMs = pollPauseMs(pollMs, chance.unit(), waiting.nextPollMs);
-      }
-    } catch (error) {
-      if (!isTenureError(error) || (!isTransient(error) && !waiting.keepsTrying)) throw error;
-      failures += 1;
-      if (waiting.leftMs() <= 0 && (failures >= MAX_FAILURES || waiting.hasGivenUp)) throw error;
-      waiting.failure = error;
-      onError(error);
-      outage.onFailure(error);
-      pauseMs = backoffMs(failures, timings.renewMs, chance.unit());
-    }
-    const leftMs = waiting.leftMs();
-    await sleep(clock, leftMs > 0 ? Math.min(pauseMs, leftMs) : pauseMs, waiting.stop);
-  }
-  return undefined;
 }
