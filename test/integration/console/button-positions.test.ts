@@ -98,6 +98,13 @@ describe.skipIf(chromium === undefined)('the positions of the buttons', () => {
     expect(await positions(page), 'after a disconnect').toEqual(before);
   });
 
+  test('leave room for the facts about a leader with a long id', async () => {
+    const { url } = await scriptedConsole(...start(), ledBy(LONG_ID, 2));
+    const page = await pages.open(url, { viewport: { width: 1280, height: 1000 } });
+    await shows(page, 'leads term 2');
+    expect(await page.locator('.who').evaluate((box) => box.scrollHeight - box.clientHeight)).toBe(0);
+  });
+
   test('a click kills the candidate under the pointer, although an earlier row and the selector are due to change', async () => {
     const { url, emit, actions } = await scriptedConsole(...start());
     const page = await pages.open(url);

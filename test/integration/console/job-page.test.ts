@@ -50,6 +50,8 @@ describe.skipIf(chromium === undefined)('a job in the console', () => {
     const page = await pages.open(served.viewUrl);
     await headline(page, 'The last run succeeded');
     await page.waitForSelector('#runs tbody tr');
+    const cutOff = "[...document.querySelectorAll('nav small')].filter((tab) => tab.scrollWidth > tab.clientWidth)";
+    expect(await page.evaluate(`${cutOff}.map((tab) => tab.textContent)`)).toEqual([]);
     const outage = page.locator('main').getByText(/no leader|without a leader/i);
     expect(await outage.filter({ visible: true }).count()).toBe(0);
     expect(await page.textContent('#next-run')).toMatch(/^\d{4}-02-2\d .*, in \d/);

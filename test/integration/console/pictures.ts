@@ -159,7 +159,7 @@ async function overview(): Promise<void> {
     return page;
   };
 
-  const job = await follow('#jobs-card', 'invoices', 870);
+  const job = await follow('#jobs-card', 'invoices', 850);
   await job.waitForSelector('#runs tbody tr');
   await picture(job, 'job');
 
@@ -187,7 +187,7 @@ async function overview(): Promise<void> {
 async function election(): Promise<void> {
   const shown = await local.open();
   stops.push(() => shown.close());
-  const page = await open(shown.url, 1045);
+  const page = await open(shown.url, 980);
   await until('a first leader', () => leader(page));
   await until('two heartbeats', () => local.group.all.some(({ heartbeats }) => heartbeats > 5));
   await next(page, (id) => press(page, 'kill', id), 6);
