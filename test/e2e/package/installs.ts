@@ -1,6 +1,6 @@
 /** Each way to install the package gives a library and a command that work without the clone and without AWS. */
 import assert from 'node:assert/strict';
-import { existsSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Background, startsAndEnds } from './background.js';
 import { type Checks, must, run } from './checks.js';
@@ -67,6 +67,14 @@ export async function checkNoBuildOnInstall(checks: Checks, clone: string): Prom
   rmSync(join(clone, 'dist'), { recursive: true });
   await must('npm install in the clone', run('npm', ['install', ...QUIETLY], clone));
   checks.that('`npm install` in a clone builds nothing', existsSync(join(clone, 'dist')) ? 'it made dist' : undefined);
+}
+
+export function checkPrepareScript(checks: Checks, clone: string, tarball: string): Promise<void> {
+  return checks.passes('the tarball has no `prepare` script, and the clone keeps it', async () => {
+    const packed = await must('reading the manifest', run('tar', ['-xzOf', tarball, 'package/package.json'], clone));
+    assert.equal(JSON.parse(packed).scripts.prepare, undefined);
+    assert.ok(JSON.parse(readFileSync(join(clone, 'package.json'), 'utf8')).scripts.prepare);
+  });
 }
 
 export async function checkSilentPack(checks: Checks, clone: string): Promise<void> {

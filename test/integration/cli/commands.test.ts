@@ -91,7 +91,11 @@ describe.concurrent('commands', () => {
     for (const name of [...internal, 'billing', 'workers']) await table.put(name, item);
     const { out } = await cli.runInProcess(['ls'], table.tableName);
     const rows = out.split('\n').map((line) => line.split(/ {2,}/));
-    const names = ['ELECTION', 'billing', 'workers', '', 'INTERNAL ELECTION', ...internal, ''];
+    const names = [
+      ['ELECTION', 'billing', 'workers', ''],
+      ['LOCK', 'lock.prices', 'mutex.stock', 'semaphore.api.0', ''],
+      ['INTERNAL ELECTION', 'cluster.shop', 'work.shop.sums', ''],
+    ].flat();
     expect(rows.map(([name]) => name)).toEqual(names);
     expect(rows[1]![1]).toBe('no leader');
     const titles = (await cli.runInProcess(['status'], table.tableName)).out.match(/^\S.*/gm);
@@ -101,6 +105,22 @@ describe.concurrent('commands', () => {
     );
     expect(all.map(({ election }) => election)).toEqual(['billing', ...internal, 'workers']);
     expect(all[0]!.state).toBe('vacant');
+  });
+
+  test('ls calls a lock free only if it can be acquired, and keeps its JSON', async ({ cli, scene }) => {
+    const table = await freshTable();
+    const held = await template(scene);
+    const { holder, ...rest } = held;
+    const ended = { ...rest, previous: holder!, vacatedAt: held.renewedAt! };
+    await table.put('mutex.a', { ...held, leaseMs: { N: '600000' } });
+    await table.put('mutex.b', { ...held, renewedAt: { N: '1' } });
+    await table.put('mutex.c', { ...ended, reason: { S: 'resigned' } });
+    await table.put('mutex.d', { ...ended, reason: { S: 'revoked' } });
+    const { out } = await cli.runInProcess(['ls'], table.tableName);
+    expect(out).toMatch(/^LOCK +STATE +TERM +HOLDER /);
+    expect(out.match(/(?<=^mutex\.\w +)\w+/gm)).toEqual(['held', 'expired', 'free', 'revoked']);
+    const all: { state: string }[] = json((await cli.runInProcess(['ls', '--json'], table.tableName)).out);
+    expect(all.map(({ state }) => state)).toEqual(['led', 'silent', 'vacant', 'vacant']);
   });
 
   test('ls, status and watch without a name show every election, and no other item', async ({ cli, scene }) => {

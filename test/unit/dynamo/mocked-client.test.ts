@@ -1,7 +1,8 @@
 /** The errors that callers get from a client which is mocked, or which keeps failing. */
-import { DynamoDBClient } from '@aws-sdk/client-dynamodb';
+import { DynamoDBClient, ScanCommand } from '@aws-sdk/client-dynamodb';
 import { mockClient } from 'aws-sdk-client-mock';
 import { describe, expect, onTestFinished, test } from 'vitest';
+import { sendCommand } from '../../../lib/dynamo/send.js';
 import { Election } from '../../../lib/index.js';
 import { Agreement, Configuration, MultiMutex, Mutex, ReadWriteLock, Semaphore } from '../../../lib/recipes/index.js';
 import { Cluster } from '../../../lib/tasks/cluster/index.js';
@@ -74,4 +75,21 @@ test.each([
   expect(error).toMatchObject({ code: 'RequestFailed', cause });
   expect(error.message).toContain(adviceOf(error.details));
   expect(error.message).not.toContain('retried');
+});
+
+test('a submission whose last try met a transaction does not claim that nothing was stored', async () => {
+  const { mock, options } = mocked();
+  mock.rejects(Object.assign(new Error('Transaction is ongoing'), { name: 'TransactionConflictException' }));
+  const pool = poolOf({ ...options, renewMs: 100 });
+  const { message } = await pool.submit(1).catch((thrown) => thrown);
+  expect(message).toContain('may or may not be stored');
+  expect(message).not.toContain('no effect');
+});
+
+test('a scan for items needs `Items` in its reply, but no `Count`', async () => {
+  const { mock, options } = mocked();
+  const scan = new ScanCommand({ TableName: 'tenure', FilterExpression: 'attribute_exists(pk)' });
+  mock.on(ScanCommand).resolvesOnce({ Items: [] }).resolves({});
+  expect(await sendCommand(options.client, scan)).toEqual({ Items: [] });
+  await expect(sendCommand(options.client, scan)).rejects.toThrow('without `Items`');
 });

@@ -167,6 +167,18 @@ describe('the behaviour', () => {
     expect(left).toEqual([['election#billing', expect.stringMatching(/^doctor#/)]]);
   });
 
+  test('a transaction that is cancelled for another reason does not prove the fence', async ({ account }) => {
+    await account.createTables();
+    const throttlesInstead: defects.Defect = async (op, _, pass) => {
+      const reply = await pass();
+      if (op !== 'TransactWriteItems') return reply;
+      const body = Buffer.from(reply.body.toString().replaceAll('ConditionalCheckFailed', 'ThrottlingError'));
+      return { status: reply.status, headers: { 'content-type': 'application/x-amz-json-1.0' }, body };
+    };
+    const { found } = await account.doctor(ELECTION, { defects: [throttlesInstead] });
+    expect(found('safety.fence-check')).toContain('a request failed');
+  });
+
   test('two replicas evaluate conditions', async ({ account }) => {
     await account.createTables();
     await account.createOther(account.tasksTable, 'elections');

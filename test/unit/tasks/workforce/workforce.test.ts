@@ -113,6 +113,13 @@ test('an attempt fails at its time limit whatever its handler does, and its grou
   expect(await within(pool.result('quick'))).toMatchObject({ value: 'done by a' });
 });
 
+test('the error for a delay says what to write, if rounding would correct it', async () => {
+  const { pool } = (await scene()).hand;
+  for (const delayMs of [-1, 0.5])
+    await expect(pool.submit({}, { delayMs })).rejects.toEqual(bad('write `Math.max(0, Math.ceil(ms))`'));
+  for (const delayMs of [Number.NaN, 1e12]) await expect(pool.submit({}, { delayMs })).rejects.toThrow(/but is \w+\.$/);
+});
+
 test('an ordered task needs a group, and cannot be delayed', async () => {
   const { pool } = (await scene()).hand;
   await expect(pool.submit({}, { ordered: true })).rejects.toEqual(bad('`group`'));
