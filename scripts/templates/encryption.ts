@@ -3,8 +3,8 @@
  * synthesised with one. Whatever refers to it there is copied to the template, under the input's condition.
  */
 import { Aws } from 'aws-cdk-lib/core';
+import type { Template } from './cloudformation.js';
 import { KEY_ARN, KEY_ENVIRONMENT, type TemplateStack } from './stack.js';
-import type { Template } from './synthesis.js';
 
 interface Statement {
   readonly Action: string | string[];

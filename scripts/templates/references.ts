@@ -1,8 +1,9 @@
 /** Translates CloudFormation's logical ids and intrinsic functions to Terraform's addresses and expressions. */
 import { Expression, expression } from '../../lib/cli/commands/local/print/hcl.js';
+import type { Template } from './cloudformation.js';
 import { INPUTS, type Input } from './inputs.js';
 import { Conditional, RESOURCE_TYPES } from './resources.js';
-import { snakeCase, type Template } from './synthesis.js';
+import { snakeCase } from './synthesis.js';
 
 const PSEUDO_PARAMETERS: Readonly<Record<string, string>> = {
   'AWS::AccountId': 'data.aws_caller_identity.this.account_id',

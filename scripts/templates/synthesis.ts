@@ -2,26 +2,10 @@
 import { join } from 'node:path';
 import { App } from 'aws-cdk-lib/core';
 import { TEMPLATE_KINDS, type TemplateKind } from '../../lib/names/templates.js';
+import type { Template } from './cloudformation.js';
 import { addOptionalKey } from './encryption.js';
 import { KINDS } from './kinds.js';
 import { TemplateStack } from './stack.js';
-
-export interface Resource {
-  readonly Type: string;
-  readonly Properties: Record<string, unknown>;
-  readonly Condition?: string;
-  DependsOn?: readonly string[];
-  readonly DeletionPolicy?: string;
-  readonly UpdateReplacePolicy?: string;
-  Metadata?: object;
-}
-
-export interface Template {
-  readonly Description: string;
-  readonly Parameters: Record<string, object>;
-  readonly Resources: Record<string, Resource>;
-  readonly Outputs: Record<string, { readonly Value: unknown; readonly Description: string }>;
-}
 
 export interface Synthesised {
   readonly kind: TemplateKind;

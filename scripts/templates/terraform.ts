@@ -1,10 +1,11 @@
 /** Writes a template as a module of native Terraform resources. */
 import { block, Expression, expression } from '../../lib/cli/commands/local/print/hcl.js';
+import type { Resource, Template } from './cloudformation.js';
 import { TOO_LARGE } from './environment-size.js';
 import { type Input, inputsOf } from './inputs.js';
 import { addressOf, conditionOf, labelOf, resolve, typeOf, untranslatable } from './references.js';
 import { Blocks, type Body, tableHasKey, translate } from './resources.js';
-import { type Resource, snakeCase, type Template } from './synthesis.js';
+import { snakeCase } from './synthesis.js';
 
 /** An older provider refuses the runtime `nodejs24.x`. */
 export const VERSIONS = { terraform: '>= 1.9', provider: '~> 6.19' };

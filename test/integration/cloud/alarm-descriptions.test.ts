@@ -5,8 +5,9 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { ScheduledJob, ServerlessElection } from '../../../lib/cloud/index.js';
 import type { TemplateKind } from '../../../lib/names/templates.js';
+import type { Template } from '../../../scripts/templates/cloudformation.js';
 import { MAX_NAME_CHARS } from '../../../scripts/templates/inputs.js';
-import { synthesise, type Template } from '../../../scripts/templates/synthesis.js';
+import { synthesise } from '../../../scripts/templates/synthesis.js';
 import { makeStack, Synthesised } from './template.js';
 
 const ALL = synthesise(mkdtempSync(join(tmpdir(), 'descriptions-')), { bundles: false });
