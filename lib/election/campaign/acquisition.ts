@@ -55,7 +55,7 @@ export class Acquisition {
   /** Failed writes in a row. */
   #failures = 0;
   #lastFailure: TenureError | undefined;
-  /** That condition of the current campaign. */
+  /** If set, the current campaign gives up once another candidate has taken the lease since this version. */
   #since: CampaignConditions['since'];
   #suffix: CampaignConditions['suffix'];
   #fenceTerm = 0;

@@ -47,7 +47,7 @@ export class Expiry {
     if (!this.#hasObserved) return undefined;
     const now = this.context.clock.now();
     return {
-      unchangedMs: new Map(this.#heartbeats.bequest(now).slice(0, MAX_OBSERVATIONS)),
+      unchangedMs: new Map(this.#heartbeats.unchangedDurations(now).slice(0, MAX_OBSERVATIONS)),
       brakedMs: Math.floor(now.mono - (this.#brakedSince ?? now.mono)),
     };
   }

@@ -46,7 +46,7 @@ export class HeartbeatTracker {
    * For how many ms each version has been observed, longest first, for the next reader to inherit. It omits members that
    * are known to be sending heartbeats.
    */
-  bequest(now: Instant): [version: string, ms: number][] {
+  unchangedDurations(now: Instant): [version: string, ms: number][] {
     return [...this.#seen.values()]
       .filter(({ entry: { record }, notBefore }) => !record.holder || now.mono - notBefore > record.renewMs)
       .map(({ version, since }): [string, number] => [
