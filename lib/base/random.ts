@@ -10,7 +10,7 @@ export interface Random {
   id(): string;
 }
 
-/** A source as callers pass it. Releases up to 0.3 call `id` `attempt`. */
+/** A source as callers pass it, in the effect `chance`. Releases up to 0.3 call `id` `attempt`. */
 export interface GivenRandom {
   unit(): number;
   attempt(): string;

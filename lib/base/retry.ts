@@ -24,7 +24,7 @@ export interface RetryPolicy {
 
 /** Calls `operation` until it succeeds. Resolves with undefined if the policy stops it or gives up first. */
 export async function retry<T>(
-  { clock, chance }: { readonly clock: Clock; readonly chance: Random },
+  { clock, random }: { readonly clock: Clock; readonly random: Random },
   operation: () => Promise<T>,
   { maxDelayMs, shouldRetry, stop, wake }: RetryPolicy,
 ): Promise<T | undefined> {
@@ -34,7 +34,7 @@ export async function retry<T>(
       return await operation();
     } catch (error) {
       if (!shouldRetry(error, failures)) break;
-      await sleep(clock, backoffMs(failures, maxDelayMs, chance.unit()), ...interrupts);
+      await sleep(clock, backoffMs(failures, maxDelayMs, random.unit()), ...interrupts);
     }
   }
   return undefined;

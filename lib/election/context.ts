@@ -78,7 +78,7 @@ export interface Context
   readonly runStore?: RunStore | undefined;
   readonly limiter: Limiter;
   readonly clock: Clock;
-  readonly chance: Random;
+  readonly random: Random;
   readonly emitter: Emitter;
   readonly outageSubject?: OutageSubject | undefined;
   readonly view: View;
@@ -107,7 +107,7 @@ export function contextOf(options: ElectionOptions, effects: AcceptedEffects & P
   }
   const place = electionKeys(name);
   const clock = effects.clock ?? realClock;
-  const chance = randomOf(effects.chance ?? systemRandom);
+  const random = randomOf(effects.chance ?? systemRandom);
   const emitter = new Emitter();
   const post = effects.post ?? (noticeQueueUrl === undefined ? undefined : sqsTimerSender(noticeQueueUrl, client));
   const processGuardian = () =>
@@ -122,11 +122,11 @@ export function contextOf(options: ElectionOptions, effects: AcceptedEffects & P
     runStore: effects.runs ?? (clientHandle && new DynamoRunStore(clientHandle.client, tableName, name)),
     limiter: clientHandle?.limiter ?? new Limiter(),
     clock,
-    chance,
+    random,
     emitter,
     outageSubject: () => (emitter.hasErrorListener ? undefined : `election "${name}" in table "${tableName}"`),
     view: new View(name, clock, emitter),
-    expiryTimers: new ExpiryTimers(name, timings, emitter, chance, post),
+    expiryTimers: new ExpiryTimers(name, timings, emitter, random, post),
     clientHandle,
     ...resolved,
     standbys: { listening: [], allListen: false },

@@ -38,7 +38,7 @@ export interface FencedWrite {
 
 interface Effects {
   readonly clock: Clock;
-  readonly chance: Random;
+  readonly random: Random;
 }
 
 /** Together about 5 s. A rival that writes without a pause occupies an item most of the time, so tries must be many. */
@@ -53,7 +53,7 @@ const queues = new WeakMap<object, Promise<void>>();
 /** The application's client runs in real time even beside a simulated election, so the effects are the real ones. */
 export async function writeFenced(
   write: FencedWrite,
-  effects: Effects = { clock: realClock, chance: systemRandom },
+  effects: Effects = { clock: realClock, random: systemRandom },
 ): Promise<void> {
   checkWrite(write);
   const { documents, items, checks, fences, options } = write;
@@ -78,7 +78,7 @@ async function send(
   effects: Effects,
 ): Promise<void> {
   // All tries share the token, because a request that the SDK has given up on can still arrive.
-  const command = new TransactWriteItemsCommand({ TransactItems, ClientRequestToken: effects.chance.id() });
+  const command = new TransactWriteItemsCommand({ TransactItems, ClientRequestToken: effects.random.id() });
   refuseLateResends(command, effects.clock);
   const shouldRetry = (error: unknown, failures: number): boolean => {
     if (failures < MAX_TRIES && hasOnlyConflicts(error)) return true;

@@ -82,7 +82,7 @@ export async function revoke(
   if (typeof holder !== 'string' || holder === '')
     throw badOption('`holder`', 'the id of the leader, as the record has it', holder);
   const dead = checkFlag('dead', revocation.dead);
-  const { store, clock, view, chance } = context;
+  const { store, clock, view, random } = context;
   for (let tries = 1; ; tries += 1) {
     const seen = await readNow(context);
     const done = wasRevoked(seen, term, holder);
@@ -103,7 +103,7 @@ export async function revoke(
     } catch (error) {
       const isRetried = isTransient(error) || isTenureError(error, 'RefusedUnchanged');
       if (tries === TRIES || !isRetried) throw error;
-      await sleep(clock, backoffMs(tries, 1_000, chance.unit()));
+      await sleep(clock, backoffMs(tries, 1_000, random.unit()));
     }
   }
 }

@@ -64,7 +64,7 @@ export class RecordWatcher {
     eventual?: boolean;
     until?: ReadonlyLatch;
   } = {}): Promise<Observation | undefined> {
-    const { clock, chance, timings, view, emitter } = this.context;
+    const { clock, random, timings, view, emitter } = this.context;
     try {
       const { record, sent } = await this.#read(eventual && view.latest !== undefined, until);
       this.#failures = 0;
@@ -75,7 +75,7 @@ export class RecordWatcher {
     } catch (cause) {
       if (wasAbandoned(cause)) return undefined;
       this.#failures += 1;
-      this.#next = { at: clock.now().mono + backoffMs(this.#failures, timings.renewMs, chance.unit()), reread: false };
+      this.#next = { at: clock.now().mono + backoffMs(this.#failures, timings.renewMs, random.unit()), reread: false };
       this.#failure = asTenureError(cause, `Reading the record of election "${this.context.election}"`);
       emitter.emit('error', this.#failure);
       this.#outage.onFailure(this.#failure);
@@ -114,7 +114,7 @@ export class RecordWatcher {
   ): TakeoverPlan | undefined {
     const observation = this.#observation;
     if (observation === undefined) return undefined;
-    const { clock, id, priority, staggerMs, timings, chance } = this.context;
+    const { clock, id, priority, staggerMs, timings, random } = this.context;
     const now = clock.now();
     const { record } = observation;
     const since = record === undefined ? now : trustedSince(record, observation.since, now, timings.drift);
@@ -124,7 +124,7 @@ export class RecordWatcher {
       since,
       now,
       { id, priority, staggerMs, drift: timings.drift, ...ranking },
-      chance.unit(),
+      random.unit(),
     );
   }
 

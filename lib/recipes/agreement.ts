@@ -42,9 +42,9 @@ export class Agreement<T = unknown> {
   async propose(value: T): Promise<T> {
     const text = encodeJson('The proposed value', value, MAX_VALUE_BYTES);
     if (text === undefined) throw badOption('The proposed value', 'serializable as JSON', value);
-    const { clock, chance } = this.#context;
+    const { clock, random } = this.#context;
     const at = Math.round(clock.now().wall);
-    const { now } = await this.#item.setValue({ after: 0, text, by: chance.id(), at });
+    const { now } = await this.#item.setValue({ after: 0, text, by: random.id(), at });
     return now!.value as T;
   }
 

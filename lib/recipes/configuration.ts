@@ -87,8 +87,8 @@ export class Configuration<T = unknown> {
     if (term !== undefined) checkInteger('term', term, 0, Number.MAX_SAFE_INTEGER);
     const text = encodeJson('The value', value, MAX_VALUE_BYTES);
     if (text === undefined) throw badOption('The value', 'serializable as JSON', value);
-    const { clock, chance } = this.#context;
-    const by = chance.id();
+    const { clock, random } = this.#context;
+    const by = random.id();
     for (let after = ifVersion ?? (await this.read())?.version ?? 0; ; ) {
       const at = Math.round(clock.now().wall);
       const { applied, now } = await this.#item.setValue({ after, text, by, term, at });

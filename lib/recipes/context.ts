@@ -108,7 +108,7 @@ export interface LockContext extends RecipeEffects {
 }
 
 export interface RecipeContext extends LockContext {
-  readonly chance: Random & GivenRandom;
+  readonly random: Random;
   /** DynamoDB's time in epoch ms, to within minutes even if this machine's clock is wrong. */
   readonly tableTime: () => number;
 }
@@ -153,22 +153,16 @@ export function recipeContext(
     maxHoldMs: maxHoldMs === undefined ? undefined : checkMs('maxHoldMs', maxHoldMs, 1, MAX_HOLD_MS),
     id: id === undefined ? defaultId() : checkId('id', id),
   };
+  const random = randomOf(effects?.chance ?? systemRandom);
   if (effects !== undefined) {
     const tableTime = () => Math.round(effects.clock.now().wall);
-    return {
-      ...common,
-      ...effects,
-      chance: randomOf(effects.chance),
-      gate: new Limiter(),
-      givenClient: effects.client,
-      tableTime,
-    };
+    return { ...common, ...effects, random, gate: new Limiter(), givenClient: effects.client, tableTime };
   }
   const requestTimeoutMs = more.includes('leaseMs') ? timings.requestTimeoutMs : REQUEST_TIMEOUT_MS;
   // Never released, so that recipes need no close(). An idle client does not keep the process alive.
   const clientHandle = acquireClient({ tableName, requestTimeoutMs, client });
   const tableTime = () => tableTimeOf(client ?? clientHandle.sdk);
-  const defaults = { client: clientHandle.client, clock: realClock, chance: randomOf(systemRandom) };
+  const defaults = { client: clientHandle.client, clock: realClock, random, chance: random };
   return { ...common, ...defaults, gate: clientHandle.limiter, givenClient: client, tableTime };
 }
 

@@ -2,7 +2,6 @@
 
 import { sleep } from '../base/clock.js';
 import { TenureError } from '../base/errors.js';
-import { randomOf } from '../base/random.js';
 import { Candidate } from '../election/campaign/candidate.js';
 import { type Context, contextOf } from '../election/context.js';
 import { readNow } from '../election/request.js';
@@ -23,10 +22,9 @@ export class Permit {
   readonly #context: Context;
 
   constructor(context: RecipeContext, { election, place }: PermitKeys) {
-    const { tableName, id, timings, clock, gate: limiter, onError, outageSubject, tableTime } = context;
-    const chance = randomOf(context.chance);
+    const { tableName, id, timings, clock, random, gate: limiter, onError, outageSubject, tableTime } = context;
     const store = lockTableOf(context).storeAt(place);
-    const base = contextOf({ name: election, tableName, id, ...timings }, { store, clock, chance });
+    const base = contextOf({ name: election, tableName, id, ...timings }, { store, clock, chance: random });
     // Both the holder's write and the next read find a deleted item.
     let reportedTerm: number | undefined;
     base.emitter.on('error', (error) => {
@@ -130,8 +128,8 @@ export async function takeAny(
   { waiting, staggers }: LockCall,
   read: () => Promise<readonly SeenPermit[]>,
 ): Promise<Acquired<HeldPermit> | undefined> {
-  const { clock, chance } = context;
-  if (staggers) await sleep(clock, chance.unit() * JITTER_MS, waiting.stop);
+  const { clock, random } = context;
+  if (staggers) await sleep(clock, random.unit() * JITTER_MS, waiting.stop);
   let polls = 0;
   return waiting.pollUntil<Acquired<HeldPermit> | undefined>(async () => {
     const polledAt = clock.now().mono;
@@ -144,7 +142,7 @@ export async function takeAny(
       free.includes(one)
         ? { seen: one, freeInMs: 0, graceMs: line.graceMs(one, waiting.keepsWaiting), isNext: line.isNext(one) }
         : { seen: one, freeInMs: Number.POSITIVE_INFINITY, graceMs: 0, isRevoked: one.record!.holder === undefined };
-    const plan = planWait(seen.map(outlookOf), chance.unit());
+    const plan = planWait(seen.map(outlookOf), random.unit());
     const choice = plan.do === 'take' ? plan.lease.seen : undefined;
     const held = await choice?.permit.take(choice, waiting, polls > 1 && !line.isNext(choice));
     if (held !== undefined) {

@@ -210,7 +210,7 @@ export class ReadWriteLock {
   /** Always offers free permits, so that no reader waits for another. */
   async #readerPermits(): Promise<SeenPermit[]> {
     // The first permits usually have a free one, and a list would include all that a past burst of readers has left.
-    const first = await this.#reader(Math.floor(this.#context.chance.unit() * MIN_FREE_PERMITS)).read();
+    const first = await this.#reader(Math.floor(this.#context.random.unit() * MIN_FREE_PERMITS)).read();
     if (!isHeld(first.record)) return [first];
     const seen = await this.#readerLeases();
     const known = new Set(seen.map(({ permit }) => permit));

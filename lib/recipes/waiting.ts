@@ -57,7 +57,7 @@ export class Waiter {
    * @throws a permanent failure, or repeated transient failures past the deadline
    */
   async pollUntil<T>(poll: () => Promise<PollResult<T>>, { keepsTrying = false } = {}): Promise<T | undefined> {
-    const { clock, chance, timings, pollMs, onError, outageSubject } = this.context;
+    const { clock, chance: random, timings, pollMs, onError, outageSubject } = this.context;
     const outage = new OutageWarning({ clock, outageSubject });
     for (let failures = 0; !this.stop.isSet; ) {
       let pauseMs = 0;
@@ -68,7 +68,7 @@ export class Waiter {
         if (result.do !== 'repeat') this.#failure = undefined;
         if (result.do === 'return') return result.value;
         if (result.do === 'wait' && !(await this.takePollingSlot())) {
-          pauseMs = pollPauseMs(pollMs, chance.unit(), result.maxPauseMs);
+          pauseMs = pollPauseMs(pollMs, random.unit(), result.maxPauseMs);
         }
       } catch (error) {
         if (!isTenureError(error) || (!isTransient(error) && !keepsTrying)) throw error;
@@ -77,7 +77,7 @@ export class Waiter {
         this.#failure = error;
         onError(error);
         outage.onFailure(error);
-        pauseMs = backoffMs(failures, timings.renewMs, chance.unit());
+        pauseMs = backoffMs(failures, timings.renewMs, random.unit());
       }
       const leftMs = this.leftMs();
       await sleep(clock, leftMs > 0 ? Math.min(pauseMs, leftMs) : pauseMs, this.stop);
@@ -124,10 +124,10 @@ export class Waiter {
   }
 
   /** This process's place among the waiters. The place outlasts a call that gives up, if another call is queued. */
-  line({ clock, chance }: RecipeContext): Line {
+  line({ clock, random }: RecipeContext): Line {
     let drawn: string | undefined;
     const id = (): string => {
-      drawn ??= chance.id();
+      drawn ??= random.id();
       return drawn;
     };
     this.shared!.line ??= new Line(clock, { id });

@@ -19,6 +19,6 @@ export async function withRetries<T>(
     if (failures === MAX_TRIES || !isRetried(error)) throw error;
     return true;
   };
-  const effects = { clock: realClock, chance: systemRandom };
+  const effects = { clock: realClock, random: systemRandom };
   return (await retry(effects, operation, { maxDelayMs: MAX_DELAY_MS, shouldRetry })) as T; // it never gives up quietly
 }

@@ -41,13 +41,13 @@ export class TestCandidate {
   constructor(network: Networked, memoryRuns: MemoryRuns, locks: MemoryLocks, options: ElectionOptions) {
     this.#machine = new SimulatedHost(network.world, 1, 0);
     const store = this.#storeOn(network);
-    const { clock, chance } = this.#machine;
+    const { clock, random } = this.#machine;
     const reads = new SimulatedConnection(network, this.#machine, this.#link); // which `loseReply()` does not affect
     const runs = memoryRuns.storeOver(
       (serve) => reads.request('read', undefined, serve),
       (serve) => store.send(serve),
     );
-    this.election = new Election(options, { store, roster: store.roster, runs, clock, chance });
+    this.election = new Election(options, { store, roster: store.roster, runs, clock, chance: random });
     this.wait = waitOn(clock);
     this.timeout = (ms) => {
       const controller = new AbortController();
@@ -57,7 +57,7 @@ export class TestCandidate {
     };
     this.#lockEffects = {
       clock,
-      chance: randomOf(chance),
+      chance: randomOf(random),
       client: { send: () => Promise.reject(new Error('A test candidate has no DynamoDB client.')) },
       lockTable: {
         storeAt: (place) => this.#storeOn({ ...network, table: locks.tableAt(place) }),

@@ -95,7 +95,7 @@ export class VirtualCell {
     const effects: CellEffects = {
       ...this.table.storesOf(host),
       clock: host.clock,
-      chance: host.chance,
+      random: host.random,
     };
     void openCellInMemory({ name: 'model', leaseMs, pollMs, writeBudget }, effects, {
       machine,

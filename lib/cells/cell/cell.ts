@@ -204,7 +204,7 @@ export class Cell<M extends MachineTypes = MachineTypes> implements CellView<M['
   sync(callback: () => void): void {
     const disconnects = this.#disconnects;
     const { replica, end } = this.#generation;
-    const { clock, timings, chance } = this.context;
+    const { clock, timings, random } = this.context;
     const readOn = async () => {
       for (let failures = 1; disconnects === this.#disconnects && !end.isSet; failures += 1) {
         try {
@@ -213,7 +213,7 @@ export class Cell<M extends MachineTypes = MachineTypes> implements CellView<M['
           return;
         } catch {
           // Not reported here: the polling and writing loops report the same failure.
-          await sleep(clock, backoffMs(failures, timings.leaseMs / 3, chance.unit()), end);
+          await sleep(clock, backoffMs(failures, timings.leaseMs / 3, random.unit()), end);
         }
       }
     };
@@ -279,7 +279,7 @@ export class Cell<M extends MachineTypes = MachineTypes> implements CellView<M['
 
   /** Loads and serves the state, and reloads it after each failure, until the cell is closed. */
   async #run(): Promise<void> {
-    const { clock, timings, chance } = this.context;
+    const { clock, timings, random } = this.context;
     for (let failures = 1; !this.#closing.isSet; failures += 1) {
       const startedAt = clock.now().mono;
       let isLoaded = false;
@@ -296,7 +296,7 @@ export class Cell<M extends MachineTypes = MachineTypes> implements CellView<M['
         if (!(error instanceof OutOfSync)) this.context.report(asFailure(this.context.title, error));
         else if (isLoaded && this.#isOpen.isSet) this.context.report(fellBehind(this.context.title));
         if (clock.now().mono - startedAt > 10 * timings.leaseMs) failures = 1; // it was healthy for a long time
-        await sleep(clock, backoffMs(failures, timings.leaseMs, chance.unit()), this.#closing);
+        await sleep(clock, backoffMs(failures, timings.leaseMs, random.unit()), this.#closing);
       }
     }
   }

@@ -27,7 +27,7 @@ export interface CellEffects {
   readonly log: LogStore;
   readonly snapshots: SnapshotStore;
   readonly clock: Clock;
-  readonly chance: Random;
+  readonly random: Random;
   /** Checks the cell's single items for a running gateway, and restores those that never change. Default: no checks. */
   readonly audit?: (() => Promise<Audit>) | undefined;
   /** Called before each load, while nothing uses the stores. If it rejects, the gateway keeps its state and tries again. */

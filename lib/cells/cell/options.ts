@@ -135,7 +135,7 @@ async function retryTransient<T>(
   leaseMs: number,
   report: (error: TenureError) => void,
 ): Promise<T> {
-  const result = await retry({ clock: realClock, chance: systemRandom }, request, {
+  const result = await retry({ clock: realClock, random: systemRandom }, request, {
     maxDelayMs: leaseMs / 3,
     shouldRetry(error) {
       if (!isTenureError(error) || !isTransient(error)) throw error;
@@ -182,11 +182,11 @@ export async function observeCell<M extends MachineTypes>(
 
 /** Creates the stores of an in-memory cell. Gateways that are given the same stores share the cell. */
 export function cellInMemory(
-  { clock, chance }: { clock: Clock; chance: Random } = { clock: realClock, chance: systemRandom },
+  { clock, chance: random }: { clock: Clock; chance: Random } = { clock: realClock, chance: systemRandom },
 ): CellEffects {
   // The ring never wraps: slots are dropped once a snapshot covers them.
   const log = new MemoryLogStore(Number.MAX_SAFE_INTEGER);
-  return { log, snapshots: new MemorySnapshots((slot) => log.dropUntil(slot - KEPT_SLOTS)), clock, chance };
+  return { log, snapshots: new MemorySnapshots((slot) => log.dropUntil(slot - KEPT_SLOTS)), clock, random };
 }
 
 export async function openCellInMemory<M extends MachineTypes>(

@@ -349,14 +349,14 @@ export class Acquisition {
 
   /** Reports a failed write, and resolves when it is time for the next try. */
   async #backOff(failure: TenureError, stop: ReadonlyLatch): Promise<void> {
-    const { clock, chance, emitter, timings } = this.context;
+    const { clock, random, emitter, timings } = this.context;
     if (wasAbandoned(failure)) return;
     emitter.emit('error', failure);
     this.#lastFailure = failure;
     this.#failures += 1;
     // After the first lost reply, read the record at once: the write may have won.
     const isLost = isTenureError(failure, 'RequestFailed') && this.#failures === 1;
-    if (!isLost) await sleep(clock, backoffMs(this.#failures, timings.renewMs, chance.unit()), stop);
+    if (!isLost) await sleep(clock, backoffMs(this.#failures, timings.renewMs, random.unit()), stop);
   }
 
   #resetFailures(): void {

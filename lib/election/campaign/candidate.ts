@@ -130,7 +130,7 @@ export class Candidate {
 
   /** Takes a new id because this process is, or may be, a clone. Its term and its claims belong to the original. */
   takeNewIdentity(): void {
-    this.context.id = cloneId(this.context.id, this.context.chance);
+    this.context.id = cloneId(this.context.id, this.context.random);
     this.#term?.end('cloned');
     this.acquisition.reset();
     this.roster?.joinWithNewId();

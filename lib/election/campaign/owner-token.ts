@@ -21,12 +21,12 @@ export interface OwnerToken {
 
 /** @param suffix default: the candidate's build */
 export function newOwnerToken(
-  { chance, build, wake }: Pick<Context, 'chance' | 'build' | 'wake'>,
+  { random, build, wake }: Pick<Context, 'random' | 'build' | 'wake'>,
   suffix: string | undefined = build,
 ): OwnerToken {
-  const random = chance.id();
-  if (wake === undefined) return { attempt: withSuffix(random, suffix) };
-  return { attempt: withSuffix(tokenOf(random), suffix), secret: random };
+  const id = random.id();
+  if (wake === undefined) return { attempt: withSuffix(id, suffix) };
+  return { attempt: withSuffix(tokenOf(id), suffix), secret: id };
 }
 
 export const withSuffix = (attempt: string, suffix: string | undefined): string =>

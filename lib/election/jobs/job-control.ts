@@ -162,8 +162,8 @@ export async function actOnJob(context: Context, store: RunStore, action: Action
       const wall = Math.floor(context.clock.now().wall);
       const { state, container, heldUntil } = jobStatusOf(found.last, lease, wall);
       const isRunning = state === 'running' || container !== undefined || heldUntil !== undefined;
-      const { election, chance } = context;
-      changes = action(found.last, wall, { election, isRunning, term: lease?.term ?? 0, mark: chance.id() });
+      const { election, random } = context;
+      changes = action(found.last, wall, { election, isRunning, term: lease?.term ?? 0, mark: random.id() });
       if (changes === undefined) return found.last;
       const amended = await requests.amend(found, changes, until);
       if (amended !== undefined) return checkStored(changes, amended);

@@ -122,7 +122,7 @@ export class PeriodicRun {
     if (late === undefined) return;
     // With a new nonce, only one of the hosts that notice together reports it. A running try still needs the old one.
     const isIdle = unfinishedRun(found.stored ?? last) === undefined;
-    const changes = isIdle ? { ...late.changes, mark: this.context.chance.id() } : late.changes;
+    const changes = isIdle ? { ...late.changes, mark: this.context.random.id() } : late.changes;
     if (await this.requests.amend(found, changes, this.stop)) this.#reports.missed(late.missed);
   }
 
@@ -139,11 +139,11 @@ export class PeriodicRun {
   async #electWhile(
     isWanted: (last: RunRecord) => boolean,
   ): Promise<{ term: Term; leadership: Leadership } | undefined> {
-    const { clock, timings, chance } = this.context;
+    const { clock, timings, random } = this.context;
     const over = new Latch();
     const watch = async () => {
       for (let polls = 1; !over.isSet; polls += 1) {
-        await sleep(clock, backoffMs(polls, timings.renewMs, chance.unit()), over);
+        await sleep(clock, backoffMs(polls, timings.renewMs, random.unit()), over);
         const found = await this.requests.read(over);
         if (found !== undefined && !isWanted(found.last)) return;
       }

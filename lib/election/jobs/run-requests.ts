@@ -41,7 +41,7 @@ export class RunRequests {
    * @returns the new record, if it is known to be stored
    */
   announce({ stored, last }: Found, next: RunRecord, until: ReadonlyLatch): Promise<RunRecord | undefined> {
-    const mark = this.context.chance.id();
+    const mark = this.context.random.id();
     this.#unstarted.set(mark, last);
     return this.#replace(stored, { ...next, mark }, until);
   }
@@ -61,13 +61,13 @@ export class RunRequests {
    * @param stop the write is repeated for one lease, and then until this is set. It is conditional, so it needs no lease
    */
   async finish(seen: RunRecord, next: RunRecord, stop?: ReadonlyLatch): Promise<RunRecord | undefined> {
-    const { clock, timings, emitter, chance } = this.context;
+    const { clock, timings, emitter, random } = this.context;
     const deadline = new Latch();
     let cancel = clock.after(timings.leaseMs, () => {
       if (stop === undefined) deadline.set();
       else cancel = stop.onceSet(() => deadline.set());
     });
-    const writing = this.#replace(seen, { ...next, mark: chance.id() }, deadline).catch(
+    const writing = this.#replace(seen, { ...next, mark: random.id() }, deadline).catch(
       (error) => void emitter.emit('error', error),
     );
     // A request that hangs must not hold up a shutdown.
@@ -77,7 +77,7 @@ export class RunRequests {
 
   /** Changes members that need no lease. Resolves with the new record, or undefined if another version has come first. */
   amend({ stored }: Found, changes: Partial<RunRecord>, until: ReadonlyLatch): Promise<RunRecord | undefined> {
-    const next = { ...(stored ?? { ...NO_RUN, mark: this.context.chance.id() }), ...changes };
+    const next = { ...(stored ?? { ...NO_RUN, mark: this.context.random.id() }), ...changes };
     return this.#replace(stored, next, until);
   }
 

@@ -131,8 +131,8 @@ export class Roster {
   async #run(stop: ReadonlyLatch): Promise<void> {
     let failures = 0;
     while (!stop.isSet) {
-      const { clock, chance, emitter, election, rosterMs } = this.context;
-      const unit = chance.unit();
+      const { clock, random, emitter, election, rosterMs } = this.context;
+      const unit = random.unit();
       this.#polledAt = clock.now().mono;
       try {
         await this.#heartbeat(stop);

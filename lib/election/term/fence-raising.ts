@@ -29,13 +29,13 @@ export async function raiseFence(
   { ownership, ended }: Term,
   stop: ReadonlyLatch,
 ): Promise<RaiseResult> {
-  const { store, clock, timings, emitter, chance } = context;
+  const { store, clock, timings, emitter, random } = context;
   const { term, attempt } = ownership;
   const until = clock.now().mono + timings.leaseMs;
   const nonces = new Set<string>();
   let failure: TenureError | undefined;
   for (let pause = FIRST_PAUSE_MS; !ended.isSet && !stop.isSet && clock.now().mono < until; ) {
-    const mark = chance.id();
+    const mark = random.id();
     nonces.add(mark);
     try {
       const { applied, record } = await sendRequest(

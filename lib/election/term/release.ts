@@ -73,7 +73,7 @@ export async function releaseLease(
   until: number,
   ended: ReadonlyLatch,
 ): Promise<HolderOutcome> {
-  const { clock, timings, view, chance } = context;
+  const { clock, timings, view, random } = context;
   let { challenger } = quit();
   if (wakeNext(context, writes, quit()) && challenger?.stands) {
     await sleep(clock, Math.min(HEAD_START_MS, (until - clock.now().mono) / 2), ended);
@@ -95,7 +95,7 @@ export async function releaseLease(
     }
     if (outcome.is !== 'unclear' || clock.now().mono >= until || ended.isSet) return outcome;
     if (record === undefined || !yields || challenger?.attempt === requested?.attempt) {
-      const pauseMs = backoffMs(tries, timings.renewMs, chance.unit());
+      const pauseMs = backoffMs(tries, timings.renewMs, random.unit());
       await sleep(clock, Math.min(pauseMs, until - clock.now().mono), ended);
       if (ended.isSet) return outcome;
     }

@@ -172,8 +172,8 @@ export class Renewals {
   /** Exponential backoff with a low cap, so that the leader renews soon after an outage ends. */
   #pauseMs(): number {
     if (this.#failures === 1) return 0;
-    const { timings, chance } = this.context;
+    const { timings, random } = this.context;
     const maxMs = Math.max(MIN_PAUSE_MS, timings.requestTimeoutMs / 4);
-    return Math.min(maxMs, FIRST_PAUSE_MS * 2 ** Math.min(10, this.#failures - 2)) * (0.75 + chance.unit() / 4);
+    return Math.min(maxMs, FIRST_PAUSE_MS * 2 ** Math.min(10, this.#failures - 2)) * (0.75 + random.unit() / 4);
   }
 }

@@ -105,7 +105,7 @@ export class TermWrites {
     challenger: Challenger | undefined,
     { successor, expired, answers }: { successor: string | undefined; expired: boolean; answers: string | undefined },
   ): Promise<WriteResult> {
-    const { store, expiryTimers, chance } = this.context;
+    const { store, expiryTimers, random } = this.context;
     const { ownership } = this;
     if (challenger === undefined) this.#beat += 1;
     const beat = this.#beat;
@@ -115,7 +115,7 @@ export class TermWrites {
       limits,
       mark: () =>
         challenger === undefined
-          ? chance.id()
+          ? random.id()
           : expiryTimers.send({ term: ownership.term + 1, beat: 0, attempt: challenger.attempt }),
       send: (marks, at, options) =>
         challenger === undefined

@@ -62,7 +62,7 @@ export class ExpiryTimers {
     private readonly election: string,
     private readonly timings: Timings,
     private readonly emitter: Emitter,
-    private readonly chance: Random,
+    private readonly random: Random,
     private readonly sender: ExpiryTimerSender | undefined,
   ) {}
 
@@ -71,7 +71,7 @@ export class ExpiryTimers {
    * @returns the nonce for that write: the timer's seal, or a random value if timers are off
    */
   send(version: TimerVersion): string {
-    const key = this.chance.id();
+    const key = this.random.id();
     if (this.sender === undefined || this.#isTooLong()) return key;
     const timer = timerOf(this.election, key, version);
     const { leaseMs, drift } = this.timings;

@@ -80,13 +80,13 @@ export class SingleTry {
    */
   async #preflight(): Promise<Preflight | undefined> {
     const { stop, options } = this;
-    const { clock, timings, chance } = this.context;
+    const { clock, timings, random } = this.context;
     const until = clock.now().mono + tryTimeoutMs(timings.leaseMs, timings);
     for (let reads = 1; ; reads += 1) {
       const found = await this.candidate.acquisition.preflight(options);
       const shouldGiveUp = !options.keepTrying && (reads === MAX_FIRST_READS || this.candidate.failure?.permanent);
       if (found !== undefined || shouldGiveUp || stop.isSet || clock.now().mono >= until) return found;
-      await sleep(clock, backoffMs(reads, timings.renewMs, chance.unit()), stop);
+      await sleep(clock, backoffMs(reads, timings.renewMs, random.unit()), stop);
     }
   }
 

@@ -73,9 +73,9 @@ class HttpAcquisition {
     const { tableName, client, drift } = table;
     // Every write uses the client's owner token. There is no priority, and so no challenge, which would need its own
     // token.
-    const chance = { unit: systemRandom.unit, id: () => attempt };
+    const random = { unit: systemRandom.unit, id: () => attempt };
     const options = { name: election, tableName, client, drift, id, leaseMs, renewMs, value };
-    this.#context = contextOf(options, { chance, termFloor, store: route === 'lock' ? store : undefined });
+    this.#context = contextOf(options, { chance: random, termFloor, store: route === 'lock' ? store : undefined });
   }
 
   async win(gone: ReadonlyLatch): Promise<ResponseOf<'Acquired'> | undefined> {
@@ -134,7 +134,7 @@ class HttpAcquisition {
         if (!asksAgain(headers)) await line.leave(); // before the response, after which Lambda freezes the process
         throw this.#held({ ...result, retryAfterMs });
       }
-      const pauseMs = pollPauseMs(LOCK_POLL_MS, this.#context.chance.unit(), retryAfterMs);
+      const pauseMs = pollPauseMs(LOCK_POLL_MS, this.#context.random.unit(), retryAfterMs);
       await sleep(clock, Math.min(pauseMs, leftMs()), gone);
       record = await this.#read();
     }
@@ -195,11 +195,11 @@ class HttpAcquisition {
 
   /** @param watchedMs for how long this server has seen the record unchanged */
   #plan(record: LeaseRecord | undefined, seen: Seen | undefined, now: Instant, watchedMs = 0) {
-    const { id, priority, staggerMs, chance } = this.#context;
+    const { id, priority, staggerMs, random } = this.#context;
     const unchangedMs = Math.max(watchedMs, seen?.version === versionOf(record) ? seen.unchangedMs : 0);
     const since = { mono: now.mono - unchangedMs, wall: now.wall - unchangedMs };
     const me = { id, priority, staggerMs, position: undefined, drift: this.table.drift, holdOffUntil: 0 };
-    return planTakeover(record, since, now, me, chance.unit());
+    return planTakeover(record, since, now, me, random.unit());
   }
 
   async #write(seen: LeaseRecord | undefined, fenceTerm: number): Promise<TryResult> {

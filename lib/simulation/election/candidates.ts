@@ -179,17 +179,16 @@ interface Wiring {
 
 /** An election's effects: direct, recorded for its clone, or replayed from its original. */
 function effectsOf({ store, machine, post, lockstep, isCopy }: Wiring): AcceptedEffects {
-  const { chance } = machine;
-  if (lockstep === undefined) return { store, roster: store.roster, chance, post };
+  if (lockstep === undefined) return { store, roster: store.roster, chance: machine.random, post };
   if (!isCopy) {
     const recorded = lockstep.recording<LeaseStore>(store);
     const roster = lockstep.recording(store.roster);
-    return { store: recorded, roster, chance: lockstep.drawing(chance), post };
+    return { store: recorded, roster, chance: lockstep.drawing(machine.random), post };
   }
   return {
     store: lockstep.repeating<LeaseStore>(store, machine),
     roster: lockstep.repeating(store.roster, machine),
-    chance: lockstep.redrawing(chance),
+    chance: lockstep.redrawing(machine.random),
     post: post && (async (notice, delayS) => (lockstep.released ? post(notice, delayS) : undefined)),
   };
 }

@@ -18,7 +18,7 @@ export class SimulatedHost {
   /** When it last resumed from a pause. */
   thawedAt = Number.NEGATIVE_INFINITY;
   readonly clock: Clock;
-  readonly chance: Random;
+  readonly random: Random;
 
   /** @param rate the speed of both clocks relative to true time */
   constructor(
@@ -33,7 +33,7 @@ export class SimulatedHost {
       now: () => ({ mono: this.#mono(), wall: this.#wallOffset + world.now * rate }),
       after: (ms, run) => world.after(Math.max(0, ms) / rate, () => this.#fireTimer(run)),
     };
-    this.chance = {
+    this.random = {
       unit: () => world.random.unit(),
       // Small integers convert to text many times faster than fractions.
       id: () =>

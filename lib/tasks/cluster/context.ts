@@ -71,6 +71,8 @@ export interface ClusterEffects {
 }
 
 export interface ClusterContext extends ClusterEffects {
+  readonly random: Random;
+  /** @deprecated Use `random`. */
   readonly chance: Random & GivenRandom;
   readonly name: string;
   readonly tableName: string;
@@ -116,6 +118,7 @@ export function clusterContext(options: ClusterOptions, effects?: ClusterEffects
   // Longer than the pauses between the errors of one outage, also if only some requests fail or they time out.
   const quietMs = Math.max(2 * timings.renewMs, 8 * pollMs, 2 * MIN_REQUEST_TIMEOUT_MS);
   const outages = new Outages(effects?.clock ?? realClock, quietMs);
+  const random = randomOf(effects?.chance ?? systemRandom);
   const common = {
     name,
     tableName,
@@ -128,9 +131,8 @@ export function clusterContext(options: ClusterOptions, effects?: ClusterEffects
   };
   if (effects !== undefined) {
     const { clock, leaseAt } = effects;
-    const chance = randomOf(effects.chance);
-    const ofElection = { clock, chance, store: leaseAt(electionKeys(registrarOf(name))) };
-    return { ...common, ...effects, chance, clientHandle: undefined, lent: undefined, ofElection };
+    const ofElection = { clock, chance: random, store: leaseAt(electionKeys(registrarOf(name))) };
+    return { ...common, ...effects, random, chance: random, clientHandle: undefined, lent: undefined, ofElection };
   }
   // Heartbeats have their own timeout. Other requests may take longer, because no lease depends on them.
   const requestTimeoutMs = Math.max(MIN_REQUEST_TIMEOUT_MS, timings.requestTimeoutMs);
@@ -140,7 +142,8 @@ export function clusterContext(options: ClusterOptions, effects?: ClusterEffects
     ...common,
     clock: realClock,
     idleMs: () => performance.eventLoopUtilization().idle,
-    chance: randomOf(systemRandom),
+    random,
+    chance: random,
     store: new DynamoClusterStore(clientHandle.client, tableName, name),
     log: new DynamoLogStore(clientHandle.client, tableName, logPlace, LOG_SLOTS),
     leaseAt: (place) => new DynamoLeaseStore(clientHandle.client, tableName, place),

@@ -92,7 +92,7 @@ export class Directory {
 
   /** The less busy of two random members, which are distinct if possible. */
   #lessBusy(choice: readonly Member[]): Member {
-    const draw = (count: number) => Math.floor(this.context.chance.unit() * count);
+    const draw = (count: number) => Math.floor(this.context.random.unit() * count);
     const first = draw(choice.length);
     const a = choice[first]!;
     const b = choice[(first + 1 + draw(choice.length - 1)) % choice.length]!;

@@ -258,10 +258,10 @@ class Registrar {
 
   /** Tries to write the next slot, then records whichever content won it, before anything else is appended. */
   async #append(changes: readonly Change[]): Promise<void> {
-    const { log, chance } = this.context;
+    const { log, random } = this.context;
     const slot = this.#recordedSlot! + 1;
     this.#recordedSlot = undefined; // if the response is lost, search for the end of the log again
-    const { found } = await log.put({ slot, by: chance.id(), body: { changes } });
+    const { found } = await log.put({ slot, by: random.id(), body: { changes } });
     if (found?.slot === slot) await this.#record(found);
   }
 

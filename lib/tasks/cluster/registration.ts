@@ -72,13 +72,13 @@ export class Registration {
   }
 
   async #tryOnce(stop: ReadonlyLatch): Promise<Registered | undefined> {
-    const { name, tableName, timings, clock, chance, leaseAt, clientHandle, emitter, outages } = this.context;
+    const { name, tableName, timings, clock, random, leaseAt, clientHandle, emitter, outages } = this.context;
     const value = leaseValueOf(this.details);
-    const incarnation = chance.id();
+    const incarnation = random.id();
     this.#own.add(incarnation);
     const place = memberKeys(name, this.id, incarnation);
     const options = { name: registrarOf(name), tableName, id: this.id, ...timings, value };
-    const base = contextOf(options, { store: leaseAt(place), clock, chance });
+    const base = contextOf(options, { store: leaseAt(place), clock, chance: random });
     const candidate = new Candidate({ ...base, place, limiter: clientHandle?.limiter ?? base.limiter }, undefined);
     base.emitter.on('error', (error) => emitter.emit('error', error));
     const stopCounting = base.emitter.on('error', () => outages.failed('join'));

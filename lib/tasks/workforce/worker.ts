@@ -92,7 +92,7 @@ export class Worker implements AsyncDisposable {
 
 function campaignForAssigner(context: PoolContext, { id }: Membership): Election {
   const { cluster, pool } = context;
-  const { tableName, client, timings, emitter, clock, chance, leaseAt, clientHandle } = cluster;
+  const { tableName, client, timings, emitter, clock, random, leaseAt, clientHandle } = cluster;
   const assigner = new Assigner(context);
   const name = assignerElectionOf(cluster.name, pool);
   const leaseMs = Math.min(ASSIGNER_LEASE_MS, timings.leaseMs);
@@ -110,7 +110,8 @@ function campaignForAssigner(context: PoolContext, { id }: Membership): Election
       drainMs: 0,
       priority: ASSIGNER_PRIORITY,
     },
-    clientHandle === undefined ? { clock, chance, store: leaseAt(electionKeys(name)) } : {}, // simulated if the cluster is
+    // Simulated if the cluster is.
+    clientHandle === undefined ? { clock, chance: random, store: leaseAt(electionKeys(name)) } : {},
   );
   election.on('error', (error) => emitter.emit('error', error));
   void election.run((leadership) => assigner.run(leadership));

@@ -72,7 +72,7 @@ export const CLUSTER_MUTANTS: readonly Mutant[] = [
     number: 144,
     name: 'a process rejoins under the same incarnation',
     breaks: 'S19',
-    patches: [registration('const incarnation = chance.id();', 'const incarnation = this.id;')],
+    patches: [registration('const incarnation = random.id();', 'const incarnation = this.id;')],
     by: CHAOS,
   },
   {

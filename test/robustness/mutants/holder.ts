@@ -218,7 +218,7 @@ export const HOLDER_MUTANTS: readonly Mutant[] = [
     breaks: 'of two clones lead after a heartbeat',
     patches: [
       notice(
-        'const key = this.chance.id();',
+        'const key = this.random.id();',
         // biome-ignore lint/suspicious/noTemplateCurlyInString: the text of the code itself
         'const key = `${version.term}.${version.beat}`;',
       ),

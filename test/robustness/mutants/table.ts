@@ -300,7 +300,7 @@ export const TABLE_MUTANTS: readonly Mutant[] = [
     number: 93,
     name: 'expiry timer keys come from memory that clones share',
     breaks: 'S2',
-    patches: [notice('const key = this.chance.id();', 'const key = String(version.beat);')],
+    patches: [notice('const key = this.random.id();', 'const key = String(version.beat);')],
     by: { scenario: 'the timer of a clone that is partitioned from the table' },
   },
   {

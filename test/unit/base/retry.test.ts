@@ -13,8 +13,8 @@ function start(failures: number, policy: Partial<RetryPolicy> = {}) {
     if (operation.mock.calls.length <= failures) throw FAILURE;
     return 'done';
   });
-  const chance = { unit: () => 1, id: () => 'unused' };
-  const result = retry({ clock, chance }, operation, { maxDelayMs: 300, shouldRetry: () => true, ...policy });
+  const random = { unit: () => 1, id: () => 'unused' };
+  const result = retry({ clock, random }, operation, { maxDelayMs: 300, shouldRetry: () => true, ...policy });
   return { result, operation, timers, pass };
 }
 

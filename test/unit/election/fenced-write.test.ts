@@ -37,7 +37,7 @@ function setUp(answer = (_n) => OK, marshallOptions = {}) {
       return () => {};
     };
     const write = { documents, items: [put('a')], options: {}, fences: [fence], checks: [fence.check()] };
-    return writeFenced(write, { clock: { ...time.clock, after }, chance: systemRandom }).catch((error) => error);
+    return writeFenced(write, { clock: { ...time.clock, after }, random: systemRandom }).catch((error) => error);
   };
   return { sent, ids, documents, fence, time, writeQuickly };
 }

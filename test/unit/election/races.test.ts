@@ -17,9 +17,9 @@ function setUp() {
   const network = { world, table, settings: CALM, ceased: { faults: true }, injected: {} };
   const candidate = (options: Partial<ElectionOptions>) => {
     const machine = new SimulatedHost(world, 1, 0);
-    const { clock, chance } = machine;
+    const { clock, random } = machine;
     const store = new SimulatedStore(network, machine, { sends: true, hears: true });
-    const election = new Election({ name: 'billing', tableName: 'none', ...options }, { store, clock, chance });
+    const election = new Election({ name: 'billing', tableName: 'none', ...options }, { store, clock, chance: random });
     const seen = { election, store, lost: [] as string[], requests: [] as string[], readMs: 0 };
     const read = store.read.bind(store);
     store.read = (how) => sleep(clock, seen.readMs).then(() => read(how));

@@ -20,7 +20,7 @@ export class AgeRecords {
   #inheritsUntil = Number.NEGATIVE_INFINITY;
 
   constructor(
-    private readonly context: Pick<CellContext, 'clock' | 'chance' | 'timings'>,
+    private readonly context: Pick<CellContext, 'clock' | 'random' | 'timings'>,
     private readonly replicated: Pick<ReplicatedState, 'sessions' | 'ages'>,
     private readonly disruptions: Disruptions,
     private readonly detector: FailureDetector,
@@ -56,7 +56,7 @@ export class AgeRecords {
   #orphans(): Ages['orphans'] {
     const all = this.detector.orphanAges(this.replicated.sessions);
     if (all.length <= MAX_ORPHANS) return all.length === 0 ? undefined : all;
-    const from = Math.floor(this.context.chance.unit() * Math.ceil(all.length / MAX_ORPHANS)) * MAX_ORPHANS;
+    const from = Math.floor(this.context.random.unit() * Math.ceil(all.length / MAX_ORPHANS)) * MAX_ORPHANS;
     return all.slice(from, from + MAX_ORPHANS);
   }
 }

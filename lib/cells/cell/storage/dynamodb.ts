@@ -118,7 +118,7 @@ export function effectsOf(place: CellPlace, head: Head, machine: { readonly name
     log: logOf(place, head),
     snapshots: snapshotsOf(place, head.ring),
     clock: realClock,
-    chance: systemRandom,
+    random: systemRandom,
   };
 }
 

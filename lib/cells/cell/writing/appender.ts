@@ -60,7 +60,7 @@ export class Appender<M extends MachineTypes> {
     private readonly disruptions: Disruptions,
     private readonly takeAges: () => Ages | undefined,
   ) {
-    this.#nonce = context.chance.id();
+    this.#nonce = context.random.id();
     this.#queue = new WriteQueue(this.context.log.slotBytes);
     this.#lease = new GatewayLease(context);
     this.#attempt = new ForwardAttempt(context, replica, peers);
@@ -120,7 +120,7 @@ export class Appender<M extends MachineTypes> {
     this.dropPending();
     this.#queue = new WriteQueue(this.context.log.slotBytes);
     this.gateway = 0;
-    this.#nonce = this.context.chance.id();
+    this.#nonce = this.context.random.id();
     this.#inFlight.dropBatch();
     this.#attempt.close();
     this.#lease.onEvicted();
@@ -153,7 +153,7 @@ export class Appender<M extends MachineTypes> {
   }
 
   async run(stop: ReadonlyLatch): Promise<void> {
-    const { clock, chance, timings } = this.context;
+    const { clock, random, timings } = this.context;
     for (let failures = 0; !stop.isSet; ) {
       const idleMs = this.#idleMs();
       this.#isIdle = idleMs > 0;
@@ -184,7 +184,7 @@ export class Appender<M extends MachineTypes> {
         this.peers.followers?.onFailure();
         failures += 1;
       }
-      await sleep(clock, backoffMs(failures, maxDelayMs, chance.unit()), stop);
+      await sleep(clock, backoffMs(failures, maxDelayMs, random.unit()), stop);
     }
   }
 

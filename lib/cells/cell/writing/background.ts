@@ -61,7 +61,7 @@ export class Background implements Pace {
    * @param lag see {@link snapshotSchedule}
    */
   constructor(
-    private readonly context: Pick<CellContext, 'clock' | 'chance' | 'timings' | 'report'>,
+    private readonly context: Pick<CellContext, 'clock' | 'random' | 'timings' | 'report'>,
     private readonly pacer: Pacer,
     private readonly stop: ReadonlyLatch,
     private readonly isOverdue: () => boolean = () => false,
@@ -74,7 +74,7 @@ export class Background implements Pace {
 
   /** @throws Stopped, or an error that no retry can help */
   async run<T>(request: () => Promise<T>, writeUnits = 0): Promise<T> {
-    const { clock, chance, timings } = this.context;
+    const { clock, random, timings } = this.context;
     await this.#pay(writeUnits);
     for (let failures = 1; !this.stop.isSet; failures += 1) {
       try {
@@ -83,7 +83,7 @@ export class Background implements Pace {
         // The first refusal may come from the item's own partition, and says nothing about the table.
         if (!isThrottled(error) || (failures > 1 && writeUnits === 0)) reportRecoverable(this.context, error);
         else if (failures === 2) this.pacer.onThrottled(error);
-        await sleep(clock, backoffMs(failures, timings.leaseMs, chance.unit()), this.stop);
+        await sleep(clock, backoffMs(failures, timings.leaseMs, random.unit()), this.stop);
       }
     }
     throw new Stopped();

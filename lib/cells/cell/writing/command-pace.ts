@@ -19,7 +19,7 @@ export function commandPace(clock: Clock, writeBudget = Number.POSITIVE_INFINITY
       const startAt = Math.max(now, freeAt);
       freeAt = startAt + (1_000 * writeUnits) / writeBudget;
       if (writeUnits > 0 && startAt > now) await sleep(clock, startAt - now);
-      const result = await retry({ clock, chance: systemRandom }, request, {
+      const result = await retry({ clock, random: systemRandom }, request, {
         maxDelayMs: MAX_DELAY_MS,
         shouldRetry(error, failures) {
           if (isTransient(error) && failures < MAX_FAILURES) return true;

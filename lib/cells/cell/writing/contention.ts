@@ -104,9 +104,9 @@ export class Contention<M extends MachineTypes> {
 
   /** The rejected writes of many gateways that start at once would throttle the heartbeats of the members. */
   onLostJoin(): void {
-    const { clock, chance, timings } = this.context;
+    const { clock, random, timings } = this.context;
     this.#lostJoins += 1;
-    this.#joinAt = clock.now().mono + chance.unit() * Math.min(timings.leaseMs, 4 ** this.#lostJoins * this.#writeMs);
+    this.#joinAt = clock.now().mono + random.unit() * Math.min(timings.leaseMs, 4 ** this.#lostJoins * this.#writeMs);
   }
 
   onJoined(): void {

@@ -19,7 +19,7 @@ const MAX_INDIRECT_PINGS = 64;
 
 export interface DetectorEffects {
   readonly clock: Clock;
-  readonly chance: Pick<Random, 'unit'>;
+  readonly random: Pick<Random, 'unit'>;
   readonly send: (to: PeerKey, address: string, message: Message) => void;
   /** Called when a member fails to refute a suspicion in time, and with `on: false` when it does so later. */
   readonly unreachable: (key: PeerKey, on: boolean) => void;
@@ -85,7 +85,7 @@ export class Detector {
     const isNew = key !== this.me && this.#suspicions.addressOf(key) === undefined;
     this.#suspicions.add(key, address);
     // Insert at a random position, so that the members do not all probe the newcomer at once.
-    if (isNew) this.#probeOrder.splice(Math.floor(this.effects.chance.unit() * (this.#probeOrder.length + 1)), 0, key);
+    if (isNew) this.#probeOrder.splice(Math.floor(this.effects.random.unit() * (this.#probeOrder.length + 1)), 0, key);
   }
 
   remove(key: PeerKey): void {
@@ -97,8 +97,8 @@ export class Detector {
   }
 
   start(): void {
-    const { clock, chance } = this.effects;
-    this.#timers.round = clock.after(chance.unit() * this.settings.periodMs, () => this.#round());
+    const { clock, random } = this.effects;
+    this.#timers.round = clock.after(random.unit() * this.settings.periodMs, () => this.#round());
   }
 
   stop(): void {
@@ -150,7 +150,7 @@ export class Detector {
   #next(): PeerKey | undefined {
     if (this.#nextProbe >= this.#probeOrder.length) {
       this.#nextProbe = 0;
-      const shuffled = this.#probeOrder.map((key) => ({ key, at: this.effects.chance.unit() }));
+      const shuffled = this.#probeOrder.map((key) => ({ key, at: this.effects.random.unit() }));
       this.#probeOrder = shuffled.sort((a, b) => a.at - b.at).map(({ key }) => key);
     }
     this.#nextProbe += 1;
@@ -173,7 +173,7 @@ export class Detector {
   #helpers(target: PeerKey): PeerKey[] {
     const helpers = new Set<PeerKey>();
     for (let tries = 0; tries < 5 * this.settings.helpers && helpers.size < this.settings.helpers; tries += 1) {
-      const key = this.#probeOrder[Math.floor(this.effects.chance.unit() * this.#probeOrder.length)]!;
+      const key = this.#probeOrder[Math.floor(this.effects.random.unit() * this.#probeOrder.length)]!;
       if (key !== target && !this.#suspicions.isSuspected(key)) helpers.add(key);
     }
     return [...helpers];

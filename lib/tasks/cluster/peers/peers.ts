@@ -111,11 +111,11 @@ export class Peers {
   #startDetector(): void {
     if (this.#secret === undefined || this.#stop.isSet) return;
     this.#current?.detector.stop();
-    const { clock, chance, emitter } = this.context;
+    const { clock, random, emitter } = this.context;
     const codec = new DatagramCodec(peerKey(this.#incarnation), this.#secret, this.#dropped);
     const detector = new Detector(codec.me, {
       clock,
-      chance,
+      random,
       send: (to, address, message) => this.#socket.send(codec.seal(to, message), address),
       unreachable: (key, on) => emitter.emit('unreachable', { on, member: this.#members.get(key)! }),
     });
@@ -158,8 +158,8 @@ export class Peers {
 
   /** Undefined if closed first. */
   #readSecret(): Promise<string | undefined> {
-    const { chance, emitter, store, timings } = this.context;
-    return retry(this.context, () => store.secret(chance.id() + chance.id()), {
+    const { random, emitter, store, timings } = this.context;
+    return retry(this.context, () => store.secret(random.id() + random.id()), {
       maxDelayMs: timings.renewMs,
       stop: this.#stop,
       shouldRetry(cause) {

@@ -64,7 +64,7 @@ export async function workOn(context: PoolContext, lane: HeldLane, worker: strin
 /** Raises the fence before work starts, so that no earlier owner's write passes `fence.check()`. */
 async function raise({ cluster }: PoolContext, election: string, term: number, attempt: string): Promise<void> {
   const store = cluster.leaseAt(electionKeys(election));
-  const { applied, record } = await store.raise({ term, attempt, mark: cluster.chance.id() });
+  const { applied, record } = await store.raise({ term, attempt, mark: cluster.random.id() });
   if (applied || (record?.term === term && record.attempt === attempt)) return;
   throw new TenureError('FenceBlocked', `The fence is already at token ${record?.term}, which is later than ${term}.`);
 }

@@ -56,10 +56,10 @@ export class WorkerSession {
     private readonly role: WorkerRole,
     private readonly isBusy: (lane: number) => boolean,
   ) {
-    const { clock, chance, timings } = context.cluster;
+    const { clock, random, timings } = context.cluster;
     this.#closeDeadline = new CloseDeadline(clock, timings.leaseMs);
     this.#incarnation = member.incarnation;
-    this.name = workerName(member.incarnation, chance.id());
+    this.name = workerName(member.incarnation, random.id());
     this.lease = new WorkLease(this.#host(timings.stepDownMs), () => this.#memberMs());
   }
 

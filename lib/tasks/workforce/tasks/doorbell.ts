@@ -43,12 +43,12 @@ export class Doorbell {
   constructor(
     private readonly client: Sender,
     private readonly scope: TaskScope,
-    private readonly effects: { readonly clock: Clock; readonly chance: Random; readonly pollMs: number },
+    private readonly effects: { readonly clock: Clock; readonly random: Random; readonly pollMs: number },
   ) {}
 
   /** Announces tasks that are being added to these lanes. Never rejects. */
   async ring(lanes: readonly number[]): Promise<void> {
-    const { clock, chance, pollMs } = this.effects;
+    const { clock, random, pollMs } = this.effects;
     const now = clock.now().mono;
     const marks = lanes.map(markOf);
     // Workers query a marked lane for several polls, so a recent mark covers these tasks too.
@@ -57,7 +57,7 @@ export class Doorbell {
       if (now - this.#recent.since >= pollMs) this.#recent = { since: now, count: 0 };
       this.#recent.count += 1;
       const changed = this.#recent.count > MAX_RINGS_PER_POLL ? ALL_MARKS : missing;
-      const value = Math.floor(chance.unit() * 1e9);
+      const value = Math.floor(random.unit() * 1e9);
       const done = this.#write({ set: Object.fromEntries(changed.map((mark) => [mark, value])) }).catch(() => {
         for (const mark of changed) this.#rung.delete(mark);
       });

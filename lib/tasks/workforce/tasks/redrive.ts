@@ -77,11 +77,11 @@ export async function retryAll(context: PoolContext, state: RetryableState, sign
 }
 
 async function reopen(context: PoolContext, task: TaskRecord): Promise<boolean> {
-  const { clock, chance } = context.cluster;
+  const { clock, random } = context.cluster;
   const { key, group, ordered, priority = 2, retries = 0 } = task;
   const lane = await withRetries(context, () => homeOf(context, task));
   const now = Math.round(clock.now().wall);
-  const by = chance.id();
+  const by = random.id();
   const due = Due.of(priority, now, key);
   const reopening = { by, due, lane, home: lane, group, ordered, retries: retries + 1, earlier: historyOf(task, now) };
   const send = async () => {

@@ -25,7 +25,7 @@ export async function withRetries<T>(
   send: () => Promise<T>,
   progress = { taken: 0 },
 ): Promise<T> {
-  const { clock, chance, timings } = cluster;
+  const { clock, random, timings } = cluster;
   for (let failures = 0, conflicts = 0, { taken } = progress; ; ) {
     try {
       return await send();
@@ -36,8 +36,8 @@ export async function withRetries<T>(
         failures = 0;
       }
       const pauseMs = isConflict(error.cause)
-        ? backoffMs(++conflicts, CONFLICTS.longestPauseMs, chance.unit())
-        : backoffMs(++failures, timings.renewMs, chance.unit());
+        ? backoffMs(++conflicts, CONFLICTS.longestPauseMs, random.unit())
+        : backoffMs(++failures, timings.renewMs, random.unit());
       if (failures === TRIES || conflicts === CONFLICTS.tries) throw error;
       await sleep(clock, pauseMs);
     }
@@ -76,9 +76,9 @@ function isConflict(cause: unknown): boolean {
 
 /** Returns the pause after lost races for the end of an ordered group. */
 export const waitAfterRace =
-  ({ cluster: { clock, chance } }: PoolContext) =>
+  ({ cluster: { clock, random } }: PoolContext) =>
   (races: number): Promise<unknown> =>
-    sleep(clock, backoffMs(races, CONFLICTS.longestPauseMs, chance.unit()));
+    sleep(clock, backoffMs(races, CONFLICTS.longestPauseMs, random.unit()));
 
 /** Waits for a hint to be sent, because Lambda freezes a process once its handler returns; but not for a slow one. */
 export async function waitForHint({ cluster }: PoolContext, sending: Promise<unknown>): Promise<void> {

@@ -327,13 +327,13 @@ export interface ResolvedTask {
 }
 
 function resolve(
-  { cluster: { clock, chance }, retentionMs }: PoolContext,
+  { cluster: { clock, random }, retentionMs }: PoolContext,
   payload: unknown,
   options: SubmitOptions,
 ): ResolvedTask {
   checkKeys('submit()', options, OPTION_NAMES);
   const { priority = 2, delayMs = 0, maxTries = 5, maxDeaths = 5 } = options;
-  const key = checkTaskKey('key', options.key ?? chance.id());
+  const key = checkTaskKey('key', options.key ?? random.id());
   const now = clock.now().wall;
   const due = dueAfter(now, key, options);
   const ordered = checkFlag('ordered', options.ordered);
@@ -341,7 +341,7 @@ function resolve(
   if (ordered && delayMs > 0)
     throw badOption('`delayMs`', '0 for an ordered task (its whole group would wait)', delayMs);
   const submission = {
-    by: chance.id(),
+    by: random.id(),
     payload: jsonText('The payload', payload) ?? 'null',
     maxTries: checkInteger('maxTries', maxTries, 1, 100),
     maxDeaths: checkInteger('maxDeaths', maxDeaths, 2, 100),

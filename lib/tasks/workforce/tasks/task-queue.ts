@@ -127,7 +127,7 @@ export class TaskQueue {
   constructor(
     lanes: number,
     private readonly concurrency: number,
-    private readonly effects: { readonly clock: Clock; readonly chance: Random; readonly pollMs: number },
+    private readonly effects: { readonly clock: Clock; readonly random: Random; readonly pollMs: number },
   ) {
     this.#lanes = Array.from({ length: lanes }, () => new LaneQueue());
   }
@@ -165,7 +165,7 @@ export class TaskQueue {
 
   /** Begins a poll. Returns the lanes to query: those of its own that are due, and a bounded number of others. */
   lanesToPoll(): number[] {
-    const { clock, chance, pollMs } = this.effects;
+    const { clock, random, pollMs } = this.effects;
     const { shares, lanes, workers } = this.#assignment;
     const { mono: now, wall } = clock.now();
     this.#polledAt = wall;
@@ -176,7 +176,7 @@ export class TaskQueue {
     const turnOf = ({ queriedAt, isChanged }: LaneQueue) => queriedAt - (isChanged ? OVERTAKE_POLLS * pollMs : 0);
     const others = due
       .filter((number) => shares[number] === undefined)
-      .map((number) => ({ number, turn: turnOf(this.#lanes[number]!), tie: chance.unit() }))
+      .map((number) => ({ number, turn: turnOf(this.#lanes[number]!), tie: random.unit() }))
       .sort((a, b) => a.turn - b.turn || a.tie - b.tie)
       .slice(0, Math.max(MIN_OTHER_LANES_PER_POLL, Math.ceil((HELPERS * this.#lanes.length) / workers)));
     const polled = new Set([
@@ -206,7 +206,7 @@ export class TaskQueue {
 
   /** Records a query. @param nextAt when the lane's next delayed task is due, in epoch ms */
   applyQuery(number: number, entries: readonly IndexEntry[], isCut: boolean, nextAt: number): void {
-    const { clock, chance, pollMs } = this.effects;
+    const { clock, random, pollMs } = this.effects;
     const { mono, wall } = clock.now();
     const lane = this.#lanes[number]!;
     const share = this.#assignment.shares[number];
@@ -228,7 +228,7 @@ export class TaskQueue {
     const others = found.filter(({ isOwn }) => !isOwn);
     // Among the tasks of one rank, helpers start at different places, away from the head, where the preferred worker is.
     others.reverse();
-    if (others.length > 1) others.push(...others.splice(0, Math.floor((chance.unit() * others.length) / 2)));
+    if (others.length > 1) others.push(...others.splice(0, Math.floor((random.unit() * others.length) / 2)));
     lane.waiting = this.#inOrder([...own, ...offered, ...others]);
     const last = isCut ? entries.at(-1)!.due : undefined;
     lane.cut = last && { last: { due: last, isOwn: false, since: sinceOf(last) }, hadOwn: own.length > 0 };

@@ -46,7 +46,7 @@ export class TaskWaker {
 
   /** @param pool the cluster and the pool, as in `shop/sums` */
   constructor(
-    private readonly cluster: Pick<ClusterContext, 'clock' | 'chance' | 'pollMs'>,
+    private readonly cluster: Pick<ClusterContext, 'clock' | 'random' | 'pollMs'>,
     private readonly plans: PlanStore,
     readonly pool: string,
   ) {}
@@ -78,7 +78,7 @@ export class TaskWaker {
     );
     if (listening.length === 0 || hops < 0 || hops > MAX_HOPS) return;
     const owner = hops === 0 ? listening.find(([name]) => name === plan.lanes[lane]?.owner) : undefined;
-    const [, { wakeAt }] = owner ?? listening[Math.floor(this.cluster.chance.unit() * listening.length)]!;
+    const [, { wakeAt }] = owner ?? listening[Math.floor(this.cluster.random.unit() * listening.length)]!;
     sendDatagram(JSON.stringify([TAG, this.pool, lane, due.sortKey, hops]), wakeAt!);
   }
 }

@@ -30,7 +30,7 @@ async function served(keyspace: AnyKeyspace, writeBudget?: number) {
   const gateway = on.gateways[0]!;
   const { cell } = gateway;
   const host = new SimulatedHost(on.world, 1, 0);
-  const stored = { ...on.table.storesOf(host), clock: host.clock, chance: host.chance, machine, title: 'cell' };
+  const stored = { ...on.table.storesOf(host), clock: host.clock, random: host.random, machine, title: 'cell' };
   async function finish<T>(work: Promise<T>): Promise<T> {
     let isDone = false;
     const done = work.finally(() => {

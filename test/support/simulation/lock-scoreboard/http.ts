@@ -24,7 +24,7 @@ function startServers(board: Board): readonly LeaseApi[] {
   const host = board.host();
   const [clock, random] = [{ ...realClock }, { ...systemRandom }];
   Object.assign(realClock, host.clock);
-  Object.assign(systemRandom, host.chance);
+  Object.assign(systemRandom, host.random);
   board.cleanUps.push(() => {
     Object.assign(realClock, clock);
     Object.assign(systemRandom, random);
@@ -50,7 +50,7 @@ class HttpClient {
     private readonly latencyMs: number,
   ) {
     this.host = board.host();
-    this.#id = this.host.chance.id();
+    this.#id = this.host.random.id();
     this.#servers = serversByBoard.get(board) ?? startServers(board);
   }
 
@@ -59,7 +59,7 @@ class HttpClient {
   }
 
   protected newAttempt(): string {
-    return this.host.chance.id().padEnd(16, '-');
+    return this.host.random.id().padEnd(16, '-');
   }
 
   protected async ask(attempt: string, waitMs: number, headers: object = {}): Promise<Held | Refusal> {

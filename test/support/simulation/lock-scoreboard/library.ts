@@ -37,7 +37,7 @@ export function library(options: Options = {}): CallerFactory {
     const host = board.host(options.skewMs);
     const { clock } = host;
     const client = board.client(host, options.latencyMs);
-    const lock = lockOf(options, { client, clock, chance: randomOf(host.chance) });
+    const lock = lockOf(options, { client, clock, chance: randomOf(host.random) });
     const acquire = async (timeoutMs: number): Promise<Held | undefined> => {
       if (options.triesOnce) return lock.tryAcquire();
       if (!Number.isFinite(timeoutMs)) return lock.acquire();

@@ -59,8 +59,8 @@ export class RecipeSimulation extends NetworkSimulation {
     const client = {
       send: (command: Parameters<MemoryTable['serve']>[0]) => send('', () => this.table.serve(command)),
     } as unknown as Sender;
-    const { clock, chance } = machine;
-    const process = { machine, link, send, effects: { client, clock, chance }, held: new Set<Lease>() };
+    const { clock, random } = machine;
+    const process = { machine, link, send, effects: { client, clock, chance: random }, held: new Set<Lease>() };
     this.processes.push(process);
     return process;
   }

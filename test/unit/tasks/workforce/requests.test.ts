@@ -9,7 +9,7 @@ import { manualClock } from '../../../support/manual-clock.js';
 test('the deprecated `failing` has a request from when it has failed for 5 s until it is answered', async () => {
   const { clock, pass } = manualClock();
   const failing = new Set();
-  const cluster = { clock, chance: { unit: () => 1 }, emitter: { emit: vi.fn() } };
+  const cluster = { clock, random: { unit: () => 1 }, emitter: { emit: vi.fn() } };
   const send = vi.fn().mockRejectedValue(new TenureError('RequestFailed', 'The table is down.'));
   const answer = untilAnswered({ cluster, failing } as unknown as PoolContext, new Latch(), send, 100);
   const sizeAfter = async (ms: number) => {

@@ -21,7 +21,7 @@ function queueOf(me: number, workers: number, lanes: number) {
     workers: new Map(names.map((name) => [name, { isReady: true }])),
   };
   const owned = Array.from({ length: lanes }, (_, n) => ({ owner: names[n % workers], token: 1 }));
-  const queue = new TaskQueue(lanes, 10, { clock, chance: new SeededRandom(1), pollMs: POLL_MS });
+  const queue = new TaskQueue(lanes, 10, { clock, random: new SeededRandom(1), pollMs: POLL_MS });
   queue.assign(
     assignmentOf({ rev: 1, term: 1, leaseMs: 1, table: 't', expiring: false, lanes: owned, claimants }, `w${me}`),
   );

@@ -66,7 +66,7 @@ const FAMILY = {
 };
 
 class Drawing {
-  readonly #chance: SeededRandom;
+  readonly #random: SeededRandom;
 
   constructor(
     seed: number,
@@ -74,20 +74,20 @@ class Drawing {
     /** A real server checks quotas against the usage before the requests in flight, and before a whole `multi`. */
     private readonly hasQuotas: boolean,
   ) {
-    this.#chance = new SeededRandom(seed);
+    this.#random = new SeededRandom(seed);
   }
 
   one<T>(from: readonly T[]): T {
-    return this.#chance.pick(from);
+    return this.#random.pick(from);
   }
 
   is(probability: number): boolean {
-    return this.#chance.withProbability(probability);
+    return this.#random.withProbability(probability);
   }
 
   /** A random integer below `below`. */
   number(below: number): number {
-    return Math.floor(this.#chance.unit() * below);
+    return Math.floor(this.#random.unit() * below);
   }
 
   /** Few, so that clients conflict. */

@@ -109,7 +109,7 @@ export abstract class GatewaySimulation<
       });
     // The client's request timeout.
     const send: Send = (what, serve) => request(what, serve, LEASE_MS / 4);
-    const { clock, chance } = machine;
+    const { clock, random } = machine;
     const stateMachine = this.stateMachine();
     const { version } = stateMachine;
     const report = ({ code, message, cause }: TenureError) => {
@@ -124,7 +124,7 @@ export abstract class GatewaySimulation<
       else if (!/simulated failure|no answer|No complete response|A newer snapshot/.test(message))
         this.checker.violated(message);
     };
-    const storesOn = (via: Send) => storesOf(this.table, via, () => way.happens('stale read', 4), chance.id);
+    const storesOn = (via: Send) => storesOf(this.table, via, () => way.happens('stale read', 4), random.id);
     const inspect: Send = (what, serve) => request(what, serve, DEFAULT_TIMEOUT_MS);
     const behind = this.hasGuard
       ? guarded(this.table, { send, inspect, storesOn }, { clock, timings: TIMINGS, report })
@@ -133,7 +133,7 @@ export abstract class GatewaySimulation<
     const context = {
       ...(behind?.stores ?? storesOn(send)),
       clock,
-      chance,
+      random,
       title: 'the cell',
       machine: stateMachine,
       timings: TIMINGS,

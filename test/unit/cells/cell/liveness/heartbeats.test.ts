@@ -11,10 +11,10 @@ const HOUR_MS = 3_600_000;
 async function observed(skewMs: number, gateways = 1) {
   const on = await VirtualCell.start({ gateways });
   const host = new SimulatedHost(on.world, 1, 0);
-  const { clock, chance } = host;
+  const { clock, random } = host;
   host.stepWall(skewMs);
   const timings = { leaseMs: 3_000, drift: 0.01, pollMs: 250 };
-  const context = { ...on.table.storesOf(host), clock, chance, timings, title: 'the cell', machine: zookeeper };
+  const context = { ...on.table.storesOf(host), clock, random, timings, title: 'the cell', machine: zookeeper };
   const watch = new HeartbeatWatch(new CellObserver({ ...context, report() {} }), clock);
   async function run<T>(call: Promise<T>): Promise<T> {
     let isDone = false;

@@ -35,7 +35,7 @@ export async function play(world: Scheduler, script: () => Promise<void>, check:
   const { createDeflateRaw, createInflateRaw } = zlib;
   const random = { ...systemRandom };
   setStreams({ createDeflateRaw: atOnce(zlib.deflateRawSync), createInflateRaw: atOnce(zlib.inflateRawSync) });
-  Object.assign(systemRandom, new SimulatedHost(world, 1, 0).chance);
+  Object.assign(systemRandom, new SimulatedHost(world, 1, 0).random);
   try {
     let hasEnded = false;
     const running = script();

@@ -98,14 +98,14 @@ export class LostTableSimulation {
 
   async open(gateway: Gateway, isRestoring: boolean, hangUp = () => {}): Promise<Cell> {
     const { machine } = this.protocol;
-    const { clock, chance } = gateway.host;
+    const { clock, random } = gateway.host;
     const timings = { leaseMs: this.leaseMs, drift: 0.01, pollMs: 500 };
     const report = () => {};
     const place = this.placeOf(gateway, this.leaseMs / 2);
-    const first = { machine: machine.name, incarnation: chance.id(), ring: 256 };
+    const first = { machine: machine.name, incarnation: random.id(), ring: 256 };
     const guard = new TableGuard(place, await openIdentity(place, first, isRestoring, report), timings, clock, report);
     const guarded = { log: guard.log, audit: () => guard.audit(), beforeLoad: () => guard.beforeLoad() };
-    const effects = { ...effectsOf(guard.place, guard.head, machine), ...guarded, clock, chance };
+    const effects = { ...effectsOf(guard.place, guard.head, machine), ...guarded, clock, random };
     const listener = { events() {}, sessionLost() {}, hangUp };
     const cell = await Cell.open({ ...effects, title: TITLE, machine, timings, report }, listener);
     guard.member = cell;

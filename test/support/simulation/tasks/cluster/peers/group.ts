@@ -68,7 +68,7 @@ export class PeerGroup {
     const unreachable = new Set<PeerKey>();
     const effects = {
       clock: machine.clock,
-      chance: machine.chance,
+      random: machine.random,
       send: (to: PeerKey, _: string, message: Message) => this.#send({ from: key, to, message }),
       unreachable: (other: PeerKey, on: boolean) => {
         if (on) unreachable.add(other);
