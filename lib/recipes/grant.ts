@@ -15,19 +15,20 @@ export interface ReleaseOutcome extends Released {
 }
 
 export interface Grant extends Pick<Leadership, 'signal' | 'remainingMs' | 'assertHeld'> {
+  /** A read lock has none, because readers never back off. */
+  readonly poll?: WinningPoll | undefined;
   /** A second call joins the first, and has the same outcome. */
   resign(): Promise<ReleaseOutcome>;
   /** Aborts the signal, and stops renewing. @param why a clause for errors */
   runOut?(why: string): void;
 }
 
-/** A grant, and the poll that led to it. A read lock reports no poll, because readers never back off. */
-export interface Acquired<G extends Grant = Grant> {
-  readonly grant: G;
+/** The poll that led to a grant. */
+export interface WinningPoll {
   /** When the poll began, in monotonic ms. */
-  readonly polledAt?: number;
+  readonly polledAt: number;
   /** Whether the poll found a permit for a rival too. */
-  readonly foundSpare?: boolean;
+  readonly foundSpare: boolean;
 }
 
 export type FencedGrant = Grant & Pick<Leadership, 'term' | 'fence'>;
@@ -36,7 +37,11 @@ export type FencedGrant = Grant & Pick<Leadership, 'term' | 'fence'>;
 export class HeldPermit extends Leadership implements Grant {
   readonly #term: Term;
 
-  constructor(term: Term, fence: Fence) {
+  constructor(
+    term: Term,
+    fence: Fence,
+    readonly poll?: WinningPoll,
+  ) {
     super(term, fence);
     this.#term = term;
   }

@@ -21,14 +21,6 @@ const MAX_STREAK_MS = 2_000;
  */
 const windowMs = (restMs: number): number => Math.max(MAX_STREAK_MS, 2 * restMs);
 
-/** A call that is about to ask the table for a lock. */
-export interface LockCall {
-  readonly waiting: Waiter;
-  readonly local: LocalLock;
-  /** Whether to pause for a moment before the first read, so that processes that start together do not all write. */
-  readonly staggers: boolean;
-}
-
 export class LocalLock {
   /** One slot for each permit. A call has its slot from before its first request until its lease has ended. */
   readonly permits: LocalSemaphore;

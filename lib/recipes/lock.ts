@@ -6,10 +6,10 @@ import { badOption, checkFlag, checkMs, warnOfUnknownKeys } from '../base/option
 import { checkSignal } from '../election/election-calls.js';
 import type { Leadership } from '../election/term/leadership.js';
 import type { LockContext } from './context.js';
-import { type Acquired, type Grant, limitHold, lossOf } from './grant.js';
+import { type Grant, limitHold, lossOf } from './grant.js';
 import { busyError, explainTimeout } from './holders.js';
 import { type FencedLease, grantOf, type Lease } from './lease.js';
-import { type LocalLock, type LockCall, leaveLine, localLock, removeWaiter } from './local-lock.js';
+import { type LocalLock, leaveLine, localLock, removeWaiter } from './local-lock.js';
 import { type LockHolder, type LockPart, mutexParts, readHolders } from './status.js';
 import { Waiter } from './waiting.js';
 import { workUnder } from './work.js';
@@ -40,6 +40,9 @@ export const MAX_WAIT_MS = 86_400_000;
 
 const HOW_TO_LIMIT = 'to limit the wait, pass `signal: AbortSignal.timeout(ms)`, or call `tryAcquire({ waitMs })`.';
 
+/** Competes with other processes for one kind of lock. Resolves to undefined if the wait ends first. */
+export type Take = (waiting: Waiter, local: LocalLock, staggers: boolean) => Promise<Grant | undefined>;
+
 /** How a kind of lock is shared. */
 interface Sharing {
   /** How many may hold it at a time. Infinite for a read lock. */
@@ -57,7 +60,7 @@ interface Sharing {
 export class Lock<L extends Lease = FencedLease> {
   readonly #context: LockContext;
   readonly #title: string;
-  readonly #take: (call: LockCall) => Promise<Acquired | undefined>;
+  readonly #take: Take;
   readonly #Held: new (
     leadership: Leadership,
     released: () => void,
@@ -68,7 +71,7 @@ export class Lock<L extends Lease = FencedLease> {
   constructor(
     context: LockContext,
     title: string,
-    take: (call: LockCall) => Promise<Acquired | undefined>,
+    take: Take,
     Held: new (leadership: Leadership, released: () => void) => L,
     sharing: Sharing = { permits: 1 },
   ) {
@@ -170,26 +173,26 @@ export class Lock<L extends Lease = FencedLease> {
     local.waiters.add(waiting);
     // 1. Queue behind this process's other callers.
     const freeSlot = await local.permits.take(this.#context.clock, stop, waiting.leftMs());
-    let acquired: Acquired | undefined;
+    let grant: Grant | undefined;
     try {
       // 2. Ask the table, even without a slot at the deadline: those ahead may be waiting for a crashed holder.
-      if (freeSlot !== undefined || !local.isFull) acquired = await this.#contend(waiting, local);
+      if (freeSlot !== undefined || !local.isFull) grant = await this.#contend(waiting, local);
       // 3. Hold the lock, and keep the slot until the lease ends.
-      if (acquired !== undefined) return { lease: this.#hold(acquired, local, freeSlot), waiting };
+      if (grant !== undefined) return { lease: this.#hold(grant, local, freeSlot), waiting };
       if (waiting.failure === undefined) this.#reportHolders(local, signal);
       return { waiting };
     } finally {
-      if (acquired === undefined) freeSlot?.();
+      if (grant === undefined) freeSlot?.();
       waiting.freePollingSlot();
       // The other callers of a semaphore keep their place for its other permits.
-      if (acquired !== undefined && (local.isFull || !Number.isFinite(local.count))) leaveLine(local);
+      if (grant !== undefined && (local.isFull || !Number.isFinite(local.count))) leaveLine(local);
       removeWaiter(local, waiting);
       stop.release();
     }
   }
 
   /** Competes with other processes. Returns undefined if the wait ends first. */
-  async #contend(waiting: Waiter, local: LocalLock): Promise<Acquired | undefined> {
+  async #contend(waiting: Waiter, local: LocalLock): Promise<Grant | undefined> {
     const { clock, key } = this.#context;
     const { stop } = waiting;
     const backoffMs = local.backoffMs(clock.now().mono, this.#restMs);
@@ -197,13 +200,14 @@ export class Lock<L extends Lease = FencedLease> {
     // For speed, a keyed lock has no stagger delay. Nor has a lock that this process has just released.
     const staggers =
       key === undefined && clock.now().mono - (local.releasedAt ?? Number.NEGATIVE_INFINITY) > this.#restMs;
-    const acquired = stop.isSet ? undefined : await this.#take({ waiting, local, staggers });
-    if (acquired === undefined && stop.isSet) waiting.inheritFailure(local.waiters);
-    return acquired;
+    const grant = stop.isSet ? undefined : await this.#take(waiting, local, staggers);
+    if (grant === undefined && stop.isSet) waiting.inheritFailure(local.waiters);
+    return grant;
   }
 
-  #hold({ grant, polledAt, foundSpare }: Acquired, local: LocalLock, freeSlot: (() => void) | undefined): L {
+  #hold(grant: Grant, local: LocalLock, freeSlot: (() => void) | undefined): L {
     const { clock } = this.#context;
+    const { polledAt, foundSpare } = grant.poll ?? { polledAt: clock.now().mono, foundSpare: false };
     local.holders = undefined;
     local.held.add(grant);
     const excludesFrom = !foundSpare || local.isFull ? polledAt : undefined;

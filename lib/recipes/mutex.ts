@@ -1,7 +1,7 @@
 /** A mutex, implemented as a single permit. */
 import { LOCK_OPTIONS, type LockOptions, type RecipeEffects, recipeContext } from './context.js';
 import { FencedLease } from './lease.js';
-import { Lock } from './lock.js';
+import { Lock, type Take } from './lock.js';
 import { lockTitle, mutexKeys } from './lock-keys.js';
 import { Permit, takeAny } from './permit.js';
 
@@ -26,6 +26,7 @@ export class Mutex extends Lock {
     const context = recipeContext('A Mutex', options, LOCK_OPTIONS, effects);
     const permit = new Permit(context, mutexKeys(context));
     const read = async () => [await permit.read()];
-    super(context, lockTitle('mutex', context), (call) => takeAny(context, call, read), FencedLease);
+    const take: Take = (waiting, _local, staggers) => takeAny(context, waiting, staggers, read);
+    super(context, lockTitle('mutex', context), take, FencedLease);
   }
 }

@@ -10,8 +10,7 @@ import type { LeaseKeys } from '../lease/key.js';
 import { type LeaseRecord, versionKey } from '../lease/record.js';
 import type { Partition, RecipeContext } from './context.js';
 import { canExpire, lockTableOf, mayHaveExpired } from './expiry.js';
-import { type Acquired, HeldPermit } from './grant.js';
-import type { LockCall } from './local-lock.js';
+import { HeldPermit, type WinningPoll } from './grant.js';
 import type { PermitKeys } from './lock-keys.js';
 import { type Sighting, sightingsOf } from './sightings.js';
 import { dueMsOf, type LeaseOutlook, planWait } from './wait-plan.js';
@@ -86,7 +85,7 @@ export class Permit {
    * @param isContended whether the caller has had to wait. It then pauses and reads again, so that few waiters write
    * @throws TenureError a permanent failure, or any that lasts beyond the caller's deadline
    */
-  async take(seen: Sighting, waiting: Waiter, isContended = true): Promise<HeldPermit | undefined> {
+  async take(seen: Sighting, waiting: Waiter, isContended = true, poll?: WinningPoll): Promise<HeldPermit | undefined> {
     const sighting = seen.record?.holder === undefined ? seen : this.see(await this.expire(seen.record));
     const read = { ...sighting, isContended };
     const found = read.record;
@@ -96,7 +95,7 @@ export class Permit {
     const candidate = new Candidate(this.#context, undefined);
     const options = { stop: waiting.stop, keepTrying: false, since, read };
     const won = await waiting.limitRetries(candidate, (giveUp) => candidate.elect(options, giveUp));
-    return won && new HeldPermit(won.term, won.leadership.fence);
+    return won && new HeldPermit(won.term, won.leadership.fence, poll);
   }
 }
 
@@ -120,18 +119,20 @@ export const isHeld = (record: LeaseRecord | undefined): record is LeaseRecord =
 
 /**
  * Takes any one of several permits as soon as one is available.
+ * @param staggers whether to pause briefly first, which saves writes if many processes start together
  * @param read reads the candidate permits
  * @returns undefined if the wait ends first
  */
 export async function takeAny(
   context: RecipeContext,
-  { waiting, staggers }: LockCall,
+  waiting: Waiter,
+  staggers: boolean,
   read: () => Promise<readonly SeenPermit[]>,
-): Promise<Acquired<HeldPermit> | undefined> {
+): Promise<HeldPermit | undefined> {
   const { clock, random } = context;
   if (staggers) await sleep(clock, random.unit() * JITTER_MS, waiting.stop);
   let polls = 0;
-  return waiting.pollUntil<Acquired<HeldPermit> | undefined>(async () => {
+  return waiting.pollUntil<HeldPermit | undefined>(async () => {
     const polledAt = clock.now().mono;
     const seen = await read();
     polls += 1;
@@ -144,10 +145,11 @@ export async function takeAny(
         : { seen: one, freeInMs: Number.POSITIVE_INFINITY, graceMs: 0, isRevoked: one.record!.holder === undefined };
     const plan = planWait(seen.map(outlookOf), random.unit());
     const choice = plan.do === 'take' ? plan.lease.seen : undefined;
-    const held = await choice?.permit.take(choice, waiting, polls > 1 && !line.isNext(choice));
+    const poll = { polledAt, foundSpare: free.length > 1 };
+    const held = await choice?.permit.take(choice, waiting, polls > 1 && !line.isNext(choice), poll);
     if (held !== undefined) {
       line.took(choice!.permit);
-      return { do: 'return', value: { grant: held, polledAt, foundSpare: free.length > 1 } };
+      return { do: 'return', value: held };
     }
     const maxPauseMs = await waiting.line(context).ask(seen, waiting.keepsWaiting);
     if (choice !== undefined) return { do: 'repeat' };

@@ -10,9 +10,8 @@ import type { Leadership } from '../election/term/leadership.js';
 import type { LeaseRecord } from '../lease/record.js';
 import { LOCK_OPTIONS, type LockOptions, type RecipeContext, type RecipeEffects, recipeContext } from './context.js';
 import { lockTableOf } from './expiry.js';
-import type { Acquired } from './grant.js';
 import { FencedLease, Lease } from './lease.js';
-import type { LockCall } from './local-lock.js';
+import type { LocalLock } from './local-lock.js';
 import { Lock } from './lock.js';
 import { lockTitle, readerKeys, readersPlace, writerKeys } from './lock-keys.js';
 import { isHeld, Permit, type SeenPermit, takeAny } from './permit.js';
@@ -58,23 +57,23 @@ export class ReadWriteLock {
     this.#writer = new Permit(context, writerKeys(context));
     this.#key = `${context.tableName} ${context.name}${context.key === undefined ? '' : `#${context.key}`}`;
     const parts = () => writerParts(context);
-    this.readLock = new Lock(context, `the read lock of ${title}`, (call) => this.#read(call), Lease, {
+    this.readLock = new Lock(context, `the read lock of ${title}`, this.#read.bind(this), Lease, {
       permits: Number.POSITIVE_INFINITY,
       parts,
       enclose: (grant, work) => enclosingReads.run([...heldEnclosingReads(), { lock: this.#key, grant }], work),
     });
-    this.writeLock = new Lock(context, `the write lock of ${title}`, (call) => this.#write(call), FencedLease, {
+    this.writeLock = new Lock(context, `the write lock of ${title}`, this.#write.bind(this), FencedLease, {
       permits: 1,
       parts,
     });
   }
 
   /** A nested reader must not wait for a writer, which waits for the outer reader. It shares the outer lease instead. */
-  async #read({ waiting, local, staggers }: LockCall): Promise<Acquired | undefined> {
+  async #read(waiting: Waiter, local: LocalLock, staggers: boolean): Promise<ReadShare | undefined> {
     const enclosing = heldEnclosingReads().flatMap(({ lock, grant }) => (lock === this.#key ? [grant] : []));
     const outer = enclosing.find((grant) => local.held.has(grant)) as ReadShare | undefined;
     const nested = outer?.join(true);
-    if (nested !== undefined) return { grant: nested };
+    if (nested !== undefined) return nested;
     // Nesting in `acquire()` cannot be detected. It is presumed when an earlier reader outlasts a lease of waiting.
     const earlier = [...local.held] as ReadShare[];
     const presumed = new Latch();
@@ -89,10 +88,10 @@ export class ReadWriteLock {
     const queued = new Waiter(this.#context, stop, waiting.leftMs(), local);
     local.waiters.add(queued);
     try {
-      const own = await this.#readAfterWriter({ waiting: queued, local, staggers });
-      if (own === undefined) return share && { grant: share };
+      const own = await this.#readAfterWriter(queued, local, staggers);
+      if (own === undefined) return share;
       await share?.resign();
-      return { grant: own };
+      return own;
     } catch (error) {
       await share?.resign();
       throw error;
@@ -113,8 +112,7 @@ export class ReadWriteLock {
     this.#context.onError(new TenureError('Busy', message, { details: { name: this.#context.name } }));
   }
 
-  async #readAfterWriter(call: LockCall): Promise<ReadShare | undefined> {
-    const { waiting, local } = call;
+  async #readAfterWriter(waiting: Waiter, local: LocalLock, staggers: boolean): Promise<ReadShare | undefined> {
     const { clock } = this.#context;
     const calledAt = clock.now().mono;
     const admit = (share: ReadShare) => {
@@ -129,7 +127,7 @@ export class ReadWriteLock {
     while (await this.#writerHasGone(waiting)) {
       const joined = local.reading?.share.join(false);
       if (joined !== undefined) return admit(joined);
-      const lease = (await takeAny(this.#context, call, () => this.#readerPermits()))?.grant;
+      const lease = await takeAny(this.#context, waiting, staggers, () => this.#readerPermits());
       if (lease === undefined) return undefined;
       // A writer may have arrived since the first check. Only this read, after our write, is decisive.
       const { isClear } = await this.#readWriter().catch(() => ({ isClear: false }));
@@ -139,17 +137,16 @@ export class ReadWriteLock {
     return undefined;
   }
 
-  async #write(call: LockCall): Promise<Acquired<Leadership> | undefined> {
+  async #write(waiting: Waiter, _local: LocalLock, staggers: boolean): Promise<Leadership | undefined> {
     const read = async () => [await this.#writer.read()];
     for (;;) {
-      const acquired = await takeAny(this.#context, call, read);
-      if (acquired === undefined) return undefined;
-      const lease = acquired.grant;
-      const found = await this.#readersHaveGone(lease, call.waiting).catch(async (error) => {
+      const lease = await takeAny(this.#context, waiting, staggers, read);
+      if (lease === undefined) return undefined;
+      const found = await this.#readersHaveGone(lease, waiting).catch(async (error) => {
         await lease.resign();
         throw error;
       });
-      if (found === 'gone') return acquired;
+      if (found === 'gone') return lease;
       await lease.resign();
       if (found === undefined) return undefined; // the wait ended; otherwise the lease was lost, so retry
     }

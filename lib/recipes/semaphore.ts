@@ -3,7 +3,7 @@
 import { checkInteger } from '../base/option-checks.js';
 import { LOCK_OPTIONS, type LockOptions, type RecipeEffects, recipeContext } from './context.js';
 import { FencedLease } from './lease.js';
-import { Lock } from './lock.js';
+import { Lock, type Take } from './lock.js';
 import { lockTitle, MAX_PERMITS } from './lock-keys.js';
 import { Permit, takeAny } from './permit.js';
 import { readPermits } from './permit-reads.js';
@@ -40,7 +40,8 @@ export class Semaphore extends Lock {
     const parts = permitParts(context, count);
     const permits = parts.map((part) => ({ permit: new Permit(context, part), place: part.place }));
     const read = () => readPermits(context, permits);
-    super(context, lockTitle('semaphore', context), (call) => takeAny(context, call, read), FencedLease, {
+    const take: Take = (waiting, _local, staggers) => takeAny(context, waiting, staggers, read);
+    super(context, lockTitle('semaphore', context), take, FencedLease, {
       permits: count,
       parts: () => parts,
     });

@@ -1,4 +1,4 @@
-/** Names and calls of release 0.1 that are deprecated and still work. See docs/reference/compatibility.md. */
+/** Names and calls of earlier releases that are deprecated or internal, and still work. See docs/reference/compatibility.md. */
 import {
   afterEach,
   beforeAll,
@@ -10,11 +10,13 @@ import {
   test,
   vi,
 } from 'vitest';
+import { realClock } from '../../lib/base/clock.js';
 import type { AcceptedEffects } from '../../lib/election/context.js';
 import { leaseApi, startAgent } from '../../lib/http/index.js';
 import * as tenure from '../../lib/index.js';
 import { DynamoLeaseStore } from '../../lib/lease/dynamodb.js';
 import { electionKeys } from '../../lib/lease/key.js';
+import { FencedLease, Lock } from '../../lib/recipes/index.js';
 import * as lambda from '../../lib/serverless/index.js';
 import { handleTimer, parseTimer } from '../../lib/serverless/watchdog.js';
 import { ignoreStalls } from '../support/ignore-stalls.js';
@@ -188,4 +190,13 @@ describe('leaseApi()', () => {
     expect((await api.app.request('/elections/a/acquire', { method: 'POST' })).status).toBe(503);
     expect(await closed).toBe('closed');
   });
+});
+
+test("Lock's constructor takes a function that receives the waiter and returns a leadership", async () => {
+  const options = { ...onTable(), name: 'own-lock' };
+  await using election = new tenure.Election(options);
+  const take = async (waiting) => (waiting.leftMs() > 0 ? election.campaign() : undefined);
+  const lock = new Lock({ ...options, clock: realClock, pollMs: 100, onError: nothing }, 'a lock', take, FencedLease);
+  expect(await lock.run(({ token }) => token)).toBe(1);
+  expect((await election.leader()).holder).toBeUndefined();
 });

@@ -33,9 +33,9 @@ export const RECIPE_MUTANTS: readonly Mutant[] = [
     breaks: 'write while',
     patches: [
       readWrite(
-        'const acquired = await takeAny(this.#context, call, read);\n',
+        'const lease = await takeAny(this.#context, waiting, staggers, read);\n',
         'const early = await this.#readerLeases().catch(() => []);\n' +
-          'const acquired = await takeAny(this.#context, call, read);\n' +
+          'const lease = await takeAny(this.#context, waiting, staggers, read);\n' +
           'this.#readerLeases = async () => early;\n',
       ),
       readWrite(
@@ -108,7 +108,7 @@ export const RECIPE_MUTANTS: readonly Mutant[] = [
     number: 513,
     name: 'a nested reader waits behind a writer',
     breaks: 'the nested reader does not wait',
-    patches: [readWrite('if (nested !== undefined) return { grant: nested };', 'await nested?.resign();')],
+    patches: [readWrite('if (nested !== undefined) return nested;', 'await nested?.resign();')],
     by: { scenario: 'a nested read lock is granted at once while a writer waits' },
   },
   {
