@@ -42,11 +42,12 @@ async function runAll(steps) {
 
 if (needsSystemPackages) await installSystemPackages(tally);
 await Promise.all([run(tally, FETCH_ENGINE), runAll(first)]);
+const isPrepared = tally.failed === 0;
 for (const { steps, recordAs } of runs) {
   const failedBefore = tally.failed;
   const record = recordAs === undefined ? undefined : beginRecord(recordAs);
   await runAll(steps);
-  if (tally.failed === failedBefore) record?.();
+  if (isPrepared && tally.failed === failedBefore) record?.();
 }
 tally.saveTimes(new URL('../test-times.json', import.meta.url));
 process.exitCode = tally.close();

@@ -37,6 +37,7 @@ jobs:
           url="$GITHUB_SERVER_URL/$GITHUB_REPOSITORY"
           npm pkg set repository.type=git "repository.url=git+$url.git" "homepage=$url#readme" "bugs.url=$url/issues"
       - run: npm run build
+      - run: npm pkg delete scripts.prepare # or npm warns about it on each install
       - run: npm pack --ignore-scripts
       - name: List what an install of the package brings (CycloneDX)
         run: |

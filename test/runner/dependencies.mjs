@@ -1,9 +1,12 @@
 /** Which changes concern a suite or a part. It parses imports itself, because it runs before anything is installed. */
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join, posix } from 'node:path';
+import { runOf } from './files.mjs';
+import { SUITES } from './runs.mjs';
 import { ROOT } from './steps.mjs';
 
-const LOCKFILE = 'package-lock.json';
+/** Every run depends on these. */
+const SETTINGS = ['package-lock.json', 'tsconfig.json', 'tsconfig.build.json', 'test/runner/runs.mjs'];
 const SCRIPT = /\.[cm]?[jt]s$/;
 /** `import`, `export ... from` and `import()`. An import of types runs nothing. */
 const IMPORT = /^(?:import|export) (?!type )(?:[^;'=]*? from )?'([^']+)'|\bimport\(\s*'([^']+)'/gm;
@@ -44,8 +47,8 @@ function importsOf(file) {
   return imports.get(file);
 }
 
-/** @param {import('./runs.mjs').Run} run @param {string} file */
-const isSubject = ({ subject }, file) => subject.some((prefix) => file.startsWith(prefix));
+/** A suite's subject includes the files beside its tests. @param {import('./runs.mjs').Run} run @param {string} file */
+const isSubject = (run, file) => SUITES[runOf(file)] === run || run.subject.some((prefix) => file.startsWith(prefix));
 
 /** @type {WeakMap<object, Set<string>>} */
 const dependencies = new WeakMap();
@@ -55,7 +58,7 @@ function dependenciesOf(run) {
   if (!dependencies.has(run)) {
     allScripts ??= scriptsIn('.');
     const named = new Set(run.steps.flatMap(({ command, uses = [] }) => [...command, ...uses]));
-    const files = new Set([LOCKFILE, ...allScripts.filter((file) => named.has(file) || isSubject(run, file))]);
+    const files = new Set(allScripts.filter((file) => named.has(file) || isSubject(run, file)));
     // A loop over a set also visits what is added meanwhile.
     for (const file of files) for (const imported of importsOf(file)) files.add(imported);
     dependencies.set(run, files);
@@ -65,8 +68,8 @@ function dependenciesOf(run) {
 
 /**
  * The changed files that a run depends on: its subject, the files that its steps run, whatever those import, and the
- * lockfile.
+ * settings.
  * @param {import('./runs.mjs').Run} run @param {readonly string[]} changed @returns {string[]}
  */
 export const changesFor = (run, changed) =>
-  changed.filter((file) => isSubject(run, file) || dependenciesOf(run).has(file));
+  changed.filter((file) => SETTINGS.includes(file) || isSubject(run, file) || dependenciesOf(run).has(file));

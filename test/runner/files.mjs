@@ -64,13 +64,12 @@ export const TESTS = {
   outcomes: ['robustness/outcomes/'],
 };
 
+const LONGEST_FIRST = Object.entries(TESTS)
+  .flatMap(([run, prefixes]) => prefixes.map((prefix) => ({ run, prefix: `test/${prefix}` })))
+  .toSorted((a, b) => b.prefix.length - a.prefix.length);
+
 /** @param {string} file a path from the root @returns {string | undefined} */
-export function runOf(file) {
-  const matches = Object.entries(TESTS).flatMap(([run, prefixes]) =>
-    prefixes.filter((prefix) => file.startsWith(`test/${prefix}`)).map(({ length }) => ({ run, length })),
-  );
-  return matches.toSorted((a, b) => b.length - a.length)[0]?.run;
-}
+export const runOf = (file) => LONGEST_FIRST.find(({ prefix }) => file.startsWith(prefix))?.run;
 
 export const TEST_FILES = readdirSync(join(ROOT, 'test'), { recursive: true, encoding: 'utf8' })
   .filter((file) => file.endsWith('.test.ts'))

@@ -78,6 +78,8 @@ const CELLS = ['lib/cells/', 'lib/log/', 'lib/cli/commands/cell/', 'lib/cloud/ce
 const TASKS = ['lib/tasks/', 'lib/cli/commands/tasks/', 'lib/cli/commands/cluster/', 'lib/cloud/cluster/'];
 const PROTOCOL_OF_ELECTIONS = ['lib/lease/', 'lib/election/'];
 
+const COMMAND = ['bin/tenure.ts', 'lib/cli/process/'];
+const RELEASE_TABLE = 'docs/reference/compatibility.md';
 const GATEWAY = ['lib/cells/gateway/', 'lib/cli/commands/cell/', 'test/robustness/clients/'];
 const SIMULATIONS = ['test/support/simulation/', 'test/robustness/simulation/'];
 const DEPLOYED = ['lib/cloud/', 'lib/serverless/', 'lambda/', 'bin/', 'scripts/build/', 'scripts/templates/'];
@@ -86,7 +88,7 @@ const PACKED = ['package.json', 'entries/', 'scripts/build/', 'scripts/install',
 /** Shared code, such as `lib/base`, selects the suites that import it. @type {Record<string, Run>} */
 export const SUITES = {
   cells: {
-    subject: [...CELLS, 'test/support/simulation/cells/', 'test/robustness/cells/zookeeper/clients/kazoo/'],
+    subject: [...CELLS, ...COMMAND, 'test/support/simulation/cells/', 'test/robustness/cells/zookeeper/clients/kazoo/'],
     steps: [
       FETCH_CONSUL,
       mutants('the mutants of cells', '--in', 'lib/cells/'),
@@ -96,7 +98,7 @@ export const SUITES = {
     ],
   },
   tasks: {
-    subject: [...TASKS, 'test/support/simulation/tasks/'],
+    subject: [...TASKS, ...COMMAND, 'test/support/simulation/tasks/'],
     steps: [mutants('the mutants of tasks', '--in', 'lib/tasks/'), ...tests('tasks')],
   },
   locks: {
@@ -104,7 +106,16 @@ export const SUITES = {
     steps: tests('locks'),
   },
   tools: {
-    subject: ['lib/cli/', 'lib/http/', 'lib/console/', 'lib/local/', 'demo/', 'examples/http/'],
+    subject: [
+      ...COMMAND,
+      'scripts/start',
+      'lib/cli/',
+      'lib/http/',
+      'lib/console/',
+      'lib/local/',
+      'demo/',
+      'examples/http/',
+    ],
     steps: tests('tools'),
   },
   languages: {
@@ -164,7 +175,16 @@ export const SUITES = {
     ],
   },
   docs: {
-    subject: ['README.md', 'docs/', 'examples/', 'scripts/reference/', 'test/e2e/site/'],
+    subject: [
+      ...COMMAND,
+      'README.md',
+      'CHANGELOG.md',
+      'CONTRIBUTING.md',
+      'docs/',
+      'examples/',
+      'scripts/reference/',
+      'test/e2e/site/',
+    ],
     steps: [FETCH_CONSUL, script('the docs site', 'test/e2e/site/main.ts'), ...tests('docs')],
   },
   package: {
@@ -233,9 +253,12 @@ export const LONG_PARTS = {
     subject: [...CELLS, 'test/robustness/cells/', 'test/robustness/settings/'],
     steps: tests('robustness'),
   },
-  releases: { subject: ['lib/', 'test/compat/programs/'], steps: [BUILD_RELEASES, ...tests('releases')] },
+  releases: {
+    subject: ['lib/', 'test/compat/programs/', RELEASE_TABLE],
+    steps: [BUILD_RELEASES, ...tests('releases')],
+  },
   outcomes: {
-    subject: ['lib/', 'lambda/', 'test/robustness/outcomes/'],
+    subject: ['lib/', 'lambda/', 'test/robustness/outcomes/', RELEASE_TABLE],
     steps: [
       vitest('generated inputs, beside the last release', ['test/robustness/outcomes/generated'], {
         env: { TENURE_FORM: 'full', TENURE_SEED: `${TONIGHT}` },

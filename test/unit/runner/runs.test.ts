@@ -41,6 +41,8 @@ test('every listed path exists', () => {
     ...['lib', 'lambda', 'bin', 'scripts', 'demo', 'entries', 'docs', 'examples', 'spec', 'test'].flatMap(filesIn),
     ...filesIn('clients'),
     'README.md',
+    'CHANGELOG.md',
+    'CONTRIBUTING.md',
     'package.json',
     'cdk.json',
   ];
@@ -63,7 +65,10 @@ describe('a change selects', () => {
     ['lambda/job.ts', ['aws', 'templates']],
     ['test/integration/console/page.test.ts', ['tools']],
     ['test/integration/cli/run.test.ts', []],
-    ['CHANGELOG.md', []],
+    ['LICENSE', []],
+    ['test/integration/permissions/module-program.ts', ['tools']],
+    ['test/runner/runs.mjs', Object.keys(SUITES)],
+    ['bin/tenure.ts', ['cells', 'tasks', 'tools', 'docs']],
   ])('for %s the suites %j', (file, suites) => {
     expect(chosen(SUITES, ['--since', 'base'], file)).toEqual(suites);
   });
