@@ -144,7 +144,7 @@ export class PeriodicRun {
     const watch = async () => {
       for (let polls = 1; !over.isSet; polls += 1) {
         await sleep(clock, backoffMs(polls, timings.renewMs, random.unit()), over);
-        const found = await this.requests.read(over);
+        const found = await this.requests.read(over, () => !over.isSet); // it can outlast even `close()`
         if (found !== undefined && !isWanted(found.last)) return;
       }
     };

@@ -28,12 +28,14 @@ export class RunRequests {
     private readonly store: RunStore,
   ) {}
 
-  read(until: ReadonlyLatch): Promise<Found | undefined> {
-    return this.retried(until, async () => {
+  /** @param isAwaited whether anybody still waits for the read. Only then is a failure reported */
+  read(until: ReadonlyLatch, isAwaited?: () => boolean): Promise<Found | undefined> {
+    const request = async (): Promise<Found> => {
       const stored = await sendRequest(this.context, 'readRun', (options) => this.store.read(options));
       const before = stored && this.#unstarted.get(stored.mark);
       return { stored, last: before ? withoutTry(stored, before) : (stored ?? NO_RUN) };
-    });
+    };
+    return this.retried(until, request, isAwaited);
   }
 
   /**
@@ -81,12 +83,13 @@ export class RunRequests {
     return this.#replace(stored, next, until);
   }
 
-  async retried<T>(stop: ReadonlyLatch, request: () => Promise<T>): Promise<T | undefined> {
+  async retried<T>(stop: ReadonlyLatch, request: () => Promise<T>, isAwaited = () => true): Promise<T | undefined> {
     const { clock, emitter, timings } = this.context;
     const outage = new OutageWarning(this.context);
     const shouldRetry = (error: unknown) => {
       if (!isTenureError(error) || !isTransient(error)) throw error;
       this.#isFailing = true;
+      if (!isAwaited()) return false;
       emitter.emit('error', error);
       outage.onFailure(error);
       return true;
