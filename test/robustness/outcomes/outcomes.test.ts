@@ -43,7 +43,8 @@ beforeAll(async () => {
   for (const release of RELEASES) await buildRelease(commitOf(release));
 }, BUILD_LIMIT_MS);
 
-test.concurrent.for(Object.keys(FIRST_RELEASE))('%s: only the listed outcomes differ', async (file, context) => {
+// One file at a time. With some fifty busy programs, a new connection waits seconds for the engine's proxy.
+test.for(Object.keys(FIRST_RELEASE))('%s: only the listed outcomes differ', async (file, context) => {
   const { expect } = context;
   const releases = releasesFor(file);
   const versions: Version[] = ['working tree', ...releases];

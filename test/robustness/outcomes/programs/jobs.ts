@@ -14,7 +14,8 @@ function periodicJob(name: string, options: Partial<RunOnceOptions> = {}) {
   /** A new host calls `runOnce()` for that hour of 1 January 2026, and ends. */
   const fire = async (hour: number, job: Job = () => {}) => {
     const election = new Election({ name, tableName, leaseMs: LEASE_MS });
-    election.on('error', (error) => errors.push(nameOf(error)));
+    // Up to 0.9, a read that `close()` cuts off is reported afterwards, which depends on real time.
+    const stopListening = election.on('error', (error) => errors.push(nameOf(error)));
     const recorded: PeriodicJob = (leadership, run) => {
       starts.push(`hour ${run.period.getUTCHours()}, try ${run.tries + 1}`);
       return job(leadership, run, () => void election.close());
@@ -24,7 +25,7 @@ function periodicJob(name: string, options: Partial<RunOnceOptions> = {}) {
       .runOnce(recorded, { periodMs: HOUR_MS, at, ...options })
       .then((result) => (result.ran ? 'ran' : `skipped: ${result.why}`))
       .catch((error) => `threw: ${nameOf(error)}`)
-      .finally(() => election.close());
+      .finally(() => election.close().then(stopListening));
   };
   return { fire, seen: { starts, errors } };
 }
