@@ -19,22 +19,24 @@ async function pollWith(scene: Scene, fault: Fault) {
   const result = ada.election.runOnce(() => {}, { periodMs: 3_600_000, at: new Date(0) });
   await until('the campaign', () => ada.election.state === 'contending');
   await proxy.next(readsRun, fault).happened;
-  return { ada, proxy, result, win };
+  const isFailedPoll = ({ operation, outcome }) => operation === 'readRun' && outcome === 'unknown';
+  const pollFailed = () => until('the poll to fail', () => ada.requests.some(isFailedPoll));
+  return { ada, proxy, result, win, pollFailed };
 }
 
 test('a poll that is cut off after the job has run is not reported', async ({ scene }) => {
-  const { ada, proxy, result, win } = await pollWith(scene, { kind: 'hang' });
+  const { ada, proxy, result, win, pollFailed } = await pollWith(scene, { kind: 'hang' });
   win();
   expect((await result).ran).toBe(true);
   await ada.election.close();
   proxy.partition(true); // `close()` ends the connection only if no other election shares its pool
-  await until('the poll to fail', () => ada.requests.some(({ outcome }) => outcome === 'unknown'));
+  await pollFailed();
   expect(ada.seen('error')).toEqual([]);
 });
 
 test('a poll that fails during the campaign is reported', async ({ scene }) => {
-  const { ada, result, win } = await pollWith(scene, { kind: 'throttle' });
-  await until('the poll to fail', () => ada.requests.some(({ outcome }) => outcome === 'unknown'));
+  const { ada, result, win, pollFailed } = await pollWith(scene, { kind: 'throttle' });
+  await pollFailed();
   win();
   expect([(await result).ran, ada.seen('error')]).toMatchObject([true, [{ code: 'RequestFailed' }]]);
 });

@@ -47,6 +47,7 @@ export async function startProgram<Message, Command = never>(
     TENURE_TABLE: `tenure-${randomUUID()}`,
     TENURE_COMMAND: cli,
     TENURE_CHECKOUT: version === 'working tree' ? ROOT : root,
+    VERSION_UNDER_TEST: version,
     STALL_FREE_NODE_OPTIONS: stallFreeEnv(endpoint).NODE_OPTIONS,
     ...extraEnv,
   };

@@ -4,6 +4,7 @@ import { sleep } from '../../../support/until.js';
 import { aborted, blockPastLease, LEASE_MS, nameOf, runAll, tableName } from './stage.js';
 
 const HOUR_MS = 3_600_000;
+const IS_RELEASE = process.env.VERSION_UNDER_TEST !== 'working tree';
 
 type Job = (...args: [...Parameters<PeriodicJob>, shutDown: () => void]) => unknown;
 
@@ -14,8 +15,11 @@ function periodicJob(name: string, options: Partial<RunOnceOptions> = {}) {
   /** A new host calls `runOnce()` for that hour of 1 January 2026, and ends. */
   const fire = async (hour: number, job: Job = () => {}) => {
     const election = new Election({ name, tableName, leaseMs: LEASE_MS });
-    // Up to 0.9, a read that `close()` cuts off is reported afterwards, which depends on real time.
-    const stopListening = election.on('error', (error) => errors.push(nameOf(error)));
+    election.on('error', (error) => {
+      // Up to 0.9, a read that `close()` cuts off is reported afterwards, which depends on real time.
+      const wasCutOff = IS_RELEASE && election.state === 'closed' && nameOf(error) === 'RequestFailed';
+      if (!wasCutOff) errors.push(nameOf(error));
+    });
     const recorded: PeriodicJob = (leadership, run) => {
       starts.push(`hour ${run.period.getUTCHours()}, try ${run.tries + 1}`);
       return job(leadership, run, () => void election.close());
@@ -25,7 +29,7 @@ function periodicJob(name: string, options: Partial<RunOnceOptions> = {}) {
       .runOnce(recorded, { periodMs: HOUR_MS, at, ...options })
       .then((result) => (result.ran ? 'ran' : `skipped: ${result.why}`))
       .catch((error) => `threw: ${nameOf(error)}`)
-      .finally(() => election.close().then(stopListening));
+      .finally(() => election.close());
   };
   return { fire, seen: { starts, errors } };
 }
