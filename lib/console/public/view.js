@@ -55,7 +55,7 @@ function showHead({ state, name, headline: text, why: because, toType }) {
   byId('leadership').dataset.state = state;
   setText(byId('election-name'), name);
   setText(byId('headline-text'), text);
-  byId('headline').toggleAttribute('data-long', byId('headline-text').textContent.length > 32);
+  byId('headline').toggleAttribute('data-long', String(text).length > 32);
   setText(byId('why'), because);
   byId('to-type').hidden = toType === undefined;
   setText(byId('to-type'), toType ?? '');
