@@ -6,6 +6,7 @@ import { badOption, checkFlag, checkMs, warnOfUnknownKeys } from '../base/option
 import { checkSignal } from '../election/election-calls.js';
 import type { Leadership } from '../election/term/leadership.js';
 import type { LockContext } from './context.js';
+import { callDeprecatedTake, type DeprecatedTake } from './deprecated-take.js';
 import { type Grant, limitHold, lossOf } from './grant.js';
 import { busyError, explainTimeout } from './holders.js';
 import { type FencedLease, grantOf, type Lease } from './lease.js';
@@ -71,13 +72,13 @@ export class Lock<L extends Lease = FencedLease> {
   constructor(
     context: LockContext,
     title: string,
-    take: Take,
+    strategy: { readonly take: Take } | DeprecatedTake,
     Held: new (leadership: Leadership, released: () => void) => L,
     sharing: Sharing = { permits: 1 },
   ) {
     this.#context = context;
     this.#title = title;
-    this.#take = take;
+    this.#take = typeof strategy === 'function' ? (...args) => callDeprecatedTake(strategy, ...args) : strategy.take;
     this.#Held = Held;
     this.#sharing = sharing;
   }

@@ -57,12 +57,12 @@ export class ReadWriteLock {
     this.#writer = new Permit(context, writerKeys(context));
     this.#key = `${context.tableName} ${context.name}${context.key === undefined ? '' : `#${context.key}`}`;
     const parts = () => writerParts(context);
-    this.readLock = new Lock(context, `the read lock of ${title}`, this.#read.bind(this), Lease, {
+    this.readLock = new Lock(context, `the read lock of ${title}`, { take: this.#read.bind(this) }, Lease, {
       permits: Number.POSITIVE_INFINITY,
       parts,
       enclose: (grant, work) => enclosingReads.run([...heldEnclosingReads(), { lock: this.#key, grant }], work),
     });
-    this.writeLock = new Lock(context, `the write lock of ${title}`, this.#write.bind(this), FencedLease, {
+    this.writeLock = new Lock(context, `the write lock of ${title}`, { take: this.#write.bind(this) }, FencedLease, {
       permits: 1,
       parts,
     });

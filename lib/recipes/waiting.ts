@@ -107,7 +107,7 @@ export class Waiter {
   }
 
   /** A call that has sent no request reports the failure of the calls that it waited for. */
-  inheritFailure(others: Iterable<Waiter>): void {
+  inheritFailure(others: Iterable<Pick<Waiter, 'failure'>>): void {
     this.#failure ??= [...others].find(({ failure }) => failure)?.failure;
   }
 

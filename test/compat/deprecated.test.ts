@@ -200,3 +200,18 @@ test("Lock's constructor takes a function that receives the waiter and returns a
   expect(await lock.run(({ token }) => token)).toBe(1);
   expect((await election.leader()).holder).toBeUndefined();
 });
+
+test('that function finds the members of the waiter of 0.9, and can report a failure in it', async () => {
+  const failure = new tenure.TenureError('RequestFailed', 'The store is down.');
+  const take = async (waiting, local) => {
+    expect(waiting).toMatchObject({ staggers: true, keepsTrying: false, shared: local });
+    expect(waiting.isOver([])).toBe(false);
+    expect([await waiting.turn.take(), local.polling.isFree]).toEqual([false, false]);
+    waiting.turn.end();
+    expect(local.polling.isFree).toBe(true);
+    waiting.failure = failure;
+    expect(waiting.ended('a lock', 'cancelled').cause).toBe(failure);
+  };
+  const lock = new Lock({ ...onTable(), clock: realClock, pollMs: 100 }, 'a failing lock', take, FencedLease);
+  await expect(lock.tryAcquire({ waitMs: 60_000 })).rejects.toBe(failure);
+});

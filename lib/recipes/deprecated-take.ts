@@ -1,0 +1,45 @@
+/** Up to release 0.9, the constructor of `Lock` took a function that received a waiter with public fields. */
+
+import type { TenureError } from '../base/errors.js';
+import type { LeaseRecord } from '../lease/record.js';
+import type { Grant } from './grant.js';
+import type { LocalLock } from './local-lock.js';
+import type { Waiter } from './waiting.js';
+
+/** Of the fields that the function can set, the lock reads only `failure`. The others were hints for polling. */
+interface DeprecatedWaiter extends Pick<Waiter, 'stop' | 'leftMs' | 'ended'> {
+  failure: TenureError | undefined;
+  hasGivenUp?: boolean | undefined;
+  keepsTrying: boolean;
+  staggers?: boolean | undefined;
+  polledAt?: number | undefined;
+  foundSpare?: boolean | undefined;
+  nextPollMs?: number | undefined;
+  readonly shared?: Pick<LocalLock, 'polling' | 'holders' | 'line'> | undefined;
+  readonly turn?: { take(): Promise<boolean>; end(): void };
+  isOver(held: readonly (readonly [unknown, LeaseRecord])[]): boolean;
+}
+
+export type DeprecatedTake = (waiting: DeprecatedWaiter, local: LocalLock) => Promise<Grant | undefined>;
+
+export async function callDeprecatedTake(
+  take: DeprecatedTake,
+  waiting: Waiter,
+  local: LocalLock,
+  staggers: boolean,
+): Promise<Grant | undefined> {
+  const view: DeprecatedWaiter = {
+    stop: waiting.stop,
+    failure: undefined,
+    keepsTrying: false,
+    staggers,
+    shared: local,
+    turn: { take: () => waiting.takePollingSlot(), end: () => waiting.freePollingSlot() },
+    leftMs: () => waiting.leftMs(),
+    isOver: (held) => waiting.waitOrGiveUp(held).do === 'return',
+    ended: waiting.ended, // called on the view, so that it reads the view's failure
+  };
+  const grant = await take(view, local);
+  waiting.inheritFailure([view]);
+  return grant;
+}
