@@ -6,7 +6,7 @@ import type { Grant } from './grant.js';
 import type { LocalLock } from './local-lock.js';
 import type { Waiter } from './waiting.js';
 
-/** Of the fields that the function can set, the lock reads only `failure`. The others were hints for polling. */
+/** Of the fields that the function can set, the lock reads `failure`, `polledAt` and `foundSpare`. */
 interface DeprecatedWaiter extends Pick<Waiter, 'stop' | 'leftMs' | 'ended'> {
   failure: TenureError | undefined;
   hasGivenUp?: boolean | undefined;
@@ -30,16 +30,22 @@ export async function callDeprecatedTake(
 ): Promise<Grant | undefined> {
   const view: DeprecatedWaiter = {
     stop: waiting.stop,
-    failure: undefined,
+    get failure() {
+      return waiting.failure;
+    },
+    set failure(failure) {
+      waiting.setFailure(failure);
+    },
     keepsTrying: false,
     staggers,
     shared: local,
     turn: { take: () => waiting.takePollingSlot(), end: () => waiting.freePollingSlot() },
     leftMs: () => waiting.leftMs(),
     isOver: (held) => waiting.waitOrGiveUp(held).do === 'return',
-    ended: waiting.ended, // called on the view, so that it reads the view's failure
+    ended: (what, reason) => waiting.ended(what, reason),
   };
   const grant = await take(view, local);
-  waiting.inheritFailure([view]);
-  return grant;
+  const { polledAt, foundSpare } = view;
+  if (grant === undefined || (polledAt === undefined && !foundSpare)) return grant;
+  return Object.assign(grant, { poll: { polledAt, foundSpare } });
 }

@@ -78,7 +78,8 @@ export class Lock<L extends Lease = FencedLease> {
   ) {
     this.#context = context;
     this.#title = title;
-    this.#take = typeof strategy === 'function' ? (...args) => callDeprecatedTake(strategy, ...args) : strategy.take;
+    this.#take =
+      typeof strategy === 'function' ? (...args) => callDeprecatedTake(strategy.bind(this), ...args) : strategy.take;
     this.#Held = Held;
     this.#sharing = sharing;
   }
@@ -208,7 +209,7 @@ export class Lock<L extends Lease = FencedLease> {
 
   #hold(grant: Grant, local: LocalLock, freeSlot: (() => void) | undefined): L {
     const { clock } = this.#context;
-    const { polledAt, foundSpare } = grant.poll ?? { polledAt: clock.now().mono, foundSpare: false };
+    const { polledAt = clock.now().mono, foundSpare } = grant.poll ?? {};
     local.holders = undefined;
     local.held.add(grant);
     const excludesFrom = !foundSpare || local.isFull ? polledAt : undefined;

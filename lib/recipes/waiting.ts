@@ -106,8 +106,13 @@ export class Waiter {
     return this.#failure;
   }
 
+  /** Only for `deprecated-take.ts`, whose caller has a loop of its own. */
+  setFailure(failure: TenureError | undefined): void {
+    this.#failure = failure;
+  }
+
   /** A call that has sent no request reports the failure of the calls that it waited for. */
-  inheritFailure(others: Iterable<Pick<Waiter, 'failure'>>): void {
+  inheritFailure(others: Iterable<Waiter>): void {
     this.#failure ??= [...others].find(({ failure }) => failure)?.failure;
   }
 

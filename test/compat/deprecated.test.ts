@@ -16,7 +16,7 @@ import { leaseApi, startAgent } from '../../lib/http/index.js';
 import * as tenure from '../../lib/index.js';
 import { DynamoLeaseStore } from '../../lib/lease/dynamodb.js';
 import { electionKeys } from '../../lib/lease/key.js';
-import { FencedLease, Lock } from '../../lib/recipes/index.js';
+import { FencedLease, Lease, Lock } from '../../lib/recipes/index.js';
 import * as lambda from '../../lib/serverless/index.js';
 import { handleTimer, parseTimer } from '../../lib/serverless/watchdog.js';
 import { ignoreStalls } from '../support/ignore-stalls.js';
@@ -203,7 +203,8 @@ test("Lock's constructor takes a function that receives the waiter and returns a
 
 test('that function finds the members of the waiter of 0.9, and can report a failure in it', async () => {
   const failure = new tenure.TenureError('RequestFailed', 'The store is down.');
-  const take = async (waiting, local) => {
+  const take = async function (waiting, local) {
+    expect(this).toBe(lock);
     expect(waiting).toMatchObject({ staggers: true, keepsTrying: false, shared: local });
     expect(waiting.isOver([])).toBe(false);
     expect([await waiting.turn.take(), local.polling.isFree]).toEqual([false, false]);
@@ -211,7 +212,28 @@ test('that function finds the members of the waiter of 0.9, and can report a fai
     expect(local.polling.isFree).toBe(true);
     waiting.failure = failure;
     expect(waiting.ended('a lock', 'cancelled').cause).toBe(failure);
+    const queued = lock.acquire({ signal: AbortSignal.timeout(1) });
+    await expect(queued).rejects.toMatchObject({ code: 'RequestFailed' });
   };
   const lock = new Lock({ ...onTable(), clock: realClock, pollMs: 100 }, 'a failing lock', take, FencedLease);
   await expect(lock.tryAcquire({ waitMs: 60_000 })).rejects.toBe(failure);
+});
+
+test.each([
+  { polledAt: undefined, foundSpare: undefined, pauses: false },
+  { polledAt: 0, foundSpare: false, pauses: true },
+  { polledAt: 0, foundSpare: true, pauses: false },
+])("that function's poll decides whether a busy process pauses: %o", async ({ pauses, ...poll }) => {
+  let mono = 0;
+  let state = null;
+  const take = async (waiting, local) => {
+    Object.assign(waiting, poll);
+    mono = 3_000;
+    state = local;
+    return { signal: new AbortController().signal, remainingMs: () => 1_000, resign: async () => ({}) };
+  };
+  const context = { givenClient: {}, clock: { ...realClock, now: () => ({ mono, wall: mono }) }, pollMs: 100 };
+  const lease = await new Lock(context, 'a busy lock', take, Lease, { permits: 2 }).acquire();
+  await lease.release();
+  expect(state.backoffMs(mono, 150) > 0).toBe(pauses);
 });
