@@ -72,3 +72,22 @@ test('a silent connection has TCP keep-alive, and can be given up', async () => 
   expect(outcomeOf(await lambda.invoke('{}', stop.signal)).is).toBe('unknown');
   expect(setKeepAlive).toHaveBeenLastCalledWith(true, 60_000);
 });
+
+test.each([
+  [429, 'unstarted'],
+  [403, 'failed'],
+  [408, 'unknown'],
+  [502, 'unknown'],
+])("a proxy's page with status %i has the outcome %s", async (status, is) => {
+  const { lambda } = await serve((_, response) => response.writeHead(status).end('<html>Sorry</html>'));
+  const outcome = outcomeOf(await lambda.invoke('{}', signal));
+  expect(outcome).toMatchObject({ is, error: { message: `Lambda answered with status ${status}.` } });
+});
+
+test.each([
+  ['Segmentation fault', { name: 'Unhandled', message: "See the function's log." }],
+  ['{"errorType":"Refused","errorMessage":{"order":7}}', { name: 'Refused', message: '{"order":7}' }],
+])("a custom runtime's error %s fails the try", async (body, error) => {
+  const { lambda } = await serve((_, response) => response.setHeader('x-amz-function-error', 'Unhandled').end(body));
+  expect(outcomeOf(await lambda.invoke('{}', signal))).toMatchObject({ is: 'failed', error });
+});

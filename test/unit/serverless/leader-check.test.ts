@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import type { Clock } from '../../../lib/base/clock.js';
 import { leaderStatusOf } from '../../../lib/election/leader-status.js';
 import type { LeaseRecord } from '../../../lib/lease/record.js';
-import { LeaderChecker } from '../../../lib/serverless/leader-check.js';
+import { fieldsOf, LeaderChecker } from '../../../lib/serverless/leader-check.js';
 
 const MINUTE = 60_000;
 const START = 1_000 * MINUTE;
@@ -82,4 +82,19 @@ test('after a cold start, the timestamps decide about a long lease and about a r
 test('there is no leader in an empty table, or if every term expires', async () => {
   expect(await findings(() => undefined, 2)).toBe('none none');
   expect(await findings(runs({ reason: 'expired' }), 2)).toBe('none none');
+});
+
+test.each([
+  ['alive', { holder: 'ada', previous: 'ben', reason: 'yielded' }, { at: 1, holder: 'ada', previous: 'ben' }],
+  ['alive', { holder: 'ada', previous: 'ada', reason: 'expired' }, { at: 1, holder: 'ada', previous: 'ada' }],
+  [
+    'alive',
+    { holder: 'ada', previous: 'ada', reason: 'yielded' },
+    { at: 1, holder: 'ada', previous: 'ada', relay: true },
+  ],
+  ['ran', { previous: 'ada', reason: 'resigned', vacatedAt: 3 }, { at: 3, previous: 'ada', reason: 'resigned' }],
+  ['none', { holder: 'ada', previous: 'ben', reason: 'resigned' }, { at: 2, previous: 'ada', reason: 'expired' }],
+])('the log names a holder only if it is alive: %s, %j', (state, record, fields) => {
+  const status = leaderStatusOf('billing', { ...RECORD, acquiredAt: 1, renewedAt: 2, ...record }, START);
+  expect(fieldsOf({ state, status })).toEqual({ election: 'billing', term: 1, beat: 0, ...fields });
 });

@@ -177,3 +177,16 @@ test.each([
   const [line] = linesOf(() => sink.flush());
   expect([line!.level, 'timestamp' in line!]).toEqual([level, level !== undefined]);
 });
+
+test('values that JSON cannot hold do not stop the log', () => {
+  const order = { total: 10n ** 20n, toJSON: refuse };
+  order.self = order;
+  const [line] = linesOf(() => loggerOf('job').error('failed', { order, error: 404 }));
+  expect([line.order, line.error]).toEqual([{ total: '100000000000000000000' }, '404']);
+});
+
+test('an error with which several promises have rejected is logged once', () => {
+  const part = httpError();
+  const [line] = linesOf(() => loggerOf('job').error('failed', { error: new AggregateError([part, part]) }));
+  expect(line.error.errors).toMatchObject([{ message: 'status 503' }]);
+});
