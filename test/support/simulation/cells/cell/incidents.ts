@@ -7,6 +7,8 @@ import { type GatewaySimulation, LEASE_MS } from './gateway-simulation.js';
 // biome-ignore lint/suspicious/noExplicitAny: the type parameters are invariant
 type Simulation = GatewaySimulation<any, any>;
 
+const HEARTBEATS_PER_LEASE = 3;
+
 const livingOf = (on: Simulation): GatewayProcess[] => on.gateways.filter(({ machine }) => machine.alive);
 
 function incident(on: Simulation, random: SeededRandom, gateway: GatewayProcess, rate: number): void {
@@ -24,6 +26,16 @@ function incident(on: Simulation, random: SeededRandom, gateway: GatewayProcess,
     () => faults.setClock(gateway),
     () => {},
   ])();
+}
+
+/**
+ * Incidents can add gateways, because one that is not open is not closed for its replacement. Gateways check once per
+ * lease whether a snapshot is due. If their heartbeats alone fill the ring sooner, writes stall and leases are lost
+ * again and again, which is a fault like the others. That takes six gateways on the simulations' shortest ring.
+ */
+function endOverload(on: Simulation): void {
+  const capacity = Math.floor(on.table.log.ring / HEARTBEATS_PER_LEASE);
+  for (const gateway of livingOf(on).slice(capacity)) gateway.kill();
 }
 
 /** Starts three gateways and the clients, injects incidents, and ends all faults. Half of the runs forward to a writer. */
@@ -44,6 +56,7 @@ export async function injectIncidents<Clients>(
     incident(on, random, random.pick(livingOf(on)), rate());
   }
   on.cease();
+  endOverload(on);
   return clients;
 }
 

@@ -33,6 +33,11 @@ const SCENARIOS = [
     must('the run is the same', summaryOf(await chaos(1)) === first);
   }),
 
+  scenario('silent sessions end in time after six gateways have overloaded the shortest ring', async () => {
+    const { checker } = await chaos(282_200_485);
+    must('sessions expired', checker.expiries > 0);
+  }),
+
   scenario('a gateway that lags knows what another has just created', async () => {
     const { on, first, second } = await twoGateways(LAGS);
     const id = consul.idIn(await on.ask(first, consul.createSession('s')));
