@@ -29,13 +29,14 @@ function incident(on: Simulation, random: SeededRandom, gateway: GatewayProcess,
 }
 
 /**
- * Incidents can add gateways, because one that is not open is not closed for its replacement. Gateways check once per
- * lease whether a snapshot is due. If their heartbeats alone fill the ring sooner, writes stall and leases are lost
- * again and again, which is a fault like the others. That takes six gateways on the simulations' shortest ring.
+ * Incidents can add gateways, because one that is not open is not closed for its replacement. Six of them fill the
+ * simulations' shortest ring with heartbeats within a lease, wait for snapshots, and keep losing their leases. That is
+ * a fault, so it ends with the others. The capacity is an estimate, which counts only heartbeats.
  */
 function endOverload(on: Simulation): void {
   const capacity = Math.floor(on.table.log.ring / HEARTBEATS_PER_LEASE);
-  for (const gateway of livingOf(on).slice(capacity)) gateway.kill();
+  const staying = livingOf(on).filter(({ isClosing }) => !isClosing);
+  for (const gateway of staying.slice(capacity)) gateway.kill();
 }
 
 /** Starts three gateways and the clients, injects incidents, and ends all faults. Half of the runs forward to a writer. */
