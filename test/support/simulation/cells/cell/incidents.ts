@@ -7,8 +7,6 @@ import { type GatewaySimulation, LEASE_MS } from './gateway-simulation.js';
 // biome-ignore lint/suspicious/noExplicitAny: the type parameters are invariant
 type Simulation = GatewaySimulation<any, any>;
 
-const HEARTBEATS_PER_LEASE = 3;
-
 const livingOf = (on: Simulation): GatewayProcess[] => on.gateways.filter(({ machine }) => machine.alive);
 
 function incident(on: Simulation, random: SeededRandom, gateway: GatewayProcess, rate: number): void {
@@ -26,17 +24,6 @@ function incident(on: Simulation, random: SeededRandom, gateway: GatewayProcess,
     () => faults.setClock(gateway),
     () => {},
   ])();
-}
-
-/**
- * Incidents can add gateways, because one that is not open is not closed for its replacement. Six of them fill the
- * simulations' shortest ring with heartbeats within a lease, wait for snapshots, and keep losing their leases. That is
- * a fault, so it ends with the others. The capacity is an estimate, which counts only heartbeats.
- */
-function endOverload(on: Simulation): void {
-  const capacity = Math.floor(on.table.log.ring / HEARTBEATS_PER_LEASE);
-  const staying = livingOf(on).filter(({ isClosing }) => !isClosing);
-  for (const gateway of staying.slice(capacity)) gateway.kill();
 }
 
 /** Starts three gateways and the clients, injects incidents, and ends all faults. Half of the runs forward to a writer. */
@@ -57,7 +44,6 @@ export async function injectIncidents<Clients>(
     incident(on, random, random.pick(livingOf(on)), rate());
   }
   on.cease();
-  endOverload(on);
   return clients;
 }
 

@@ -1,9 +1,11 @@
 /** The registry under random requests and random faults of all kinds, determined by a seed. */
 import { SeededRandom } from '../../../../../lib/base/seeded-random.js';
 import { registry } from '../../../../../lib/cells/registry/machine/machine.js';
+import { must } from '../../tasks/cluster/scenarios.js';
 import { RATES } from '../cell/chaos.js';
 import { LEASE_MS } from '../cell/gateway-simulation.js';
 import { injectIncidents, untilSameState } from '../cell/incidents.js';
+import { extensionOf } from '../cell/partial-outage.js';
 import { Clients } from './clients.js';
 import * as consul from './consul.js';
 import * as eureka from './eureka.js';
@@ -129,6 +131,15 @@ export async function chaos(seed: number): Promise<RegistrySimulation> {
   return on;
 }
 
+/**
+ * Incidents can leave more than the three gateways that a run starts with. Their heartbeats can fill the shortest ring,
+ * so that they wait for snapshots and lose their leases.
+ */
+function isOverloaded({ table, gateways }: RegistrySimulation): boolean {
+  const open = gateways.filter(({ isOpen }) => isOpen);
+  return table.log.ring === SHORTEST_RING && open.length > 3 && open.some(({ isServing }) => !isServing);
+}
+
 async function checkRecovery(on: RegistrySimulation, { readers }: Clients, ring: number): Promise<void> {
   const { checker } = on;
   const isEmpty = (part: object) => Object.keys(part).length === 0;
@@ -136,13 +147,23 @@ async function checkRecovery(on: RegistrySimulation, { readers }: Clients, ring:
   const leases = ring === SHORTEST_RING ? 4 : 2;
   const limitOf = (ms: number) => ms * DRIFTS + leases * LEASE_MS;
   const startedAt = on.world.now;
-  const by = (what: string, holds: () => boolean, ms: number) => on.until(what, holds, startedAt + ms - on.world.now);
+  let recoveredAt = startedAt;
+  // While an overload lasts, the cell has not recovered, and C19's time for failures that go on applies.
+  const by = async (what: string, holds: () => boolean, ms: number) => {
+    const isDecided = () => {
+      if (isOverloaded(on)) recoveredAt = on.world.now;
+      return holds() || on.world.now >= recoveredAt + limitOf(ms);
+    };
+    const lastingMs = (ms + 5 * LEASE_MS + extensionOf(ms)) * DRIFTS;
+    await on.until(`${what}, although an overload goes on`, isDecided, startedAt + lastingMs - on.world.now);
+    must(`${what} within ${limitOf(ms)} virtual ms`, holds());
+  };
   const areCritical = () => Object.values(checker.model.services).every(({ status }) => status === 'critical');
-  await by('D7: silent checks fail', areCritical, limitOf(consul.CHECK_LASTS_MS));
-  await by('D7: silent sessions end', () => isEmpty(checker.model.sessions), limitOf(consul.SESSION_LASTS_MS));
+  await by('D7: silent checks fail', areCritical, consul.CHECK_LASTS_MS);
+  await by('D7: silent sessions end', () => isEmpty(checker.model.sessions), consul.SESSION_LASTS_MS);
   await on.until('D7: lock delays end', () => checker.delayed.size === 0, 2 * LEASE_MS + 2_000);
   const brakeMs = (2 + INSTANCES.length) * BRAKE_PERIOD_MS;
-  await by('D7: silent instances go', () => isEmpty(checker.model.instances), limitOf(brakeMs));
+  await by('D7: silent instances go', () => isEmpty(checker.model.instances), brakeMs);
   await on.until(
     'D4, D5: every reader gets the last state',
     () => readers.every((isCurrent) => isCurrent()),

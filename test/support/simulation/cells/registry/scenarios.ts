@@ -33,10 +33,10 @@ const SCENARIOS = [
     must('the run is the same', summaryOf(await chaos(1)) === first);
   }),
 
-  scenario('when an overload of the shortest ring has ended, silent sessions end in time', async () => {
+  scenario('silent sessions end while six gateways overload the shortest ring', async () => {
     const { table, gateways } = await chaos(282_200_485); // it checks the times
     const living = gateways.filter(({ machine }) => machine.alive);
-    must('the seed leaves as many gateways as the ring can carry', table.log.ring === 16 && living.length === 5);
+    must('the seed leaves six gateways on that ring', table.log.ring === 16 && living.length === 6);
   }),
 
   scenario('a gateway that lags knows what another has just created', async () => {
