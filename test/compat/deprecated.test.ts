@@ -219,6 +219,16 @@ test('that function finds the members of the waiter of 0.9, and can report a fai
   await expect(lock.tryAcquire({ waitMs: 60_000 })).rejects.toBe(failure);
 });
 
+test("after the deadline, that function's wait is over only if the holder is alive", async () => {
+  const answers = [];
+  const take = async (waiting) => {
+    for (const renewedAt of [0, Date.now()])
+      answers.push(waiting.isOver([[renewedAt, { renewedAt, leaseMs: 60_000 }]]));
+  };
+  await new Lock({ ...onTable(), clock: realClock, pollMs: 100 }, 'a held lock', take, FencedLease).tryAcquire();
+  expect(answers).toEqual([false, true]);
+});
+
 test.each([
   { polledAt: undefined, foundSpare: undefined, pauses: false },
   { polledAt: 0, foundSpare: false, pauses: true },

@@ -1,28 +1,22 @@
 /** The requests of a function job, over real sockets. */
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
-import { createServer, type IncomingMessage, type RequestListener } from 'node:http';
-import { type AddressInfo, Socket } from 'node:net';
+import type { IncomingMessage, RequestListener } from 'node:http';
+import { Socket } from 'node:net';
 import { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { InvokeCommand, LambdaClient } from '@aws-sdk/client-lambda';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { kindOfError } from '../../../lib/serverless/jobs/function/invoke-errors.js';
 import { lambdaClient } from '../../../lib/serverless/jobs/function/lambda-client.js';
 import { outcomeOf, timeoutOf } from '../../../lib/serverless/jobs/function/replies.js';
+import { recordingServer } from './recording-server.js';
 
 const arn = 'arn:aws:lambda:eu-west-1:123456789012:function:report:$LATEST';
 const credentials = { accessKeyId: 'test', secretAccessKey: 'test' };
 const { signal } = new AbortController();
 
 async function serve(answer: RequestListener) {
-  const requests: IncomingMessage[] = [];
-  const server = createServer((request, response) => {
-    requests.push(request);
-    request.resume().on('end', () => answer(request, response));
-  });
-  await once(server.listen(0, '127.0.0.1'), 'listening');
-  onTestFinished(() => void server.close());
-  const endpoint = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  const { server, endpoint, requests } = await recordingServer(answer);
   const signer = new DynamoDBClient({ region: 'us-east-1', credentials, endpoint });
   return { server, endpoint, requests, lambda: lambdaClient(signer, { arn, urlSuffix: 'invalid' }, endpoint) };
 }
