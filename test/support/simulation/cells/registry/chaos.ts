@@ -23,6 +23,8 @@ const DRIFTS = 1.02;
 const BRAKE_PERIOD_MS = 30_000;
 /** Gateways that compete for so few slots have late writes even without faults. */
 const SHORTEST_RING = 16;
+/** What C19 adds in a cell that keeps failing. It is the same for all times in this simulation. */
+const LASTING_DELAY_MS = 15_000 + extensionOf(consul.SESSION_LASTS_MS);
 
 /** Single requests of all kinds. */
 class Traffic {
@@ -132,12 +134,12 @@ export async function chaos(seed: number): Promise<RegistrySimulation> {
 }
 
 /**
- * Incidents can leave more than the three gateways that a run starts with. Their heartbeats can fill the shortest ring,
- * so that they wait for snapshots and lose their leases.
+ * Incidents can leave more than the three gateways that a run starts with. The heartbeats of six fill the shortest
+ * ring. The gateways then wait for snapshots and lose their leases.
  */
-function isOverloaded({ table, gateways }: RegistrySimulation): boolean {
+export function isOverloaded({ table, gateways }: RegistrySimulation): boolean {
   const open = gateways.filter(({ isOpen }) => isOpen);
-  return table.log.ring === SHORTEST_RING && open.length > 3 && open.some(({ isServing }) => !isServing);
+  return table.log.ring === SHORTEST_RING && open.length >= 6 && open.some(({ isServing }) => !isServing);
 }
 
 async function checkRecovery(on: RegistrySimulation, { readers }: Clients, ring: number): Promise<void> {
@@ -148,15 +150,15 @@ async function checkRecovery(on: RegistrySimulation, { readers }: Clients, ring:
   const limitOf = (ms: number) => ms * DRIFTS + leases * LEASE_MS;
   const startedAt = on.world.now;
   let recoveredAt = startedAt;
-  // While an overload lasts, the cell has not recovered, and C19's time for failures that go on applies.
+  // An overload restarts the limit, up to C19's time for a cell that keeps failing.
   const by = async (what: string, holds: () => boolean, ms: number) => {
     const isDecided = () => {
       if (isOverloaded(on)) recoveredAt = on.world.now;
       return holds() || on.world.now >= recoveredAt + limitOf(ms);
     };
-    const lastingMs = (ms + 5 * LEASE_MS + extensionOf(ms)) * DRIFTS;
+    const lastingMs = (ms + LASTING_DELAY_MS) * DRIFTS;
     await on.until(`${what}, although an overload goes on`, isDecided, startedAt + lastingMs - on.world.now);
-    must(`${what} within ${limitOf(ms)} virtual ms`, holds());
+    must(`${what} within ${limitOf(ms)} virtual ms of the recovery`, holds());
   };
   const areCritical = () => Object.values(checker.model.services).every(({ status }) => status === 'critical');
   await by('D7: silent checks fail', areCritical, consul.CHECK_LASTS_MS);

@@ -5,7 +5,7 @@ import { must, runFirstSeeds, scenario } from '../../tasks/cluster/scenarios.js'
 import { LAGS, LEASE_MS } from '../cell/gateway-simulation.js';
 import { lastingFailureScenarios } from '../cell/lasting-failures.js';
 import { partialOutageScenarios } from '../cell/partial-outage.js';
-import { chaos } from './chaos.js';
+import { chaos, isOverloaded } from './chaos.js';
 import * as consul from './consul.js';
 import { twoGateways, withLock } from './directed.js';
 import * as eureka from './eureka.js';
@@ -34,9 +34,8 @@ const SCENARIOS = [
   }),
 
   scenario('silent sessions end while six gateways overload the shortest ring', async () => {
-    const { table, gateways } = await chaos(282_200_485); // it checks the times
-    const living = gateways.filter(({ machine }) => machine.alive);
-    must('the seed leaves six gateways on that ring', table.log.ring === 16 && living.length === 6);
+    const on = await chaos(282_200_485); // chaos() checks the expiry times
+    await on.until('the seed still causes an overload', () => isOverloaded(on));
   }),
 
   scenario('a gateway that lags knows what another has just created', async () => {
