@@ -23,7 +23,7 @@ const DRIFTS = 1.02;
 const BRAKE_PERIOD_MS = 30_000;
 /** Gateways that compete for so few slots have late writes even without faults. */
 const SHORTEST_RING = 16;
-/** What C19 adds in a cell that keeps failing. It is the same for all times in this simulation. */
+/** The longest delay of an expiry in a cell that keeps failing (C19). It is the same for every TTL used here. */
 const LASTING_DELAY_MS = 15_000 + extensionOf(consul.SESSION_LASTS_MS);
 
 /** Single requests of all kinds. */
