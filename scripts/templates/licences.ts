@@ -11,9 +11,10 @@ const APACHE = 'Apache-2.0';
  * @throws Error unless that gives the same bytes
  */
 export function packagesIn(bundle: string, entry: string): string[] {
-  const { mainFields, minify, keepNames, define } = OWN_BUNDLING;
+  const { mainFields, minify, keepNames, define, esbuildArgs } = OWN_BUNDLING;
   const { metafile, outputFiles } = buildSync({
     ...{ mainFields, minify, keepNames, define },
+    lineLimit: Number(esbuildArgs?.['--line-limit']),
     entryPoints: [entry],
     bundle: true,
     format: 'esm',

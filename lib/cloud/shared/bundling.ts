@@ -66,6 +66,8 @@ export const OWN_BUNDLING: BundlingOptions = {
   // Keeps function names in stack traces. A source map would be larger than the code and be read at every cold start.
   keepNames: true,
   define: { TENURE_IN_FUNCTION: 'true' },
+  // At a crash Node prints the line of source, which would otherwise be most of the bundle.
+  esbuildArgs: { '--line-limit': '500' },
 };
 
 /**
@@ -119,7 +121,7 @@ export function bundleOf(
       ...given,
       banner: [banner, given.banner ?? ''].join(' ').trim(),
       define: { ...define, ...given.define, ...OWN_BUNDLING.define },
-      esbuildArgs: { ...given.esbuildArgs, '--alias:tenure-work': alias },
+      esbuildArgs: { ...OWN_BUNDLING.esbuildArgs, ...given.esbuildArgs, '--alias:tenure-work': alias },
     },
   };
 }

@@ -127,7 +127,13 @@ test("the versions of `nodeModules` come from the work's own package", () => {
 
 test('in Docker, the work is found in the mounted project', () => {
   const { bundling } = bundleOf(makeStack(), 'entry.ts', join(ROOT, 'lambda/work.ts'), { forceDockerBundling: true });
-  expect(bundling.esbuildArgs).toEqual({ '--alias:tenure-work': '/asset-input/lambda/work.ts' });
+  expect(bundling.esbuildArgs).toEqual({ '--line-limit': '500', '--alias:tenure-work': '/asset-input/lambda/work.ts' });
+});
+
+test("the user's line limit overrides Tenure's", () => {
+  const given = { esbuildArgs: { '--line-limit': '0' } };
+  const { bundling } = bundleOf(makeStack(), 'entry.ts', join(ROOT, 'lambda/work.ts'), given);
+  expect(bundling.esbuildArgs).toMatchObject({ '--line-limit': '0' });
 });
 
 test('`preCompilation` is refused, with what to do instead', () => {
