@@ -28,7 +28,8 @@ export interface IElection extends IConstruct {
   /**
    * Makes a function, an ECS service or a task definition a candidate. Sets the variables that
    * `Election.fromEnvironment()` reads (in every container of a task definition) and grants the permissions that a
-   * candidate needs.
+   * candidate needs. If several elections are connected to one task, each container must name its own in
+   * `TENURE_ELECTION`.
    *
    * @param target a function, a service or a task definition. Any other principal receives only the permissions
    * @param options see {@link ConnectOptions}
@@ -77,7 +78,7 @@ export abstract class ElectionBase extends Construct implements IElection {
       environment[ENVIRONMENT.wakePort] = `${wakePort}`;
     }
     if (target instanceof LambdaFunction && this.noticeQueue === undefined) warnOfShortTimeout(target, environment);
-    this.grantCandidate(applyEnvironment(target, environment));
+    this.grantCandidate(applyEnvironment(target, environment, this.election));
     return environment;
   }
 

@@ -5,6 +5,7 @@ import type { IGrantable } from 'aws-cdk-lib/aws-iam';
 import { Function as LambdaFunction } from 'aws-cdk-lib/aws-lambda';
 import { Aspects, type Duration, type IAspect, Validations } from 'aws-cdk-lib/core';
 import type { IConstruct } from 'constructs';
+import { connectElection } from './task-elections.js';
 import type { Known } from './unknown-props.js';
 
 /** A function, an ECS service or a task definition, or any other principal, which receives only permissions. */
@@ -28,16 +29,24 @@ export interface ConnectOptions {
 
 export const CONNECT: Known<ConnectOptions> = { candidate: true, wakePort: true, invokedEvery: true };
 
-/** Sets `environment` on a function or a task definition, and returns the principal to grant permissions to. */
-export function applyEnvironment(target: Connectable, environment: Record<string, string>): IGrantable {
+/**
+ * Sets `environment` on a function or a task definition, and returns the principal to grant permissions to.
+ * @param election whose variables they are. A container can choose another of its task's elections
+ */
+export function applyEnvironment(
+  target: Connectable,
+  environment: Record<string, string>,
+  election?: string,
+): IGrantable {
   if (target instanceof LambdaFunction) {
     for (const [name, value] of Object.entries(environment)) target.addEnvironment(name, value);
     return target;
   }
-  if (target instanceof BaseService) return applyEnvironment(target.taskDefinition, environment);
+  if (target instanceof BaseService) return applyEnvironment(target.taskDefinition, environment, election);
   if (target instanceof TaskDefinition) {
+    const isFor = election === undefined ? () => true : connectElection(target, election);
     // An aspect also reaches containers that are added later.
-    Aspects.of(target).add(new ContainerEnvironment(environment));
+    Aspects.of(target).add(new ContainerEnvironment(environment, isFor));
     return target.taskRole;
   }
   return target;
@@ -52,16 +61,15 @@ const OWN_SETTINGS = {
 };
 
 class ContainerEnvironment implements IAspect {
-  readonly #environment: Record<string, string>;
-
-  constructor(environment: Record<string, string>) {
-    this.#environment = environment;
-  }
+  constructor(
+    private readonly environment: Record<string, string>,
+    private readonly isFor: (container: ContainerDefinition) => boolean,
+  ) {}
 
   visit(node: IConstruct): void {
     if (node instanceof TaskDefinition) acknowledgeOwnSettings(node);
-    if (!(node instanceof ContainerDefinition)) return;
-    for (const [name, value] of Object.entries(this.#environment)) node.addEnvironment(name, value);
+    if (!(node instanceof ContainerDefinition) || !this.isFor(node)) return;
+    for (const [name, value] of Object.entries(this.environment)) node.addEnvironment(name, value);
   }
 }
 
