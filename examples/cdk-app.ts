@@ -72,7 +72,15 @@ export function reminders(scope: Construct, work: TableV2): ServerlessElection {
     timeout: Duration.minutes(1),
     deadLetterQueue,
     environment: { WORK_TABLE: work.tableName },
-    bundling: { format: OutputFormat.ESM, mainFields: ['module', 'main'], bundleAwsSDK: true },
+    bundling: {
+      format: OutputFormat.ESM,
+      mainFields: ['module', 'main'],
+      bundleAwsSDK: true,
+      // CommonJS packages, such as pg, need these two names.
+      banner:
+        "globalThis.require = (await import('node:module')).createRequire(import.meta.url); " +
+        'globalThis.__dirname = import.meta.dirname;',
+    },
   });
   election.connect(remind, { candidate: 'remind-us-east-1', invokedEvery: Duration.hours(1) });
   Grant.addToPrincipal({ grantee: remind, actions: ['dynamodb:UpdateItem'], resourceArns: [work.tableArn] });
@@ -95,7 +103,15 @@ export function ownFunction(scope: Construct): ServerlessElection {
     runtime: Runtime.NODEJS_24_X,
     timeout: Duration.seconds(900),
     environment: { BUILD: process.env.GIT_COMMIT?.slice(0, 8) ?? 'local' },
-    bundling: { format: OutputFormat.ESM, mainFields: ['module', 'main'], bundleAwsSDK: true },
+    bundling: {
+      format: OutputFormat.ESM,
+      mainFields: ['module', 'main'],
+      bundleAwsSDK: true,
+      // CommonJS packages, such as pg, need these two names.
+      banner:
+        "globalThis.require = (await import('node:module')).createRequire(import.meta.url); " +
+        'globalThis.__dirname = import.meta.dirname;',
+    },
   });
   return new ServerlessElection(scope, 'Exports', {
     election: 'exports',

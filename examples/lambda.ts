@@ -29,6 +29,6 @@ export const handler = leaderOnly(
     }
     return { reminded };
   },
-  { otherwise: ({ holder, successor }) => ({ leftTo: holder ?? successor }) },
+  { exitOnOverrun: true, otherwise: ({ holder, successor }) => ({ leftTo: holder ?? successor }) },
 );
 // #endregion

@@ -4,11 +4,13 @@ import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { lead } from 'tenure-work';
 import { Election } from '../lib/election/election.js';
+import { logCrashes } from '../lib/serverless/crashes.js';
 import { heartbeater } from '../lib/serverless/heartbeater.js';
 import { loggerOf } from '../lib/serverless/telemetry.js';
 import { deadLettersOf } from './shared/dead-letters.js';
 
 const logger = loggerOf('heartbeater');
+logCrashes('heartbeater');
 const election = Election.fromEnvironment({ build: buildOfThis() });
 election.on('elected', ({ term, id }) => logger.info('elected', { election: election.name, term, id }));
 election.on('lost', ({ term, id, reason }) => logger.info('lost', { election: election.name, term, id, reason }));
@@ -18,6 +20,7 @@ election.on('error', (error) => logger.error(error.message, { code: error.code, 
 export const handler = heartbeater(lead, {
   election,
   onMalformed: deadLettersOf('heartbeater', logger),
+  exitOnOverrun: true,
 });
 
 /**

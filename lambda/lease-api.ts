@@ -3,10 +3,12 @@
 import { leaseApi } from '../lib/http/api/app.js';
 import { lambdaHandler } from '../lib/http/api/lambda-handler.js';
 import { ENVIRONMENT } from '../lib/names/environment.js';
+import { logCrashes } from '../lib/serverless/crashes.js';
 import { loggerOf } from '../lib/serverless/telemetry.js';
 import { required } from './shared/environment.js';
 
 const logger = loggerOf('lease-api');
+logCrashes('lease-api');
 const namesIn = (variable: string) => (process.env[variable] || undefined)?.split(',');
 /** `leaseApi` rejects the `NaN` of a non-numeric value. */
 const numberIn = (variable: string) => (process.env[variable] ? Number(process.env[variable]) : undefined);

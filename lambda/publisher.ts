@@ -3,6 +3,7 @@
 import type { DynamoDBBatchResponse, DynamoDBStreamEvent } from 'aws-lambda';
 import { ENVIRONMENT } from '../lib/names/environment.js';
 import { METRIC_DIMENSION, METRIC_UNITS, TABLE_DIMENSION, WITHOUT_RUNS } from '../lib/names/metrics.js';
+import { logCrashes } from '../lib/serverless/crashes.js';
 import { electionOf, type LeadershipChange } from '../lib/serverless/leadership-event.js';
 import { publishBatch } from '../lib/serverless/publishing.js';
 import { loggerOf, sinkOf, writeMetrics } from '../lib/serverless/telemetry.js';
@@ -11,6 +12,7 @@ import { deadLettersOf } from './shared/dead-letters.js';
 import { required } from './shared/environment.js';
 
 const logger = loggerOf('publisher');
+logCrashes('publisher');
 const sendDeadLetter = deadLettersOf('publisher', logger);
 const deadLetter = (record: unknown, reason: string) => sendDeadLetter(record, reason, electionOf(record));
 const put = busOf(required(ENVIRONMENT.bus), logger);

@@ -11,6 +11,7 @@ import { electionKeys } from '../lib/lease/key.js';
 import type { LeaseStore } from '../lib/lease/store.js';
 import { resolveTimings } from '../lib/lease/timing.js';
 import { ENVIRONMENT } from '../lib/names/environment.js';
+import { logCrashes } from '../lib/serverless/crashes.js';
 import { loggerOf, sinkOf } from '../lib/serverless/telemetry.js';
 import { type DueTimer, handleTimer, parseTimer } from '../lib/serverless/watchdog.js';
 import { deadLettersOf } from './shared/dead-letters.js';
@@ -20,6 +21,7 @@ import { required } from './shared/environment.js';
 const REQUEST_MS = 1_250;
 
 const logger = loggerOf('watchdog');
+logCrashes('watchdog');
 const deadLetter = deadLettersOf('watchdog', logger);
 const table = required(ENVIRONMENT.table);
 const { client } = acquireClient({ tableName: table, requestTimeoutMs: REQUEST_MS });

@@ -24,7 +24,15 @@ export class OrderLocksStack extends Stack {
       timeout: Duration.seconds(30), // the wait for a lock, and then the work
       environment: { LOCKS_TABLE: locks.tableName, ORDERS_TABLE: orders.tableName },
       logGroup: new LogGroup(this, 'Logs'),
-      bundling: { format: OutputFormat.ESM, mainFields: ['module', 'main'], bundleAwsSDK: true },
+      bundling: {
+        format: OutputFormat.ESM,
+        mainFields: ['module', 'main'],
+        bundleAwsSDK: true,
+        // CommonJS packages, such as pg, need these two names.
+        banner:
+          "globalThis.require = (await import('node:module')).createRequire(import.meta.url); " +
+          'globalThis.__dirname = import.meta.dirname;',
+      },
     });
     locks.grantLock(addLines, 'orders'); // all keys of this name
     // #endregion

@@ -33,7 +33,10 @@ export const handler = leaderOnly(
     await documents.send(new PutCommand(leadership.fence.stamp({ TableName, Item: mark })));
     return { day, ran: true, sent, term: leadership.term };
   },
-  { otherwise: (status, event) => ({ day: dayOf(event), ran: false, why: `${status.holder ?? 'another'} is at it` }) },
+  {
+    exitOnOverrun: true,
+    otherwise: (status, event) => ({ day: dayOf(event), ran: false, why: `${status.holder ?? 'another'} is at it` }),
+  },
 );
 
 async function read(id: string): Promise<Record<string, unknown> | undefined> {

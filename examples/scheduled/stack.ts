@@ -24,7 +24,15 @@ export class StatementsStack extends Stack {
       deadLetterQueue,
       retryAttempts: 2, // a failed invocation is retried after one minute, and after two more
       environment: { WORK_TABLE: work.tableName },
-      bundling: { format: OutputFormat.ESM, mainFields: ['module', 'main'], bundleAwsSDK: true },
+      bundling: {
+        format: OutputFormat.ESM,
+        mainFields: ['module', 'main'],
+        bundleAwsSDK: true,
+        // CommonJS packages, such as pg, need these two names.
+        banner:
+          "globalThis.require = (await import('node:module')).createRequire(import.meta.url); " +
+          'globalThis.__dirname = import.meta.dirname;',
+      },
     });
     // All of the function's environments share one id, so the lease is reserved for any of them between runs.
     election.connect(statements, { candidate: 'statements' });

@@ -5,17 +5,18 @@
  */
 
 import { show, TenureError } from '../base/errors.js';
-import { badOption, isInRange, warnOfUnknownKeys } from '../base/option-checks.js';
+import { badOption, checkFlag, isInRange, warnOfUnknownKeys } from '../base/option-checks.js';
 import { Election } from '../election/election.js';
 import type { Work } from '../election/term/work.js';
 import type { LostReason } from '../lease/outcome.js';
 import { ENVIRONMENT } from '../names/environment.js';
 import { EVENT_SOURCE, LEADERLESS_EVENTS, LEADERSHIP_EVENTS } from '../names/leadership-events.js';
 import { RELAY_WINDOW_MS, SCHEDULED_RESERVED_MS } from '../names/limits.js';
+import { logCrashes } from './crashes.js';
 import { leadInvocation, logSkip, RESIGNATION_STARTS_NO_RUN } from './invocation.js';
 import { createClientsNow, type LambdaContext } from './lambda.js';
-import { hideFieldsOfUnhandled } from './logged-error.js';
 import { checkSink, type MetricSink } from './meter.js';
+import { OverrunWatch } from './overrun.js';
 
 /**
  * `always`: leads for as long as the invocation lasts. `scheduled`: leads while its work runs, then reserves the lease
@@ -75,6 +76,12 @@ export interface HeartbeaterOptions {
   readonly onMalformed?: ((event: unknown, reason: string) => void | Promise<void>) | undefined;
   /** Called at the start of each invocation with its trigger. The returned function is called at the end. */
   readonly onWake?: ((election: Election, wake: Wake) => () => void) | undefined;
+  /**
+   * Ends the process, which fails the invocation, if the work is still running when the invocation is over. Without it,
+   * Lambda freezes that work and thaws it in later invocations, beside the work of later terms. Your code around the
+   * handler does not run after the exit. Default `false`.
+   */
+  readonly exitOnOverrun?: boolean | undefined;
 }
 
 /**
@@ -103,7 +110,7 @@ export function heartbeater(
 ): (event: unknown, context: LambdaContext) => Promise<HeartbeaterResult> {
   checkOptions(work, options);
   refuseManagedInstances();
-  hideFieldsOfUnhandled();
+  logCrashes('candidate');
   let { election } = options;
   const mode = checkMode(options.mode ?? process.env[ENVIRONMENT.mode] ?? 'always');
   if (election === undefined) createClientsNow(async () => Election.fromEnvironment());
@@ -120,6 +127,7 @@ export function heartbeater(
       return { led: false, why: RESIGNATION_STARTS_NO_RUN };
     }
     const onEnd = options.onWake?.(election, wake);
+    const overrun = new OverrunWatch('candidate', options.exitOnOverrun);
     try {
       const isTick = wake === 'tick';
       const how =
@@ -127,10 +135,12 @@ export function heartbeater(
           ? { reservedMs: SCHEDULED_RESERVED_MS }
           : { relayAfterMs: relayAfterMs(context.getRemainingTimeInMillis()) };
       const invocation = { context, sink: options.sink, isTick, isCounted: isTick, ...how };
-      const { result } = await leadInvocation(election, (leadership) => work(leadership), invocation);
+      const lead = overrun.watch(work);
+      const { result } = await leadInvocation(election, (leadership) => lead(leadership), invocation);
       return result.led ? result : { led: false, why: result.why };
     } finally {
       onEnd?.();
+      await overrun.end(election.name);
     }
   };
 }
@@ -153,7 +163,8 @@ function refuseManagedInstances(): void {
 function checkOptions(work: unknown, options: HeartbeaterOptions): void {
   if (typeof work !== 'function')
     throw badOption('The work of heartbeater()', 'a function that receives the leadership', work);
-  warnOfUnknownKeys('heartbeater()', options, ['election', 'mode', 'sink', 'onMalformed', 'onWake']);
+  warnOfUnknownKeys('heartbeater()', options, ['election', 'mode', 'sink', 'onMalformed', 'onWake', 'exitOnOverrun']);
+  checkFlag('exitOnOverrun', options.exitOnOverrun);
   const { election, sink, onMalformed, onWake } = options;
   if (election !== undefined && typeof election?.tryRun !== 'function')
     throw badOption('`election`', 'an Election', election);

@@ -149,7 +149,9 @@ class Run {
   async scheduled(work: InvocationWork, leadership: Leadership): Promise<void> {
     const { election, shutdown } = this;
     // A run that crashed could not report itself.
-    if (this.#status?.reason === 'expired') reportFailedWork(election.name, this.sink, unfinishedError(this.#status));
+    const status = this.#status;
+    if (status?.reason === 'expired' || status?.reason === 'crashed')
+      reportFailedWork(election.name, this.sink, unfinishedError(status));
     try {
       await this.continuous(work, leadership);
     } catch (cause) {
@@ -216,9 +218,9 @@ const ignoredSignalError = (election: string): TenureError =>
       "time out. Pass the signal to whatever the work waits for, or raise the function's timeout.",
   );
 
-const unfinishedError = ({ election, previous }: LeaderStatus): TenureError =>
+const unfinishedError = ({ election, previous, reason }: LeaderStatus): TenureError =>
   new TenureError(
     'WorkFailed',
-    `The last run of election "${election}", by ${previous}, did not finish: its lease expired. Look in that ` +
-      "candidate's log for a crash or a timeout.",
+    `The last run of election "${election}", by ${previous}, did not finish: ` +
+      `${reason === 'crashed' ? 'its process ended' : 'its lease expired'}. Look in that candidate's log for a crash or a timeout.`,
   );

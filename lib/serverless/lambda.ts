@@ -71,6 +71,6 @@ export function shutdownSignal(context: LambdaContext): { readonly signal: Abort
 
 /**
  * The options of a `tryRun` that `signal` ends. Work that ignores the signal is not given more time: the handler returns
- * when the lease ends, which freezes the work before another candidate can lead.
+ * when the lease ends. Another candidate may lead by then, and later invocations thaw the work unless the process exits.
  */
 export const untilShutdown = (signal: AbortSignal): TryOptions => ({ signal, drainMs: 0 });

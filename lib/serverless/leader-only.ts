@@ -1,18 +1,20 @@
 /** Wraps a Lambda handler so that it runs only in the leader. */
 
 import { isTenureError, TenureError } from '../base/errors.js';
-import { badOption, warnOfUnknownKeys } from '../base/option-checks.js';
+import { badOption, checkFlag, warnOfUnknownKeys } from '../base/option-checks.js';
 import type { Election } from '../election/election.js';
 import type { LeaderStatus } from '../election/leader-status.js';
 import type { Leadership } from '../election/term/leadership.js';
 import { EVENT_SOURCE, LEADERSHIP_EVENTS } from '../names/leadership-events.js';
 import { SCHEDULED_RESERVED_MS } from '../names/limits.js';
 import { batchOf, warnOfDroppedBatches } from './batches.js';
+import { logCrashes } from './crashes.js';
 import { parseWake } from './heartbeater.js';
 import { type InvocationWork, leadInvocation, logSkip, RESIGNATION_STARTS_NO_RUN } from './invocation.js';
 import type { InvocationContext, LambdaContext } from './lambda.js';
-import { hideFields, hideFieldsOfUnhandled } from './logged-error.js';
+import { hideFields } from './logged-error.js';
 import { checkSink, type MetricSink } from './meter.js';
+import { OverrunWatch } from './overrun.js';
 
 /** The handler that {@link leaderOnly} calls in the leader. Its context is an {@link InvocationContext}. */
 export type LeaderHandler<E, R, C = LambdaContext> = (event: E, leadership: Leadership, context: C) => R | Promise<R>;
@@ -39,6 +41,12 @@ export interface LeaderOnlyOptions<E, O> {
    * or `TENURE_METRIC_ELECTIONS` names the election.
    */
   sink?: MetricSink | undefined;
+  /**
+   * Ends the process, which fails the invocation, if the work is still running when the invocation is over. Without it,
+   * Lambda freezes that work and thaws it in later invocations, beside the work of later terms. Your code around the
+   * handler does not run after the exit. Default `false`.
+   */
+  exitOnOverrun?: boolean | undefined;
 }
 
 /**
@@ -79,7 +87,7 @@ export function leaderOnly<E, R, O = undefined>(
   if (typeof election?.tryRun !== 'function') throw badOption('The election of leaderOnly()', 'an Election', election);
   if (typeof handler !== 'function') throw badOption('The handler of leaderOnly()', 'a function', handler);
   checkOptions(options);
-  hideFieldsOfUnhandled();
+  logCrashes('candidate');
   const { otherwise, ifNotLeader, sink } = options;
   const handsBack = ifNotLeader === 'fail';
   const skipsByDefault = otherwise === undefined && ifNotLeader === undefined;
@@ -114,9 +122,12 @@ export function leaderOnly<E, R, O = undefined>(
     const reservedMs = handsBack ? 0 : SCHEDULED_RESERVED_MS;
     const counts = isTick || (wake !== 'vacancy' && isCounted());
     const invocation = { context, sink, isTick, isCounted: counts, reservedMs, mustFinish: handsBack, advice };
-    const tried = await leadInvocation(election, work, invocation).catch((error) => {
-      if (!isTenureError(error, 'Busy')) throw error;
-    });
+    const overrun = new OverrunWatch('candidate', options.exitOnOverrun);
+    const tried = await leadInvocation(election, overrun.watch(work), invocation)
+      .catch((error) => {
+        if (!isTenureError(error, 'Busy')) throw error;
+      })
+      .finally(() => overrun.end(election.name));
     if (tried === undefined) {
       logSkip(election, OVERLAPS, advice);
       return skip(OVERLAPS);
@@ -163,7 +174,8 @@ function oncePerMinute(): () => boolean {
 }
 
 function checkOptions<E, O>(options: LeaderOnlyOptions<E, O>): void {
-  warnOfUnknownKeys('leaderOnly()', options, ['otherwise', 'ifNotLeader', 'sink']);
+  warnOfUnknownKeys('leaderOnly()', options, ['otherwise', 'ifNotLeader', 'sink', 'exitOnOverrun']);
+  checkFlag('exitOnOverrun', options.exitOnOverrun);
   const { otherwise, ifNotLeader, sink } = options;
   if (otherwise !== undefined && typeof otherwise !== 'function')
     throw badOption('`otherwise`', 'a function', otherwise);

@@ -7,8 +7,8 @@ import { variablesOf } from '../election/environment.js';
 import type { Cluster } from '../tasks/cluster/cluster.js';
 import type { Handler } from '../tasks/workforce/tasks/claim.js';
 import type { Workforce } from '../tasks/workforce/workforce.js';
+import { logCrashes } from './crashes.js';
 import { createClientsNow, type LambdaContext } from './lambda.js';
-import { hideFieldsOfUnhandled } from './logged-error.js';
 import { withRetries } from './retries.js';
 
 /** The interval between checks for due tasks. */
@@ -51,7 +51,7 @@ export function taskWorker(
   checkKeys('taskWorker()', options, ['concurrency', 'onError']);
   const { onError = ({ message }) => console.error(message) } = options;
   if (typeof onError !== 'function') throw badOption('`onError`', 'a function', onError);
-  hideFieldsOfUnhandled();
+  logCrashes('worker');
   createClientsNow(openPool);
   return async (_event, context) => {
     const { concurrency = variablesOf(process.env).number('concurrency') } = options;

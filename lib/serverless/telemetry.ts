@@ -62,11 +62,15 @@ function readable(value: unknown, parents: readonly object[]): unknown {
 export function loggerOf(service: string): Logger {
   const at =
     (level: string): LogMethod =>
-    (message, more = {}) => {
-      const thrown = 'error' in more && more.error !== undefined && { error: loggedError(more.error) };
-      write(textOf({ ...more, ...thrown, level, message, timestamp: new Date().toISOString(), service }));
-    };
+    (message, more) =>
+      write(logLine(service, level, message, more));
   return { info: at('INFO'), warn: at('WARN'), error: at('ERROR') };
+}
+
+/** The text that a logger writes. */
+export function logLine(service: string, level: string, message: string, more: object = {}): string {
+  const thrown = 'error' in more && more.error !== undefined && { error: loggedError(more.error) };
+  return textOf({ ...more, ...thrown, level, message, timestamp: new Date().toISOString(), service });
 }
 
 /** Writes one line of metrics. */

@@ -13,8 +13,10 @@ import {
 } from '../../election/jobs/job-options.js';
 import { REMOTE, type Remote } from '../../election/jobs/remote.js';
 import type { JobRun } from '../../election/jobs/run-record.js';
+import { logCrashes } from '../crashes.js';
 import type { LambdaContext } from '../lambda.js';
-import { hideFields, hideFieldsOfUnhandled } from '../logged-error.js';
+import { hideFields } from '../logged-error.js';
+import { OverrunWatch } from '../overrun.js';
 import { loggerOf } from '../telemetry.js';
 import { JobDeadlines } from './deadlines.js';
 import { isFailure, jobMetricsOf, writeJobMetrics } from './metrics.js';
@@ -39,6 +41,12 @@ export type ScheduledJobOptions = (
    * shutdown margin and 2 s for the lease. Default: the rules of {@link scheduledJob} decide.
    */
   readonly minTryMs?: number | undefined;
+  /**
+   * Ends the process, which fails the invocation, if the work is still running when the invocation is over. Without it,
+   * Lambda freezes that work and thaws it in later invocations, beside the work of later terms. Your code around the
+   * handler does not run after the exit. Default `false`.
+   */
+  readonly exitOnOverrun?: boolean | undefined;
 };
 
 const OPTIONS = [
@@ -52,6 +60,7 @@ const OPTIONS = [
   'everyMinute',
   'suspended',
   'minTryMs',
+  'exitOnOverrun',
 ];
 /** Longer than any invocation. */
 const MAX_TRY_MS = 86_400_000;
@@ -110,11 +119,12 @@ export function handlerOf(
     throw badOption('The election of scheduledJob()', 'an Election', election);
   if (typeof job !== 'function') throw badOption('The job of scheduledJob()', 'a function', job);
   checkKeys('scheduledJob()', options, OPTIONS);
-  const { everyMinute, minTryMs, ...runOptions } = options;
+  const { everyMinute, minTryMs, exitOnOverrun, ...runOptions } = options;
+  checkFlag('exitOnOverrun', exitOnOverrun);
   const isTicked = checkFlag('everyMinute', everyMinute);
   const resolved = resolveJob(isTicked ? 'runDue()' : 'runOnce()', job, runOptions);
   if (minTryMs !== undefined) checkMinTry(minTryMs, resolved.timeoutMs);
-  hideFieldsOfUnhandled();
+  logCrashes('job');
   election.on('error', (error) => logError(election, error));
   election.on('run', (run) => reportRun(election, run));
 
@@ -122,7 +132,9 @@ export function handlerOf(
     const leftMs = context.getRemainingTimeInMillis();
     const deadlines = new JobDeadlines(election, leftMs, isTicked ? MAX_TICK_WAIT_MS : leftMs / 2);
     const remote = remoteOf?.(context);
-    const tries = new JobTries(election, { ...resolved, work: remote?.work ?? job }, context, isTicked, minTryMs);
+    const overrun = new OverrunWatch('job', exitOnOverrun);
+    const work = remote?.work ?? overrun.watch(job);
+    const tries = new JobTries(election, { ...resolved, work }, context, isTicked, minTryMs);
     try {
       tries.checkFits();
       const at = scheduledTimeOf(event);
@@ -143,6 +155,7 @@ export function handlerOf(
       tries.close();
       deadlines.cancel();
       await reportStatus(election);
+      await overrun.end(election.name);
     }
   };
 }

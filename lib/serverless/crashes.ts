@@ -1,0 +1,21 @@
+/** Logs the exception that ends a function's process. */
+import { isExceptionFatal, writeBeforeExit } from '../base/exiting.js';
+import { processWide } from '../base/process-wide.js';
+import { messageOf } from '../base/thrown.js';
+import { hideFieldsOfUnhandled } from './logged-error.js';
+import { logLine } from './telemetry.js';
+
+/**
+ * In Lambda, makes a crash leave one line of level ERROR, without the error's private fields. The runtime of Node.js 22
+ * writes that line itself. That of Node.js 24 has no listener, and Node's own report is plain text, which counts as INFO.
+ * @param service the function's name in its log lines. The first one in a process is used
+ */
+export function logCrashes(service: string): void {
+  if (process.env.AWS_LAMBDA_FUNCTION_NAME === undefined) return;
+  hideFieldsOfUnhandled();
+  const listener = processWide('crash-logger', () => (error: unknown) => {
+    if (!isExceptionFatal()) return;
+    writeBeforeExit(process.stdout, logLine(service, 'ERROR', `Uncaught exception: ${messageOf(error)}`, { error }));
+  });
+  process.off('uncaughtExceptionMonitor', listener).on('uncaughtExceptionMonitor', listener);
+}

@@ -1,0 +1,37 @@
+/** Ends a function's process if its work outlasts the invocation. Lambda would freeze it, and thaw it in later ones. */
+import { logLine } from './telemetry.js';
+
+const MESSAGE = 'The work did not stop when its signal aborted, so its process ends.';
+
+/** Watches the work of one invocation, which may share its process with others. */
+export class OverrunWatch {
+  #running = 0;
+
+  /** @param service the function's name in its log lines */
+  constructor(
+    private readonly service: string,
+    private readonly exitOnOverrun: boolean | undefined,
+  ) {}
+
+  watch<Given extends unknown[]>(work: (...given: Given) => unknown): (...given: Given) => unknown {
+    if (!this.exitOnOverrun) return work;
+    return async (...given) => {
+      this.#running += 1;
+      try {
+        return await work(...given);
+      } finally {
+        this.#running -= 1;
+      }
+    };
+  }
+
+  /** Called last in the invocation. */
+  async end(election: string): Promise<void> {
+    if (this.#running > 0) await exitWith(logLine(this.service, 'ERROR', MESSAGE, { election }));
+  }
+}
+
+/** Fails the invocation, and makes Lambda start the next one in a new process. Earlier log lines are written first. */
+export function exitWith(line: string): Promise<never> {
+  return new Promise(() => process.stdout.write(line, () => process.exit(1)));
+}
