@@ -66,7 +66,7 @@ export default defineConfig({
       provider: 'v8',
       include: COVERED,
       // These run only as strings, which coverage cannot trace to their sources.
-      exclude: ['lib/**/{guardian-program,backup-program,send-signed}.ts'],
+      exclude: ['lib/**/{guardian-program,exit-program,delivery,backup-program,send-signed}.ts'],
       reportOnFailure: true,
       reporter: ['text-summary', 'html', 'json-summary'],
       thresholds: Object.fromEntries(COVERED.map((files) => [files, { branches: 95 }])),

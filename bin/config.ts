@@ -28,6 +28,8 @@ const Shape = z.strictObject({
   /** The memory of each heartbeater, in MB. */
   memorySize: z.int().min(128).max(10_240).optional(),
   notices: z.enum(['on', 'off']).optional(),
+  /** A function that crashes releases its lease. Default: in mode `always`. */
+  guardian: z.boolean().optional(),
   /** Revokes leaders whose ECS task has stopped. */
   crashRelease: z.boolean().default(true),
   /** Adds a candidate on Fargate. Deploying it needs Docker. */

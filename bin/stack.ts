@@ -40,10 +40,12 @@ export class TenureStack extends Stack {
       ecs,
       leaseApi,
       fromTable = ecs || leaseApi, // neither the container nor an HTTP client reports metrics
+      guardian = config.mode === 'always',
       ...settings
     } = config;
     this.election = new ServerlessElection(this, 'Election', {
       ...settings,
+      guardian,
       candidates: Array.isArray(candidates) ? candidates.map((id) => ({ id })) : candidates,
       monitoring: monitoring && {
         topic: alarmEmail ? this.#mailTo(alarmEmail) : undefined,

@@ -36,7 +36,7 @@ export interface Effects {
   };
   /** Sends expiry timers to their queue. Default: SQS, if `noticeQueueUrl` is set. */
   readonly post: ExpiryTimerSender;
-  /** Releases the lease if this process dies. Default: a child process, if the option `guardian` is set. */
+  /** Releases the lease if this process dies. Default: as the option `guardian` says. */
   readonly guardian: Guardian;
   /** Carries wake-up hints between candidates. Default: UDP. */
   readonly datagrams: Datagrams;
@@ -110,8 +110,9 @@ export function contextOf(options: ElectionOptions, effects: AcceptedEffects & P
   const random = randomOf(effects.chance ?? systemRandom);
   const emitter = new Emitter();
   const post = effects.post ?? (noticeQueueUrl === undefined ? undefined : sqsTimerSender(noticeQueueUrl, client));
+  const atExit = resolved.guardian === 'exit';
   const processGuardian = () =>
-    new ProcessGuardian({ election: name, tableName, leaseMs, client: clientHandle?.sdk, emitter });
+    new ProcessGuardian({ election: name, tableName, leaseMs, client: clientHandle?.sdk, emitter, atExit });
   void clientHandle?.configError.then((error) => error && emitter.emit('error', error));
   return {
     election: name,

@@ -38,6 +38,8 @@ export function optionsFromEnvironment(env: Environment): ElectionOptions {
     succession,
     rosterMs: number('rosterMs'),
     wake: wakePort === undefined ? undefined : { port: wakePort },
+    // Other values are not refused, because a program may use this variable for a setting of its own.
+    ...(text('guardian') === 'exit' && { guardian: 'exit' }),
     multiRegion: multiRegion === undefined ? undefined : multiRegion === 'true',
   };
   return options;

@@ -163,8 +163,12 @@ export interface ElectionOptions {
    * It does not stop your other child processes. On a host, they work on beside the next leader. In a container, the
    * entry script `start.sh` kills them, unless they are detached. To supervise a program, use `tenure run`. Requests in
    * flight can also outlive the leader, so still fence your writes.
+   *
+   * In Lambda, use `'exit'`: the process releases the lease itself, just before it exits after an uncaught exception, an
+   * unhandled rejection or `process.exit()`. That does not cover a kill or a lack of memory. If the work might go on, as
+   * in a child process or a thread, or if the term has lasted less than 10 s, it logs why and lets the lease expire.
    */
-  readonly guardian?: boolean | undefined;
+  readonly guardian?: boolean | 'exit' | undefined;
   /**
    * Identifies the program's build: 1 to 16 letters or digits, stored in the owner token. A relay (see `tryRun`) with a
    * different build replaces the earlier process at once. Default: none.
@@ -204,7 +208,7 @@ export interface ResolvedOptions {
   readonly multiRegion: boolean;
   readonly noticeQueueUrl: string | undefined;
   readonly wake: WakeOptions | undefined;
-  readonly guardian: boolean;
+  readonly guardian: boolean | 'exit';
   readonly build: string | undefined;
 }
 
@@ -273,6 +277,9 @@ export function resolveOptions(options: ElectionOptions): ResolvedOptions {
   if (build !== undefined && !(typeof build === 'string' && /^[A-Za-z0-9]{1,16}$/.test(build))) {
     throw badOption('`build`', '1 to 16 letters or digits', build);
   }
+  const { guardian = false } = options;
+  if (typeof guardian !== 'boolean' && guardian !== 'exit')
+    throw badOption('`guardian`', "true, false or 'exit'", guardian);
   const timings = resolveTimings(options);
   if (options.rosterMs !== undefined && succession === undefined && options.wake === undefined) {
     const setting = `\`rosterMs\` (TENURE_ROSTER_MS) of ${show(options.rosterMs)}`;
@@ -297,7 +304,7 @@ export function resolveOptions(options: ElectionOptions): ResolvedOptions {
     multiRegion: checkFlag('multiRegion', options.multiRegion),
     noticeQueueUrl,
     wake: resolveWake('wake', options.wake),
-    guardian: checkFlag('guardian', options.guardian),
+    guardian: guardian,
     build,
   };
 }

@@ -12,6 +12,7 @@ const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 
 const PROGRAMS = [
   { name: 'GUARDIAN_PROGRAM', source: 'lib/election/guardian/guardian-program.ts' },
+  { name: 'EXIT_PROGRAM', source: 'lib/election/guardian/exit-program.ts' },
   {
     name: 'BACKUP_PROGRAM',
     source: 'lib/serverless/backup-program.ts',

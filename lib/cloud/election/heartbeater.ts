@@ -8,7 +8,7 @@ import { Construct } from 'constructs';
 import { ENVIRONMENT } from '../../names/environment.js';
 import { NO_DESTINATION } from '../rules/metadata.js';
 import { BUNDLING, type WorkBundling } from '../shared/bundling.js';
-import { candidateEnvironment } from '../shared/environment.js';
+import { candidateEnvironment, guardianEnvironment } from '../shared/environment.js';
 import { checkCandidateId, checkInteger, checkName, synthesisError } from '../shared/errors.js';
 import { lambdaEntry, makeFunction, NO_RETRIES, workEntry } from '../shared/function.js';
 import { FUNCTION_SETTINGS, type FunctionSettings, settingsOf } from '../shared/function-settings.js';
@@ -57,6 +57,11 @@ export interface HeartbeaterOptions {
    * Lambda bills it around the clock.
    */
   readonly memorySize?: number;
+  /**
+   * Makes a function that crashes release its lease as it exits, so that the next leader need not wait for it to expire.
+   * It sets `guardian: 'exit'` for `Election.fromEnvironment()`; that option lists the limits. Default `false`.
+   */
+  readonly guardian?: boolean;
 }
 
 export const CANDIDATE_OPTIONS: Known<Omit<HeartbeaterOptions, 'function'>> = {
@@ -65,6 +70,7 @@ export const CANDIDATE_OPTIONS: Known<Omit<HeartbeaterOptions, 'function'>> = {
   priority: true,
   timeout: true,
   memorySize: true,
+  guardian: true,
 };
 
 /** Properties of {@link Heartbeater}. */
@@ -132,6 +138,7 @@ export class Heartbeater extends Construct implements IGrantable {
     const timings = resolveTimings(this, props);
     const environment = {
       ...candidateEnvironment({ ...props, timings, given: props, noticeQueue: watchdog?.queue }),
+      ...guardianEnvironment(this, props.guardian),
       [ENVIRONMENT.mode]: MODE_VARIABLE[resolvedMode],
       [ENVIRONMENT.deadLetterQueue]: deadLetterQueue.queueUrl,
     };

@@ -12,7 +12,7 @@ import { ENVIRONMENT } from '../../names/environment.js';
 import { requestSeries } from '../monitoring/series.js';
 import { aliased } from '../shared/aliases.js';
 import { applyEnvironment, type Connectable, type ConnectOptions } from '../shared/connect.js';
-import { candidateEnvironment } from '../shared/environment.js';
+import { candidateEnvironment, guardianEnvironment } from '../shared/environment.js';
 import { checkInteger, checkName, show, synthesisError } from '../shared/errors.js';
 import { settingsOf } from '../shared/function-settings.js';
 import { noteCandidate } from '../shared/known-candidates.js';
@@ -215,6 +215,9 @@ export class ServerlessElection extends ElectionBase {
   override connect(target: Connectable, options: ConnectOptions = {}): Record<string, string> {
     const environment = super.connect(target, options);
     if (target instanceof FunctionBase) {
+      const guardian = guardianEnvironment(this, this.#props.guardian);
+      applyEnvironment(target, guardian);
+      Object.assign(environment, guardian);
       this.monitoring?.watchFunction(target, options.invokedEvery);
       this.monitoring?.expectRuns();
     } else if (options.invokedEvery) throw synthesisError(this, '`invokedEvery` is for a Lambda function. Remove it.');

@@ -1,7 +1,9 @@
 /** The environment variables that configure a candidate. */
 import type { IQueue } from 'aws-cdk-lib/aws-sqs';
+import type { Construct } from 'constructs';
 import { ENVIRONMENT } from '../../names/environment.js';
 import type { Order } from '../../names/succession.js';
+import { show, synthesisError } from './errors.js';
 import type { ILeaseTable } from './lease-table-grants.js';
 import type { Timings } from './timings.js';
 
@@ -34,6 +36,13 @@ export function candidateEnvironment(config: CandidateConfig): Record<string, st
     ...(priority !== undefined && { [ENVIRONMENT.priority]: `${priority}` }),
     ...(succession !== undefined && { [ENVIRONMENT.succession]: succession }),
   };
+}
+
+/** The variable of a function whose construct has the property `guardian`. */
+export function guardianEnvironment(scope: Construct, guardian = false): Record<string, string> {
+  if (typeof guardian !== 'boolean')
+    throw synthesisError(scope, `\`guardian\` must be true or false, but is ${show(guardian)}.`);
+  return guardian ? { [ENVIRONMENT.guardian]: 'exit' } : {};
 }
 
 /** The variables of every function that reads or writes the table. */

@@ -1,8 +1,11 @@
-/** The messages between the guardian process and its parent. */
+/** The messages between a candidate and the process or thread that sends its release. */
 import type { SignedRequest } from '../../dynamo/signed-request.js';
 
 /** The exit code of a guardian that was started in another PID namespace and cannot see its parent. */
 export const EXIT_PARENT_INVISIBLE = 3;
+
+export const UNSUPPORTED_IN_LAMBDA =
+  "a Lambda function is frozen with all of its processes, so it needs `guardian: 'exit'`";
 
 /**
  * The guardian's instructions for one election: the request to send if its parent dies, and how long it stays useful.
@@ -25,3 +28,29 @@ export type InputLine =
   | { readonly key: number; readonly request?: undefined }
   /** Sets or clears a process group to kill before sending anything. */
   | { readonly key?: undefined; readonly group?: number };
+
+/** Sends the releases of all elections in this process when it dies. */
+export interface ReleaseSender {
+  /**
+   * Registers an election and returns its key.
+   * @param failed called once if no release can be sent
+   */
+  register(failed: (why: string) => void): number;
+  /** Sets the request to send for this election. Undefined clears it. */
+  setOrders(key: number, orders: CrashOrders | undefined): void;
+  unregister(key: number): Promise<void>;
+}
+
+/** The values of `ExitOrders.state`. */
+export const EXIT_STATE = { sending: 0, sent: 1, otherThread: 2 } as const;
+
+/** The input of the thread that sends the releases of an exiting process. */
+export interface ExitOrders {
+  readonly orders: readonly CrashOrders[];
+  /** How many of the process's threads are known to have ended. If it has started any other, nothing is sent. */
+  readonly endedThreads: number;
+  /** Shared memory with one number, for which the main thread waits. */
+  readonly state: Int32Array;
+  /** Shared memory for the HTTP status of each release. It stays 0 until there is one. */
+  readonly statuses: Int32Array;
+}

@@ -6,7 +6,13 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { readlinkSync } from 'node:fs';
 import { basename } from 'node:path';
 import { networkHelperSettings, reap, unrefChild } from '../../base/helper-process.js';
-import { type CrashOrders, EXIT_PARENT_INVISIBLE, type InputLine } from './crash-orders.js';
+import {
+  type CrashOrders,
+  EXIT_PARENT_INVISIBLE,
+  type InputLine,
+  type ReleaseSender,
+  UNSUPPORTED_IN_LAMBDA,
+} from './crash-orders.js';
 import { GUARDIAN_PROGRAM } from './guardian-program.generated.js';
 
 const textOf = (line: InputLine): string => `${JSON.stringify(line)}\n`;
@@ -15,12 +21,12 @@ const textOf = (line: InputLine): string => `${JSON.stringify(line)}\n`;
 function whyUnsupported(): string | undefined {
   if (process.platform === 'win32') return 'Windows does not report when a parent process has ended';
   if (process.pid === 1) return 'this process is PID 1 of its container, so all others end with it';
-  if (process.env.AWS_LAMBDA_FUNCTION_NAME) return 'a Lambda function is frozen with all of its processes';
+  if (process.env.AWS_LAMBDA_FUNCTION_NAME) return UNSUPPORTED_IN_LAMBDA;
   if (/^(node|bunx?(\.exe)?$)/.test(basename(process.execPath))) return undefined;
   return `this program is run by ${process.execPath}, which is not Node or Bun`; // spawning it might start this program again
 }
 
-class GuardianProcess {
+class GuardianProcess implements ReleaseSender {
   readonly #orders = new Map<number, string>();
   readonly #onFailure = new Map<number, (why: string) => void>();
   #child: ChildProcess | undefined;
@@ -33,10 +39,6 @@ class GuardianProcess {
     return this.#child?.pid;
   }
 
-  /**
-   * Registers an election and returns its key.
-   * @param failed called once if a guardian cannot run
-   */
   register(failed: (why: string) => void): number {
     this.#lastKey += 1;
     this.#onFailure.set(this.#lastKey, failed);
@@ -52,7 +54,6 @@ class GuardianProcess {
     if (this.#onFailure.size === 0) await this.#stop();
   }
 
-  /** Sets the request to send for this election if this process dies. Undefined clears it. */
   setOrders(key: number, orders: CrashOrders | undefined): void {
     const line = textOf(orders === undefined ? { key } : { key, ...orders });
     if (orders === undefined) this.#orders.delete(key);

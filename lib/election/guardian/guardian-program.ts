@@ -9,17 +9,16 @@
  * It runs as a string: after a change, run `npm run programs`. To stay small, it loads the network's modules only when
  * it has a request. Simulations use a model of it; integration tests and the nemesis run this code.
  */
-import type * as Dgram from 'node:dgram';
 import { existsSync, readdirSync, readFileSync, readlinkSync } from 'node:fs';
 import { Duplex } from 'node:stream';
-import { exchange, loadTls, send, transportOf } from '../../dynamo/send-signed.js';
+import { exchange, loadTls, transportOf } from '../../dynamo/send-signed.js';
 import type { SignedRequest } from '../../dynamo/signed-request.js';
 import { type CrashOrders, EXIT_PARENT_INVISIBLE, type InputLine } from './crash-orders.js';
+import { deliver, pause, udpSocket } from './delivery.js';
 
 const CHECK_EVERY_MS = 250;
 /** After this long without reaching the table, give up and let the lease expire. */
 const GIVE_UP_MS = 5_000;
-const TRY_MS = 1_000;
 
 const parent = Number(process.argv[1]);
 const orders = new Map<number, CrashOrders & { readonly usefulUntil: number }>();
@@ -96,10 +95,6 @@ async function releaseAll(): Promise<void> {
   process.exit();
 }
 
-function pause(ms: number): Promise<undefined> {
-  return new Promise((resolve) => setTimeout(resolve, ms, undefined));
-}
-
 /** Kills a process group, and returns whether any of it is left. */
 function killGroup(id: number): boolean {
   try {
@@ -124,11 +119,6 @@ function hasOnlyZombies(id: number): boolean {
   return members.length > 0 && members.every(Boolean);
 }
 
-function udpSocket(type: Dgram.SocketType): Dgram.Socket {
-  const { createSocket }: typeof Dgram = require('node:dgram');
-  return createSocket(type);
-}
-
 /** Loads and runs the code of a release once, against a stream in memory. Otherwise that would be most of a failover. */
 function warmUp({ protocol, headers, body, tls }: SignedRequest): void {
   if (isWarm) return;
@@ -144,28 +134,4 @@ function warmUp({ protocol, headers, body, tls }: SignedRequest): void {
   } catch {
     // The release works without a warm-up.
   }
-}
-
-async function deliver({ request, wake }: CrashOrders): Promise<void> {
-  for (let pauseMs = 25; ; pauseMs *= 2) {
-    // Use our own timer: after a connection reset, Node may report neither an error nor a timeout.
-    const response = await Promise.race([send(request).catch(() => undefined), pause(TRY_MS)]);
-    if (response?.status === 200) await wakeOthers(wake, JSON.parse(response.text).Attributes);
-    if (response !== undefined) return; // applied, or refused because the term is already over
-    await pause(pauseMs);
-  }
-}
-
-/** The format is that of lib/election/wake/hint.ts. */
-async function wakeOthers(
-  { election, to }: CrashOrders['wake'],
-  { term, beat }: Record<'term' | 'beat', { readonly N: string }>,
-): Promise<void> {
-  const wakeOne = ({ host, port }: (typeof to)[number], turn: number) =>
-    new Promise((sent) => {
-      const socket = udpSocket(host.includes(':') ? 'udp6' : 'udp4');
-      const text = ['tenure-wake', election, term.N, beat.N, turn].join(' ');
-      socket.on('error', sent).send(text, port, host, sent);
-    });
-  await Promise.allSettled(to.map(wakeOne));
 }

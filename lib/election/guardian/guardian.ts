@@ -1,10 +1,11 @@
 /**
- * Release on crash through the guardian process. With each write that starts or extends the lease, the leader signs the
- * release that the guardian sends if the leader dies.
+ * Release on crash. With each write that starts or extends the lease, the leader signs the release that is sent if it
+ * dies: by the guardian process, or by a thread as it exits.
  */
 
 import type { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { TenureError } from '../../base/errors.js';
+import { processWide } from '../../base/process-wide.js';
 import { parseAddress } from '../../base/udp.js';
 import { type SignedRequest, signedRequest } from '../../dynamo/signed-request.js';
 import { DynamoLeaseStore } from '../../lease/dynamodb.js';
@@ -12,10 +13,12 @@ import { electionKeys } from '../../lease/key.js';
 import type { CrashReleaseWrite } from '../../lease/store.js';
 import type { Emitter } from '../events.js';
 import type { WakeTarget } from '../wake/datagrams.js';
+import { type ReleaseSender, UNSUPPORTED_IN_LAMBDA } from './crash-orders.js';
+import { ExitGuardian } from './exit-guardian.js';
 import { guardianProcess as ofThisProcess } from './guardian-process.js';
 
 /**
- * Defined only in the bundles of Tenure's Lambda functions (lib/cloud/shared/function.ts), to drop the guardian's code.
+ * Defined only in the bundles of Tenure's Lambda functions (lib/cloud/shared/function.ts), to drop the process's code.
  */
 declare const TENURE_IN_FUNCTION: true | undefined;
 const guardianProcess = typeof TENURE_IN_FUNCTION === 'undefined' ? ofThisProcess : undefined;
@@ -42,6 +45,8 @@ interface GuardedElection {
   /** The SDK client that signs requests; undefined for a custom client. */
   readonly client: DynamoDBClient | undefined;
   readonly emitter: Emitter;
+  /** Whether this process sends the release itself, as it exits. Default: the guardian process does. */
+  readonly atExit?: boolean;
 }
 
 export class ProcessGuardian implements Guardian {
@@ -53,13 +58,17 @@ export class ProcessGuardian implements Guardian {
   #standbys: readonly WakeTarget[] = [];
   /** The latest signed request; undefined outside a term. */
   #request: SignedRequest | undefined;
+  readonly #sender: ReleaseSender | undefined;
 
-  constructor(private readonly target: GuardedElection) {}
+  constructor(private readonly target: GuardedElection) {
+    // Only one listener of `exit` can be the last, so both copies of the package share it.
+    this.#sender = target.atExit ? processWide('exit-guardian', () => new ExitGuardian()) : guardianProcess;
+  }
 
   start(): void {
     if (this.target.client === undefined) this.#fail('`client` is not an AWS SDK client');
-    else if (guardianProcess === undefined) this.#fail('a Lambda function is frozen with all of its processes');
-    else this.#key ??= guardianProcess.register((why) => this.#fail(why));
+    else if (this.#sender === undefined) this.#fail(UNSUPPORTED_IN_LAMBDA);
+    else this.#key ??= this.#sender.register((why) => this.#fail(why));
   }
 
   keep(write: CrashReleaseWrite): void {
@@ -76,7 +85,7 @@ export class ProcessGuardian implements Guardian {
   forget(): void {
     this.#settled = this.#requested;
     this.#request = undefined;
-    if (this.#key !== undefined && !this.#failed) guardianProcess?.setOrders(this.#key, undefined);
+    if (this.#key !== undefined && !this.#failed) this.#sender?.setOrders(this.#key, undefined);
   }
 
   async close(): Promise<void> {
@@ -84,7 +93,7 @@ export class ProcessGuardian implements Guardian {
     this.#settled = this.#requested;
     this.#request = undefined;
     this.#key = undefined;
-    if (key !== undefined) await guardianProcess?.unregister(key);
+    if (key !== undefined) await this.#sender?.unregister(key);
   }
 
   async #sign(write: CrashReleaseWrite, number: number): Promise<void> {
@@ -110,7 +119,7 @@ export class ProcessGuardian implements Guardian {
     const { election, leaseMs } = this.target;
     if (this.#key === undefined) return;
     const to = this.#standbys.flatMap(({ wakeAt }) => parseAddress(wakeAt) ?? []);
-    guardianProcess?.setOrders(this.#key, { request, leaseMs, wake: { election, to } });
+    this.#sender?.setOrders(this.#key, { request, leaseMs, wake: { election, to } });
   }
 
   #fail(why: string): void {
