@@ -1,5 +1,5 @@
 /** The real function bundles: their contents, and that they load and run. They are built once. */
-import { execFile, execFileSync } from 'node:child_process';
+import { execFile, spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -84,24 +84,36 @@ describe.each(Object.keys(PATHS) as Name[])('the bundle of the %s', (name) => {
   test('exports a handler', () => {
     expect(handlerOf(bundle(), template.environment(PATHS[name]))).toBe('function');
   });
+
+  test('logs a crash in one line, without the fields of the error', () => {
+    const crash = "setImmediate(() => { throw Object.assign(new Error('the cause'), { token: 'a secret' }); });";
+    const { stdout, status } = loadAndRun(bundle(), template.environment(PATHS[name]), crash);
+    expect(status).toBe(1);
+    expect(JSON.parse(stdout)).toMatchObject({
+      level: 'ERROR',
+      error: { stack: expect.stringContaining('the cause') },
+    });
+    expect(stdout).not.toContain('a secret');
+  });
 });
 
 /** The handler that a bundle exports when loaded with its function's environment. */
 function handlerOf(path: string, environment: Record<string, string>): string {
+  const { stdout } = loadAndRun(path, environment, 'console.log(typeof handler); process.exit();');
+  return stdout.trim().split('\n').at(-1)!;
+}
+
+function loadAndRun(path: string, environment: Record<string, string>, then: string) {
   const queue = 'https://sqs.eu-west-1.amazonaws.com/123456789012/queue';
   const variables = Object.entries(environment).map(([variable, value]) => [
     variable,
     variable.endsWith('_URL') ? queue : value.replaceAll('/', '-'),
   ]);
-  const code =
-    `const { handler } = await import(${JSON.stringify(pathToFileURL(path))});` +
-    'console.log(typeof handler); process.exit();';
-  const said = execFileSync(process.execPath, ['--input-type=module', '-e', code], {
+  const code = `const { handler } = await import(${JSON.stringify(pathToFileURL(path))}); ${then}`;
+  return spawnSync(process.execPath, ['--input-type=module', '-e', code], {
     encoding: 'utf8',
-    env: { ...process.env, ...Object.fromEntries(variables), AWS_REGION: 'eu-west-1' },
-    stdio: ['ignore', 'pipe', 'ignore'],
+    env: { ...process.env, ...Object.fromEntries(variables), AWS_REGION: 'eu-west-1', AWS_LAMBDA_FUNCTION_NAME: 'f' },
   });
-  return said.trim().split('\n').at(-1)!;
 }
 
 test('the bundles alone elect a leader on a real table, send its expiry timers and publish the event', async () => {

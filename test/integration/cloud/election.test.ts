@@ -143,6 +143,68 @@ test('connect(taskDefinition) reaches all containers, including later ones, and 
   expect(template.permissions()['Task/TaskRole']).toEqual([CANDIDATE, SEND_TIMERS]);
 });
 
+/** Returns each container's election and lease, and the stack's annotations. */
+function connectedTo(elections: Record<string, number>, named: (string | undefined)[]) {
+  const stack = makeStack();
+  const task = new FargateTaskDefinition(stack, 'Task');
+  const table = new LeaseTable(stack, 'Leases');
+  for (const [election, leaseMs] of Object.entries(elections))
+    new ServerlessElection(stack, election, { election, table, leaseMs, candidates: 0 }).connect(task);
+  for (const [index, name] of named.entries()) {
+    const environment = name === undefined ? undefined : { TENURE_ELECTION: name };
+    task.addContainer(`c${index}`, { image: ContainerImage.fromRegistry('app'), environment });
+  }
+  const containers = new Synthesised(stack).only('AWS::ECS::TaskDefinition').ContainerDefinitions as {
+    Environment: { Name: string; Value: string }[];
+  }[];
+  const got = containers.map(({ Environment }) =>
+    ['TENURE_ELECTION', 'TENURE_LEASE_MS'].map((name) => Environment.find(({ Name }) => Name === name)?.Value).join(),
+  );
+  const annotations = Annotations.fromStack(stack);
+  annotations.hasNoWarning('*', Match.stringLikeRegexp('TENURE_ELECTION'));
+  const advised = annotations.findInfo('*', Match.stringLikeRegexp('set TENURE_ELECTION'));
+  return { got, advised: advised.map(({ id }) => id.split('/').at(-1)) };
+}
+
+test('of several elections, a container keeps the one that it names; any other gets the last, and advice', () => {
+  expect(connectedTo({ billing: 20_000, reports: 30_000 }, ['billing', 'reports', undefined, 'typo'])).toEqual({
+    got: ['billing,20000', 'reports,30000', 'reports,30000', 'reports,30000'],
+    advised: ['c2', 'c3'],
+  });
+});
+
+test('a single election reaches every container, whatever it names', () => {
+  expect(connectedTo({ billing: 20_000 }, ['other', undefined])).toEqual({
+    got: ['billing,20000', 'billing,20000'],
+    advised: [],
+  });
+});
+
+test('`guardian` reaches every function that does not turn it off, and no container', () => {
+  const { stack, election } = make({ guardian: true, candidates: [{}, { guardian: false }] });
+  const code = { runtime: Runtime.NODEJS_24_X, handler: 'index.handler', code: Code.fromInline('exports.handler = 1') };
+  const timeout = Duration.minutes(5);
+  election.addHeartbeater({ function: new LambdaFunction(stack, 'Own', { ...code, timeout }) });
+  election.connect(new LambdaFunction(stack, 'Connected', { ...code, timeout }));
+  const task = new FargateTaskDefinition(stack, 'Task');
+  task.addContainer('app', { image: ContainerImage.fromRegistry('app') });
+  expect(election.connect(task)).not.toHaveProperty('TENURE_GUARDIAN');
+  const template = new Synthesised(stack);
+  const paths = [
+    ...['A', 'B'].map((letter) => `Election/Heartbeater${letter}/Heartbeater/Function`),
+    'Own',
+    'Connected',
+  ];
+  expect(paths.map((path) => template.environment(path).TENURE_GUARDIAN)).toEqual(['exit', undefined, 'exit', 'exit']);
+  expect(() => make({ guardian: 'false' as never, candidates: 1 })).toThrow('`guardian` must be true or false');
+});
+
+test('only the app in mode `always` has a guardian by default', () => {
+  const guardianWith = (settings: Record<string, unknown>) =>
+    new Synthesised(makeDemo(settings)).environment('Election/HeartbeaterA/Heartbeater/Function').TENURE_GUARDIAN;
+  expect([{ mode: 'scheduled' }, { guardian: false }].map(guardianWith)).toEqual([undefined, undefined]);
+});
+
 test('only the tasks of a connected service may wake each other', () => {
   const { stack, election } = make();
   const taskDefinition = new FargateTaskDefinition(stack, 'Task');

@@ -52,6 +52,7 @@ test('each function gets only the variables that it needs', () => {
     TENURE_RENEW_MS: '3000',
     TENURE_STEP_DOWN_MS: '1000',
     TENURE_REQUEST_TIMEOUT_MS: '700',
+    TENURE_GUARDIAN: 'exit',
     TENURE_MODE: 'always',
     WORK_TABLE: 'Work',
   });

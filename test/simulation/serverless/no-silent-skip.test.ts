@@ -2,6 +2,8 @@
 import { afterEach, beforeEach, describe, expect, vi } from 'vitest';
 import { defaultId } from '../../../lib/election/candidate-id.js';
 import type { Leadership } from '../../../lib/index.js';
+import { DynamoLeaseStore } from '../../../lib/lease/dynamodb.js';
+import { electionKeys } from '../../../lib/lease/key.js';
 import { heartbeater, type LambdaContext, leaderOnly, meter } from '../../../lib/serverless/index.js';
 import { TestWorld } from '../../../lib/testing/index.js';
 import { isCreate, isRaise, isRead, isWrite } from '../../support/requests.js';
@@ -115,6 +117,15 @@ describe.each(Object.entries(WRAPPERS))('%s', (_name, wrap) => {
       expect(logged('ERROR')).toEqual(isRevoked ? [] : [expect.stringMatching(/by ghost, did not finish/)]);
     });
   }
+
+  test('reports a crash also if the guardian has released the lease', async ({ scene }) => {
+    await scene.dead();
+    const store = new DynamoLeaseStore(scene.table.client, scene.table.tableName, electionKeys(scene.name));
+    const { term, attempt, mark } = (await store.read())!;
+    await store.bury({ office: { term, attempt, holder: 'ghost' }, marks: { known: [mark!] }, at: Date.now() });
+    await wrap(candidateOf(scene, 'a'), () => {})(TICK, invocation());
+    expect(logged('ERROR')).toEqual([expect.stringMatching(/by ghost, did not finish: its process ended/)]);
+  });
 
   for (const owner of ['a', 'b']) {
     test(`fails if it runs out of time after a reservation for ${owner} has ended`, async ({ scene }) => {

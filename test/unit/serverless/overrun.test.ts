@@ -1,0 +1,77 @@
+/** The option `exitOnOverrun` of the three handlers. */
+import { describe, expect, onTestFinished, vi } from 'vitest';
+import type { Election, Leadership } from '../../../lib/index.js';
+import { heartbeater, type LambdaContext, leaderOnly, scheduledJob } from '../../../lib/serverless/index.js';
+import { untilAborted } from '../../support/scene.js';
+import { until } from '../../support/until.js';
+import { test } from '../../support/virtual-scene.js';
+
+type Work = (leadership: Leadership) => unknown;
+type Options = { exitOnOverrun?: boolean };
+type Handler = (event: object, context: LambdaContext) => Promise<unknown>;
+
+const HANDLERS: Record<string, (election: Election, work: Work, options: Options) => Handler> = {
+  heartbeater: (election, work, options) => heartbeater(work, { election, mode: 'always', ...options }),
+  leaderOnly: (election, work, options) => leaderOnly(election, (_, leadership) => work(leadership), options),
+  scheduledJob: (election, work, options) => scheduledJob(election, work, { periodMs: 3_600_000, ...options }),
+};
+const TIMINGS = { leaseMs: 6_000, renewMs: 1_200, requestTimeoutMs: 1_200 };
+const forEver = () => new Promise(() => {});
+
+/** Resolves to `exit 1`, or to `settled` if the handler returns or throws. */
+function invoker(handler: Handler) {
+  const lines: string[] = [];
+  let exited = (_: string) => {};
+  const write = vi.spyOn(process.stdout, 'write').mockImplementation((line, written?: unknown) => {
+    lines.push(String(line));
+    if (typeof written === 'function') written();
+    return true;
+  });
+  const exit = vi.spyOn(process, 'exit').mockImplementation((code) => exited(`exit ${code}`) as never);
+  onTestFinished(() => {
+    write.mockRestore();
+    exit.mockRestore();
+  });
+  const invoke = () =>
+    new Promise((resolve) => {
+      const end = performance.now() + 60_000;
+      const settled = () => resolve('settled');
+      exited = resolve;
+      handler({}, { getRemainingTimeInMillis: () => end - performance.now() }).then(settled, settled);
+    });
+  return { invoke, lines };
+}
+
+describe.each(Object.entries(HANDLERS))('%s()', (_, make) => {
+  test('ends the process with the option, after it has reported the work', async ({ scene }) => {
+    vi.stubEnv('TENURE_ELECTION', scene.name);
+    onTestFinished(() => void vi.unstubAllEnvs());
+    const { invoke, lines } = invoker(make(scene.candidate(TIMINGS).election, forEver, { exitOnOverrun: true }));
+    expect(await invoke()).toBe('exit 1');
+    expect(lines.join('')).toMatch(/"(Work|Job)Failed":/);
+    expect(JSON.parse(lines.at(-1)!)).toMatchObject({ level: 'ERROR', election: scene.name });
+  });
+
+  test('does not end it without the option', async ({ scene }) => {
+    expect(await invoker(make(scene.candidate(TIMINGS).election, forEver, {})).invoke()).toBe('settled');
+  });
+
+  test('does not end it for work that stops on its signal, or that throws', async ({ scene }) => {
+    const { election } = scene.candidate(TIMINGS);
+    for (const work of [untilAborted, () => Promise.reject(new Error('on purpose'))])
+      expect(await invoker(make(election, work, { exitOnOverrun: true })).invoke()).toBe('settled');
+  });
+
+  test('refuses a value that is no flag', ({ scene }) => {
+    const options = { exitOnOverrun: 'yes' as never };
+    expect(() => make(scene.candidate().election, forEver, options)).toThrow('`exitOnOverrun` must be true or false');
+  });
+});
+
+test('an invocation that skips does not end the work of another in its process', async ({ scene }) => {
+  const work = vi.fn(untilAborted);
+  const { invoke } = invoker(HANDLERS.leaderOnly!(scene.candidate(TIMINGS).election, work, { exitOnOverrun: true }));
+  const first = invoke();
+  await until('the work has started', () => work.mock.calls.length > 0);
+  expect([await invoke(), await first]).toEqual(['settled', 'settled']);
+});
