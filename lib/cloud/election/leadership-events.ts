@@ -13,6 +13,7 @@ import type { IQueue } from 'aws-cdk-lib/aws-sqs';
 import { Aws, Duration, Stack, Token } from 'aws-cdk-lib/core';
 import { Construct } from 'constructs';
 import { ENVIRONMENT } from '../../names/environment.js';
+import { PUBLISHER_TIMEOUT_S } from '../../names/heartbeaters.js';
 import { checkName, synthesisError } from '../shared/errors.js';
 import { makeFunction } from '../shared/function.js';
 import { FUNCTION_SETTINGS, type FunctionSettings, physicalName, settingsOf } from '../shared/function-settings.js';
@@ -87,7 +88,7 @@ export class LeadershipEvents extends Construct {
         [ENVIRONMENT.bus]: this.bus.eventBusName,
         [ENVIRONMENT.deadLetterQueue]: this.deadLetterQueue.queueUrl,
       },
-      timeout: Duration.seconds(30),
+      timeout: Duration.seconds(PUBLISHER_TIMEOUT_S),
       memorySize: 256,
     });
     this.function = publisher;

@@ -2,6 +2,8 @@
 import type { IConstruct } from 'constructs';
 import { show, synthesisError } from '../shared/errors.js';
 
+export { MODE_VARIABLE } from '../../names/heartbeaters.js';
+
 /**
  * `always`: there is a leader at all times, and each invocation hands over to the next. `scheduled`: once a minute, one
  * candidate becomes the leader, runs its work and resigns. `duty` is the deprecated name of `scheduled`.
@@ -19,6 +21,3 @@ export function resolveMode(scope: IConstruct, mode: Mode): ResolvedMode {
   if (mode === 'duty') return 'scheduled';
   throw synthesisError(scope, `\`mode\` must be 'always' or 'scheduled', but is ${show(mode)}.`);
 }
-
-/** The values of `TENURE_MODE`. Users' work modules read it, and so do functions that bundle an earlier release. */
-export const MODE_VARIABLE = { always: 'always', scheduled: 'duty' } as const satisfies Record<ResolvedMode, Mode>;

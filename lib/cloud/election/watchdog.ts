@@ -6,6 +6,7 @@ import type { IQueue, Queue } from 'aws-cdk-lib/aws-sqs';
 import { Duration } from 'aws-cdk-lib/core';
 import { Construct } from 'constructs';
 import { ENVIRONMENT } from '../../names/environment.js';
+import { WATCHDOG_TIMEOUT_S } from '../../names/heartbeaters.js';
 import { tableEnvironment } from '../shared/environment.js';
 import { makeFunction } from '../shared/function.js';
 import { FUNCTION_SETTINGS, type FunctionSettings, physicalName, settingsOf } from '../shared/function-settings.js';
@@ -35,8 +36,7 @@ export const WATCHDOG: Known<WatchdogProps> = {
   ...FUNCTION_SETTINGS,
 };
 
-/** Enough for a batch of ten timers, a wait of up to two seconds for an early one, and a slow table. */
-const TIMEOUT = Duration.seconds(10);
+const TIMEOUT = Duration.seconds(WATCHDOG_TIMEOUT_S);
 
 /**
  * Ends the term of a leader whose expiry timer fires before it renews. Its role can receive timers but not send them,

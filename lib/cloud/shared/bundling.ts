@@ -1,11 +1,10 @@
 /** How Tenure's functions are bundled, alone or with the user's work. */
-import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { createRequire } from 'node:module';
-import { basename, dirname, join, relative, resolve, sep } from 'node:path';
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { basename, dirname, join, relative, sep } from 'node:path';
 import { type BundlingOptions, OutputFormat } from 'aws-cdk-lib/aws-lambda-nodejs';
 import { AssetStaging, Stack } from 'aws-cdk-lib/core';
 import type { Construct } from 'constructs';
-import type * as Esbuild from 'esbuild';
+import { closest, FORMATS, MAIN_FIRST, OWN_SETTINGS, requiresDefaultExport } from '../../local/bundle-settings.js';
 import { synthesisError } from './errors.js';
 import type { Known } from './unknown-props.js';
 
@@ -56,36 +55,7 @@ export const BUNDLING: Known<WorkBundling> = {
   platform: true,
 };
 
-export const OWN_BUNDLING: BundlingOptions = {
-  format: OutputFormat.ESM,
-  // `module` first, because only the SDK's ES modules can be tree-shaken, and need no `require`.
-  mainFields: ['module', 'main'],
-  // The SDK version of the app's lock file, instead of the runtime's, which may be older and changes without notice.
-  bundleAwsSDK: true,
-  minify: true,
-  // Keeps function names in stack traces. A source map would be larger than the code and be read at every cold start.
-  keepNames: true,
-  define: { TENURE_IN_FUNCTION: 'true' },
-  // At a crash Node prints the line of source, which would otherwise be most of the bundle.
-  esbuildArgs: { '--line-limit': '500' },
-};
-
-/**
- * Gives each format what code that was written for the other one expects. Neither declares a usual name, because the
- * work or the user's banner may declare it too.
- */
-const FORMATS = {
-  [OutputFormat.ESM]: {
-    banner:
-      "import { createRequire as tenureCreateRequire } from 'node:module'; " +
-      'globalThis.require = tenureCreateRequire(import.meta.url); const tenureModule = { exports: {} };',
-    define: { __dirname: 'import.meta.dirname', __filename: 'import.meta.filename', module: 'tenureModule' },
-  },
-  [OutputFormat.CJS]: {
-    banner: "const tenureModuleUrl = require('node:url').pathToFileURL(__filename).href;",
-    define: { 'import.meta.url': 'tenureModuleUrl' },
-  },
-};
+export const OWN_BUNDLING: BundlingOptions = { format: OutputFormat.ESM, ...OWN_SETTINGS };
 
 const LOCK_FILES = ['pnpm-lock.yaml', 'yarn.lock', 'bun.lockb', 'bun.lock', 'package-lock.json'];
 
@@ -110,60 +80,20 @@ export function bundleOf(
     );
   }
   const isCommonJs = given.format === OutputFormat.CJS;
-  const { banner, define } = FORMATS[isCommonJs ? OutputFormat.CJS : OutputFormat.ESM];
+  const { banner, define } = FORMATS[isCommonJs ? 'cjs' : 'esm'];
   const needsMain = isCommonJs || (Stack.of(scope).bundlingRequired && requiresDefaultExport(work, given));
   const alias = given.forceDockerBundling ? pathInDocker(work) : work;
   return {
     entry: given.nodeModules ? entryInPackageOf(work, entry) : entry,
     bundling: {
       ...OWN_BUNDLING,
-      ...(needsMain && { mainFields: ['main', 'module'] }),
+      ...(needsMain && { mainFields: MAIN_FIRST }),
       ...given,
       banner: [banner, given.banner ?? ''].join(' ').trim(),
       define: { ...define, ...given.define, ...OWN_BUNDLING.define },
       esbuildArgs: { ...OWN_BUNDLING.esbuildArgs, ...given.esbuildArgs, '--alias:tenure-work': alias },
     },
   };
-}
-
-/**
- * Whether the work calls `require()` on a package whose `module` has a default export, as `node-fetch` 2 does. With
- * `module` first, the caller would get `{ default }` instead of the function that it expects.
- */
-function requiresDefaultExport(work: string, given: BundlingOptions): boolean {
-  const imports = Object.values(inputsOf(work, given)).flatMap((input) => input.imports);
-  return imports.some(({ kind, path, original = '.', external }) => {
-    if (kind !== 'require-call' || external || original.startsWith('.')) return false;
-    const manifest = join(closest(dirname(resolve(path)), ['package.json']), 'package.json');
-    if (!existsSync(manifest)) return false;
-    const { main, module, exports } = JSON.parse(readFileSync(manifest, 'utf8'));
-    const isChosenByField = exports === undefined && module !== undefined && module !== main;
-    return isChosenByField && /\bexport\s+default\b|\bas\s+default\b/.test(readFileSync(path, 'utf8'));
-  });
-}
-
-/** The files that the work consists of. There are none if it cannot be bundled, which CDK then reports. */
-function inputsOf(work: string, { loader, tsconfig, externalModules = [], nodeModules = [] }: BundlingOptions) {
-  try {
-    const { buildSync }: typeof Esbuild = createRequire(import.meta.url)('esbuild');
-    return buildSync({
-      entryPoints: [work],
-      absWorkingDir: process.cwd(),
-      bundle: true,
-      platform: 'node',
-      format: 'esm',
-      mainFields: OWN_BUNDLING.mainFields,
-      external: ['@aws-sdk/*', '@smithy/*', 'tenure', ...externalModules, ...nodeModules],
-      loader: loader as Esbuild.BuildOptions['loader'],
-      tsconfig,
-      outdir: 'unwritten',
-      write: false,
-      metafile: true,
-      logLevel: 'silent',
-    }).metafile.inputs;
-  } catch {
-    return {};
-  }
 }
 
 /**
@@ -183,9 +113,3 @@ const pathInDocker = (file: string): string =>
   `${AssetStaging.BUNDLING_INPUT_DIR}/${posixPath(closest(process.cwd(), LOCK_FILES), file)}`;
 
 const posixPath = (from: string, to: string): string => relative(from, to).replaceAll(sep, '/');
-
-/** The nearest folder, from `folder` upwards, that has one of the files. Without one, the working directory. */
-function closest(folder: string, files: readonly string[]): string {
-  if (files.some((file) => existsSync(join(folder, file)))) return folder;
-  return dirname(folder) === folder ? process.cwd() : closest(dirname(folder), files);
-}

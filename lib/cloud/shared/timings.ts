@@ -6,6 +6,7 @@ import { type Duration, Token } from 'aws-cdk-lib/core';
 import type { IConstruct } from 'constructs';
 import { isTenureError } from '../../base/errors.js';
 import { resolveTimings as resolve, waitMs } from '../../lease/timing.js';
+import { MIN_RELAY_TIMEOUT_S } from '../../names/heartbeaters.js';
 import { END_MARGIN_MS, MAX_LEASE_WITH_TIMERS_MS } from '../../names/limits.js';
 import { show, synthesisError } from './errors.js';
 import type { Known } from './unknown-props.js';
@@ -34,9 +35,6 @@ export const TIMINGS: Known<Timings> = {
   requestTimeoutMs: true,
   drift: true,
 };
-
-/** With a shorter timeout, the relay window would not contain two minute ticks. */
-const MIN_RELAY_TIMEOUT_S = 150;
 
 const NAMES = ['leaseMs', 'renewMs', 'stepDownMs', 'requestTimeoutMs', 'drift'] as const satisfies (keyof Timings)[];
 /** Timings so small that only the drift can be invalid. */
