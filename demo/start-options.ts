@@ -15,6 +15,7 @@ const MAX_TASKS = 100_000;
 const OPTIONS = {
   tour: { type: 'boolean' },
   cluster: { type: 'boolean' },
+  lambda: { type: 'boolean' },
   cell: { type: 'string' },
   tasks: { type: 'string' },
   help: { type: 'boolean', short: 'h' },
@@ -31,6 +32,8 @@ export interface StartOptions {
   readonly cluster: boolean;
   /** Runs the cell demo instead of the election demo. */
   readonly cell: boolean;
+  /** Runs the tour of the Lambda functions instead of the election demo. */
+  readonly lambda: boolean;
   readonly protocol: ProtocolName;
   /** The number of tasks in the cluster demo. */
   readonly tasks: number;
@@ -45,6 +48,7 @@ export const HELP = `Runs a local demo of Tenure, with real processes and a loca
 
   npm start                       an interactive election: press keys to kill, pause or add candidates
   npm start -- --tour             a narrated tour that needs no input (the default without a terminal)
+  npm start -- --lambda           Lambda functions elect a leader; after its crash, a timer and an event elect the next
   npm start -- --cluster          a cluster runs a thousand tasks while its members are killed and paused
   npm start -- --cell             stock ZooKeeper clients elect a leader, and survive the crash of a gateway
   npm start -- --cell etcd        the same with stock etcd clients
@@ -66,9 +70,13 @@ export function parseOptions(argv: readonly string[]): StartOptions {
   const given = parseArguments(words, OPTIONS, 'npm start');
   const leaseMs = milliseconds('--lease', given.lease, '--lease 3000');
   const renewMs = milliseconds('--heartbeat', given.heartbeat, '--heartbeat 900');
-  const { cluster = false } = given;
+  const { cluster = false, lambda = false } = given;
   const cell = given.cell !== undefined;
   if (cluster && cell) throw new BadArguments('--cluster and --cell are mutually exclusive.');
+  if (lambda && (cluster || cell)) throw new BadArguments('--lambda cannot be combined with --cluster or --cell.');
+  if (lambda && given.engine === 'endpoint') {
+    throw new BadArguments('--lambda runs only on a local engine. Leave out --engine endpoint.');
+  }
   if (!cluster && given.tasks !== undefined) {
     throw new BadArguments('--tasks requires --cluster.');
   }
@@ -82,6 +90,7 @@ export function parseOptions(argv: readonly string[]): StartOptions {
     help: given.help ?? false,
     cluster,
     cell,
+    lambda,
     protocol: oneOf('--cell', given.cell, Object.keys(PROTOCOLS) as ProtocolName[]) ?? DEFAULT_PROTOCOL,
     tasks: parseInteger('--tasks', given.tasks ?? '1000', 10, MAX_TASKS),
     timings: timings(leaseMs ?? DEFAULT_LEASE_MS, renewMs),

@@ -10,6 +10,8 @@ import { watchNpmParent } from '../lib/local/process/npm-parent.js';
 import { showCell } from './cell/show.js';
 import { showCluster } from './cluster/show.js';
 import { showElection } from './election/show.js';
+import { showLambda } from './lambda/show.js';
+import type { Stage } from './stage.js';
 import { HELP, parseOptions, type StartOptions } from './start-options.js';
 
 const TABLE = 'tenure-start';
@@ -61,7 +63,7 @@ async function start(options: StartOptions, signal: AbortSignal): Promise<number
     await createTable({ client, tableName: TABLE });
     // An existing table may already hold an election named "demo".
     const name = engine.name === 'endpoint' ? `demo-${Date.now().toString(36)}` : 'demo';
-    const show = options.cell ? showCell : options.cluster ? showCluster : showElection;
+    const show = demoOf(options);
     const title = engine.line.replace(/ \(.*/, '');
     const stage = { options, endpoint, title, client, tableName: TABLE, name, isLive, log, print: console.log, signal };
     const passed = await show(stage);
@@ -75,6 +77,12 @@ async function start(options: StartOptions, signal: AbortSignal): Promise<number
   } finally {
     await engine?.stop();
   }
+}
+
+function demoOf({ cell, cluster, lambda }: StartOptions): (stage: Stage) => Promise<boolean> {
+  if (lambda) return showLambda;
+  if (cell) return showCell;
+  return cluster ? showCluster : showElection;
 }
 
 function timingsLine({ timings: { leaseMs, renewMs } }: StartOptions): string {

@@ -20,6 +20,13 @@ export function zombieCheck(group: number): () => boolean {
   };
 }
 
+/** Whether a group has a running process besides this one. Undefined on systems without `/proc`. */
+export function hasOtherMember(group: number): boolean | undefined {
+  const members = allPids().flatMap((pid) => memberOf(group, pid) ?? []);
+  if (members.length === 0) return undefined;
+  return members.some(({ pid, isZombie }) => !isZombie && Number(pid) !== process.pid);
+}
+
 function allPids(): string[] {
   try {
     return readdirSync('/proc').filter((name) => /^\d+$/.test(name));

@@ -63,6 +63,12 @@ function installWithoutDynoxide(cli: Cli): string {
   return join(modules, 'tenure/dist/bin/tenure.js');
 }
 
+test('--work without esbuild says what to install', async ({ cli }) => {
+  writeFileSync(cli.file('work.ts'), 'export async function lead() {}');
+  const dev = new Tenure([...ARGS, '--work', cli.file('work.ts')], {}, '', installWithoutDynoxide(cli));
+  expect(await dev.ended).toMatchObject({ code: 1, err: expect.stringContaining('npm install --save-dev esbuild') });
+});
+
 test('tenure table print needs neither the CDK nor credentials', ({ cli }) => {
   const env = { AWS_EC2_METADATA_DISABLED: 'true' };
   const args = [installWithoutDynoxide(cli), 'table', 'print', '--json'];

@@ -1,4 +1,4 @@
-/** Runs the cluster and cell tours to completion. Two run at a time: they mostly wait for leases, but each has many processes. */
+/** Runs the Lambda, cluster and cell tours to completion. Two run at a time: they mostly wait for leases, but each has many processes. */
 import { describe, expect, test } from 'vitest';
 import { until } from '../../support/until.js';
 import { isDead, isGone } from '../local/helpers.js';
@@ -11,6 +11,23 @@ const watchTotals = (output: string) =>
   );
 
 describe('a tour', () => {
+  test.concurrent('a function crashes, and a timer and an event elect the next leader', async (context) => {
+    const tour = start(context, '--lambda', '--lease', '8000');
+    expect(await tour.closed, tour.output).toEqual({ code: 0, signal: null });
+    const steps = [
+      /leads term 1/,
+      /ended with SIGKILL/,
+      /invokes the watchdog/,
+      /Leader Expired invokes the candidates/,
+      /leads term 2/,
+      /led [\d,]+ ms after the crash/,
+      /last written by demo-\w in term 2/,
+    ];
+    expect(tour.output).toMatch(new RegExp(steps.map(({ source }) => source).join('.*'), 's'));
+    const pids = [...tour.output.matchAll(/cold start in process (\d+)/g)].map(([, pid]) => Number(pid));
+    await until('all processes to be gone', () => pids.every(isGone));
+  });
+
   test.concurrent('members are killed and paused, others join, and each task has one result', async (context) => {
     const tour = await startWithConflicts(context, '--cluster', '--tour', '--tasks', '50', '--lease', '8000');
     expect(await tour.closed, tour.output).toEqual({ code: 0, signal: null });

@@ -12,6 +12,7 @@ import { EXIT, Failure, usage } from '../../failure.js';
 import { parsePort } from '../../option-values.js';
 import { terminationSignal } from '../../process/termination.js';
 import { defaultTable } from '../../tables.js';
+import { addWorkFlags, settingsFromFlags, type WorkFlags } from './functions/flags.js';
 
 const DEFAULT_PORT = 8000;
 /** The SDK would prefer a profile to the dummy keys, and would send a stale session token with them. */
@@ -19,7 +20,7 @@ const UNSET = ['AWS_PROFILE', 'AWS_SESSION_TOKEN'];
 
 type Tables = Readonly<Record<TableKind, string>>;
 
-interface DevFlags {
+interface DevFlags extends WorkFlags {
   readonly port: number;
   readonly file?: string;
   readonly engine?: StartableName;
@@ -27,13 +28,18 @@ interface DevFlags {
 }
 
 export function registerDev(program: Command, toAction: ToAction): void {
-  program
+  const command = program
     .command('dev')
-    .summary('start a local DynamoDB with all tables')
+    .summary('start a local DynamoDB, and run Lambda candidates on it')
     .description(
       'Starts a DynamoDB on 127.0.0.1, creates the tables for elections, tasks and cells, and runs until Ctrl-C, ' +
         'SIGTERM or SIGHUP. It needs no AWS account and never contacts AWS. It prints shell commands that set the ' +
-        'endpoint, a Region, dummy credentials and the table names; open a new terminal to use real AWS again.',
+        'endpoint, a Region, dummy credentials and the table names; open a new terminal to use real AWS again.\n\n' +
+        'With --work, it also runs an election of Lambda functions: your `lead()`, bundled as the construct does, with the ' +
+        'watchdog and the publisher. Each execution environment is a process, which is frozen between invocations (except ' +
+        'on Windows) and killed at its timeout. The tick, the expiry timers, the stream and the events are delivered ' +
+        "locally, without AWS's delays. The work inherits your environment, except NODE_OPTIONS and the variables of AWS and " +
+        'Tenure. Its DynamoDB requests go to the local engine, and its requests to other AWS services fail.',
     )
     .option('--port <port>', 'the port to listen on; 0 for a free port', parsePort, DEFAULT_PORT)
     .option('--file <path>', 'keep the data in this file (default: in memory)')
@@ -43,10 +49,14 @@ export function registerDev(program: Command, toAction: ToAction): void {
         'the engine (default: the one that wrote --file, else dynoxide if installed)',
       ).choices(['dynoxide', 'dynamodb-local']),
     )
-    .addOption(new Option('--env', 'only print the environment, and start nothing').conflicts(['file', 'engine']))
+    .addOption(
+      new Option('--env', 'only print the environment, and start nothing').conflicts(['file', 'engine', 'work']),
+    );
+  addWorkFlags(command)
     .addHelpText(
       'after',
-      '\nExamples:\n  $ tenure dev\n  $ tenure dev --file dev.db --port 8001\n  $ eval "$(tenure dev --env)"',
+      '\nExamples:\n  $ tenure dev\n  $ tenure dev --file dev.db --port 8001\n  $ eval "$(tenure dev --env)"\n' +
+        '  $ tenure dev --work work.ts\n  $ tenure dev --work work.ts --timeout 30s --guardian',
     )
     .action(toAction<DevFlags>(dev));
 }
@@ -67,9 +77,11 @@ async function dev(call: CommandCall<DevFlags>): Promise<number> {
     return EXIT.done;
   }
 
+  const settings = settingsFromFlags(options);
   // Loaded here to keep the start-up of other commands short.
   const { startDatabase } = await import('../../../local/engine/database.js');
   const { createWorkTable } = await import('../../../tasks/workforce/tasks/work-table.js');
+  const work = settings && (await (await import('./functions/dev-work.js')).prepareWork(settings, call));
   const database = await startDatabase({ engine, port: port || undefined, file, note }).catch((error: Error) => {
     throw new Failure(error.message.replace(/\s+/g, ' '));
   });
@@ -87,10 +99,12 @@ async function dev(call: CommandCall<DevFlags>): Promise<number> {
       note(`Tables: ${Object.values(tables).join(', ')}. Ctrl-C stops it. In other terminals, set:`);
       printForShell(env, call);
     }
-    const crash = await Promise.race([anySet(terminated), database.untilExit()]);
+    const running = work?.run({ client, endpoint, region, tableName: tables.elections, environment: env });
+    const crash = await Promise.race([anySet(terminated), database.untilExit(), ...(running ? [running] : [])]);
     if (typeof crash === 'string') throw new Failure(crash.replace(/\s+/g, ' '));
     return EXIT.done;
   } finally {
+    await work?.stop();
     await database.stop();
   }
 }

@@ -1,0 +1,85 @@
+/** The log of a local election: the functions' own lines, and the steps of each failover with their times. */
+import { stripVTControlCharacters } from 'node:util';
+import { formatExactMs } from '../../../../base/durations.js';
+import { METRIC_NAMESPACE } from '../../../../names/metrics.js';
+
+export interface LogEntry {
+  readonly at: number;
+  /** A function's name, or a delivery: `tick`, `timer`, `stream` or `event`. */
+  readonly source: string;
+  /** Absent from a function's own output. */
+  readonly step?: 'start' | 'end' | 'tick' | 'timer' | 'stream' | 'event' | 'leader' | 'error';
+  readonly message: string;
+  readonly pid?: number;
+  /** The time since the leader's process ended, or else since its lease expired or was revoked. */
+  readonly failoverMs?: number;
+}
+
+type Fields = Record<string, unknown>;
+
+export class ElectionLog {
+  #leaderPid: number | undefined;
+  #term = 0;
+  #failedAt: number | undefined;
+
+  constructor(private readonly write: (entry: LogEntry) => void) {}
+
+  step(step: LogEntry['step'], source: string, message: string, pid?: number): void {
+    if (step === 'end' && pid === this.#leaderPid) this.startFailover(this.#term);
+    const at = Date.now();
+    const failover = this.#failedAt !== undefined && { failoverMs: at - this.#failedAt };
+    this.write({ at, source, step, message, pid, ...failover });
+  }
+
+  /** Does nothing during a failover, or if the term already has a successor. */
+  startFailover(term: number): void {
+    if (term >= this.#term) this.#failedAt ??= Date.now();
+  }
+
+  output(source: string, pid: number, line: string): void {
+    const fields = fieldsOf(line);
+    if (fields._aws !== undefined && line.includes(`"Namespace":"${METRIC_NAMESPACE}"`)) return;
+    const { service, message, term } = fields;
+    const isOwn = typeof service === 'string' && typeof fields.level === 'string' && typeof message === 'string';
+    this.write({ at: Date.now(), source, pid, message: isOwn ? readable(fields) : line });
+    if (service !== 'heartbeater') return;
+    if (message === 'lost' && pid === this.#leaderPid) this.#leaderPid = undefined;
+    if (message !== 'elected') return;
+    this.step('leader', source, `leads term ${term} in process ${pid}`, pid);
+    this.#leaderPid = pid;
+    this.#term = Number(term);
+    this.#failedAt = undefined;
+  }
+}
+
+function fieldsOf(line: string): Fields {
+  try {
+    return line.startsWith('{') ? JSON.parse(line) : {};
+  } catch {
+    return {};
+  }
+}
+
+/** A line of Tenure's logger as text, followed by the stack of its error and of each cause. */
+function readable({ level, message, error, timestamp: _, service: __, ...more }: Fields): string {
+  const pairs = Object.entries(more).map(
+    ([name, value]) => `${name}=${typeof value === 'string' ? value : JSON.stringify(value)}`,
+  );
+  return [[level, message, ...pairs].join(' '), ...stacksOf(error)].join('\n');
+}
+
+function stacksOf(error: unknown): string[] {
+  if (error === undefined || error === null) return [];
+  const { stack = JSON.stringify(error), cause } = error as Fields;
+  return [String(stack), ...stacksOf(cause).map((text, depth) => (depth === 0 ? `Caused by ${text}` : text))];
+}
+
+/** The lines of an entry, each after its source. Steps are marked with `>`. */
+export function linesOf({ source, step, message, failoverMs }: LogEntry, width: number): string[] {
+  const text = step ? `> ${message}${failoverMs ? ` (+${formatExactMs(failoverMs)})` : ''}` : message;
+  const lines = stripVTControlCharacters(text).replaceAll('\t', '  ').split('\n');
+  return lines.map((line) => `${source.padEnd(width)}  ${line}`);
+}
+
+/** The length of the longest source. */
+export const sourceWidth = (election: string): number => Math.max('publisher'.length, `${election}-a`.length);

@@ -1,0 +1,171 @@
+/** `tenure dev --work`, run as the built program on a user's project. */
+import { execFileSync } from 'node:child_process';
+import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, expect } from 'vitest';
+import { packageRoot } from '../../../lib/base/package-root.js';
+import type { LogEntry } from '../../../lib/cli/commands/local/functions/log.js';
+import { findDynamoDbLocal } from '../../../lib/local/engine/dynamodb-local.js';
+import { until } from '../../support/until.js';
+import { type Cli, isAlive, test } from './cli.js';
+
+const hasJava = !('missing' in (await findDynamoDbLocal()));
+
+/** Work that runs `body`, and then holds the lease. */
+const workWith = (body = '', head = '') => `${head}
+  import { spawn } from 'node:child_process';
+  import { once } from 'node:events';
+  export async function lead({ signal, term }: { signal: AbortSignal; term: number }) {
+    ${body}
+    if (!signal.aborted) await once(signal, 'abort');
+  }`;
+
+const START_CHILD = "console.log('child', spawn('sleep', ['600'], { stdio: 'ignore' }).pid);";
+
+function argsFor(cli: Cli, source: string): string[] {
+  mkdirSync(cli.file('node_modules/legacy'), { recursive: true });
+  writeFileSync(cli.file('node_modules/legacy/index.js'), "module.exports = () => require('os').EOL.length;");
+  symlinkSync(join(packageRoot(), 'node_modules/@aws-sdk'), cli.file('node_modules/@aws-sdk'));
+  writeFileSync(cli.file('work.ts'), source);
+  return ['dev', '--port', '0', '--table', 'tenure', '--work', cli.file('work.ts')];
+}
+
+async function start(cli: Cli, source: string, flags: string[], env: NodeJS.ProcessEnv = {}) {
+  const dev = cli.start([...argsFor(cli, source), '--json', '--candidates', '2', '--lease', '8s', ...flags], { env });
+  await dev.waitFor('\n', 'out');
+  const lines = () => dev.out.split('\n').slice(0, -1);
+  const info: { pid: number; env: Record<string, string> } = JSON.parse(lines()[0]!);
+  const log = (): LogEntry[] =>
+    lines()
+      .slice(1)
+      .map((line) => JSON.parse(line));
+  const numbersAfter = (pattern: RegExp) =>
+    log().flatMap(({ message }) => pattern.exec(message)?.slice(1).map(Number) ?? []);
+  return {
+    process: dev,
+    log,
+    children: () => numbersAfter(/^child (\d+)/),
+    pids: () => [info.pid, ...numbersAfter(/^(?:child|cold start in process) (\d+)/)],
+    tenure: (...args: string[]) => cli.run(args, { env: info.env }),
+    async logged(text: string): Promise<LogEntry> {
+      await dev.waitFor(new RegExp(`${text}.*\n`), 'out');
+      return log().find(({ message }) => new RegExp(text).test(message))!;
+    },
+  };
+}
+
+const isFrozen = (pid: number): boolean =>
+  execFileSync('ps', ['-o', 'stat=', '-p', `${pid}`], { encoding: 'utf8' })
+    .trim()
+    .startsWith('T');
+
+describe('a killed leader is replaced through the timer, the stream and the event', () => {
+  const failOver = async (cli: Cli, engine: string) => {
+    const dev = await start(cli, workWith(START_CHILD), ['--engine', engine]);
+    const first = await dev.logged('leads term 1 in');
+    const standby = await dev.logged('Skipped');
+    await until('the standby to be frozen', () => isFrozen(standby.pid!));
+    await dev.logged('Leader Elected');
+    expect((await dev.tenure('status', 'dev')).out).toContain(first.source);
+
+    process.kill(first.pid!, 'SIGKILL');
+    await dev.logged('leads term 2 in');
+    const steps = dev.log().filter(({ step, failoverMs }) => failoverMs !== undefined && step !== 'start');
+    expect(steps.map(({ step }) => step).join(' ')).toMatch(/^end timer stream event (stream )?leader$/);
+    expect(isAlive(dev.children()[0]!)).toBe(false);
+
+    dev.process.kill('SIGINT');
+    expect(await dev.process.ended).toMatchObject({ code: 0, err: '' });
+    expect(dev.pids().filter(isAlive)).toEqual([]);
+  };
+  test('on dynoxide', ({ cli }) => failOver(cli, 'dynoxide'));
+  test.skipIf(!hasJava)('on DynamoDB Local', ({ cli }) => failOver(cli, 'dynamodb-local'));
+});
+
+test('a relay takes a second environment, and kill -9 of the command leaves no process', async ({ cli }) => {
+  const dev = await start(cli, workWith(START_CHILD), ['--timeout', '40s', '--candidates', '1']);
+  const first = await dev.logged('leads term 1 in');
+  const second = await dev.logged('leads term 2 in');
+  await dev.logged('relay=true');
+  expect(second.pid).not.toBe(first.pid);
+  await until('the first environment and its child to be frozen', () =>
+    [first.pid!, dev.children()[0]!].every(isFrozen),
+  );
+  dev.process.kill('SIGKILL');
+  await until('all processes to be gone', () => !dev.pids().some(isAlive));
+});
+
+test('tenure failover elects the next leader', async ({ cli }) => {
+  const dev = await start(cli, workWith(), []);
+  await dev.logged('leads term 1 in');
+  expect(await dev.tenure('failover', 'dev', '--yes')).toMatchObject({
+    code: 0,
+    out: expect.stringContaining('term 2'),
+  });
+  await dev.logged('Leader Revoked invokes');
+});
+
+test('work that blocks is killed at its timeout', async ({ cli }) => {
+  const dev = await start(cli, workWith('for (;;);'), ['--timeout', '12s', '--candidates', '1']);
+  const { pid } = await dev.logged('was killed at its timeout of 12 s');
+  expect(isAlive(pid!)).toBe(false);
+});
+
+test('in mode scheduled, ticks start the runs, and resignations do not', async ({ cli }) => {
+  const work = 'export const lead = () => console.log("mode", process.env.TENURE_MODE);';
+  const dev = await start(cli, work, ['--mode', 'scheduled', '--timeout', '25s']);
+  await dev.logged('mode duty');
+  await dev.logged('INFO Leader Resigned .*term=2');
+  expect(dev.log().filter(({ step }) => step === 'event')).toEqual([]);
+});
+
+test.for([
+  ['releases the lease', '', 'guardian has released the lease', 'leads term 2 in'],
+  ['leaves the lease while a child runs', START_CHILD, 'a child process of the work', 'ended with exit code 1'],
+] as const)('--guardian %s', async ([, body, decision, outcome], { cli }) => {
+  const crash =
+    "process.on('SIGUSR2', () => { throw new Error('planned'); }); setTimeout(console.log, 10_100, 'ripe');";
+  const dev = await start(cli, workWith(body + crash), ['--guardian', '--lease', '10m']);
+  process.kill((await dev.logged('ripe')).pid!, 'SIGUSR2');
+  await dev.logged(decision);
+  await dev.logged(outcome);
+  expect((await dev.logged('Error: planned')).message).toContain('work.ts:');
+});
+
+test("the work loads CommonJS, reaches only the local engine, and sees none of the user's credentials", async ({
+  cli,
+}) => {
+  const head = `import legacy from 'legacy';
+    import { DynamoDBClient, ListTablesCommand } from '@aws-sdk/client-dynamodb';
+    import { ListQueuesCommand, SQSClient } from '@aws-sdk/client-sqs';`;
+  const body = `const { TableNames } = await new DynamoDBClient().send(new ListTablesCommand({}));
+    const refusal = await new SQSClient().send(new ListQueuesCommand({})).catch((error) => error.message);
+    const secrets = Object.keys(process.env).filter((name) => process.env[name] === 'secret');
+    for (let line = 0; line < 20_000; line++) console.log('line');
+    console.log('seen', JSON.stringify({ TableNames, refusal, secrets, legacy: legacy() }));`;
+  const env = { AWS_SECRET_ACCESS_KEY: 'secret', AWS_SESSION_TOKEN: 'secret', DATABASE_PASSWORD: 'secret' };
+  const dev = await start(cli, workWith(body, head), [], env);
+  expect(JSON.parse((await dev.logged('seen ')).message.slice(5))).toEqual({
+    TableNames: ['tenure', 'tenure-cells', 'tenure-work'],
+    refusal: expect.stringContaining('never contacts AWS'),
+    secrets: ['DATABASE_PASSWORD'],
+    legacy: 1,
+  });
+  expect(dev.log().filter(({ message }) => message === 'line')).toHaveLength(20_000);
+});
+
+test.for([
+  ['a missing export', 'export const run = () => {};', [], 1, 'does not export `lead`'],
+  ['an export that is no function', 'export const lead = 1;', [], 1, 'its `lead` is not a function'],
+  ['a syntax error', 'export const lead = (;', [], 1, /work\.ts:1:21.*cannot be bundled/s],
+  ['a missing package', "export { lead } from 'absent';", [], 1, 'Could not resolve "absent"'],
+  ['a crash while loading', workWith('', "throw new Error('planned');"), [], 1, /dev-a +Error: planned.*was loaded/s],
+  ['a missing file', '', ['--work', 'absent.ts'], 2, '--work must be a file'],
+  ['a timeout within the lease', '', ['--timeout', '10s'], 2, 'Raise --timeout, or lower --lease'],
+  ['a timeout that Lambda lacks', '', ['--timeout', '1h'], 2, '--timeout must be at most 15m'],
+  ['a bad name', '', ['--election', 'a b'], 2, '--election must have'],
+] as const)('%s is explained', async ([, source, flags, code, message], { cli }) => {
+  const ended = await cli.run([...argsFor(cli, source), ...flags]);
+  expect(ended.out + ended.err).toMatch(message);
+  expect(ended.code).toBe(code);
+});
