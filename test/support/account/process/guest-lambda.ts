@@ -1,7 +1,10 @@
-/** What Lambda's Node.js runtime does in an execution environment: it loads the handler, calls it, and logs its errors. */
+/**
+ * What Lambda's runtime client 4, that of `nodejs24.x`, does in an execution environment: it loads the handler, calls it,
+ * and logs its errors. It listens neither for uncaught exceptions nor for unhandled rejections.
+ */
 import { createRequire } from 'node:module';
 import { pathToFileURL } from 'node:url';
-import { format } from 'node:util';
+import { format, inspect } from 'node:util';
 import type { InvocationContext, Outcome } from './messages.js';
 
 type Handler = (event: unknown, context: object) => unknown;
@@ -17,9 +20,8 @@ export class GuestLambda {
       console[level] = (...args) =>
         void process.stdout.write(`${new Date().toISOString()}\t${this.#requestId}\t${name}\t${format(...args)}\n`);
     }
-    process.on('uncaughtException', (error) => {
-      failure('Uncaught Exception', error);
-      process.exit(129);
+    process.on('uncaughtExceptionMonitor', (thrown) => {
+      if (process.listenerCount('uncaughtException') === 0) process.prependListener('exit', () => reportAsNode(thrown));
     });
   }
 
@@ -30,7 +32,7 @@ export class GuestLambda {
       this.#handler = module[name];
       return { result: null };
     } catch (error) {
-      return failure('Uncaught Exception', error);
+      return failure('Init Error', error);
     }
   }
 
@@ -50,4 +52,12 @@ function failure(title: string, thrown: unknown): Outcome {
   const { name, message, stack } = thrown instanceof Error ? thrown : new Error(String(thrown));
   console.error(title, JSON.stringify({ errorType: name, errorMessage: message, stack: stack?.split('\n') }));
   return { error: message };
+}
+
+/**
+ * Node's own report of a crash, which bypasses `process.stderr`, so the account would not see it. It is plain text with
+ * the error's fields, and each of its lines becomes a log event without a level.
+ */
+function reportAsNode(thrown: unknown): void {
+  for (const line of inspect(thrown).split('\n')) process.stderr.write(line);
 }
