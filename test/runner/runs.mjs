@@ -142,6 +142,7 @@ export const SUITES = {
         'docs/elections/app.md',
       ],
       ...['test/e2e/aws/', 'test/e2e/contract/', 'test/robustness/alarms/', 'test/support/account'],
+      'test/support/lambda-runtime/',
       ...['test/e2e/cdk-versions/', 'examples/order-locks/', 'lib/recipes/', 'examples/http/', 'lib/http/api/'],
     ],
     steps: [

@@ -15,6 +15,8 @@ const PACKAGES = {
   systemd: onPath('systemd-analyze'),
   spin: onPath('spin'),
   gcc: onPath('gcc'),
+  'g++': onPath('g++'),
+  'xz-utils': onPath('xz'),
   faketime: onPath('faketime'),
   'etcd-client': onPath('etcdctl'),
   iproute2: onPath('ip'),

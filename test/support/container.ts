@@ -1,6 +1,7 @@
 /** A container's processes without Docker: a PID namespace below tini, the init of `docker run --init` and of ECS. */
 import { spawnSync } from 'node:child_process';
-import { readFileSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
+import { guarded } from '../../lib/base/thrown.js';
 
 /** The arguments of `unshare` that make the next word PID 1. When that exits, the kernel kills all other processes. */
 export const AS_PID_1 = ['--user', '--map-root-user', '--pid', '--fork', '--kill-child', '--mount-proc'];
@@ -20,10 +21,15 @@ export function signalInside(unsharePid: number, target: keyof typeof DEPTHS, si
 /** The host's ids of the processes below the program, each followed by its own descendants. */
 export const descendantsOfProgram = (unsharePid: number): number[] => descendantsOf(pidInside(unsharePid, 'program'));
 
-const descendantsOf = (pid: number): number[] => childrenOf(pid).flatMap((child) => [child, ...descendantsOf(child)]);
+export const descendantsOf = (pid: number): number[] =>
+  childrenOf(pid).flatMap((child) => [child, ...descendantsOf(child)]);
 
-const childrenOf = (pid: number): number[] =>
-  readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8').split(' ').filter(Boolean).map(Number);
+/** Any thread can start a child, and a process or a thread can end while it is read. */
+function childrenOf(pid: number): number[] {
+  const threads = guarded(() => readdirSync(`/proc/${pid}/task`)) ?? [];
+  const lists = threads.map((thread) => guarded(() => readFileSync(`/proc/${pid}/task/${thread}/children`, 'utf8')));
+  return lists.flatMap((list) => list?.match(/\d+/g) ?? []).map(Number);
+}
 
 function pidInside(unsharePid: number, target: keyof typeof DEPTHS): number {
   let pid = unsharePid;

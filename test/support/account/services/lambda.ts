@@ -16,7 +16,11 @@ export interface FunctionProperties {
   readonly MemorySize?: number;
   readonly ReservedConcurrentExecutions?: number;
   readonly Environment?: { readonly Variables: Record<string, string> };
-  readonly LoggingConfig?: { readonly LogGroup?: string; readonly ApplicationLogLevel?: string };
+  readonly LoggingConfig?: {
+    readonly LogGroup?: string;
+    readonly LogFormat?: string;
+    readonly ApplicationLogLevel?: string;
+  };
   readonly DeadLetterConfig?: { readonly TargetArn: string };
 }
 

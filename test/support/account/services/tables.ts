@@ -40,7 +40,7 @@ export class Tables {
 
   constructor(
     private readonly engine: URL,
-    private readonly timeline: Timeline,
+    private readonly timeline: Pick<Timeline, 'now'>,
   ) {}
 
   async create(table: Resource<TableProperties>): Promise<void> {

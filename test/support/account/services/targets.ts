@@ -10,7 +10,7 @@ export interface Target {
   readonly DeadLetterConfig?: { readonly Arn: string };
 }
 
-interface RuleProperties {
+export interface RuleProperties {
   readonly EventBusName?: string;
   readonly EventPattern?: Record<string, unknown>;
   readonly State?: string;
