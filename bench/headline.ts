@@ -13,12 +13,20 @@ const SET_UPS: readonly (readonly [SystemName, string])[] = [
 
 const median = (values: readonly number[]): string => `${ms(spread(values)!.p50)} ms`;
 
-export function headline(failover: Parts['failover']): string {
+export function headline(failover: Parts['failover'], functions: Parts['functions'] | undefined): string {
   const rows = SET_UPS.flatMap(([system, setUp]) => {
     const times = failover[system];
     if (times === undefined) return [];
     const crashes = times.crashes.map(({ gapMs }) => gapMs);
     return [[TITLES[system], setUp, median(crashes), median(times.shutdowns)]];
   });
-  return table(['system', 'it needs', 'after a crash', 'after a shutdown'], rows);
+  const head = ['system', 'it needs', 'after a crash', 'after a shutdown'];
+  return table(head, [...rows, ...(functions === undefined ? [] : functionRows(functions))]);
+}
+
+function functionRows({ leaseMs, plain, guarded }: Parts['functions']): string[][] {
+  return [
+    [`Tenure on Lambda, with a lease of ${leaseMs / 1000} s`, 'the construct `ServerlessElection`', median(plain), ''],
+    ['the same with `guardian`', 'that, and one option', median(guarded), ''],
+  ];
 }

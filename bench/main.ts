@@ -2,6 +2,7 @@
 import '../test/support/no-aws.js';
 import { failover, idleRequests, lostReplies } from './compare.js';
 import { etcd } from './etcd/etcd.js';
+import { functions } from './functions.js';
 import { guardian } from './guardian.js';
 import { heartbeatCpu } from './heartbeat-cpu.js';
 import { untilIdle } from './idle.js';
@@ -20,6 +21,7 @@ import { zookeeper } from './zookeeper.js';
 const MEASURE: { readonly [Name in Part]: (options: Options) => Promise<Parts[Name]> } = {
   failover,
   guardian,
+  functions,
   requests: idleRequests,
   'lost-replies': lostReplies,
   cpu: heartbeatCpu,

@@ -5,6 +5,7 @@ import type { EngineName } from '../lib/local/engine/engine.js';
 export const PARTS = [
   'failover',
   'guardian',
+  'functions',
   'requests',
   'lost-replies',
   'cpu',

@@ -21,7 +21,7 @@ export async function publish(results: Results): Promise<void> {
   await replaceTables(PAGE, tables(results));
   if (failover === undefined) return;
   await writeFile(PICTURE, picture(failover, partSettings?.failover ?? setting));
-  await replaceTables(README, headline(failover));
+  await replaceTables(README, headline(failover, results.functions));
 }
 
 async function replaceTables(file: string, markdown: string): Promise<void> {

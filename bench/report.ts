@@ -16,6 +16,7 @@ export function tables(results: Results): string {
   const sections: Record<Part, Section | undefined> = {
     failover: failover && failoverTable(failover),
     guardian: guardian && guardianTable(guardian),
+    functions: results.functions && functionsTable(results.functions),
     requests: requests && requestsTable(requests),
     'lost-replies': results['lost-replies'] && lostRepliesTable(results['lost-replies']),
     cpu: cpu && heartbeatTable(cpu),
@@ -79,6 +80,24 @@ function guardianTable({ leaseMs, crashes, process }: Parts['guardian']): Sectio
     ),
     `The guardian has ${guardianMb.toFixed(1)} MB of private memory (bare Node: ${bareMb.toFixed(1)}), ` +
       `and starts in ${ms(guardianStartMs)} ms (${ms(bareStartMs)}).`,
+  ];
+}
+
+function functionsTable({ leaseMs, plain, guarded }: Parts['functions']): Section {
+  const row = (title: string, times: number[]) => [
+    title,
+    `${leaseMs / 1000} s`,
+    `${times.length}`,
+    ...percentiles(times),
+  ];
+  return [
+    'A crash of a Lambda function',
+    table(
+      ['candidates', 'lease', 'crashes', 'ms to the next leader’s work, p50', 'p90', 'max'],
+      [row('functions', plain), row('functions with `guardian`', guarded)],
+    ),
+    `The guardian makes the median ${ms(median(plain) / median(guarded))} times shorter. ` +
+      'AWS’s deliveries and a small function’s slower CPU come on top of both rows.',
   ];
 }
 

@@ -47,6 +47,8 @@ export interface Parts {
     /** Private memory in MB, and the time from start to exit. */
     readonly process: Readonly<Record<'bareMb' | 'guardianMb' | 'bareStartMs' | 'guardianStartMs', number>>;
   };
+  /** The times from a function's crash to the next leader's work. */
+  readonly functions: { readonly leaseMs: number; readonly plain: number[]; readonly guarded: number[] };
   readonly requests: PerSystem<Traffic>;
   readonly 'lost-replies': PerSystem<readonly LostReply[]>;
   readonly cpu: HeartbeatCpu;
