@@ -70,6 +70,8 @@ export async function bundleFunctions(given: string, handlers: string, folder: s
     }
     const details = await esbuild.formatMessages(errors, { kind: 'error', color: false });
     throw new BadWork(`${given} cannot be bundled: ${errors[0]?.text}`, details.join('').trimEnd().split('\n'));
+  } finally {
+    await esbuild.stop(); // its process would keep 300 MB
   }
 }
 

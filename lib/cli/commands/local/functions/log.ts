@@ -61,7 +61,7 @@ function fieldsOf(line: string): Fields {
 }
 
 /** A line of Tenure's logger as text, followed by the stack of its error and of each cause. */
-function readable({ level, message, error, timestamp: _, service: __, ...more }: Fields): string {
+function readable({ level, message, error, timestamp: _, service: __, stacks: ___, ...more }: Fields): string {
   const pairs = Object.entries(more).map(
     ([name, value]) => `${name}=${typeof value === 'string' ? value : JSON.stringify(value)}`,
   );
