@@ -11,8 +11,8 @@ import { type CrashOrders, EXIT_STATE, type ExitOrders, type ReleaseSender } fro
 import { EXIT_PROGRAM } from './exit-program.generated.js';
 import { hasOtherProcess } from './other-processes.js';
 
-/** The longest that the release delays the end of the process. */
-const GIVE_UP_MS = 2_000;
+/** The longest that the release delays the end of the process. A function of 128 MB needs over a second for it. */
+const GIVE_UP_MS = 5_000;
 /** Without this limit, work that crashes at once would cause a tight loop of elections. */
 const MIN_TERM_MS = 10_000;
 
