@@ -1,16 +1,17 @@
 /** The Lambda candidate. The minute tick and leadership events invoke it, and it runs the bundled work while it leads. */
+import { loggerBesideWork } from './shared/before-work.js';
+
+// The import above must stay the first, so that it loads before the work.
+
 import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { lead } from 'tenure-work';
 import { Election } from '../lib/election/election.js';
-import { logCrashes } from '../lib/serverless/crashes.js';
 import { heartbeater } from '../lib/serverless/heartbeater.js';
-import { loggerOf } from '../lib/serverless/telemetry.js';
 import { deadLettersOf } from './shared/dead-letters.js';
 
-const logger = loggerOf('heartbeater');
-logCrashes('heartbeater');
+const logger = loggerBesideWork('heartbeater');
 const election = Election.fromEnvironment({ build: buildOfThis() });
 election.on('elected', ({ term, id }) => logger.info('elected', { election: election.name, term, id }));
 election.on('lost', ({ term, id, reason }) => logger.info('lost', { election: election.name, term, id, reason }));

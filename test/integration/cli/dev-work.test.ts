@@ -1,6 +1,6 @@
 /** `tenure dev --work`, run as the built program on a user's project. */
 import { execFileSync } from 'node:child_process';
-import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
+import { mkdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect } from 'vitest';
 import { packageRoot } from '../../../lib/base/package-root.js';
@@ -168,4 +168,25 @@ test.for([
   const ended = await cli.run([...argsFor(cli, source), ...flags]);
   expect(ended.out + ended.err).toMatch(message);
   expect(ended.code).toBe(code);
+});
+
+test('a crash while the work loads is logged as an error, without its private fields', async ({ cli }) => {
+  const head = `void Promise.reject(Object.assign(new Error('planned'), { password: ['a', 'secret'].join(' ') }));
+    await new Promise((resolve) => setTimeout(resolve, 60_000));`;
+  const { code, out } = await cli.run(argsFor(cli, workWith('', head)));
+  expect(code).toBe(1);
+  expect(out).toContain('ERROR Uncaught exception: planned');
+  expect(out).not.toContain('a secret');
+});
+
+test('a restart on the same file says what it waits for, and reports no election before one', async ({ cli }) => {
+  const flags = ['--file', cli.file('data.db'), '--lease', '10m'];
+  const first = await start(cli, workWith(), flags);
+  await first.logged('leads term 1 in');
+  await first.process.stop();
+  rmSync(cli.file('node_modules'), { recursive: true });
+  const second = await start(cli, workWith('console.log(2);'), flags);
+  await second.logged('of an earlier run has a lease');
+  await until('the publisher', () => second.log().some(({ source }) => source === 'publisher'));
+  expect(second.log().filter(({ step }) => step === 'stream')).toEqual([]);
 });

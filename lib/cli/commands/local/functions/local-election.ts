@@ -8,6 +8,7 @@ import { every, realClock, sleep } from '../../../../base/clock.js';
 import { formatDuration } from '../../../../base/durations.js';
 import { Latch } from '../../../../base/latch.js';
 import { describeTable } from '../../../../dynamo/table.js';
+import { DynamoLeaseStore } from '../../../../lease/dynamodb.js';
 import { electionKeys } from '../../../../lease/key.js';
 import { engineEnv } from '../../../../local/engine/client.js';
 import { isolateFromAws } from '../../../../local/engine/isolate-from-aws.js';
@@ -112,6 +113,9 @@ export class LocalElection {
     if (!(await this.#candidates[0]?.warmUp())) {
       throw new Failure(`${work} failed while it was loaded, or its \`lead\` is not a function. See its log above.`);
     }
+    const { holder } = (await new DynamoLeaseStore(client, tableName, electionKeys(election)).read()) ?? {};
+    if (holder !== undefined)
+      this.#log.step('start', 'timer', `${holder} of an earlier run has a lease, which must expire first`);
     const tick = () => this.#invokeCandidates('tick', 'invokes the candidates', TICK);
     this.#atStop(every(realClock, this.tickMs, tick));
     tick();
@@ -184,12 +188,14 @@ export class LocalElection {
         return [];
       });
       for (const record of records) {
-        const { Keys, NewImage: { holder, term, transition } = {} } = record.dynamodb ?? {};
+        const { Keys, OldImage, NewImage: { holder, term, beat, transition } = {} } = record.dynamodb ?? {};
         if (Keys?.pk?.S !== pk || Keys.sk?.S !== sk) continue;
         this.#hasHolder = holder !== undefined;
         if (transition?.S === undefined) continue;
         if (transition.S === 'expired' || transition.S === 'revoked') this.#log.startFailover(Number(term?.N));
-        this.#log.step('stream', 'stream', `term ${term?.N} ${transition.S}: invokes the publisher`);
+        // A challenge leaves the last transition in the record. The publisher is invoked, and ignores it.
+        const isChange = OldImage?.term?.N !== term?.N || OldImage?.beat?.N !== beat?.N;
+        if (isChange) this.#log.step('stream', 'stream', `term ${term?.N} ${transition.S}: invokes the publisher`);
         await this.#deliverRecord(publisher, record);
       }
     }

@@ -11,7 +11,7 @@ export interface LogEntry {
   readonly step?: 'start' | 'end' | 'tick' | 'timer' | 'stream' | 'event' | 'leader' | 'error';
   readonly message: string;
   readonly pid?: number;
-  /** The time since the leader's process ended, or else since its lease expired or was revoked. */
+  /** The time since the leader crashed or its process ended, or else since its lease expired or was revoked. */
   readonly failoverMs?: number;
 }
 
@@ -42,6 +42,8 @@ export class ElectionLog {
     const { service, message, term } = fields;
     const isOwn = typeof service === 'string' && typeof fields.level === 'string' && typeof message === 'string';
     this.write({ at: Date.now(), source, pid, message: isOwn ? readable(fields) : line });
+    // With a guardian, the process ends only after the release.
+    if (isOwn && pid === this.#leaderPid && message.startsWith('Uncaught exception')) this.startFailover(this.#term);
     if (service !== 'heartbeater') return;
     if (message === 'lost' && pid === this.#leaderPid) this.#leaderPid = undefined;
     if (message !== 'elected') return;
