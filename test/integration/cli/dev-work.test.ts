@@ -1,6 +1,6 @@
 /** `tenure dev --work`, run as the built program on a user's project. */
 import { execFileSync } from 'node:child_process';
-import { mkdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect } from 'vitest';
 import { packageRoot } from '../../../lib/base/package-root.js';
@@ -181,8 +181,8 @@ test('a crash while the work loads is logged as an error, without its private fi
 
 test('a restart on the same file says what it waits for, and reports no election before one', async ({ cli }) => {
   const flags = ['--file', cli.file('data.db'), '--lease', '10m'];
-  const first = await start(cli, workWith(), flags);
-  await first.logged('leads term 1 in');
+  const first = await start(cli, readFileSync('examples/first-work.ts', 'utf8'), flags);
+  await first.logged('working in term 1');
   await first.process.stop();
   rmSync(cli.file('node_modules'), { recursive: true });
   const second = await start(cli, workWith('console.log(2);'), flags);

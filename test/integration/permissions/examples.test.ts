@@ -86,7 +86,7 @@ const WITHOUT_POLICY: Readonly<Record<string, RegExp>> = {
   'a part of another example':
     /^(heartbeater-work|metrics|billing\/charge|nestjs\/invoice-job|scheduled-job\/report|schedulers\/on-one-host|workforce\/lambda)\.ts$/,
   'runs on a local engine or in memory': /^billing\/(run|story|thousand)\.ts$|^testing\//,
-  'sends no request': /^ecs-service\/start\.sh$/,
+  'sends no request': /^(ecs-service\/start\.sh|first-work\.ts)$/,
   'sends the requests of worker.ts': /^supervisors\/leader\.mjs$/,
   'a client of an agent or a gateway': /^(http|sidecar|etcd|zookeeper|registry)\//,
   'runs under the policy of its stack in e2e/aws/scenarios/order-locks.ts': /^order-locks\/handler\.ts$/,
