@@ -9,6 +9,7 @@ export { type Wait, wait } from './base/wait.js';
 export { type AnyDynamoDBClient, leaseClientConfig } from './dynamo/client.js';
 export { createTable } from './dynamo/table.js';
 export type { TryOptions, TryResult } from './election/campaign/try-run.js';
+export type { Checkpoint, CheckpointEffects } from './election/checkpoint/checkpoint.js';
 export type { Effects, GivenEffects } from './election/context.js';
 export { Election } from './election/election.js';
 export type { CampaignOptions, Challenged, UntilOptions } from './election/election-calls.js';

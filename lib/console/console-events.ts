@@ -64,6 +64,8 @@ export type ConsoleEvent = EventHead &
     | { is: 'job'; job?: ShownJob }
     /** The record cannot be read or, without `message`, can be read again. `heardAt` is the last successful read. */
     | { is: 'trouble'; message?: string; heardAt?: number }
+    /** The leader keeps changing or, without `message`, no longer does. */
+    | { is: 'flapping'; message?: string }
     /** A log entry with no other effect. */
     | { is: 'note' }
   );
@@ -82,6 +84,7 @@ export function replacementKey(event: ConsoleEvent): string | undefined {
     case 'roster':
     case 'job':
     case 'trouble':
+    case 'flapping':
     case 'election':
     case 'history':
       return `${event.election} ${event.is}`;

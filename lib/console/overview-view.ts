@@ -14,6 +14,8 @@ export interface ElectionSummary {
   readonly job: (Pick<ShownJob, 'health'> & Pick<ShownJob['words'], 'headline' | 'schedule'>) | undefined;
   /** The error, while the record cannot be read. */
   readonly trouble: string | undefined;
+  /** An explanation, while the leader keeps changing. */
+  readonly flapping?: string;
 }
 
 export interface PoolSummary {

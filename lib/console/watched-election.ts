@@ -15,6 +15,7 @@ import type { EmitEvent, RosterEntry } from './console-events.js';
 import { ImpossibleAction } from './console-source.js';
 import { earlierEvents } from './earlier-terms.js';
 import { ElectionTracker } from './election-tracker.js';
+import { FLAPPING_TEXT, Flapping } from './flapping.js';
 import type { ElectionSummary } from './overview-view.js';
 import { WatchedJob } from './watched-job.js';
 
@@ -42,6 +43,7 @@ export class WatchedElection {
   /** The error, while the record cannot be read. */
   #trouble: string | undefined;
   #lastNote = '';
+  readonly #flapping = new Flapping();
 
   constructor(
     private readonly election: Election,
@@ -72,6 +74,7 @@ export class WatchedElection {
       leader: this.tracker.leader,
       job: shown && { health: shown.health, headline: shown.words.headline, schedule: shown.words.schedule },
       trouble: this.#trouble,
+      ...(this.#flapping.isOn && { flapping: FLAPPING_TEXT }),
     };
   }
 
@@ -197,8 +200,9 @@ export class WatchedElection {
     if (!isFirst && (term !== last?.term || holder !== last.holder)) this.job.refresh();
     this.#first ??= this.#latest;
     this.#firstRead.set();
-    if (term === 0) return;
     const now = this.#now;
+    this.#trackFlapping(status, now);
+    if (term === 0) return;
     const pollMs = Math.max(LEADERLESS_POLL_MS, last?.renewMs ?? status.renewMs ?? 0);
     if (!this.options.oneClock && now - (this.#lastReadAt ?? now) > pollMs + SLOW_MS) this.tracker.missedRead();
     const at = (written: number | undefined) => (this.options.oneClock ? (written ?? now) : now);
@@ -213,6 +217,13 @@ export class WatchedElection {
     if (beat > 0) this.tracker.heartbeat({ term, beat, at: at(status.renewedAt) });
     this.tracker.proclaimed(term, value, now);
     this.tracker.challenged(status, now);
+  }
+
+  /** A lock starts a term for each holder, so internal elections are left out. */
+  #trackFlapping(status: LeaderStatus, at: number): void {
+    const election = this.election.name;
+    if (isInternalElection(election) || !this.#flapping.see(status, at)) return;
+    this.#emit({ is: 'flapping', election, at, message: this.#flapping.isOn ? FLAPPING_TEXT : undefined });
   }
 
   get #now(): number {

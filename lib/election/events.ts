@@ -37,6 +37,7 @@ export type Operation =
   | 'challenge'
   | 'withdraw'
   | 'raise'
+  | 'saveCheckpoint'
   | 'roster'
   | 'readRoster'
   | 'readRun'

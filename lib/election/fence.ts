@@ -4,7 +4,7 @@
  */
 
 import type { DynamoDBDocumentClient } from '@aws-sdk/lib-dynamodb';
-import { show, TenureError } from '../base/errors.js';
+import { isTenureError, show, TenureError } from '../base/errors.js';
 import { badOption, checkFlag, warnOfUnknownKeys } from '../base/option-checks.js';
 import { warnOnce } from '../base/warnings.js';
 import { type LeaseKeys, partitionKey } from '../lease/key.js';
@@ -93,13 +93,15 @@ export class Fence {
    * be in the Region and account of the lease table.
    *
    * The calls on one fence are sent one at a time, in order, so put up to 99 items into a call for throughput. A
-   * transaction that only conflicts have cancelled is repeated for about 5 s, and is applied at most once.
+   * transaction that only conflicts have cancelled is repeated for about 5 s, and is applied at most once. Any other
+   * failure may follow a try that has committed, so repeat only an idempotent write, or use `leadership.checkpoint`.
    *
    * @param documents a `DynamoDBDocument` or a `DynamoDBDocumentClient`
    * @param items 1 to 99 elements of `TransactItems`, without {@link check}
    * @param options see {@link FencedWriteOptions}
    * @throws the SDK's error, whose `CancellationReasons` have the indexes of `items`: see {@link refused}. TenureError
-   * `BadOption` or `FenceUnsupported` before any request, or `RequestFailed` if it is too late to repeat one safely
+   * `BadOption` or `FenceUnsupported` before any request, `RequestFailed` if it is too late to repeat one safely,
+   * or `LeadershipLost` after the release of a write lock
    * @example
    * await leadership.fence.write(documents, [{ Put: invoice }]);
    */
@@ -190,8 +192,8 @@ export class Fence {
   }
 
   /**
-   * Returns whether {@link write}, {@link check} or {@link stamp} failed because a later term has started. If so, the
-   * election emits `fenced`. Returns false if only your own condition failed, and for any other error.
+   * Returns whether {@link write}, {@link check}, {@link stamp} or a checkpoint's save failed because a later term has
+   * started. If so, the election emits `fenced`. Returns false if only your own condition failed, and for any other error.
    *
    * @param error the error that a command was rejected with
    * @param options.attribute the same as for {@link stamp}
@@ -203,11 +205,13 @@ export class Fence {
     warnOfUnknownKeys('fence.refused()', options, ['attribute']);
     const attribute = this.#attribute(options);
     const { pk, sk } = this.#key();
-    const later = refusedItems(error).flatMap((item) => {
+    const terms = refusedItems(error).map((item) => {
       const isFence = plainOf(item.pk) === pk && plainOf(item.sk) === sk;
-      const term = Number(plainOf(isFence ? item.term : item[attribute]));
-      return term > this.term ? [term] : [];
+      return plainOf(isFence ? item.term : item[attribute]);
     });
+    if (isTenureError(error, 'LeadershipLost') && error.details.election === this.scope.election)
+      terms.push(error.details.fenceTerm);
+    const later = terms.map(Number).filter((term) => term > this.term);
     if (later.length === 0) return false;
     this.scope.onRefused?.(Math.max(...later));
     return true;

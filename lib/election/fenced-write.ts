@@ -1,18 +1,15 @@
-/**
- * Sends the transactions of `fence.write()`. DynamoDB cancels a transaction while another one uses any of its items,
- * and all transactions of a holder check the same item. So they are queued, and repeated after a conflict.
- */
-import { setMaxListeners } from 'node:events';
+/** Sends the transactions of `fence.write()`: through the fence's queue, and again after a conflict. */
 import { isDeepStrictEqual } from 'node:util';
 import { type DynamoDBClient, type TransactWriteItem, TransactWriteItemsCommand } from '@aws-sdk/client-dynamodb';
 import type { DynamoDBDocumentClient, TransactWriteCommandInput } from '@aws-sdk/lib-dynamodb';
 import { type Clock, realClock } from '../base/clock.js';
 import { TenureError } from '../base/errors.js';
-import { anySet, firstOf, type ReadonlyLatch } from '../base/latch.js';
+import type { ReadonlyLatch } from '../base/latch.js';
 import { badOption, checkKeys } from '../base/option-checks.js';
 import { type Random, systemRandom } from '../base/random.js';
 import { retry } from '../base/retry.js';
 import { hasOnlyConflicts, MAX_TRANSACTION_ITEMS, marshallTransactItem } from '../dynamo/transaction.js';
+import { enqueue, isClosed } from './write-queue.js';
 
 /** A `Put`, `Update`, `Delete` or `ConditionCheck` with plain values, as for the document client's `TransactItems`. */
 export type TransactItem = NonNullable<TransactWriteCommandInput['TransactItems']>[number];
@@ -47,9 +44,6 @@ const MAX_DELAY_MS = 250;
 /** DynamoDB remembers a `ClientRequestToken` for ten minutes. The other half is for the request's way there. */
 const RESEND_WITHIN_MS = 5 * 60_000;
 
-/** By fence, resolves when all calls so far have ended. */
-const queues = new WeakMap<object, Promise<void>>();
-
 /** The application's client runs in real time even beside a simulated election, so the effects are the real ones. */
 export async function writeFenced(
   write: FencedWrite,
@@ -59,27 +53,19 @@ export async function writeFenced(
   const { documents, items, checks, fences, options } = write;
   // Marshalling copies the items, except binary values, so the caller may reuse its objects while the call waits.
   const marshalled = [...items, ...checks].map((item) => marshallTransactItem(item, documents));
-  if (options.signal) setMaxListeners(0, options.signal); // any number of waiting calls may share it
-  const aborted = firstOf(options.signal);
-  const earlier = Promise.all(fences.map((fence) => queues.get(fence)));
-  const outcome = Promise.race([
-    anySet(aborted).then(() => options.signal?.throwIfAborted()),
-    earlier.then(() => send(write, marshalled, aborted, effects)),
-  ]);
-  const ended = Promise.allSettled([earlier, outcome]).then(() => {});
-  for (const fence of fences) queues.set(fence, ended);
-  return outcome.finally(aborted.release);
+  return enqueue(fences, (aborted) => send(write, marshalled, aborted, effects), options.signal);
 }
 
 async function send(
-  { documents, options: { signal } }: FencedWrite,
+  { documents, fences, options: { signal } }: FencedWrite,
   TransactItems: TransactWriteItem[],
   aborted: ReadonlyLatch,
   effects: Effects,
 ): Promise<void> {
+  if (!aborted.isSet && fences.some(isClosed)) throw releasedError(false);
   // All tries share the token, because a request that the SDK has given up on can still arrive.
   const command = new TransactWriteItemsCommand({ TransactItems, ClientRequestToken: effects.random.id() });
-  refuseLateResends(command, effects.clock);
+  refuseLateRequests(command, fences, effects.clock);
   const shouldRetry = (error: unknown, failures: number): boolean => {
     if (failures < MAX_TRIES && hasOnlyConflicts(error)) return true;
     throw error;
@@ -90,10 +76,13 @@ async function send(
 }
 
 /** Runs before each request, also those that the SDK repeats after a connection has hung or the process has paused. */
-function refuseLateResends(command: TransactWriteItemsCommand, clock: Clock): void {
+function refuseLateRequests(command: TransactWriteItemsCommand, fences: readonly object[], clock: Clock): void {
   const first = clock.now();
+  let wasSent = false;
   command.middlewareStack.add(
     (next) => async (request) => {
+      if (fences.some(isClosed)) throw releasedError(wasSent);
+      wasSent = true;
       const { mono, wall } = clock.now();
       if (Math.max(mono - first.mono, wall - first.wall) < RESEND_WITHIN_MS) return next(request);
       throw new TenureError(
@@ -106,22 +95,40 @@ function refuseLateResends(command: TransactWriteItemsCommand, clock: Clock): vo
   );
 }
 
-function checkWrite({ documents, items, checks, options }: FencedWrite): void {
-  if (typeof documents?.send !== 'function')
-    throw badOption('The first argument of write()', 'a document client of @aws-sdk/lib-dynamodb', documents);
-  checkKeys('write()', options, ['signal']);
-  const { signal } = options;
+const releasedError = (wasSent: boolean): TenureError =>
+  new TenureError(
+    'LeadershipLost',
+    `The write lock was released, so this write was not sent${wasSent ? ' again. An earlier try may have committed' : ''}. ` +
+      'Await all writes before the release.',
+    { details: { reason: 'resigned' } },
+  );
+
+function checkWrite(write: FencedWrite): void {
+  checkTransaction('write()', write);
+  checkKeys('write()', write.options, ['signal']);
+  const { signal } = write.options;
   if (signal !== undefined && !(signal instanceof AbortSignal)) throw badOption('`signal`', 'an AbortSignal', signal);
-  if (!Array.isArray(items)) throw badOption('The items of write()', 'an array, such as [{ Put: input }]', items);
+}
+
+/** @param method the caller's name in messages */
+export function checkTransaction(
+  method: 'write()' | 'save()',
+  { documents, items, checks }: Pick<FencedWrite, 'documents' | 'items' | 'checks'>,
+): void {
+  if (typeof documents?.send !== 'function') {
+    const what = method === 'write()' ? 'The first argument of write()' : '`documents`';
+    throw badOption(what, 'a document client of @aws-sdk/lib-dynamodb', documents);
+  }
+  if (!Array.isArray(items)) throw badOption(`The items of ${method}`, 'an array, such as [{ Put: input }]', items);
   const max = MAX_TRANSACTION_ITEMS - checks.length;
   if (items.length === 0 || items.length > max) {
     const advice = items.length === 0 ? 'Skip the call if there is nothing to write' : 'Split them into several calls';
-    throw new TenureError('BadOption', `write() takes 1 to ${max} items, but got ${items.length}. ${advice}.`);
+    throw new TenureError('BadOption', `${method} takes 1 to ${max} items, but got ${items.length}. ${advice}.`);
   }
   for (const [index, item] of items.entries()) {
     if (!(item?.Put ?? item?.Update ?? item?.Delete ?? item?.ConditionCheck))
-      throw badOption(`Item ${index} of write()`, 'an object with Put, Update, Delete or ConditionCheck', item);
+      throw badOption(`Item ${index} of ${method}`, 'an object with Put, Update, Delete or ConditionCheck', item);
     if (checks.some((check) => isDeepStrictEqual(check, item)))
-      throw new TenureError('BadOption', `Item ${index} is the fence's check, which write() adds itself. Remove it.`);
+      throw new TenureError('BadOption', `Item ${index} is the fence's check, which ${method} adds itself. Remove it.`);
   }
 }

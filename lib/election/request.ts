@@ -26,6 +26,7 @@ const OPERATIONS: Readonly<
   create: { kind: 'write', priority: 'other', retries: false },
   acquire: { kind: 'write', priority: 'other', retries: false },
   raise: { kind: 'write', priority: 'leader', retries: false },
+  saveCheckpoint: { kind: 'write', priority: 'other', retries: false },
   renew: { kind: 'write', priority: 'leader', retries: false },
   proclaim: { kind: 'write', priority: 'leader', retries: false },
   resign: { kind: 'write', priority: 'leader', retries: false },

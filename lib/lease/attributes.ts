@@ -85,5 +85,7 @@ export function parseRecord(keys: Titled, item: Item): LeaseRecord {
  * @throws TenureError `MalformedRecord`, with the item in `details.item`
  */
 export function parseFence(keys: Titled, item: Item): FenceRecord {
-  return parse(`fence of ${keys.title}`, FENCE, item) as unknown as FenceRecord;
+  const fence = parse(`fence of ${keys.title}`, FENCE, item) as unknown as FenceRecord;
+  // The checkpoint is not in the schema, because a damaged one must not stop the election.
+  return item.checkpoint === undefined ? fence : { ...fence, checkpoint: item.checkpoint.S ?? '' };
 }

@@ -71,15 +71,12 @@ export class DynamoLeaseStore implements LeaseStore {
   }
 
   async raise(write: write.RaiseWrite, options?: CallOptions): Promise<Reply<FenceRecord>> {
-    const { fenceSk } = this.keys;
-    if (fenceSk === undefined) return { applied: true, record: write }; // this lease has no fence
-    const key = keyOf(this.keys, fenceSk);
-    try {
-      const { applied, item } = await sendUpdate(this.client, this.tableName, key, writes.raise(write), options);
-      return { applied, record: item && parseFence(this.keys, item) };
-    } catch (cause) {
-      throw this.#failure(cause);
-    }
+    if (this.keys.fenceSk === undefined) return { applied: true, record: write }; // this lease has no fence
+    return this.#updateFence(writes.raise(write), options);
+  }
+
+  saveCheckpoint(write: write.CheckpointWrite, options?: CallOptions): Promise<Reply<FenceRecord>> {
+    return this.#updateFence(writes.saveCheckpoint(write), options);
   }
 
   async read(options: CallOptions & { eventual?: boolean } = {}) {
@@ -102,6 +99,16 @@ export class DynamoLeaseStore implements LeaseStore {
     try {
       const { applied, item } = await sendUpdate(client, tableName, keyOf(keys, keys.sk), update, options);
       return { applied, record: item && parseRecord(keys, item) };
+    } catch (cause) {
+      throw this.#failure(cause);
+    }
+  }
+
+  async #updateFence(update: Update, options?: CallOptions): Promise<Reply<FenceRecord>> {
+    const { client, tableName, keys } = this;
+    try {
+      const { applied, item } = await sendUpdate(client, tableName, keyOf(keys, keys.fenceSk!), update, options);
+      return { applied, record: item && parseFence(keys, item) };
     } catch (cause) {
       throw this.#failure(cause);
     }

@@ -69,12 +69,14 @@ export interface LeaseRecord extends Version {
 
 /**
  * An election's fence: the newest term whose work has started, its owner token, and the nonce of the write that raised
- * it.
+ * it or last saved the checkpoint.
  */
 export interface FenceRecord {
   readonly term: number;
   readonly attempt: string;
   readonly mark?: string;
+  /** The checkpoint as JSON, which nobody has checked. It is empty if the attribute is no string. */
+  readonly checkpoint?: string | undefined;
 }
 
 /** Negative if `a` is older than `b`, positive if it is newer. */

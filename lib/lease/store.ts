@@ -142,6 +142,12 @@ export interface RaiseWrite {
   readonly attempt: string;
   readonly mark: string;
 }
+export interface CheckpointWrite extends RaiseWrite {
+  /** The fence's current nonce, which `mark` replaces. */
+  readonly seen: string | undefined;
+  /** `{ json: undefined }` removes the checkpoint. Without a change, only the nonce is replaced. */
+  readonly change: { readonly json: string | undefined } | undefined;
+}
 
 /**
  * The record and the fence of one lease.
@@ -170,4 +176,6 @@ export interface LeaseStore {
   nameWaiter?(write: WaiterWrite, options?: CallOptions): Promise<Reply>;
   readFence(options?: CallOptions): Promise<FenceRecord | undefined>;
   raise(write: RaiseWrite, options?: CallOptions): Promise<Reply<FenceRecord>>;
+  /** Saves the checkpoint on the fence item, where each raise preserves it. */
+  saveCheckpoint?(write: CheckpointWrite, options?: CallOptions): Promise<Reply<FenceRecord>>;
 }

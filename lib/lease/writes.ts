@@ -26,6 +26,7 @@ import { FORMAT, type LeaseRecord } from './record.js';
 import type {
   AcquireWrite,
   ChallengeWrite,
+  CheckpointWrite,
   CrashReleaseWrite,
   CreateWrite,
   ExpireWrite,
@@ -226,6 +227,12 @@ export const raise = ({ term, attempt, mark }: RaiseWrite): Update => ({
   when: [either(absent('term'), all(below('term', term), ...shapeOf(FENCE)))],
   set: { term, attempt, mark },
   remove: ['expiresAt'],
+});
+
+export const saveCheckpoint = ({ term, attempt, seen, mark, change }: CheckpointWrite): Update => ({
+  when: [is('term', term), is('attempt', attempt), oneOf('mark', [seen])],
+  set: { mark, checkpoint: change?.json },
+  remove: change !== undefined && change.json === undefined ? ['checkpoint'] : [],
 });
 
 const settingsOf = ({ leaseMs, renewMs, priority }: TermSettings) => ({ leaseMs, renewMs, priority });

@@ -34,7 +34,8 @@ export interface RecipeOptions {
   readonly pollMs?: number | undefined;
   /**
    * Called with each failure that the recipe retries. Default: such failures are reported only if the call finally
-   * fails. A refusal of credentials, or 30 s of nothing but failures, causes a process warning.
+   * fails. A refusal of credentials, or 30 s of nothing but failures, causes a process warning. A lock also reports
+   * work of `run()` that has ended after its lease, here or else as a warning.
    */
   readonly onError?: ((error: TenureError) => void) | undefined;
 }

@@ -21,6 +21,8 @@ export interface Grant extends Pick<Leadership, 'signal' | 'remainingMs' | 'asse
   resign(): Promise<ReleaseOutcome>;
   /** Aborts the signal, and stops renewing. @param why a clause for errors */
   runOut?(why: string): void;
+  /** Aborts the signal, and keeps renewing until `resign()`. */
+  drain?(): void;
 }
 
 /** The poll that led to a grant. */
@@ -48,6 +50,10 @@ export class HeldPermit extends Leadership implements Grant {
 
   runOut(why: string): void {
     this.#term.runOut(why);
+  }
+
+  drain(): void {
+    void this.#term.quit({ reason: 'resigned' });
   }
 
   override async resign(): Promise<ReleaseOutcome> {

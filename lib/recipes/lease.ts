@@ -1,6 +1,7 @@
 /** The handles that locks return to their holders. */
 
 import type { Fence } from '../election/fence.js';
+import { closeQueue, hasQueuedWrites } from '../election/write-queue.js';
 import type { FencedGrant, Grant } from './grant.js';
 
 const grants = new WeakMap<Lease, Grant>();
@@ -75,5 +76,23 @@ export class FencedLease extends Lease {
     super(grant, released);
     this.token = grant.term;
     this.fence = grant.fence;
+  }
+}
+
+/** The longest that the release of a write lock waits for its fence's writes. */
+const MAX_DRAIN_MS = 5_000;
+
+/** Readers raise no fence, so only the release can keep this holder's queued writes from them. */
+export class WriteLease extends FencedLease {
+  #closing: Promise<void> | undefined;
+
+  override async release(): Promise<void> {
+    const isWriting = hasQueuedWrites(this.fence);
+    this.#closing ??= closeQueue(this.fence, MAX_DRAIN_MS);
+    if (isWriting) {
+      grantOf(this)?.drain?.(); // drops the calls that carry the signal
+      await this.#closing;
+    }
+    await super.release();
   }
 }

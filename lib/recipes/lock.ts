@@ -143,7 +143,7 @@ export class Lock<L extends Lease = FencedLease> {
     const own = signal === undefined ? {} : { signal };
     const lease = await this.acquire(isOverridden ? acquireOptionsOf(options) : own);
     const { enclose = (_grant, call) => call() } = this.#sharing;
-    return workUnder(this.#title, lease, () => enclose(grantOf(lease)!, () => work(lease)), throwIfLost);
+    return workUnder(this.#context, this.#title, lease, () => enclose(grantOf(lease)!, () => work(lease)), throwIfLost);
   }
 
   /**

@@ -97,7 +97,13 @@ export class MultiMutex {
     checkKeys('run()', options, ['signal', 'throwIfLost']);
     const throwIfLost = checkFlag('throwIfLost', options.throwIfLost);
     const lease = await this.acquire({ signal: options.signal });
-    return workUnder(`a key of mutex ${show(this.#context.name)}`, lease, () => work(lease), throwIfLost);
+    return workUnder(
+      this.#context,
+      `a key of mutex ${show(this.#context.name)}`,
+      lease,
+      () => work(lease),
+      throwIfLost,
+    );
   }
 
   /** Starts again if a key is lost during the wait for a later one. Taking it again out of order could deadlock. */

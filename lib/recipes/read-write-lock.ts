@@ -10,7 +10,7 @@ import type { Leadership } from '../election/term/leadership.js';
 import type { LeaseRecord } from '../lease/record.js';
 import { LOCK_OPTIONS, type LockOptions, type RecipeContext, type RecipeEffects, recipeContext } from './context.js';
 import { lockTableOf } from './expiry.js';
-import { FencedLease, Lease } from './lease.js';
+import { type FencedLease, Lease, WriteLease } from './lease.js';
 import type { LocalLock } from './local-lock.js';
 import { Lock } from './lock.js';
 import { lockTitle, readerKeys, readersPlace, writerKeys } from './lock-keys.js';
@@ -62,10 +62,16 @@ export class ReadWriteLock {
       parts,
       enclose: (grant, work) => enclosingReads.run([...heldEnclosingReads(), { lock: this.#key, grant }], work),
     });
-    this.writeLock = new Lock(context, `the write lock of ${title}`, { take: this.#write.bind(this) }, FencedLease, {
-      permits: 1,
-      parts,
-    });
+    this.writeLock = new Lock<FencedLease>(
+      context,
+      `the write lock of ${title}`,
+      { take: this.#write.bind(this) },
+      WriteLease,
+      {
+        permits: 1,
+        parts,
+      },
+    );
   }
 
   /** A nested reader must not wait for a writer, which waits for the outer reader. It shares the outer lease instead. */

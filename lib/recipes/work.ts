@@ -1,11 +1,14 @@
 /** Runs work under a lease, and then releases it. */
 
 import { TenureError } from '../base/errors.js';
+import { emitWarning } from '../base/warnings.js';
+import type { LockContext } from './context.js';
 import { lossOf } from './grant.js';
 import { grantOf, type Lease } from './lease.js';
 
 /** @throws the work's error, and with `throwIfLost` TenureError `LeadershipLost` */
 export async function workUnder<T>(
+  context: LockContext,
   title: string,
   lease: Lease,
   work: () => T | Promise<T>,
@@ -17,12 +20,22 @@ export async function workUnder<T>(
     result = await work();
     if (throwIfLost) lost = lossOf(lease);
   } finally {
+    if (lost === undefined) reportOverrun(context, title, lease);
     await lease.release();
   }
   if (!throwIfLost) return result;
   const outcome = await grantOf(lease)?.resign(); // joins the release, whose public result is void
   if (lost !== undefined || outcome?.wasRefused) throw lostError(title, lost);
   return result;
+}
+
+/** Reports work that has outlasted its lease. Work that stopped on the signal in time has not. */
+function reportOverrun({ onError, outageSubject }: LockContext, title: string, lease: Lease): void {
+  const grant = grantOf(lease);
+  const lost = grant !== undefined && grant.remainingMs() <= 0 ? lossOf(grant) : undefined;
+  if (lost === undefined) return;
+  const hasListener = outageSubject?.() === undefined;
+  (hasListener ? onError : emitWarning)(lostError(title, lost));
 }
 
 /** @param reason undefined if only the release has shown the loss */

@@ -54,6 +54,8 @@ function newElection(name) {
     vacancy: undefined,
     /** The error and the time of the last successful read, while the record cannot be read. */
     trouble: undefined,
+    /** An explanation, while the leader keeps changing. */
+    flapping: undefined,
   };
 }
 
@@ -133,6 +135,9 @@ const REDUCERS = {
   },
   job(known, { job }) {
     known.job = job;
+  },
+  flapping(known, { message }) {
+    known.flapping = message;
   },
   trouble(known, { message, heardAt, at }) {
     known.trouble = message === undefined ? undefined : { message, heardAt: heardAt ?? at };

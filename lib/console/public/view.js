@@ -13,6 +13,8 @@ const REASONS = {
 /** Process states that are known before the record shows them. */
 const EXIT_TEXT = { dead: 'is dead', left: 'has exited' };
 
+const healthOf = ({ job, flapping }) => job?.health ?? (flapping === undefined ? undefined : 'flapping');
+
 /**
  * Renders the parts that change only on events.
  * @param outage why the data is stale and since when, or undefined if it is current
@@ -24,10 +26,10 @@ export function showLeadership(known, now, outage, toBegin) {
   const { job } = known;
   const isNew = state === 'new' && outage === undefined && job === undefined;
   showHead({
-    state: outage === undefined ? (job?.health ?? state) : 'unknown',
+    state: outage === undefined ? (healthOf(known) ?? state) : 'unknown',
     name: `${job === undefined ? 'Election' : 'Job'} ${known.name}`,
     headline: outage === undefined ? headline(known, leadership) : staleHeadline(known, leadership, outage),
-    why: outage?.why ?? job?.words.health ?? why(known, leadership),
+    why: outage?.why ?? job?.words.health ?? known.flapping ?? why(known, leadership),
     toType: isNew ? toBegin : undefined,
   });
   setText(byId('next'), next(known));
@@ -202,7 +204,7 @@ function showChoices(host, elections, chosen, outage, choose) {
     const button = kept.get(known.name) ?? newChoice(known.name, choose);
     button.setAttribute('aria-pressed', `${known.name === chosen}`);
     const isKnown = outage === undefined && known.trouble === undefined;
-    button.dataset.health = (isKnown && known.job?.health) || '';
+    button.dataset.health = (isKnown && healthOf(known)) || '';
     setText(button.lastChild, isKnown ? headline(known, leadershipOf(known, 0)) : 'unknown');
     return button;
   });

@@ -3,11 +3,13 @@
  * a term stops the work, not the candidate. Background failures become `error` events.
  */
 
+import { sleep } from '../../base/clock.js';
 import { TenureError } from '../../base/errors.js';
 import { firstOf, Latch, type ReadonlyLatch } from '../../base/latch.js';
-import type { LeaseRecord } from '../../lease/record.js';
+import type { FenceRecord, LeaseRecord } from '../../lease/record.js';
 import type { Reply } from '../../lease/store.js';
 import { cloneId } from '../candidate-id.js';
+import { TermCheckpoint } from '../checkpoint/term-checkpoint.js';
 import type { Context } from '../context.js';
 import type { CandidateState } from '../events.js';
 import { Fence } from '../fence.js';
@@ -80,7 +82,9 @@ export class Candidate {
       if (led === undefined) break;
       // 2. Run the work until it returns or the term ends, then release the lease.
       const end = await runWork(this.context, led.term, led.leadership, work, stop, { reason: 'closed', timed: true });
-      shortWork.record(end);
+      // 3. Pause if the work keeps ending at once.
+      const pauseMs = shortWork.record(end);
+      if (pauseMs > 0) await sleep(this.context.clock, pauseMs, stop);
     }
     this.idle();
   }
@@ -142,11 +146,13 @@ export class Candidate {
     const term = new Term(context, won);
     this.#term = term;
     this.#setState('contending');
+    let fenceItem: FenceRecord | undefined;
     // 1. Raise the fence, so that writes of earlier terms are rejected before our work starts.
     if (!stop.isSet) {
       const raised = await raiseFence(context, term, stop);
       this.#fenceFailure = raised.is === 'given up' ? raised.failure : undefined;
-      if (raised.is === 'ahead') await this.#onFenceAhead(term, raised.term);
+      if (raised.is === 'raised') fenceItem = raised.fence;
+      else if (raised.is === 'ahead') await this.#onFenceAhead(term, raised.term);
       else if (raised.is === 'cloned') this.#onCloned(term);
       else if (raised.is === 'given up' && !stop.isSet && term.over === undefined) {
         this.holdOff.start(term.term);
@@ -160,7 +166,7 @@ export class Candidate {
         this.#setState('leading');
         context.emitter.emit('elected', { term: term.term, id: term.ownership.holder });
       };
-      if (term.start(announce)) return this.#leadershipOf(term);
+      if (term.start(announce)) return this.#leadershipOf(term, fenceItem);
     }
     // 3. We cannot lead. Release the lease if we still hold it.
     if (term.over === undefined) await term.quit({ reason: 'resigned' });
@@ -168,13 +174,13 @@ export class Candidate {
     return undefined;
   }
 
-  #leadershipOf(term: Term): Leadership {
+  #leadershipOf(term: Term, fenceItem: FenceRecord | undefined): Leadership {
     const { election, place, tableName, multiRegion } = this.context;
     const { attempt } = term.ownership;
     const onRefused = (laterTerm: number) => term.fenced(laterTerm);
     const fence = new Fence({ tableName, election, place, term: term.term, attempt, multiRegion, onRefused });
     this.#monitor(term);
-    return new Leadership(term, fence);
+    return new Leadership(term, fence, new TermCheckpoint(this.context, term, fence, fenceItem));
   }
 
   /**

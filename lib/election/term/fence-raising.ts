@@ -19,7 +19,7 @@ const FIRST_PAUSE_MS = 25;
  * - `given up`: the candidate stopped, the term ended, the failure is permanent, or one lease has passed.
  */
 export type RaiseResult =
-  | { readonly is: 'raised' }
+  | { readonly is: 'raised'; readonly fence: FenceRecord | undefined }
   | { readonly is: 'ahead'; readonly term: number }
   | { readonly is: 'cloned' }
   | { readonly is: 'given up'; readonly failure: TenureError | undefined };
@@ -44,7 +44,7 @@ export async function raiseFence(
         (options) => store.raise({ term, attempt, mark }, options),
         { until: ended, isWanted: () => !stop.isSet },
       );
-      if (applied) return { is: 'raised' };
+      if (applied) return { is: 'raised', fence: record };
       const found = record && interpretRefusal(record, ownership, nonces);
       if (found !== undefined) return found;
     } catch (cause) {
@@ -76,5 +76,5 @@ function interpretRefusal(
 ): RaiseResult {
   if (fence.term !== term || fence.attempt !== attempt) return { is: 'ahead', term: fence.term };
   // The fence is ours. The nonce tells an earlier try of this process from a clone's write.
-  return fence.mark === undefined || nonces.has(fence.mark) ? { is: 'raised' } : { is: 'cloned' };
+  return fence.mark === undefined || nonces.has(fence.mark) ? { is: 'raised', fence } : { is: 'cloned' };
 }

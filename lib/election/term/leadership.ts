@@ -1,13 +1,21 @@
 /** The leader's handle on its term. */
 
+import { TenureError } from '../../base/errors.js';
 import { warnOfUnknownKeys } from '../../base/option-checks.js';
 import { processWide } from '../../base/process-wide.js';
 import { checkId } from '../candidate-id.js';
+import type { Checkpoint } from '../checkpoint/checkpoint.js';
 import type { Fence } from '../fence.js';
 import type { Released } from './release.js';
 import type { StartBackup, Term } from './term.js';
 
 const terms = processWide('terms-with-backup', () => new WeakMap<Leadership, Pick<Term, 'backUp' | 'wasWatched'>>());
+
+/** A lock's items expire, so its lease offers no checkpoint. */
+const OF_A_LOCK: Checkpoint = {
+  value: undefined,
+  save: () => Promise.reject(new TenureError('FenceUnsupported', 'A lock has no checkpoint. Use an election.')),
+};
 
 /** Adds a second source of heartbeats. It is no method, because users must not rely on it. */
 export async function backUp(leadership: Leadership, start: StartBackup): Promise<void> {
@@ -37,13 +45,16 @@ export class Leadership implements AsyncDisposable {
   readonly id: string;
   /** Fenced writes for DynamoDB. */
   readonly fence: Fence;
+  /** The value, such as a cursor, that each leader leaves to the next. */
+  readonly checkpoint: Checkpoint;
 
   /** @internal Only the election creates it. */
-  constructor(term: Term, fence: Fence) {
+  constructor(term: Term, fence: Fence, checkpoint: Checkpoint = OF_A_LOCK) {
     this.#term = term;
     this.term = term.term;
     this.id = term.ownership.holder;
     this.fence = fence;
+    this.checkpoint = checkpoint;
     terms.set(this, term);
   }
 

@@ -1,4 +1,4 @@
-/** Warns of work that keeps ending as soon as it has started, so that leadership keeps moving and nobody is told. */
+/** Slows down and reports work that keeps ending as soon as it has started, so that leadership keeps moving. */
 import { warnOnce } from '../../base/warnings.js';
 import type { Context } from '../context.js';
 import type { WorkEnd } from './work.js';
@@ -6,14 +6,27 @@ import type { WorkEnd } from './work.js';
 /** Work has ended at once if it took less than this, and less than a heartbeat period. */
 const SHORT_MS = 3_000;
 const TERMS_IN_A_ROW = 3;
+const TERMS_BEFORE_PAUSE = 2;
 
 export class ShortWork {
   #inARow = 0;
+  #withinHeartbeat = 0;
 
   constructor(private readonly context: Context) {}
 
-  /** @param end undefined if the work was told to stop, or has resigned */
-  record(end: WorkEnd | undefined): void {
+  /**
+   * Returns how long to wait before the next campaign. A rival's term ends the usual hold-off, so candidates that wake
+   * each other would otherwise alternate without a pause.
+   * @param end undefined if the work was told to stop, or has resigned
+   */
+  record(end: WorkEnd | undefined): number {
+    const { renewMs } = this.context.timings;
+    this.#warnIfUnnoticed(end);
+    this.#withinHeartbeat = end !== undefined && end.afterMs < renewMs ? this.#withinHeartbeat + 1 : 0;
+    return this.#withinHeartbeat >= TERMS_BEFORE_PAUSE ? renewMs : 0;
+  }
+
+  #warnIfUnnoticed(end: WorkEnd | undefined): void {
     const { election, emitter, timings } = this.context;
     const isShort = end !== undefined && end.afterMs < Math.min(SHORT_MS, timings.renewMs);
     const isUnnoticed = isShort && (end.thrown === undefined || !emitter.hasErrorListener);

@@ -8,6 +8,7 @@ import type { LeaseStore } from '../../lease/store.js';
 import { resolveTimings } from '../../lease/timing.js';
 import { SimulatedHost } from '../kernel/machine.js';
 import type { Link } from '../kernel/network.js';
+import { checkSave } from './checkpoints.js';
 import { SimulatedDatagrams } from './datagrams.js';
 import { SimulatedGuardian } from './guardian.js';
 import type { Lockstep } from './lockstep.js';
@@ -77,6 +78,7 @@ function assemble(simulation: Simulation, parts: NodeParts): CandidateNode {
   });
   const store = new SimulatedStore(simulation, machine, link, {
     requested: (kind) => traffic.requested(node, kind),
+    saved: (was, write) => checkSave(simulation, was, write),
     succession,
   });
   const guardian = new SimulatedGuardian(simulation, machine, link);

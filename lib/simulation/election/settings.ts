@@ -29,6 +29,9 @@ const SHORT_OUTAGE_SHARE = 0.04;
 const SLOW_SHARE = 0.05;
 const SLOW: readonly Fault[] = SLOW_CONDITIONS;
 
+/** The share of seeds whose leaders save a checkpoint. */
+const SAVING_SHARE = 0.15;
+
 /** The share of seeds whose clocks drift by the maximum while leaders are partitioned. */
 const MARGIN_SHARE = 0.06;
 
@@ -65,6 +68,8 @@ export interface Settings {
   readonly quiet: boolean;
   /** Whether candidates send wake-up datagrams. */
   readonly wakes: boolean;
+  /** Whether leaders count with their checkpoint. */
+  readonly saves?: boolean;
 }
 
 /**
@@ -168,7 +173,9 @@ export function settingsOf(random: SeededRandom, { only, plan }: Constraints = {
     ...(atMargin && margin(aside)),
   };
   const isSlow = aside.withProbability(SLOW_SHARE) && !quiet && only === undefined && plan === undefined;
-  return isSlow ? { ...drawnSettings, ...slow(aside) } : drawnSettings;
+  if (isSlow) return { ...drawnSettings, ...slow(aside) };
+  const saves = aside.withProbability(SAVING_SHARE) && !quiet && only === undefined && plan === undefined;
+  return { ...drawnSettings, saves };
 }
 
 function slow(random: SeededRandom): Partial<Settings> {

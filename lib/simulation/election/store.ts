@@ -6,6 +6,7 @@ import type { FenceRecord, LeaseRecord } from '../../lease/record.js';
 import type {
   AcquireWrite,
   ChallengeWrite,
+  CheckpointWrite,
   CrashReleaseWrite,
   CreateWrite,
   ExpireWrite,
@@ -29,12 +30,14 @@ import {
   SimulatedConnection,
 } from '../kernel/network.js';
 import type { SuccessionChecker } from './succession-checker.js';
-import { nameWaiter, type Table } from './table.js';
+import { nameWaiter, saveCheckpoint, type Table } from './table.js';
 
 /** Hooks through which the checkers see a candidate's requests. */
 export interface RequestHooks {
   /** Called for each request. */
   requested(kind: RequestKind): void;
+  /** Called when a save is applied, with the fence that it has replaced. */
+  saved?(was: FenceRecord, write: CheckpointWrite): void;
   readonly succession: Pick<SuccessionChecker, 'shown' | 'acquires' | 'challenges' | 'renews'>;
 }
 
@@ -120,6 +123,15 @@ export class SimulatedStore implements LeaseStore {
 
   raise(fence: RaiseWrite, options?: CallOptions): Promise<Reply<FenceRecord>> {
     return this.#call('other', options, () => this.#table.raise(fence));
+  }
+
+  saveCheckpoint(write: CheckpointWrite, options?: CallOptions): Promise<Reply<FenceRecord>> {
+    return this.#call('other', options, () => {
+      const was = this.#table.fence;
+      const reply = saveCheckpoint(this.#table, write);
+      if (reply.applied) this.watch?.saved?.(was!, write);
+      return reply;
+    });
   }
 
   readonly roster: RosterStore = {

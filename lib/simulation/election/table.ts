@@ -9,6 +9,7 @@ import { type FenceRecord, type LeaseRecord, sameVersion } from '../../lease/rec
 import type {
   AcquireWrite,
   ChallengeWrite,
+  CheckpointWrite,
   CrashReleaseWrite,
   CreateWrite,
   ExpireWrite,
@@ -202,7 +203,7 @@ export class Table {
 
   /** Raises the fence, unless it is there already. */
   raise(fence: RaiseWrite): Reply<FenceRecord> {
-    return this.updateFence((f) => (f === undefined || f.term < fence.term ? { ...fence } : undefined));
+    return this.updateFence((f) => (f === undefined || f.term < fence.term ? { ...f, ...fence } : undefined));
   }
 
   /** Allocates the next roster sequence number. */
@@ -220,6 +221,14 @@ export class Table {
 /** It is no method, because the type of a {@link Table} is part of the released declaration of `TestCandidate`. */
 export const nameWaiter = (table: Table, { waiter, seen }: WaiterWrite): Reply =>
   table.update((r) => (r && (r.waiter ?? seen) === seen ? { ...r, waiter, transition: undefined } : undefined));
+
+/** It is no method, for the same reason. */
+export const saveCheckpoint = (table: Table, { term, attempt, seen, mark, change }: CheckpointWrite) =>
+  table.updateFence((f) => {
+    if (f?.term !== term || f.attempt !== attempt || f.mark !== seen) return undefined;
+    const checkpoint = change === undefined ? f.checkpoint : change.json;
+    return { term, attempt, mark, ...(checkpoint !== undefined && { checkpoint }) };
+  });
 
 /** Gives every record the same hidden class, because the checker reads it after every event. */
 const withFixedShape = (record: LeaseRecord): Required<LeaseRecord> => ({

@@ -1,8 +1,9 @@
-/** A simulated leader's work: fenced writes, proclamations and resignations. */
+/** A simulated leader's work: fenced writes, checkpoints, proclamations and resignations. */
 
 import { sleep } from '../../base/clock.js';
 import { anySet } from '../../base/latch.js';
 import type { Leadership } from '../../election/term/leadership.js';
+import { count } from './checkpoints.js';
 import type { CandidateNode } from './node.js';
 import { type ObservedLeadership, observed } from './observed-leadership.js';
 import type { Simulation } from './simulation.js';
@@ -28,6 +29,7 @@ async function lead(simulation: Simulation, node: CandidateNode, entry: Observed
   const began = world.now;
   while (!leadership.signal.aborted && world.now - began < ends) {
     await effects(simulation, node.store, entry);
+    if (settings.saves) await count(simulation, entry);
     if (random.withProbability(0.05)) await proclaim(simulation, leadership);
     const stepMs = random.between(0.02, 0.8) * leaseMs;
     await sleep(node.machine.clock, stepMs, ...(isPrompt ? [leadership.signal] : []));
@@ -46,7 +48,7 @@ async function lead(simulation: Simulation, node: CandidateNode, entry: Observed
 /** Once `proclaim()` resolves, the value must be in the record for as long as this leader is. */
 async function proclaim({ world, table, checker }: Simulation, leadership: Leadership): Promise<void> {
   const value = { at: world.now };
-  const { count } = checker.rewinds;
+  const rewinds = checker.rewinds.count;
   try {
     await leadership.proclaim(value);
   } catch {
@@ -54,7 +56,7 @@ async function proclaim({ world, table, checker }: Simulation, leadership: Leade
   }
   const { record } = table;
   const shows = (record?.value as typeof value | undefined)?.at === value.at;
-  if (checker.rewinds.count > count) return;
+  if (checker.rewinds.count > rewinds) return;
   if (shows || record?.term !== leadership.term || record.holder !== leadership.id) return;
   checker.violated(`proclaim() of term ${leadership.term} resolved, but the record does not show the value`);
 }

@@ -7,7 +7,7 @@ import { once } from 'node:events';
 import { PutCommand } from '@aws-sdk/lib-dynamodb';
 import { until } from '../../support/until.js';
 import { programArgs, programInput } from '../builds.js';
-import { CRON, deploymentOf, KEYS, PERIOD, VALUE } from '../stored/deployment.js';
+import { CHECKPOINT, CRON, deploymentOf, KEYS, PERIOD, VALUE } from '../stored/deployment.js';
 
 const { build, input } = programInput<{ release: string; victim?: 'leader' | 'worker' }>();
 const { core, pools, recipes, tables, client, documents, place, leased, ...make } = await deploymentOf(
@@ -40,7 +40,8 @@ async function writeElections(): Promise<void> {
 
   void election('handed-over', { id: 'ada', yieldTo: 'priority' }).run(untilAborted);
   await until('a first leader', async () => (await election('handed-over').leader())?.holder);
-  const { fence } = await election('handed-over', { id: 'ben', priority: 1 }).campaign();
+  const { fence, checkpoint } = await election('handed-over', { id: 'ben', priority: 1 }).campaign();
+  await checkpoint?.save(CHECKPOINT); // since 0.11
   await documents.send(new PutCommand(fence.stamp({ TableName: tables.own, Item: { pk: 'invoice', sk: '1' } })));
 }
 

@@ -9,6 +9,7 @@ import { type Build, load } from '../builds.js';
 
 /** The lease of everything in a dump. A test waits this long for each holder that has died. */
 export const LEASE_MS = 8_000;
+export const CHECKPOINT = { shard: 'é', offset: 7 };
 export const VALUE = { address: '192.0.2.7:8080', weight: 1.5, list: [1, 'two', null, true], text: { de: 'Grüße 🙂' } };
 
 /** The period in which each periodic job of a dump ran. */

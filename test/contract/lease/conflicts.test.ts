@@ -36,9 +36,9 @@ async function setUp() {
     UpdateExpression: 'ADD writes :one',
     ExpressionAttributeValues: { ':one': { N: '1' } },
   });
-  const ConditionCheck = { TableName, Key: keyOf('fence'), ConditionExpression: 'attribute_exists(pk)' };
   return {
-    fencedWrite(name: string, ClientRequestToken: string = crypto.randomUUID()) {
+    fencedWrite(name: string, ClientRequestToken: string = crypto.randomUUID(), checked = 'fence') {
+      const ConditionCheck = { TableName, Key: keyOf(checked), ConditionExpression: 'attribute_exists(pk)' };
       const TransactItems = [{ Update: increment(name) }, { ConditionCheck }];
       return outcomeOf(client.send(new TransactWriteItemsCommand({ TransactItems, ClientRequestToken })));
     },
@@ -87,4 +87,23 @@ test('copies of a transaction with one token take effect once', async () => {
   const outcomes = await race((_, round) => fencedWrite('total', tokens[round]));
   expectAppliedOr('TransactionInProgressException', 'copies with one token', outcomes);
   expect(await writesOf('total')).toBe(ROUNDS);
+});
+
+/** `fence.write()` repeats a cancelled transaction with its token. AWS does not say whether that is evaluated again. */
+test('a cancelled transaction is evaluated again when it is repeated with its token', async () => {
+  const { fencedWrite, plainWrite, writesOf } = await setUp();
+  const tokens = Array.from({ length: ROUNDS * RACERS }, () => crypto.randomUUID());
+  const first = await race((n) => fencedWrite(`row-${n}`, tokens[n]));
+  const afterConflict: string[] = [];
+  for (const [n, outcome] of first.entries())
+    if (outcome !== APPLIED) afterConflict.push(await fencedWrite(`row-${n}`, tokens[n]));
+
+  const token = crypto.randomUUID();
+  expect(await fencedWrite('gated', token, 'gate')).toContain('ConditionalCheckFailed');
+  await plainWrite('gate');
+  const afterCondition = await fencedWrite('gated', token, 'gate');
+
+  expectAppliedOr(APPLIED, 'the same token after a failed condition', [afterCondition]);
+  expectAppliedOr(APPLIED, `the same token after ${afterConflict.length} conflicts`, afterConflict);
+  expect(await writesOf('gated')).toBe(1);
 });

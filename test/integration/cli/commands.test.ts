@@ -4,6 +4,7 @@ import {
   CreateTableCommand,
   DeleteTableCommand,
   DescribeTableCommand,
+  PutItemCommand,
   UpdateTableCommand,
 } from '@aws-sdk/client-dynamodb';
 import { describe, expect } from 'vitest';
@@ -37,6 +38,17 @@ describe.concurrent('commands', () => {
     expect(nothing?.code).toBe(2);
     expect(noTerm?.code).toBe(2);
     expect(version?.out).toMatch(/^\d+\.\d+\.\d+\n$/);
+  });
+
+  test('status shows the checkpoint, or says that it is damaged', async ({ cli, scene }) => {
+    const { leadership } = await lead(scene);
+    await leadership.checkpoint.save({ at: '\u009b7' });
+    const status = (...flags: string[]) => cli.runInProcess(['status', scene.name, ...flags]);
+    expect((await status()).out).toContain('checkpoint {"at":"\\u009b7"}');
+    expect(json((await status('--json')).out).checkpoint).toEqual({ at: '\u009b7' });
+    const Item = { ...(await scene.item('fence')), checkpoint: { N: '1' } };
+    await scene.table.client.send(new PutItemCommand({ TableName: scene.table.tableName, Item }));
+    expect(await status()).toMatchObject({ code: 0, err: expect.stringContaining('is damaged') });
   });
 
   test('status: new, led, vacant', async ({ cli, scene }) => {

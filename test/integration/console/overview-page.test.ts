@@ -97,6 +97,25 @@ describe.skipIf(chromium === undefined)('the overview', () => {
 
   afterEach(() => pages.clear());
 
+  test('marks an election whose leader keeps changing, also on its own page', async () => {
+    const { client, tableName } = await freshTable();
+    const lead = (id: string) => new Election({ name: 'relay', tableName, client, id, ...LONG_TIMINGS }).campaign();
+    let current = await lead('first');
+    onTestFinished(() => current[Symbol.asyncDispose]());
+    const page = await openAnother('--table', tableName);
+    await waitForText(page, 'body', 'first leads term 1');
+    for (const id of 'abcde') {
+      await current.resign();
+      current = await lead(id);
+    }
+    await waitForText(page, 'body', 'The leader keeps changing');
+    expect(await page.locator('[data-status="down"]').count()).toBe(1);
+    await page.click('a:has-text("relay")');
+    await page.waitForSelector('#leadership[data-state="flapping"]');
+    expect(await page.textContent('#why')).toContain('work that fails or returns at once');
+    expect(await axeViolations(page)).toEqual([]);
+  });
+
   afterAll(async () => {
     await pages?.close();
     await served?.stop();

@@ -85,7 +85,7 @@ describe('functions', () => {
     expect(await item('c1')).toEqual({ id: 'c1', reminders: 2, 'fence:reminders': 2 });
   });
 
-  test('heartbeater-work.ts: makes fenced writes until the invocation ends, then releases the lease', async () => {
+  test('heartbeater-work.ts: resumes its feed in each term, and counts each payment once', async () => {
     within(environment('billing'));
     const { lead } = await import('../../../examples/heartbeater-work.js');
     const election = new Election({
@@ -96,8 +96,13 @@ describe('functions', () => {
     });
     const handler = heartbeater(lead, { election, mode: 'always' });
     expect(await handler(TICK, invocation(5_000))).toEqual({ led: true, term: 1, reason: 'closed' });
-    expect(await item('invoices')).toMatchObject({ leader: 'billing-a', 'fence:billing': 1 });
-    expect((await item('invoices'))?.charged).toBeGreaterThan(1);
+    const cursor = async () => Number((await table.item('billing', 'fence'))?.checkpoint?.S);
+    const first = await cursor();
+    const other = new Election({ name: 'billing', tableName: table.tableName, client: table.client, id: 'billing-b' });
+    const next = heartbeater(lead, { election: other, mode: 'always' }); // it waits a lease after a short term
+    expect(await next(TICK, invocation(20_000))).toEqual({ led: true, term: 2, reason: 'closed' });
+    expect(await cursor()).toBeGreaterThan(first);
+    expect(await item('invoices')).toMatchObject({ leader: 'billing-b', charged: 100 * (await cursor()) });
     expect(await election.leader()).toMatchObject({ holder: undefined, reason: 'resigned' });
   });
 
@@ -109,7 +114,7 @@ describe('functions', () => {
     vi.resetModules();
     const newer = await import('../../../examples/own-function.js');
     const first = older.handler(TICK, invocation(60_000));
-    await until('the first leads', async () => (await item('invoices'))?.['fence:exports'] === 1);
+    await until('the first leads', async () => (await item('invoices'))?.leader === 'exports-own');
     const second = newer.handler(TICK, invocation(6_000));
     expect(await first).toEqual({ led: true, term: 1, reason: 'yielded' });
     expect(await second).toEqual({ led: true, term: 2, reason: 'closed' });

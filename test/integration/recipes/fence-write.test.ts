@@ -1,10 +1,11 @@
 /** `fence.write()` on a real engine, with DynamoDB's rule for transactions that conflict. */
 import { DynamoDBDocument, DynamoDBDocumentClient } from '@aws-sdk/lib-dynamodb';
 import { afterAll, expect, inject, onTestFinished, test } from 'vitest';
-import { MultiMutex, Mutex } from '../../../lib/recipes/index.js';
+import { MultiMutex, Mutex, ReadWriteLock } from '../../../lib/recipes/index.js';
 import { startConflictProxy } from '../../support/dynamo-rules/conflict-proxy.js';
 import { startProxy } from '../../support/fault-proxy.js';
 import { ignoreStalls } from '../../support/ignore-stalls.js';
+import { latch } from '../../support/scene.js';
 import { freshTable } from '../../support/table.js';
 
 ignoreStalls();
@@ -59,4 +60,45 @@ test('a write whose reply is lost is applied once', async () => {
   const retrying = DynamoDBDocument.from(table.clientAt(faulty.endpoint, { maxAttempts: 3 }));
   await locked('e', ({ fence }) => fence.write(retrying, [add('once')]));
   expect([faulty.requests.TransactWriteItems, await count('once')]).toEqual([2, 1]);
+});
+
+test("a write lock's release waits for its queued writes, drops those with its signal, and refuses later ones", async () => {
+  const lease = await new ReadWriteLock({ ...LOCK, key: 'f' }).writeLock.acquire();
+  const queued = many(20, () => lease.fence.write(documents, [add('queued')]));
+  const dropped = errorOf(lease.fence.write(documents, [add('dropped')], { signal: lease.signal }));
+  await lease.release();
+  expect(await count('queued')).toBe(20);
+  const later = await errorOf(lease.fence.write(documents, [add('dropped')]));
+  expect([later.code, (await dropped).code, await count('dropped')]).toEqual(['LeadershipLost', 'LeadershipLost', 0]);
+  await queued;
+});
+
+test("a write lock's release gives up on a hung write, which is not sent again", async () => {
+  const faulty = await startProxy({ target: proxy.endpoint });
+  onTestFinished(() => faulty.stop());
+  const hung = faulty.next(() => true, { kind: 'hang' });
+  const retrying = DynamoDBDocument.from(table.clientAt(faulty.endpoint, { maxAttempts: 3 }));
+  const lease = await new ReadWriteLock({ ...LOCK, key: 'g' }).writeLock.acquire();
+  const writes = many(2, () => errorOf(lease.fence.write(retrying, [add('hung')])));
+  await hung.happened;
+  await lease.release();
+  faulty.partition(true);
+  const messages = (await writes).map(({ message }) => message);
+  expect(messages).toEqual([expect.stringContaining('may have committed'), expect.stringContaining('was not sent.')]);
+  expect(faulty.requests.TransactWriteItems).toBe(1);
+});
+
+test("a mutex's release neither waits for its writes nor refuses them", async () => {
+  const faulty = await startProxy({ target: proxy.endpoint });
+  onTestFinished(() => faulty.stop());
+  const { release, open } = latch();
+  faulty.next(() => true, { kind: 'hold', release });
+  const lease = await new Mutex({ ...LOCK, key: 'h' }).acquire();
+  const writes = many(2, () =>
+    lease.fence.write(DynamoDBDocument.from(table.clientAt(faulty.endpoint)), [add('after')]),
+  );
+  await lease.release();
+  open();
+  await writes;
+  expect(await count('after')).toBe(2);
 });

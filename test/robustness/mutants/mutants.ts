@@ -7,6 +7,7 @@ import { BACKUP_MUTANTS } from './backup.js';
 import { CANDIDATE_MUTANTS } from './candidate.js';
 import { CELL_MUTANTS } from './cell.js';
 import { MAINTENANCE_MUTANTS } from './cell-maintenance.js';
+import { CHECKPOINT_MUTANTS } from './checkpoint.js';
 import { CLUSTER_MUTANTS } from './cluster.js';
 import { CONTAINER_MUTANTS } from './container.js';
 import { ETCD_MUTANTS } from './etcd.js';
@@ -37,6 +38,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...CANDIDATE_MUTANTS,
   ...GUARDIAN_MUTANTS,
   ...BACKUP_MUTANTS,
+  ...CHECKPOINT_MUTANTS,
   ...PROOF_MUTANTS,
   ...SLOW_MUTANTS,
   ...CLUSTER_MUTANTS,

@@ -75,7 +75,9 @@ test('many waiting calls share a signal without a warning, and leave no listener
   const { fence, documents } = setUp();
   const { signal } = new AbortController();
   using warn = vi.spyOn(process, 'emitWarning');
-  await Promise.all(Array.from({ length: 20 }, () => fence.write(documents, [put('a')], { signal })));
+  const calls = Array.from({ length: 20 }, () => fence.write(documents, [put('a')], { signal }));
+  expect(getEventListeners(signal, 'abort')).toHaveLength(1); // one each would take quadratic time
+  await Promise.all(calls);
   expect(warn).not.toHaveBeenCalled();
   expect(getEventListeners(signal, 'abort')).toEqual([]);
 });

@@ -3,13 +3,18 @@
 import type { Command } from 'commander';
 import { formatDuration, formatTime } from '../../../base/durations.js';
 import { show } from '../../../base/errors.js';
+import { messageOf } from '../../../base/thrown.js';
 import { OPERATOR_RANK, RELAY_RANK } from '../../../election/campaign/challenge-rules.js';
+import { parseCheckpoint } from '../../../election/checkpoint/value.js';
 import type { JobView } from '../../../election/jobs/job-view.js';
 import type { LeaderStatus } from '../../../election/leader-status.js';
 import type { RosterMember } from '../../../election/roster/succession.js';
+import { DynamoLeaseStore } from '../../../lease/dynamodb.js';
+import { electionKeys } from '../../../lease/key.js';
 import { isInternalElection, ownElectionsFirst } from '../../../names/elections.js';
 import type { LeadershipEvent } from '../../../serverless/leadership-event.js';
 import type { CommandCall, ToAction } from '../../command.js';
+import type { Connection } from '../../connection.js';
 import { EXIT } from '../../failure.js';
 import type { Style } from '../../output/style.js';
 import { factLines, inColumns, shortened } from '../../output/style.js';
@@ -25,8 +30,8 @@ export function registerStatus(program: Command, toAction: ToAction): void {
     .command('status')
     .summary('show the leader, its lease and the latest changes')
     .description(
-      "Shows the leader (by a strongly consistent read), the roster, and the latest changes if the table's " +
-        "stream yields them within 1.5 s. The remaining lease is an estimate, because it compares this host's " +
+      'Shows the leader (by a strongly consistent read), the checkpoint, the roster, and the latest changes if the ' +
+        "table's stream yields them within 1.5 s. The remaining lease is an estimate, because it compares this host's " +
         "clock with the leader's. Exits with 3 if there is no leader.\n\n" +
         'For a scheduled job, it shows the last runs and the next one. A job has no leader between its runs, so ' +
         'scripts should test it with `tenure job status`.',
@@ -53,22 +58,39 @@ async function status(call: CommandCall<StatusFlags>): Promise<number> {
   const { connection, options, print, note, json, style } = call;
   await using election = connection.election(name);
   const leader = await election.leader();
-  // Permission to read the record is enough: the roster and the changes are optional.
-  const [job, roster, changes] = await Promise.all([
+  // Permission to read the record is enough: the rest is optional.
+  const [job, checkpoint, roster, changes] = await Promise.all([
     readJobIfReadable(election, note),
+    readCheckpoint(connection, name, note),
     election.roster().catch(() => undefined),
     leader.term === 0 ? undefined : lastChanges(connection, name, CHANGES_SHOWN),
   ]);
-  if (options.json) json({ ...statusJson(leader), roster, changes: changes?.map(changeJson), job });
+  if (options.json) json({ ...statusJson(leader), roster, changes: changes?.map(changeJson), job, checkpoint });
   else {
     const lines = [
       ...describe(leader, job, style),
+      ...factLines('checkpoint', JSON.stringify(checkpoint), style),
       ...describeRoster(roster, style, options.all === true),
       ...(job === undefined ? describeChanges(changes, style) : factLines('runs', runTable(job.runs, style), style)),
     ];
     for (const line of lines) print(line);
   }
   return stateOf(leader) === 'led' ? EXIT.done : EXIT.nobody;
+}
+
+/** Undefined if there is none, or if it cannot be read. */
+async function readCheckpoint(
+  connection: Connection,
+  election: string,
+  note: (line: string) => void,
+): Promise<unknown> {
+  const store = new DynamoLeaseStore(connection.client, connection.tableName, electionKeys(election));
+  try {
+    return parseCheckpoint(election, (await store.readFence())?.checkpoint);
+  } catch (error) {
+    note(`tenure: The checkpoint cannot be shown. ${messageOf(error)}`);
+    return undefined;
+  }
 }
 
 async function statusOfAll({ connection, options, print, note, json, style }: CommandCall<object>): Promise<number> {

@@ -13,7 +13,7 @@ import { createTable } from '../../../../lib/dynamo/table.js';
 import { Fence } from '../../../../lib/election/fence.js';
 import { DynamoLeaseStore } from '../../../../lib/lease/dynamodb.js';
 import { electionKeys } from '../../../../lib/lease/key.js';
-import type { LeaseRecord } from '../../../../lib/lease/record.js';
+import type { FenceRecord, LeaseRecord } from '../../../../lib/lease/record.js';
 import { engineClient } from '../../../../lib/local/engine/client.js';
 import { SimulatedStore } from '../../../../lib/simulation/election/store.js';
 import { Table } from '../../../../lib/simulation/election/table.js';
@@ -25,6 +25,8 @@ import { CALM } from './scenarios.js';
 const SIDE_BY_SIDE = 16;
 /** The number of further elections, whose holders have a backup thread. */
 const WITH_BACKUP = 2;
+/** The number of further elections, which only use their fence. */
+const WITH_CHECKPOINT = 2;
 const HOLDERS = ['a', 'b', 'c'];
 
 /**
@@ -43,7 +45,7 @@ export async function differences(options: {
   try {
     await createTable({ client, tableName, stream: false });
     const each = Math.ceil(options.operations / SIDE_BY_SIDE);
-    const histories = Array.from({ length: SIDE_BY_SIDE + WITH_BACKUP }, (_, index) =>
+    const histories = Array.from({ length: SIDE_BY_SIDE + WITH_BACKUP + WITH_CHECKPOINT }, (_, index) =>
       compare(client, tableName, index, each, new SeededRandom(options.seed * 1_000 + index)),
     );
     found.push(
@@ -74,7 +76,10 @@ async function compare(
   const past: LeaseRecord[] = [];
   const found: string[] = [];
   for (let n = 0; n < operations && found.length === 0; n += 1) {
-    const { what, send } = operation(random, table.record, past, n, index >= SIDE_BY_SIDE);
+    const { what, send } =
+      index >= SIDE_BY_SIDE + WITH_BACKUP
+        ? fenceOperation(random, table.fence, n)
+        : operation(random, table.record, past, n, index >= SIDE_BY_SIDE);
     const answer = send(simulated);
     await world.runUntil(world.now + 100, () => {});
     const [here, there] = [await answer, await send(real)];
@@ -100,6 +105,28 @@ function flat(value: unknown, names: Record<string, true> = {}): Record<string, 
 }
 
 type Send = (store: SimulatedStore | DynamoLeaseStore) => Promise<unknown>;
+
+/** A raise, or a save that is current or out of date in one way. */
+function fenceOperation(random: SeededRandom, now: FenceRecord | undefined, n: number): { what: string; send: Send } {
+  const { term = 0, attempt = 'x', mark: seen } = now ?? {};
+  const mark = `f${n}`;
+  if (random.withProbability(0.2))
+    return { what: 'raise', send: (s) => s.raise({ term: term + 1, attempt: `t${n}`, mark }) };
+  const stale = random.pick([
+    {},
+    {},
+    {},
+    { term: term - 1 },
+    { attempt: 'other' },
+    { seen: 'old' },
+    { seen: undefined },
+  ]);
+  const change = random.pick([{ json: `${n}` }, { json: `${n}` }, { json: undefined }, undefined]);
+  return {
+    what: 'save the checkpoint',
+    send: (s) => s.saveCheckpoint({ term, attempt, seen, mark, change, ...stale }),
+  };
+}
 
 /** One random operation, by the current holder, a former holder, a challenger or a stranger. */
 function operation(

@@ -1,0 +1,154 @@
+/**
+ * The checkpoint of one term. Each save requires the fence's term, owner token and last write nonce, and stores a nonce
+ * of its own. So at most one try of a save commits, none commits after a later write, and the nonce in a refusal shows
+ * whether an earlier try has.
+ */
+import { sleep } from '../../base/clock.js';
+import { TenureError } from '../../base/errors.js';
+import { hedgePolicy } from '../../base/hedge.js';
+import { checkKeys } from '../../base/option-checks.js';
+import { backoffMs } from '../../base/retry.js';
+import { OCCUPIED_PAUSE_MS, wasOccupied } from '../../dynamo/occupied.js';
+import { hasOnlyConflicts } from '../../dynamo/transaction.js';
+import type { FenceRecord } from '../../lease/record.js';
+import type { CheckpointWrite, Reply } from '../../lease/store.js';
+import type { Context } from '../context.js';
+import type { Fence } from '../fence.js';
+import { checkTransaction } from '../fenced-write.js';
+import { asTenureError, sendRequest } from '../request.js';
+import type { Term } from '../term/term.js';
+import { enqueue } from '../write-queue.js';
+import type { Checkpoint, CheckpointEffects } from './checkpoint.js';
+import { isCurable, type SendTransaction, transactionOf } from './transaction.js';
+import { jsonOf, parseCheckpoint } from './value.js';
+
+const MAX_DELAY_MS = 1_000;
+/** Other writers leave only short gaps on an item. */
+const MAX_CONFLICT_DELAY_MS = 250;
+
+export class TermCheckpoint implements Checkpoint {
+  readonly #context: Context;
+  readonly #term: Term;
+  readonly #fence: Fence;
+  /** The fence item as this term last wrote or saw it. */
+  #stored: Pick<FenceRecord, 'mark' | 'checkpoint'>;
+
+  /** @param raised the item in the reply that raised the fence */
+  constructor(context: Context, term: Term, fence: Fence, raised: FenceRecord | undefined) {
+    this.#context = context;
+    this.#term = term;
+    this.#fence = fence;
+    this.#stored = raised ?? {};
+  }
+
+  get value(): unknown {
+    return parseCheckpoint(this.#context.election, this.#stored.checkpoint);
+  }
+
+  async save(value: unknown, effects?: CheckpointEffects): Promise<void> {
+    const json = jsonOf(value);
+    if (this.#context.store.saveCheckpoint === undefined)
+      throw new TenureError(
+        'BadOption',
+        'A checkpoint needs the method saveCheckpoint(), which `effects.store` lacks.',
+      );
+    const transaction = effects === undefined ? undefined : this.#transactionOf(effects);
+    return enqueue([this.#fence], () => this.#save(json, transaction));
+  }
+
+  /** Undefined if there are no items, as for a batch whose messages have no effect. */
+  #transactionOf(effects: CheckpointEffects): SendTransaction | undefined {
+    checkKeys('save()', effects, ['documents', 'items']);
+    if (Array.isArray(effects.items) && effects.items.length === 0) return undefined;
+    checkTransaction('save()', { ...effects, checks: [this.#fence.check()] });
+    if (this.#context.clientHandle !== undefined) return transactionOf(this.#context, effects);
+    throw new TenureError(
+      'FenceUnsupported',
+      'A table in memory has no transactions, so save() cannot take `items`. Test that on a local DynamoDB.',
+    );
+  }
+
+  async #save(json: string | undefined, transaction: SendTransaction | undefined): Promise<void> {
+    const { term, attempt } = this.#term.ownership;
+    const { random } = this.#context;
+    const write: CheckpointWrite = { term, attempt, seen: this.#stored.mark, mark: random.id(), change: { json } };
+    // 1. Send the save until a reply decides it.
+    const outcome = await this.#decide(write, transaction);
+    if ('found' in outcome) return this.#adopt(outcome.found, write);
+    if (transaction === undefined) throw outcome.failure;
+    // 2. DynamoDB has rejected the items, but an earlier try may still arrive. A new nonce makes the failure final.
+    const seal = { ...write, mark: random.id(), change: undefined };
+    const sealed = await this.#decide(seal, undefined);
+    if ('failure' in sealed) throw sealed.failure;
+    if (sealed.found?.mark !== seal.mark) return this.#adopt(sealed.found, write);
+    this.#stored = sealed.found;
+    throw outcome.failure;
+  }
+
+  /**
+   * Resolves with the item after the write or the one that refused it, or with a failure that no repeat can cure. The
+   * first try is sent even after the lease has ended, because only the fence can tell whether it is too late.
+   * @throws TenureError `LeadershipLost` if the lease ends first
+   */
+  async #decide(
+    write: CheckpointWrite,
+    transaction: SendTransaction | undefined,
+  ): Promise<{ found: FenceRecord | undefined } | { failure: unknown }> {
+    const { clock, emitter, election, random } = this.#context;
+    for (let failures = 1; ; failures += 1) {
+      try {
+        const { applied, record } = await (transaction?.(write, this.#timeoutMs(failures)) ?? this.#sendPlain(write));
+        const { term, attempt, mark, change } = write;
+        const checkpoint = change === undefined ? this.#stored.checkpoint : change.json;
+        return { found: applied ? { term, attempt, mark, checkpoint } : record };
+      } catch (failure) {
+        if (!isCurable(failure)) return { failure };
+        const isConflict = wasOccupied(failure) || hasOnlyConflicts(failure);
+        if (!isConflict)
+          emitter.emit('error', asTenureError(failure, `Saving the checkpoint of election "${election}"`));
+        const delayMs = backoffMs(failures, isConflict ? MAX_CONFLICT_DELAY_MS : MAX_DELAY_MS, random.unit());
+        await sleep(clock, wasOccupied(failure) ? OCCUPIED_PAUSE_MS : delayMs, this.#term.ended);
+        if (this.#term.remainingMs() <= 0) throw this.#undecidedError(failure);
+      }
+    }
+  }
+
+  #sendPlain(write: CheckpointWrite): Promise<Reply<FenceRecord>> {
+    const context = this.#context;
+    return sendRequest(context, 'saveCheckpoint', (options) => context.store.saveCheckpoint!(write, options));
+  }
+
+  /** It doubles, because a large transaction may need longer than a heartbeat does. */
+  #timeoutMs(tries: number): number {
+    const { deadlineMs } = hedgePolicy(this.#context.timings.requestTimeoutMs);
+    return Math.min(deadlineMs * 2 ** (tries - 1), Math.max(deadlineMs, this.#term.leftMs()));
+  }
+
+  /** Takes over what the item holds. @throws unless that is the save */
+  #adopt(found: FenceRecord | undefined, { term, attempt, mark }: CheckpointWrite): void {
+    const { election } = this.#context;
+    if (found?.term !== term || found.attempt !== attempt) {
+      const what = found === undefined ? 'is gone' : `belongs to another leader, of term ${found.term}`;
+      throw new TenureError(
+        'LeadershipLost',
+        `The checkpoint of term ${term} was refused: the fence of election "${election}" ${what}. Stop the work of this term.`,
+        { details: { election, term, reason: 'superseded', fenceTerm: found?.term } },
+      );
+    }
+    this.#stored = found;
+    if (found.mark === mark) return;
+    throw new TenureError(
+      'RequestFailed',
+      `The checkpoint of election "${election}" was not saved, because another write came first, such as a save whose ` +
+        'outcome was unknown. Continue from `checkpoint.value`, which is now current.',
+    );
+  }
+
+  #undecidedError(cause: unknown): TenureError {
+    const { message, details } = this.#term.lostError('The outcome of a save is unknown');
+    return new TenureError('LeadershipLost', `${message} The next leader resumes from what is stored.`, {
+      cause,
+      details,
+    });
+  }
+}

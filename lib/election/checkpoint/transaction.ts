@@ -1,0 +1,59 @@
+/** One try of a save whose effects commit with it, sent through the application's client. */
+import { type CancellationReason, type DynamoDBClient, TransactWriteItemsCommand } from '@aws-sdk/client-dynamodb';
+import { isTransient } from '../../base/errors.js';
+import { anySet, Latch } from '../../base/latch.js';
+import { updateInput } from '../../dynamo/conditional-update.js';
+import { classifyError } from '../../dynamo/failure.js';
+import { keyOf } from '../../dynamo/item.js';
+import { cancellationCodes, marshallTransactItem } from '../../dynamo/transaction.js';
+import { parseFence } from '../../lease/attributes.js';
+import type { FenceRecord } from '../../lease/record.js';
+import type { CheckpointWrite, Reply } from '../../lease/store.js';
+import { saveCheckpoint } from '../../lease/writes.js';
+import type { Context } from '../context.js';
+import type { CheckpointEffects } from './checkpoint.js';
+
+/** The reasons of a cancellation that a repeat can cure. */
+const TRANSIENT_CODES = [undefined, 'None', 'TransactionConflict', 'ThrottlingError', 'ProvisionedThroughputExceeded'];
+const TOO_LARGE = 413;
+
+/** Rejects with the SDK's error, unless the checkpoint's own condition has failed. */
+export type SendTransaction = (write: CheckpointWrite, timeoutMs: number) => Promise<Reply<FenceRecord>>;
+
+/** Copies the items, except binary values, so the caller may reuse its objects while the save waits. */
+export function transactionOf(
+  { tableName, place, clock }: Context,
+  { documents, items }: CheckpointEffects,
+): SendTransaction {
+  const marshalled = items.map((item) => marshallTransactItem(item, documents));
+  return async (write, timeoutMs) => {
+    const input = updateInput(tableName, keyOf(place, place.fenceSk!), saveCheckpoint(write));
+    // It follows the items, so that those keep their indexes in `CancellationReasons`.
+    const own = { Update: { ...input, ReturnValuesOnConditionCheckFailure: 'ALL_OLD' as const } };
+    const command = new TransactWriteItemsCommand({ TransactItems: [...marshalled, own] });
+    // The application's client may have no timeout, and may be waiting for something that no signal aborts.
+    const abort = new AbortController();
+    const overdue = new Latch();
+    const cancel = clock.after(timeoutMs, () => overdue.set());
+    try {
+      await Promise.race([(documents as DynamoDBClient).send(command, { abortSignal: abort.signal }), anySet(overdue)]);
+      if (!overdue.isSet) return { applied: true, record: undefined };
+      abort.abort();
+      throw new DOMException(`There was no reply within ${Math.round(timeoutMs)} ms`, 'TimeoutError');
+    } catch (error) {
+      const reason = (error as { CancellationReasons?: CancellationReason[] })?.CancellationReasons?.[items.length];
+      if (reason?.Code !== 'ConditionalCheckFailed') throw error;
+      return { applied: false, record: reason.Item && parseFence(place, reason.Item) };
+    } finally {
+      cancel();
+    }
+  };
+}
+
+/** Whether a repeat can cure the failure of a plain save or of a transaction. */
+export function isCurable(error: unknown): boolean {
+  const codes = cancellationCodes(error);
+  if (codes.length > 0) return codes.every((code) => TRANSIENT_CODES.includes(code));
+  const status = (error as { $metadata?: { httpStatusCode?: number } })?.$metadata?.httpStatusCode;
+  return status !== TOO_LARGE && isTransient(classifyError('A save', error));
+}
