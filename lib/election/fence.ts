@@ -82,10 +82,19 @@ const LEGACY = ['Expected', 'AttributeUpdates', 'ConditionalOperator'];
 export class Fence {
   /** The fencing token. Send it to other systems, which should reject tokens lower than the highest they have seen. */
   readonly term: number;
+  /**
+   * The election or lock that the term belongs to: `billing`, `mutex.import`, or with a key `mutex.orders "order-17"`.
+   * Only terms of the same name are comparable.
+   */
+  readonly name: string;
 
   /** @internal Only the election creates it. */
   constructor(private readonly scope: FenceScope) {
-    this.term = scope.term;
+    const { election, place, term } = scope;
+    this.term = term;
+    // Only a keyed lock has a stamp of its own. Its partition is `election#lock#NAME#KEY`, and only KEY may have a `#`.
+    const key = place?.stamp === undefined ? undefined : place.pk.split('#').slice(3).join('#');
+    this.name = key === undefined ? election : `${election} ${JSON.stringify(key)}`;
   }
 
   /**
