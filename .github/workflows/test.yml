@@ -27,6 +27,7 @@ jobs:
           - { name: cells, node: 24, command: "npm test -- --suite cells $SINCE" }
           - { name: tasks, node: 24, command: "npm test -- --suite tasks $SINCE" }
           - { name: locks, node: 24, command: "npm test -- --suite locks $SINCE" }
+          - { name: postgres, node: 24, command: "npm test -- --suite postgres $SINCE" }
           - { name: tools, node: 24, command: "npm test -- --suite tools $SINCE" }
           - { name: languages, node: 24, command: "npm test -- --suite languages $SINCE" }
           - { name: python, node: 24, command: "npm test -- --suite python $SINCE" }

@@ -53,6 +53,8 @@ export type TenureErrorCode =
   | 'ClusterFull'
   /** The fence could not be raised to this term. */
   | 'FenceBlocked'
+  /** PostgreSQL has refused a raise or a transaction, because another holder has raised the fence. */
+  | 'FencedOff'
   /** The table does not support transactions. */
   | 'FenceUnsupported'
   /** A run or campaign is already in progress. */

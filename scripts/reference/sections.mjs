@@ -252,6 +252,19 @@ export const ENTRIES = [
     },
   },
   {
+    name: 'tenure/postgres',
+    file: 'lib/postgres/index.ts',
+    module: 'postgres',
+    page: 'postgres.md',
+    about:
+      "Fenced transactions in PostgreSQL: `import { raiseFence } from 'tenure/postgres'`. See the [guide](../../elections/postgres.md).",
+    sections: {
+      Fencing: ['raiseFence', 'PostgresFence', 'isFencedOff', 'FenceHolder', 'RaiseOptions', 'TransactionOptions'],
+      'The table': ['createFenceTable', 'FENCE_TABLE_SQL'],
+      Drivers: ['PostgresPool', 'PostgresClient', 'RunStatement'],
+    },
+  },
+  {
     name: 'tenure/http',
     file: 'lib/http/index.ts',
     module: 'http',

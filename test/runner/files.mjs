@@ -38,6 +38,7 @@ export const TESTS = {
     'integration/tasks/workforce/processes',
   ],
   locks: under('simulation/lock-scoreboard', 'mutex', 'http'),
+  postgres: ['integration/postgres/'],
   tools: [
     'simulation/console/',
     ...under('integration', 'cli/', 'http/', 'console/', 'demo/', 'local/', 'permissions/', 'simulation/'),

@@ -105,6 +105,7 @@ export const SUITES = {
     subject: ['lib/recipes/', 'lib/http/api/', 'test/support/simulation/lock-scoreboard/'],
     steps: tests('locks'),
   },
+  postgres: { subject: ['lib/postgres/', 'test/integration/postgres/'], steps: tests('postgres') },
   tools: {
     subject: [
       ...COMMAND,
@@ -290,6 +291,7 @@ export const LONG_PARTS = {
       'lib/tasks/',
       'lib/cells/cell/',
       'lib/recipes/',
+      'lib/postgres/',
       'lib/cli/process/',
       'lib/cli/commands/election/',
       'lib/cli/commands/tasks/',
@@ -301,6 +303,7 @@ export const LONG_PARTS = {
       script('nemesis: workers', NEMESIS, '--workers', '--each', '24'),
       script('nemesis: gateways', NEMESIS, '--gateways', '--each', '24'),
       script('nemesis: locks', NEMESIS, '--locks', '--each', '12'),
+      script('nemesis: PostgreSQL', NEMESIS, '--postgres', '--each', '12'),
       script('nemesis: containers', NEMESIS, '--containers', '--each', '4'),
       script('nemesis: commands', NEMESIS, '--commands', '--each', '4'),
     ],

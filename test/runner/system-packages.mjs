@@ -24,6 +24,7 @@ const PACKAGES = {
   'dnsmasq-base': onPath('dnsmasq', '/usr/sbin/dnsmasq'),
   haproxy: onPath('haproxy', '/usr/sbin/haproxy'),
   postgresql: 'ls /usr/lib/postgresql/*/bin/initdb',
+  pgbouncer: onPath('pgbouncer', '/usr/sbin/pgbouncer'),
   'python3-boto3': 'python3 -c "import boto3"',
 };
 /** Recommended dependencies of those packages that the tests require. */

@@ -9,7 +9,7 @@ const LIB = fileURLToPath(new URL('../../lib/', import.meta.url));
 /** The entries of `lib`, lowest layer first. Each may import only from itself and from earlier rows. */
 const LAYERS: readonly (readonly string[])[] = [
   ['base', 'names'],
-  ['dynamo', 'local'],
+  ['dynamo', 'local', 'postgres'],
   ['lease'],
   ['log', 'election'],
   ['tasks/cluster', 'recipes', 'cells/cell', 'cloud'],

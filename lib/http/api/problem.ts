@@ -23,7 +23,10 @@ const API_CODES = [
   'Internal',
 ] as const;
 
-const TENURE_STATUS: Record<TenureErrorCode, number> = {
+/** Only `tenure/postgres` throws `FencedOff`, so no response has it. */
+type ServedCode = Exclude<TenureErrorCode, 'FencedOff'>;
+
+const TENURE_STATUS: Record<ServedCode, number> = {
   BadOption: 400,
   RecordTooLarge: 400,
   LeadershipLost: 409,
@@ -68,7 +71,7 @@ const TENURE_STATUS: Record<TenureErrorCode, number> = {
 };
 
 /** Every code that a problem can carry. */
-export const PROBLEM_CODES = [...API_CODES, ...(Object.keys(TENURE_STATUS) as TenureErrorCode[])] as const;
+export const PROBLEM_CODES = [...API_CODES, ...(Object.keys(TENURE_STATUS) as ServedCode[])] as const;
 export type ProblemCode = (typeof PROBLEM_CODES)[number];
 
 /** Extension members, such as the leader's status, the retry delay, or why a term ended. */
@@ -91,11 +94,10 @@ export class Problem extends Error {
 /** Converts any error to a problem. Unexpected errors reveal no details. */
 export function asProblem(error: unknown): Problem {
   if (error instanceof Problem) return error;
-  if (isTenureError(error)) return new Problem(statusOf(error), error.code, detailOf(error));
+  if (isTenureError(error) && error.code !== 'FencedOff')
+    return new Problem(isTransient(error) ? 503 : TENURE_STATUS[error.code], error.code, detailOf(error));
   return new Problem(500, 'Internal', 'The request failed unexpectedly. See the server log.');
 }
-
-const statusOf = (error: TenureError): number => (isTransient(error) ? 503 : TENURE_STATUS[error.code]);
 
 /** Replaces AWS's messages, which name roles and accounts. Those go only to the server log. */
 function detailOf(error: TenureError): string {

@@ -64,6 +64,7 @@ const IMPORTS: Record<string, string> = {
   'opentelemetry.md':
     "import { instrumentElections, instrumentTasks, suppressBackgroundSpans } from 'tenure/opentelemetry';\n" +
     'declare const me: any, handler: any;\n',
+  'postgres.md': "import { raiseFence } from 'tenure/postgres';\ndeclare const pool: import('pg').Pool;\n",
   'testing.md':
     "import { type TestCandidate, TestWorld } from 'tenure/testing';\n" +
     "declare const world: TestWorld, ada: TestCandidate, mutex: import('tenure/recipes').Mutex;\n" +

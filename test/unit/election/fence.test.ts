@@ -3,6 +3,7 @@ import { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { PutCommand } from '@aws-sdk/lib-dynamodb';
 import { describe, expect, test } from 'vitest';
 import { Fence, type StampableInput } from '../../../lib/election/fence.js';
+import { mutexKeys } from '../../../lib/recipes/lock-keys.js';
 
 const fenceOf = (change = {}) =>
   new Fence({ tableName: 'tenure', election: 'billing', term: 10, attempt: 'x', multiRegion: false, ...change });
@@ -21,6 +22,15 @@ test('check() is a ConditionCheck of term and owner token on the fence item', ()
     },
   });
   expect(fence.term).toBe(10);
+});
+
+test('the name is that of the election or the lock, with its whole key', () => {
+  const locks = [{ name: 'import' }, { name: 'orders', key: 'order#"17"' }].map((lock) => fenceOf(mutexKeys(lock)));
+  expect([fence, ...locks].map(({ name }) => name)).toEqual([
+    'billing',
+    'mutex.import',
+    'mutex.orders "order#\\"17\\""',
+  ]);
 });
 
 test('check() throws on a table without transactions and suggests stamp(), which works', () => {

@@ -2,6 +2,7 @@
 import { Election, type ElectionOptions } from 'tenure';
 import { Cluster } from 'tenure/cluster';
 import { leaderOnly } from 'tenure/lambda';
+import { type PostgresPool, raiseFence } from 'tenure/postgres';
 import { Configuration, Mutex, Semaphore } from 'tenure/recipes';
 import { Workforce } from 'tenure/workforce';
 import required from './required.cjs';
@@ -77,4 +78,10 @@ export async function use(): Promise<void> {
   await lease?.release();
   await new Semaphore({ ...recipe, permits: 2 }).run(() => {}, { signal });
   await new Configuration(recipe).set(1, { ifVersion: undefined, term: undefined });
+}
+
+/** The types need no `@types/pg`. */
+export async function useFence(pool: PostgresPool): Promise<number> {
+  const fence = await raiseFence(pool, { fence: { name: 'billing', term: 1 }, signal }, { onWaiting: undefined });
+  return fence.transaction(() => 7, { isolation: undefined });
 }

@@ -1,0 +1,61 @@
+/** Runs one fenced transaction on a connection of a `pg.Pool`. */
+import { TenureError } from '../base/errors.js';
+import { badOption, checkKeys } from '../base/option-checks.js';
+import { type PostgresClient, type PostgresPool, type RunStatement, rowsOf } from './database.js';
+import { hasState, isFencedOff } from './errors.js';
+import { checkAndIdentify, checkIfAborted, endAbandoned, type Session } from './statements.js';
+
+/** The options of {@link PostgresFence.transaction}. */
+export interface TransactionOptions {
+  /** The isolation level. Default: the session's. */
+  readonly isolation?: 'read committed' | 'repeatable read' | 'serializable' | undefined;
+}
+
+const ISOLATIONS = ['read committed', 'repeatable read', 'serializable'];
+
+export async function transact<Client extends PostgresClient, Result>(
+  pool: PostgresPool<Client> | RunStatement,
+  { check, refusal }: { check: string; refusal: (cause: unknown) => TenureError },
+  work: (sql: Client) => Result | PromiseLike<Result>,
+  options: TransactionOptions = {},
+): Promise<Result> {
+  // Of pg's classes, only a client has `escapeLiteral`.
+  if (typeof pool === 'function' || 'escapeLiteral' in pool) {
+    const advice = 'Pass one to raiseFence(), or run `fence.sql` first in your own transaction.';
+    throw new TenureError('BadOption', `fence.transaction() needs a pg.Pool, not a client or a function. ${advice}`);
+  }
+  checkKeys('fence.transaction()', options, ['isolation']);
+  const { isolation } = options;
+  if (isolation !== undefined && !ISOLATIONS.includes(isolation))
+    throw badOption('`isolation`', `one of ${ISOLATIONS.join(', ')}`, isolation);
+
+  const client = await pool.connect();
+  let session: Session | undefined;
+  let isLost = false;
+  let isCommitting = false;
+  const onError = () => (isLost = true);
+  client.on('error', onError); // without a listener, an ended session would end the process
+  try {
+    const begin = isolation === undefined ? 'BEGIN' : `BEGIN ISOLATION LEVEL ${isolation}`;
+    const replies = (await client.query(`${begin}; ${checkAndIdentify(check)}`)) as { rows: Session[] }[];
+    session = replies[1]!.rows[0];
+    const result = await work(client);
+    isCommitting = true;
+    const { command } = (await client.query('COMMIT')) as { command: string };
+    if (command !== 'COMMIT')
+      throw new TenureError('WorkFailed', 'The transaction was rolled back: its work ignored a failed statement.');
+    client.off('error', onError);
+    client.release();
+    return result;
+  } catch (error) {
+    client.release(true); // after a ROLLBACK, statements that the work still sends would commit unfenced
+    if (session === undefined && isFencedOff(error)) throw refusal(error);
+    // After a timeout the server may keep the session, whose locks would block a second try.
+    if (session !== undefined) rowsOf(pool, endAbandoned(session)).catch(() => {});
+    const isCutOff = isLost || hasState(error, 'sessionEnded') || hasState(error, 'poolerLostServer');
+    if (!isCutOff && !(session === undefined && hasState(error, 'serializationFailure'))) throw error;
+    // A successor may be the cause. The check tells, on another connection.
+    const verdict = isCommitting ? checkIfAborted(check, session!) : check;
+    throw (await rowsOf(pool, verdict).then(() => false, isFencedOff)) ? refusal(error) : error;
+  }
+}

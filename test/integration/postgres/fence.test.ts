@@ -1,0 +1,235 @@
+/** The fence on a real PostgreSQL server, under a role that is no superuser. */
+import { randomBytes } from 'node:crypto';
+import { once } from 'node:events';
+import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
+import pg from 'pg';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
+import { Fence } from '../../../lib/election/fence.js';
+import { createFenceTable, isFencedOff, type RaiseOptions, raiseFence } from '../../../lib/postgres/index.js';
+import { Mutex } from '../../../lib/recipes/index.js';
+import { mutexKeys } from '../../../lib/recipes/lock-keys.js';
+import { POSTGRES_PROGRAMS, type Postgres, startPostgres } from '../../support/postgres.js';
+import { freshTable } from '../../support/table.js';
+import { until } from '../../support/until.js';
+
+const FENCED_OFF = { name: 'TenureError', code: 'FencedOff' };
+const QUIET: RaiseOptions = { onWaiting() {} };
+
+describe.skipIf(POSTGRES_PROGRAMS === undefined)('tenure/postgres', () => {
+  let postgres: Postgres;
+  let shared: pg.Pool;
+
+  const newPool = (config: pg.PoolConfig = {}): pg.Pool =>
+    new pg.Pool({ ...postgres.connection, user: 'app', ...config }).on('error', () => {});
+  function poolOf(config: pg.PoolConfig): pg.Pool {
+    const pool = newPool(config);
+    onTestFinished(() => pool.end());
+    return pool;
+  }
+  /** A session that has begun a transaction with this statement. */
+  async function begin(statement: string, config: pg.ClientConfig = {}): Promise<pg.Client> {
+    const client = new pg.Client({ ...postgres.connection, user: 'app', ...config }).on('error', () => {});
+    onTestFinished(() => client.end());
+    await client.connect();
+    await client.query(`BEGIN; ${statement}`);
+    return client;
+  }
+  /** A pool of one behind a proxy, with the two sides of each of its connections. */
+  async function proxiedPool(config: pg.PoolConfig = {}) {
+    const links: { near: Socket; far: Socket }[] = [];
+    const proxy = createServer((near) => {
+      const far = connect(`${postgres.connection.host}/.s.PGSQL.${postgres.connection.port}`);
+      for (const socket of [near, far]) socket.on('error', () => {});
+      near.pipe(far).pipe(near);
+      links.push({ near, far });
+    });
+    await once(proxy.listen(0, '127.0.0.1'), 'listening');
+    onTestFinished(() => {
+      for (const socket of links.flatMap(({ near, far }) => [near, far])) socket.destroy();
+      proxy.close();
+    });
+    const { port } = proxy.address() as AddressInfo;
+    return { links, pool: poolOf({ host: '127.0.0.1', port, max: 1, ...config }) };
+  }
+  const raise = (name: string, term: number, pool = shared) => raiseFence(pool, { fence: { name, term } }, QUIET);
+  const write = (sql: pg.ClientBase, name: string) => sql.query('INSERT INTO log VALUES ($1)', [name]);
+  const isWritten = async (name: string) =>
+    (await shared.query('SELECT FROM log WHERE name = $1', [name])).rowCount === 1;
+
+  beforeAll(async () => {
+    postgres = await startPostgres();
+    await postgres.rows(
+      'CREATE ROLE app LOGIN; GRANT ALL ON SCHEMA public TO app; CREATE SCHEMA other AUTHORIZATION app',
+    );
+    shared = newPool();
+    await Promise.all(Array.from({ length: 8 }, () => createFenceTable(shared)));
+    await shared.query('CREATE TABLE log (name text PRIMARY KEY)');
+  });
+  afterAll(async () => {
+    await shared.end();
+    await postgres[Symbol.asyncDispose]();
+  });
+
+  test("a raise refuses the earlier term's transactions and raises", async () => {
+    const old = await raise('terms', 1);
+    expect(await old.transaction(async (sql) => (await sql.query('SELECT 7 AS n')).rows)).toEqual([{ n: 7 }]);
+    await raise('terms', 2);
+    await expect(old.transaction((sql) => write(sql, 'terms'))).rejects.toMatchObject(FENCED_OFF);
+    await expect(raise('terms', 1)).rejects.toMatchObject({ ...FENCED_OFF, message: expect.stringMatching(/term 2/) });
+    expect(await isWritten('terms')).toBe(false);
+  });
+
+  test('transactions of one term run in parallel, also across a repeated raise', async () => {
+    const fence = await raise('parallel', 1);
+    let open = 0;
+    const all = Array.from({ length: 8 }, () =>
+      fence.transaction(() => {
+        open += 1;
+        return until('the repeated raise', () => open > 8);
+      }),
+    );
+    await until('eight open transactions', () => open === 8);
+    expect((await raise('parallel', 1)).sql).toBe(fence.sql);
+    open += 1;
+    await Promise.all(all);
+  });
+
+  test.for(['read committed', 'repeatable read', 'serializable'])(
+    'a snapshot from before the raise commits nothing at %s, even if the refusal is ignored',
+    async (level) => {
+      const old = await raise(level, 1);
+      const stale = await begin(`SET TRANSACTION ISOLATION LEVEL ${level}; TABLE log`);
+      await raise(level, 2);
+      await expect(stale.query(old.sql)).rejects.toThrow();
+      await expect(write(stale, level)).rejects.toThrow(/transaction is aborted/);
+    },
+  );
+
+  test('concurrent raises on serializable sessions leave the highest term', async () => {
+    const pool = poolOf({ options: '-c default_transaction_isolation=serializable' });
+    const results = await Promise.allSettled([1, 2, 3, 4, 5, 6, 7, 8].map((term) => raise('race', term, pool)));
+    expect(results.filter((one) => one.status === 'rejected' && !isFencedOff(one.reason))).toEqual([]);
+    expect(results.at(-1)!.status).toBe('fulfilled');
+  });
+
+  test('a takeover ends no session of another name, schema or transaction', async () => {
+    const elsewhere = { options: '-c search_path=other' };
+    const other = poolOf(elsewhere);
+    await expect(raise('takeover', 1, other)).rejects.toMatchObject({ code: 'TableMissing' });
+    await createFenceTable(other);
+    const old = await raise('takeover', 1);
+    const bystanders = [
+      await begin(`${old.sql}; COMMIT; BEGIN; TABLE tenure_fences`),
+      await begin((await raise('takeover 2', 1)).sql),
+      await begin((await raise('takeover', 1, other)).sql, elsewhere),
+    ];
+    const stale = await begin(old.sql);
+    await raise('takeover', 2);
+    await expect(stale.query('COMMIT')).rejects.toThrow();
+    for (const bystander of bystanders) await bystander.query('COMMIT');
+  });
+
+  test('a raise that may not end a session says why, stops with its term, and leaves the rest to the next', async () => {
+    const stale = await begin((await raise('denied', 1)).sql, { user: 'postgres' });
+    const term = new AbortController();
+    const onWaiting = (message: string) => term.abort(new Error(message));
+    const raising = raiseFence(shared, { fence: { name: 'denied', term: 2 }, signal: term.signal }, { onWaiting });
+    await expect(raising).rejects.toThrow(/Term 2 of "denied" waits .*sessions: \d+.*pg_signal_backend/);
+    await raise('denied', 3, poolOf({ user: 'postgres' }));
+    await expect(stale.query('COMMIT')).rejects.toThrow();
+  });
+
+  test('a raise that waits for a connection rejects when its term ends', async () => {
+    const pool = poolOf({ max: 1 });
+    const client = await pool.connect();
+    const term = new AbortController();
+    const raising = raiseFence(pool, { fence: { name: 'queued', term: 1 }, signal: term.signal });
+    term.abort(new Error('over'));
+    await expect(raising.finally(() => client.release())).rejects.toThrow('over');
+  });
+
+  test('the next holder of a lock fences off the one before it', async () => {
+    const { client, tableName } = await freshTable();
+    const mutex = new Mutex({ name: 'orders', key: 'order-17', client, tableName, leaseMs: 60_000 });
+    const first = await mutex.run((lease) => raiseFence(shared, lease));
+    await mutex.run(async (lease) => (await raiseFence(shared, lease)).transaction((sql) => write(sql, 'lock')));
+    await expect(first.transaction(() => {})).rejects.toMatchObject(FENCED_OFF);
+  });
+
+  test("each key of a lock has its own 64-bit token, and a token's second holder is refused", async () => {
+    const lease = (key: string, term: number, attempt = 'a') => ({
+      fence: new Fence({ ...mutexKeys({ name: 'orders', key }), tableName: 't', term, attempt, multiRegion: false }),
+    });
+    const unwieldy = Buffer.from(randomBytes(1_023).map((byte) => 14 + (byte % 18))).toString(); // 6 bytes each in JSON
+    const keys = ['a', 'A', 'a#b', 'a#c', "o'brien \\ $1 ? $$ --", '\0', '鍵🔑', `${unwieldy}1`, `${unwieldy}2`];
+    const highest = Number.MAX_SAFE_INTEGER;
+    const fences = [];
+    for (const [n, key] of keys.entries()) fences.push(await raiseFence(shared, lease(key, highest - n)));
+    for (const fence of fences) await fence.transaction(() => {});
+    const stored = await postgres.rows(`SELECT term FROM tenure_fences WHERE name = 'mutex.orders "a#b"'`);
+    expect(stored).toEqual([{ term: `${highest - 2}` }]);
+    await expect(raiseFence(shared, lease('a', highest, 'b'))).rejects.toMatchObject(FENCED_OFF);
+  });
+
+  test('failed work commits nothing, not even a late statement, and is no refusal', async () => {
+    const fence = await raise('failures', 1, poolOf({ max: 1 }));
+    const mine = new Error('mine');
+    let kept: pg.PoolClient | undefined;
+    const throwing = fence.transaction(async (sql) => {
+      kept = sql;
+      await write(sql, 'failures');
+      throw mine;
+    });
+    await expect(throwing).rejects.toBe(mine);
+    await expect(write(kept!, 'failures')).rejects.toThrow(/not queryable/);
+    const ignoring = fence.transaction((sql) => sql.query('SELECT 1/0').catch(() => {}));
+    await expect(ignoring).rejects.toMatchObject({ code: 'WorkFailed' });
+    const ended = fence.transaction((sql) => sql.query('SELECT pg_terminate_backend(pg_backend_pid())'));
+    await expect(ended).rejects.toMatchObject({ code: '57P01' });
+    expect(await isWritten('failures')).toBe(false);
+    expect(isFencedOff(new Error(`Failed query: ${fence.sql}`))).toBe(false);
+  });
+
+  test('a COMMIT whose reply was lost is no refusal', async () => {
+    const { pool, links } = await proxiedPool();
+    const committing = (await raise('lost reply', 1, pool)).transaction(async (sql) => {
+      await write(sql, 'lost reply');
+      links[0]!.far.unpipe();
+    });
+    await until('the commit', () => isWritten('lost reply'));
+    await raise('lost reply', 2);
+    links[0]!.near.destroy();
+    await expect(committing).rejects.toThrow(/Connection terminated|ECONNRESET/);
+  });
+
+  test("after a query's timeout, the locks of its session do not block a second try", async () => {
+    const { pool, links } = await proxiedPool({ query_timeout: 6_000 });
+    const fence = await raise('timeout', 1, pool);
+    const unanswered = fence.transaction(async (sql) => {
+      await write(sql, 'timeout');
+      links[0]!.near.unpipe();
+      await sql.query('SELECT 1');
+    });
+    await expect(unanswered).rejects.toThrow('Query read timeout');
+    await fence.transaction((sql) => write(sql, 'timeout'));
+  });
+
+  test('bad input is rejected with what was expected', async () => {
+    const holder = { fence: { name: 'input', term: 1 } };
+    const viaFunction = await raiseFence((text) => shared.query(text), holder);
+    const viaClient = await raiseFence((await begin('COMMIT')) as never, holder);
+    const fence = await raise('input', 1);
+    const calls: [() => Promise<unknown>, RegExp][] = [
+      [() => raiseFence('postgres://ada:secret@db' as never, holder), /pg\.Pool.*this string is neither/],
+      [() => raiseFence(shared, {} as never), /exclusive lock's lease/],
+      [() => raise('a\0', 1), /without NUL/],
+      [() => raise('input', '1; --' as never), /fence\.term/],
+      [() => raiseFence(async () => 1, holder), /the rows of the statement/],
+      [() => viaFunction.transaction(() => {}), /needs a pg\.Pool/],
+      [() => viaClient.transaction(() => {}), /needs a pg\.Pool/],
+      [() => fence.transaction(() => {}, { isolation: 'none' as never }), /repeatable read/],
+    ];
+    for (const [call, message] of calls)
+      await expect(call()).rejects.toMatchObject({ code: 'BadOption', message: expect.stringMatching(message) });
+  });
+});
