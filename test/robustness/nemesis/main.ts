@@ -22,7 +22,7 @@ import { electionsFor, leaseFor, STEADY_LEASE_MS } from './timings.js';
 import { ROUNDS, warmUp } from './warm.js';
 import { runCommands } from './work/commands.js';
 import { runContainers } from './work/containers.js';
-import { runLocks } from './work/locks.js';
+import { runLocks, runLocksOnPostgres } from './work/locks.js';
 import type { Workload } from './work/workload.js';
 import { runWorkers } from './workforce.js';
 
@@ -38,7 +38,7 @@ const PLANT_LIMIT_SECONDS = 180;
 const PLANT_PROCESSES = 4;
 const PLANT_ELECTIONS = 8;
 
-const WORKLOADS = { locks: runLocks, containers: runContainers, commands: runCommands };
+const WORKLOADS = { locks: runLocks, postgres: runLocksOnPostgres, containers: runContainers, commands: runCommands };
 
 /** The resources shared by all runs. */
 interface Environment {

@@ -5,7 +5,7 @@ import { BadArguments, oneOf, parseArguments, parseInteger } from '../../../lib/
 import { PEERS, type PeerName } from './messages.js';
 import { MIN_LEASE_MS, STEADY_LEASE_MS } from './timings.js';
 
-const SUBJECTS = ['workers', 'gateways', 'locks', 'containers', 'commands'] as const;
+const SUBJECTS = ['workers', 'gateways', 'locks', 'postgres', 'containers', 'commands'] as const;
 
 export interface Settings {
   readonly seconds: number;
@@ -38,6 +38,7 @@ const OPTIONS = {
   workers: { type: 'boolean' },
   gateways: { type: 'boolean' },
   locks: { type: 'boolean' },
+  postgres: { type: 'boolean' },
   containers: { type: 'boolean' },
   commands: { type: 'boolean' },
   help: { type: 'boolean', short: 'h' },
@@ -59,6 +60,7 @@ export const HELP = `npm run nemesis -- [options]     injects faults into real p
   --workers       the workers of a pool, instead of elections
   --gateways      the gateways of a cell, instead of elections
   --locks         updates under a keyed mutex, instead of elections
+  --postgres      the same updates in PostgreSQL, with tenure/postgres
   --containers    leaders in containers whose children do the work, instead of elections
   --commands      the commands of tasks and jobs while their service is stopped, instead of elections
   --help          this text

@@ -48,6 +48,11 @@ export const WORKLOAD_PLANTS = {
       },
     ],
   },
+  postgres: {
+    name: "a transaction checks the fence's row without locking it",
+    breaks: 'lost update',
+    patches: [{ file: 'lib/postgres/statements.ts', find: ' FOR KEY SHARE)', replace: ')' }],
+  },
   containers: {
     name: "the entry script lets a crashed leader's children live",
     breaks: 'overlap',

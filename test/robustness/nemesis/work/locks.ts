@@ -1,15 +1,19 @@
 /** A keyed mutex under the faults of processes, requests and clocks. No acknowledged update may be lost. */
 import { randomBytes } from 'node:crypto';
 import { DynamoDBDocumentClient, GetCommand } from '@aws-sdk/lib-dynamodb';
+import pg from 'pg';
 import { SeededRandom } from '../../../../lib/base/seeded-random.js';
 import { createTable } from '../../../../lib/dynamo/table.js';
 import { engineClient } from '../../../../lib/local/engine/engine.js';
 import { SupervisedProcess } from '../../../../lib/local/process/supervised-process.js';
+import { createFenceTable } from '../../../../lib/postgres/index.js';
+import { POSTGRES_PROGRAMS, startPostgres } from '../../../support/postgres.js';
 import { bundle } from '../../../support/simulation/build.js';
 import { sweep } from '../clocks.js';
 import { injectFaults, type ProcessSlot } from '../inject-faults.js';
 import { Network } from '../network.js';
 import type { LockTask, Update } from './lock-program.js';
+import { COUNTER_TABLE_SQL, readCounter } from './postgres-counter.js';
 import { judgeCounter } from './work-checker.js';
 import { type WorkloadOptions, type WorkloadOutcome, waitFor } from './workload.js';
 
@@ -17,9 +21,19 @@ const PROGRAM = 'test/robustness/nemesis/work/lock-program.ts';
 const PROCESSES = 4;
 const KEYS = Array.from({ length: 8 }, (_, n) => `order-${n + 1}`);
 
-export async function runLocks(options: WorkloadOptions): Promise<WorkloadOutcome> {
+/** The same locks, with the counters in a PostgreSQL of the run's own. */
+export async function runLocksOnPostgres(options: WorkloadOptions): Promise<WorkloadOutcome> {
+  if (POSTGRES_PROGRAMS === undefined) throw new Error('PostgreSQL is not installed.');
+  await using server = await startPostgres();
+  await createFenceTable(server.rows);
+  await server.rows(COUNTER_TABLE_SQL);
+  return await runLocks(options, server.connection);
+}
+
+export async function runLocks(options: WorkloadOptions, postgres?: pg.PoolConfig): Promise<WorkloadOutcome> {
   const { endpoint, leaseMs, seed, clocks, signal } = options;
   const client = engineClient(endpoint);
+  const pool = postgres && new pg.Pool(postgres).on('error', () => {});
   const tableName = `nemesis-${randomBytes(4).toString('hex')}`;
   await createTable({ client, tableName, stream: false });
   const program = await bundle(PROGRAM, options.patches);
@@ -32,7 +46,7 @@ export async function runLocks(options: WorkloadOptions): Promise<WorkloadOutcom
   const startHolder = (slot: number, env: Record<string, string>): SupervisedProcess<Update, never> => {
     const holder = new SupervisedProcess<Update, never>({
       program: program.file,
-      task: { tableName, keys: KEYS, leaseMs, seed: seed + 100 * slot } satisfies LockTask,
+      task: { tableName, keys: KEYS, leaseMs, seed: seed + 100 * slot, postgres } satisfies LockTask,
       endpoint: network.endpoint(slot),
       env,
       onReport: (update) => updates.push(update),
@@ -67,17 +81,22 @@ export async function runLocks(options: WorkloadOptions): Promise<WorkloadOutcom
     await endHolders();
     await network.settled();
     const documents = DynamoDBDocumentClient.from(client);
-    for (const key of KEYS) {
+    const readFromTable = async (key: string): Promise<number> => {
       const Key = { pk: 'counter', sk: key };
       const { Item } = await documents.send(new GetCommand({ TableName: tableName, Key, ConsistentRead: true }));
+      return Item?.count ?? 0;
+    };
+    for (const key of KEYS) {
+      const stored = await (pool ? readCounter(pool, key) : readFromTable(key));
       const written = updates.filter((update) => update.key === key).map(({ count }) => count);
-      violations.push(...judgeCounter(key, written, Item?.count ?? 0));
+      violations.push(...judgeCounter(key, written, stored));
     }
     return { summary: `${updates.length} updates of ${KEYS.length} keys`, faults, violations };
   } finally {
     await endHolders();
     await network.close();
     await program.remove();
+    await pool?.end();
     client.destroy();
   }
 }
