@@ -9,6 +9,7 @@ import { untilIdle } from './idle.js';
 import { imports } from './imports.js';
 import { locks } from './locks/locks.js';
 import { type Options, PARTS, type Part, readOptions } from './options.js';
+import { postgres } from './postgres.js';
 import { publish, publishedResults } from './publish.js';
 import { python } from './python/python.js';
 import { registry } from './registry/registry.js';
@@ -28,6 +29,7 @@ const MEASURE: { readonly [Name in Part]: (options: Options) => Promise<Parts[Na
   import: imports,
   locks,
   python,
+  postgres,
   tasks: taskTargets,
   zookeeper,
   etcd,

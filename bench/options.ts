@@ -12,6 +12,7 @@ export const PARTS = [
   'import',
   'locks',
   'python',
+  'postgres',
   'tasks',
   'zookeeper',
   'etcd',

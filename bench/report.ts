@@ -23,6 +23,7 @@ export function tables(results: Results): string {
     import: results.import && importTable(results.import),
     locks: locks && locksTable(locks),
     python: results.python && pythonTable(results.python),
+    postgres: results.postgres && postgresTable(results.postgres),
     tasks: tasks && tasksTable(tasks),
     zookeeper: zookeeper && zooKeeperTable(zookeeper),
     etcd: etcd && etcdTable(etcd),
@@ -98,6 +99,22 @@ function functionsTable({ leaseMs, plain, guarded }: Parts['functions']): Sectio
     ),
     `The guardian makes the median ${ms(median(plain) / median(guarded))} times shorter. ` +
       'AWS’s deliveries and a small function’s slower CPU come on top of both rows.',
+  ];
+}
+
+function postgresTable({ version, atATime, bare, fenced }: Parts['postgres']): Section {
+  const row = (title: string, rates: number[]) => [
+    title,
+    ...[median(rates), Math.min(...rates), Math.max(...rates)].map(ms),
+  ];
+  const ratio = median(fenced.map((rate, round) => rate / bare[round]!));
+  return [
+    'Fenced transactions in PostgreSQL',
+    table(
+      [`${atATime} at a time, on PostgreSQL ${version}`, 'transactions a second, median', 'min', 'max'],
+      [row('bare', bare), row('`fence.transaction()`', fenced)],
+    ),
+    `Fenced transactions reach ${ratio.toFixed(2)} of the bare rate, as the median of ${bare.length} rounds.`,
   ];
 }
 

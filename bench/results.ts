@@ -57,6 +57,13 @@ export interface Parts {
   readonly locks: BesideLockClient;
   /** The client's CPU time for one lock, in each round. */
   readonly python: { readonly version: string; readonly urlMs: number[]; readonly invokeMs: number[] };
+  /** Transactions a second, in each round. */
+  readonly postgres: {
+    readonly version: string;
+    readonly atATime: number;
+    readonly bare: number[];
+    readonly fenced: number[];
+  };
   readonly tasks: {
     readonly tenure: TargetRow;
     readonly bullmq: TargetRow;
