@@ -1,6 +1,3 @@
--- The highest term that has written, for each election.
-CREATE TABLE fences (election text PRIMARY KEY, term bigint NOT NULL);
-
 CREATE TABLE orders (id bigint GENERATED ALWAYS AS IDENTITY, amount integer NOT NULL, charged boolean NOT NULL DEFAULT false);
 CREATE TABLE payments (order_id bigint NOT NULL, amount integer NOT NULL, term bigint NOT NULL);
 CREATE TABLE reports (period timestamptz PRIMARY KEY, total bigint NOT NULL);

@@ -24,7 +24,7 @@ test.skipIf(POSTGRES_PROGRAMS === undefined)(PAGE, async () => {
     reader.addVariables(postgres.env);
     await reader.install();
     // snippets.test.ts checks that these blocks are the examples that the commands run.
-    for (const code of ['election.run(', 'function fenced(']) reader.next('ts', code);
+    for (const code of ['election.run(', 'new pg.Pool(']) reader.next('ts', code);
     await reader.startNext('tenure dev').prints('export ');
     await reader.setEnvironment();
 
