@@ -8,5 +8,5 @@ export const isShutdownSignal = (name: string | null): name is ShutdownSignal =>
 
 /** Explains why a command's exit code does not count. */
 export const describeSignalToAll = (signal: ShutdownSignal): string =>
-  `${signal} went to all processes, so the command may not have finished. ` +
+  `${signal} may have gone to all processes, and cut the command short. ` +
   'Set KillMode=mixed and TimeoutStopSec in systemd, or treekill: false and kill_timeout in PM2';

@@ -25,7 +25,8 @@ const SCRIPT = `
   echo $$ > $kind.pid
   until [ -e go ]; do sleep 0.1; done
   touch $kind.finished`;
-const ADVICE = /SIGTERM went to all processes.*KillMode=mixed.*treekill: false and kill_timeout/;
+const ADVICE =
+  /SIGTERM may have gone to all processes.*KillMode=mixed.*treekill: false and kill_timeout/;
 
 /** Starts `tenure` in its own process group, and waits for these kinds of command. */
 async function service(cli: Cli, scene: Scene, args: string[], kinds: string[]) {
@@ -59,12 +60,14 @@ function job(cli: Cli, scene: Scene) {
 }
 
 describe('a signal to all processes', ON_LINUX, () => {
-  test('hands tasks back without spending a try, unless they ask to be postponed', async ({ cli, scene }) => {
+  test('hands back the tasks that exit with 0, and any other end counts as usual', async ({ cli, scene }) => {
     const keys = ['exits', 'dies', 'ignores', 'postpones'];
     const { pid, helpers, commands, stop, finished, task } = await worker(cli, scene, keys);
     const { code, err } = await stop([pid, ...helpers, ...commands]);
     expect(finished()).toEqual(['ignores']);
-    for (const key of keys) expect(await task(key)).toMatchObject({ state: 'open', tries: 0 });
+    for (const key of ['exits', 'ignores', 'postpones'])
+      expect(await task(key)).toMatchObject({ state: 'open', tries: 0 });
+    expect(await task('dies')).toMatchObject({ state: 'failed', tries: 1 });
     expect(code).toBe(0);
     expect(err).toMatch(ADVICE);
     expect(err).toContain('postpones is postponed');

@@ -62,8 +62,8 @@ export class TaskCommands {
   /**
    * Runs the command for a task.
    * @returns its standard output, as JSON if it is valid, if it has succeeded before it was told to stop
-   * @throws ReleaseTask if the task was lost, the command was killed, or a supervisor signalled all processes;
-   * PostponeError if the command asked for that; Error with a summary of standard error if it failed
+   * @throws ReleaseTask if the task was lost, the command was killed, or it exited with 0 after a signal to all
+   * processes; PostponeError if the command asked for that; Error with a summary of standard error if it failed
    */
   async run(task: Task): Promise<Finished> {
     const { command, timeoutMs, postpone, note, warn } = this.options;
@@ -101,7 +101,8 @@ export class TaskCommands {
       if (hasSucceeded && signalToAll === undefined) return new Finished(output.value());
       if (task.signal.aborted) throw new ReleaseTask(); // the worker would not record the outcome
       if (postpone !== undefined && ended?.code === postpone.code) throw new PostponeError(postpone.delayMs);
-      if (signalToAll !== undefined) {
+      // Any other end spends a try: a supervisor also signals all processes after a command has run out of memory.
+      if (hasSucceeded && signalToAll !== undefined) {
         warn(task.key, describeSignalToAll(signalToAll));
         throw new ReleaseTask();
       }

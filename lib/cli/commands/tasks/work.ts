@@ -50,8 +50,8 @@ export function registerWork(program: Command, toAction: ToAction): void {
         'postpones the task instead, without using up a try.\n\n' +
         "If this worker loses a task, the command's process group is killed before another worker starts it. " +
         'SIGTERM, SIGINT, SIGHUP and SIGQUIT let running tasks finish. A second signal kills the commands and ' +
-        'gives their tasks back. If a supervisor signals all processes, as systemd and PM2 do by default, the running ' +
-        'tasks are given back without using up a try, even if their commands exit with 0.\n\n' +
+        'gives their tasks back. If a supervisor signals all processes, as systemd and PM2 do by default, a command ' +
+        'that exits with 0 gives its task back without using up a try. Any other end uses one up.\n\n' +
         "The command's environment has TENURE_CLUSTER, TENURE_POOL, TENURE_TASK_KEY, TENURE_TASK_TRIES and " +
         'TENURE_TASK_TOKEN (the fencing token), and TRACEPARENT and TRACESTATE if the task has a trace context.',
     )
