@@ -4,7 +4,6 @@
  */
 import { fileURLToPath } from 'node:url';
 import { ensureInstalled } from './install.mjs';
-import { hidePrepareIfPacking } from './packed-manifest.mjs';
 
 // npm also runs `prepare` after `npm ci` and `npm install` in the clone, where everything runs from the sources. It sets
 // npm_package_resolved only when it needs the package itself. Other package managers always get a build.
@@ -19,5 +18,4 @@ if (!onlyInstallsDependencies) {
     process.exit(1);
   }
   await import('./build/main.mjs');
-  hidePrepareIfPacking();
 }

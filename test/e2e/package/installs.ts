@@ -69,11 +69,13 @@ export async function checkNoBuildOnInstall(checks: Checks, clone: string): Prom
   checks.that('`npm install` in a clone builds nothing', existsSync(join(clone, 'dist')) ? 'it made dist' : undefined);
 }
 
-export function checkPrepareScript(checks: Checks, clone: string, tarball: string): Promise<void> {
-  return checks.passes('the tarball has no `prepare` script, and the clone keeps it', async () => {
-    const packed = await must('reading the manifest', run('tar', ['-xzOf', tarball, 'package/package.json'], clone));
-    assert.equal(JSON.parse(packed).scripts.prepare, undefined);
-    assert.ok(JSON.parse(readFileSync(join(clone, 'package.json'), 'utf8')).scripts.prepare);
+export function checkFailedPack(checks: Checks, clone: string): Promise<void> {
+  return checks.passes('an `npm pack` that fails leaves package.json as it was', async () => {
+    const manifest = () => readFileSync(join(clone, 'package.json'), 'utf8');
+    const before = manifest();
+    const { code } = await run('npm', ['pack', '--pack-destination', 'no-such-folder'], clone);
+    assert.notEqual(code, 0);
+    assert.equal(manifest(), before);
   });
 }
 

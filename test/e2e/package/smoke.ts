@@ -19,10 +19,10 @@ import { checkContents, checkEntries } from './contents.js';
 import { electionOn, engineOfAUser, NOTICE_OF_THE_SDK } from './elections.js';
 import { checkExamples, checkFirstCode, checkJest, checkProductionInstall, installAsPrinted } from './first-code.js';
 import {
+  checkFailedPack,
   checkFailover,
   checkGlobalInstall,
   checkNoBuildOnInstall,
-  checkPrepareScript,
   checkServeFile,
   checkServeRegistry,
   checkSilentPack,
@@ -102,7 +102,6 @@ async function fromGit(folder: string, clone: string, releases: NodeRelease[], e
 async function fromTarball(folder: string, clone: string, releases: NodeRelease[], engine: Engine) {
   const packed = await pack(clone, folder);
   checkContents(checks, packed, clone);
-  await checkPrepareScript(checks, clone, packed.file);
   await together(
     inCdkApp(folder, packed.file, releases, engine).then(() =>
       checkProductionInstall(checks, releases[0]!, join(folder, 'production'), packed.file, engine),
@@ -117,6 +116,7 @@ async function fromTarball(folder: string, clone: string, releases: NodeRelease[
       await checkNoBuildOnInstall(checks, clone);
       if (!long) return;
       await checkSilentPack(checks, clone);
+      await checkFailedPack(checks, clone);
       await checkJest(checks, folder, packed.file);
     }),
   );
