@@ -40,11 +40,12 @@ resign_ms=3000                    # for how long a failed release is repeated
 refusals=6                        # how often a 403 is retried if the keys have worked before
 failures=0
 seconds() { printf '%d.%03d' $(($1 / 1000)) $(($1 % 1000)); }
-# For each request, because the agent creates its token when it first starts.
+# For each request, because the agent creates its token when it first starts. A token is visible ASCII, so `tr` drops
+# only white space, a byte order mark and the zero bytes of UTF-16.
 read_token() {
   token=${TENURE_TOKEN:-}
   case $base in http://127.0.0.1[:/]* | http://localhost[:/]* | http://\[::1\][:/]*)
-    [ -n "$token" ] || token=$(cat "${TENURE_AGENT_TOKEN_FILE:-${HOME:-}/.tenure/agent-token}" 2>/dev/null) ;;
+    [ -n "$token" ] || token=$(cat "${TENURE_AGENT_TOKEN_FILE:-${HOME:-}/.tenure/agent-token}" 2>/dev/null | LC_ALL=C tr -cd '!-~') ;;
   esac
 }
 

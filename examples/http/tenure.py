@@ -157,8 +157,11 @@ def token_beside(url):
     if not _is_local(url):
         return None
     try:
-        with open(os.environ.get("TENURE_AGENT_TOKEN_FILE") or os.path.expanduser("~/.tenure/agent-token")) as file:
-            return file.read().strip()
+        with open(
+            os.environ.get("TENURE_AGENT_TOKEN_FILE") or os.path.expanduser("~/.tenure/agent-token"), "rb"
+        ) as file:
+            # A token is visible ASCII. The rest is white space, a byte order mark, or the zero bytes of UTF-16.
+            return re.sub(rb"[^!-~]", b"", file.read()).decode()
     except OSError:
         return None  # the agent has not started yet, or runs with --no-token
 
@@ -777,12 +780,15 @@ def _session_per_process(create: Callable[[], Any]) -> Callable[[], Any]:
     def find() -> Any:
         nonlocal latest
         if os.getpid() != first_pid:
-            from botocore.exceptions import BotoCoreError
-
-            with contextlib.suppress(RecursionError, BotoCoreError):
+            try:
                 session = create()
-                if session.get_credentials() is not None:
-                    latest = session
+                credentials = session.get_credentials()
+                if credentials is None:
+                    raise LookupError("none were found")
+                credentials.get_frozen_credentials()  # those of a role are fetched only now
+                latest = session
+            except Exception as error:
+                log.warning("This forked process uses its parent's AWS credentials, because it got none: %r", error)
         return latest
 
     return _per_process(maxsize=1)(find)
@@ -1489,6 +1495,18 @@ class Lock:
         await hold.exit(kind)
 
 
+_MAX_BODY_BYTES = 16_384
+_MAX_ERROR_CHARS = 400  # the agent keeps no more
+
+
+def _describe(error: BaseException) -> str:
+    try:
+        text = f"exited with {error}" if isinstance(error, SystemExit) else str(error)
+    except Exception:
+        text = ""
+    return text[:_MAX_ERROR_CHARS] or type(error).__name__
+
+
 class Pool:
     """One pool of a cluster: `shop/sums`. The agent is the member of the cluster, and keeps its lease."""
 
@@ -1523,7 +1541,10 @@ class Pool:
                 return task
 
     def work(self, handler, contact_ms=300_000):
-        """Runs tasks one at a time. contact_ms must exceed the longest task, or the agent considers this program dead."""
+        """Runs tasks one at a time. contact_ms must exceed the longest task, or the agent considers this program dead.
+
+        An exception fails the task's try. Only KeyboardInterrupt, SystemExit and gevent's GreenletExit end the worker.
+        """
         program = secrets.token_urlsafe(12)
         self.ask(f"{self.cluster}/join", {"program": program, "contactMs": contact_ms})
         try:
@@ -1534,19 +1555,41 @@ class Pool:
                 at, claim = f"{self.pool}/tasks/{urllib.parse.quote(task['key'], safe='')}", {"program": program, "claim": task["claim"]}
                 try:
                     value = handler(task["payload"])
-                except Postpone as postponed:
-                    self.ask(f"{at}/postpone", {**claim, "delayMs": postponed.delay_ms})
-                    continue
-                except Exception as error:  # the task is retried later
-                    self.ask(f"{at}/fail", {**claim, "error": str(error)})
-                    continue
-                try:
-                    self.ask(f"{at}/complete", {**claim, "value": value})
-                except (Problem, TypeError, ValueError) as error:  # too large, or not JSON: the task must not run again
-                    log.warning("The result of %s was not stored: %s", task["key"], error)
-                    self.ask(f"{at}/complete", claim)
+                except BaseException as error:
+                    self._end_try(at, claim, error)
+                else:
+                    self._complete(at, claim, value, task["key"])
         finally:
             self.ask(f"{self.cluster}/membership/leave", {"program": program})
+
+    def _end_try(self, at: str, claim: dict[str, str], error: BaseException) -> None:
+        """Fails or postpones the task. Only a request to stop the program is raised again."""
+        is_exit = isinstance(error, SystemExit)
+        if isinstance(error, KeyboardInterrupt) or type(error).__name__ == "GreenletExit":
+            raise error
+        if isinstance(error, SystemExit) and not error.code:
+            raise error
+        if isinstance(error, Postpone):
+            try:
+                self.ask(f"{at}/postpone", {**claim, "delayMs": error.delay_ms})
+                return
+            except Problem as problem:
+                if problem.status != 400:
+                    raise
+                error = problem  # the delay is out of range
+        self.ask(f"{at}/fail", {**claim, "error": _describe(error)})
+        if is_exit:
+            raise error  # with its try spent, so that the task cannot end every restart
+
+    def _complete(self, at: str, claim: dict[str, str], value: Any, key: str) -> None:
+        """Completes the task even if its result cannot be stored, because it must not run again."""
+        try:
+            if len(json.dumps(value)) > _MAX_BODY_BYTES:  # the agent might close the connection before it answers
+                raise ValueError("it is too large")
+            self.ask(f"{at}/complete", {**claim, "value": value})
+        except Exception as error:
+            log.warning("The result of %s was not stored: %s", key, _describe(error))
+            self.ask(f"{at}/complete", claim)
 
     def ask(self, url, body=None):
         """Retries until there is an answer. That is safe, except that a replacement may then run twice."""

@@ -5,6 +5,7 @@ const common = {
   env: {
     AWS_REGION: process.env.AWS_REGION ?? 'us-east-1',
     TENURE_TABLE: process.env.TENURE_TABLE ?? 'tenure',
+    TENURE_WORK_TABLE: process.env.TENURE_WORK_TABLE ?? 'tenure-work', // where a new pool keeps its tasks
   },
   // Signal only the app's own process. By default, PM2 also signals the commands that it runs.
   treekill: false,

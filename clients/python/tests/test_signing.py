@@ -7,6 +7,7 @@ import importlib
 import os
 import re
 import ssl
+from pathlib import Path
 
 import pytest
 from fronts import front
@@ -65,6 +66,21 @@ def test_a_child_that_cannot_find_credentials_uses_those_of_its_parent(has_patch
     if has_patched_ssl:
         importlib.reload(ssl)
     assert key in in_fork(sign)["Authorization"]
+
+
+def test_a_child_whose_role_cannot_be_assumed_uses_the_credentials_of_its_parent_and_logs_that(
+    caplog: pytest.LogCaptureFixture, tmp_path: Path
+) -> None:
+    sign = functools.partial(aws_signer(), "POST", f"https://{HOST}/", {}, b"")
+    sign()
+    key = os.environ.pop("AWS_ACCESS_KEY_ID")
+    (tmp_path / "token").write_text("token")
+    # STS is the local DynamoDB here, which refuses the request.
+    os.environ.update(AWS_ROLE_ARN="arn:aws:iam::111111111111:role/shop", AWS_MAX_ATTEMPTS="1")
+    os.environ["AWS_WEB_IDENTITY_TOKEN_FILE"] = str(tmp_path / "token")
+    headers, logged = in_fork(lambda: (sign(), caplog.text))
+    assert key in headers["Authorization"]
+    assert "uses its parent's AWS credentials" in logged
 
 
 def test_without_botocore_names_the_package_and_the_alternative() -> None:

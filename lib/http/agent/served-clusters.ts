@@ -73,7 +73,9 @@ export class ServedCluster {
 export async function openPool(cluster: Cluster, name: string): Promise<Workforce> {
   const tableName = await tasksTableOf(cluster, name);
   if (tableName !== undefined) return new Workforce({ cluster, name, tableName });
-  const detail = `Pool ${show(name)} does not exist in cluster ${show(cluster.name)}: start one of its workers first.`;
+  const detail =
+    `Pool ${show(name)} does not exist in cluster ${show(cluster.name)}. No request creates a pool. Create it with its ` +
+    `first task: tenure submit ${cluster.name}/${name} PAYLOAD --tasks-table TABLE`;
   throw new Problem(404, 'NoTask', detail);
 }
 

@@ -4,6 +4,7 @@ import { cpSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'nod
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { expect, inject } from 'vitest';
+import { Subprocess } from '../../../lib/local/process/subprocess.js';
 import { createWorkTable } from '../../../lib/tasks/workforce/index.js';
 import { pm2Release } from '../../e2e/package/nodes.js';
 import { ON_LINUX } from '../../support/skips.js';
@@ -45,7 +46,8 @@ test('a reload by PM2 lets a task and a job finish, and a leader hand over', asy
   await createWorkTable({ client, tableName: `${tableName}-work` });
   const cwd = project(cli);
   edit(cli.file('ecosystem.config.cjs'), '@hourly', '"0 0 29 2 *"'); // so that only the manual run starts
-  const own = { TENURE_TABLE: tableName, TENURE_WORK_TABLE: `${tableName}-work` };
+  edit(cli.file('ecosystem.config.cjs'), 'tenure-work', `${tableName}-work`);
+  const own = { TENURE_TABLE: tableName };
   const env = { ...cli.env, ...own, ...OFFLINE, PM2_HOME: cli.file('pm2') };
   const pm2 = (...args: string[]) => run(process.execPath, [PM2, ...args], { cwd, env });
   const tenure = async (...args: string[]) => (await cli.run(args, { env: own })).out;
@@ -58,8 +60,9 @@ test('a reload by PM2 lets a task and a job finish, and a leader hand over', asy
     await pm2('kill');
   });
 
-  await tenure('submit', 'shop/videos', '1', '--key', 'film');
   await pm2('start', 'ecosystem.config.cjs');
+  await until('the worker to create its pool', async () => (await tenure('pools', 'shop')).includes('videos'));
+  await tenure('submit', 'shop/videos', '1', '--key', 'film');
   await logged('billing-out', 'leading term 1');
   await until('the schedule', async () => (await tenure('job', 'status', 'report')).includes('29 2'));
   await tenure('job', 'run', 'report');
@@ -83,4 +86,17 @@ test('systemd accepts the unit without a warning', ON_LINUX, async ({ cli }) => 
   const unit = cli.file('tenure-worker.service');
   edit(unit, '/srv/shop', folder);
   expect(await run('systemd-analyze', ['verify', '--recursive-errors=no', unit])).toEqual({ stdout: '', stderr: '' });
+});
+
+test("the unit's command starts on new tables", async ({ cli, scene }) => {
+  const { client, tableName } = await freshTable();
+  await createWorkTable({ client, tableName: `${tableName}-work` });
+  const cwd = project(cli);
+  const unit = readFileSync(cli.file('tenure-worker.service'), 'utf8').replaceAll('TABLE=tenure', `TABLE=${tableName}`);
+  const wordsOf = (name: string) => new RegExp(`^${name}=(.*)`, 'm').exec(unit)![1]!.split(' ');
+  const own = Object.fromEntries(wordsOf('Environment').map((pair) => pair.split('=')));
+  const [, ...args] = wordsOf('ExecStart');
+  const worker = new Subprocess(process.execPath, [PROGRAM, ...args], { cwd, env: { ...cli.env, ...own } });
+  scene.afterwards(() => worker.end());
+  await until('the pool', async () => (await cli.runInProcess(['pools', 'shop'], tableName)).out.includes('videos'));
 });

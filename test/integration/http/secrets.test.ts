@@ -33,6 +33,17 @@ describe('the token', () => {
     }
   });
 
+  test.for(['utf8', 'utf16le'] as const)(
+    'is read by lease.sh in %s with a byte order mark',
+    async (encoding, { scene }) => {
+      const tokenFile = join(folder(scene), 'token');
+      writeFileSync(tokenFile, '\ufeffa-token_of!some~length\r\n', { encoding, mode: 0o600 });
+      const { url } = await agentHost(scene, { ...defaultToken, tokenFile });
+      const env = { TENURE_AGENT_TOKEN_FILE: tokenFile, LEASE_MS: '20000' };
+      expect(await run(scene, file('lease.sh'), [url, scene.name, 'a', 'true'], env).ended).toBe(0);
+    },
+  );
+
   test('is refused if other users can read it', async ({ scene }) => {
     const kept = join(home(scene), '.tenure', 'agent-token');
     mkdirSync(join(kept, '..'));

@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-import contextlib
 import os
 from typing import Any, Callable
 
 from ._cache import _per_process
+from ._settings import log
 
 
 def _session_per_process(create: Callable[[], Any]) -> Callable[[], Any]:
@@ -19,12 +19,15 @@ def _session_per_process(create: Callable[[], Any]) -> Callable[[], Any]:
     def find() -> Any:
         nonlocal latest
         if os.getpid() != first_pid:
-            from botocore.exceptions import BotoCoreError
-
-            with contextlib.suppress(RecursionError, BotoCoreError):
+            try:
                 session = create()
-                if session.get_credentials() is not None:
-                    latest = session
+                credentials = session.get_credentials()
+                if credentials is None:
+                    raise LookupError("none were found")
+                credentials.get_frozen_credentials()  # those of a role are fetched only now
+                latest = session
+            except Exception as error:
+                log.warning("This forked process uses its parent's AWS credentials, because it got none: %r", error)
         return latest
 
     return _per_process(maxsize=1)(find)

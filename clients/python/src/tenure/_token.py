@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import re
 import urllib.parse
 
 
@@ -15,7 +16,10 @@ def token_beside(url):
     if not _is_local(url):
         return None
     try:
-        with open(os.environ.get("TENURE_AGENT_TOKEN_FILE") or os.path.expanduser("~/.tenure/agent-token")) as file:
-            return file.read().strip()
+        with open(
+            os.environ.get("TENURE_AGENT_TOKEN_FILE") or os.path.expanduser("~/.tenure/agent-token"), "rb"
+        ) as file:
+            # A token is visible ASCII. The rest is white space, a byte order mark, or the zero bytes of UTF-16.
+            return re.sub(rb"[^!-~]", b"", file.read()).decode()
     except OSError:
         return None  # the agent has not started yet, or runs with --no-token
