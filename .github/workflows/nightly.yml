@@ -12,6 +12,20 @@ jobs:
   suites:
     uses: ./.github/workflows/test.yml
 
+  newest-node:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+        with:
+          persist-credentials: false
+          fetch-depth: 0 # the last release is built from its commit
+      - uses: ./.github/actions/setup
+        with:
+          node: latest
+          cache: newest-node
+      - run: npm test -- --ci # the gate's checks, on this Node
+
   long:
     runs-on: ubuntu-24.04
     timeout-minutes: 90

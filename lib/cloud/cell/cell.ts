@@ -103,6 +103,11 @@ export interface CellProps {
   readonly table?: ITable | ITableV2;
   /** The gateways' image, whose entry point must be the `tenure` CLI, with `node` on its path. Default: built from this package with Docker. */
   readonly image?: ContainerImage;
+  /**
+   * The base of the default image, such as a newer `node:24-slim` by its digest. It needs `node` on its path and a user
+   * `node`. Default: the release of Node that this version of Tenure was tested on, which gets no security updates.
+   */
+  readonly baseImage?: string;
   /** A customer managed key for the table and the logs. Default: AWS owned keys. */
   readonly encryptionKey?: IKey;
   /** The retention of logs. Default: two weeks. */
@@ -133,6 +138,7 @@ const CELL: Known<CellProps> = {
   writeBudget: true,
   table: true,
   image: true,
+  baseImage: true,
   encryptionKey: true,
   logRetention: true,
   monitoring: { ...MONITOR, alarms: true },
@@ -356,8 +362,12 @@ export class Cell extends Construct implements IConnectable {
 
   /** @param architecture is not called for the user's own image */
   #addGateway(task: TaskDefinition, placement: Placement, architecture: () => Architecture): ContainerDefinition {
-    const { image: own, writeBudget, encryptionKey } = this.#props;
-    const image = own ?? ContainerImage.fromDockerImageAsset(gatewayImage(this, architecture()));
+    const { image: own, baseImage, writeBudget, encryptionKey } = this.#props;
+    if (baseImage !== undefined && (own !== undefined || typeof baseImage !== 'string' || !/^\S+$/.test(baseImage))) {
+      const expected = own === undefined ? "an image's name, such as 'node:24-slim'" : 'left out when `image` is set';
+      throw synthesisError(this, `\`baseImage\` must be ${expected}, but is ${show(baseImage)}.`);
+    }
+    const image = own ?? ContainerImage.fromDockerImageAsset(gatewayImage(this, architecture(), baseImage));
     grantCell(this, this.table, this.cell, task.taskRole);
     if (encryptionKey) grantKeyToLogWriter(this, encryptionKey, task.obtainExecutionRole());
     this.#hasGateways = true;

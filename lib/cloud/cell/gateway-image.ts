@@ -18,7 +18,7 @@ const ASSETS: Readonly<Record<Architecture, { readonly id: string; readonly plat
 };
 
 /** Returns the image for an architecture, of which `scope` has one. */
-export function gatewayImage(scope: Construct, architecture: Architecture): DockerImageAsset {
+export function gatewayImage(scope: Construct, architecture: Architecture, baseImage?: string): DockerImageAsset {
   const { id, platform } = ASSETS[architecture];
   const present = scope.node.tryFindChild(id) as DockerImageAsset | undefined;
   if (present) return present;
@@ -27,7 +27,11 @@ export function gatewayImage(scope: Construct, architecture: Architecture): Dock
     writeDockerfile(folder);
     // Commands such as `cdk list` skip bundling.
     if (Stack.of(scope).bundlingRequired) writePrograms(folder);
-    return new DockerImageAsset(scope, id, { directory: folder, platform });
+    return new DockerImageAsset(scope, id, {
+      directory: folder,
+      platform,
+      ...(baseImage && { buildArgs: { BASE: baseImage } }),
+    });
   } catch (cause) {
     throw isTenureError(cause) ? Object.assign(synthesisError(scope, cause.message), { cause }) : cause;
   } finally {

@@ -4,13 +4,14 @@ import { createRequire } from 'node:module';
 import { basename, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { TenureError } from '../../base/errors.js';
+import { NODE_VERSION } from '../../names/node-version.js';
 import { PROTOCOLS } from '../../names/protocols.js';
 
 /**
- * The digest is that of the index of all architectures. There is no `RUN` step, so any machine can build the image for
- * any of them. `COPY` keeps file modes, so `--chown` lets the image start even from a private copy of the context.
+ * There is no `RUN` step, so any machine can build the image for any architecture. `COPY` keeps file modes, so
+ * `--chown` lets the image start even from a private copy of the context.
  */
-const DOCKERFILE = `ARG BASE=public.ecr.aws/docker/library/node:24.21.0-slim@sha256:d6aa754f16b3197301076f047b5def2f02ea1dbbc2ca920407d46d7ec7f87b20
+const DOCKERFILE = `ARG BASE=public.ecr.aws/docker/library/node:${NODE_VERSION}-slim
 FROM $BASE
 COPY --chown=node:node *.mjs /
 USER node

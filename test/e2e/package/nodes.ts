@@ -5,13 +5,14 @@ import { mkdir, mkdtemp, rename, rm, writeFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { packageRoot } from '../../../lib/base/package-root.js';
+import { NODE_VERSION } from '../../../lib/names/node-version.js';
 
 const run = promisify(execFile);
 
 /** The oldest release that `engines` allows. Its `require` cannot load an ES module. */
 export const OLDEST = '20.12.0';
 /** One version of each maintained major release, oldest first. */
-const VERSIONS = ['20.20.2', '22.23.3', '24.21.0'];
+const VERSIONS = ['20.20.2', '22.23.3', NODE_VERSION];
 const BUN_VERSION = '1.5.0';
 const PNPM_VERSION = '10.34.10';
 const PM2_VERSION = '7.0.4';

@@ -216,13 +216,30 @@ test('the connect string gives a client three attempts within its session timeou
   expect([address, connectString]).toEqual([undefined, undefined]);
 });
 
+test('`baseImage` is the build argument of the default image, and of no other', () => {
+  const buildArgsWith = (props: object) => {
+    const stack = makeStack();
+    makeCell(props, stack);
+    const { directory } = (stack.node.root as App).synth();
+    const { dockerImages } = JSON.parse(readFileSync(join(directory, `${stack.artifactId}.assets.json`), 'utf8'));
+    return Object.values<{ source: { dockerBuildArgs?: object } }>(dockerImages).map(
+      (one) => one.source.dockerBuildArgs,
+    );
+  };
+  expect(buildArgsWith({ baseImage: 'node:26-slim' })).toEqual([{ BASE: 'node:26-slim' }]);
+  expect(buildArgsWith({})).toEqual([undefined]);
+  expect(() => buildArgsWith({ baseImage: '' })).toThrow("must be an image's name");
+  expect(() => buildArgsWith({ baseImage: 'node', image: ecs.ContainerImage.fromRegistry('own') })).toThrow('left out');
+});
+
 /** Follows the Dockerfile as far as is possible without Docker: copies its files to `root`, and returns the entry point there. */
 function unpack(context: string, root: string): string[] {
   const dockerfile = readFileSync(join(context, 'Dockerfile'), 'utf8');
   expect(dockerfile).toMatch(
-    /^ARG BASE=\S+@sha256:[0-9a-f]{64}\nFROM \$BASE\nCOPY --chown=node:node \*\.mjs \/\nUSER node\nENTRYPOINT .*\n$/,
+    /^ARG BASE=\S+\/node:\d+\.\d+\.\d+-slim\nFROM \$BASE\nCOPY --chown=node:node \*\.mjs \/\nUSER node\nENTRYPOINT .*\n$/,
   );
-  expect(readFileSync('examples/ecs-service/Dockerfile', 'utf8')).toContain(dockerfile.split('\n')[0]);
+  for (const example of ['ecs-service', 'sidecar'])
+    expect(readFileSync(`examples/${example}/Dockerfile`, 'utf8')).toContain(/=(.*\n)/.exec(dockerfile)![1]);
   for (const file of readdirSync(context).filter((name) => name.endsWith('.mjs'))) {
     expect(statSync(join(context, file)).mode & 0o777, `the mode of ${file}`).toBe(0o644);
     cpSync(join(context, file), join(root, file));

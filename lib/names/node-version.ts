@@ -1,0 +1,2 @@
+/** The version of Node in the gateway's image. The gate runs on it, and a test holds the examples' images to it. */
+export const NODE_VERSION = '24.24.0';
