@@ -63,7 +63,7 @@ export const TESTS = {
   // These build releases before the last one.
   releases: [
     'robustness/mixed-',
-    ...under('compat', 'container-run', 'held-run', 'lock-scoreboard', 'turn', 'waiter-hint'),
+    ...under('compat', 'checkpoint', 'container-run', 'held-run', 'lock-scoreboard', 'turn', 'waiter-hint'),
   ],
   outcomes: ['robustness/outcomes/'],
 };

@@ -3,7 +3,7 @@ import { show, TenureError } from '../../base/errors.js';
 import { messageOf } from '../../base/thrown.js';
 
 /** With the longest name and owner token, the fence item then still takes one write unit. */
-export const MAX_CHECKPOINT_BYTES = 700;
+const MAX_CHECKPOINT_BYTES = 700;
 
 /** @throws TenureError `BadOption` or `RecordTooLarge` */
 export function jsonOf(value: unknown): string | undefined {

@@ -25,8 +25,7 @@ const SCRIPT = `
   echo $$ > $kind.pid
   until [ -e go ]; do sleep 0.1; done
   touch $kind.finished`;
-const ADVICE =
-  /SIGTERM may have gone to all processes.*KillMode=mixed.*treekill: false and kill_timeout/;
+const ADVICE = /SIGTERM may have gone to all processes.*KillMode=mixed.*treekill: false and kill_timeout/;
 
 /** Starts `tenure` in its own process group, and waits for these kinds of command. */
 async function service(cli: Cli, scene: Scene, args: string[], kinds: string[]) {

@@ -117,5 +117,6 @@ test('the constructs import only the CDK and runtime modules without dependencie
     'lib/election/jobs/local-time.ts',
     'lib/election/jobs/rate.ts',
     'lib/lease/timing.ts',
+    'lib/local/bundle-settings.ts',
   ]);
 });

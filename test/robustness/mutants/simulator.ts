@@ -89,7 +89,10 @@ export const BIASED_RUN_MUTANTS: readonly Mutant[] = [
     name: 'both clones of a standby start the work of a term',
     breaks: 'began the work of term',
     patches: [
-      fence("fence.mark === undefined || nonces.has(fence.mark) ? { is: 'raised' }", "fence ? { is: 'raised' }"),
+      fence(
+        "fence.mark === undefined || nonces.has(fence.mark) ? { is: 'raised', fence }",
+        "fence ? { is: 'raised', fence }",
+      ),
     ],
     by: { scenario: 'two clones of a standby whose acquisition is in flight' },
   },
