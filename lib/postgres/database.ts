@@ -10,6 +10,8 @@ export interface PostgresClient {
   on(event: 'error', listener: (error: Error) => void): unknown;
   /** Removes that listener. */
   off(event: 'error', listener: (error: Error) => void): unknown;
+  /** Listens for the end of the connection. */
+  once(event: 'end', listener: () => void): unknown;
   /** Returns the connection to the pool, or closes it. */
   release(destroy?: boolean): void;
 }

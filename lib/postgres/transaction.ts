@@ -1,5 +1,7 @@
 /** Runs one fenced transaction on a connection of a `pg.Pool`. */
+import { realClock, sleep } from '../base/clock.js';
 import { TenureError } from '../base/errors.js';
+import { Latch } from '../base/latch.js';
 import { badOption, checkKeys } from '../base/option-checks.js';
 import { type PostgresClient, type PostgresPool, type RunStatement, rowsOf } from './database.js';
 import { hasState, isFencedOff } from './errors.js';
@@ -12,6 +14,8 @@ export interface TransactionOptions {
 }
 
 const ISOLATIONS = ['read committed', 'repeatable read', 'serializable'];
+/** A connection that has not closed after this long is unresponsive. */
+const CLOSE_MS = 1_000;
 
 export async function transact<Client extends PostgresClient, Result>(
   pool: PostgresPool<Client> | RunStatement,
@@ -48,10 +52,16 @@ export async function transact<Client extends PostgresClient, Result>(
     client.release();
     return result;
   } catch (error) {
+    const closed = new Latch();
+    client.once('end', () => closed.set());
     client.release(true); // after a ROLLBACK, statements that the work still sends would commit unfenced
     if (session === undefined && isFencedOff(error)) throw refusal(error);
-    // After a timeout the server may keep the session, whose locks would block a second try.
-    if (session !== undefined) rowsOf(pool, endAbandoned(session)).catch(() => {});
+    if (session !== undefined) {
+      // After a timeout the server may keep the session, whose locks would block a second try. Ending it while its
+      // connection is still closing would make the pool emit an error.
+      if (!isLost) await sleep(realClock, CLOSE_MS, closed);
+      rowsOf(pool, endAbandoned(session)).catch(() => {});
+    }
     const isCutOff = isLost || hasState(error, 'sessionEnded') || hasState(error, 'poolerLostServer');
     if (!isCutOff && !(session === undefined && hasState(error, 'serializationFailure'))) throw error;
     // A successor may be the cause. The check tells, on another connection.

@@ -214,6 +214,15 @@ describe.skipIf(POSTGRES_PROGRAMS === undefined)('tenure/postgres', () => {
     await fence.transaction((sql) => write(sql, 'timeout'));
   });
 
+  test('ordinary failures cause no error of the pool', async () => {
+    const errors: Error[] = [];
+    const pool = poolOf({}).on('error', (error) => errors.push(error));
+    const fence = await raise('failures', 1, pool);
+    for (let n = 0; n < 200; n += 1)
+      await expect(fence.transaction(() => Promise.reject(new Error('on purpose')))).rejects.toThrow('on purpose');
+    expect(errors).toEqual([]);
+  });
+
   test('bad input is rejected with what was expected', async () => {
     const holder = { fence: { name: 'input', term: 1 } };
     const viaFunction = await raiseFence((text) => shared.query(text), holder);
