@@ -73,6 +73,11 @@ export function lossOf({ signal }: Pick<Grant, 'signal'>): string | undefined {
   return reason === 'resigned' ? undefined : reason;
 }
 
+const overLimit = new WeakSet<Grant>();
+
+/** Whether `onError` has been told that the grant was held for too long. */
+export const hasExceededHold = (grant: Grant): boolean => overLimit.has(grant);
+
 /**
  * Lets the grant run out after `maxHoldMs`, and reports that, because hung work may never notice.
  * @param parts the limit applies while any of these is renewed
@@ -85,6 +90,7 @@ export function limitHold(
   if (maxHoldMs === undefined) return;
   const cancel = clock.after(maxHoldMs, () => {
     grant.runOut?.(`it was held for longer than \`maxHoldMs\`, which is ${maxHoldMs}`);
+    overLimit.add(grant);
     onError(grant.signal.reason);
   });
   for (const { signal } of parts) onceSet(signal, () => parts.every((one) => one.signal.aborted) && cancel());

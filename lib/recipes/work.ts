@@ -3,7 +3,7 @@
 import { TenureError } from '../base/errors.js';
 import { emitWarning } from '../base/warnings.js';
 import type { LockContext } from './context.js';
-import { lossOf } from './grant.js';
+import { hasExceededHold, lossOf } from './grant.js';
 import { grantOf, type Lease } from './lease.js';
 
 /** @throws the work's error, and with `throwIfLost` TenureError `LeadershipLost` */
@@ -32,10 +32,12 @@ export async function workUnder<T>(
 /** Reports work that has outlasted its lease. Work that stopped on the signal in time has not. */
 function reportOverrun({ onError, outageSubject }: LockContext, title: string, lease: Lease): void {
   const grant = grantOf(lease);
-  const lost = grant !== undefined && grant.remainingMs() <= 0 ? lossOf(grant) : undefined;
+  if (grant === undefined || grant.remainingMs() > 0) return;
+  const lost = lossOf(grant);
   if (lost === undefined) return;
   const hasListener = outageSubject?.() === undefined;
-  (hasListener ? onError : emitWarning)(lostError(title, lost));
+  if (!hasListener) emitWarning(lostError(title, lost));
+  else if (!hasExceededHold(grant)) onError(lostError(title, lost));
 }
 
 /** @param reason undefined if only the release has shown the loss */

@@ -53,7 +53,25 @@ export class TermCheckpoint implements Checkpoint {
         'A checkpoint needs the method saveCheckpoint(), which `effects.store` lacks.',
       );
     const transaction = effects === undefined ? undefined : this.#transactionOf(effects);
-    return enqueue([this.#fence], () => this.#save(json, transaction));
+    const waiting = new AbortController();
+    const stopWatching = this.#abortAfterTerm(waiting);
+    const start = async () => {
+      stopWatching();
+      if (!waiting.signal.aborted) await this.#save(json, transaction);
+    };
+    return enqueue([this.#fence], start, waiting.signal);
+  }
+
+  /** An earlier write may hang for ever. The timer lets a save start that nothing is ahead of. */
+  #abortAfterTerm(waiting: AbortController): () => void {
+    let cancel = () => {};
+    const unsubscribe = this.#term.ended.onceSet(() => {
+      cancel = this.#context.clock.after(0, () => waiting.abort(this.#term.lostError('A queued save was not sent')));
+    });
+    return () => {
+      unsubscribe();
+      cancel();
+    };
   }
 
   /** Undefined if there are no items, as for a batch whose messages have no effect. */

@@ -3,7 +3,8 @@ import { type CancellationReason, type DynamoDBClient, TransactWriteItemsCommand
 import { isTransient } from '../../base/errors.js';
 import { anySet, Latch } from '../../base/latch.js';
 import { updateInput } from '../../dynamo/conditional-update.js';
-import { classifyError } from '../../dynamo/failure.js';
+import { CredentialHistory } from '../../dynamo/credential-history.js';
+import { classifyError, wasEvaluated } from '../../dynamo/failure.js';
 import { keyOf } from '../../dynamo/item.js';
 import { cancellationCodes, marshallTransactItem } from '../../dynamo/transaction.js';
 import { parseFence } from '../../lease/attributes.js';
@@ -26,6 +27,7 @@ export function transactionOf(
   { documents, items }: CheckpointEffects,
 ): SendTransaction {
   const marshalled = items.map((item) => marshallTransactItem(item, documents));
+  const credentials = new CredentialHistory(documents); // a lapse of credentials that have worked is curable
   return async (write, timeoutMs) => {
     const input = updateInput(tableName, keyOf(place, place.fenceSk!), saveCheckpoint(write));
     // It follows the items, so that those keep their indexes in `CancellationReasons`.
@@ -37,10 +39,15 @@ export function transactionOf(
     const cancel = clock.after(timeoutMs, () => overdue.set());
     try {
       await Promise.race([(documents as DynamoDBClient).send(command, { abortSignal: abort.signal }), anySet(overdue)]);
-      if (!overdue.isSet) return { applied: true, record: undefined };
-      abort.abort();
-      throw new DOMException(`There was no reply within ${Math.round(timeoutMs)} ms`, 'TimeoutError');
+      if (overdue.isSet) {
+        abort.abort();
+        throw new DOMException(`There was no reply within ${Math.round(timeoutMs)} ms`, 'TimeoutError');
+      }
+      credentials.onAccepted();
+      return { applied: true, record: undefined };
     } catch (error) {
+      if (wasEvaluated(error)) credentials.onAccepted();
+      else await credentials.onFailed(error);
       const reason = (error as { CancellationReasons?: CancellationReason[] })?.CancellationReasons?.[items.length];
       if (reason?.Code !== 'ConditionalCheckFailed') throw error;
       return { applied: false, record: reason.Item && parseFence(place, reason.Item) };

@@ -105,6 +105,28 @@ describe.concurrent('a checkpoint', () => {
     expect(await total()).toBe(1);
   });
 
+  test('outlasts a lapse of credentials that have worked', async ({ scene }) => {
+    const { checkpoint, proxy, add, total } = await setUp(scene);
+    await checkpoint.save(1, add());
+    proxy.next(isTransaction, { kind: 'refuse', name: 'ExpiredTokenException' }, { times: 2 });
+    await checkpoint.save(2, add());
+    expect(await total()).toBe(2);
+  });
+
+  test('that waits behind a hung write is rejected when the term ends, and is never sent', async ({ scene }) => {
+    const { checkpoint, proxy, add, leadership } = await setUp(scene);
+    const { release, open } = latch();
+    proxy.next(isTransaction, { kind: 'hold', release });
+    const written = leadership.fence.write(add().documents, add().items);
+    const saved = checkpoint.save(1).catch((error) => error);
+    await leadership.resign();
+    expect(await saved).toMatchObject({ code: 'LeadershipLost' });
+    open();
+    await written;
+    await checkpoint.save(2);
+    expect(proxy.log.filter(isPlainSave)).toHaveLength(1);
+  });
+
   test('whose effect makes its own repeat fail has succeeded', async ({ scene }) => {
     const { checkpoint, proxy, add, total } = await setUp(scene);
     proxy.next(isTransaction, { kind: 'lose-reply', by: 'reset' });

@@ -61,3 +61,11 @@ test.each<[string, Work]>([
 ])('work that %s is not reported', async (_, work) => {
   expect(await inOutage(work)).toEqual({ outcome: undefined, errors: 0, warnings: 0 });
 });
+
+test.each(Object.values(LOCKS))('work that outlasts `maxHoldMs` is reported once', async (lockOf) => {
+  const world = new TestWorld();
+  const ada = world.candidate('ada');
+  const onError = vi.fn();
+  await world.settle(lockOf(ada, { maxHoldMs: 1_000, onError }).run((lease) => migrate(lease, ada)));
+  expect(onError.mock.calls).toMatchObject([[{ code: 'LeadershipLost' }]]);
+});
