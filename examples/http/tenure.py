@@ -1499,9 +1499,15 @@ _MAX_BODY_BYTES = 16_384
 _MAX_ERROR_CHARS = 400  # the agent keeps no more
 
 
+def _is_failure(error: BaseException) -> bool:
+    """Any other exception asks the program to stop. Nothing tells whether that comes from the task or from a signal."""
+    asyncio = sys.modules.get("asyncio")  # slow to load, so it is not imported
+    return isinstance(error, Exception) or (asyncio is not None and isinstance(error, asyncio.CancelledError))
+
+
 def _describe(error: BaseException) -> str:
     try:
-        text = f"exited with {error}" if isinstance(error, SystemExit) else str(error)
+        text = str(error)
     except Exception:
         text = ""
     return text[:_MAX_ERROR_CHARS] or type(error).__name__
@@ -1543,7 +1549,7 @@ class Pool:
     def work(self, handler, contact_ms=300_000):
         """Runs tasks one at a time. contact_ms must exceed the longest task, or the agent considers this program dead.
 
-        An exception fails the task's try. Only KeyboardInterrupt, SystemExit and gevent's GreenletExit end the worker.
+        An Exception fails the task's try. A request to stop, such as SystemExit, ends the worker and spends no try.
         """
         program = secrets.token_urlsafe(12)
         self.ask(f"{self.cluster}/join", {"program": program, "contactMs": contact_ms})
@@ -1556,6 +1562,8 @@ class Pool:
                 try:
                     value = handler(task["payload"])
                 except BaseException as error:
+                    if not _is_failure(error):
+                        raise
                     self._end_try(at, claim, error)
                 else:
                     self._complete(at, claim, value, task["key"])
@@ -1563,12 +1571,7 @@ class Pool:
             self.ask(f"{self.cluster}/membership/leave", {"program": program})
 
     def _end_try(self, at: str, claim: dict[str, str], error: BaseException) -> None:
-        """Fails or postpones the task. Only a request to stop the program is raised again."""
-        is_exit = isinstance(error, SystemExit)
-        if isinstance(error, KeyboardInterrupt) or type(error).__name__ == "GreenletExit":
-            raise error
-        if isinstance(error, SystemExit) and not error.code:
-            raise error
+        """Fails or postpones the task."""
         if isinstance(error, Postpone):
             try:
                 self.ask(f"{at}/postpone", {**claim, "delayMs": error.delay_ms})
@@ -1578,8 +1581,6 @@ class Pool:
                     raise
                 error = problem  # the delay is out of range
         self.ask(f"{at}/fail", {**claim, "error": _describe(error)})
-        if is_exit:
-            raise error  # with its try spent, so that the task cannot end every restart
 
     def _complete(self, at: str, claim: dict[str, str], value: Any, key: str) -> None:
         """Completes the task even if its result cannot be stored, because it must not run again."""

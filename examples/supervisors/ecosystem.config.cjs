@@ -1,11 +1,12 @@
 // A worker, a scheduled command and a leader under PM2. Copy this file into your project, keep the apps that you need,
 // and run `pm2 start ecosystem.config.cjs`. Deploy with `pm2 reload ecosystem.config.cjs`.
+const table = process.env.TENURE_TABLE ?? 'tenure';
 const common = {
   cwd: __dirname,
   env: {
     AWS_REGION: process.env.AWS_REGION ?? 'us-east-1',
-    TENURE_TABLE: process.env.TENURE_TABLE ?? 'tenure',
-    TENURE_WORK_TABLE: process.env.TENURE_WORK_TABLE ?? 'tenure-work', // where a new pool keeps its tasks
+    TENURE_TABLE: table,
+    TENURE_WORK_TABLE: process.env.TENURE_WORK_TABLE ?? `${table}-work`, // where a new pool keeps its tasks
   },
   // Signal only the app's own process. By default, PM2 also signals the commands that it runs.
   treekill: false,

@@ -56,7 +56,7 @@ def test_no_exception_or_result_ends_the_worker_except_a_request_to_exit() -> No
 
     def handler(key: str) -> Any:
         if key == "exit":
-            sys.exit(2)
+            sys.exit(143)  # as a handler of SIGTERM does
         if key in RAISED:
             raise RAISED[key]
         return RETURNED[key]
@@ -64,7 +64,7 @@ def test_no_exception_or_result_ends_the_worker_except_a_request_to_exit() -> No
     with pytest.raises(SystemExit):
         pool.work(handler)
     states = {key: pool.ask(f"{pool.pool}/tasks/{key}")["state"] for key in [*RAISED, *RETURNED, "exit"]}
-    assert states == {**dict.fromkeys([*RAISED, "exit"], "failed"), **dict.fromkeys(RETURNED, "done")}
+    assert states == {**dict.fromkeys(RAISED, "failed"), **dict.fromkeys(RETURNED, "done"), "exit": "open"}
 
 
 def test_a_new_pool_names_the_command_that_creates_it() -> None:

@@ -6,7 +6,7 @@ import { type ContainerDefinition, ContainerImage, type ICluster, type TaskDefin
 import type { Grant, IGrantable } from 'aws-cdk-lib/aws-iam';
 import type { IKey } from 'aws-cdk-lib/aws-kms';
 import { LogGroup, RetentionDays } from 'aws-cdk-lib/aws-logs';
-import { Lazy, type RemovalPolicy, Stack } from 'aws-cdk-lib/core';
+import { Lazy, type RemovalPolicy, Stack, Token } from 'aws-cdk-lib/core';
 import { Construct } from 'constructs';
 import { WRITE_BUDGET_RANGE } from '../../names/limits.js';
 import type { MetricSeries } from '../../names/metrics.js';
@@ -363,8 +363,9 @@ export class Cell extends Construct implements IConnectable {
   /** @param architecture is not called for the user's own image */
   #addGateway(task: TaskDefinition, placement: Placement, architecture: () => Architecture): ContainerDefinition {
     const { image: own, baseImage, writeBudget, encryptionKey } = this.#props;
-    if (baseImage !== undefined && (own !== undefined || typeof baseImage !== 'string' || !/^\S+$/.test(baseImage))) {
-      const expected = own === undefined ? "an image's name, such as 'node:24-slim'" : 'left out when `image` is set';
+    const isName = typeof baseImage === 'string' && /^\S+$/.test(baseImage) && !Token.isUnresolved(baseImage);
+    if (baseImage !== undefined && (own !== undefined || !isName)) {
+      const expected = own ? 'left out when `image` is set' : "an image's name without tokens, such as 'node:24-slim'";
       throw synthesisError(this, `\`baseImage\` must be ${expected}, but is ${show(baseImage)}.`);
     }
     const image = own ?? ContainerImage.fromDockerImageAsset(gatewayImage(this, architecture(), baseImage));

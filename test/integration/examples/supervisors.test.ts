@@ -46,7 +46,6 @@ test('a reload by PM2 lets a task and a job finish, and a leader hand over', asy
   await createWorkTable({ client, tableName: `${tableName}-work` });
   const cwd = project(cli);
   edit(cli.file('ecosystem.config.cjs'), '@hourly', '"0 0 29 2 *"'); // so that only the manual run starts
-  edit(cli.file('ecosystem.config.cjs'), 'tenure-work', `${tableName}-work`);
   const own = { TENURE_TABLE: tableName };
   const env = { ...cli.env, ...own, ...OFFLINE, PM2_HOME: cli.file('pm2') };
   const pm2 = (...args: string[]) => run(process.execPath, [PM2, ...args], { cwd, env });
