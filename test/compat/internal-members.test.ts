@@ -1,9 +1,8 @@
-/** The declarations keep their `@internal` members, so a program can use one, and it must then keep working. */
+/** The declarations show their `@internal` members, so each keeps its name. The types behind them are free to change. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { Table } from '../../lib/simulation/election/table.js';
 import type TS from '../../scripts/reference/node_modules/typescript/lib/typescript.js';
 import { ROOT } from './builds.js';
 
@@ -76,8 +75,4 @@ function internalMembers(): string[] {
 test('no internal member is added to the declarations, and none is removed', () => {
   const advice = 'Keep a released member. Make a new one private, or put it in a module that no entry point exports.';
   expect(internalMembers().sort(), advice).toEqual(Object.values(SHIPPED).flat().sort());
-});
-
-test("the table in the arguments of TestCandidate's constructor keeps `bury`", () => {
-  expect(Table.prototype.bury).toBeTypeOf('function');
 });

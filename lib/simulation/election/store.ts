@@ -30,7 +30,7 @@ import {
   SimulatedConnection,
 } from '../kernel/network.js';
 import type { SuccessionChecker } from './succession-checker.js';
-import { nameWaiter, saveCheckpoint, type Table } from './table.js';
+import type { Table } from './table.js';
 
 /** Hooks through which the checkers see a candidate's requests. */
 export interface RequestHooks {
@@ -114,7 +114,7 @@ export class SimulatedStore implements LeaseStore {
   }
 
   nameWaiter(write: WaiterWrite, options?: CallOptions): Promise<Reply> {
-    return this.#write('other', options, () => nameWaiter(this.#table, write));
+    return this.#write('other', options, () => this.#table.nameWaiter(write));
   }
 
   readFence(options?: CallOptions): Promise<FenceRecord | undefined> {
@@ -128,7 +128,7 @@ export class SimulatedStore implements LeaseStore {
   saveCheckpoint(write: CheckpointWrite, options?: CallOptions): Promise<Reply<FenceRecord>> {
     return this.#call('other', options, () => {
       const was = this.#table.fence;
-      const reply = saveCheckpoint(this.#table, write);
+      const reply = this.#table.saveCheckpoint(write);
       if (reply.applied) this.watch?.saved?.(was!, write);
       return reply;
     });

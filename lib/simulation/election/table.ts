@@ -206,6 +206,18 @@ export class Table {
     return this.updateFence((f) => (f === undefined || f.term < fence.term ? { ...f, ...fence } : undefined));
   }
 
+  nameWaiter({ waiter, seen }: WaiterWrite): Reply {
+    return this.update((r) => (r && (r.waiter ?? seen) === seen ? { ...r, waiter, transition: undefined } : undefined));
+  }
+
+  saveCheckpoint({ term, attempt, seen, mark, change }: CheckpointWrite): Reply<FenceRecord> {
+    return this.updateFence((f) => {
+      if (f?.term !== term || f.attempt !== attempt || f.mark !== seen) return undefined;
+      const checkpoint = change === undefined ? f.checkpoint : change.json;
+      return { term, attempt, mark, ...(checkpoint !== undefined && { checkpoint }) };
+    });
+  }
+
   /** Allocates the next roster sequence number. */
   draw(): number {
     this.drawn += 1;
@@ -217,18 +229,6 @@ export class Table {
     if (found?.seq === seq && (left || found.beat === beat)) this.roster.delete(id);
   }
 }
-
-/** It is no method, because the type of a {@link Table} is part of the released declaration of `TestCandidate`. */
-export const nameWaiter = (table: Table, { waiter, seen }: WaiterWrite): Reply =>
-  table.update((r) => (r && (r.waiter ?? seen) === seen ? { ...r, waiter, transition: undefined } : undefined));
-
-/** It is no method, for the same reason. */
-export const saveCheckpoint = (table: Table, { term, attempt, seen, mark, change }: CheckpointWrite) =>
-  table.updateFence((f) => {
-    if (f?.term !== term || f.attempt !== attempt || f.mark !== seen) return undefined;
-    const checkpoint = change === undefined ? f.checkpoint : change.json;
-    return { term, attempt, mark, ...(checkpoint !== undefined && { checkpoint }) };
-  });
 
 /** Gives every record the same hidden class, because the checker reads it after every event. */
 const withFixedShape = (record: LeaseRecord): Required<LeaseRecord> => ({
