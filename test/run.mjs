@@ -1,6 +1,5 @@
 /** Runs checks from a fresh clone, installing what they need, and ends with the line `N passed, N failed`. */
 import { ensureInstalled } from '../scripts/install.mjs';
-import { beginRecord } from './runner/last-passed.mjs';
 import { planOf, USAGE } from './runner/plan.mjs';
 import { FETCH_ENGINE } from './runner/runs.mjs';
 import { ROOT, run } from './runner/steps.mjs';
@@ -42,12 +41,10 @@ async function runAll(steps) {
 
 if (needsSystemPackages) await installSystemPackages(tally);
 await Promise.all([run(tally, FETCH_ENGINE), runAll(first)]);
-const isPrepared = tally.failed === 0;
-for (const { steps, recordAs } of runs) {
-  const failedBefore = tally.failed;
-  const record = recordAs === undefined ? undefined : beginRecord(recordAs);
+for (const { steps, name } of runs) {
+  const [failedBefore, startedAt] = [tally.failed, performance.now()];
   await runAll(steps);
-  if (isPrepared && tally.failed === failedBefore) record?.();
+  if (name !== undefined) tally.partTook(name, (performance.now() - startedAt) / 1000, tally.failed === failedBefore);
 }
 tally.saveTimes(new URL('../test-times.json', import.meta.url));
 process.exitCode = tally.close();

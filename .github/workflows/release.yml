@@ -1,16 +1,19 @@
-# Publishes the package for a tag such as v1.2.3. npm takes the workflow's own identity for a password ("trusted publishing", set
-# up once in the package's settings) and signs where the package was built, from which commit: its provenance.
+# Publishes the package when a person starts it on a tag such as v1.2.3. npm takes the workflow's own identity for a
+# password ("trusted publishing", set up once in the package's settings) and signs where the package was built, from
+# which commit: its provenance.
 name: release
 
 on:
-  push:
-    tags: ["v[0-9]+.[0-9]+.[0-9]+"]
+  workflow_dispatch:
 
 permissions: {}
 
 jobs:
   test:
-    uses: ./.github/workflows/test.yml
+    if: github.ref_type == 'tag'
+    uses: ./.github/workflows/nightly.yml
+    with:
+      release: true
     permissions:
       contents: read
 

@@ -4,7 +4,7 @@ on:
   push:
     branches: [main]
   pull_request:
-  workflow_call: # by the nightly and the release workflows
+  workflow_call: # by the nightly workflow, which a release also runs
 
 permissions:
   contents: read
@@ -37,7 +37,7 @@ jobs:
           - { name: package, node: 24, command: "npm test -- --suite package $SINCE" }
           - { name: harness, node: 24, command: "npm test -- --suite harness $SINCE" }
     env:
-      # A suite ends at once if nothing that it depends on has changed. Without a base, as at night or for a new tag, all of them run.
+      # A suite ends at once if nothing that it depends on has changed. Without a base, as at night or for a release, all of them run.
       SINCE: >-
         ${{ github.event.pull_request.base.sha && format('--since {0}', github.event.pull_request.base.sha)
         || github.event.before && !github.event.created && !github.event.forced && format('--since {0}', github.event.before)

@@ -1,6 +1,6 @@
 /** Which run each test file belongs to, and which files have changed. */
 import { execFileSync } from 'node:child_process';
-import { readdirSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import { join, sep } from 'node:path';
 import { ROOT } from './steps.mjs';
 
@@ -102,4 +102,10 @@ export function changedSince(commit) {
   } catch (cause) {
     throw new Error(`${commit} is not a commit of this clone. If it is shallow: git fetch --unshallow`, { cause });
   }
+}
+
+/** The commit in the last row of the table of releases. @returns {string} */
+export function lastRelease() {
+  const page = readFileSync(join(ROOT, 'docs/reference/compatibility.md'), 'utf8');
+  return [...page.matchAll(/^\| \d[\d.]* \| `([0-9a-f]{7,})` \|$/gm)].at(-1)[1];
 }

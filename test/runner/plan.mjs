@@ -1,8 +1,7 @@
 /** Turns the command line of `test/run.mjs` into what is to run. */
 import { parseArgs } from 'node:util';
-import { changesFor } from './dependencies.mjs';
-import { changedSince } from './files.mjs';
-import { whyDue } from './last-passed.mjs';
+import { changesFor, concernsCells } from './dependencies.mjs';
+import { changedSince, lastRelease } from './files.mjs';
 import { BUILD, GATE, LONG_PARTS, LONG_TIER, QUICK, SUITES } from './runs.mjs';
 import { vitest } from './steps.mjs';
 
@@ -12,15 +11,15 @@ export const USAGE = `Usage:
   npm test -- --ci                          the gate: everything that each change must pass
   npm test -- --since COMMIT                the suites that depend on a file that differs from that commit
   npm test -- --suite NAME [--suite ...]    ${Object.keys(SUITES).join(', ')}; with --since, only if changed
-  npm run test:long                         all suites and parts; the slowest parts only if they are due
-  npm run test:long -- [--due] PART ...     ${Object.keys(LONG_PARTS).join(', ')}, or suite:NAME
-  npm run test:due                          lists what must still pass before a release`;
+  npm run test:long                         everything that a release must pass besides the gate
+  npm run test:long -- PART ...             ${Object.keys(LONG_PARTS).join(', ')}, or suite:NAME
+  npm run test:long -- --release PART ...   those of them that a release needs`;
 
 /**
  * @typedef {import('./steps.mjs').Step} Step
  * @typedef {object} Plan
  * @property {Step[]} first they run while the engine is downloaded
- * @property {{ steps: Step[], recordAs?: string }[]} runs
+ * @property {{ steps: Step[], name?: string }[]} runs those with a name get a row in the summary
  * @property {number} [budget] in seconds of CPU time. A plan that has one ends after the first step that fails
  * @property {boolean} [allowsSkips] whether it may pass although a check lacked a program
  * @property {boolean} [needsSystemPackages]
@@ -30,7 +29,7 @@ export const USAGE = `Usage:
 const OPTIONS = {
   ci: { type: 'boolean' },
   long: { type: 'boolean' },
-  due: { type: 'boolean' },
+  release: { type: 'boolean' },
   since: { type: 'string' },
   suite: { type: 'string', multiple: true },
 };
@@ -49,13 +48,18 @@ function suites(names, changed) {
   return { first: [BUILD], runs: chosen.map((name) => SUITES[name]), unchanged, needsSystemPackages: true };
 }
 
-function long(names, onlyDue, changes) {
-  const canWait = (name) => LONG_TIER[name].onlyIfDue && whyDue(name, changes) === undefined;
+function long(names, isForRelease, changes) {
   const asked = known('part', names, LONG_TIER);
-  const chosen = asked.filter((name) => !(onlyDue && canWait(name)));
+  const changed = isForRelease ? changes(lastRelease()) : undefined;
+  const isNeeded = (part) => changed === undefined || !part.isOfCells || concernsCells(part, changed);
+  const chosen = asked.filter((name) => isNeeded(LONG_TIER[name]));
+  const runs = chosen.map((name) => ({
+    name,
+    steps: LONG_TIER[name].steps.filter(({ within }) => !chosen.includes(within)),
+  }));
   return {
     first: [BUILD],
-    runs: chosen.map((name) => ({ ...LONG_TIER[name], recordAs: name })),
+    runs: runs.filter(({ steps }) => steps.length > 0),
     unchanged: asked.filter((name) => !chosen.includes(name)),
     needsSystemPackages: true,
   };
@@ -64,11 +68,11 @@ function long(names, onlyDue, changes) {
 /** @param {string[]} args @param {(commit: string) => string[]} changes @returns {Plan} */
 export function planOf(args, changes = changedSince) {
   const { values, positionals: names } = parseArgs({ args, options: OPTIONS, allowPositionals: true });
-  const { ci, due, since, suite } = values;
+  const { ci, release, since, suite } = values;
   const wantsSuites = since !== undefined || suite !== undefined;
   const ways = [ci, wantsSuites, values.long || names.length > 0].filter(Boolean);
-  if (ways.length > 1 || (due && !values.long)) throw new Error(`These do not go together: ${args.join(' ')}.`);
-  if (values.long) return long(names, due || names.length === 0, changes);
+  if (ways.length > 1 || (release && !values.long)) throw new Error(`These do not go together: ${args.join(' ')}.`);
+  if (values.long) return long(names, release || names.length === 0, changes);
   if (wantsSuites) return suites(suite ?? [], since === undefined ? undefined : changes(since));
   if (names.length > 0) return { first: [], runs: [{ steps: [vitest('selected tests', names)] }] };
   const { budget, first, steps } = ci ? GATE : QUICK;

@@ -6,8 +6,9 @@ import { endToEnd, pytest, script, tool, vitest } from './steps.mjs';
 /**
  * @typedef {object} Run
  * @property {import('./steps.mjs').Step[]} steps
- * @property {string[]} subject prefixes of paths: what it tests, and what it reads or starts without an import
- * @property {boolean} [onlyIfDue] it is too slow to repeat each night without a change
+ * @property {string[]} [subject] prefixes of paths: what it tests, and what it reads or starts without an import.
+ * A part that always runs has none
+ * @property {boolean} [isOfCells] a release needs it only if the cells have changed since the last one
  */
 
 const SIMULATE = 'test/robustness/simulation/main.ts';
@@ -16,6 +17,9 @@ const ALARMS = 'test/robustness/alarms/main.ts';
 const PACKAGE = 'test/e2e/package/smoke.ts';
 const PREPARE = 'test/support/prepare.ts';
 const TONIGHT = firstSeedOf(new Date());
+
+/** Marks a short form, which is left out of a run that has the long part. */
+const within = (part, step) => ({ ...step, within: part });
 
 const seeds = (kind, count) =>
   script(`${count} seeds from ${TONIGHT}: ${kind}`, SIMULATE, kind, '--seeds', `${count}`, '--from', `${TONIGHT}`);
@@ -76,13 +80,9 @@ export const GATE = {
 
 const CELLS = ['lib/cells/', 'lib/log/', 'lib/cli/commands/cell/', 'lib/cloud/cell/', 'test/support/cells/'];
 const TASKS = ['lib/tasks/', 'lib/cli/commands/tasks/', 'lib/cli/commands/cluster/', 'lib/cloud/cluster/'];
-const PROTOCOL_OF_ELECTIONS = ['lib/lease/', 'lib/election/'];
 
 const COMMAND = ['bin/tenure.ts', 'lib/cli/process/'];
-const RELEASE_TABLE = 'docs/reference/compatibility.md';
 const GATEWAY = ['lib/cells/gateway/', 'lib/cli/commands/cell/', 'test/robustness/clients/'];
-const SIMULATIONS = ['test/support/simulation/', 'test/robustness/simulation/'];
-const DEPLOYED = ['lib/cloud/', 'lib/serverless/', 'lambda/', 'bin/', 'scripts/build/', 'scripts/templates/'];
 const PACKED = ['package.json', 'entries/', 'scripts/build/', 'scripts/install', 'scripts/prepare', 'lib/index.ts'];
 
 /** Shared code, such as `lib/base`, selects the suites that import it. @type {Record<string, Run>} */
@@ -91,15 +91,17 @@ export const SUITES = {
     subject: [...CELLS, ...COMMAND, 'test/support/simulation/cells/', 'test/robustness/cells/zookeeper/clients/kazoo/'],
     steps: [
       FETCH_CONSUL,
-      mutants('the mutants of cells', '--in', 'lib/cells/'),
+      within('mutants', mutants('the mutants of cells', '--in', 'lib/cells/')),
       ...tests('cells'),
-      client('kazoo'),
-      ...(process.platform === 'linux' ? [rehearsal('each image starts and takes a snapshot', '--short')] : []),
+      within('clients', client('kazoo')),
+      ...(process.platform === 'linux'
+        ? [within('rehearsal', rehearsal('each image starts and takes a snapshot', '--short'))]
+        : []),
     ],
   },
   tasks: {
     subject: [...TASKS, ...COMMAND, 'test/support/simulation/tasks/'],
-    steps: [mutants('the mutants of tasks', '--in', 'lib/tasks/'), ...tests('tasks')],
+    steps: [within('mutants', mutants('the mutants of tasks', '--in', 'lib/tasks/')), ...tests('tasks')],
   },
   locks: {
     subject: ['lib/recipes/', 'lib/http/api/', 'test/support/simulation/lock-scoreboard/'],
@@ -148,11 +150,14 @@ export const SUITES = {
     ],
     steps: [
       ...tests('aws'),
-      script('functions and their alarms, in short', ALARMS, '--short'),
-      endToEnd(
-        "the README's steps, the printed template, a crash, a job, locks, Python and an account run's removal on the emulator",
-        '--only',
-        'crash,printed,contract,jobs,readme,container-job,order-locks,account-faults,languages',
+      within('alarms', script('functions and their alarms, in short', ALARMS, '--short')),
+      within(
+        'e2e',
+        endToEnd(
+          "the README's steps, the printed template, a crash, a job, locks, Python and an account run's removal on the emulator",
+          '--only',
+          'crash,printed,contract,jobs,readme,container-job,order-locks,account-faults,languages',
+        ),
       ),
       script('the examples across the peer range of the CDK', 'test/e2e/cdk-versions/main.ts'),
       requestLayer('lowest'),
@@ -191,7 +196,7 @@ export const SUITES = {
   },
   package: {
     subject: [...PACKED, 'test/e2e/package/'],
-    steps: [script('the package, installed from git and by each package manager', PACKAGE)],
+    steps: [within('package', script('the package, installed from git and by each package manager', PACKAGE))],
   },
   harness: {
     subject: ['test/support/', 'test/e2e/aws/', 'test/robustness/nemesis/', 'test/robustness/rehearsal/'],
@@ -199,7 +204,7 @@ export const SUITES = {
   },
 };
 
-/** The number of seeds of each simulation, when its subject has changed. */
+/** The number of seeds of each simulation. */
 const ALL_SEEDS = {
   election: 20_000,
   cluster: 2_000,
@@ -226,41 +231,26 @@ const OF_COVERED_CODE = GATE_FILES.filter((file) => !/\/(cells|cloud|cli|robustn
 /** @type {Record<string, Run>} */
 export const LONG_PARTS = {
   versions: {
-    subject: ['lib/', 'test/integration/dynamo/'],
     steps: [
       ...['20', '22', '24'].flatMap((node) => tests(`Node ${node}`, OF_UNITS_AND_STORES, { node })),
       requestLayer('newest'),
       vitest("Node's support for proxies", ['test/integration/dynamo/proxy.test.ts'], { node: '24' }),
     ],
   },
-  seeds: {
-    subject: [...SIMULATIONS, 'test/contract/simulation/'],
-    steps: [
-      ...Object.keys(ALL_SEEDS).map((kind) => seeds(kind, kind === 'election' ? 3_000 : 100)),
-      vitest('the simulated table beside the engines', ['test/contract/simulation/'], {
-        env: { SIMULATION_OPERATIONS: '4000', SIMULATION_SEED: `${TONIGHT}` },
-      }),
-    ],
-  },
   mutants: {
-    subject: [...SIMULATIONS, 'lib/', 'test/robustness/mutants/', 'test/contract/'],
     steps: [mutants('all mutants')],
   },
   alarms: {
-    subject: [...DEPLOYED, 'test/robustness/alarms/', 'test/support/account'],
     steps: [script('functions and their alarms', ALARMS)],
   },
-  e2e: { subject: [...SUITES.aws.subject, ...DEPLOYED], steps: [endToEnd('all scenarios on the emulator')] },
+  e2e: { steps: [endToEnd('all scenarios on the emulator')] },
   robustness: {
-    subject: [...CELLS, 'test/robustness/cells/', 'test/robustness/settings/'],
     steps: tests('robustness'),
   },
   releases: {
-    subject: ['lib/', 'test/compat/programs/', RELEASE_TABLE],
     steps: [BUILD_RELEASES, ...tests('releases')],
   },
   outcomes: {
-    subject: ['lib/', 'lambda/', 'test/robustness/outcomes/', RELEASE_TABLE],
     steps: [
       vitest('generated inputs, beside the last release', ['test/robustness/outcomes/generated'], {
         env: { TENURE_FORM: 'full', TENURE_SEED: `${TONIGHT}` },
@@ -270,34 +260,21 @@ export const LONG_PARTS = {
     ],
   },
   package: {
-    subject: [...SUITES.package.subject, 'lib/', 'lambda/', 'bin/'],
     steps: [script('the package, on each Node', PACKAGE, '--long')],
   },
-  coverage: { subject: PROTOCOL_OF_ELECTIONS, steps: [vitest('branch coverage', [...OF_COVERED_CODE, '--coverage'])] },
+  coverage: { steps: [vitest('branch coverage', [...OF_COVERED_CODE, '--coverage'])] },
   'all-seeds': {
-    onlyIfDue: true,
-    subject: [...PROTOCOL_OF_ELECTIONS, 'lib/log/', 'lib/tasks/', 'lib/cells/', ...SIMULATIONS],
-    steps: Object.entries(ALL_SEEDS).map(([kind, count]) => seeds(kind, count)),
+    steps: [
+      ...Object.entries(ALL_SEEDS).map(([kind, count]) => seeds(kind, count)),
+      vitest('the simulated table beside the engines', ['test/contract/simulation/'], {
+        env: { SIMULATION_OPERATIONS: '4000', SIMULATION_SEED: `${TONIGHT}` },
+      }),
+    ],
   },
   models: {
-    onlyIfDue: true,
-    subject: [...PROTOCOL_OF_ELECTIONS, 'spec/'],
     steps: [script('models', 'spec/main.ts', '--nightly')],
   },
   nemesis: {
-    onlyIfDue: true,
-    subject: [
-      ...PROTOCOL_OF_ELECTIONS,
-      'lib/tasks/',
-      'lib/cells/cell/',
-      'lib/recipes/',
-      'lib/postgres/',
-      'lib/cli/process/',
-      'lib/cli/commands/election/',
-      'lib/cli/commands/tasks/',
-      'examples/ecs-service/start.sh',
-      'test/robustness/nemesis/',
-    ],
     steps: [
       script('nemesis: elections', NEMESIS, '--seconds', '60'),
       script('nemesis: workers', NEMESIS, '--workers', '--each', '24'),
@@ -309,7 +286,7 @@ export const LONG_PARTS = {
     ],
   },
   rehearsal: {
-    onlyIfDue: true,
+    isOfCells: true,
     subject: [...CELLS, 'test/robustness/rehearsal/'],
     steps: [
       rehearsal('each protocol'),
@@ -328,17 +305,17 @@ export const LONG_PARTS = {
     ],
   },
   clients: {
-    onlyIfDue: true,
+    isOfCells: true,
     subject: ['lib/cells/zookeeper/', ...GATEWAY, 'test/robustness/cells/zookeeper/clients/'],
     steps: ['kazoo', 'go', 'curator', 'kafka', 'sasl', 'solr'].map(client),
   },
   etcd: {
-    onlyIfDue: true,
+    isOfCells: true,
     subject: ['lib/cells/etcd/', ...GATEWAY, 'test/robustness/cells/etcd/'],
     steps: ['etcdctl', 'python', 'patroni', 'jetcd', 'locks', 'concurrency', 'robustness', 'kubernetes'].map(client),
   },
   registry: {
-    onlyIfDue: true,
+    isOfCells: true,
     subject: ['lib/cells/registry/', ...GATEWAY, 'test/robustness/cells/registry/'],
     steps: ['consul', 'eureka', 'rolling'].map(client),
   },

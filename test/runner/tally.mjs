@@ -12,6 +12,7 @@ export class Tally {
   #skips = [];
   #times = [];
   #files = [];
+  #parts = [];
   #failures = [];
   #allowsSkips;
   #budget;
@@ -59,6 +60,21 @@ export class Tally {
     this.#files.push({ file, step, seconds, cpuSeconds: cpu });
   }
 
+  /** @param {string} name a part of the long tier @param {number} seconds @param {boolean} hasPassed */
+  partTook(name, seconds, hasPassed) {
+    this.#parts.push({ name, seconds, hasPassed });
+  }
+
+  #printParts() {
+    if (this.#parts.length === 0) return;
+    const width = Math.max(...this.#parts.map(({ name }) => name.length));
+    console.log('\nparts');
+    for (const { name, seconds, hasPassed } of this.#parts)
+      console.log(
+        `  ${name.padEnd(width)}  ${(seconds / 60).toFixed(1).padStart(6)} min  ${hasPassed ? 'passed' : 'FAILED'}`,
+      );
+  }
+
   #total() {
     const cpu = this.#times.reduce((sum, step) => sum + step.cpuSeconds, 0);
     return { title: 'total', seconds: (performance.now() - this.#startedAt) / 1000, cpuSeconds: cpu };
@@ -93,6 +109,7 @@ export class Tally {
     for (const { what, why } of this.#failures) {
       console.log([`- ${what}`, ...why.filter(Boolean).map((line) => `    ${line}`)].join('\n'));
     }
+    this.#printParts();
     const skipped = this.#skips.length > 0 ? `, ${this.#skips.length} skipped` : '';
     console.log(`\n${this.passed} passed, ${this.failed} failed${skipped}`);
     return this.failed > 0 ? 1 : 0;

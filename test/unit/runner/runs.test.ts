@@ -1,17 +1,17 @@
 /** A check that no run includes would never fail. */
 import { describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
+import { commitOf, LAST_RELEASE } from '../../compat/release-table.js';
 import { CLIENTS } from '../../robustness/clients/clients.js';
 import { KINDS } from '../../robustness/simulation/kinds.js';
 import { runOf, TEST_FILES, TESTS } from '../../runner/files.mjs';
 import { firstSeedOf } from '../../runner/first-seed.mjs';
-import { lastPassed, whyDue } from '../../runner/last-passed.mjs';
 import { planOf } from '../../runner/plan.mjs';
 import { LONG_PARTS, LONG_TIER, SUITES } from '../../runner/runs.mjs';
 import { filesIn, read } from '../../support/markdown.js';
 
 const commandsOf = (...args: string[]): string[][] => {
-  const { first, runs } = planOf(args, () => ['package-lock.json']);
+  const { first, runs } = planOf(args, () => ['lib/log/any.ts']);
   return [...first, ...runs.flatMap(({ steps }) => steps)].map(({ command }) => command);
 };
 const LONG = commandsOf('--long');
@@ -48,7 +48,7 @@ test('every listed path exists', () => {
   ];
   const prefixes = [
     ...Object.values(TESTS).flatMap((listed) => listed.map((prefix) => `test/${prefix}`)),
-    ...Object.values(LONG_TIER).flatMap(({ subject }) => subject),
+    ...Object.values(LONG_TIER).flatMap(({ subject = [] }) => subject),
   ];
   expect(prefixes.filter((prefix) => !files.some((file) => file.startsWith(prefix)))).toEqual([]);
 });
@@ -82,31 +82,41 @@ describe('a change selects', () => {
     expect(selected).toEqual(expect.arrayContaining(suites));
     expect(selected).not.toContain(other);
   });
-
-  test('of the slowest parts, those whose subject it touches, unless one is named', () => {
-    const selected = chosen(LONG_TIER, ['--long'], 'spec/main.ts');
-    expect(selected.filter((name) => LONG_TIER[name].onlyIfDue)).toEqual(['models']);
-    expect(selected).toEqual(expect.arrayContaining(['suite:cells', 'seeds']));
-    expect(planOf(['--long', 'etcd'], () => []).runs).toMatchObject([{ recordAs: 'etcd' }]);
-    expect(planOf(['--long', '--due', 'etcd'], () => []).runs).toEqual([]);
-  });
 });
 
-describe('before a release', () => {
-  test('a part is due until it has passed, and again after a change since its own commit', () => {
-    const changes = (commit: string) => (commit === 'monday' ? ['lib/base/clock.ts', 'lib/lease/writes.ts'] : []);
-    const passed = { models: 'monday', 'suite:locks': 'tuesday' };
-    expect(['seeds', 'models', 'suite:locks'].map((part) => whyDue(part, changes, passed))).toEqual([
-      'no pass is recorded',
-      'changed since monday: lib/base/clock.ts and 1 more',
-      undefined,
-    ]);
+describe('a release', () => {
+  const OF_CELLS = ['rehearsal', 'clients', 'etcd', 'registry'];
+  const leftOut = (file: string, ...args: string[]) =>
+    planOf(['--long', ...args], (commit) => (commit === commitOf(LAST_RELEASE) ? [file] : [])).unchanged;
+
+  test.each([
+    ['lib/election/fence.ts', OF_CELLS],
+    ['package-lock.json', OF_CELLS],
+    ['lib/cells/etcd/protocol.ts', []],
+    ['lib/base/clock.ts', []],
+    ['test/robustness/rehearsal/main.ts', OF_CELLS.slice(1)],
+  ])('after a change to %s leaves out %j', (file, parts) => {
+    expect(leftOut(file)).toEqual(parts);
   });
 
-  test('the record of one part makes no other part due, and names only parts that exist', () => {
-    const isDue = (part: string) => whyDue(part, () => ['test/runner/last-passed.json'], { [part]: 'monday' });
-    expect(Object.keys(LONG_TIER).filter(isDue)).toEqual([]);
-    expect(Object.keys(LONG_TIER)).toEqual(expect.arrayContaining(Object.keys(lastPassed())));
+  test('runs a part that is named, unless it is asked only for what it needs', () => {
+    expect([leftOut('LICENSE', 'etcd'), leftOut('LICENSE', '--release', 'etcd')]).toEqual([[], ['etcd']]);
+  });
+
+  test('runs a short form only without the part that contains it', () => {
+    const shortForms = (file: string, ...parts: string[]) =>
+      planOf(['--long', ...parts], () => [file]).runs.flatMap(({ steps }) =>
+        steps.flatMap(({ within }) => within ?? []),
+      );
+    expect(shortForms('lib/log/any.ts')).toEqual([]);
+    expect(shortForms('LICENSE')).toContain('clients');
+    expect(shortForms('LICENSE', 'suite:aws')).toEqual(['alarms', 'e2e']);
+  });
+
+  test('is published only by hand, after the long parts', () => {
+    const { on, jobs } = parse(read('.github/workflows/release.yml'));
+    expect(Object.keys(on)).toEqual(['workflow_dispatch']);
+    expect(jobs[jobs.publish.needs].uses).toBe('./.github/workflows/nightly.yml');
   });
 });
 
