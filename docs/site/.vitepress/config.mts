@@ -3,7 +3,7 @@ import { cpSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { renderMermaidSVG } from 'beautiful-mermaid';
-import { defineConfig } from 'vitepress';
+import { type DefaultTheme, defineConfig } from 'vitepress';
 
 const ROOT = fileURLToPath(new URL('../../..', import.meta.url));
 const BROWSER = fileURLToPath(new URL('../try/browser.ts', import.meta.url));
@@ -15,17 +15,21 @@ const slugify = (heading: string): string =>
     .replace(/[^\p{L}\p{N} _-]/gu, '')
     .replaceAll(' ', '-');
 
-/** One group per section of docs/README.md, with the first link of each list item. */
-const sidebar = readFileSync(join(ROOT, 'docs/README.md'), 'utf8')
+const indexOf = (folder: string): string => readFileSync(join(ROOT, 'docs', folder, 'README.md'), 'utf8');
+
+/** The first link of each list item. A link to a folder's index has that index's pages below it. */
+const itemsIn = (markdown: string, folder = ''): DefaultTheme.SidebarItem[] =>
+  [...markdown.matchAll(/^- \[(.*?)\]\((.*?)(README)?\.md\)/gm)].map(([, text, page, index]) => ({
+    text: text!,
+    link: `/docs/${folder}${page}`,
+    ...(index !== undefined && { collapsed: true, items: itemsIn(indexOf(page!), page) }),
+  }));
+
+/** One group per section of docs/README.md. */
+const sidebar = indexOf('')
   .split('\n## ')
   .slice(1)
-  .map((section) => ({
-    text: section.split('\n')[0]!,
-    items: [...section.matchAll(/^- \[(.*?)\]\((.*?)(?:README)?\.md\)/gm)].map(([, text, page]) => ({
-      text: text!,
-      link: `/docs/${page}`,
-    })),
-  }));
+  .map((section) => ({ text: section.split('\n')[0]!, items: itemsIn(section) }));
 
 export default defineConfig({
   title: 'Tenure',

@@ -31,8 +31,11 @@ test('pages that the source cites exist', () => {
   expect(broken).toEqual([]);
 });
 
-test('the index links to every page of the manual', () => {
-  const listed = ['docs/README.md', ...linksOf('docs/README.md').map(({ target }) => target)];
+test("the index links to every page of the manual, itself or through a folder's index", () => {
+  const targetsOf = (page: string) => linksOf(page).map(({ target }) => target);
+  const direct = targetsOf('docs/README.md');
+  const indexes = direct.filter((page) => page.endsWith('/README.md'));
+  const listed = ['docs/README.md', ...direct, ...indexes.flatMap(targetsOf)];
   const manual = PAGES.filter((page) => page.startsWith('docs/') && !page.startsWith('docs/reference/api/'));
   expect(manual.filter((page) => !listed.includes(page) && !isPointer(page))).toEqual([]);
 });
