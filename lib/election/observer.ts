@@ -54,7 +54,7 @@ export class Observer {
       let fresh = this.covered() && view.changes > 0;
       while (!fresh && !stop.isSet) {
         fresh = (await this.#watcher.poll()) !== undefined;
-        if (!fresh) await sleep(clock, this.#watcher.nextAt - clock.now().mono, stop);
+        if (!fresh) await sleep(clock, this.#watcher.nextMono - clock.now().mono, stop);
       }
       if (stop.isSet) return;
       this.#polling ??= this.#startPolling();
@@ -76,7 +76,7 @@ export class Observer {
     const { clock } = this.context;
     while (this.#iterators > 0 && !this.closed.isSet) {
       if (this.covered()) await anySet(this.#wake, this.closed);
-      else await sleep(clock, this.#watcher.nextAt - clock.now().mono, this.#wake, this.closed);
+      else await sleep(clock, this.#watcher.nextMono - clock.now().mono, this.#wake, this.closed);
       if (this.#wake.isSet) this.#wake = new Latch();
       if (this.#iterators > 0 && !this.closed.isSet && !this.covered()) await this.#watcher.poll({ eventual: true });
     }

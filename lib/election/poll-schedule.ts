@@ -65,7 +65,7 @@ export interface HeartbeatPhase {
 /** One poll of a held record: when it was sent, and when the last poll was sent that did not yet show this version. */
 export interface Poll {
   readonly sent: Instant;
-  readonly unchangedAt: number | undefined;
+  readonly unchangedMono: number | undefined;
   /** Whether an earlier poll for the same heartbeat found nothing new. */
   readonly reread: boolean;
 }
@@ -78,7 +78,7 @@ export function advance(phase: HeartbeatPhase | undefined, record: LeaseRecord, 
   const beats = phase?.term === record.term ? record.beat - phase.beat : 0;
   if (phase === undefined || beats <= 0) return firstEstimate(record, poll);
   const sent = poll.sent.mono;
-  const gapFrom = poll.unchangedAt ?? sent - periodLimits(record).max;
+  const gapFrom = poll.unchangedMono ?? sent - periodLimits(record).max;
   const gap = sent - gapFrom;
   const usual = phase.usual ?? record.renewMs;
   const declared = (record.renewedAt - phase.renewedAt) / beats;
@@ -128,7 +128,7 @@ function grownStepMs({ stepMs, found }: HeartbeatPhase, steps: number, { renewMs
 function firstEstimate(record: LeaseRecord, poll: Poll): HeartbeatPhase {
   const { mono, wall } = poll.sent;
   const hinted = mono - Math.max(0, wall - record.renewedAt);
-  const gapFrom = poll.unchangedAt ?? mono - periodLimits(record).max;
+  const gapFrom = poll.unchangedMono ?? mono - periodLimits(record).max;
   const isPlausible = hinted > gapFrom && record.renewedAt <= wall + REREAD_MS;
   return {
     term: record.term,

@@ -27,7 +27,7 @@ export class RecordWatcher {
   #observation: Observation | undefined;
   #phase: HeartbeatPhase | undefined;
   /** When the previous poll was sent, in monotonic ms. */
-  #unchangedAt: number | undefined;
+  #unchangedMono: number | undefined;
   #next: { at: number; reread: boolean } = { at: 0, reread: false };
   #rereads = 0;
   #failures = 0;
@@ -44,7 +44,7 @@ export class RecordWatcher {
   }
 
   /** When the next poll is due, in monotonic ms. */
-  get nextAt(): number {
+  get nextMono(): number {
     return this.#next.at;
   }
 
@@ -54,7 +54,7 @@ export class RecordWatcher {
   }
 
   /**
-   * Polls now. On failure, emits `error`, backs off `nextAt` and returns undefined.
+   * Polls now. On failure, emits `error`, backs off `nextMono` and returns undefined.
    * @param options.until abandons the read
    */
   async poll({
@@ -101,7 +101,7 @@ export class RecordWatcher {
   reset(): void {
     this.#observation = undefined;
     this.#phase = undefined;
-    this.#unchangedAt = undefined;
+    this.#unchangedMono = undefined;
     this.#next = { at: 0, reread: false };
   }
 
@@ -173,14 +173,14 @@ export class RecordWatcher {
       this.#next = { at: at.mono + pause, reread: false };
     } else if (isNewVersion || this.#phase === undefined) {
       const reread = this.#next.reread && sent.mono >= this.#next.at;
-      this.#phase = advance(this.#phase, record, { sent, unchangedAt: this.#unchangedAt, reread });
+      this.#phase = advance(this.#phase, record, { sent, unchangedMono: this.#unchangedMono, reread });
       this.#rereads = isStillDue(this.#phase, periodMs(this.#phase, record), sent.mono) ? 1 : 0;
       this.#next = nextPoll(this.#phase, record, sent.mono, this.#rereads);
     } else if (sent.mono >= this.#next.at) {
       this.#rereads = this.#next.reread ? this.#rereads + 1 : 1;
       this.#next = nextPoll(this.#phase, record, sent.mono, this.#rereads);
     }
-    this.#unchangedAt = sent.mono;
+    this.#unchangedMono = sent.mono;
     return observation;
   }
 }

@@ -125,7 +125,7 @@ export async function watch(setting: Setting): Promise<PollingStats> {
       if (seen === from) readsBefore = reads - 1;
       if (seen >= from) lags.push(now - applied[seen]!.at);
     }
-    now = Math.max(now, watcher.nextAt / ownRate);
+    now = Math.max(now, watcher.nextMono / ownRate);
   }
   return { reads: (reads - readsBefore) / beats, lags };
 }

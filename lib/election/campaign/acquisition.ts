@@ -150,7 +150,7 @@ export class Acquisition {
       const seen = await this.#fastPath.unlessNamed(this.#watcher.poll({ until: stop }));
       if (seen === undefined) {
         fatal = this.#fatal(keepTrying);
-        if (fatal === undefined) await this.#pause.until(this.#watcher.nextAt, stop);
+        if (fatal === undefined) await this.#pause.until(this.#watcher.nextMono, stop);
         continue;
       }
       // 3. We may have won already: through a write whose reply was lost, or through a hand-over.
@@ -177,7 +177,7 @@ export class Acquisition {
       this.#lastFailure = undefined;
       const outranks = seen.record !== undefined && this.context.priority > seen.record.priority;
       if (outranks && !stop.isSet) await this.challenges.byPriority(seen.record!, this.holdOff.mayChallenge);
-      await this.#pause.until(Math.min(plan?.until ?? 0, this.#watcher.nextAt, this.challenges.nextPollAt), stop);
+      await this.#pause.until(Math.min(plan?.until ?? 0, this.#watcher.nextMono, this.challenges.nextPollAt), stop);
     }
     const taken = await this.#resolveClaims();
     if (taken === undefined && fatal !== undefined) throw fatal;

@@ -37,9 +37,9 @@ export interface RenewalTarget {
 
 export class Renewals {
   /** When the next scheduled heartbeat is due, in monotonic ms. */
-  #dueAt: number;
+  #dueMono: number;
   #failures = 0;
-  #retryAt = 0;
+  #retryMono = 0;
   /** No scheduled heartbeat is sent before this time, in monotonic ms. */
   #notBefore = 0;
   /** How many replies have ended a series of retries. */
@@ -51,21 +51,21 @@ export class Renewals {
   /** Resolves when the loop has stopped and no heartbeat is in flight. */
   readonly ended: Promise<void>;
 
-  /** @param firstAt when the first heartbeat is due, in monotonic ms */
+  /** @param firstMono when the first heartbeat is due, in monotonic ms */
   constructor(
     private readonly context: Context,
     private readonly writes: TermWrites,
     private readonly proclamation: Proclamation,
     private readonly term: RenewalTarget,
-    firstAt: number,
+    firstMono: number,
   ) {
-    this.#dueAt = firstAt;
+    this.#dueMono = firstMono;
     this.ended = this.#run();
   }
 
   /** When the next heartbeat is due, in monotonic ms. */
-  get dueAt(): number {
-    return this.#dueAt;
+  get dueMono(): number {
+    return this.#dueMono;
   }
 
   /** Sends an extra heartbeat now, unless one is being retried. The result is set when the next try has finished. */
@@ -84,19 +84,19 @@ export class Renewals {
     while (!this.term.renewalsEnded.isSet) {
       const requested = this.#requested;
       const isRetry = this.#failures > 0;
-      const at = this.#nextAt();
+      const at = this.#nextMono();
       await sleep(clock, at - clock.now().mono, this.term.renewalsEnded, ...(isRetry ? [] : [requested]));
       if (!this.term.mayRenew()) break;
       if (requested.isSet) this.#requested = new Latch();
-      else if (this.#nextAt() > at) continue; // a late reply made the retry unnecessary, or it was postponed
+      else if (this.#nextMono() > at) continue; // a late reply made the retry unnecessary, or it was postponed
       await this.#beat();
     }
     for (const abandon of this.#inFlight.splice(0)) abandon.set();
     this.#settled.set();
   }
 
-  #nextAt(): number {
-    return this.#failures > 0 ? Math.min(this.#retryAt, this.#dueAt) : Math.max(this.#dueAt, this.#notBefore);
+  #nextMono(): number {
+    return this.#failures > 0 ? Math.min(this.#retryMono, this.#dueMono) : Math.max(this.#dueMono, this.#notBefore);
   }
 
   /** Sends one heartbeat, and resolves when it has ended or is overdue. */
@@ -127,7 +127,7 @@ export class Renewals {
     if (this.#replies > replies) return;
     this.#failures += 1;
     // An unreadable record needs a manual fix, so fast retries would not help.
-    this.#retryAt = isUnreadable(failure) ? this.#dueAt : this.context.clock.now().mono + this.#pauseMs();
+    this.#retryMono = isUnreadable(failure) ? this.#dueMono : this.context.clock.now().mono + this.#pauseMs();
     this.#settle();
   }
 
@@ -164,9 +164,9 @@ export class Renewals {
    */
   #advanceSchedule(): void {
     const { clock, timings } = this.context;
-    const late = clock.now().mono - this.#dueAt;
+    const late = clock.now().mono - this.#dueMono;
     if (late < -TIMER_ERROR_MS) return;
-    this.#dueAt += timings.renewMs * (Math.floor(Math.max(0, late) / timings.renewMs) + 1);
+    this.#dueMono += timings.renewMs * (Math.floor(Math.max(0, late) / timings.renewMs) + 1);
   }
 
   /** Exponential backoff with a low cap, so that the leader renews soon after an outage ends. */

@@ -91,8 +91,8 @@ export class Term implements RenewalTarget {
     this.#latest = record;
     this.#drainMs = context.drainMs;
     this.#renewedAt = sentAt;
-    const firstAt = sentAt ? sentAt.mono + renewMs : this.#now().mono;
-    this.#renewals = new Renewals(context, this.#writes, this.#proclamation, this, firstAt);
+    const firstMono = sentAt ? sentAt.mono + renewMs : this.#now().mono;
+    this.#renewals = new Renewals(context, this.#writes, this.#proclamation, this, firstMono);
   }
 
   get term(): number {
@@ -373,17 +373,17 @@ export class Term implements RenewalTarget {
   async #stopAndRelease({ timed = false, reason }: ReleaseRequest): Promise<ReleaseResult> {
     const { clock, standbys } = this.context;
     // No need to wait for the next heartbeat if all standbys can be woken by datagram.
-    const dueAt = timed && this.#started && !standbys.allListen ? this.#renewals.dueAt : undefined;
+    const dueMono = timed && this.#started && !standbys.allListen ? this.#renewals.dueMono : undefined;
     const sleepUntil = (at: number, ...or: ReadonlyLatch[]) =>
       sleep(clock, at - clock.now().mono, this.#releaseNow, this.ended, ...or);
     // 1. Tell the work to stop: now, or for a timed close just before the next heartbeat is due.
-    if (dueAt !== undefined) await sleepUntil(dueAt - TIMED_CLOSE_MS, this.stopped);
+    if (dueMono !== undefined) await sleepUntil(dueMono - TIMED_CLOSE_MS, this.stopped);
     this.#checkDeadline();
     const expiring = this.#phase.is('stopping');
-    if (this.#phase.is('leading')) this.#drain(reason, dueAt);
+    if (this.#phase.is('leading')) this.#drain(reason, dueMono);
     // 2. Wait until it has stopped. If that takes longer than `drainMs`, the lease expires instead.
     if (this.#started) await anySet(this.#workEnded, this.ended);
-    if (dueAt !== undefined) await sleepUntil(dueAt);
+    if (dueMono !== undefined) await sleepUntil(dueMono);
     this.#checkDeadline();
     // 3. Stop using the lease, let any heartbeat in flight finish, and write the release.
     if (!this.#phase.is('over')) this.#enter('releasing', expiring ? 'expired' : reason);
@@ -398,13 +398,13 @@ export class Term implements RenewalTarget {
 
   /**
    * Asks the work to stop, and keeps renewing until it has.
-   * @param dueAt when standbys expect the release of a timed close
+   * @param dueMono when standbys expect the release of a timed close
    */
-  #drain(reason: LostReason, dueAt: number | undefined): void {
+  #drain(reason: LostReason, dueMono: number | undefined): void {
     this.#drainingSince = this.#now();
     this.#workEnded.onceSet(() => this.#renewalsEnded.set());
     // Standbys keep polling while a heartbeat is late, but sleep for a whole period once they have seen it.
-    if (dueAt !== undefined) this.#renewals.postpone(dueAt + this.context.timings.renewMs / 2);
+    if (dueMono !== undefined) this.#renewals.postpone(dueMono + this.context.timings.renewMs / 2);
     this.#enter('stopping', reason);
   }
 

@@ -126,7 +126,7 @@ export const CLUSTER_MUTANTS: readonly Mutant[] = [
     number: 961,
     name: 'a failed heartbeat waits for the next one',
     breaks: 'L11',
-    patches: [renewals('isUnreadable(failure) ? this.#dueAt', 'failure !== undefined ? this.#dueAt')],
+    patches: [renewals('isUnreadable(failure) ? this.#dueMono', 'failure !== undefined ? this.#dueMono')],
     by: { scenario: 'an election with throttling in 50 % of the requests of all (seed 1)' },
   },
   {

@@ -144,7 +144,7 @@ export const HOLDER_MUTANTS: readonly Mutant[] = [
     number: 72,
     name: 'a heartbeat without a reply is not retried before the next is due',
     breaks: 'L4',
-    patches: [renewals('Math.min(this.#retryAt, this.#dueAt)', 'this.#dueAt')],
+    patches: [renewals('Math.min(this.#retryMono, this.#dueMono)', 'this.#dueMono')],
     by: { scenario: 'outages that a term survives, whatever their phase' },
   },
   {
@@ -154,7 +154,7 @@ export const HOLDER_MUTANTS: readonly Mutant[] = [
     patches: [
       renewals(
         '      if (this.term.landed',
-        '      if (this.#failures > 0) this.#dueAt = sent.mono + this.context.timings.renewMs;\n      if (this.term.landed',
+        '      if (this.#failures > 0) this.#dueMono = sent.mono + this.context.timings.renewMs;\n      if (this.term.landed',
       ),
     ],
     by: { scenario: 'outages that a term survives, whatever their phase' },

@@ -153,7 +153,7 @@ describe('waiting for expiry', () => {
 });
 
 describe('the next poll', () => {
-  const poll = (mono: number, change = {}) => ({ sent: at(mono), unchangedAt: undefined, reread: false, ...change });
+  const poll = (mono: number, change = {}) => ({ sent: at(mono), unchangedMono: undefined, reread: false, ...change });
   const seen = { ...held, renewedAt: WALL + 900 };
   const phase = advance(undefined, seen, poll(1_000));
 
@@ -186,9 +186,9 @@ describe('the next poll', () => {
 
   test('moves earlier while it finds the heartbeat, and to the middle of the gap after it was too early', () => {
     const next = { ...held, beat: 8, renewedAt: WALL + 3_900 };
-    const early = advance(phase, next, poll(3_960, { unchangedAt: 3_910, reread: true }));
+    const early = advance(phase, next, poll(3_960, { unchangedMono: 3_910, reread: true }));
     expect(early.anchor).toBe(3_935);
-    const late = advance(phase, next, poll(3_950, { unchangedAt: 1_000 }));
+    const late = advance(phase, next, poll(3_950, { unchangedMono: 1_000 }));
     expect(late.anchor).toBe(3_900 - phase.stepMs);
   });
 
@@ -199,15 +199,15 @@ describe('the next poll', () => {
 
   test('a stray heartbeat does not shift the schedule, and the scheduled one is still expected', () => {
     const second = { ...held, beat: 8, renewedAt: WALL + 3_900 };
-    const usual = advance(phase, second, poll(3_910, { unchangedAt: 1_000 }));
+    const usual = advance(phase, second, poll(3_910, { unchangedMono: 1_000 }));
     const proclaimed = { ...held, beat: 9, renewedAt: WALL + 5_900 };
     const place = nextPoll(usual, second, 3_910, 0).at;
-    const stray = advance(usual, proclaimed, poll(place, { unchangedAt: 3_910 }));
+    const stray = advance(usual, proclaimed, poll(place, { unchangedMono: 3_910 }));
     expect(stray.anchor).toBe(usual.anchor);
     expect(isStillDue(stray, 3_000, place)).toBe(true);
     expect(isStillDue(stray, 3_000, place - 100), 'nothing is expected before the scheduled time').toBe(false);
     const inTurn = { ...held, beat: 10, renewedAt: WALL + 6_900 };
-    const back = advance(stray, inTurn, poll(place + 50, { unchangedAt: place }));
+    const back = advance(stray, inTurn, poll(place + 50, { unchangedMono: place }));
     expect(Math.abs(back.anchor - 6_900)).toBeLessThan(100);
     expect(isStillDue(back, 3_000, place + 50)).toBe(false);
   });
@@ -216,7 +216,7 @@ describe('the next poll', () => {
     let schedule = phase;
     for (const [index, landed] of [3_900, 6_900, 9_900, 14_400, 17_400, 20_400].entries()) {
       const next = { ...held, beat: 8 + index, renewedAt: WALL + landed };
-      schedule = advance(schedule, next, poll(landed + 20, { unchangedAt: landed - 20, reread: true }));
+      schedule = advance(schedule, next, poll(landed + 20, { unchangedMono: landed - 20, reread: true }));
     }
     expect(Math.abs(nextPoll(schedule, held, 20_420, 0).at - 23_400)).toBeLessThan(100);
   });
