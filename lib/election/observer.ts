@@ -53,7 +53,7 @@ export class Observer {
       // The view may be old, so the first status comes from a fresh read.
       let fresh = this.covered() && view.changes > 0;
       while (!fresh && !stop.isSet) {
-        fresh = (await this.#watcher.poll()) !== undefined;
+        fresh = (await this.#watcher.poll({ until: this.closed })) !== undefined;
         if (!fresh) await sleep(clock, this.#watcher.nextMono - clock.now().mono, stop);
       }
       if (stop.isSet) return;
@@ -78,7 +78,8 @@ export class Observer {
       if (this.covered()) await anySet(this.#wake, this.closed);
       else await sleep(clock, this.#watcher.nextMono - clock.now().mono, this.#wake, this.closed);
       if (this.#wake.isSet) this.#wake = new Latch();
-      if (this.#iterators > 0 && !this.closed.isSet && !this.covered()) await this.#watcher.poll({ eventual: true });
+      if (this.#iterators > 0 && !this.closed.isSet && !this.covered())
+        await this.#watcher.poll({ eventual: true, until: this.closed });
     }
     this.#polling = undefined;
   }

@@ -68,3 +68,26 @@ test('the 30 s start again with each reply, also between the read of a lock and 
   route.requestsLeft = Number.POSITIVE_INFINITY;
   await waiting;
 });
+
+test.for(['first read', 'later poll'])(
+  'an observer reports a failed %s, but none that close() cut off',
+  async (which, { scene }) => {
+    const real = scene.client();
+    let isDown = false;
+    const fail = () => wait(100).then(() => Promise.reject(Object.assign(new Error('reset'), { code: 'ECONNRESET' })));
+    const send = vi.fn((...args) => (isDown ? fail() : real.send(...args)));
+    const election = new Election({ name: scene.name, tableName: scene.table.tableName, client: { send } });
+    const errors = [];
+    election.on('error', (error) => errors.push(error.code));
+    const statuses = election.observe();
+    if (which === 'later poll') await statuses.next();
+    isDown = true;
+    const next = statuses.next();
+    while (errors.length === 0) await wait(10);
+    send.mockClear();
+    while (send.mock.calls.length === 0) await wait(10);
+    await election.close();
+    await wait(60_000);
+    expect([errors, (await next).done]).toEqual([['RequestFailed'], true]);
+  },
+);
