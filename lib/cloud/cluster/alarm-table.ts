@@ -59,7 +59,8 @@ export const CLUSTER_ALARMS = {
       `The registrar function failed or timed out ${when}. While it fails, members and tasks are not counted, so the other ` +
       'alarms may be silent, and dead members stay listed unless a member is the registrar. ' +
       `FIRST ${invokeRegistrar(monitored)}, and read its log (access denied, throttling, missing table). ` +
-      'THEN, if it times out or runs out of memory, raise `registrarTimeout` or let some members campaign for registrar.',
+      'THEN raise `registrarTimeout` if it times out, or `functionProps.memorySize` if it runs out of its 128 MB, or let ' +
+      'some members campaign for registrar.',
   }),
 
   deadLetters: ({ deadLetterQueue }: MonitoredCluster): AlarmSpec => ({

@@ -16,6 +16,7 @@ import { grantSend } from '../shared/grants.js';
 import type { ILeaseTable } from '../shared/lease-table-grants.js';
 import { checkTimeout, resolveTimings, TIMINGS, type Timings } from '../shared/timings.js';
 import { type Known, warnOfUnknownProps } from '../shared/unknown-props.js';
+import { noteCandidateId } from './candidate-ids.js';
 import { MODE_VARIABLE, type Mode, resolveMode } from './mode.js';
 import type { Watchdog } from './watchdog.js';
 
@@ -48,7 +49,10 @@ export interface HeartbeaterOptions {
    * and permissions, and its asynchronous retries are disabled. For an imported one, a warning lists what to set.
    */
   readonly function?: IFunction;
-  /** The candidate's priority, from 0 to 1 000 000. Higher wins. Default 0. */
+  /**
+   * The candidate's priority, from 0 to 1 000 000. Higher wins, but at a failover only differences of up to five count,
+   * so use consecutive numbers, such as 2, 1 and 0. Default 0.
+   */
   readonly priority?: number;
   /** The function's timeout. Mode `always` needs at least 150 s. Default 900 s. */
   readonly timeout?: Duration;
@@ -145,6 +149,7 @@ export class Heartbeater extends Construct implements IGrantable {
     this.function = props.function
       ? this.#adopt(props.function, props, timings, environment)
       : this.#make(props, timings, environment);
+    noteCandidateId(this.function, this.candidate);
     this.grantPrincipal = this.function.grantPrincipal;
     table.grantCandidate(this, this.election);
     watchdog?.grantSendTimers(this);

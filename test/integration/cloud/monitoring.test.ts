@@ -399,7 +399,7 @@ describe('alarms', () => {
     expect(monitoring.alarms.noTick).toBeDefined();
     const { widgets } = boardOf(stack);
     const errors = widgets.find(({ properties }) => properties.title === 'Functions: errors')!;
-    expect(JSON.stringify(errors)).toMatch(/Heartbeater a.*Heartbeater b.*Publisher/);
+    expect(JSON.stringify(errors)).toMatch(/\/D.*\/E.*Publisher/);
     const status = widgets.find(({ type }) => type === 'alarm')!;
     expect(status.properties.alarms).toHaveLength(Object.keys(new Synthesised(stack).of(ALARM)).length);
     expect(JSON.stringify(alarmsOf(stack).NoLeader)).toContain('Tenure-billing-D');
@@ -551,6 +551,16 @@ describe('the dashboard', () => {
         .properties.annotations?.horizontal?.map(({ value, label }) => `${label}: ${value}`);
     expect(lines('Lease left at heartbeats (ms)')).toEqual(['step-down: 1000', 'alarm below: 1700']);
     expect(lines('Liveness per minute')).toBeUndefined();
+  });
+
+  test('labels a heartbeater with the id of its candidate, not with its position', () => {
+    const stack = makeStack();
+    new ServerlessElection(stack, 'Billing', {
+      election: 'billing',
+      candidates: [{ id: 'spare' }, { id: 'billing-a' }],
+    });
+    const errors = boardOf(stack).widgets.find(({ properties }) => properties.title === 'Functions: errors');
+    expect(JSON.stringify(errors)).toMatch(/"spare".*"billing-a"/);
   });
 
   test('shows the health of queues, functions, stream and table', () => {

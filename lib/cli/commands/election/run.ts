@@ -98,7 +98,11 @@ export function registerRun(program: Command, toAction: ToAction): void {
       '--drain <duration>',
       'the time from SIGTERM to SIGKILL on a shutdown or hand-over (default: --grace if that is set, otherwise 25s)',
     )
-    .option('--priority <number>', "the candidate's priority; higher wins", '0')
+    .option(
+      '--priority <number>',
+      "the candidate's priority; higher wins. Use consecutive numbers: at a failover, only differences of up to five count",
+      '0',
+    )
     .addOption(
       new Option(
         '--succession <order>',

@@ -6,6 +6,7 @@ import { type IMetric, type MetricOptions, type Row, Stats } from 'aws-cdk-lib/a
 import type { IFunction } from 'aws-cdk-lib/aws-lambda';
 import { Duration } from 'aws-cdk-lib/core';
 import { graph, row, type WidgetFactory } from '../../monitoring/widgets.js';
+import { candidateIdOf } from '../candidate-ids.js';
 import type { MonitoredElection } from './monitored-parts.js';
 
 const MINUTE = { period: Duration.minutes(1) };
@@ -31,7 +32,7 @@ export function queueGraphs({ queues: { notices, deadLetters } }: MonitoredElect
 /** Errors, throttles, duration and concurrency of the functions, and the publisher's stream lag. */
 export function functionRows({ functions, leaderCheck }: MonitoredElection): readonly Row[] {
   const { publisher } = functions;
-  const heartbeaters = named('Heartbeater', functions.heartbeaters);
+  const heartbeaters = functions.heartbeaters.map((one) => ({ name: candidateIdOf(one) ?? one.node.path, one }));
   const others = [
     ...named('Watchdog', functions.watchdog),
     ...named('Publisher', publisher),
@@ -104,8 +105,4 @@ interface Named {
 }
 
 /** Gives functions short legend labels. Their real names are long and share a prefix. */
-function named(kind: string, given: IFunction | readonly IFunction[] | undefined): readonly Named[] {
-  const list = [given ?? []].flat() as IFunction[];
-  if (list.length === 1 && !Array.isArray(given)) return list.map((one) => ({ name: kind, one }));
-  return list.map((one, index) => ({ name: `${kind} ${String.fromCharCode('a'.charCodeAt(0) + index)}`, one }));
-}
+const named = (name: string, one: IFunction | undefined): readonly Named[] => (one ? [{ name, one }] : []);
