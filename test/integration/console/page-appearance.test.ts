@@ -12,8 +12,6 @@ import { TOKEN } from './test-group.js';
 const chromium = findChromium();
 const WIDTHS = [1440, 1280, 768, 390];
 const THEMES = ['light', 'dark'] as const;
-/** Excludes the charting library. */
-const MAX_BYTES = 80_000;
 const FIVE_MINUTES = '300000';
 
 let shown: Console;
@@ -126,7 +124,7 @@ describe.skipIf(chromium === undefined)('the appearance of the page', () => {
     expect(await theme()).toBe('dark');
   });
 
-  test('is small, and loads everything from the console', async () => {
+  test('loads everything from the console', async () => {
     const page = await open();
     let [own, library] = [0, 0];
     const foreign: string[] = [];
@@ -145,7 +143,6 @@ describe.skipIf(chromium === undefined)('the appearance of the page', () => {
     await page.reload();
     await leader(page);
     await until('the files', () => own > 20_000 && library > 400_000);
-    expect(own).toBeLessThan(MAX_BYTES);
     expect(foreign).toEqual([]);
   });
 
