@@ -61,8 +61,11 @@ export function badOption(what: string, expected: string, found: unknown): Tenur
   });
 }
 
-export const isElectionName = (name: unknown): name is string =>
-  typeof name === 'string' && /^[A-Za-z0-9._-]{1,64}$/.test(name);
+/** The name of an election or a cell, as a part of a larger pattern. */
+export const NAME_PATTERN = '[A-Za-z0-9._-]{1,64}';
+export const NAME = new RegExp(`^${NAME_PATTERN}$`);
+
+export const isElectionName = (name: unknown): name is string => typeof name === 'string' && NAME.test(name);
 
 /** Shorter than an election's, because the registrar's election is `cluster.NAME`. */
 export const isClusterName = (name: unknown): name is string =>

@@ -7,6 +7,7 @@
 import type { AttributeValue } from '@aws-sdk/client-dynamodb';
 import * as z from 'zod/mini';
 import { isTenureError, show } from '../base/errors.js';
+import { NAME } from '../base/option-checks.js';
 import type { Item } from '../dynamo/item.js';
 import { isTermOfOneRun } from '../election/campaign/owner-token.js';
 import { parseRecord } from '../lease/attributes.js';
@@ -17,7 +18,7 @@ import type { MetricName } from '../names/metrics.js';
 import { endingOf, isUnobservedEnd } from '../names/reasons.js';
 import { described } from './described.js';
 
-const ELECTION = z.string().check(z.regex(/^[A-Za-z0-9._-]{1,64}$/));
+const ELECTION = z.string().check(z.regex(NAME));
 
 const COMMON = {
   format: described(z.literal(1), 'The format version of this detail. It increases with each breaking change.'),

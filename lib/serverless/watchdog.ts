@@ -6,6 +6,7 @@
 import * as z from 'zod/mini';
 import { type Clock, sleep } from '../base/clock.js';
 import { show } from '../base/errors.js';
+import { NAME } from '../base/option-checks.js';
 import { type ExpiryTimer, sealOf } from '../election/timers/expiry-timer.js';
 import type { LeaseStore } from '../lease/store.js';
 import { waitMs } from '../lease/timing.js';
@@ -15,7 +16,7 @@ import { MAX_WATCHDOG_WAIT_MS } from '../names/limits.js';
 const MAX_KEY = 256;
 
 const TIMER = z.strictObject({
-  election: z.string().check(z.regex(/^[A-Za-z0-9._-]{1,64}$/)),
+  election: z.string().check(z.regex(NAME)),
   key: z.optional(z.string().check(z.minLength(1), z.maxLength(MAX_KEY))),
   // Fields of older releases, whose timers had no key. Anyone could forge them, so they are ignored.
   term: z.optional(z.int().check(z.minimum(1))),

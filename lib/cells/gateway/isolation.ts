@@ -6,9 +6,10 @@
  */
 import { randomBytes } from 'node:crypto';
 import { type Clock, every } from '../../base/clock.js';
+import { NAME_PATTERN } from '../../base/option-checks.js';
 import type { CellView } from '../cell/types.js';
 
-const MESSAGE = /^tenure-(evicted\?|evicted) ([A-Za-z0-9._-]{1,64}) (\d{1,15}) ([\da-f]{16})$/;
+const MESSAGE = new RegExp(String.raw`^tenure-(evicted\?|evicted) (${NAME_PATTERN}) (\d{1,15}) ([\da-f]{16})$`);
 const QUESTIONS_PER_LEASE = 6;
 /** Each round asks the next members in turn. */
 const MEMBERS_PER_ROUND = 8;

@@ -5,6 +5,7 @@
 import { connect, type Socket } from 'node:net';
 import { type Clock, realClock } from '../../base/clock.js';
 import { TenureError } from '../../base/errors.js';
+import { NAME_PATTERN } from '../../base/option-checks.js';
 import { PacketSplitter } from '../../base/packet-splitter.js';
 import { bindEndpoint, openUdp, parseAddress, type UdpOptions, type UdpSocket } from '../../base/udp.js';
 import type { Notifier, Transport } from '../cell/context.js';
@@ -12,7 +13,7 @@ import { senderOf } from '../cell/peers/cipher.js';
 import { listenPlain } from './listeners.js';
 
 /** A notification names its cell, because the port may have belonged to a gateway of another cell. */
-const NOTIFICATION = /^tenure-slot ([A-Za-z0-9._-]{1,64}) (\d{1,15})$/;
+const NOTIFICATION = new RegExp(String.raw`^tenure-slot (${NAME_PATTERN}) (\d{1,15})$`);
 const MAX_NOTIFICATION_BYTES = 128;
 /** The largest frame, and the most that may wait for a slow peer. Beyond that it reads the table instead. */
 const MAX_FRAME_BYTES = 4_000_000;

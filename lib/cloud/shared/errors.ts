@@ -2,7 +2,7 @@
 
 import { Token } from 'aws-cdk-lib/core';
 import type { IConstruct } from 'constructs';
-import { isInRange } from '../../base/option-checks.js';
+import { isElectionName, isInRange } from '../../base/option-checks.js';
 import { isLockName } from '../../names/locks.js';
 
 /** Creates an error that names the construct. `message` gives the expected value, the actual value and the fix. */
@@ -20,7 +20,7 @@ export const show = (value: unknown): string =>
  * @param what the noun for messages, such as `an election`
  */
 export function checkName(scope: IConstruct, what: string, name: string): string {
-  if (typeof name === 'string' && !Token.isUnresolved(name) && /^[A-Za-z0-9._-]{1,64}$/.test(name)) return name;
+  if (isElectionName(name)) return name;
   throw synthesisError(
     scope,
     `the name of ${what} must be a literal of 1 to 64 letters, digits, \`.\`, \`_\` or \`-\`, but is ${show(name)}.`,

@@ -213,8 +213,7 @@ export class Acquisition {
       if (won !== undefined) return won;
       if (!mayStillLand(claim, reply.record)) this.#claims.drop(claim);
     } catch (cause) {
-      // Keep the claim if any try of it may still land.
-      if (bid?.nonces.length === (wasNotApplied(cause) ? 1 : 0)) this.#claims.drop(bid);
+      if (bid !== undefined && noTryCanLand(bid, cause)) this.#claims.drop(bid);
       // If the table rejects the value, lead without one.
       if (isTenureError(cause, 'RequestInvalid')) this.#value = undefined;
       await this.#backOff(asTenureError(cause, `Acquiring election "${context.election}"`), stop);
@@ -398,3 +397,7 @@ class Pause {
     if (this.#isWoken) this.#wake = new Latch();
   }
 }
+
+/** Whether nothing was sent for the claim, or only the one try that is known not to have been applied. */
+const noTryCanLand = ({ nonces }: LeaseClaim, failure: unknown): boolean =>
+  nonces.length === (wasNotApplied(failure) ? 1 : 0);

@@ -2,6 +2,8 @@
  * The wake-up datagram, which announces a release or a hand-over. Anyone can send one, and without the holder's secret
  * it can only cause a request that the table checks (hints are harmless).
  */
+
+import { NAME_PATTERN } from '../../base/option-checks.js';
 import type { Version } from '../../lease/record.js';
 
 /** Shows that the holder's work has ended. Only the holder can give it. */
@@ -24,7 +26,9 @@ export interface Hint extends Announcement {
 }
 
 /** Release 0.2 ignores a datagram with a proof, and acts on the one that follows the write. */
-const FORM = /^tenure-wake ([A-Za-z0-9._-]{1,64}) (\d{1,15}) (\d{1,15}) (\d{1,4})(?: ([\w-]{1,64}) (\d{1,15}))?$/;
+const FORM = new RegExp(
+  String.raw`^tenure-wake (${NAME_PATTERN}) (\d{1,15}) (\d{1,15}) (\d{1,4})(?: ([\w-]{1,64}) (\d{1,15}))?$`,
+);
 
 export const hintText = ({ election, term, beat, turn, proof }: Hint): string =>
   `tenure-wake ${election} ${term} ${beat} ${turn}${proof === undefined ? '' : ` ${proof.secret} ${proof.beat}`}`;

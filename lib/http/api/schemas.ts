@@ -3,6 +3,7 @@
  * field's `error` describes the expected value, and the problem adds the actual one.
  */
 import * as z from 'zod';
+import { NAME } from '../../base/option-checks.js';
 import { isPlain, PLAIN_TEXT_RULE } from '../../base/plain-text.js';
 import { MAX_ID_BYTES } from '../../lease/record.js';
 import { MAX_LEASE_MS } from '../../lease/timing.js';
@@ -35,9 +36,7 @@ const storedId = z
   .describe(candidateIdAbout);
 export const candidateId = storedId.refine(isPlain, { error: `text ${PLAIN_TEXT_RULE}` }).describe(candidateIdAbout);
 
-export const electionName = matching(/^[A-Za-z0-9._-]{1,64}$/, '1 to 64 letters, digits, `.`, `_` or `-`').describe(
-  'The election name',
-);
+export const electionName = matching(NAME, '1 to 64 letters, digits, `.`, `_` or `-`').describe('The election name');
 const attempt = matching(/^[A-Za-z0-9_-]{16,64}$/, '16 to 64 random letters, digits, `_` or `-`').describe(
   'The owner token: a random id that the client generates for each term it tries to acquire',
 );

@@ -1,6 +1,7 @@
 /** Where a cell is stored, and the requests for its single items. */
 import { DeleteItemCommand, GetItemCommand, PutItemCommand } from '@aws-sdk/client-dynamodb';
 import { show, TenureError } from '../../../base/errors.js';
+import { NAME } from '../../../base/option-checks.js';
 import { withClassifiedErrors } from '../../../dynamo/failure.js';
 import { type Item, keyOf } from '../../../dynamo/item.js';
 import { type Sender, sendCommand } from '../../../dynamo/send.js';
@@ -29,7 +30,7 @@ export const commandFor = (command: string, { name, tableName }: CellPlace): str
 
 /** @throws TenureError `BadOption` */
 export function checkName(name: string): void {
-  if (typeof name === 'string' && /^[A-Za-z0-9._-]{1,64}$/.test(name)) return;
+  if (typeof name === 'string' && NAME.test(name)) return;
   const expected = '1 to 64 letters, digits, `.`, `_` or `-`';
   throw new TenureError('BadOption', `\`name\` of a cell must be ${expected}, but is ${show(name)}.`);
 }
