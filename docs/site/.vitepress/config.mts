@@ -53,7 +53,9 @@ export default defineConfig({
           if (/^https?:/.test(href)) continue;
           link.attrSet(
             'href',
-            href.replace(/README\.md/, 'index.md').replace(/\.(ts|[cm]js|py|go|tf|sh|service)$|Dockerfile$/, '$&.txt'),
+            href
+              .replace(/README\.md/, 'index.md')
+              .replace(/\.(ts|[cm]js|py|go|tf|sh|sql|service)$|Dockerfile$/, '$&.txt'),
           );
         }
       });
@@ -71,7 +73,7 @@ export default defineConfig({
   /** Copies the linked files that are not pages: source code, as plain text, and data. */
   buildEnd({ outDir }) {
     for (const file of readdirSync(join(ROOT, 'examples'), { recursive: true, encoding: 'utf8' })) {
-      if (/\.(ts|[cm]js|py|go|tf|sh|service)$|Dockerfile$/.test(file)) {
+      if (/\.(ts|[cm]js|py|go|tf|sh|sql|service)$|Dockerfile$/.test(file)) {
         cpSync(join(ROOT, 'examples', file), join(outDir, 'examples', `${file}.txt`));
       }
     }
@@ -84,7 +86,7 @@ export default defineConfig({
       // The try page runs the real library, with stubs for Node and the SDK.
       alias: [
         {
-          find: /^(node:(async_hooks|child_process|crypto|dgram|diagnostics_channel|dns|events|fs|http|https|net|os|path|process|stream|util)|@aws-sdk\/(client|util)-dynamodb)$/,
+          find: /^(node:(async_hooks|child_process|crypto|dgram|diagnostics_channel|dns|events|fs|http|https|net|os|path|process|stream|util|worker_threads)|@aws-sdk\/(client|util)-dynamodb)$/,
           replacement: BROWSER,
         },
       ],

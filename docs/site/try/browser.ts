@@ -30,6 +30,7 @@ class Unavailable {}
 export const [openSync, readSync, closeSync, readlinkSync, randomBytes, randomUUID, hash] = Array(7).fill(
   unavailable('device'),
 ) as (() => never)[];
+export const [readdirSync, readFileSync, writeSync] = Array(3).fill(unavailable('files')) as (() => never)[];
 export const [spawn, basename, resolve] = Array(3).fill(unavailable('process')) as (() => never)[];
 export const [createSocket, isIP, isIPv6, networkInterfaces] = Array(4).fill(unavailable('network')) as (() => never)[];
 export default { lookup: unavailable('network') };
@@ -56,6 +57,7 @@ export {
   Unavailable as ConditionalCheckFailedException,
   Unavailable as DeleteItemCommand,
   Unavailable as DynamoDBClient,
+  Unavailable as EventEmitter,
   Unavailable as GetItemCommand,
   Unavailable as NumberValueImpl,
   Unavailable as PutItemCommand,
@@ -64,4 +66,5 @@ export {
   Unavailable as ScanCommand,
   Unavailable as TransactWriteItemsCommand,
   Unavailable as UpdateItemCommand,
+  Unavailable as Worker,
 };

@@ -14,8 +14,8 @@ export interface CheckpointEffects {
  * A small value, such as a cursor, that each leader leaves to the next. It is stored on the election's fence item.
  *
  * @example
- * let cursor = leadership.checkpoint.value as string | undefined;
- * await leadership.checkpoint.save(next, { documents, items });
+ * const cursor = await nextStep(leadership.checkpoint.value);
+ * await leadership.checkpoint.save(cursor);
  */
 export interface Checkpoint {
   /**
