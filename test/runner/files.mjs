@@ -92,7 +92,7 @@ const COMPUTING = [
 /** Whether a test file keeps a core busy, and so must not run beside those that wait for real leases. */
 export const isComputing = (file) => COMPUTING.some((pattern) => pattern.test(file));
 
-export const git = (...args) => execFileSync('git', args, { cwd: ROOT, encoding: 'utf8', stdio: 'pipe' }).trim();
+const git = (...args) => execFileSync('git', args, { cwd: ROOT, encoding: 'utf8', stdio: 'pipe' }).trim();
 
 /** The files that differ between a commit and the working tree, including new ones. A renamed file has both its names. */
 export function changedSince(commit) {
