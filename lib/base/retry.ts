@@ -14,6 +14,8 @@ export function backoffMs(failures: number, maxMs: number, jitter: number): numb
 
 export interface RetryPolicy {
   readonly maxDelayMs: number;
+  /** For a caller that counts failures in its own way: the count and the maximum for the delay after this error. */
+  backoffAfter?(error: unknown): { readonly failures: number; readonly maxDelayMs: number };
   /** Called after each failure. Returns true to retry, or false to give up without a result; throws to fail the call. */
   shouldRetry(error: unknown, failures: number): boolean;
   /** Ends the delay early, and prevents further attempts. */
@@ -26,7 +28,7 @@ export interface RetryPolicy {
 export async function retry<T>(
   { clock, random }: { readonly clock: Clock; readonly random: Random },
   operation: () => Promise<T>,
-  { maxDelayMs, shouldRetry, stop, wake }: RetryPolicy,
+  { maxDelayMs, backoffAfter, shouldRetry, stop, wake }: RetryPolicy,
 ): Promise<T | undefined> {
   const interrupts = [stop, wake].filter((latch) => latch !== undefined);
   for (let failures = 1; !stop?.isSet; failures += 1) {
@@ -34,7 +36,8 @@ export async function retry<T>(
       return await operation();
     } catch (error) {
       if (!shouldRetry(error, failures)) break;
-      await sleep(clock, backoffMs(failures, maxDelayMs, random.unit()), ...interrupts);
+      const backoff = backoffAfter?.(error) ?? { failures, maxDelayMs };
+      await sleep(clock, backoffMs(backoff.failures, backoff.maxDelayMs, random.unit()), ...interrupts);
     }
   }
   return undefined;

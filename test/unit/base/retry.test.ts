@@ -30,6 +30,15 @@ test('the delay doubles up to its maximum, until an attempt succeeds', async () 
   expect(await result).toBe('done');
 });
 
+test('a policy that counts failures itself decides the delay', async () => {
+  const { result, operation, pass } = start(1, { backoffAfter: () => ({ failures: 4, maxDelayMs: 700 }) });
+  await pass(0);
+  await pass(699);
+  expect(operation).toHaveBeenCalledTimes(1);
+  await pass(1);
+  expect(await result).toBe('done');
+});
+
 test('the policy can give up without a result, or fail the call', async () => {
   expect(await start(1, { shouldRetry: () => false }).result).toBeUndefined();
   const rethrow = (error: unknown) => {

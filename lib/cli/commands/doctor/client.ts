@@ -1,11 +1,13 @@
 /** The doctor's client. It never retries a throttled request, which would take capacity from live heartbeats. */
-import { setTimeout as wait } from 'node:timers/promises';
+import { realClock } from '../../../base/clock.js';
+import { systemRandom } from '../../../base/random.js';
+import { retry } from '../../../base/retry.js';
 import { classifyError, isConditionFailure, isThrottled } from '../../../dynamo/failure.js';
 import type { Sender } from '../../../dynamo/send.js';
 import { COMMAND_POLICY, type Connection } from '../../connection.js';
 
 const ATTEMPTS = 3;
-const RETRY_MS = 100;
+const MAX_DELAY_MS = 200;
 /** Answers, although they are not classified as permanent. */
 const ANSWERS = /^(TransactionCanceled|DuplicateItem|UnknownOperation)/;
 
@@ -38,15 +40,13 @@ export function doctorClient(connection: Connection): DoctorClient {
 
 /** A view of `sender` that repeats a request after a transient failure, within the deadline of a command. */
 export function retrying(sender: Sender): Sender {
-  async function send(command: never, options: { abortSignal?: AbortSignal }): Promise<unknown> {
-    for (let attempt = 1; ; attempt += 1) {
-      try {
-        return await sender.send(command, options);
-      } catch (error) {
-        if (attempt === ATTEMPTS || options.abortSignal?.aborted || !isTransient(error)) throw error;
-        await wait(RETRY_MS);
-      }
-    }
+  function send(command: never, options: { abortSignal?: AbortSignal }): Promise<unknown> {
+    const shouldRetry = (error: unknown, failures: number) => {
+      if (failures === ATTEMPTS || options.abortSignal?.aborted || !isTransient(error)) throw error;
+      return true;
+    };
+    const policy = { maxDelayMs: MAX_DELAY_MS, shouldRetry };
+    return retry({ clock: realClock, random: systemRandom }, () => sender.send(command, options), policy);
   }
   return { send, sendPolicy: { timeoutMs: COMMAND_POLICY.timeoutMs } } as Sender;
 }

@@ -20,28 +20,23 @@ const HINT_WAIT_MS = 250;
 const CONFLICTS = { tries: 30, longestPauseMs: 500 };
 
 /** Retries a bounded number of times. The failure count resets whenever the table accepts one of this call's tasks. */
-export async function withRetries<T>(
-  { cluster }: PoolContext,
-  send: () => Promise<T>,
-  progress = { taken: 0 },
-): Promise<T> {
-  const { clock, random, timings } = cluster;
-  for (let failures = 0, conflicts = 0, { taken } = progress; ; ) {
-    try {
-      return await send();
-    } catch (error) {
-      if (!isTenureError(error) || !isTransient(error)) throw error;
-      if (progress.taken > taken) {
-        taken = progress.taken;
-        failures = 0;
-      }
-      const pauseMs = isConflict(error.cause)
-        ? backoffMs(++conflicts, CONFLICTS.longestPauseMs, random.unit())
-        : backoffMs(++failures, timings.renewMs, random.unit());
-      if (failures === TRIES || conflicts === CONFLICTS.tries) throw error;
-      await sleep(clock, pauseMs);
+export function withRetries<T>({ cluster }: PoolContext, send: () => Promise<T>, progress = { taken: 0 }): Promise<T> {
+  const outage = { failures: 0, tries: TRIES, maxDelayMs: cluster.timings.renewMs };
+  const conflicts = { failures: 0, tries: CONFLICTS.tries, maxDelayMs: CONFLICTS.longestPauseMs };
+  const countOf = (error: unknown) => (isConflict((error as TenureError).cause) ? conflicts : outage);
+  let { taken } = progress;
+  const shouldRetry = (error: unknown) => {
+    if (!isTenureError(error) || !isTransient(error)) throw error;
+    if (progress.taken > taken) {
+      taken = progress.taken;
+      outage.failures = 0;
     }
-  }
+    const count = countOf(error);
+    count.failures += 1;
+    if (count.failures === count.tries) throw error;
+    return true;
+  };
+  return retry(cluster, send, { maxDelayMs: outage.maxDelayMs, backoffAfter: countOf, shouldRetry }) as Promise<T>;
 }
 
 /**
