@@ -14,7 +14,8 @@ export const OLDEST = '20.12.0';
 /** One version of each maintained major release, oldest first. */
 const VERSIONS = ['20.20.2', '22.23.3', NODE_VERSION];
 const BUN_VERSION = '1.5.0';
-const PNPM_VERSION = '10.34.10';
+const OLD_PNPM_VERSION = '10.34.10';
+const PNPM_VERSION = '12.31.0';
 const PM2_VERSION = '7.0.4';
 
 export interface NodeRelease {
@@ -39,16 +40,26 @@ export function bunRelease(say: (line: string) => void): Promise<string> {
   return binary(name, BUN_VERSION, 'bun', say);
 }
 
-/** The path of pnpm's program, which Node runs. */
+/** The path of pnpm's binary. */
 export const pnpmRelease = (say: (line: string) => void): Promise<string> =>
-  binary('pnpm', PNPM_VERSION, 'pnpm.cjs', say);
+  binary(`@pnpm/exe.${process.platform}-${process.arch}`, PNPM_VERSION, 'pnpm', say, '.');
+
+/** The path of pnpm 10's program, which Node runs. */
+export const oldPnpmRelease = (say: (line: string) => void): Promise<string> =>
+  binary('pnpm', OLD_PNPM_VERSION, 'pnpm.cjs', say);
 
 /** The path of PM2's program, which Node runs. */
 export const pm2Release = (say: (line: string) => void): Promise<string> => binary('pm2', PM2_VERSION, 'pm2', say);
 
-async function binary(name: string, version: string, program: string, say: (line: string) => void): Promise<string> {
+async function binary(
+  name: string,
+  version: string,
+  program: string,
+  say: (line: string) => void,
+  bin = 'bin',
+): Promise<string> {
   const folder = join(packageRoot(), 'node_modules', '.cache', 'tenure-nodes', `${basename(name)}-${version}`);
-  const file = join(folder, 'node_modules', name, 'bin', program);
+  const file = join(folder, 'node_modules', name, bin, program);
   if (!existsSync(file)) {
     say(`fetching ${program} ${version} from npm's registry (once; up to 45 MB) ...`);
     await fetchInto(folder, `${name}@${version}`);

@@ -1,12 +1,20 @@
 /** With each package manager, the tarball works, and an install from git that was not built says what to do. */
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { type Checks, must, run } from './checks.js';
-import { bunRelease, pnpmRelease } from './nodes.js';
+import { bunRelease, oldPnpmRelease, pnpmRelease } from './nodes.js';
 import { emptyProject, MANIFEST, QUIETLY } from './packed.js';
 
 const ADVICE = /run.+npm.pack.+install.the.tarball/i;
 const NO_REPORTS = { DO_NOT_TRACK: '1' };
+const OTHER_ENGINES = Object.keys(MANIFEST.optionalDependencies).filter(
+  (name) => name !== `@dynoxide/${process.platform}-${process.arch}`,
+);
+/** The manual's advice for a registry that lacks the engines of other platforms. */
+const PNPM_SETTINGS = {
+  'pnpm-workspace.yaml': `overrides: { ${OTHER_ENGINES.map((name) => `'${name}': '-'`).join(', ')} }\n`,
+};
 
 export interface PackageManager {
   readonly name: string;
@@ -14,6 +22,8 @@ export interface PackageManager {
   readonly add: readonly [string, ...string[]];
   /** The command that runs a program. */
   readonly runtime: readonly [string, ...string[]];
+  /** The project's settings, by file name. */
+  readonly settings?: Readonly<Record<string, string>>;
 }
 
 export const NPM: PackageManager = {
@@ -23,20 +33,24 @@ export const NPM: PackageManager = {
 };
 
 export async function otherManagers(): Promise<PackageManager[]> {
-  const [bun, pnpm] = [await bunRelease(console.log), await pnpmRelease(console.log)];
+  const bun = await bunRelease(console.log);
+  const oldPnpm = await oldPnpmRelease(console.log);
+  const pnpm = await pnpmRelease(console.log);
   return [
     { name: 'Bun', add: [bun, 'add'], runtime: [bun, '--no-install'] },
-    { name: 'pnpm', add: [process.execPath, pnpm, 'add', '--ignore-scripts'], runtime: [process.execPath] },
+    { name: 'pnpm-10', add: [process.execPath, oldPnpm, 'add', '--ignore-scripts'], runtime: [process.execPath] },
+    { name: 'pnpm-12', add: [pnpm, 'add', '--ignore-scripts'], runtime: [process.execPath], settings: PNPM_SETTINGS },
   ];
 }
 
 /** Installs the package in a new project, and returns how its command, an import and a require end. */
 async function use(
-  { name, add: [file, ...add], runtime: [runtime, ...flags] }: PackageManager,
+  { name, add: [file, ...add], runtime: [runtime, ...flags], settings = {} }: PackageManager,
   folder: string,
   spec: string,
 ) {
   const project = emptyProject(folder);
+  for (const [path, text] of Object.entries(settings)) writeFileSync(join(project, path), text);
   await must(`${name}: adding ${spec}`, run(file, [...add, spec], project, NO_REPORTS));
   const program = (path: string) => run(runtime, [...flags, path], project, NO_REPORTS);
   return {
