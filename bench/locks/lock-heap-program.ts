@@ -4,7 +4,7 @@ import type { DynamoDBClient, GetItemCommand, UpdateItemCommand } from '@aws-sdk
 import { givenTask } from '../../lib/local/process/supervisor-channel.js';
 import { lockPartition } from '../../lib/names/locks.js';
 import { Mutex } from '../../lib/recipes/index.js';
-import { MemoryTable } from '../../test/support/simulation/tasks/workforce/memory-table.js';
+import { MemoryTable } from '../../test/support/memory-table/memory-table.js';
 import { httpLocker } from './http-locker.js';
 import type { Locker } from './lockers.js';
 import type { HeapGrowth } from './report.js';

@@ -1,7 +1,7 @@
 /** The capacity units that DynamoDB bills: the one definition, for the proxy, the virtual table, the cost tables and the benchmarks. */
 import { type Item, itemBytes } from '../../lib/dynamo/item.js';
 import { type KeyNames, TABLES } from '../../lib/names/tables.js';
-import type { MemoryTable } from './simulation/tasks/workforce/memory-table.js';
+import type { MemoryTable } from './memory-table/memory-table.js';
 
 export interface Units {
   writes: number;

@@ -3,7 +3,7 @@ import { vi } from 'vitest';
 import type { AnyDynamoDBClient } from '../../lib/dynamo/client.js';
 import { Election, type ElectionOptions, type JobHandler } from '../../lib/index.js';
 import { type ScheduledJobOptions, scheduledJob } from '../../lib/serverless/index.js';
-import { MemoryTable } from './simulation/tasks/workforce/memory-table.js';
+import { MemoryTable } from './memory-table/memory-table.js';
 import { sleep } from './until.js';
 
 const LATENCY_MS = 5;

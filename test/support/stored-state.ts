@@ -11,7 +11,7 @@ import { ReplicatedState } from '../../lib/cells/cell/state/replicated-state.js'
 import { UNPACED } from '../../lib/cells/cell/writing/pace.js';
 import type { Sender } from '../../lib/dynamo/send.js';
 import { meter } from './capacity-units.js';
-import { MemoryTable } from './simulation/tasks/workforce/memory-table.js';
+import { MemoryTable } from './memory-table/memory-table.js';
 
 /** Nothing here waits for a time. */
 const clock: Clock = {

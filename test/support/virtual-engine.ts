@@ -7,7 +7,7 @@ import type { Item } from '../../lib/dynamo/item.js';
 import { engineClient } from '../../lib/local/engine/client.js';
 import { type FaultProxy, faultInjector, type Wire } from './fault-proxy.js';
 import { errorReply, type Reply } from './faults.js';
-import { MemoryTable } from './simulation/tasks/workforce/memory-table.js';
+import { MemoryTable } from './memory-table/memory-table.js';
 import { type TestTable, tableAt } from './table.js';
 import { sleep } from './until.js';
 

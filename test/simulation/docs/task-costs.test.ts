@@ -8,7 +8,7 @@ import { type SubmitOptions, Workforce } from '../../../lib/tasks/workforce/inde
 import { meter, type Units } from '../../support/capacity-units.js';
 import { expectRow } from '../../support/cost-page.js';
 import { dollars, monthly, priceOf } from '../../support/costs.js';
-import { MemoryTable } from '../../support/simulation/tasks/workforce/memory-table.js';
+import { MemoryTable } from '../../support/memory-table/memory-table.js';
 import { sleep } from '../../support/until.js';
 import { startVirtualTime } from '../../support/virtual-time.js';
 

@@ -4,9 +4,9 @@ import { expect } from 'vitest';
 import { Election } from '../../../lib/index.js';
 import { partitionKey } from '../../../lib/lease/key.js';
 import { manualClock } from '../../support/manual-clock.js';
+import { MemoryTable } from '../../support/memory-table/memory-table.js';
 import { isHeartbeat, isRead, isWrite } from '../../support/requests.js';
 import { latch, untilAborted } from '../../support/scene.js';
-import { MemoryTable } from '../../support/simulation/tasks/workforce/memory-table.js';
 import { until } from '../../support/until.js';
 import { test } from '../../support/virtual-scene.js';
 

@@ -8,7 +8,7 @@ import { type Change, changeUnits, indexUnits, isRead, readUnits } from '../capa
 import { accessesOf } from '../dynamo-rules/accesses.js';
 import { latencyMs } from '../dynamo-rules/latency.js';
 import { type Draw, Throughput } from '../dynamo-rules/throughput.js';
-import { MemoryTable } from './tasks/workforce/memory-table.js';
+import { MemoryTable } from '../memory-table/memory-table.js';
 
 type Command = Parameters<MemoryTable['serve']>[0];
 

@@ -15,7 +15,7 @@ import { Groups } from '../../../../lib/tasks/workforce/tasks/groups.js';
 import type { Submission } from '../../../../lib/tasks/workforce/tasks/store.js';
 import { createWorkTable } from '../../../../lib/tasks/workforce/tasks/work-table.js';
 import { onEachEngine } from '../../../support/lease.js';
-import { MemoryTable } from '../../../support/simulation/tasks/workforce/memory-table.js';
+import { MemoryTable } from '../../../support/memory-table/memory-table.js';
 import { until } from '../../../support/until.js';
 
 const NOW = 1_800_000_000_000;

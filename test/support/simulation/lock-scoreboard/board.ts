@@ -5,7 +5,7 @@ import type { Sender } from '../../../../lib/dynamo/send.js';
 import { SimulatedHost } from '../../../../lib/simulation/kernel/machine.js';
 import { Scheduler } from '../../../../lib/simulation/kernel/scheduler.js';
 import { isRead } from '../../capacity-units.js';
-import { MemoryTable } from '../tasks/workforce/memory-table.js';
+import { MemoryTable } from '../../memory-table/memory-table.js';
 
 type Command = Parameters<MemoryTable['serve']>[0];
 

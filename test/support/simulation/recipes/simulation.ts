@@ -13,9 +13,9 @@ import type { FencedLease, Lease } from '../../../../lib/recipes/index.js';
 import type { Fault } from '../../../../lib/simulation/election/faults.js';
 import { SimulatedHost } from '../../../../lib/simulation/kernel/machine.js';
 import type { Link } from '../../../../lib/simulation/kernel/network.js';
+import { MemoryTable, requestsOf } from '../../memory-table/memory-table.js';
 import { NetworkSimulation } from '../network-simulation.js';
 import { LEASE_MS } from '../tasks/cluster/table.js';
-import { MemoryTable, requestsOf } from '../tasks/workforce/memory-table.js';
 
 /** The options of every simulated recipe. */
 export const OPTIONS = { name: 'x', tableName: 'in-memory', leaseMs: LEASE_MS };

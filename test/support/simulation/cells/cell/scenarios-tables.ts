@@ -7,8 +7,8 @@ import { ReplicatedState } from '../../../../../lib/cells/cell/state/replicated-
 import { type Identity, writeHead, writeIdentity } from '../../../../../lib/cells/cell/storage/identity.js';
 import { TableGuard } from '../../../../../lib/cells/cell/storage/table-guard.js';
 import type { Sender } from '../../../../../lib/dynamo/send.js';
+import { MemoryTable } from '../../../memory-table/memory-table.js';
 import { must, scenario } from '../../tasks/cluster/scenarios.js';
-import { MemoryTable } from '../../tasks/workforce/memory-table.js';
 import { ledger } from './ledger.js';
 
 const identityOf = (incarnation: string): Identity => ({

@@ -14,12 +14,12 @@ import type { Retried, RetryOptions } from '../../../../../lib/tasks/workforce/t
 import type { RetryableState } from '../../../../../lib/tasks/workforce/tasks/store.js';
 import type { Worker } from '../../../../../lib/tasks/workforce/worker.js';
 import { Workforce } from '../../../../../lib/tasks/workforce/workforce.js';
+import { MemoryTable, requestsOf } from '../../../memory-table/memory-table.js';
 import { ClusterSimulation, type Process } from '../cluster/simulation.js';
 import { LEASE_MS } from '../cluster/table.js';
 import { BlameChecker } from './blame-checker.js';
 import { HandlerChecker } from './handler-checker.js';
 import { LaneChecker } from './lane-checker.js';
-import { MemoryTable, requestsOf } from './memory-table.js';
 import { OvertakingChecker } from './overtaking-checker.js';
 
 export const LANES = 5;

@@ -3,9 +3,9 @@ import { sleep } from '../../../../../lib/base/clock.js';
 import type { Sender } from '../../../../../lib/dynamo/send.js';
 import { type SubmitOptions, type Task, Workforce } from '../../../../../lib/tasks/workforce/index.js';
 import type { Worker } from '../../../../../lib/tasks/workforce/worker.js';
+import { MemoryTable, requestsOf } from '../../../memory-table/memory-table.js';
 import { ClusterSimulation, type Process } from '../cluster/simulation.js';
 import { LEASE_MS } from '../cluster/table.js';
-import { MemoryTable, requestsOf } from './memory-table.js';
 
 /** Time is scaled, so that the simulation's lease stands for the default of 30 s. */
 export const SECOND = LEASE_MS / 30;

@@ -1,6 +1,6 @@
 /** The cell's table in memory. It adds the queries by a range of sort keys, which the table of the simulations lacks. */
 import type { Item } from '../../../../../../lib/dynamo/item.js';
-import { MemoryTable } from '../../../../../support/simulation/tasks/workforce/memory-table.js';
+import { MemoryTable } from '../../../../../support/memory-table/memory-table.js';
 
 export const TABLE = 'cells';
 export const CELL = 'main';

@@ -1,6 +1,6 @@
 /** DynamoDB for the processes of a world: tables in memory, behind clients that count requests and can be made to fail. */
 import { type DynamoDBClient, DynamoDBServiceException } from '@aws-sdk/client-dynamodb';
-import { MemoryTable } from '../../../../../support/simulation/tasks/workforce/memory-table.js';
+import { MemoryTable } from '../../../../../support/memory-table/memory-table.js';
 import type { Process, World } from './world.js';
 
 export const LEASE_TABLE = 'leases';

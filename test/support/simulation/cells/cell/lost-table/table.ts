@@ -3,7 +3,7 @@ import type { Item } from '../../../../../../lib/dynamo/item.js';
 import type { Sender } from '../../../../../../lib/dynamo/send.js';
 import type { SimulatedHost } from '../../../../../../lib/simulation/kernel/machine.js';
 import type { Scheduler } from '../../../../../../lib/simulation/kernel/scheduler.js';
-import { MemoryTable } from '../../../tasks/workforce/memory-table.js';
+import { MemoryTable } from '../../../../memory-table/memory-table.js';
 
 interface Command {
   readonly constructor: { readonly name: string };

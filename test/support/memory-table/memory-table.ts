@@ -3,15 +3,15 @@
  * The stores' contract tests run against it as well as against the real engines.
  */
 import { ConditionalCheckFailedException, TransactionCanceledException } from '@aws-sdk/client-dynamodb';
-import { TenureError } from '../../../../../lib/base/errors.js';
-import type { Item } from '../../../../../lib/dynamo/item.js';
-import type { SimulatedHost } from '../../../../../lib/simulation/kernel/machine.js';
+import { TenureError } from '../../../lib/base/errors.js';
+import type { Item } from '../../../lib/dynamo/item.js';
+import type { SimulatedHost } from '../../../lib/simulation/kernel/machine.js';
 import {
   type Link,
   type Networked,
   type ScriptedFault,
   SimulatedConnection,
-} from '../../../../../lib/simulation/kernel/network.js';
+} from '../../../lib/simulation/kernel/network.js';
 import { evaluate, type Scope, updated } from './expressions.js';
 
 type Value = Item[string];

@@ -1,5 +1,5 @@
 /** An interpreter of the DynamoDB expressions that the stores send, for the in-memory table. */
-import type { Item } from '../../../../../lib/dynamo/item.js';
+import type { Item } from '../../../lib/dynamo/item.js';
 
 type Value = Item[string];
 
