@@ -165,16 +165,17 @@ function pythonTable({ version, urlMs, invokeMs }: Parts['python']): Section {
 }
 
 function importTable(found: Parts['import']): Section {
-  const baseline = median(found[0]!.cpuMs);
+  const baselineMs = found[0]!.cpuMs;
   const body = found.map(({ module, cpuMs }) => [
     `\`${module}\``,
     ms(median(cpuMs)),
-    (median(cpuMs) / baseline).toFixed(2),
+    median(cpuMs.map((value, round) => value / baselineMs[round]!)).toFixed(2),
   ]);
-  return ['CPU time of an import, including Node’s start-up', table(['import', 'ms', 'ratio to the SDK'], body)];
+  const head = ['import', 'ms', `ratio to the SDK, median of ${baselineMs.length} pairs`];
+  return ['CPU time of an import, including Node’s start-up', table(head, body)];
 }
 
-function tasksTable({ tenure, bullmq, polledStartMs, barePerSecond }: Parts['tasks']): Section {
+function tasksTable({ tenure, bullmq, polledStartMs, replayedPerSecond }: Parts['tasks']): Section {
   const both = (what: string, cell: (row: TargetRow) => string) => [what, cell(bullmq), cell(tenure)];
   const times = ({ p50, p90 }: Spread) => `${p50.toFixed(1)} / ${p90.toFixed(1)}`;
   return [
@@ -189,7 +190,7 @@ function tasksTable({ tenure, bullmq, polledStartMs, barePerSecond }: Parts['tas
         both("a worker's heap, MB", ({ heapMb }) => ms(heapMb)),
       ],
     ),
-    `A task takes three writes, so the local engine alone would limit a pool to ${ms(barePerSecond / 3)} tasks/s.`,
+    `With the pool’s requests replayed, the local engine alone reaches ${ms(replayedPerSecond)} tasks/s.`,
   ];
 }
 

@@ -69,8 +69,8 @@ export interface Parts {
     readonly bullmq: TargetRow;
     /** From submission to start without `wake`. */
     readonly polledStartMs: Spread;
-    /** Task items per second by unconditional `BatchWriteItem`. */
-    readonly barePerSecond: number;
+    /** Tasks per second when the pool's recorded requests are sent to a new engine. */
+    readonly replayedPerSecond: number;
   };
   readonly zookeeper: {
     readonly real: ZooKeeperServer;

@@ -1,17 +1,9 @@
 /** Measures a pool beside BullMQ: the start of a task in an idle pool, throughput, and a backlog. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { BatchWriteItemCommand, type DynamoDBClient, GetItemCommand } from '@aws-sdk/client-dynamodb';
-import { keyOf } from '../lib/dynamo/item.js';
-import { engineClient } from '../lib/local/engine/engine.js';
 import { SupervisedProcess } from '../lib/local/process/supervised-process.js';
-import { Cluster } from '../lib/tasks/cluster/index.js';
-import { Workforce } from '../lib/tasks/workforce/index.js';
-import { batchesOf } from '../lib/tasks/workforce/tasks/batches.js';
-import { taskKey } from '../lib/tasks/workforce/tasks/dynamodb.js';
-import { MAX_SUBMIT_BATCH } from '../lib/tasks/workforce/tasks/store.js';
 import type { Options } from './options.js';
+import { Recorder, replay } from './queues/replay.js';
 import { type Server, startRedis, startTables } from './queues/servers.js';
-import { TABLES } from './queues/tenure.js';
 import type { Parts, TargetRow } from './results.js';
 import { bundle, installPeers } from './setup.js';
 import { type Spread, spread } from './statistics.js';
@@ -20,6 +12,7 @@ import type { Actions, Call, TargetTask, Usage } from './task-target-program.js'
 const FULL = { starts: 100, polledStarts: 20, tasks: 2_000, runs: 3, backlog: 2_000, settleMs: 15_000 };
 const QUICK = { starts: 5, polledStarts: 2, tasks: 100, runs: 1, backlog: 200, settleMs: 5_000 };
 type Sizes = typeof FULL;
+type Files = { readonly peers: string; readonly program: string };
 
 const WORKERS = 3;
 
@@ -28,15 +21,11 @@ export async function taskTargets({ quick, engine }: Options): Promise<Parts['ta
   const files = { peers: await installPeers(console.log), program: await bundle('task-target-program') };
   const redis = await startRedis();
   const bullmq = await new Bench('bullmq', redis, files, sizes).row().finally(redis.stop);
-  const tables = await startTables(engine);
-  try {
+  const measured = await withTables(engine, async (tables) => {
     const bench = new Bench('tenure', tables, files, sizes);
-    const polledStartMs = await bench.startMs(false);
-    const tenure = await bench.row();
-    return { tenure, bullmq, polledStartMs, barePerSecond: await engineLimit(tables.endpoint!, sizes) };
-  } finally {
-    await tables.stop();
-  }
+    return { polledStartMs: await bench.startMs(false), tenure: await bench.row() };
+  });
+  return { ...measured, bullmq, replayedPerSecond: await engineLimit(engine, files, sizes) };
 }
 
 /** A process of the benchmark: calls one of its actions, and waits for the result. */
@@ -48,13 +37,13 @@ class Bench {
   constructor(
     private readonly system: TargetTask['system'],
     private readonly server: Server,
-    private readonly files: { readonly peers: string; readonly program: string },
+    private readonly files: Files,
     private readonly sizes: Sizes,
   ) {}
 
   async row(): Promise<TargetRow> {
     const startMs = await this.startMs(true);
-    const perSecond = await this.#perSecond();
+    const perSecond = await this.perSecond();
     return { startMs, perSecond, ...(await this.#usage()) };
   }
 
@@ -75,15 +64,22 @@ class Bench {
     });
   }
 
-  /** From the first submission to the last result, with one worker. */
-  #perSecond(): Promise<number> {
+  /**
+   * From the first submission to the last result, with one worker.
+   * @param mark is called before the first measured run, and after each
+   */
+  perSecond(mark = () => {}): Promise<number> {
     const { tasks, runs } = this.sizes;
     return this.#withQueue(async (start) => {
       const [submitter, worker] = await Promise.all([start(), start()]);
       await worker('work', { wake: true });
       await submitter('complete', Math.ceil(tasks / 3)); // warms up the JIT
       const rates: number[] = [];
-      for (let run = 0; run < runs; run += 1) rates.push(await submitter('complete', tasks));
+      mark();
+      for (let run = 0; run < runs; run += 1) {
+        rates.push(await submitter('complete', tasks));
+        mark();
+      }
       return spread(rates)!.p50;
     });
   }
@@ -133,35 +129,19 @@ class Bench {
   }
 }
 
-/** Task items per second by unconditional `BatchWriteItem`: the median of several runs. */
-async function engineLimit(endpoint: string, { tasks, runs }: Sizes): Promise<number> {
-  const client = engineClient(endpoint);
-  const rates: number[] = [];
-  for (let run = 0; run < runs; run += 1) {
-    const cluster = new Cluster({ name: `bare-${run}`, tableName: TABLES.leases, client });
-    const pool = new Workforce({ cluster, name: 'work', tableName: TABLES.tasks });
-    rates.push(await bareWritesPerSecond(client, pool, tasks));
-    await pool.close();
-    await cluster.close();
-  }
-  client.destroy();
-  return spread(rates)!.p50;
+/** Tasks per second if Tenure took no time: records the requests of a throughput run, and replays them on a new engine. */
+async function engineLimit(engine: Options['engine'], files: Files, sizes: Sizes): Promise<number> {
+  const recording = await withTables(engine, async (tables) => {
+    const recorder = await Recorder.start(tables.endpoint!);
+    const bench = new Bench('tenure', { ...tables, endpoint: recorder.endpoint }, files, sizes);
+    await bench.perSecond(() => recorder.mark()).finally(() => recorder.stop());
+    return recorder.recording;
+  });
+  const runsMs = await withTables(engine, (tables) => replay(recording, tables.endpoint!));
+  return spread(runsMs.map((runMs) => (sizes.tasks * 1000) / runMs))!.p50;
 }
 
-async function bareWritesPerSecond(client: DynamoDBClient, pool: Workforce, tasks: number): Promise<number> {
-  const { key } = await pool.submit({});
-  const { tableName, cluster, pool: name } = pool.context;
-  const Key = keyOf(taskKey({ tableName, cluster: cluster.name, pool: name }, key), 'task');
-  const { Item } = await client.send(new GetItemCommand({ TableName: tableName, Key, ConsistentRead: true }));
-  const copy = (n: number) => ({ PutRequest: { Item: { ...Item, pk: { S: `${Item!.pk!.S}${n}` } } } });
-  const batches = batchesOf(
-    Array.from({ length: tasks }, (_, n) => copy(n)),
-    MAX_SUBMIT_BATCH,
-  );
-  const write = async () => {
-    for (const batch of batches) await client.send(new BatchWriteItemCommand({ RequestItems: { [tableName]: batch } }));
-  };
-  const began = performance.now();
-  await Promise.all(Array.from({ length: 16 }, write));
-  return (tasks * 1000) / (performance.now() - began);
+async function withTables<T>(engine: Options['engine'], use: (tables: Server) => Promise<T>): Promise<T> {
+  const tables = await startTables(engine);
+  return use(tables).finally(tables.stop);
 }
