@@ -31,6 +31,14 @@ export type RunStatement = (text: string) => PromiseLike<unknown>;
 
 const REPLY_MS = 10_000;
 
+/** The timeout makes the pool discard an unresponsive connection. */
+const configOf = (text: string): { text: string; query_timeout: number } => ({ text, query_timeout: REPLY_MS });
+
+/** Starts no timer: a pool that is ending never serves the statement, and the timer would keep the process alive. */
+export function sendInBackground(pool: PostgresPool, text: string): void {
+  pool.query(configOf(text)).catch(() => {});
+}
+
 /** Rejects if there is no reply in time, or with the signal's reason. Each statement is safe to arrive late. */
 export function rowsOf<Row>(database: PostgresPool | RunStatement, text: string, signal?: AbortSignal): Promise<Row[]> {
   if (typeof database !== 'function' && typeof database?.query !== 'function') {
@@ -39,8 +47,7 @@ export function rowsOf<Row>(database: PostgresPool | RunStatement, text: string,
     throw new TenureError('BadOption', `The database must be ${expected}, but this ${typeof database} is neither.`);
   }
   signal?.throwIfAborted();
-  const config = { text, query_timeout: REPLY_MS }; // makes the pool discard an unresponsive connection
-  const reply = typeof database === 'function' ? database(text) : database.query(config);
+  const reply = typeof database === 'function' ? database(text) : database.query(configOf(text));
   return new Promise((resolve, reject) => {
     const abort = () => settle(reject, signal?.reason);
     const message = `PostgreSQL did not answer in ${REPLY_MS} ms. Check the server, and that the pool is not exhausted.`;

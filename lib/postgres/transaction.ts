@@ -3,7 +3,7 @@ import { realClock, sleep } from '../base/clock.js';
 import { TenureError } from '../base/errors.js';
 import { Latch } from '../base/latch.js';
 import { badOption, checkKeys } from '../base/option-checks.js';
-import { type PostgresClient, type PostgresPool, type RunStatement, rowsOf } from './database.js';
+import { type PostgresClient, type PostgresPool, type RunStatement, rowsOf, sendInBackground } from './database.js';
 import { hasState, isFencedOff } from './errors.js';
 import { checkAndIdentify, checkIfAborted, endAbandoned, type Session } from './statements.js';
 
@@ -60,7 +60,7 @@ export async function transact<Client extends PostgresClient, Result>(
       // After a timeout the server may keep the session, whose locks would block a second try. Ending it while its
       // connection is still closing would make the pool emit an error.
       if (!isLost) await sleep(realClock, CLOSE_MS, closed);
-      rowsOf(pool, endAbandoned(session)).catch(() => {});
+      sendInBackground(pool, endAbandoned(session));
     }
     const isCutOff = isLost || hasState(error, 'sessionEnded') || hasState(error, 'poolerLostServer');
     if (!isCutOff && !(session === undefined && hasState(error, 'serializationFailure'))) throw error;

@@ -3,7 +3,8 @@ import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
 import pg from 'pg';
-import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
+import { realClock } from '../../../lib/base/clock.js';
 import { Fence } from '../../../lib/election/fence.js';
 import { createFenceTable, isFencedOff, type RaiseOptions, raiseFence } from '../../../lib/postgres/index.js';
 import { Mutex } from '../../../lib/recipes/index.js';
@@ -68,6 +69,26 @@ describe.skipIf(POSTGRES_PROGRAMS === undefined)('tenure/postgres', () => {
   afterAll(async () => {
     await shared.end();
     await postgres[Symbol.asyncDispose]();
+  });
+
+  test('a failed transaction leaves no timer that keeps a script alive after pool.end()', async () => {
+    const pool = newPool();
+    await Promise.all([pool.query('SELECT 1'), pool.query('SELECT 1')]); // one connection stays idle
+    const fence = await raise('script', 1, pool);
+    const timers = new Set<() => void>();
+    const { after } = realClock;
+    const spy = vi.spyOn(realClock, 'after').mockImplementation((ms, run) => {
+      const cancel = after(ms, run);
+      timers.add(cancel);
+      return () => {
+        timers.delete(cancel);
+        cancel();
+      };
+    });
+    onTestFinished(() => spy.mockRestore());
+    await expect(fence.transaction((sql) => sql.query('SELECT 1 / 0'))).rejects.toThrow('division by zero');
+    await pool.end();
+    expect(timers.size).toBe(0);
   });
 
   test("a raise refuses the earlier term's transactions and raises", async () => {
