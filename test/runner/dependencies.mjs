@@ -74,7 +74,7 @@ function dependenciesOf(run) {
 export const changesFor = (run, changed) =>
   changed.filter((file) => SETTINGS.includes(file) || isSubject(run, file) || dependenciesOf(run).has(file));
 
-const CELL_CODE = { subject: ['lib/cells/', 'lib/log/'], steps: [] };
+const CELL_CODE = { subject: ['lib/cells/', 'lib/log/', 'lib/names/node-version.ts'], steps: [] };
 
 /**
  * Whether a change concerns a part that runs other projects' clients on cells. Only the cells' own imports count: the

@@ -94,6 +94,7 @@ describe('a release', () => {
     ['package-lock.json', OF_CELLS],
     ['lib/cells/etcd/protocol.ts', []],
     ['lib/base/clock.ts', []],
+    ['lib/names/node-version.ts', []],
     ['test/robustness/rehearsal/main.ts', OF_CELLS.slice(1)],
   ])('after a change to %s leaves out %j', (file, parts) => {
     expect(leftOut(file)).toEqual(parts);
