@@ -127,11 +127,13 @@ export class LeaseKeeper<State> {
     const timer = this.#timers.get(id);
     if (remainingMs === undefined || timer === undefined) return undefined;
     const { disruptions, gateways } = this.cell;
-    const timedMs = timer.passesAt - this.clock.now().mono - (gateways.size > 1 ? timer.unrecordedMs : 0);
+    const aheadMs = gateways.size > 1 ? timer.unrecordedMs : 0; // how far another gateway's timer may be ahead
+    const timedMs = timer.passesAt - this.clock.now().mono - aheadMs;
     const leftMs = Math.min(timedMs, this.#leftByTicksMs(timer.lease));
     const ages = disruptions?.loggedAges;
-    // If it had run out before the failure, its expiry may be on its way to the log.
-    const isRestarted = ages !== undefined && this.#now() - Math.min(ages.crash, ages.interruption) < timer.endsAt;
+    // If it had run out at any gateway before the failure, its expiry may be on its way to the log.
+    const firstEnd = timer.endsAt - aheadMs;
+    const isRestarted = ages !== undefined && this.#now() - Math.min(ages.crash, ages.interruption) < firstEnd;
     const addedMs = isRestarted ? this.#extensionMs(timer, leftMs, ages) - timer.lease.ttlMs * DRIFT : 0;
     return Math.min(remainingMs, Math.max(MIN_PROMISE_MS, leftMs + Math.max(0, addedMs)));
   }

@@ -3,6 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { SeededRandom } from '../../../../lib/base/seeded-random.js';
 import { type LeaseCell, LeaseKeeper } from '../../../../lib/cells/cell/leases/keeper.js';
 import { type LeaseCommand, LeaseTable } from '../../../../lib/cells/cell/leases/table.js';
+import { Disruptions } from '../../../../lib/cells/cell/liveness/disruptions.js';
 import { SimulatedHost } from '../../../../lib/simulation/kernel/machine.js';
 import { Scheduler } from '../../../../lib/simulation/kernel/scheduler.js';
 
@@ -51,6 +52,7 @@ class OneGateway implements LeaseCell<LeaseTable> {
   readonly endedAt = new Map<string, number>();
   readonly world = new Scheduler(new SeededRandom(1));
   readonly host = new SimulatedHost(this.world, 1, 0);
+  readonly disruptions = new Disruptions(this.host.clock, { leaseMs: 3_000, drift: 0.01 });
   readonly keeper = new LeaseKeeper<LeaseTable>(this, (table) => table, this.host.clock, 3_000);
 
   write: LeaseCell<LeaseTable>['write'] = (_, command, callback) => {
@@ -101,6 +103,23 @@ describe('the keeper', () => {
     on.state.grant('new', 5_000, 2);
     on.state.apply({ do: 'renew', ids: ['old'] }, 3);
     expect(['new', 'old'].map((id) => on.keeper.remainingMs(id))).toEqual([5_000, 10_000]);
+  });
+
+  test.each([
+    ['took over, and that may have run out at another gateway', { isTakenOver: true, others: [2], atMs: 25_000 }, 1],
+    ['took over, and that cannot have run out', { isTakenOver: true, others: [2], atMs: 5_000 }, 30],
+    ['took over, and that only it times', { isTakenOver: true, others: [], atMs: 25_000 }, 30],
+    ['has timed from its grant', { isTakenOver: false, others: [2], atMs: 25_000 }, 30],
+  ])('what a gateway promises after a failure, of a lease that it %s', async (_, given, seconds) => {
+    const on = Object.assign(new OneGateway(), {
+      gateways: new Map([1, ...given.others].map((id) => [id, undefined])),
+    });
+    on.state.grant('a', 30_000, 0);
+    if (given.isTakenOver) on.state = reloaded(on.state);
+    await on.pass(given.atMs);
+    on.disruptions.onOther('crash');
+    on.disruptions.onLogged('crash');
+    expect(Math.round(on.keeper.promisedMs('a')! / 1_000)).toBe(seconds);
   });
 
   test('nothing is written without leases, or after close', async () => {
