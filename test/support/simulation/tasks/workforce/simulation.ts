@@ -3,6 +3,7 @@
  * network. It checks the task guarantees (S14 to S18, S20, S22, S23, S25, S26) on every write, and lane ownership after every
  * event.
  */
+
 import { PutItemCommand, type UpdateItemCommand } from '@aws-sdk/client-dynamodb';
 import { sleep } from '../../../../../lib/base/clock.js';
 import { type Item, toItem } from '../../../../../lib/dynamo/item.js';
@@ -10,6 +11,7 @@ import type { Sender } from '../../../../../lib/dynamo/send.js';
 import type { Fault } from '../../../../../lib/simulation/election/faults.js';
 import type { Task } from '../../../../../lib/tasks/workforce/tasks/claim.js';
 import { PostponeError } from '../../../../../lib/tasks/workforce/tasks/handler-errors.js';
+import { parents } from '../../../../../lib/tasks/workforce/tasks/parent-wait.js';
 import type { Retried, RetryOptions } from '../../../../../lib/tasks/workforce/tasks/redrive.js';
 import type { RetryableState } from '../../../../../lib/tasks/workforce/tasks/store.js';
 import type { Worker } from '../../../../../lib/tasks/workforce/worker.js';
@@ -259,6 +261,8 @@ export class WorkforceSimulation extends ClusterSimulation {
     const { key, payload, tries, fence } = task;
     const payloadScript = payload as TaskScript;
     const { signal } = payloadScript.isUnaware ? new AbortController() : task;
+    // Reading the signal would change the outcome of a handler that is unaware of it.
+    const { over } = parents.getStore()!;
     if (payloadScript.readsToken) void fence.token;
     if (payloadScript.group !== undefined) this.#checkOrder(key, this.#groups.get(payloadScript.group)!);
     const troubles = run <= (payloadScript.troubles ?? run);
@@ -272,7 +276,7 @@ export class WorkforceSimulation extends ClusterSimulation {
     }
     if (payloadScript.hangs) await new Promise(() => {});
     await sleep(machine.clock, payloadScript.takesMs ?? 10, ...(payloadScript.isStubborn ? [] : [signal]));
-    if (troubles && (payloadScript.blocksMs ?? 0) > LEASE_MS && !signal.aborted) bringDown();
+    if (troubles && (payloadScript.blocksMs ?? 0) > LEASE_MS && !signal.aborted && !over.isSet) bringDown();
     if (troubles && payloadScript.blocksMs) {
       await this.#block(node, payloadScript.blocksMs);
       if (node.membership!.signal.aborted) this.handlerChecker.cleared(key, fence.attempt);
