@@ -1,5 +1,5 @@
 /** `leadership.checkpoint` on a real engine. The simulation checks plain saves under random faults. */
-import { GetCommand, PutCommand, UpdateCommand } from '@aws-sdk/lib-dynamodb';
+import { DeleteCommand, GetCommand, PutCommand, UpdateCommand } from '@aws-sdk/lib-dynamodb';
 import { describe, expect } from 'vitest';
 import { itemBytes } from '../../../lib/dynamo/item.js';
 import type { SeenRequest } from '../../support/fault-proxy.js';
@@ -166,6 +166,15 @@ describe.concurrent('a checkpoint', () => {
       ]);
     }
     expect([(await scene.item('fence'))?.checkpoint, await total()]).toEqual([undefined, 0]);
+  });
+
+  test('whose fence was deleted is refused, and creates none', async ({ scene }) => {
+    const { checkpoint } = await setUp(scene);
+    const fence = { TableName: scene.table.tableName, Key: { pk: `election#${scene.name}`, sk: 'fence' } };
+    await scene.documents().send(new DeleteCommand(fence));
+    const error = await checkpoint.save(1).catch((thrown) => thrown);
+    expect(error).toMatchObject({ code: 'LeadershipLost', message: expect.stringContaining('is gone') });
+    expect(await scene.item('fence')).toBeUndefined();
   });
 
   test('shares the queue of fence.write()', async ({ scene }) => {

@@ -109,6 +109,7 @@ describe('refused', () => {
     ['drift', [null, '0.01', Number.NaN, 0, -0.01, 0.3, 1n, {}]],
     ['value', [() => 1, Symbol('v'), Number.NaN, new Date(0), new (class Address {})()]],
     ['priority', [...WHOLE, 1_000_001]],
+    ['guardian', ['true', 'EXIT', 1, null]],
     ['staggerMs', [...WHOLE, 60_001]],
     ['succession', ['', 'random', null, 1, ['ring']]],
     ['rosterMs', [...WHOLE, 99, 900_001]],

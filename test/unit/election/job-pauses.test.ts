@@ -1,0 +1,25 @@
+/** An operator's pause and a deployment's suspension are independent: a job runs only when neither is in effect. */
+import { expect, test } from 'vitest';
+import { END_SUSPENSION, PAUSE, RESUME, SUSPEND } from '../../../lib/election/jobs/job-control.js';
+import { NO_RUN, type RunRecord } from '../../../lib/election/jobs/run-record.js';
+
+const ACTIONS = { PAUSE, RESUME, SUSPEND, END_SUSPENSION };
+const EFFECTS = {
+  PAUSE: { isPaused: true },
+  RESUME: { isPaused: false },
+  SUSPEND: { isSuspended: true },
+  END_SUSPENSION: { isSuspended: false },
+};
+
+test('every order of five actions stops the job exactly while one is in effect, and a repeat writes nothing', () => {
+  function explore(record: RunRecord, state: { isPaused: boolean; isSuspended: boolean }, path: string[]) {
+    expect(record.pausedAt !== undefined, path.join(', ')).toBe(state.isPaused || state.isSuspended);
+    if (path.length === 5) return;
+    for (const name of Object.keys(ACTIONS) as (keyof typeof ACTIONS)[]) {
+      const next = { ...record, ...ACTIONS[name](record, 1_000 + path.length) };
+      expect(ACTIONS[name](next, 2_000), [...path, name, name].join(', ')).toBeUndefined();
+      explore(next, { ...state, ...EFFECTS[name] }, [...path, name]);
+    }
+  }
+  explore(NO_RUN, { isPaused: false, isSuspended: false }, []);
+});
