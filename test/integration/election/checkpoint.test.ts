@@ -168,7 +168,7 @@ describe.concurrent('a checkpoint', () => {
     expect([(await scene.item('fence'))?.checkpoint, await total()]).toEqual([undefined, 0]);
   });
 
-  test('whose fence was deleted is refused, and creates none', async ({ scene }) => {
+  test('whose fence was deleted is refused, and does not recreate it', async ({ scene }) => {
     const { checkpoint } = await setUp(scene);
     const fence = { TableName: scene.table.tableName, Key: { pk: `election#${scene.name}`, sk: 'fence' } };
     await scene.documents().send(new DeleteCommand(fence));

@@ -1,5 +1,5 @@
 /**
- * What `guardian: 'exit'` decides in cases that a real process cannot be brought into quickly or at will.
+ * What `guardian: 'exit'` decides in cases that are slow or hard to reproduce in a real process.
  * integration/serverless/crashes.test.ts has the real crashes.
  */
 import { EventEmitter } from 'node:events';
@@ -23,9 +23,9 @@ function stat(startTime: number, { name = 'node', state = 'S', threadCount = 1 }
 const ALONE = { self: stat(500), 7: stat(500) };
 
 interface Surroundings {
-  /** The entries of `/proc`. One without a text has ended since it was listed. */
+  /** The entries of `/proc`. Undefined means that the process ended after it was listed. */
   proc?: Record<string, string | undefined>;
-  /** The HTTP status of each election's release, or the error of starting the thread. */
+  /** The HTTP status of each election's release, which is 0 if it hangs, or the error of starting the thread. */
   statuses?: Record<string, number> | Error;
 }
 
@@ -54,6 +54,7 @@ const leadsForLong: Life = ({ renew, pass }) => {
 /** Runs a process's life and then `process.exit()`. It is synchronous, so no other code sees the replaced globals. */
 function exitAfter(life: Life, { proc = ALONE, statuses = { a: 200, b: 200 } }: Surroundings = {}) {
   const sent: string[] = [];
+  const waitsMs: (number | undefined)[] = [];
   const logged: Record<string, string> = {};
   const write = (line: string) => {
     const { election, message } = JSON.parse(line);
@@ -70,7 +71,7 @@ function exitAfter(life: Life, { proc = ALONE, statuses = { a: 200, b: 200 } }: 
         sent.push(wake.election);
         workerData.statuses[index] = statuses[wake.election]!;
       }
-      workerData.state[0] = EXIT_STATE.sent;
+      if (!workerData.statuses.includes(0)) workerData.state[0] = EXIT_STATE.sent;
     }
   }
   const readStat = (path: string) => {
@@ -80,6 +81,11 @@ function exitAfter(life: Life, { proc = ALONE, statuses = { a: 200, b: 200 } }: 
   };
   try {
     vi.spyOn(threads, 'Worker').mockImplementation(Sender as never);
+    vi.spyOn(Atomics, 'wait').mockImplementation((state, index, value, timeoutMs) => {
+      if (state[index] !== value) return 'not-equal';
+      waitsMs.push(timeoutMs);
+      return 'timed-out';
+    });
     vi.spyOn(fs, 'readdirSync').mockReturnValue(Object.keys(proc) as never);
     vi.spyOn(fs, 'readFileSync').mockImplementation(readStat as never);
     syncBuiltinESMExports();
@@ -91,10 +97,11 @@ function exitAfter(life: Life, { proc = ALONE, statuses = { a: 200, b: 200 } }: 
     vi.restoreAllMocks();
     syncBuiltinESMExports();
   }
+  for (const waitMs of waitsMs) expect(waitMs, 'the delay of the exit').toBe(5_000);
   return { sent, logged };
 }
 
-describe('the terms that are released', () => {
+describe('which terms are released', () => {
   const TOO_SHORT = left('the term has lasted less than 10 s');
 
   test("a term's age counts from its start, not from its last heartbeat, and each election has its own", () => {
@@ -128,16 +135,13 @@ describe('the terms that are released', () => {
     expect(outcome).toEqual({ sent: ['b'], logged: { b: RELEASED } });
   });
 
-  test.for([
-    [false, { sent: [], logged: { a: left('a later listener of `exit` has yet to run') } }],
-    [true, { sent: ['a'], logged: { a: RELEASED } }],
-  ] as const)('a later listener of `exit` prevents a release until the next heartbeat: %s', ([hasRenewed, outcome]) => {
+  test('a listener of `exit` that was added before the last heartbeat prevents no release', () => {
     const life: Life = (elections, process) => {
       leadsForLong(elections, process);
       process.on('exit', () => {});
-      if (hasRenewed) elections.renew('a');
+      elections.renew('a');
     };
-    expect(exitAfter(life)).toEqual(outcome);
+    expect(exitAfter(life)).toEqual({ sent: ['a'], logged: { a: RELEASED } });
   });
 });
 
@@ -150,7 +154,7 @@ describe('a release that fails', () => {
     expect(exitAfter(leadsForLong, { statuses }).logged).toEqual({ a: left(why) });
   });
 
-  test("does not change the line of another election's release", () => {
+  test("does not change the log line of another election's release", () => {
     const life: Life = (elections, process) => {
       elections.renew('b');
       leadsForLong(elections, process);

@@ -11,12 +11,13 @@ const EFFECTS = {
   END_SUSPENSION: { isSuspended: false },
 };
 
-test('every order of five actions stops the job exactly while one is in effect, and a repeat writes nothing', () => {
+test('in any sequence of actions, a job is stopped exactly while paused or suspended, and a repeat changes nothing', () => {
   function explore(record: RunRecord, state: { isPaused: boolean; isSuspended: boolean }, path: string[]) {
     expect(record.pausedAt !== undefined, path.join(', ')).toBe(state.isPaused || state.isSuspended);
     if (path.length === 5) return;
     for (const name of Object.keys(ACTIONS) as (keyof typeof ACTIONS)[]) {
       const next = { ...record, ...ACTIONS[name](record, 1_000 + path.length) };
+      if (record.pausedAt !== undefined) expect([record.pausedAt, undefined]).toContain(next.pausedAt);
       expect(ACTIONS[name](next, 2_000), [...path, name, name].join(', ')).toBeUndefined();
       explore(next, { ...state, ...EFFECTS[name] }, [...path, name]);
     }
