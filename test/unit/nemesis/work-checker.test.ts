@@ -17,14 +17,27 @@ test.each<[string, number[], number, string[]]>([
   expect(kindsOf(judgeCounter('order', written, stored))).toEqual(kinds);
 });
 
-const FINISHED: StoppedWork = { name: 'a', kind: 'task', wasSignalled: false, starts: 1, finishes: 1, state: 'done' };
+const FINISHED: StoppedWork = {
+  name: 'a',
+  kind: 'task',
+  wasSignalled: false,
+  diesOfSignal: false,
+  starts: 1,
+  finishes: 1,
+  state: 'done',
+};
+const KILLED = { wasSignalled: true, diesOfSignal: true, finishes: 0, state: 'failed' };
 
 test.each<[string, Partial<StoppedWork>, string[]]>([
   ['a task finishes', {}, []],
   ['a signalled task starts again', { wasSignalled: true, starts: 2 }, []],
   ['a signalled job fails', { kind: 'job', wasSignalled: true, finishes: 0, state: 'failed' }, []],
+  ['a killed task fails', KILLED, []],
+  ['a killed task is handed back', { ...KILLED, starts: 2, finishes: 1, state: 'done' }, ['wrong outcome']],
+  ['a killed task starts again and fails', { ...KILLED, starts: 2 }, ['repeated']],
+  ['a task fails that no signal could have killed', { ...KILLED, wasSignalled: false }, ['wrong outcome']],
   ['unfinished work is done', { wasSignalled: true, finishes: 0 }, ['unfinished']],
-  ['a task loses its try', { wasSignalled: true, finishes: 0, state: 'failed' }, ['wrong outcome']],
+  ['a task that exits with 0 loses its try', { wasSignalled: true, finishes: 0, state: 'failed' }, ['wrong outcome']],
   ['a finished job fails', { kind: 'job', state: 'failed' }, ['wrong outcome']],
   ['a task starts again without a signal', { starts: 2 }, ['repeated']],
   ['a task finishes twice', { wasSignalled: true, starts: 3, finishes: 2 }, ['repeated']],

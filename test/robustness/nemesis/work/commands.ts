@@ -1,6 +1,7 @@
 /**
  * The commands of `tenure work` and `tenure run --finish-on-shutdown` while a supervisor stops their service. Nothing
- * may be done that did not finish, no stop may cost a task its try, and a command that got no signal runs only once.
+ * may be done that did not finish, a stop costs a task its try only if its command dies, and a command that got no
+ * signal runs only once.
  */
 import { randomBytes } from 'node:crypto';
 import type { DynamoDBClient } from '@aws-sdk/client-dynamodb';
@@ -58,7 +59,8 @@ export async function runCommands(options: WorkloadOptions): Promise<WorkloadOut
           counts[kind] += 1;
           const name = `${kind} ${n}/${key} (${stop.signal} to ${stop.name})`;
           const wasSignalled = stop.reachesCommands;
-          violations.push(...judgeStop({ name, kind, wasSignalled, state, ...service.recordOf(key) }));
+          const diesOfSignal = key === 'dies';
+          violations.push(...judgeStop({ name, kind, wasSignalled, diesOfSignal, state, ...service.recordOf(key) }));
         }
       } finally {
         await service.close();

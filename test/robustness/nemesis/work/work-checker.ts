@@ -31,6 +31,8 @@ export interface StoppedWork {
   readonly kind: 'task' | 'job';
   /** Whether the supervisor signalled the command too. */
   readonly wasSignalled: boolean;
+  /** Whether a signal kills the command. Otherwise it stops early, and exits with 0. */
+  readonly diesOfSignal: boolean;
   /** How often the command has recorded its start, and its end. */
   readonly starts: number;
   readonly finishes: number;
@@ -38,10 +40,12 @@ export interface StoppedWork {
   readonly state: string | undefined;
 }
 
-export function judgeStop({ name, kind, wasSignalled, starts, finishes, state }: StoppedWork): string[] {
+export function judgeStop(work: StoppedWork): string[] {
+  const { name, kind, wasSignalled, diesOfSignal, starts, finishes, state } = work;
   if (state === 'done' && finishes === 0) return [`unfinished: ${name} is done, but its command never finished`];
-  const expected = kind === 'job' && wasSignalled ? 'failed' : 'done';
+  const isHandedBack = wasSignalled && kind === 'task' && !diesOfSignal;
+  const expected = wasSignalled && !isHandedBack ? 'failed' : 'done';
   if (state !== expected) return [`wrong outcome: ${name} is ${state}, and should be ${expected}`];
-  if (finishes > 1 || (starts > 1 && !wasSignalled)) return [`repeated: ${name} started ${starts} times`];
+  if (finishes > 1 || (starts > 1 && !isHandedBack)) return [`repeated: ${name} started ${starts} times`];
   return [];
 }
