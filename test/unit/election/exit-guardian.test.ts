@@ -97,7 +97,8 @@ function exitAfter(life: Life, { proc = ALONE, statuses = { a: 200, b: 200 } }: 
     vi.restoreAllMocks();
     syncBuiltinESMExports();
   }
-  for (const waitMs of waitsMs) expect(waitMs, 'the delay of the exit').toBe(5_000);
+  const hasHung = sent.some((election) => !(statuses instanceof Error) && statuses[election] === 0);
+  expect(waitsMs, 'the delay of the exit').toEqual(hasHung ? [5_000] : []);
   return { sent, logged };
 }
 

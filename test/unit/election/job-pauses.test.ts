@@ -11,7 +11,7 @@ const EFFECTS = {
   END_SUSPENSION: { isSuspended: false },
 };
 
-test('in any sequence of actions, a job is stopped exactly while paused or suspended, and a repeat changes nothing', () => {
+test('in up to five actions, a job is stopped exactly while paused or suspended, and a repeat changes nothing', () => {
   function explore(record: RunRecord, state: { isPaused: boolean; isSuspended: boolean }, path: string[]) {
     expect(record.pausedAt !== undefined, path.join(', ')).toBe(state.isPaused || state.isSuspended);
     if (path.length === 5) return;
