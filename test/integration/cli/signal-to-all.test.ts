@@ -20,6 +20,7 @@ beforeAll(() => createWorkTable({ client: engineClient(inject('engines').main.en
 const SCRIPT = `
   kind=\${TENURE_TASK_KEY:-exits}
   [ $kind = exits ] && trap 'exit 0' TERM
+  [ $kind = fails ] && trap 'exit 143' TERM
   [ $kind = ignores ] && trap '' TERM USR2
   [ $kind = postpones ] && trap 'exit 75' TERM
   echo $$ > $kind.pid
@@ -50,7 +51,7 @@ async function worker(cli: Cli, scene: Scene, keys: string[]) {
   for (const key of keys)
     await cli.runInProcess(['submit', pool, '1', '--key', key, '--max-tries', '1', '--tasks-table', tasksTable]);
   const task = async (key: string) => JSON.parse((await cli.runInProcess(['task', 'show', pool, key, '--json'])).out);
-  return { ...(await service(cli, scene, ['work', pool, '--concurrency', '4', '--postpone-code', '75'], keys)), task };
+  return { ...(await service(cli, scene, ['work', pool, '--concurrency', '5', '--postpone-code', '75'], keys)), task };
 }
 
 function job(cli: Cli, scene: Scene) {
@@ -60,13 +61,13 @@ function job(cli: Cli, scene: Scene) {
 
 describe('a signal to all processes', ON_LINUX, () => {
   test('hands back the tasks that exit with 0, and any other end counts as usual', async ({ cli, scene }) => {
-    const keys = ['exits', 'dies', 'ignores', 'postpones'];
+    const keys = ['exits', 'dies', 'fails', 'ignores', 'postpones'];
     const { pid, helpers, commands, stop, finished, task } = await worker(cli, scene, keys);
     const { code, err } = await stop([pid, ...helpers, ...commands]);
     expect(finished()).toEqual(['ignores']);
     for (const key of ['exits', 'ignores', 'postpones'])
       expect(await task(key)).toMatchObject({ state: 'open', tries: 0 });
-    expect(await task('dies')).toMatchObject({ state: 'failed', tries: 1 });
+    for (const key of ['dies', 'fails']) expect(await task(key)).toMatchObject({ state: 'failed', tries: 1 });
     expect(code).toBe(0);
     expect(err).toMatch(ADVICE);
     expect(err).toContain('postpones is postponed');

@@ -1,7 +1,7 @@
 /**
  * The commands of `tenure work` and `tenure run --finish-on-shutdown` while a supervisor stops their service. Nothing
- * may be done that did not finish, a stop costs a task its try only if its command dies, and a command that got no
- * signal runs only once.
+ * may be done that did not finish, a task spends its try if its command dies and not otherwise, and a command that got
+ * no signal runs only once.
  */
 import { randomBytes } from 'node:crypto';
 import type { DynamoDBClient } from '@aws-sdk/client-dynamodb';

@@ -46,6 +46,7 @@ export function judgeStop(work: StoppedWork): string[] {
   const isHandedBack = wasSignalled && kind === 'task' && !diesOfSignal;
   const expected = wasSignalled && !isHandedBack ? 'failed' : 'done';
   if (state !== expected) return [`wrong outcome: ${name} is ${state}, and should be ${expected}`];
+  if (state === 'failed' && finishes > 0) return [`wrong outcome: ${name} has failed, but its command finished`];
   if (finishes > 1 || (starts > 1 && !isHandedBack)) return [`repeated: ${name} started ${starts} times`];
   return [];
 }
