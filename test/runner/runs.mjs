@@ -175,11 +175,7 @@ export const SUITES = {
       ...['docs/elections/terraform-tutorial.md', 'docs/elections/templates.md', 'test/e2e/aws/requirements.txt'],
       'test/e2e/aws/conflict-proxy-program',
     ],
-    steps: [
-      script('Terraform, SAM and the tutorial on the emulator', 'test/e2e/templates/main.ts'),
-      script('an upgrade from 0.8, and recoveries', 'test/e2e/templates/main.ts', 'second-day'),
-      script('the oldest AWS provider', 'test/e2e/templates/main.ts', 'oldest-provider'),
-    ],
+    steps: [script('Terraform, SAM, the tutorial and an upgrade on the emulator', 'test/e2e/templates/main.ts')],
   },
   docs: {
     subject: [

@@ -1,7 +1,7 @@
 /** The suite `templates`: deploys what `tenure template` writes to the AWS emulator, with IAM enforced. */
-import { mkdtempSync, rmSync } from 'node:fs';
+import { copyFileSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { quietSdk } from '../../../lib/local/engine/client.js';
 import { isolateFromAws } from '../../../lib/local/engine/isolate-from-aws.js';
 import { Cloud } from '../aws/cloud.js';
@@ -19,26 +19,53 @@ import { Project } from './project.js';
 import { repository } from './repository.js';
 import { secondDay } from './second-day.js';
 import { plans, settings } from './settings.js';
-import { configureTools, installTools, PROVIDERS } from './tools.js';
+import { configureTools, installTools, PROVIDERS, type Tools } from './tools.js';
 import { follow, runTutorialJob } from './tutorial.js';
 
-/** The first argument chooses one. */
+/** Each part has its own emulator and project. Name parts as arguments to run only those. */
 const PARTS = {
   'first-day': { provider: PROVIDERS.recent, steps: firstDay },
   'second-day': { provider: PROVIDERS.recent, steps: secondDay },
   'oldest-provider': { provider: PROVIDERS.oldest, steps: oldestProvider },
 };
+/** The parts mostly wait for the provider. This one takes as long as the others together, and runs beside them. */
+const LONGEST = 'second-day';
 
-async function run(report: Report, folder: string): Promise<void> {
-  const [name = 'first-day'] = process.argv.slice(2);
-  if (!(name in PARTS)) throw new Error(`The part must be one of ${Object.keys(PARTS).join(', ')}, but is ${name}.`);
-  const { provider, steps } = PARTS[name];
-  const tools = await installTools(provider, (line) => report.log(line));
-  const cloud = await Cloud.open(await startEmulator(tools.python, folder), folder);
-  const project = new Project(cloud, report, configureTools(tools, join(folder, 'tools')));
+async function run(report: Report, folder: string, chosen: readonly string[]): Promise<void> {
+  const names = Object.keys(PARTS);
+  const unknown = chosen.find((name) => !names.includes(name));
+  if (unknown !== undefined) throw new Error(`A part must be one of ${names.join(', ')}, but is ${unknown}.`);
+  const wanted = names.filter((name) => chosen.length === 0 || chosen.includes(name));
+
+  // Installing and packing write to the clone, so they happen before any part starts.
+  const tools = new Map<string, Tools>();
+  for (const name of wanted) tools.set(name, await installTools(PARTS[name].provider, (line) => report.log(line)));
   report.log('npm pack ...');
-  await pack(ROOT, project.folder);
-  await steps(project);
+  const { file: tarball } = await pack(ROOT, folder);
+
+  const oneByOne = async (parts: readonly string[]): Promise<void> => {
+    for (const name of parts) {
+      const own = new Report((line) => console.log(`${name}: ${line}`));
+      await own.scenario(name, () => runPart(name, own, tools.get(name)!, tarball, join(folder, name)));
+      report.lines.push(...own.lines.map((line) => ({ ...line, what: `${name}: ${line.what}` })));
+    }
+  };
+  await Promise.all([
+    oneByOne(wanted.filter((name) => name === LONGEST)),
+    oneByOne(wanted.filter((name) => name !== LONGEST)),
+  ]);
+}
+
+async function runPart(name: string, report: Report, tools: Tools, tarball: string, folder: string): Promise<void> {
+  const emulator = await startEmulator(tools.python, folder);
+  try {
+    const cloud = await Cloud.open(emulator, folder);
+    const project = new Project(cloud, report, configureTools(tools, join(folder, 'tools')));
+    copyFileSync(tarball, join(project.folder, basename(tarball)));
+    await PARTS[name].steps(project);
+  } finally {
+    await emulator.stop();
+  }
 }
 
 async function firstDay(project: Project): Promise<void> {
@@ -79,9 +106,9 @@ quietSdk();
 isolateFromAws();
 const folder = mkdtempSync(join(tmpdir(), 'tenure-templates-'));
 const report = new Report();
-await report.scenario('templates', () => run(report, folder));
+await report.scenario('templates', () => run(report, folder, process.argv.slice(2)));
 await stopAll();
-if (report.failed) console.log(`\nThe project and the logs are in ${folder}`);
+if (report.failed) console.log(`\nThe projects and the logs are in ${folder}`);
 else rmSync(folder, { recursive: true, force: true });
 report.close();
 process.exitCode = report.failed ? 1 : 0;
