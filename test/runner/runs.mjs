@@ -1,7 +1,7 @@
 /** The steps of `npm test`, of the gate, of each suite and of each part of the long tier. CONTRIBUTING.md describes them. */
 import { isComputing, runOf, TEST_FILES } from './files.mjs';
 import { firstSeedOf } from './first-seed.mjs';
-import { endToEnd, pytest, script, tool, vitest } from './steps.mjs';
+import { endToEnd, pytest, script, tool, vitest, withReport } from './steps.mjs';
 
 /**
  * @typedef {object} Run
@@ -175,7 +175,7 @@ export const SUITES = {
       ...['docs/elections/terraform-tutorial.md', 'docs/elections/templates.md', 'test/e2e/aws/requirements.txt'],
       'test/e2e/aws/conflict-proxy-program',
     ],
-    steps: [script('Terraform, SAM, the tutorial and an upgrade on the emulator', 'test/e2e/templates/main.ts')],
+    steps: [withReport(script('Terraform, SAM and an upgrade on the emulator', 'test/e2e/templates/main.ts'))],
   },
   docs: {
     subject: [

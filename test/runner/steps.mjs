@@ -90,15 +90,21 @@ export function pytest(title, python, ...args) {
   return { ...script(title, 'test/runner/python/pytest.ts', python, '--color=no', ...args), count };
 }
 
-/** Scenarios on the AWS emulator, counted by the run's own summary. @returns {Step} */
-export function endToEnd(title, ...args) {
+/** Counts a step's checks by the summary of its `Report`. @param {Step} step @returns {Step} */
+export function withReport(step) {
   const count = (tally, output) => {
-    tally.passed += Number(/^(\d+) passed, \d+ failed$/m.exec(output)?.[1] ?? 0);
+    // A scenario may print the totals of a report of its own, so the last ones count.
+    const totals = [...output.matchAll(/^(\d+) passed, \d+ failed/gm)].at(-1);
+    tally.passed += Number(totals?.[1] ?? 0);
     const failures = (output.split(/^failed:$/m)[1] ?? '').matchAll(/^- (.*)\n((?: {4}.*\n)*)/gm);
-    for (const [, what, why] of failures) tally.fail(`${title}: ${what}`, why);
+    for (const [, what, why] of failures) tally.fail(`${step.title}: ${what}`, why);
   };
-  return { title, command: [process.execPath, 'test/e2e/aws/run.mjs', ...args], count };
+  return { ...step, count };
 }
+
+/** Scenarios on the AWS emulator. @returns {Step} */
+export const endToEnd = (title, ...args) =>
+  withReport({ title, command: [process.execPath, 'test/e2e/aws/run.mjs', ...args] });
 
 /** Runs a step, showing its output as it comes. @param {Tally} tally @param {Step} step */
 export async function run(tally, { title, command: [file, ...args], env, count }) {

@@ -28,7 +28,7 @@ const PARTS = {
   'second-day': { provider: PROVIDERS.recent, steps: secondDay },
   'oldest-provider': { provider: PROVIDERS.oldest, steps: oldestProvider },
 };
-/** The parts mostly wait for the provider. This one takes as long as the others together, and runs beside them. */
+/** The parts mostly wait for the provider. This one takes longer than the others together, and runs beside them. */
 const LONGEST = 'second-day';
 
 async function run(report: Report, folder: string, chosen: readonly string[]): Promise<void> {
@@ -37,18 +37,15 @@ async function run(report: Report, folder: string, chosen: readonly string[]): P
   if (unknown !== undefined) throw new Error(`A part must be one of ${names.join(', ')}, but is ${unknown}.`);
   const wanted = names.filter((name) => chosen.length === 0 || chosen.includes(name));
 
-  // Installing and packing write to the clone, so they happen before any part starts.
+  // Two parts must not install the same tool, or pack the clone, at the same time.
   const tools = new Map<string, Tools>();
   for (const name of wanted) tools.set(name, await installTools(PARTS[name].provider, (line) => report.log(line)));
   report.log('npm pack ...');
   const { file: tarball } = await pack(ROOT, folder);
 
   const oneByOne = async (parts: readonly string[]): Promise<void> => {
-    for (const name of parts) {
-      const own = new Report((line) => console.log(`${name}: ${line}`));
-      await own.scenario(name, () => runPart(name, own, tools.get(name)!, tarball, join(folder, name)));
-      report.lines.push(...own.lines.map((line) => ({ ...line, what: `${name}: ${line.what}` })));
-    }
+    for (const name of parts)
+      await report.scenario(name, () => runPart(name, report, tools.get(name)!, tarball, join(folder, name)));
   };
   await Promise.all([
     oneByOne(wanted.filter((name) => name === LONGEST)),
