@@ -10,6 +10,7 @@ export { type AnyDynamoDBClient, leaseClientConfig } from './dynamo/client.js';
 export { createTable } from './dynamo/table.js';
 export type { TryOptions, TryResult } from './election/campaign/try-run.js';
 export type { Checkpoint, CheckpointEffects } from './election/checkpoint/checkpoint.js';
+export type { CheckpointChange, CheckpointOptions, CheckpointStatus } from './election/checkpoint/operator.js';
 export type { Effects, GivenEffects } from './election/context.js';
 export { Election } from './election/election.js';
 export type { CampaignOptions, Challenged, UntilOptions } from './election/election-calls.js';

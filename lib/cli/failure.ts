@@ -13,7 +13,7 @@ export const EXIT = {
   timedOut: 4,
   /** `submit --wait`, `task wait`: a task finished without success. `job`, `run --once`: so did a job. */
   notDone: 5,
-  /** `submit`: a key already has a task with a different payload. */
+  /** `submit`: a key already has a task with a different payload. `checkpoint`: `--expect` did not match. */
   conflict: 6,
   /** `run`: not elected within its limits, or leadership was lost with `--on-lost exit`. Equals `EX_TEMPFAIL`. */
   notLeading: 75,

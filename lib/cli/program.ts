@@ -14,6 +14,7 @@ import { registerMember } from './commands/cluster/member.js';
 import { registerMembers } from './commands/cluster/members.js';
 import { registerDoctor } from './commands/doctor/doctor.js';
 import { registerChallenge, registerResign } from './commands/election/challenge.js';
+import { registerCheckpoint } from './commands/election/checkpoint.js';
 import { registerFailover } from './commands/election/failover.js';
 import { registerHistory } from './commands/election/history.js';
 import { registerJob } from './commands/election/job.js';
@@ -51,6 +52,7 @@ const COMMANDS: Readonly<Record<string, readonly RegisterCommand[]>> = {
     registerHistory,
     registerRun,
     registerJob,
+    registerCheckpoint,
     registerChallenge,
     registerResign,
     registerTransfer,

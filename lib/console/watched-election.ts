@@ -17,6 +17,7 @@ import { earlierEvents } from './earlier-terms.js';
 import { ElectionTracker } from './election-tracker.js';
 import { FLAPPING_TEXT, Flapping } from './flapping.js';
 import type { ElectionSummary } from './overview-view.js';
+import { watchCheckpoint } from './watched-checkpoint.js';
 import { WatchedJob } from './watched-job.js';
 
 const LEADERLESS_POLL_MS = 500;
@@ -59,7 +60,10 @@ export class WatchedElection {
     this.job = new WatchedJob(this.election, emit, (error) => {
       this.#note('the job cannot be read', describeFailure(error));
     });
-    if (!isInternalElection(name)) void this.job.watch(this.#stop.signal);
+    if (!isInternalElection(name)) {
+      void this.job.watch(this.#stop.signal);
+      void watchCheckpoint(this.election, emit, this.#stop.signal);
+    }
     void this.#observe();
     void this.#heartbeats();
     void this.#roster();

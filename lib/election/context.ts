@@ -8,6 +8,7 @@ import { acquireClient, type ClientHandle } from '../dynamo/client.js';
 import { DynamoLeaseStore } from '../lease/dynamodb.js';
 import { electionKeys, type LeaseKeys } from '../lease/key.js';
 import type { LeaseStore } from '../lease/store.js';
+import type { RecordItems } from './checkpoint/recording.js';
 import { Emitter } from './events.js';
 import { type Guardian, ProcessGuardian } from './guardian/guardian.js';
 import type { RunStore } from './jobs/run-record.js';
@@ -73,7 +74,7 @@ export interface Context
    * @param isMine whether a write nonce is this process's, and so not a clone's
    */
   readonly onUnreleased?: (attempt: string, isMine: (nonce: string | undefined) => boolean) => void;
-  readonly store: AcceptedStore;
+  readonly store: AcceptedStore & { readonly recordItems?: RecordItems };
   readonly rosterStore: RosterStore | undefined;
   readonly runStore?: RunStore | undefined;
   readonly limiter: Limiter;

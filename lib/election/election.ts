@@ -7,6 +7,14 @@ import { announceCampaign } from './campaign/campaign-listeners.js';
 import { Candidate } from './campaign/candidate.js';
 import { OPERATOR_RANK } from './campaign/challenge-rules.js';
 import { resolveTryOptions, type TryOptions, type TryResult } from './campaign/try-run.js';
+import {
+  type CheckpointChange,
+  CheckpointOperator,
+  type CheckpointOptions,
+  type CheckpointStatus,
+  readCheckpoint,
+  resolveChange,
+} from './checkpoint/operator.js';
 import { type AcceptedEffects, type Context, contextOf, type GivenEffects } from './context.js';
 import { type CampaignOptions, type Challenged, checkSignal, type UntilOptions } from './election-calls.js';
 import { optionsFromEnvironment } from './environment.js';
@@ -336,7 +344,7 @@ export class Election implements AsyncDisposable {
 
   /**
    * Removes a retired job: its schedule, history, pause and requests. Stop its hosts first, because one that is left
-   * creates it again. The election keeps its term, so fencing tokens continue to increase if the name is used again.
+   * creates it again. The election keeps its term and its checkpoint, from which a new job of that name continues.
    * @returns whether there was a job
    * @throws TenureError `Busy` while a try is running, or as {@link leader}
    * @example await election.removeJob();
@@ -364,10 +372,7 @@ export class Election implements AsyncDisposable {
     try {
       leaveRoster = this.#roster?.join();
       const led = await this.#candidate.elect({ stop, keepTrying });
-      if (led === undefined) {
-        const why = signal?.aborted ? signal.reason : closedError(this.name, this.id);
-        throw notElectedError(this.name, why, this.#candidate.failure);
-      }
+      if (led === undefined) throw this.#notElectedError(signal);
       // The candidate stays on the roster until the term is over.
       led.term.ended.onceSet(() => {
         this.#candidate.idle();
@@ -466,6 +471,42 @@ export class Election implements AsyncDisposable {
     return { revoked, status, office: status };
   }
 
+  /**
+   * Returns the stored checkpoint. Costs one strongly consistent read.
+   * @throws TenureError as {@link leader}
+   * @example const { value } = await election.checkpointStatus();
+   */
+  async checkpointStatus(): Promise<CheckpointStatus> {
+    return readCheckpoint(this.#context);
+  }
+
+  /**
+   * Replaces the checkpoint from outside the work, such as to skip a message or to replay a feed. It asks the leader to
+   * step down, leads for a moment to save the value, and releases the lease. A job's running try is not interrupted.
+   * Call it on an `Election` that is not campaigning.
+   *
+   * @param value at most 700 bytes as JSON
+   * @param options see {@link CheckpointOptions}
+   * @throws as {@link campaign}, and TenureError `BadOption` or `RecordTooLarge`: nothing has changed then.
+   * `LeadershipLost` if the table has not confirmed the save, which {@link checkpointStatus} may then show
+   * @example const { changed, previous } = await election.setCheckpoint(42, { expect: 41 });
+   */
+  async setCheckpoint(value: unknown, options: CheckpointOptions = {}): Promise<CheckpointChange> {
+    if (value === undefined)
+      throw badOption('The value of setCheckpoint()', 'JSON (resetCheckpoint() removes the checkpoint)', value);
+    return this.#changeCheckpoint('setCheckpoint()', value, options);
+  }
+
+  /**
+   * Removes the checkpoint, in the same way as {@link setCheckpoint}.
+   * @param options see {@link CheckpointOptions}
+   * @throws as {@link setCheckpoint}
+   * @example const { previous } = await election.resetCheckpoint();
+   */
+  async resetCheckpoint(options: CheckpointOptions = {}): Promise<CheckpointChange> {
+    return this.#changeCheckpoint('resetCheckpoint()', undefined, options);
+  }
+
   /** Polls now instead of at the next heartbeat. Call it when an event or a message says that the lease is free. */
   wake(): void {
     this.#wake();
@@ -545,6 +586,21 @@ export class Election implements AsyncDisposable {
       ended.set();
     };
     return { stop, finish };
+  }
+
+  async #changeCheckpoint(method: string, value: unknown, options: CheckpointOptions): Promise<CheckpointChange> {
+    const change = resolveChange(method, value, options);
+    const hasJob = async () => (await this.jobStatus()) !== undefined;
+    const { stop, finish } = this.#startCampaign(change.signal);
+    const operator = new CheckpointOperator(this.#context, this.#candidate, hasJob, change, stop);
+    const result = await operator.run().finally(finish);
+    if (result === undefined) throw this.#notElectedError(change.signal);
+    return result;
+  }
+
+  #notElectedError(signal: AbortSignal | undefined): unknown {
+    const why = signal?.aborted ? signal.reason : closedError(this.name, this.id);
+    return notElectedError(this.name, why, this.#candidate.failure);
   }
 
   /** @param named the version from a wake-up datagram, if there was one */

@@ -2,6 +2,7 @@ import { checkMs } from '../base/option-checks.js';
 import { randomOf } from '../base/random.js';
 import { type Wait, waitOn } from '../base/wait.js';
 import { Election } from '../election/election.js';
+import type { TransactItem } from '../election/fenced-write.js';
 import type { ElectionOptions } from '../election/options.js';
 import type { LockOptions, RecipeEffects } from '../recipes/context.js';
 import { EFFECTS, MultiMutex, type MultiMutexOptions } from '../recipes/multi-mutex.js';
@@ -13,6 +14,7 @@ import { SimulatedHost } from '../simulation/kernel/machine.js';
 import { type Link, type Networked, SimulatedConnection } from '../simulation/kernel/network.js';
 import { MemoryLocks } from './lock-table.js';
 import type { MemoryRuns } from './run-store.js';
+import { itemRecorder } from './saved-items.js';
 
 /** The options of a test candidate's lock: those of the real one, without its id and AWS resources. */
 export type TestLockOptions = Omit<LockOptions, 'id' | 'tableName' | 'client'>;
@@ -38,9 +40,16 @@ export class TestCandidate {
   #losesReply = false;
 
   /** @internal */
-  constructor(network: Networked, memoryRuns: MemoryRuns, locks: MemoryLocks, options: ElectionOptions) {
+  constructor(
+    network: Networked,
+    memoryRuns: MemoryRuns,
+    locks: MemoryLocks,
+    options: ElectionOptions,
+    savedItems: TransactItem[] = [],
+  ) {
     this.#machine = new SimulatedHost(network.world, 1, 0);
     const store = this.#storeOn(network);
+    Object.assign(store, { recordItems: itemRecorder(store, savedItems) });
     const { clock, random } = this.#machine;
     const reads = new SimulatedConnection(network, this.#machine, this.#link); // which `loseReply()` does not affect
     const runs = memoryRuns.storeOver(

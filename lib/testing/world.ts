@@ -1,5 +1,6 @@
 /** An in-memory table with a virtual clock. */
 import { SeededRandom } from '../base/seeded-random.js';
+import type { TransactItem } from '../election/fenced-write.js';
 import type { ElectionOptions } from '../election/options.js';
 import { faultFree } from '../simulation/election/settings.js';
 import { Table } from '../simulation/election/table.js';
@@ -38,6 +39,7 @@ export class TestWorld {
   readonly #network: Networked & { readonly table: Table };
   readonly #runs = new MemoryRuns();
   readonly #locks: MemoryLocks;
+  readonly #savedItems: TransactItem[] = [];
   #term = 0;
   #newest: { readonly term: number; readonly leader: TestCandidate } | undefined;
 
@@ -53,6 +55,14 @@ export class TestWorld {
   /** The virtual time since the start, in ms. */
   get nowMs(): number {
     return this.#world.now;
+  }
+
+  /**
+   * The `items` of the checkpoint's saves that have committed, in order, as they were at each call. They are neither
+   * evaluated nor sent to `documents`, so a save refuses an item with a condition.
+   */
+  get savedItems(): readonly TransactItem[] {
+    return [...this.#savedItems];
   }
 
   /** Whether the table is unavailable to all candidates. */
@@ -73,12 +83,8 @@ export class TestWorld {
    * @throws TenureError `BadOption`
    */
   candidate(id: string, options: TestOptions = {}): TestCandidate {
-    const candidate = new TestCandidate(this.#network, this.#runs, this.#locks, {
-      name: 'test',
-      ...options,
-      id,
-      tableName: 'in-memory',
-    });
+    const settings = { name: 'test', ...options, id, tableName: 'in-memory' };
+    const candidate = new TestCandidate(this.#network, this.#runs, this.#locks, settings, this.#savedItems);
     candidate.election.on('elected', ({ term }) => {
       if (term > (this.#newest?.term ?? 0)) this.#newest = { term, leader: candidate };
     });

@@ -41,6 +41,8 @@ export interface CampaignConditions {
   readonly read?: (Pick<Observation, 'record' | 'since'> & { readonly isContended: boolean }) | undefined;
   /** The suffix of the owner token. Default: the option `build`. */
   readonly suffix?: string | undefined;
+  /** Called after each read that finds the lease held or reserved, in place of a challenge by priority. */
+  readonly whileWaiting?: ((record: LeaseRecord) => Promise<void>) | undefined;
 }
 
 export class Acquisition {
@@ -126,7 +128,8 @@ export class Acquisition {
    * lease after `since`.
    * @throws TenureError a permanent failure, unless `keepTrying` is set
    */
-  async win({ stop, keepTrying, since, read, suffix }: CampaignConditions): Promise<WonTerm | undefined> {
+  async win(conditions: CampaignConditions): Promise<WonTerm | undefined> {
+    const { stop, keepTrying, since, read, suffix, whileWaiting } = conditions;
     this.#staggeredFor = undefined;
     this.#since = since;
     this.#suffix = suffix;
@@ -176,7 +179,8 @@ export class Acquisition {
       this.onState('standby');
       this.#lastFailure = undefined;
       const outranks = seen.record !== undefined && this.context.priority > seen.record.priority;
-      if (outranks && !stop.isSet) await this.challenges.byPriority(seen.record!, this.holdOff.mayChallenge);
+      if (whileWaiting !== undefined) await whileWaiting(seen.record!);
+      else if (outranks && !stop.isSet) await this.challenges.byPriority(seen.record!, this.holdOff.mayChallenge);
       await this.#pause.until(Math.min(plan?.until ?? 0, this.#watcher.nextMono, this.challenges.nextPollAt), stop);
     }
     const taken = await this.#resolveClaims();

@@ -14,8 +14,10 @@ export interface CheckpointEffects {
  * A small value, such as a cursor, that each leader leaves to the next. It is stored on the election's fence item.
  *
  * @example
- * const cursor = await nextStep(leadership.checkpoint.value);
- * await leadership.checkpoint.save(cursor);
+ * for (const message of await messagesAfter(leadership.checkpoint.value)) {
+ *   await deliver(message);
+ *   await leadership.checkpoint.save(message.id);
+ * }
  */
 export interface Checkpoint {
   /**
@@ -29,12 +31,22 @@ export interface Checkpoint {
    * transaction, exactly once. It waits for the fence's earlier writes and saves, and is then repeated until a reply
    * decides it or the lease ends.
    *
-   * @param value at most 700 bytes as JSON. `undefined` resets the checkpoint
+   * @param value at most 700 bytes as JSON
    * @param effects see {@link CheckpointEffects}
    * @throws the SDK's error if DynamoDB rejects the items, such as for a condition: the save then never commits.
    * TenureError `BadOption`, `RecordTooLarge` or `FenceUnsupported` before any request. TenureError `LeadershipLost`, for
    * which `fence.refused()` is true if a later leader has started, or a permanent failure such as `AccessDenied`: a try
    * whose reply was lost may then have committed, which the next leader's `value` shows
    */
+  save(value: NonNullable<unknown> | null, effects?: CheckpointEffects): Promise<void>;
+  /**
+   * @deprecated This value may be `undefined`, as after an empty batch, which erases the checkpoint. Skip such a save,
+   * or call `leadership.resetCheckpoint()` if you mean it.
+   */
   save(value: unknown, effects?: CheckpointEffects): Promise<void>;
+}
+
+/** Not public, because a new member of {@link Checkpoint} would stop users' stubs of it from compiling. */
+export interface ResettableCheckpoint extends Checkpoint {
+  reset(effects?: CheckpointEffects): Promise<void>;
 }

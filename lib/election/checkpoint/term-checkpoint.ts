@@ -7,7 +7,9 @@ import { sleep } from '../../base/clock.js';
 import { TenureError } from '../../base/errors.js';
 import { hedgePolicy } from '../../base/hedge.js';
 import { checkKeys } from '../../base/option-checks.js';
+import { escapeInvisible } from '../../base/plain-text.js';
 import { backoffMs } from '../../base/retry.js';
+import { warnOnce } from '../../base/warnings.js';
 import { OCCUPIED_PAUSE_MS, wasOccupied } from '../../dynamo/occupied.js';
 import { hasOnlyConflicts } from '../../dynamo/transaction.js';
 import type { FenceRecord } from '../../lease/record.js';
@@ -18,7 +20,8 @@ import { checkTransaction } from '../fenced-write.js';
 import { asTenureError, sendRequest } from '../request.js';
 import type { Term } from '../term/term.js';
 import { enqueue } from '../write-queue.js';
-import type { Checkpoint, CheckpointEffects } from './checkpoint.js';
+import type { CheckpointEffects, ResettableCheckpoint } from './checkpoint.js';
+import type { SendSave } from './recording.js';
 import { isCurable, type SendTransaction, transactionOf } from './transaction.js';
 import { jsonOf, parseCheckpoint } from './value.js';
 
@@ -26,7 +29,7 @@ const MAX_DELAY_MS = 1_000;
 /** Other writers leave only short gaps on an item. */
 const MAX_CONFLICT_DELAY_MS = 250;
 
-export class TermCheckpoint implements Checkpoint {
+export class TermCheckpoint implements ResettableCheckpoint {
   readonly #context: Context;
   readonly #term: Term;
   readonly #fence: Fence;
@@ -46,7 +49,31 @@ export class TermCheckpoint implements Checkpoint {
   }
 
   async save(value: unknown, effects?: CheckpointEffects): Promise<void> {
-    const json = jsonOf(value);
+    return this.#enqueue(jsonOf(value), effects, value === undefined ? () => this.#warnOfErasure() : undefined);
+  }
+
+  reset(effects?: CheckpointEffects): Promise<void> {
+    return this.#enqueue(undefined, effects);
+  }
+
+  /** No fact tells an empty batch from an intended reset, so the save goes ahead, and the value is shown. */
+  #warnOfErasure(): void {
+    const { election } = this.#context;
+    const { checkpoint } = this.#stored;
+    if (checkpoint === undefined) return;
+    const message =
+      `checkpoint.save(undefined) erases the checkpoint of election "${election}", which was ${checkpoint}, so the ` +
+      'work starts again. If you mean that, call leadership.resetCheckpoint(). If not, save nothing after an empty ' +
+      'batch, and restore the value with `tenure checkpoint set`.';
+    warnOnce(escapeInvisible(message), 'Deprecated', `save(undefined) in ${election}`);
+  }
+
+  /** @param onStart called when the earlier saves have ended */
+  async #enqueue(
+    json: string | undefined,
+    effects: CheckpointEffects | undefined,
+    onStart?: () => void,
+  ): Promise<void> {
     if (this.#context.store.saveCheckpoint === undefined)
       throw new TenureError(
         'BadOption',
@@ -57,7 +84,9 @@ export class TermCheckpoint implements Checkpoint {
     const stopWatching = this.#abortAfterTerm(waiting);
     const start = async () => {
       stopWatching();
-      if (!waiting.signal.aborted) await this.#save(json, transaction);
+      if (waiting.signal.aborted) return;
+      onStart?.();
+      await this.#save(json, transaction);
     };
     return enqueue([this.#fence], start, waiting.signal);
   }
@@ -80,6 +109,8 @@ export class TermCheckpoint implements Checkpoint {
     if (Array.isArray(effects.items) && effects.items.length === 0) return undefined;
     checkTransaction('save()', { ...effects, checks: [this.#fence.check()] });
     if (this.#context.clientHandle !== undefined) return transactionOf(this.#context, effects);
+    const recording = this.#context.store.recordItems?.(effects.items);
+    if (recording !== undefined) return (write) => this.#send(write, recording);
     throw new TenureError(
       'FenceUnsupported',
       'A table in memory has no transactions, so save() cannot take `items`. Test that on a local DynamoDB.',
@@ -95,11 +126,11 @@ export class TermCheckpoint implements Checkpoint {
     if ('found' in outcome) return this.#adopt(outcome.found, write);
     if (transaction === undefined) throw outcome.failure;
     // 2. DynamoDB has rejected the items, but an earlier try may still arrive. A new nonce makes the failure final.
-    const seal = { ...write, mark: random.id(), change: undefined };
-    const sealed = await this.#decide(seal, undefined);
-    if ('failure' in sealed) throw sealed.failure;
-    if (sealed.found?.mark !== seal.mark) return this.#adopt(sealed.found, write);
-    this.#stored = sealed.found;
+    const cancellation = { ...write, mark: random.id(), change: undefined };
+    const cancelled = await this.#decide(cancellation, undefined);
+    if ('failure' in cancelled) throw cancelled.failure;
+    if (cancelled.found?.mark !== cancellation.mark) return this.#adopt(cancelled.found, write);
+    this.#stored = cancelled.found;
     throw outcome.failure;
   }
 
@@ -115,7 +146,7 @@ export class TermCheckpoint implements Checkpoint {
     const { clock, emitter, election, random } = this.#context;
     for (let failures = 1; ; failures += 1) {
       try {
-        const { applied, record } = await (transaction?.(write, this.#timeoutMs(failures)) ?? this.#sendPlain(write));
+        const { applied, record } = await (transaction?.(write, this.#timeoutMs(failures)) ?? this.#send(write));
         const { term, attempt, mark, change } = write;
         const checkpoint = change === undefined ? this.#stored.checkpoint : change.json;
         return { found: applied ? { term, attempt, mark, checkpoint } : record };
@@ -131,10 +162,11 @@ export class TermCheckpoint implements Checkpoint {
     }
   }
 
-  #sendPlain(write: CheckpointWrite): Promise<Reply<FenceRecord>> {
-    const context = this.#context;
-    return sendRequest(context, 'saveCheckpoint', (options) => context.store.saveCheckpoint!(write, options));
+  #send(write: CheckpointWrite, send: SendSave = this.#sendPlain): Promise<Reply<FenceRecord>> {
+    return sendRequest(this.#context, 'saveCheckpoint', (options) => send(write, options));
   }
+
+  readonly #sendPlain: SendSave = (write, options) => this.#context.store.saveCheckpoint!(write, options);
 
   /** It doubles, because a large transaction may need longer than a heartbeat does. */
   #timeoutMs(tries: number): number {

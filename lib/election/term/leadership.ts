@@ -4,18 +4,18 @@ import { TenureError } from '../../base/errors.js';
 import { warnOfUnknownKeys } from '../../base/option-checks.js';
 import { processWide } from '../../base/process-wide.js';
 import { checkId } from '../candidate-id.js';
-import type { Checkpoint } from '../checkpoint/checkpoint.js';
+import type { Checkpoint, CheckpointEffects, ResettableCheckpoint } from '../checkpoint/checkpoint.js';
 import type { Fence } from '../fence.js';
 import type { Released } from './release.js';
 import type { StartBackup, Term } from './term.js';
 
 const terms = processWide('terms-with-backup', () => new WeakMap<Leadership, Pick<Term, 'backUp' | 'wasWatched'>>());
 
+const refuse = (): Promise<never> =>
+  Promise.reject(new TenureError('FenceUnsupported', 'A lock has no checkpoint. Use an election.'));
+
 /** A lock's items expire, so its lease offers no checkpoint. */
-const OF_A_LOCK: Checkpoint = {
-  value: undefined,
-  save: () => Promise.reject(new TenureError('FenceUnsupported', 'A lock has no checkpoint. Use an election.')),
-};
+const OF_A_LOCK: ResettableCheckpoint = { value: undefined, save: refuse, reset: refuse };
 
 /** Adds a second source of heartbeats. It is no method, because users must not rely on it. */
 export async function backUp(leadership: Leadership, start: StartBackup): Promise<void> {
@@ -39,6 +39,7 @@ export const wasWatched = (leadership: Leadership): boolean => terms.get(leaders
  */
 export class Leadership implements AsyncDisposable {
   readonly #term: Term;
+  readonly #checkpoint: ResettableCheckpoint;
   /** The term, which increases with every new leader. Use it as the fencing token. */
   readonly term: number;
   /** The candidate's id. */
@@ -49,8 +50,9 @@ export class Leadership implements AsyncDisposable {
   readonly checkpoint: Checkpoint;
 
   /** @internal Only the election creates it. */
-  constructor(term: Term, fence: Fence, checkpoint: Checkpoint = OF_A_LOCK) {
+  constructor(term: Term, fence: Fence, checkpoint: ResettableCheckpoint = OF_A_LOCK) {
     this.#term = term;
+    this.#checkpoint = checkpoint;
     this.term = term.term;
     this.id = term.ownership.holder;
     this.fence = fence;
@@ -95,6 +97,18 @@ export class Leadership implements AsyncDisposable {
    */
   proclaim(value: unknown): Promise<void> {
     return this.#term.proclaim(value);
+  }
+
+  /**
+   * Removes the checkpoint, so that the work starts again from the beginning. In all else it is a `checkpoint.save()`.
+   *
+   * @param effects see {@link CheckpointEffects}
+   * @throws as {@link Checkpoint.save}
+   * @example
+   * await leadership.resetCheckpoint({ documents, items: [{ Delete: total }] });
+   */
+  resetCheckpoint(effects?: CheckpointEffects): Promise<void> {
+    return this.#checkpoint.reset(effects);
   }
 
   /**

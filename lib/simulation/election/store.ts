@@ -125,11 +125,13 @@ export class SimulatedStore implements LeaseStore {
     return this.#call('other', options, () => this.#table.raise(fence));
   }
 
-  saveCheckpoint(write: CheckpointWrite, options?: CallOptions): Promise<Reply<FenceRecord>> {
+  saveCheckpoint(write: CheckpointWrite, options?: CallOptions, onApplied?: () => void): Promise<Reply<FenceRecord>> {
     return this.#call('other', options, () => {
       const was = this.#table.fence;
       const reply = this.#table.saveCheckpoint(write);
-      if (reply.applied) this.watch?.saved?.(was!, write);
+      if (!reply.applied) return reply;
+      this.watch?.saved?.(was!, write);
+      onApplied?.();
       return reply;
     });
   }

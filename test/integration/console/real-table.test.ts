@@ -58,7 +58,7 @@ describe.skipIf(chromium === undefined)('the console on a table in use', () => {
     const revoked = await lead(payroll(MARKUP));
     await payroll('operator').revoke({ term: 2, holder: MARKUP, dead: true });
     await revoked.resign();
-    await lead(payroll('cleo'));
+    await (await lead(payroll('cleo'))).checkpoint.save({ cursor: `${MARKUP}\u202e` });
     const standby = payroll('dora');
     void standby.run(() => {});
     await until('the standby', async () => (await standby.roster()).some(({ id }) => id === 'dora'));
@@ -99,6 +99,14 @@ describe.skipIf(chromium === undefined)('the console on a table in use', () => {
     await page.waitForSelector(`${row('dora')}[data-status="standby"]`);
     expect(await page.textContent('#next')).toContain('dora');
     expect([await page.isVisible('#no-roster'), await page.isVisible('#history')]).toEqual([false, false]);
+  });
+
+  test('shows the checkpoint as text, and no row for an election without one', async () => {
+    const page = await pages.open(url);
+    expect(await page.textContent('.checkpoint:visible dd')).toBe(`{"cursor":"${MARKUP}\\u202e"}`);
+    await page.click('[data-election="reports"]');
+    await until('the other election', async () => (await page.textContent('#headline')) === 'No leader');
+    expect(await page.locator('.checkpoint:visible').count()).toBe(0);
   });
 
   test('shows the last term of an election without a leader, and says how to list standbys', async () => {

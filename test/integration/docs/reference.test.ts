@@ -30,7 +30,7 @@ test('matches the doc comments (if not, run `npm run reference`)', async () => {
 const UNDECLARED =
   'chargeNextCustomer nextStep work pool invoice input dueInvoices charge sendInvoices error metrics flush workerRole table ' +
   'watchdog events deadLetterQueue deadLetters heartbeater cluster service candidate targets pager mail monitoring a b app leases noticeQueue ' +
-  'web workers sums api print vpc container';
+  'web workers sums api print vpc container messagesAfter deliver total';
 const GIVEN = `
 import type { DynamoDBDocumentClient } from '@aws-sdk/lib-dynamodb';
 import type { Construct } from 'constructs';
@@ -72,11 +72,26 @@ const IMPORTS: Record<string, string> = {
   'http.md': "import { leaseApi, openApiDocument, startAgent } from 'tenure/http';\n",
 };
 
-test('has examples that compile', async () => {
+/** Stubs of a checkpoint as users wrote them before `save()` had overloads. */
+const STUBS = `
+import type { Checkpoint, Leadership } from 'tenure';
+export const inferred: Checkpoint = { value: 1, save: async (value, effects) => void [value, effects?.items] };
+export const narrow: Checkpoint = { value: 1, async save(value: number) {} };
+export const part: Pick<Leadership, 'checkpoint'> = { checkpoint: { value: undefined, save: async () => {} } };
+export const spy: Checkpoint['save'] = (...given) => inferred.save(...given);
+export const erases = (...given: Parameters<Checkpoint['save']>) => [spy(...given), spy(undefined)];
+export class Fake implements Checkpoint {
+  value: unknown;
+  async save(value: unknown) {}
+}
+`;
+
+test('has examples that compile, and so do the stubs of users', async () => {
   const folder = join(scratch, 'examples');
   mkdirSync(folder);
   symlinkSync(join(root, 'node_modules'), join(folder, 'node_modules'));
   writeFileSync(join(folder, 'given.ts'), GIVEN);
+  writeFileSync(join(folder, 'stubs.ts'), STUBS);
   writeFileSync(join(folder, 'package.json'), '{ "type": "module" }');
   const compilerOptions = { incremental: false, noUnusedLocals: false, noUnusedParameters: false, rootDir: '/' };
   writeFileSync(

@@ -3,28 +3,14 @@ import { UpdateItemCommand } from '@aws-sdk/client-dynamodb';
 import { describe, expect, test } from 'vitest';
 import { Election } from '../../../lib/index.js';
 import { ignoreStalls } from '../../support/ignore-stalls.js';
-import { read } from '../../support/markdown.js';
 import { freshTable } from '../../support/table.js';
 import { until } from '../../support/until.js';
+import { updateUnder } from './runbook-commands.js';
 
 ignoreStalls();
 
-const text = read('docs/elections/alarms.md');
-
-/** The `aws dynamodb update-item` command under a heading, as a request. */
-function command(heading: string, tableName: string, election: string): UpdateItemCommand {
-  const section = text.slice(text.indexOf(heading));
-  const block = /aws dynamodb update-item [\s\S]*?```/.exec(section)?.[0] ?? '';
-  const option = (name: string) => new RegExp(`--${name} '([^']*)'`).exec(block)?.[1];
-  const key = option('key')?.replace('election#billing', `election#${election}`);
-  return new UpdateItemCommand({
-    TableName: tableName,
-    Key: JSON.parse(key ?? 'null'),
-    UpdateExpression: option('update-expression'),
-    ConditionExpression: option('condition-expression'),
-    ExpressionAttributeValues: JSON.parse(option('expression-attribute-values') ?? 'null'),
-  });
-}
+const command = (heading: string, tableName: string, election: string) =>
+  new UpdateItemCommand(updateUnder(heading, tableName, election));
 
 const timings = { leaseMs: 4_000 };
 const work = (leadership: { signal: AbortSignal }) =>

@@ -73,6 +73,11 @@ const job: Scenario = async (account) => {
   });
 };
 
+async function checkpoint({ client }: Account): Promise<void> {
+  await using operator = new Election({ name: 'billing', tableName: TABLES.elections, client });
+  await operator.setCheckpoint(41);
+}
+
 async function runAhead({ client }: Account): Promise<void> {
   await using host = new Election({ name: 'nightly', tableName: TABLES.elections, client });
   await host.runOnce(() => {}, { cron: '@yearly', at: new Date('2400-01-01') });
@@ -205,6 +210,9 @@ const SCENARIOS: Readonly<Record<string, Scenario>> = {
   'job unblock': after((account) => job(account).then(() => runAhead(account)), 'job unblock nightly'),
   'job abandon': after(openContainer, 'job abandon nightly --yes'),
   'job remove': after(job, 'job remove nightly --yes'),
+  'checkpoint get': after(checkpoint, 'checkpoint get billing'),
+  'checkpoint set': after(election, 'checkpoint set billing 42 --yes'),
+  'checkpoint reset': after(checkpoint, 'checkpoint reset billing --expect 41 --yes'),
   challenge: after(election, 'challenge billing'),
   resign: after(election, 'resign billing --timeout 1m'),
   revoke: after(election, 'revoke billing --term 1 --dead --yes'),

@@ -1,5 +1,7 @@
-/** Plain saves in a `TestWorld`: who gets them, and for how long they are repeated. */
-import { expect, test } from 'vitest';
+/** Saves in a `TestWorld`: who gets them, what is recorded, and for how long they are repeated. */
+import { NumberValue } from '@aws-sdk/lib-dynamodb';
+import { expect, onTestFinished, test, vi } from 'vitest';
+import { consume } from '../../../examples/checkpoint.js';
 import { TestWorld } from '../../../lib/testing/index.js';
 
 function scene() {
@@ -9,15 +11,93 @@ function scene() {
   return { world, ada, ben };
 }
 
-test('the next leader resumes, also after a lost reply, and effects need a real table', async () => {
+test('the next leader resumes, also after a lost reply', async () => {
   const { world, ada, ben } = scene();
   const { checkpoint } = await world.settle(ada.election.campaign());
   ada.loseReply();
   await world.settle(checkpoint.save(7));
-  const effects = { documents: { send() {} } as never, items: [{ Put: { TableName: 'rows', Item: {} } }] };
-  await expect(checkpoint.save(8, effects)).rejects.toMatchObject({ code: 'FenceUnsupported' });
   ada.kill();
   expect((await world.settle(ben.election.campaign())).checkpoint.value).toBe(7);
+});
+
+const documents = { send: () => Promise.reject(new Error('It must not be sent.')) } as never;
+const put = (Item: object, more = {}) => ({ documents, items: [{ Put: { TableName: 'rows', Item, ...more } }] });
+
+test('the items of a save are recorded if it commits, and only once', async () => {
+  const { world, ada, ben } = scene();
+  const first = await world.settle(ada.election.campaign());
+  ada.loseReply();
+  await world.settle(first.checkpoint.save(1, put({ id: 1 })));
+  await world.settle(ben.election.revoke({ term: 1, holder: 'ada', dead: true }));
+  const second = await world.settle(ben.election.campaign());
+  await expect(world.settle(first.checkpoint.save(2, put({ id: 2 })))).rejects.toThrow('was refused');
+  await world.settle(second.resetCheckpoint(put({ id: 3 })));
+  expect(world.savedItems.map(({ Put }) => Put?.Item?.id)).toEqual([1, 3]);
+});
+
+test('the recorded items keep their classes, and not the later changes of the caller', async () => {
+  class Invoice {
+    lines = [1];
+  }
+  const itemOf = () => ({
+    invoice: new Invoice(),
+    total: NumberValue.from('12345678901234567890'),
+    tags: new Set(['a']),
+    byName: new Map([['a', {}]]),
+    bytes: Buffer.from('x'),
+    at: new Date(0),
+  });
+  const { world, ada } = scene();
+  const { checkpoint } = await world.settle(ada.election.campaign());
+  const item = itemOf();
+  const saved = checkpoint.save(1, put(item));
+  item.invoice.lines.push(2);
+  item.tags.add('b');
+  Object.assign(item.byName.get('a')!, { late: true });
+  await world.settle(saved);
+  expect(world.savedItems).toStrictEqual(put(itemOf()).items);
+});
+
+test.each([
+  put({ id: 1 }, { ConditionExpression: 'attribute_exists(id)' }).items[0]!,
+  { ConditionCheck: { TableName: 'rows', Key: { id: 1 }, ConditionExpression: 'attribute_exists(id)' } },
+])('an item with a condition is refused', async (item) => {
+  const { world, ada } = scene();
+  const { checkpoint } = await world.settle(ada.election.campaign());
+  await expect(checkpoint.save(1, { documents, items: [item] })).rejects.toMatchObject({ code: 'FenceUnsupported' });
+  expect([world.savedItems, checkpoint.value]).toEqual([[], undefined]);
+});
+
+test('save(undefined) warns once with the value that it erases, and a reset does not', async () => {
+  const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
+  onTestFinished(() => warn.mockRestore());
+  const world = new TestWorld();
+  const leadership = await world.settle(world.candidate('ada', { name: 'erased' }).election.campaign());
+  const { checkpoint } = leadership;
+  await world.settle(Promise.all([checkpoint.save(undefined), checkpoint.save(1), leadership.resetCheckpoint()]));
+  expect([warn.mock.calls, checkpoint.value]).toEqual([[], undefined]);
+  await world.settle(Promise.all([7020, undefined, 7021, undefined].map((value) => checkpoint.save(value))));
+  expect(warn.mock.calls).toEqual([
+    [expect.stringContaining('which was 7020'), { type: 'TenureWarning', code: 'Deprecated' }],
+  ]);
+  expect(checkpoint.value).toBeUndefined();
+});
+
+test("the guide's consumer keeps its cursor after an empty batch", async () => {
+  const { world, ada, ben } = scene();
+  const delivered: number[] = [];
+  for (const { election, wait } of [ada, ben]) {
+    const after = (cursor: number) => wait(1_000, cursor < 20 ? [{ id: cursor + 1 }, { id: cursor + 2 }] : []);
+    void election.run((leadership) =>
+      consume(leadership, { after, deliver: async ({ id }) => void delivered.push(id) }),
+    );
+  }
+  const first = await world.nextLeader();
+  await world.pass(20_000);
+  first.kill();
+  await world.nextLeader();
+  await world.pass(20_000);
+  expect(delivered).toEqual(Array.from({ length: 20 }, (_, n) => n + 1));
 });
 
 test('a job resumes from its last run', async () => {

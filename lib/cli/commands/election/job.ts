@@ -13,7 +13,9 @@ import type { CommandCall, ToAction } from '../../command.js';
 import { confirmed } from '../../confirm.js';
 import { EXIT, Failure } from '../../failure.js';
 import { parseDurationMs } from '../../option-values.js';
+import { tableFlags } from '../../output/command-lines.js';
 import { factLines } from '../../output/style.js';
+import { readCheckpointIfReadable } from './checkpoint-value.js';
 import { jobFacts, readJob, runTable } from './job-lines.js';
 
 const POLL_EVERY_MS = 500;
@@ -94,7 +96,7 @@ export function registerJob(program: Command, toAction: ToAction): void {
     'remove',
     'remove a retired job',
     "Removes a job's schedule, history, pause and requests, unless a try is running. Stop its hosts first, because one " +
-      'that is left creates it again. Fencing tokens continue to increase if the name is used again.',
+      'that is left creates it again. A new job of that name continues with its fencing tokens and its checkpoint.',
     'nightly',
   )
     .option('-y, --yes', 'skip the confirmation; required without a terminal')
@@ -192,8 +194,16 @@ async function remove(call: CommandCall<{ readonly yes?: boolean }>): Promise<nu
   const question = `Remove the job ${name} and its history? A host that is left creates it again, without any pause.`;
   const isConfirmed = options.yes || (await confirmed('Removing a job', question));
   if (isConfirmed) await election.removeJob();
-  if (options.json) json({ election: name, outcome: isConfirmed ? 'removed' : 'kept' });
-  else print(isConfirmed ? `Removed ${name}.` : 'Cancelled.');
+  // A host that is left would repeat all of its work if the checkpoint went too.
+  const checkpoint = isConfirmed ? await readCheckpointIfReadable(election, call.note) : undefined;
+  if (options.json) json({ election: name, outcome: isConfirmed ? 'removed' : 'kept', checkpoint });
+  else {
+    print(isConfirmed ? `Removed ${name}.` : 'Cancelled.');
+    if (checkpoint !== undefined) {
+      print(`Its checkpoint ${JSON.stringify(checkpoint)} is kept, and a new job of that name resumes from it.`);
+      print(`To remove that too: tenure checkpoint reset ${name}${tableFlags(options)}`);
+    }
+  }
   return isConfirmed ? EXIT.done : EXIT.failed;
 }
 

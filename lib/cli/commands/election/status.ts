@@ -3,21 +3,17 @@
 import type { Command } from 'commander';
 import { formatDuration, formatTime } from '../../../base/durations.js';
 import { show } from '../../../base/errors.js';
-import { messageOf } from '../../../base/thrown.js';
 import { OPERATOR_RANK, RELAY_RANK } from '../../../election/campaign/challenge-rules.js';
-import { parseCheckpoint } from '../../../election/checkpoint/value.js';
 import type { JobView } from '../../../election/jobs/job-view.js';
 import type { LeaderStatus } from '../../../election/leader-status.js';
 import type { RosterMember } from '../../../election/roster/succession.js';
-import { DynamoLeaseStore } from '../../../lease/dynamodb.js';
-import { electionKeys } from '../../../lease/key.js';
 import { isInternalElection, ownElectionsFirst } from '../../../names/elections.js';
 import type { LeadershipEvent } from '../../../serverless/leadership-event.js';
 import type { CommandCall, ToAction } from '../../command.js';
-import type { Connection } from '../../connection.js';
 import { EXIT } from '../../failure.js';
 import type { Style } from '../../output/style.js';
 import { factLines, inColumns, shortened } from '../../output/style.js';
+import { readCheckpointIfReadable } from './checkpoint-value.js';
 import { jobFacts, readJobIfReadable, runTable } from './job-lines.js';
 import { changeJson, changeRow, lastChanges } from './leader-changes.js';
 import { availabilityOf, leaderlessSince, leaseLeftMs, stateOf, statusJson } from './leader-state.js';
@@ -61,7 +57,7 @@ async function status(call: CommandCall<StatusFlags>): Promise<number> {
   // Permission to read the record is enough: the rest is optional.
   const [job, checkpoint, roster, changes] = await Promise.all([
     readJobIfReadable(election, note),
-    readCheckpoint(connection, name, note),
+    readCheckpointIfReadable(election, note),
     election.roster().catch(() => undefined),
     leader.term === 0 ? undefined : lastChanges(connection, name, CHANGES_SHOWN),
   ]);
@@ -76,21 +72,6 @@ async function status(call: CommandCall<StatusFlags>): Promise<number> {
     for (const line of lines) print(line);
   }
   return stateOf(leader) === 'led' ? EXIT.done : EXIT.nobody;
-}
-
-/** Undefined if there is none, or if it cannot be read. */
-async function readCheckpoint(
-  connection: Connection,
-  election: string,
-  note: (line: string) => void,
-): Promise<unknown> {
-  const store = new DynamoLeaseStore(connection.client, connection.tableName, electionKeys(election));
-  try {
-    return parseCheckpoint(election, (await store.readFence())?.checkpoint);
-  } catch (error) {
-    note(`tenure: The checkpoint cannot be shown. ${messageOf(error)}`);
-    return undefined;
-  }
 }
 
 async function statusOfAll({ connection, options, print, note, json, style }: CommandCall<object>): Promise<number> {

@@ -9,6 +9,7 @@ import type { TaskResult } from '../../../tasks/workforce/index.js';
 import type { CommandCall } from '../../command.js';
 import { EXIT } from '../../failure.js';
 import { parseDurationMs } from '../../option-values.js';
+import { quoted } from '../../output/command-lines.js';
 import { ProgressLine } from '../../output/terminal.js';
 import { terminationSignal } from '../../process/termination.js';
 import { pauseNotes, readPause } from './pause.js';
@@ -73,10 +74,6 @@ function waitAgain(title: string, keys: readonly string[]): string {
   writeFileSync(file, `${keys.map(quoted).join('\n')}\n`);
   return `xargs ${command} < ${quoted(file)}`;
 }
-
-/** Quotes one argument for a shell or `xargs`. */
-export const quoted = (text: string): string =>
-  /^[\w./:@%+-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`;
 
 const lineOf = ({ key, state, value, error }: TaskResult): string =>
   [key, state, error ?? (value === undefined ? '' : stringifyJson(value))].join('  ').trimEnd();

@@ -12,6 +12,7 @@ import type { CommandCall, ToAction } from '../../command.js';
 import { EXIT, Failure } from '../../failure.js';
 import { type MetricsFlags, metricsOption, serveMetrics } from '../../metrics.js';
 import { parseCount, parseDurationMs, parsePort } from '../../option-values.js';
+import { quoted } from '../../output/command-lines.js';
 import { explainError } from '../../output/explain-error.js';
 import { repeatFilter } from '../../output/terminal.js';
 import { DeadlineEnforcerClient } from '../../process/deadline-enforcer-client.js';
@@ -22,7 +23,6 @@ import { requestedTasksTable } from '../../tables.js';
 import { pauseNotes } from './pause.js';
 import { type OpenPool, POOL_HELP, type PoolFlags, parseDelayMs, TASKS_TABLE_HELP, withPool } from './pool.js';
 import type { TaskCommandOptions, TaskCommands } from './task-command.js';
-import { quoted } from './task-results.js';
 
 interface WorkFlags extends PoolFlags, MetricsFlags {
   readonly concurrency: number;

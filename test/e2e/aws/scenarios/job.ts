@@ -2,6 +2,7 @@
 import { cpSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { Subprocess } from '../../../../lib/local/process/subprocess.js';
 import { add, emptyProject, MANIFEST, pack, ROOT } from '../../package/packed.js';
 import type { Environment } from '../environment.js';
 import { linesOf } from '../logs.js';
@@ -73,6 +74,14 @@ export async function jobs(world: Environment, { stack, outputs }: DeployedApp):
 
   const failures = await logWith(world, broken, 'a failure', (text) => text.includes('"JobFailed":1'));
   report.check('the broken job logs its error and stack', /out of paper\.\\n\s+at /.test(failures), failures);
+
+  const operator = await cloud.userWith('job-operator', outputs.OperatorPolicy!);
+  const set = ['checkpoint', 'set', 'healthy', '4711', '--yes', '--table', outputs.TableName!];
+  const args = ['--import', 'tsx', join(ROOT, 'bin', 'tenure.ts'), ...set];
+  const command = new Subprocess(process.execPath, args, { cwd: ROOT, env: operator.env() });
+  report.check("the operator's role sets the checkpoint", (await command.closed).code === 0, command.output);
+  const resumed = await logWith(world, healthy, 'a run from the checkpoint', (text) => text.includes('from 4711'));
+  report.check('the job resumes from it, without a failure', !/"JobFailed":1/.test(resumed), resumed);
 }
 
 const periodsIn = (log: string): number[] =>

@@ -1,0 +1,173 @@
+/** `tenure checkpoint get|set|reset <election>`. */
+import type { Command } from 'commander';
+import { formatDuration } from '../../../base/durations.js';
+import { isTenureError, show } from '../../../base/errors.js';
+import type { CheckpointChange } from '../../../election/checkpoint/operator.js';
+import type { Election } from '../../../election/election.js';
+import { isInternalElection } from '../../../names/elections.js';
+import type { CommandCall, ToAction } from '../../command.js';
+import { confirmed } from '../../confirm.js';
+import { EXIT, Failure, usage } from '../../failure.js';
+import { parseDurationMs } from '../../option-values.js';
+import { quoted, tableFlags } from '../../output/command-lines.js';
+import { terminationSignal } from '../../process/termination.js';
+import { parseTypedValue } from './checkpoint-value.js';
+
+interface ChangeFlags {
+  readonly expect?: string;
+  readonly create?: boolean;
+  readonly interrupt: boolean;
+  readonly timeout: string;
+  readonly yes?: boolean;
+}
+
+/** The next leader waits by the timings of the operator's term, so they are the library's defaults. */
+const TIMINGS = { leaseMs: 10_000, renewMs: 3_000 };
+
+export function registerCheckpoint(program: Command, toAction: ToAction): void {
+  const checkpoint = program
+    .command('checkpoint')
+    .summary("show, set or reset an election's checkpoint")
+    .description('Shows or changes the value, such as a cursor, that each leader leaves to the next.');
+  const command = (name: string, summary: string, description: string, example: string) =>
+    checkpoint
+      .command(name)
+      .summary(summary)
+      .description(description)
+      .argument('<election>', 'the election name')
+      .addHelpText('after', `\nExamples:\n  $ tenure checkpoint ${name} ${example}`);
+  const changing = (one: Command) =>
+    one
+      .option('--expect <json>', 'change nothing, and exit with 6, unless this is the value')
+      .option('--no-interrupt', 'wait until the lease is free; use it for leaderOnly(), which would lose its event')
+      .option('--timeout <duration>', 'how long to wait for the lease', '2m')
+      .option('-y, --yes', 'skip the confirmation; required without a terminal')
+      .action(toAction(change));
+
+  command('get', 'print the checkpoint', 'Prints it as JSON. Exits with 3 if there is none.', 'billing').action(
+    toAction(get),
+  );
+  const set = command(
+    'set',
+    'replace the checkpoint',
+    "Asks the leader to step down, leads for a moment to save the value, and releases the lease. A job's running try " +
+      'is not interrupted. Prints the previous value, and the command that undoes the change.',
+    'billing 42 --expect 41',
+  );
+  set.argument('<json>', `the value, such as 42 or '"order-17"'`);
+  changing(set.option('--create', 'allow an election that has never had a leader, as in an empty table'));
+  changing(command('reset', 'remove the checkpoint', 'Like `set`, but the next leader finds no value.', 'billing'));
+}
+
+async function get({ args, connection, options, print, note, json }: CommandCall<object>): Promise<number> {
+  await using election = connection.election(args[0]!);
+  const { name } = election;
+  const { value } = await election.checkpointStatus();
+  if (options.json) json({ election: name, checkpoint: value });
+  else if (value !== undefined) print(JSON.stringify(value));
+  else note((await exists(election)) ? `${name} has no checkpoint.` : unknownText(election, connection));
+  return value === undefined ? EXIT.nobody : EXIT.done;
+}
+
+/** Both `set` and `reset`, which has no value. */
+async function change(call: CommandCall<ChangeFlags>): Promise<number> {
+  const { args, connection, options, print, note, json } = call;
+  const value = args[1] === undefined ? undefined : parseTypedValue('The checkpoint', args[1]);
+  const expect = options.expect === undefined ? undefined : parseTypedValue('--expect', options.expect);
+  const timeoutMs = parseDurationMs('--timeout', options.timeout);
+  await using election = connection.election(args[0]!, { ...TIMINGS, id: `operator-${process.pid}` });
+  const { name } = election;
+  if (isInternalElection(name)) throw usage(`${name} belongs to a lock, a cluster or a pool, and has no checkpoint.`);
+  if (!options.create && !(await exists(election))) {
+    const remedy = value === undefined ? '' : ' To start it with this value, add --create.';
+    throw new Failure(`${unknownText(election, connection)}${remedy}`, EXIT.nobody);
+  }
+  const before = await currentText(election);
+  if (!options.yes && !(await confirmed('Changing a checkpoint', questionOf(name, before, value, options)))) {
+    if (options.json) json({ election: name, outcome: 'kept' });
+    else note('Cancelled.');
+    return EXIT.failed;
+  }
+
+  const { changed, previous } = await changeWithin(timeoutMs, call, election, value, expect);
+  const wasDamaged = previous === undefined && before === DAMAGED;
+  const was = wasDamaged ? DAMAGED : textOf(previous);
+  const undo = changed && !wasDamaged ? commandFor(name, previous, options) : undefined;
+  if (options.json) {
+    const checkpoint = changed ? value : previous;
+    json({ election: name, outcome: changed ? 'changed' : 'not as expected', previous, checkpoint, undo });
+  } else if (changed) {
+    print(`The checkpoint of ${name} was ${was}, and is now ${textOf(value)}.`);
+    if (undo !== undefined) print(`To undo that: ${undo}`);
+  } else note(`Nothing was changed: the checkpoint of ${name} is ${was}, not ${textOf(expect)}.`);
+  return changed ? EXIT.done : EXIT.conflict;
+}
+
+/** @throws Failure after the timeout or a signal */
+async function changeWithin(
+  timeoutMs: number,
+  { options, note }: CommandCall<ChangeFlags>,
+  election: Election,
+  value: unknown,
+  expect: unknown,
+): Promise<CheckpointChange> {
+  const { name } = election;
+  const timeout = AbortSignal.timeout(timeoutMs);
+  // Otherwise Ctrl-C would leave the challenge behind, and the leader would hand over to a process that has ended.
+  const signal = AbortSignal.any([timeout, terminationSignal()]);
+  const settings = { expect, interrupt: options.interrupt, signal };
+  const stopNoting = election.on('office', ({ holder, term }) => {
+    if (options.json || holder === undefined || holder === election.id) return;
+    stopNoting();
+    note(`Waiting up to ${formatDuration(timeoutMs)} for ${holder} to end term ${term} ...`);
+  });
+  try {
+    return await (value === undefined ? election.resetCheckpoint(settings) : election.setCheckpoint(value, settings));
+  } catch (error) {
+    if (isTenureError(error, 'LeadershipLost')) {
+      const check = `tenure checkpoint get ${name}${tableFlags(options)}`;
+      throw new Failure(`The table did not confirm the change, which may have been stored. Check it with: ${check}`);
+    }
+    if (!signal.aborted || error !== signal.reason) throw error;
+    if (!timeout.aborted) throw new Failure('Interrupted. The checkpoint was not changed.', EXIT.timedOut);
+    throw new Failure(
+      `The checkpoint was not changed, because the lease of ${name} was not free within ${formatDuration(timeoutMs)}. ` +
+        `Raise --timeout, or see who holds it with: tenure status ${name}${tableFlags(options)}`,
+      EXIT.timedOut,
+    );
+  }
+}
+
+/** A job exists before its first leader. */
+const exists = async (election: Election): Promise<boolean> =>
+  (await election.leader()).term > 0 || (await election.jobStatus()) !== undefined;
+
+const unknownText = ({ name }: Election, { tableName, place }: CommandCall<object>['connection']): string =>
+  `There is no election ${show(name)} in table ${tableName} ${place}. Check its name.`;
+
+const DAMAGED = 'damaged';
+
+const textOf = (value: unknown): string => JSON.stringify(value) ?? 'empty';
+
+async function currentText(election: Election): Promise<string> {
+  try {
+    return textOf((await election.checkpointStatus()).value);
+  } catch (error) {
+    if (isTenureError(error, 'MalformedRecord')) return DAMAGED;
+    throw error;
+  }
+}
+
+function questionOf(name: string, before: string, value: unknown, { interrupt }: ChangeFlags): string {
+  const change = `The checkpoint of ${name} is ${before}. ${value === undefined ? 'Remove it' : `Set it to ${textOf(value)}`}?`;
+  const interruption =
+    ' Unless it is a job, its leader is interrupted, and a handler of leaderOnly() loses its event: --no-interrupt waits instead.';
+  return `${change} The work may then repeat or skip messages.${interrupt ? interruption : ''}`;
+}
+
+/** The command that makes `value` the checkpoint. */
+function commandFor(name: string, value: unknown, options: CommandCall<ChangeFlags>['options']): string {
+  const flags = `${options.interrupt ? '' : ' --no-interrupt'}${tableFlags(options)}`;
+  if (value === undefined) return `tenure checkpoint reset ${name}${flags}`;
+  return `tenure checkpoint set ${name} ${quoted(JSON.stringify(value))}${flags}`;
+}
