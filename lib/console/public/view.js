@@ -36,10 +36,8 @@ export function showLeadership(known, now, outage, toBegin) {
   const value = state === 'vacant' ? '' : (last?.value ?? '');
   byId('value-row').hidden = value === '';
   setText(byId('value'), value);
-  for (const row of document.querySelectorAll('.checkpoint')) {
-    row.hidden = known.checkpoint === undefined;
-    setText(row.lastChild, known.checkpoint ?? '');
-  }
+  byId('checkpoint-row').hidden = known.checkpoint === undefined;
+  setText(byId('checkpoint'), known.checkpoint ?? '');
   setText(byId('of'), last === undefined ? '' : `of ${span(last.leaseMs)}`);
 }
 

@@ -103,10 +103,10 @@ describe.skipIf(chromium === undefined)('the console on a table in use', () => {
 
   test('shows the checkpoint as text, and no row for an election without one', async () => {
     const page = await pages.open(url);
-    expect(await page.textContent('.checkpoint:visible dd')).toBe(`{"cursor":"${MARKUP}\\u202e"}`);
+    expect(await page.textContent('#checkpoint:visible')).toBe(`{"cursor":"${MARKUP}\\u202e"}`);
     await page.click('[data-election="reports"]');
     await until('the other election', async () => (await page.textContent('#headline')) === 'No leader');
-    expect(await page.locator('.checkpoint:visible').count()).toBe(0);
+    expect(await page.isVisible('#checkpoint-row')).toBe(false);
   });
 
   test('shows the last term of an election without a leader, and says how to list standbys', async () => {

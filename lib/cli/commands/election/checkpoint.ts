@@ -23,6 +23,7 @@ interface ChangeFlags {
 
 /** The next leader waits by the timings of the operator's term, so they are the library's defaults. */
 const TIMINGS = { leaseMs: 10_000, renewMs: 3_000 };
+const NOTE_AFTER_MS = 1_000;
 
 export function registerCheckpoint(program: Command, toAction: ToAction): void {
   const checkpoint = program
@@ -116,11 +117,8 @@ async function changeWithin(
   // Otherwise Ctrl-C would leave the challenge behind, and the leader would hand over to a process that has ended.
   const signal = AbortSignal.any([timeout, terminationSignal()]);
   const settings = { expect, interrupt: options.interrupt, signal };
-  const stopNoting = election.on('office', ({ holder, term }) => {
-    if (options.json || holder === undefined || holder === election.id) return;
-    stopNoting();
-    note(`Waiting up to ${formatDuration(timeoutMs)} for ${holder} to end term ${term} ...`);
-  });
+  const noteWait = () => note(`Waiting up to ${formatDuration(timeoutMs)} for the lease of ${name} ...`);
+  const noting = options.json ? undefined : setTimeout(noteWait, NOTE_AFTER_MS);
   try {
     return await (value === undefined ? election.resetCheckpoint(settings) : election.setCheckpoint(value, settings));
   } catch (error) {
@@ -135,6 +133,8 @@ async function changeWithin(
         `Raise --timeout, or see who holds it with: tenure status ${name}${tableFlags(options)}`,
       EXIT.timedOut,
     );
+  } finally {
+    clearTimeout(noting);
   }
 }
 
