@@ -2,6 +2,7 @@
 import type { Command } from 'commander';
 import { formatDuration } from '../../../base/durations.js';
 import { isTenureError, show } from '../../../base/errors.js';
+import { anySignal } from '../../../base/latch.js';
 import type { CheckpointChange } from '../../../election/checkpoint/operator.js';
 import type { Election } from '../../../election/election.js';
 import { isInternalElection } from '../../../names/elections.js';
@@ -115,7 +116,7 @@ async function changeWithin(
   const { name } = election;
   const timeout = AbortSignal.timeout(timeoutMs);
   // Otherwise Ctrl-C would leave the challenge behind, and the leader would hand over to a process that has ended.
-  const signal = AbortSignal.any([timeout, terminationSignal()]);
+  const { signal } = anySignal(timeout, terminationSignal());
   const settings = { expect, interrupt: options.interrupt, signal };
   const noteWait = () => note(`Waiting up to ${formatDuration(timeoutMs)} for the lease of ${name} ...`);
   const noting = options.json ? undefined : setTimeout(noteWait, NOTE_AFTER_MS);
