@@ -1,12 +1,25 @@
 /** Recognises PostgreSQL's errors, however a driver or an ORM has wrapped them. */
 
-type Wrapped = { message?: unknown; code?: unknown; meta?: { code?: unknown }; cause?: unknown };
+interface Wrapped {
+  message?: unknown;
+  code?: unknown;
+  cause?: unknown;
+  /** Sequelize 6 has the cause here. */
+  original?: unknown;
+  /** Prisma 6 has the SQLSTATE here, and Prisma 7 the cause. */
+  meta?: { code?: unknown; driverAdapterError?: unknown };
+  /** Prisma 7's SQLSTATE, at the end of the chain. */
+  originalCode?: unknown;
+}
 
 const REFUSAL = /Tenure: term \d+ is fenced off/;
 
 /** The error and its causes. The depth is limited, because they may form a cycle. */
-const chainOf = (error: unknown, depth = 8): Wrapped[] =>
-  error && depth > 0 ? [error as Wrapped, ...chainOf((error as Wrapped).cause, depth - 1)] : [];
+function chainOf(error: unknown, depth = 8): Wrapped[] {
+  if (!error || depth === 0) return [];
+  const { cause, original, meta } = error as Wrapped;
+  return [error, ...chainOf(cause ?? original ?? meta?.driverAdapterError, depth - 1)];
+}
 
 /** Returns whether the fence has refused a raise or a transaction, also in an ORM's error. Nothing was committed. */
 export function isFencedOff(error: unknown): boolean {
@@ -22,4 +35,4 @@ const SQL_STATES = {
 };
 
 export const hasState = (error: unknown, state: keyof typeof SQL_STATES): boolean =>
-  chainOf(error).some(({ code, meta }) => code === SQL_STATES[state] || meta?.code === SQL_STATES[state]);
+  chainOf(error).some(({ code, meta, originalCode }) => [code, meta?.code, originalCode].includes(SQL_STATES[state]));

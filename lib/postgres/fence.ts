@@ -77,16 +77,17 @@ export async function raiseFence<Client extends PostgresClient = PostgresClient>
     });
 
   async function tryToAdmit(): Promise<boolean> {
-    const rows = await run<{ term: string; ours: boolean; raised: boolean | null }>(admit);
+    const rows = await run<{ term: unknown; state: unknown }>(admit);
     const row = Array.isArray(rows) ? rows[0] : undefined;
-    if (row?.term === undefined) throw badOption("The database's reply", 'the rows of the statement', rows);
-    if (!row.ours) throw fencedOff(`another holder has raised ${show(name)} to term ${row.term} in tenure_fences`);
-    return row.raised === true;
+    const state = String(row?.state);
+    if (state === 'admitted' || state === 'claimed') return state === 'admitted';
+    if (state !== 'superseded') throw badOption("The database's reply", 'the rows of the statement, as text', rows);
+    throw fencedOff(`another holder has raised ${show(name)} to term ${row?.term} in tenure_fences`);
   }
 
   /** @returns what the raise waits for, in case that does not help */
   async function endEarlierSessions(): Promise<string> {
-    const pids = (await run<{ pid: number }>(listSessions)).map(({ pid }) => pid);
+    const pids = (await run<{ pid: unknown }>(listSessions)).map(({ pid }) => String(pid));
     let why = 'They have not ended.';
     for (const pid of pids) {
       await run(endSession(pid)).catch((error) => {

@@ -2,7 +2,8 @@
  * The fence's SQL. Safety rests on one row lock: each transaction holds its name's row FOR KEY SHARE, and a new term
  * must change a key of that row, `admitted`. A pass is a number that identifies one holder's term. `pass` is the latest
  * term's, and `admitted` that of the term whose transactions may be open. Drivers differ in their placeholders, so
- * values are inlined, and only as digits or hex.
+ * values are inlined, and only as digits or hex. Applications replace the parsers of other types, so each result that
+ * is read is text, and goes through `String()` in case it comes as a buffer. See docs/internals/postgres.md.
  */
 import { hash } from 'node:crypto';
 
@@ -22,7 +23,9 @@ const MAX_NAME_BYTES = 2_600;
 export function statementsOf(name: string, term: number, owner: string | undefined) {
   const pass = hash('sha256', JSON.stringify([name, term, owner]), 'buffer').readBigUInt64BE() >> 1n;
   const stored = Buffer.byteLength(name) > MAX_NAME_BYTES ? `${name.slice(0, 200)} ${hash('sha256', name)}` : name;
-  const text = `convert_from(decode('${Buffer.from(stored).toString('hex')}', 'hex'), 'UTF8')`;
+  const decoded = `convert_from(decode('${Buffer.from(stored).toString('hex')}', 'hex'), 'UTF8')`;
+  // That has the collation "C", which cannot use the primary key. From a subquery, "default" yields to the column's.
+  const text = `(SELECT ${decoded} COLLATE "default")`;
   const pending = `name = ${text} AND pass = ${pass} AND admitted IS DISTINCT FROM pass`;
   // Matches nothing once this term is admitted or superseded, so a late raise ends no session of a later term.
   const earlierSessions = `FROM tenure_fences f, pg_locks WHERE ${pending} AND locktype = 'advisory' AND objsubid = 1
@@ -35,12 +38,13 @@ export function statementsOf(name: string, term: number, owner: string | undefin
     /** Changes the key only if no transaction locks the row. One with an older snapshot then fails to lock it. */
     admit: `WITH admit AS (UPDATE tenure_fences SET admitted = pass
         WHERE name = (SELECT name FROM tenure_fences WHERE ${pending} FOR UPDATE SKIP LOCKED) RETURNING 1)
-      SELECT term::text, pass = ${pass} AS ours, admitted = ${pass} OR EXISTS (TABLE admit) AS raised
+      SELECT term::text, CASE WHEN pass <> ${pass} THEN 'superseded'
+        WHEN admitted = ${pass} OR EXISTS (TABLE admit) THEN 'admitted' ELSE 'claimed' END AS state
       FROM tenure_fences WHERE name = ${text}`,
     /** The advisory lock only marks the sessions to end. Its key includes the table, which spares other schemas. */
-    listSessions: `SELECT pid ${earlierSessions} AND pid IS NOT NULL`,
+    listSessions: `SELECT pid::text ${earlierSessions} AND pid IS NOT NULL`,
     /** Reads the locks again, because the session may have gone on to another transaction. */
-    endSession: (pid: number): string => `SELECT pg_terminate_backend(pid) ${earlierSessions} AND pid = ${pid}`,
+    endSession: (pid: string): string => `SELECT pg_terminate_backend(pid) ${earlierSessions} AND pid = ${pid}`,
     /**
      * Locks the row until the transaction ends. Without a row the cast fails, which aborts the transaction even if the
      * caller ignores the error. The message is in two parts, because ORMs quote the statement in unrelated errors.
@@ -52,11 +56,11 @@ export function statementsOf(name: string, term: number, owner: string | undefin
 }
 
 /** The row of {@link checkAndIdentify}. */
-export type Session = { readonly pid: number; readonly xid: string };
+export type Session = { readonly pid: string; readonly xid: string };
 
 /** Adds two columns to the check, which costs less than a statement of their own. */
 export const checkAndIdentify = (check: string): string =>
-  `${check}, pg_backend_pid() AS pid, txid_current()::text AS xid`;
+  `${check}, pg_backend_pid()::text AS pid, txid_current()::text AS xid`;
 
 /** Ends the session only while it is still in that transaction, because a pooler may have passed it on. */
 export const endAbandoned = ({ pid, xid }: Session): string => `SELECT pg_terminate_backend(pid) FROM pg_stat_activity

@@ -20,3 +20,6 @@ function listed(release: string): string {
 
 export const commitOf = (release: string): string => COMMITS.get(listed(release))!;
 export const releasesFrom = (first: string): string[] => RELEASES.slice(RELEASES.indexOf(listed(first)));
+
+/** The first release with `tenure/postgres`, and the last one. */
+export const FENCING_RELEASES: readonly string[] = [...new Set(['0.11', LAST_RELEASE])];

@@ -38,7 +38,7 @@ export const TESTS = {
     'integration/tasks/workforce/processes',
   ],
   locks: under('simulation/lock-scoreboard', 'mutex', 'http'),
-  postgres: ['integration/postgres/'],
+  postgres: ['integration/postgres/', 'compat/postgres-fence'],
   tools: [
     'simulation/console/',
     ...under('integration', 'cli/', 'http/', 'console/', 'demo/', 'local/', 'permissions/', 'simulation/'),

@@ -107,7 +107,13 @@ export const SUITES = {
     subject: ['lib/recipes/', 'lib/http/api/', 'test/support/simulation/lock-scoreboard/'],
     steps: tests('locks'),
   },
-  postgres: { subject: ['lib/postgres/', 'test/integration/postgres/'], steps: tests('postgres') },
+  postgres: {
+    subject: ['lib/postgres/', 'test/integration/postgres/'],
+    steps: [
+      script('the ORMs, and the releases with the fence', 'test/integration/postgres/prepare.ts'),
+      ...tests('postgres'),
+    ],
+  },
   tools: {
     subject: [
       ...COMMAND,

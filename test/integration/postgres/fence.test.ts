@@ -7,7 +7,7 @@ import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 
 import { realClock } from '../../../lib/base/clock.js';
 import { Fence } from '../../../lib/election/fence.js';
 import { createFenceTable, isFencedOff, type RaiseOptions, raiseFence } from '../../../lib/postgres/index.js';
-import { Mutex } from '../../../lib/recipes/index.js';
+import { MultiMutex, Mutex } from '../../../lib/recipes/index.js';
 import { mutexKeys } from '../../../lib/recipes/lock-keys.js';
 import { POSTGRES_PROGRAMS, type Postgres, startPostgres } from '../../support/postgres.js';
 import { freshTable } from '../../support/table.js';
@@ -15,6 +15,21 @@ import { until } from '../../support/until.js';
 
 const FENCED_OFF = { name: 'TenureError', code: 'FencedOff' };
 const QUIET: RaiseOptions = { onWaiting() {} };
+
+type Parser = (text: string) => unknown;
+const { BOOL, INT4, INT8 } = pg.types.builtins;
+/** Each returns the parser for a type, or nothing to keep pg's. */
+const PARSERS: Record<string, (type: number) => Parser | undefined> = {
+  text: () => (text) => text,
+  buffers: () => (text) => Buffer.from(text),
+  'numbers wherever they fit': () => (text) => (/^\d+$/.test(text) ? Number(text) : text),
+  'booleans as 0 and 1': (type) => (type === BOOL ? (text) => Number(text === 't') : undefined),
+  'integers as BigInt': (type) => (type === INT4 || type === INT8 ? BigInt : undefined),
+  'integers as objects': (type) => (type === INT4 || type === INT8 ? (digits) => ({ digits }) : undefined),
+};
+const parsing = (parserOf: (typeof PARSERS)[string]): pg.PoolConfig => ({
+  types: { getTypeParser: (type: number) => parserOf(type) ?? pg.types.getTypeParser(type) },
+});
 
 describe.skipIf(POSTGRES_PROGRAMS === undefined)('tenure/postgres', () => {
   let postgres: Postgres;
@@ -160,6 +175,59 @@ describe.skipIf(POSTGRES_PROGRAMS === undefined)('tenure/postgres', () => {
     await expect(stale.query('COMMIT')).rejects.toThrow();
   });
 
+  test('while a raise waits, new transactions of the earlier term are refused, and open ones commit', async () => {
+    const old = await raise('waiting', 1);
+    const open = await begin(old.sql, { user: 'postgres' }); // the raise may not end it
+    await write(open, 'waiting');
+    let raised: Promise<unknown> | undefined;
+    const progress = await new Promise((resolve) => {
+      const holder = { fence: { name: 'waiting', term: 2 } };
+      raised = raiseFence(shared, holder, { onWaiting: () => resolve('waits') }).then(() => resolve('raised'));
+    });
+    expect(progress, 'the raise waits for an open transaction').toBe('waits');
+    await expect(
+      old.transaction(() => {}),
+      'a new transaction is refused',
+    ).rejects.toMatchObject(FENCED_OFF);
+    await open.query('COMMIT');
+    await raised;
+    expect(await isWritten('waiting')).toBe(true);
+  });
+
+  test.for(['default', 'C'])(
+    'a takeover finds its row by the primary key, with the collation %s',
+    async (collation) => {
+      const schema = `keys_${collation}`;
+      await postgres.rows(`CREATE SCHEMA ${schema} AUTHORIZATION app`);
+      const config = { options: `-c search_path=${schema}` };
+      const pool = poolOf(config);
+      await createFenceTable(pool);
+      await pool.query(`ALTER TABLE tenure_fences ALTER name TYPE text COLLATE "${collation}";
+      INSERT INTO tenure_fences SELECT 'key ' || n, 1, n, n FROM generate_series(1, 10000) n; ANALYZE tenure_fences`);
+      await begin((await raise('key 0', 1, pool)).sql, config);
+      // The server counts the reads of the current transaction at once, and all others after a delay.
+      const session = await begin('SELECT', config);
+      const fence = await raiseFence((text) => session.query(text), { fence: { name: 'key 0', term: 2 } }, QUIET);
+      await session.query(fence.sql);
+      const { rows } = await session.query(`SELECT seq_tup_read::int AS scanned, idx_tup_fetch::int AS fetched
+      FROM pg_stat_xact_user_tables WHERE relid = 'tenure_fences'::regclass`);
+      expect(rows[0].scanned).toBe(0);
+      expect(rows[0].fetched).toSatisfy((count: number) => count > 0 && count < 1_000);
+    },
+  );
+
+  test.for(Object.entries(PARSERS))('a pool that parses %s takes over, and is refused', async ([name, parserOf]) => {
+    const pool = poolOf(parsing(parserOf));
+    const old = await raise(name, 1, pool);
+    await expect(old.transaction(() => raise(name, 2, pool))).rejects.toMatchObject(FENCED_OFF);
+    await expect(raise(name, 1, pool)).rejects.toMatchObject({
+      ...FENCED_OFF,
+      message: expect.stringMatching(/term 2/),
+    });
+    await (await raise(name, 2, pool)).transaction((sql) => write(sql, name));
+    expect(await isWritten(name)).toBe(true);
+  });
+
   test('a raise that waits for a connection rejects when its term ends', async () => {
     const pool = poolOf({ max: 1 });
     const client = await pool.connect();
@@ -175,6 +243,24 @@ describe.skipIf(POSTGRES_PROGRAMS === undefined)('tenure/postgres', () => {
     const first = await mutex.run((lease) => raiseFence(shared, lease));
     await mutex.run(async (lease) => (await raiseFence(shared, lease)).transaction((sql) => write(sql, 'lock')));
     await expect(first.transaction(() => {})).rejects.toMatchObject(FENCED_OFF);
+  });
+
+  test.for(['from', 'to'])('a transaction under a MultiMutex is refused once "%s" has a later holder', async (key) => {
+    const { client, tableName } = await freshTable();
+    const lock = { name: `accounts-${key}`, client, tableName, leaseMs: 60_000 };
+    const transfer = await new MultiMutex({ ...lock, keys: ['from', 'to'] }).run(async ({ fences, signal }) => {
+      const raising = [...fences.values()].map((fence) => raiseFence(shared, { fence, signal }));
+      const [first, ...others] = await Promise.all(raising);
+      return (name: string) =>
+        first!.transaction(async (sql) => {
+          for (const other of others) await sql.query(other.sql);
+          await write(sql, name);
+        });
+    });
+    await transfer(`${key}, in time`);
+    await new Mutex({ ...lock, key }).run((lease) => raiseFence(shared, lease));
+    await expect(transfer(`${key}, late`)).rejects.toSatisfy(isFencedOff);
+    expect([await isWritten(`${key}, in time`), await isWritten(`${key}, late`)]).toEqual([true, false]);
   });
 
   test("each key of a lock has its own 64-bit token, and a token's second holder is refused", async () => {
@@ -224,7 +310,7 @@ describe.skipIf(POSTGRES_PROGRAMS === undefined)('tenure/postgres', () => {
   });
 
   test("after a query's timeout, the locks of its session do not block a second try", async () => {
-    const { pool, links } = await proxiedPool({ query_timeout: 6_000 });
+    const { pool, links } = await proxiedPool({ query_timeout: 6_000, ...parsing(PARSERS['integers as objects']!) });
     const fence = await raise('timeout', 1, pool);
     const unanswered = fence.transaction(async (sql) => {
       await write(sql, 'timeout');
@@ -255,6 +341,7 @@ describe.skipIf(POSTGRES_PROGRAMS === undefined)('tenure/postgres', () => {
       [() => raise('a\0', 1), /without NUL/],
       [() => raise('input', '1; --' as never), /fence\.term/],
       [() => raiseFence(async () => 1, holder), /the rows of the statement/],
+      [() => raise('input', 1, poolOf(parsing(() => (text) => ({ text })))), /the rows of the statement, as text/],
       [() => viaFunction.transaction(() => {}), /needs a pg\.Pool/],
       [() => viaClient.transaction(() => {}), /needs a pg\.Pool/],
       [() => fence.transaction(() => {}, { isolation: 'none' as never }), /repeatable read/],

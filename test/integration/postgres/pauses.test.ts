@@ -4,13 +4,16 @@ import { Subprocess } from '../../../lib/local/process/subprocess.js';
 import { createFenceTable, isFencedOff } from '../../../lib/postgres/index.js';
 import { built } from '../../support/built.js';
 import { PGBOUNCER, POSTGRES_PROGRAMS, type Postgres, startPostgres } from '../../support/postgres.js';
-import { DRIVERS } from './drivers.js';
+import { openDriver } from './drivers.js';
+import { installOrms } from './install-orms.js';
 import type { PausingTask } from './pausing-program.js';
 
 describe.skipIf(POSTGRES_PROGRAMS === undefined || PGBOUNCER === undefined)('a paused leader', () => {
   let postgres: Postgres;
   let routes: Record<'directly' | 'through PgBouncer', Postgres['connection']>;
+  let orms: string;
   beforeAll(async () => {
+    orms = await installOrms();
     postgres = await startPostgres();
     routes = { directly: postgres.connection, 'through PgBouncer': await postgres.startPgBouncer() };
     await createFenceTable(postgres.rows);
@@ -25,24 +28,33 @@ describe.skipIf(POSTGRES_PROGRAMS === undefined || PGBOUNCER === undefined)('a p
     ['pg', 'through PgBouncer', 'read committed'],
     ['Drizzle', 'directly', 'repeatable read'],
     ['Drizzle', 'through PgBouncer', 'read committed'],
+    ["Drizzle's own transaction", 'directly', 'repeatable read'],
+    ["Drizzle's own transaction", 'through PgBouncer', 'read committed'],
     ['Knex', 'directly', 'read committed'],
     ['Knex', 'through PgBouncer', 'repeatable read'],
+    ['Prisma', 'directly', 'repeatable read'],
+    ['Prisma', 'through PgBouncer', 'read committed'],
+    ['Sequelize', 'directly', 'read committed'],
+    ['Sequelize', 'through PgBouncer', 'repeatable read'],
+    ['TypeORM', 'directly', 'repeatable read'],
+    ['TypeORM', 'through PgBouncer', 'read committed'],
   ] as const)('commits nothing and blocks no successor: %s, %s, %s', async ([driver, route, isolation]) => {
     const name = `${driver} ${route} ${isolation} ? $1 :x`;
     const connection = routes[route];
-    const task: PausingTask = { driver, connection, name: name.replace('?', ''), isolation };
+    const task: PausingTask = { driver, connection, orms, name: name.replace(/['?]/g, ''), isolation };
     await postgres.rows(`INSERT INTO accounts VALUES ('${task.name}', 0, 0)`);
     const program = built('test/integration/postgres/pausing-program.ts');
+    await using successor = await openDriver(driver, connection, orms);
     const stale = new Subprocess(process.execPath, [program, JSON.stringify(task)]);
-    const successor = DRIVERS[driver](connection);
     try {
       await stale.waitFor('pausing');
       const transaction = await successor.raise({ fence: { name: task.name, term: 2 } });
       await transaction((run) => run(`UPDATE accounts SET term = 2 WHERE name = '${task.name}'`));
       stale.kill('SIGCONT');
       const [, outcomes] = await stale.waitFor(/outcomes: (.*)\./);
-      // To an ORM, an ended session is a connection error.
-      expect(outcomes).toBe(`committed, ${driver === 'pg' ? 'refused' : 'failed'}, refused`);
+      // In an ORM's own transaction, an ended session is a connection error.
+      const cutOff = driver === 'pg' || driver === 'Drizzle' ? 'refused' : 'failed';
+      expect(outcomes).toBe(`committed, ${cutOff}, refused`);
       const accounts = await postgres.rows(`SELECT term, writes FROM accounts WHERE name = '${task.name}'`);
       expect(accounts).toEqual([{ term: 2, writes: 1 }]);
 
@@ -51,7 +63,6 @@ describe.skipIf(POSTGRES_PROGRAMS === undefined || PGBOUNCER === undefined)('a p
       await expect(other((run) => Promise.resolve(run("SELECT 'x'::boolean")))).rejects.not.toSatisfy(isFencedOff);
     } finally {
       await stale.end();
-      await successor.end();
     }
   });
 });

@@ -1,15 +1,17 @@
 /** A leader that stops itself with SIGSTOP inside a fenced transaction, and starts another when it is resumed. */
 import { isFencedOff, type TransactionOptions } from '../../../lib/postgres/index.js';
-import { DRIVERS } from './drivers.js';
+import type { Connection } from '../../support/postgres.js';
+import { type DriverName, openDriver } from './drivers.js';
 
 export interface PausingTask extends TransactionOptions {
-  readonly driver: keyof typeof DRIVERS;
-  readonly connection: object;
+  readonly driver: DriverName;
+  readonly connection: Connection;
+  readonly orms: string;
   readonly name: string;
 }
 
-const { driver, connection, name, isolation }: PausingTask = JSON.parse(process.argv[2]!);
-const database = DRIVERS[driver](connection);
+const { driver, connection, orms, name, isolation }: PausingTask = JSON.parse(process.argv[2]!);
+const database = await openDriver(driver, connection, orms);
 const transaction = await database.raise({ fence: { name, term: 1 } });
 
 const write = (pauses: boolean): Promise<string> =>
@@ -27,4 +29,4 @@ const write = (pauses: boolean): Promise<string> =>
   );
 
 console.log(`outcomes: ${await write(false)}, ${await write(true)}, ${await write(false)}.`);
-await database.end();
+await database[Symbol.asyncDispose]();

@@ -1,14 +1,13 @@
 /** Installs Lambda's own runtime once, into `.engines`: AWS's runtime interface emulator, and its client on Node 24. */
 import { execFile } from 'node:child_process';
-import { existsSync } from 'node:fs';
-import { mkdir, mkdtemp, readFile, rename, rm, writeFile } from 'node:fs/promises';
+import { readFile, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
-import { packageRoot } from '../../../lib/base/package-root.js';
 import { isOnPath } from '../../../lib/local/engine/dynamodb-local.js';
 import { ensureConda, missingConda } from '../conda.js';
 import { canRunContainers, NO_CONTAINERS } from '../container.js';
 import { missingGo } from '../go.js';
+import { installOnce } from '../install-once.js';
 
 const run = promisify(execFile);
 
@@ -47,21 +46,6 @@ export async function installRuntime(): Promise<Runtime> {
     node: join(programs, 'node'),
     client: join(client, CLIENT_PACKAGE, 'index.mjs'),
   };
-}
-
-/** The folder appears by a rename, so an interrupted installation never looks complete. */
-async function installOnce(name: string, fill: (folder: string) => Promise<unknown>): Promise<string> {
-  const folder = join(packageRoot(), '.engines', name);
-  if (existsSync(folder)) return folder;
-  await mkdir(dirname(folder), { recursive: true });
-  const unfinished = await mkdtemp(`${folder}-unfinished-`);
-  try {
-    await fill(unfinished);
-    if (!existsSync(folder)) await rename(unfinished, folder);
-  } finally {
-    await rm(unfinished, { recursive: true, force: true });
-  }
-  return folder;
 }
 
 const buildEmulator = (folder: string) =>
