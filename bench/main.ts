@@ -10,6 +10,7 @@ import { imports } from './imports.js';
 import { locks } from './locks/locks.js';
 import { type Options, PARTS, type Part, readOptions } from './options.js';
 import { postgres } from './postgres.js';
+import { postgresRaise } from './postgres-raise.js';
 import { publish, publishedResults } from './publish.js';
 import { python } from './python/python.js';
 import { registry } from './registry/registry.js';
@@ -30,6 +31,7 @@ const MEASURE: { readonly [Name in Part]: (options: Options) => Promise<Parts[Na
   locks,
   python,
   postgres,
+  'postgres-raise': postgresRaise,
   tasks: taskTargets,
   zookeeper,
   etcd,

@@ -13,6 +13,7 @@ export const PARTS = [
   'locks',
   'python',
   'postgres',
+  'postgres-raise',
   'tasks',
   'zookeeper',
   'etcd',

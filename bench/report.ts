@@ -7,7 +7,7 @@ import type { Parts, PerSystem, Results, TargetRow, ZooKeeperServer } from './re
 import type { Setting } from './setup.js';
 import { type Spread, spread } from './statistics.js';
 import { hasGuardian, SYSTEMS, type SystemName, TITLES } from './systems/system.js';
-import { ms, type Section, table } from './table.js';
+import { ms, type Section, table, whole } from './table.js';
 import { LEASE_MS } from './team.js';
 
 /** The tables of all measured parts, below a line that says where they come from. A later part has its own line. */
@@ -24,6 +24,7 @@ export function tables(results: Results): string {
     locks: locks && locksTable(locks),
     python: results.python && pythonTable(results.python),
     postgres: results.postgres && postgresTable(results.postgres),
+    'postgres-raise': results['postgres-raise'] && postgresRaiseTable(results['postgres-raise']),
     tasks: tasks && tasksTable(tasks),
     zookeeper: zookeeper && zooKeeperTable(zookeeper),
     etcd: etcd && etcdTable(etcd),
@@ -115,6 +116,16 @@ function postgresTable({ version, atATime, bare, fenced }: Parts['postgres']): S
       [row('bare', bare), row('`fence.transaction()`', fenced)],
     ),
     `Fenced transactions reach ${ratio.toFixed(2)} of the bare rate, as the median of ${bare.length} rounds.`,
+  ];
+}
+
+function postgresRaiseTable({ keys, empty, filled }: Parts['postgres-raise']): Section {
+  const row = (title: string, { p50, p99 }: Spread) => [title, p50.toFixed(2), p99.toFixed(2)];
+  const ratio = (filled.p50 / empty.p50).toFixed(2);
+  return [
+    'Raising the fence in PostgreSQL',
+    table(['keys in `tenure_fences`', 'median, ms', 'p99'], [row('none', empty), row(whole(keys), filled)]),
+    `Beside those keys, a raise takes ${ratio} times as long, by the medians of ${filled.count} raises each.`,
   ];
 }
 

@@ -64,6 +64,8 @@ export interface Parts {
     readonly bare: number[];
     readonly fenced: number[];
   };
+  /** The times of a raise on an empty `tenure_fences`, and on one with this many keys. */
+  readonly 'postgres-raise': { readonly keys: number; readonly empty: Spread; readonly filled: Spread };
   readonly tasks: {
     readonly tenure: TargetRow;
     readonly bullmq: TargetRow;
