@@ -111,6 +111,7 @@ export const SUITES = {
     subject: ['lib/postgres/', 'test/integration/postgres/'],
     steps: [
       script('the ORMs, and the releases with the fence', 'test/integration/postgres/prepare.ts'),
+      within('mutants', mutants('the mutants of the fence in PostgreSQL', '--in', 'lib/postgres/')),
       ...tests('postgres'),
     ],
   },

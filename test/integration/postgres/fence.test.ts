@@ -185,10 +185,7 @@ describe.skipIf(POSTGRES_PROGRAMS === undefined)('tenure/postgres', () => {
       raised = raiseFence(shared, holder, { onWaiting: () => resolve('waits') }).then(() => resolve('raised'));
     });
     expect(progress, 'the raise waits for an open transaction').toBe('waits');
-    await expect(
-      old.transaction(() => {}),
-      'a new transaction is refused',
-    ).rejects.toMatchObject(FENCED_OFF);
+    await expect(old.transaction(() => {})).rejects.toMatchObject(FENCED_OFF);
     await open.query('COMMIT');
     await raised;
     expect(await isWritten('waiting')).toBe(true);

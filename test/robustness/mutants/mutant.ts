@@ -6,11 +6,12 @@ export interface Mutant {
   readonly number: number;
   readonly name: string;
   readonly patches: readonly Patch[];
-  /** The run that exposes it: a range of seeds, a directed scenario, or the comparison with a real engine. */
+  /** The run that exposes it: a range of seeds, a directed scenario, the comparison with a real engine, or a test. */
   readonly by:
     | { readonly seeds: number; readonly from?: number }
     | { readonly scenario: string }
-    | { readonly engine: true };
+    | { readonly engine: true }
+    | { readonly file: string; readonly test: string };
   /** The guarantee, or the words of the scenario's assertion, that must report it. */
   readonly breaks: string;
 }

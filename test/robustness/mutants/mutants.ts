@@ -17,6 +17,7 @@ import { HOLDER_MUTANTS } from './holder.js';
 import type { Mutant } from './mutant.js';
 import { PARTIAL_OUTAGE_MUTANTS } from './partial-outage.js';
 import { PEERS_MUTANTS } from './peers.js';
+import { POSTGRES_MUTANTS } from './postgres.js';
 import { PROOF_MUTANTS } from './proof.js';
 import { RECIPE_MUTANTS } from './recipes.js';
 import { REGISTRY_MUTANTS } from './registry.js';
@@ -49,6 +50,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...TASK_ORDER_MUTANTS,
   ...RECIPE_MUTANTS,
   ...CONTAINER_MUTANTS,
+  ...POSTGRES_MUTANTS,
   ...CELL_MUTANTS,
   ...FORWARDING_MUTANTS,
   ...RELAY_MUTANTS,

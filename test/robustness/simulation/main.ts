@@ -84,12 +84,26 @@ async function simulateOne(seed: number, only: readonly Fault[] | undefined): Pr
   return violations.length === 0;
 }
 
-/** Runs one mutant, and reports whether and how it was caught. */
-async function kill(mutant: Mutant, endpoint: string, packages: Packages): Promise<{ killed: boolean; how: string }> {
+/** Whether and how a mutant was caught. */
+type Verdict = { killed: boolean; how: string };
+
+function verdictOf(mutant: Mutant, where: string, violations: readonly string[]): Verdict {
+  if (violations.length === 0) return { killed: false, how: `SURVIVED ${where}` };
+  const violation = violations.find((one) => isCaughtBy(mutant, one));
+  if (violation === undefined) return { killed: false, how: `NOT BY "${mutant.breaks}": ${violations.join('; ')}` };
+  return { killed: true, how: `${where}: ${violation}`.slice(0, 160) };
+}
+
+/** Runs one mutant. */
+async function kill(mutant: Mutant, endpoint: string, packages: Packages): Promise<Verdict> {
+  const { by } = mutant;
+  if ('test' in by) {
+    const { failuresOf } = await import('./patched-test.js'); // it loads vitest, which simulations do not need
+    return verdictOf(mutant, `test "${by.test}"`, await failuresOf(by.file, by.test, mutant.patches));
+  }
   const built = await bundle(WORKER, mutant.patches, [], packages);
   let seeds = 0;
   let first: Violated | undefined;
-  const { by } = mutant;
   const task =
     'seeds' in by
       ? { from: by.from ?? 1, end: (by.from ?? 1) + by.seeds, untilViolated: true }
@@ -110,12 +124,8 @@ async function kill(mutant: Mutant, endpoint: string, packages: Packages): Promi
     await built.remove();
   }
   const tried = 'seeds' in by ? `${by.seeds} seeds` : 'scenario' in by ? `scenario "${by.scenario}"` : 'a real engine';
-  if (first === undefined) return { killed: false, how: `SURVIVED ${tried}` };
-  const violation = first.violations.find((one) => isCaughtBy(mutant, one));
-  if (violation === undefined)
-    return { killed: false, how: `NOT BY "${mutant.breaks}": ${first.violations.join('; ')}` };
-  const where = 'seeds' in by ? `${seeds} seeds (seed ${first.seed})` : tried;
-  return { killed: true, how: `${where}: ${violation}`.slice(0, 160) };
+  const where = 'seeds' in by && first !== undefined ? `${seeds} seeds (seed ${first.seed})` : tried;
+  return verdictOf(mutant, where, first?.violations ?? []);
 }
 
 /** The mutants that the options select. */
