@@ -1,6 +1,6 @@
 /** Snippets of the election API. The docs show them, and the tests run them. */
 import { once } from 'node:events';
-import { type DynamoDBDocumentClient, UpdateCommand, type UpdateCommandInput } from '@aws-sdk/lib-dynamodb';
+import { type DynamoDBDocumentClient, UpdateCommand } from '@aws-sdk/lib-dynamodb';
 import { Election, type LeaderStatus, type Leadership } from 'tenure';
 
 /** Campaigning and resigning explicitly. */
@@ -36,18 +36,10 @@ export async function fenced(leadership: Leadership, documents: DynamoDBDocument
   const input = leadership.fence.stamp({
     TableName,
     Key: { pk: 'account#7', sk: 'v1' },
-    UpdateExpression: 'SET balance = :b',
-    ConditionExpression: 'attribute_exists(pk) OR :b > :zero',
-    ExpressionAttributeValues: { ':b': 900, ':zero': 0 },
+    UpdateExpression: 'SET servedBy = :id',
+    ExpressionAttributeValues: { ':id': leadership.id },
   });
   await documents.send(new UpdateCommand(input));
-  // #endregion
-}
-
-/** The line that makes a write safe. */
-export async function charged(leadership: Leadership, documents: DynamoDBDocumentClient, charge: UpdateCommandInput) {
-  // #region stamp
-  await documents.send(new UpdateCommand(leadership.fence.stamp(charge)));
   // #endregion
 }
 

@@ -18,6 +18,7 @@ export const handler = leaderOnly(
     let reminded = 0;
     for (const customer of event.customers) {
       if (leadership.signal.aborted) break; // the leadership is lost, or the invocation is about to time out
+      // A stamp will do, because this write depends on no read. After a read, use `fence.write()`.
       const reminder = leadership.fence.stamp({
         TableName: process.env.WORK_TABLE,
         Key: { id: customer },

@@ -1,4 +1,5 @@
 /** An outbox relay. Its leader posts each row of the table `outbox` to OUTBOX_URL, at least once. */
+import type { PoolClient } from 'pg';
 import { Election, type Leadership, wait } from 'tenure';
 import { createFenceTable, raiseFence } from 'tenure/postgres';
 import { database } from '../production/database.js';
@@ -11,7 +12,7 @@ const publish = async (id: string, body: unknown): Promise<void> => {
   const signal = AbortSignal.timeout(10_000);
   const response = await fetch(url, { method: 'POST', headers, body: JSON.stringify(body), signal });
   await response.body?.cancel();
-  if (!response.ok) throw new Error(`Message ${id} was rejected with status ${response.status}.`);
+  if (!response.ok) throw new Error(`The receiver answered with status ${response.status}.`);
 };
 
 // #region relay
@@ -19,18 +20,32 @@ async function relay(leadership: Leadership): Promise<void> {
   const { signal } = leadership;
   await createFenceTable(database);
   const fence = await raiseFence(database, leadership);
+  let workedAt = performance.now();
   while (!signal.aborted) {
-    const sent = await fence.transaction(async (sql) => {
-      const { rows } = await sql.query('SELECT id, body FROM outbox ORDER BY id LIMIT 100');
-      for (const { id, body } of rows) {
-        if (signal.aborted) break; // commits what has been sent
-        await publish(id, body);
-        await sql.query('DELETE FROM outbox WHERE id = $1', [id]); // fails once a successor has taken over
-      }
-      return rows.length;
-    });
-    if (sent === 0) await wait(500, signal);
+    const { sent, failed } = await fence.transaction((sql) => sendBatch(sql, signal));
+    if (sent > 0 || !failed) workedAt = performance.now();
+    // The election reports this error, and lets another host try.
+    if (performance.now() - workedAt > 10_000) throw new Error('The receiver has accepted no message for 10 s.');
+    if (sent === 0 || failed) await wait(500, signal);
   }
+}
+
+/** Stops at a failed message without throwing, because a rollback would send the earlier ones again. */
+async function sendBatch(sql: PoolClient, signal: AbortSignal): Promise<{ sent: number; failed: boolean }> {
+  const { rows } = await sql.query('SELECT id, body FROM outbox ORDER BY id LIMIT 100');
+  let sent = 0;
+  for (const { id, body } of rows) {
+    if (signal.aborted) break;
+    try {
+      await publish(id, body);
+    } catch (error) {
+      console.error(`Message ${id} failed: ${(error as Error).cause ?? error}`); // fetch has its reason in `cause`
+      return { sent, failed: true };
+    }
+    await sql.query('DELETE FROM outbox WHERE id = $1', [id]); // fails once a successor has taken over
+    sent += 1;
+  }
+  return { sent, failed: false };
 }
 // #endregion
 

@@ -1,5 +1,5 @@
 /** The snippets of docs/elections/locks.md and recipes.md: each function uses one recipe. */
-import { type DynamoDBDocumentClient, PutCommand, type TransactWriteCommandInput } from '@aws-sdk/lib-dynamodb';
+import type { DynamoDBDocumentClient, TransactWriteCommandInput } from '@aws-sdk/lib-dynamodb';
 import { Agreement, Barrier, Configuration, MultiMutex, Mutex, ReadWriteLock, Semaphore } from 'tenure/recipes';
 
 /** One process at a time; its late writes are refused. */
@@ -7,7 +7,7 @@ export async function oneAtATime(tableName: string, documents: DynamoDBDocumentC
   const mutex = new Mutex({ name: 'invoices', tableName });
   await using lease = await mutex.acquire({ signal: AbortSignal.timeout(30_000) });
   const invoice = { TableName: invoices, Item: { pk: 'invoice#17', sk: 'x', total: 30 } };
-  await documents.send(new PutCommand(lease.fence.stamp(invoice)));
+  await lease.fence.write(documents, [{ Put: invoice }]);
 }
 
 /** Concurrent invocations of a function never overlap their work. */

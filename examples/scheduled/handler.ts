@@ -4,8 +4,8 @@
  * For a new job on a schedule, prefer `ScheduledJob`, as in ../scheduled-job.
  */
 // #region scheduled
-import { DynamoDBClient } from '@aws-sdk/client-dynamodb';
-import { DynamoDBDocumentClient, GetCommand, PutCommand, UpdateCommand } from '@aws-sdk/lib-dynamodb';
+import { DynamoDBClient, TransactionCanceledException } from '@aws-sdk/client-dynamodb';
+import { DynamoDBDocumentClient, GetCommand } from '@aws-sdk/lib-dynamodb';
 import { Election, type Leadership } from 'tenure';
 import { leaderOnly } from 'tenure/lambda';
 
@@ -30,7 +30,7 @@ export const handler = leaderOnly(
       if (await sendStatement(leadership, customer, day)) sent += 1;
     }
     const mark = { id: `day#${day}`, term: leadership.term, sent };
-    await documents.send(new PutCommand(leadership.fence.stamp({ TableName, Item: mark })));
+    await leadership.fence.write(documents, [{ Put: { TableName, Item: mark } }]);
     return { day, ran: true, sent, term: leadership.term };
   },
   {
@@ -47,21 +47,22 @@ async function customers(): Promise<string[]> {
   return ((await read('customers'))?.ids ?? []) as string[];
 }
 
-/** One write. Its condition allows it once a day, and its stamp rejects an earlier leader. */
+/** One write. Its condition allows it once a day, and the fence rejects an earlier leader. */
 async function sendStatement({ fence }: Leadership, customer: string, day: string): Promise<boolean> {
-  const statement = fence.stamp({
+  const statement = {
     TableName,
     Key: { id: `customer#${customer}` },
     UpdateExpression: 'SET statementOf = :day ADD statements :one',
     ConditionExpression: 'attribute_not_exists(statementOf) OR statementOf < :day',
     ExpressionAttributeValues: { ':day': day, ':one': 1 },
-  });
+  };
   try {
-    await documents.send(new UpdateCommand(statement));
+    await fence.write(documents, [{ Update: statement }]);
     return true;
   } catch (error) {
     if (fence.refused(error)) throw error; // deposed while paused: a later leader sends it
-    if (error instanceof Error && error.name === 'ConditionalCheckFailedException') return false; // it was sent before
+    const reason = error instanceof TransactionCanceledException ? error.CancellationReasons?.[0] : undefined;
+    if (reason?.Code === 'ConditionalCheckFailed') return false; // it was sent before
     throw error;
   }
 }

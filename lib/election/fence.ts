@@ -157,6 +157,7 @@ export class Fence {
    * Adds the term to a write, which then fails with `ConditionalCheckFailedException` if a later leader has stamped the
    * item. It costs half as much as {@link check} and uses no shared item, but it protects an item only after the new
    * leader has written to it. Deleting an item also deletes its stamp, so delete under `check()` or leave a tombstone.
+   * Stamp only a write that depends on no read: a late write can pass between the next leader's read and its write.
    * Stamping an input again with the same fence returns it unchanged.
    *
    * @param input the input of a PutCommand, an UpdateCommand (with `UpdateExpression`) or a DeleteCommand (with the
@@ -167,7 +168,8 @@ export class Fence {
    * @throws TenureError `BadOption` if the input cannot be stamped
    * @example
    * await documents.send(new UpdateCommand(leadership.fence.stamp({
-   *   TableName: 'accounts', Key: { id: 'a1' }, UpdateExpression: 'SET balance = :b', ExpressionAttributeValues: { ':b': 7 },
+   *   TableName: 'accounts', Key: { id: 'a1' },
+   *   UpdateExpression: 'SET servedBy = :id', ExpressionAttributeValues: { ':id': leadership.id },
    * })));
    */
   stamp<I extends StampableInput>(input: I, options: StampOptions = {}): Stamped<I> {

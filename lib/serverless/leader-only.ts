@@ -73,9 +73,9 @@ export interface LeaderOnlyOptions<E, O> {
  * @example
  * const election = Election.fromEnvironment({ id: process.env.AWS_REGION });
  * export const handler = leaderOnly(election, async (event, leadership) => {
- *   for (const invoice of await dueInvoices(event)) {
+ *   for (const invoice of await dueInvoices(event)) { // a strongly consistent read
  *     if (leadership.signal.aborted) return;
- *     await documents.send(new UpdateCommand(leadership.fence.stamp(charge(invoice))));
+ *     await leadership.fence.write(documents, [{ Update: charge(invoice) }]);
  *   }
  * });
  */

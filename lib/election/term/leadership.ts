@@ -33,7 +33,7 @@ export const wasWatched = (leadership: Leadership): boolean => terms.get(leaders
  * @example
  * await election.run(async (leadership) => {
  *   while (!leadership.signal.aborted) {
- *     await documents.send(new UpdateCommand(leadership.fence.stamp(nextStep())));
+ *     await leadership.fence.write(documents, [{ Update: nextStep() }]);
  *   }
  * });
  */

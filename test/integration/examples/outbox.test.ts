@@ -1,8 +1,8 @@
-/** The outbox relay of the page on PostgreSQL, with a leader that is really paused in the middle of a batch. */
+/** The outbox relay of the page on PostgreSQL, with a paused leader and with receivers that refuse messages. */
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { expect, test } from 'vitest';
+import { describe, expect, type TestContext, test } from 'vitest';
 import { engineEnv } from '../../../lib/local/engine/engine.js';
 import { Subprocess } from '../../../lib/local/process/subprocess.js';
 import { built } from '../../support/built.js';
@@ -13,17 +13,25 @@ import { until } from '../../support/until.js';
 
 const ids = (from: number, to: number): number[] => Array.from({ length: to - from + 1 }, (_, n) => from + n);
 
-test.skipIf(POSTGRES_PROGRAMS === undefined)('a pause loses no message, and repeats only its batch', async () => {
-  await using postgres = await startPostgres();
-  await postgres.rows(read('examples/outbox/schema.sql'));
-  await postgres.rows('INSERT INTO outbox (body) SELECT to_jsonb(n) FROM generate_series(1, 250) n');
+/** An outbox with this many messages. @param statusOf the receiver's answer to a message */
+async function outboxOf({ onTestFinished }: TestContext, count: number, statusOf: (id: number) => number) {
+  const postgres = await startPostgres();
   const relays: Subprocess[] = [];
   const received: number[] = [];
-  const consumer = createServer((request, response) => {
-    if (received.push(Number(request.headers['idempotency-key'])) === 130) relays[0]!.pause();
-    response.end();
+  const receiver = createServer((request, response) => {
+    const id = Number(request.headers['idempotency-key']);
+    const status = statusOf(id);
+    if (status === 200) received.push(id);
+    response.writeHead(status).end();
   });
-  await once(consumer.listen(0, '127.0.0.1'), 'listening');
+  onTestFinished(async () => {
+    await Promise.all(relays.map((one) => one.end()));
+    receiver.close();
+    await postgres[Symbol.asyncDispose]();
+  });
+  await postgres.rows(read('examples/outbox/schema.sql'));
+  await postgres.rows(`INSERT INTO outbox (body) SELECT to_jsonb(n) FROM generate_series(1, ${count}) n`);
+  await once(receiver.listen(0, '127.0.0.1'), 'listening');
   const { endpoint, tableName } = await freshTable();
   const env = {
     ...process.env,
@@ -32,19 +40,54 @@ test.skipIf(POSTGRES_PROGRAMS === undefined)('a pause loses no message, and repe
     TENURE_ELECTION: 'outbox',
     TENURE_TABLE: tableName,
     TENURE_LEASE_MS: '8000',
-    OUTBOX_URL: `http://127.0.0.1:${(consumer.address() as AddressInfo).port}`,
+    OUTBOX_URL: `http://127.0.0.1:${(receiver.address() as AddressInfo).port}`,
   };
-  const start = () => relays.push(new Subprocess(process.execPath, [built('examples/outbox/relay.ts')], { env }));
-  try {
-    start();
-    await until('the pause', () => received.length === 130);
-    start();
-    await until('an empty outbox', async () => (await postgres.rows('TABLE outbox')).length === 0);
-    relays[0]!.resume();
-    await relays[0]!.end('SIGTERM');
-    expect(received).toEqual([...ids(1, 130), ...ids(101, 250)]);
-  } finally {
-    await Promise.all(relays.map((one) => one.end()));
-    consumer.close();
-  }
+  const left = async (): Promise<number> => (await postgres.rows('TABLE outbox')).length;
+  return {
+    received,
+    left,
+    drained: () => until('an empty outbox', async () => (await left()) === 0),
+    startRelay(): Subprocess {
+      relays.push(new Subprocess(process.execPath, [built('examples/outbox/relay.ts')], { env }));
+      return relays.at(-1)!;
+    },
+  };
+}
+
+describe.skipIf(POSTGRES_PROGRAMS === undefined).concurrent('the outbox relay', () => {
+  test('a pause loses no message, and repeats only its batch', async (context) => {
+    const outbox = await outboxOf(context, 250, () => {
+      if (outbox.received.length === 129) first.pause();
+      return 200;
+    });
+    const first: Subprocess = outbox.startRelay();
+    await until('the pause', () => outbox.received.length === 130);
+    outbox.startRelay();
+    await outbox.drained();
+    first.resume();
+    await first.end('SIGTERM');
+    expect(outbox.received).toEqual([...ids(1, 130), ...ids(101, 250)]);
+  });
+
+  test('behind a rate limit, it delivers each message once and in order, and logs each failure', async (context) => {
+    let requests = 0;
+    const outbox = await outboxOf(context, 60, () => (requests++ % 22 < 20 ? 200 : 429));
+    const relay = outbox.startRelay();
+    await outbox.drained();
+    await relay.end('SIGTERM');
+    expect(outbox.received).toEqual(ids(1, 60));
+    const failures = [...relay.output.matchAll(/Message (\d+) failed: .*429/g)].map(([, id]) => Number(id));
+    expect(failures).toEqual([21, 21, 41, 41]);
+    expect(relay.output).not.toContain('accepted no message');
+  });
+
+  test('a receiver that stays down fails the work, and loses no message', async (context) => {
+    let isDown = true;
+    const outbox = await outboxOf(context, 60, (id) => (isDown && id > 5 ? 503 : 200));
+    await outbox.startRelay().waitFor('accepted no message');
+    expect(await outbox.left()).toBe(55);
+    isDown = false;
+    await outbox.drained();
+    expect(outbox.received).toEqual(ids(1, 60));
+  });
 });

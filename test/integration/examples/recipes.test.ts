@@ -23,7 +23,7 @@ test('each example behaves as documented', async () => {
   await examples.oneAtATime(tableName, documents, tableName);
   const Key = { pk: 'invoice#17', sk: 'x' };
   const { Item } = await documents.send(new GetCommand({ TableName: tableName, Key, ConsistentRead: true }));
-  expect(Item).toEqual({ ...Key, total: 30, 'fence:mutex.invoices': await tokenOf('mutex.invoices') });
+  expect(Item).toEqual({ ...Key, total: 30 });
 
   let isAtWork = false;
   const end = new AbortController();

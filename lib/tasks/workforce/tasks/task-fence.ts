@@ -137,7 +137,7 @@ export class TaskFence {
 
   /**
    * Stamps a single write with the token, like `leadership.fence.stamp()`. The write is refused if any task of this
-   * pool has stamped the item with a higher token.
+   * pool has stamped the item with a higher token. Stamp only a write that depends on no read.
    *
    * @param input the input of a PutCommand, UpdateCommand or DeleteCommand, which is not modified
    * @param options see {@link StampOptions}. Default attribute: `fence:work.<cluster>.<pool>`, and `fence:<pool>.<lane>` for
