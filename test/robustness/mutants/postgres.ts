@@ -31,6 +31,7 @@ export const POSTGRES_MUTANTS: readonly Mutant[] = [
     by: WAITING,
   },
   {
+    // Either patch alone is harmless, because PostgreSQL also counts an update under FOR UPDATE as a change of a key.
     number: 653,
     name: 'a new term changes no key, so an older snapshot can still lock the row',
     breaks: 'instead of rejecting',
