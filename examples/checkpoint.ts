@@ -14,6 +14,7 @@ export interface Feed {
 export async function consume({ checkpoint, signal }: Leadership, feed: Feed): Promise<void> {
   // #region cursor-and-time
   let { cursor } = (checkpoint.value ?? { cursor: 0 }) as { cursor: number };
+  if (!Number.isInteger(cursor)) throw new Error('The checkpoint has no cursor.'); // as after a wrong change by hand
   while (!signal.aborted) {
     const batch = await feed.after(cursor, signal);
     for (const message of batch) await feed.deliver(message);

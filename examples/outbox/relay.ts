@@ -12,7 +12,9 @@ const publish = async (id: string, body: unknown): Promise<void> => {
   const signal = AbortSignal.timeout(10_000);
   const response = await fetch(url, { method: 'POST', headers, body: JSON.stringify(body), signal });
   await response.body?.cancel();
-  if (!response.ok) throw new Error(`The receiver answered with status ${response.status}.`);
+  if (response.ok) return;
+  const retryAfterMs = 1_000 * Number(response.headers.get('retry-after'));
+  throw Object.assign(new Error(`The receiver answered with status ${response.status}.`), { retryAfterMs });
 };
 
 // #region relay
@@ -21,17 +23,22 @@ async function relay(leadership: Leadership): Promise<void> {
   await createFenceTable(database);
   const fence = await raiseFence(database, leadership);
   let workedAt = performance.now();
+  let pauseMs = 0;
   while (!signal.aborted) {
-    const { sent, failed } = await fence.transaction((sql) => sendBatch(sql, signal));
-    if (sent > 0 || !failed) workedAt = performance.now();
+    const { sent, failure } = await fence.transaction((sql) => sendBatch(sql, signal));
+    if (sent > 0 || !failure) workedAt = performance.now();
     // The election reports this error, and lets another host try.
-    if (performance.now() - workedAt > 10_000) throw new Error('The receiver has accepted no message for 10 s.');
-    if (sent === 0 || failed) await wait(500, signal);
+    if (performance.now() - workedAt > 10_000 + pauseMs) throw new Error('The receiver accepts no message.');
+    pauseMs = Math.min(failure?.retryAfterMs || 500, 600_000);
+    if (sent === 0 || failure) await wait(pauseMs, signal);
   }
 }
 
+/** Behind a rate limit, the error of `publish()` has the receiver's Retry-After. */
+type Failure = { readonly retryAfterMs?: number };
+
 /** Stops at a failed message without throwing, because a rollback would send the earlier ones again. */
-async function sendBatch(sql: PoolClient, signal: AbortSignal): Promise<{ sent: number; failed: boolean }> {
+async function sendBatch(sql: PoolClient, signal: AbortSignal): Promise<{ sent: number; failure?: Failure }> {
   const { rows } = await sql.query('SELECT id, body FROM outbox ORDER BY id LIMIT 100');
   let sent = 0;
   for (const { id, body } of rows) {
@@ -40,12 +47,12 @@ async function sendBatch(sql: PoolClient, signal: AbortSignal): Promise<{ sent: 
       await publish(id, body);
     } catch (error) {
       console.error(`Message ${id} failed: ${(error as Error).cause ?? error}`); // fetch has its reason in `cause`
-      return { sent, failed: true };
+      return { sent, failure: error as Failure };
     }
     await sql.query('DELETE FROM outbox WHERE id = $1', [id]); // fails once a successor has taken over
     sent += 1;
   }
-  return { sent, failed: false };
+  return { sent };
 }
 // #endregion
 

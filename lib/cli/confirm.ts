@@ -1,4 +1,5 @@
 /** Asks before a destructive step. */
+import { once } from 'node:events';
 import { createInterface } from 'node:readline/promises';
 import { escapeInvisible } from '../base/plain-text.js';
 import { usage } from './failure.js';
@@ -10,8 +11,11 @@ import { usage } from './failure.js';
 export async function confirmed(step: string, question: string): Promise<boolean> {
   if (!process.stdin.isTTY) throw usage(`${step} needs confirmation, but standard input is not a terminal: add --yes.`);
   const lines = createInterface({ input: process.stdin, output: process.stderr });
+  // Ctrl-C and Ctrl-D close the input. The question then rejects, or on Node 20 never settles.
+  const closed = once(lines, 'close').then(() => '');
   try {
-    return /^y(es)?$/i.test((await lines.question(`${escapeInvisible(question)} [y/N] `)).trim());
+    const answer = lines.question(`${escapeInvisible(question)} [y/N] `).catch(() => '');
+    return /^y(es)?$/i.test((await Promise.race([answer, closed])).trim());
   } finally {
     lines.close();
   }

@@ -25,6 +25,7 @@ function copy(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(copy);
   if (types.isSet(value)) return new Set([...value].map(copy));
   if (types.isMap(value)) return new Map([...value].map(([key, part]) => [key, copy(part)]));
+  if (types.isUint8Array(value)) return Uint8Array.prototype.slice.call(value);
   if (typeof value !== 'object' || value === null || ArrayBuffer.isView(value)) return value;
   const prototype = Object.getPrototypeOf(value);
   const fields = Object.entries(value).map(([key, part]) => [key, copy(part)]);

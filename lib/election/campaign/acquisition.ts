@@ -41,8 +41,11 @@ export interface CampaignConditions {
   readonly read?: (Pick<Observation, 'record' | 'since'> & { readonly isContended: boolean }) | undefined;
   /** The suffix of the owner token. Default: the option `build`. */
   readonly suffix?: string | undefined;
-  /** Called after each read that finds the lease held or reserved, in place of a challenge by priority. */
-  readonly whileWaiting?: ((record: LeaseRecord) => Promise<void>) | undefined;
+  /**
+   * Makes it an operator's campaign, which polls often, and waits neither for other standbys nor for a reservation. It is
+   * called after each read that finds the lease taken, in place of a challenge by priority.
+   */
+  readonly asOperator?: ((record: LeaseRecord) => Promise<void>) | undefined;
 }
 
 export class Acquisition {
@@ -60,6 +63,7 @@ export class Acquisition {
   /** If set, the current campaign gives up once another candidate has taken the lease since this version. */
   #since: CampaignConditions['since'];
   #suffix: CampaignConditions['suffix'];
+  #isOperator = false;
   #fenceTerm = 0;
   #value: unknown;
 
@@ -129,7 +133,8 @@ export class Acquisition {
    * @throws TenureError a permanent failure, unless `keepTrying` is set
    */
   async win(conditions: CampaignConditions): Promise<WonTerm | undefined> {
-    const { stop, keepTrying, since, read, suffix, whileWaiting } = conditions;
+    const { stop, keepTrying, since, read, suffix, asOperator } = conditions;
+    this.#isOperator = asOperator !== undefined;
     this.#staggeredFor = undefined;
     this.#since = since;
     this.#suffix = suffix;
@@ -179,9 +184,10 @@ export class Acquisition {
       this.onState('standby');
       this.#lastFailure = undefined;
       const outranks = seen.record !== undefined && this.context.priority > seen.record.priority;
-      if (whileWaiting !== undefined) await whileWaiting(seen.record!);
+      if (asOperator !== undefined) await asOperator(seen.record!);
       else if (outranks && !stop.isSet) await this.challenges.byPriority(seen.record!, this.holdOff.mayChallenge);
-      await this.#pause.until(Math.min(plan?.until ?? 0, this.#watcher.nextMono, this.challenges.nextPollAt), stop);
+      const nextPollAt = this.challenges.nextPollAt(this.#isOperator);
+      await this.#pause.until(Math.min(plan?.until ?? 0, this.#watcher.nextMono, nextPollAt), stop);
     }
     const taken = await this.#resolveClaims();
     if (taken === undefined && fatal !== undefined) throw fatal;
@@ -338,6 +344,8 @@ export class Acquisition {
   }
 
   #plan() {
+    if (this.#isOperator)
+      return this.#watcher.plan({ position: 0, isWoken: true, holdOffUntil: 0, skipsReservation: true });
     const record = this.#watcher.observation?.record;
     const position = this.roster?.positionAfter(record);
     const { id, clock } = this.context;

@@ -28,9 +28,13 @@ export class Challenges {
     this.health = new Health(context);
   }
 
-  /** When to poll for the result of a pending challenge, in monotonic ms. */
-  get nextPollAt(): number {
-    return this.claims.isPending ? this.context.clock.now().mono + CHALLENGER_POLL_MS : Number.POSITIVE_INFINITY;
+  /**
+   * When to poll for the result of a pending challenge, in monotonic ms.
+   * @param isOperator it always polls so often, because polls in step with the heartbeats can miss each gap between runs
+   */
+  nextPollAt(isOperator: boolean): number {
+    const isUrgent = isOperator || this.claims.isPending;
+    return isUrgent ? this.context.clock.now().mono + CHALLENGER_POLL_MS : Number.POSITIVE_INFINITY;
   }
 
   /** Asks the leader to hand over. Only operators and relays pass a `rank` above the candidate's priority. */

@@ -38,12 +38,13 @@ export interface Checkpoint {
    * which `fence.refused()` is true if a later leader has started, or a permanent failure such as `AccessDenied`: a try
    * whose reply was lost may then have committed, which the next leader's `value` shows
    */
-  save(value: NonNullable<unknown> | null, effects?: CheckpointEffects): Promise<void>;
+  save<Value>(value: Value & (NonNullable<unknown> | null), effects?: CheckpointEffects): Promise<void>;
+  // Both overloads have the same type parameter, so that a stub for any type of value matches them.
   /**
    * @deprecated This value may be `undefined`, as after an empty batch, which erases the checkpoint. Skip such a save,
    * or call `leadership.resetCheckpoint()` if you mean it.
    */
-  save(value: unknown, effects?: CheckpointEffects): Promise<void>;
+  save<Value>(value: Value, effects?: CheckpointEffects): Promise<void>;
 }
 
 /** Not public, because a new member of {@link Checkpoint} would stop users' stubs of it from compiling. */

@@ -3,20 +3,18 @@
  * challenge, campaign, save, resign. Raising the fence shuts out the earlier leader, whatever it has cached or has in
  * flight, and the next term starts with the new value.
  */
-import { sleep } from '../../base/clock.js';
 import { isTenureError } from '../../base/errors.js';
 import { isSameJson } from '../../base/json-text.js';
 import { firstOf, Latch, type ReadonlyLatch } from '../../base/latch.js';
 import { checkFlag, checkKeys } from '../../base/option-checks.js';
 import type { LeaseRecord } from '../../lease/record.js';
 import type { Candidate } from '../campaign/candidate.js';
-import { CHALLENGER_POLL_MS, OPERATOR_RANK } from '../campaign/challenge-rules.js';
+import { OPERATOR_RANK } from '../campaign/challenge-rules.js';
 import { isTermOfOneRun } from '../campaign/owner-token.js';
 import type { Context } from '../context.js';
 import { checkSignal } from '../election-calls.js';
 import { sendRequest } from '../request.js';
 import type { Leadership } from '../term/leadership.js';
-import type { Term } from '../term/term.js';
 import { jsonOf, parseCheckpoint } from './value.js';
 
 /** The options of `Election.setCheckpoint` and `Election.resetCheckpoint`. */
@@ -98,7 +96,8 @@ export class CheckpointOperator {
     const led = await this.#elect();
     if (led === undefined) return undefined;
     // 3. Save, and release the lease. A save is repeated until the term ends, and nobody works until then.
-    const release = () => this.#release(led.term);
+    //    The release names no successor: a reservation for one environment of a function makes the others skip events.
+    const release = () => led.leadership.resign();
     const cancelTimer = this.context.clock.after(this.context.timings.leaseMs, release);
     const unsubscribe = this.stop.onceSet(release);
     try {
@@ -117,20 +116,20 @@ export class CheckpointOperator {
     const failed = new Latch();
     const stop = firstOf(this.stop, failed);
     let failure: unknown;
-    const whileWaiting = async (record: LeaseRecord) => {
-      try {
-        if (candidate.failure !== undefined) throw candidate.failure;
-        if ((await this.#shouldChallenge(record)) && !stop.isSet)
-          await candidate.challenge(record, OPERATOR_RANK, 'an operator changes the checkpoint');
-      } catch (error) {
-        failure = error;
-        failed.set();
-      }
-      // Polls in step with the heartbeats could miss each gap between a job's runs.
-      await sleep(context.clock, CHALLENGER_POLL_MS, stop);
-      candidate.wake();
+    const fail = (error: unknown) => {
+      failure ??= error;
+      failed.set();
     };
-    const led = await candidate.elect({ stop, keepTrying: false, whileWaiting }).finally(() => stop.release());
+    const challenge = async (record: LeaseRecord) => {
+      if ((await this.#shouldChallenge(record)) && !stop.isSet)
+        await candidate.challenge(record, OPERATOR_RANK, 'an operator changes the checkpoint');
+    };
+    const asOperator = (record: LeaseRecord) => challenge(record).catch(fail);
+    const unsubscribe = context.emitter.onPassive('error', (error) => error.code === 'FenceBlocked' && fail(error));
+    const led = await candidate.elect({ stop, keepTrying: false, asOperator }).finally(() => {
+      unsubscribe();
+      stop.release();
+    });
     if (led === undefined && failed.isSet) throw failure;
     return led;
   }
@@ -153,12 +152,6 @@ export class CheckpointOperator {
     if (!this.#isExpected(previous)) return { changed: false, previous };
     await (json === undefined ? leadership.resetCheckpoint() : leadership.checkpoint.save(JSON.parse(json)));
     return { changed: true, previous };
-  }
-
-  /** It names no successor: a reservation for one environment of a function would make the others skip their events. */
-  async #release(term: Term): Promise<void> {
-    void term.quit({ reason: 'resigned', skipsHoldOff: true }); // a hold-off would delay this operator's next change
-    await term.resign();
   }
 
   #isExpected(value: unknown): boolean {

@@ -1,10 +1,12 @@
 /** `tenure checkpoint`. The runbooks' tests use it on a running consumer. */
 import { describe, expect } from 'vitest';
+import { Subprocess } from '../../../lib/local/process/subprocess.js';
+import { stallFreeEnv } from '../../support/built.js';
 import { ignoreStalls } from '../../support/ignore-stalls.js';
 import { runCommands } from '../../support/runbook.js';
 import { LONG_TIMINGS, type Scene } from '../../support/scene.js';
 import { until } from '../../support/until.js';
-import { test } from './cli.js';
+import { PROGRAM, test } from './cli.js';
 
 ignoreStalls();
 
@@ -38,6 +40,26 @@ describe.concurrent('tenure checkpoint', () => {
       expect(await stored(scene)).toBe(text);
     },
   );
+
+  test('warns of a value of another type', async ({ cli, scene }) => {
+    const set = (value: string) => cli.runInProcess(['checkpoint', 'set', scene.name, value, '--create', '--yes']);
+    expect([(await set('{"cursor":1}')).err, (await set('{"cursor":2}')).err].join()).not.toContain('warning');
+    expect((await set('3')).err).toContain('is an object, but the new value is a number');
+  });
+
+  test.skipIf(process.platform !== 'linux').for([
+    ['y\n', 0],
+    ['\x03', 1],
+    ['\x04', 1],
+  ] as const)('at a terminal, the answer %j exits with %i', async ([answer, code], { cli, scene }) => {
+    const line = `"${process.execPath}" "${PROGRAM}" checkpoint set ${scene.name} 1 --create`;
+    const env = { ...cli.env, ...stallFreeEnv(scene.table.endpoint) };
+    const terminal = new Subprocess('script', ['-qec', line, '/dev/null'], { env, stdin: 'pipe' });
+    await terminal.waitFor('loses its event');
+    terminal.child.stdin!.write(answer);
+    expect([(await terminal.closed).code, await stored(scene)]).toEqual([code, code === 0 ? '1' : undefined]);
+    expect(terminal.output).toContain(code === 0 ? 'is now 1' : 'Cancelled.');
+  });
 
   test('replaces a damaged value, and offers no undo for that', async ({ cli, scene }) => {
     await scene.candidate(LONG_TIMINGS).election.setCheckpoint(1);

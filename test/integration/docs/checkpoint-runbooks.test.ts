@@ -26,14 +26,21 @@ async function deployment(scene: Scene, effects: number[]) {
   const table: TestTable = await freshTable();
   const own = new Scene(table);
   scene.afterwards(() => own.end());
-  const feed = { last: 100, poison: 0 };
+  const feed = { last: 100, poison: 0, hangs: false };
   const start = () => {
-    const election = new Election({ name: 'billing', tableName: table.tableName, client: table.client, ...longer(2) });
+    const election = new Election({
+      name: 'billing',
+      tableName: table.tableName,
+      client: table.client,
+      ...longer(2),
+      drainMs: 0,
+    });
     own.afterwards(() => election.close());
     void election.run(async ({ checkpoint, signal }) => {
       while (!signal.aborted) {
         const next = Number(checkpoint.value ?? 0) + 1;
-        if (next > feed.last || next === feed.poison) await wait(50);
+        if (next === feed.poison) await (feed.hangs ? new Promise(() => {}) : Promise.reject(new Error('Poison.')));
+        if (next > feed.last) await wait(50);
         else await checkpoint.save(next).then(() => effects.push(next));
       }
     });
@@ -45,15 +52,17 @@ async function deployment(scene: Scene, effects: number[]) {
 }
 
 describe.concurrent('the runbook for', () => {
-  test('a poison message skips that message alone', async ({ scene }) => {
+  test.for(['fails', 'hangs'])('a poison message on which the work %s skips it alone', async (how, { scene }) => {
     const effects: number[] = [];
     const { feed, start, operate } = await deployment(scene, effects);
-    feed.poison = 42;
-    start();
+    Object.assign(feed, { poison: 42, hangs: how === 'hangs' });
+    const consumer = start();
     await until('the poison message', () => effects.length === 41);
     const [get, set] = commandsUnder('### A poison message');
+    if (feed.hangs) await consumer.close();
     expect(await operate(get!)).toBe('41\n');
     await operate(set!);
+    if (feed.hangs) start();
     await until('the rest', () => effects.at(-1) === 100);
     await expect(operate(set!)).rejects.toMatchObject({ code: 6 });
     expect(effects).toEqual([...range(1, 41), ...range(43, 100)]);

@@ -77,12 +77,13 @@ const STUBS = `
 import type { Checkpoint, Leadership } from 'tenure';
 export const inferred: Checkpoint = { value: 1, save: async (value, effects) => void [value, effects?.items] };
 export const narrow: Checkpoint = { value: 1, async save(value: number) {} };
+export const optional: Checkpoint = { value: 1, save: async (value?: string) => {} };
 export const part: Pick<Leadership, 'checkpoint'> = { checkpoint: { value: undefined, save: async () => {} } };
 export const spy: Checkpoint['save'] = (...given) => inferred.save(...given);
 export const erases = (...given: Parameters<Checkpoint['save']>) => [spy(...given), spy(undefined)];
 export class Fake implements Checkpoint {
-  value: unknown;
-  async save(value: unknown) {}
+  value: number | undefined;
+  async save(value: number | undefined) {}
 }
 `;
 

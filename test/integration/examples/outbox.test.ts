@@ -14,7 +14,12 @@ import { until } from '../../support/until.js';
 const ids = (from: number, to: number): number[] => Array.from({ length: to - from + 1 }, (_, n) => from + n);
 
 /** An outbox with this many messages. @param statusOf the receiver's answer to a message */
-async function outboxOf({ onTestFinished }: TestContext, count: number, statusOf: (id: number) => number) {
+async function outboxOf(
+  { onTestFinished }: TestContext,
+  count: number,
+  statusOf: (id: number) => number,
+  headers = {},
+) {
   const postgres = await startPostgres();
   const relays: Subprocess[] = [];
   const received: number[] = [];
@@ -22,7 +27,7 @@ async function outboxOf({ onTestFinished }: TestContext, count: number, statusOf
     const id = Number(request.headers['idempotency-key']);
     const status = statusOf(id);
     if (status === 200) received.push(id);
-    response.writeHead(status).end();
+    response.writeHead(status, status === 429 ? headers : {}).end();
   });
   onTestFinished(async () => {
     await Promise.all(relays.map((one) => one.end()));
@@ -78,13 +83,24 @@ describe.skipIf(POSTGRES_PROGRAMS === undefined).concurrent('the outbox relay', 
     expect(outbox.received).toEqual(ids(1, 60));
     const failures = [...relay.output.matchAll(/Message (\d+) failed: .*429/g)].map(([, id]) => Number(id));
     expect(failures).toEqual([21, 21, 41, 41]);
-    expect(relay.output).not.toContain('accepted no message');
+    expect(relay.output).not.toContain('accepts no message');
+  });
+
+  test('a long Retry-After is obeyed, and is no failure of the work', async (context) => {
+    let requests = 0;
+    const outbox = await outboxOf(context, 5, () => ([2, 3].includes(++requests) ? 429 : 200), { 'retry-after': '11' });
+    const relay = outbox.startRelay();
+    await until('the first refusal', () => requests === 2);
+    const refusedAt = performance.now();
+    await outbox.drained();
+    expect(performance.now() - refusedAt).toBeGreaterThan(11_000);
+    expect([outbox.received, relay.output]).toEqual([ids(1, 5), expect.not.stringContaining('accepts no message')]);
   });
 
   test('a receiver that stays down fails the work, and loses no message', async (context) => {
     let isDown = true;
     const outbox = await outboxOf(context, 60, (id) => (isDown && id > 5 ? 503 : 200));
-    await outbox.startRelay().waitFor('accepted no message');
+    await outbox.startRelay().waitFor('accepts no message');
     expect(await outbox.left()).toBe(55);
     isDown = false;
     await outbox.drained();

@@ -61,7 +61,7 @@ const ROWS = {
       transact: (fence, work, isolation) =>
         fence.transaction(
           (sql) => {
-            const tx = drizzle(sql);
+            const tx = Object.assign(drizzle(sql), { transaction: undefined });
             return work((text) => tx.execute(text));
           },
           { isolation },

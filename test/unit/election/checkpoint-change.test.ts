@@ -2,7 +2,7 @@
 import { describe, expect } from 'vitest';
 import { type Leadership, wait } from '../../../lib/index.js';
 import { isChallenge, isRaise } from '../../support/requests.js';
-import { type CandidateOptions, type Scene, TIMINGS, untilAborted } from '../../support/scene.js';
+import { type CandidateOptions, type Scene, TIMINGS, untilAborted, WAIT_MS } from '../../support/scene.js';
 import { until } from '../../support/until.js';
 import { test } from '../../support/virtual-scene.js';
 
@@ -89,9 +89,22 @@ describe('a change', () => {
     expect(proxy.log.filter(isChallenge).length).toBeLessThanOrEqual(3);
   });
 
-  test('takes over from a dead leader', async ({ scene }) => {
-    await scene.dead();
+  test('takes over from a dead leader without waiting for standbys of a higher priority', async ({ scene }) => {
+    await scene.dead({ priority: { N: '10' } });
+    const startedAt = performance.now();
     expect(await scene.candidate().election.setCheckpoint(1)).toMatchObject({ changed: true });
+    expect(performance.now() - startedAt).toBeGreaterThan(WAIT_MS);
+    expect(performance.now() - startedAt).toBeLessThan(WAIT_MS + 200);
+  });
+
+  test('gets a free lease that a busy function keeps reserving', async ({ scene }) => {
+    const { election } = scene.candidate();
+    const run = () => election.tryRun(() => wait(300), { successor: election.id });
+    await run();
+    const change = scene.candidate().election.setCheckpoint(1, { interrupt: false });
+    for (let n = 0; n < 3; n += 1) expect(await wait(TIMINGS.renewMs).then(run)).toMatchObject({ led: true });
+    expect(await election.checkpointStatus()).toEqual({ value: 1 });
+    await change;
   });
 });
 
@@ -138,7 +151,7 @@ describe('a change that does not happen leaves the leader at work', () => {
   });
 
   test.for([
-    ['raise', isRaise, 'RequestFailed'],
+    ['raise', isRaise, 'FenceBlocked'],
     ['save', isSave, 'LeadershipLost'],
   ] as const)('after one interruption if the %s is throttled for good', async ([, matches, code], { scene }) => {
     const { starts, leader } = await idleLeader(scene);

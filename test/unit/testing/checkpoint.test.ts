@@ -53,6 +53,7 @@ test('the recorded items keep their classes, and not the later changes of the ca
   const saved = checkpoint.save(1, put(item));
   item.invoice.lines.push(2);
   item.tags.add('b');
+  item.bytes.fill(0);
   Object.assign(item.byName.get('a')!, { late: true });
   await world.settle(saved);
   expect(world.savedItems).toStrictEqual(put(itemOf()).items);
@@ -98,6 +99,7 @@ test("the guide's consumer keeps its cursor after an empty batch", async () => {
   await world.nextLeader();
   await world.pass(20_000);
   expect(delivered).toEqual(Array.from({ length: 20 }, (_, n) => n + 1));
+  await expect(consume({ checkpoint: { value: 80 } } as never, {} as never)).rejects.toThrow('no cursor');
 });
 
 test('a job resumes from its last run', async () => {

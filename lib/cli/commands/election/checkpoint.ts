@@ -1,8 +1,10 @@
 /** `tenure checkpoint get|set|reset <election>`. */
 import type { Command } from 'commander';
+import { realClock } from '../../../base/clock.js';
 import { formatDuration } from '../../../base/durations.js';
 import { isTenureError, show } from '../../../base/errors.js';
-import { anySignal } from '../../../base/latch.js';
+import { tryParseJson } from '../../../base/json-text.js';
+import { anySignal, Latch } from '../../../base/latch.js';
 import type { CheckpointChange } from '../../../election/checkpoint/operator.js';
 import type { Election } from '../../../election/election.js';
 import { isInternalElection } from '../../../names/elections.js';
@@ -85,6 +87,9 @@ async function change(call: CommandCall<ChangeFlags>): Promise<number> {
     throw new Failure(`${unknownText(election, connection)}${remedy}`, EXIT.nobody);
   }
   const before = await currentText(election);
+  const [kindBefore, kindAfter] = [kindOf(tryParseJson(before)), kindOf(value)];
+  if (kindBefore !== undefined && kindAfter !== undefined && kindBefore !== kindAfter)
+    call.warn(`The checkpoint is ${kindBefore}, but the new value is ${kindAfter}. Check that the work can read that.`);
   if (!options.yes && !(await confirmed('Changing a checkpoint', questionOf(name, before, value, options)))) {
     if (options.json) json({ election: name, outcome: 'kept' });
     else note('Cancelled.');
@@ -114,7 +119,8 @@ async function changeWithin(
   expect: unknown,
 ): Promise<CheckpointChange> {
   const { name } = election;
-  const timeout = AbortSignal.timeout(timeoutMs);
+  const timeout = new Latch();
+  const cancelTimeout = realClock.after(timeoutMs, () => timeout.set());
   // Otherwise Ctrl-C would leave the challenge behind, and the leader would hand over to a process that has ended.
   const { signal } = anySignal(timeout, terminationSignal());
   const settings = { expect, interrupt: options.interrupt, signal };
@@ -128,13 +134,14 @@ async function changeWithin(
       throw new Failure(`The table did not confirm the change, which may have been stored. Check it with: ${check}`);
     }
     if (!signal.aborted || error !== signal.reason) throw error;
-    if (!timeout.aborted) throw new Failure('Interrupted. The checkpoint was not changed.', EXIT.timedOut);
+    if (!timeout.isSet) throw new Failure('Interrupted. The checkpoint was not changed.', EXIT.timedOut);
     throw new Failure(
       `The checkpoint was not changed, because the lease of ${name} was not free within ${formatDuration(timeoutMs)}. ` +
-        `Raise --timeout, or see who holds it with: tenure status ${name}${tableFlags(options)}`,
+        `Raise --timeout, or pause the job or stop the candidates first. To see who holds it: tenure status ${name}${tableFlags(options)}`,
       EXIT.timedOut,
     );
   } finally {
+    cancelTimeout();
     clearTimeout(noting);
   }
 }
@@ -149,6 +156,11 @@ const unknownText = ({ name }: Election, { tableName, place }: CommandCall<objec
 const DAMAGED = 'damaged';
 
 const textOf = (value: unknown): string => JSON.stringify(value) ?? 'empty';
+
+function kindOf(value: unknown): string | undefined {
+  if (value === undefined || value === null) return undefined;
+  return Array.isArray(value) ? 'an array' : typeof value === 'object' ? 'an object' : `a ${typeof value}`;
+}
 
 async function currentText(election: Election): Promise<string> {
   try {
