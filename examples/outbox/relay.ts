@@ -13,7 +13,7 @@ const publish = async (id: string, body: unknown): Promise<void> => {
   const response = await fetch(url, { method: 'POST', headers, body: JSON.stringify(body), signal });
   await response.body?.cancel();
   if (response.ok) return;
-  const retryAfterMs = 1_000 * Number(response.headers.get('retry-after'));
+  const retryAfterMs = response.status === 429 ? 1_000 * Number(response.headers.get('retry-after')) : undefined;
   throw Object.assign(new Error(`The receiver answered with status ${response.status}.`), { retryAfterMs });
 };
 
@@ -29,12 +29,12 @@ async function relay(leadership: Leadership): Promise<void> {
     if (sent > 0 || !failure) workedAt = performance.now();
     // The election reports this error, and lets another host try.
     if (performance.now() - workedAt > 10_000 + pauseMs) throw new Error('The receiver accepts no message.');
-    pauseMs = Math.min(failure?.retryAfterMs || 500, 600_000);
+    pauseMs = Math.min(Math.max(failure?.retryAfterMs || 0, 500), 60_000);
     if (sent === 0 || failure) await wait(pauseMs, signal);
   }
 }
 
-/** Behind a rate limit, the error of `publish()` has the receiver's Retry-After. */
+/** After a 429, the error of `publish()` has its Retry-After, if that is a number of seconds. */
 type Failure = { readonly retryAfterMs?: number };
 
 /** Stops at a failed message without throwing, because a rollback would send the earlier ones again. */

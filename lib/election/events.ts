@@ -122,9 +122,9 @@ export class Emitter {
   }
 
   /** Adds a listener that only measures, so a permanent failure still causes its warning. */
-  onPassive<N extends EventName>(name: N, listener: Listener<N>): () => void {
+  onPassive<N extends EventName>(name: N, listener: Listener<N>): void {
     this.#passive.add(listener);
-    return this.on(name, listener);
+    this.on(name, listener);
   }
 
   off<N extends EventName>(name: N, listener: Listener<N>): void {

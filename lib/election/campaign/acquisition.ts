@@ -42,8 +42,8 @@ export interface CampaignConditions {
   /** The suffix of the owner token. Default: the option `build`. */
   readonly suffix?: string | undefined;
   /**
-   * Makes it an operator's campaign, which polls often, and waits neither for other standbys nor for a reservation. It is
-   * called after each read that finds the lease taken, in place of a challenge by priority.
+   * Makes it an operator's campaign, which polls often, and has no stagger delay. It is called after each read that
+   * finds the lease held or reserved, in place of a challenge by priority.
    */
   readonly asOperator?: ((record: LeaseRecord) => Promise<void>) | undefined;
 }
@@ -344,15 +344,13 @@ export class Acquisition {
   }
 
   #plan() {
-    if (this.#isOperator)
-      return this.#watcher.plan({ position: 0, isWoken: true, holdOffUntil: 0, skipsReservation: true });
     const record = this.#watcher.observation?.record;
-    const position = this.roster?.positionAfter(record);
+    const position = this.#isOperator ? 0 : this.roster?.positionAfter(record);
     const { id, clock } = this.context;
     const since = this.#since;
     return this.#watcher.plan({
       position,
-      isWoken: this.#pause.isWoken,
+      isWoken: this.#isOperator || this.#pause.isWoken,
       holdOffUntil: this.holdOff.untilFor(record),
       skipsReservation: record && since && skipsReservation(record, clock.now().wall, { ...since, id }),
     });

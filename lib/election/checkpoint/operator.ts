@@ -3,7 +3,7 @@
  * challenge, campaign, save, resign. Raising the fence shuts out the earlier leader, whatever it has cached or has in
  * flight, and the next term starts with the new value.
  */
-import { isTenureError } from '../../base/errors.js';
+import { isTenureError, TenureError } from '../../base/errors.js';
 import { isSameJson } from '../../base/json-text.js';
 import { firstOf, Latch, type ReadonlyLatch } from '../../base/latch.js';
 import { checkFlag, checkKeys } from '../../base/option-checks.js';
@@ -15,6 +15,7 @@ import type { Context } from '../context.js';
 import { checkSignal } from '../election-calls.js';
 import { sendRequest } from '../request.js';
 import type { Leadership } from '../term/leadership.js';
+import type { Term } from '../term/term.js';
 import { jsonOf, parseCheckpoint } from './value.js';
 
 /** The options of `Election.setCheckpoint` and `Election.resetCheckpoint`. */
@@ -75,6 +76,7 @@ export async function readCheckpoint(context: Context): Promise<CheckpointStatus
 export class CheckpointOperator {
   /** The term that was found to be a job's try. */
   #jobTerm: number | undefined;
+  #challengedTerm = Number.POSITIVE_INFINITY;
 
   constructor(
     private readonly context: Context,
@@ -96,8 +98,7 @@ export class CheckpointOperator {
     const led = await this.#elect();
     if (led === undefined) return undefined;
     // 3. Save, and release the lease. A save is repeated until the term ends, and nobody works until then.
-    //    The release names no successor: a reservation for one environment of a function makes the others skip events.
-    const release = () => led.leadership.resign();
+    const release = () => this.#release(led.term);
     const cancelTimer = this.context.clock.after(this.context.timings.leaseMs, release);
     const unsubscribe = this.stop.onceSet(release);
     try {
@@ -110,28 +111,31 @@ export class CheckpointOperator {
     }
   }
 
-  /** The first failure of a challenge or a raise ends the campaign, so that it does not depose leader after leader. */
+  /** The first failure of a challenge or of an own term ends the campaign, so that it does not depose leader after leader. */
   async #elect(): ReturnType<Candidate['elect']> {
-    const { context, candidate } = this;
     const failed = new Latch();
     const stop = firstOf(this.stop, failed);
     let failure: unknown;
-    const fail = (error: unknown) => {
-      failure ??= error;
-      failed.set();
-    };
-    const challenge = async (record: LeaseRecord) => {
-      if ((await this.#shouldChallenge(record)) && !stop.isSet)
-        await candidate.challenge(record, OPERATOR_RANK, 'an operator changes the checkpoint');
-    };
-    const asOperator = (record: LeaseRecord) => challenge(record).catch(fail);
-    const unsubscribe = context.emitter.onPassive('error', (error) => error.code === 'FenceBlocked' && fail(error));
-    const led = await candidate.elect({ stop, keepTrying: false, asOperator }).finally(() => {
-      unsubscribe();
-      stop.release();
-    });
+    const asOperator = (record: LeaseRecord) =>
+      this.#challenge(record).catch((error) => {
+        failure = error;
+        failed.set();
+      });
+    const led = await this.candidate.elect({ stop, keepTrying: false, asOperator }).finally(() => stop.release());
     if (led === undefined && failed.isSet) throw failure;
     return led;
+  }
+
+  async #challenge(record: LeaseRecord): Promise<void> {
+    const { candidate, context } = this;
+    if (candidate.failure !== undefined) throw candidate.failure;
+    if (record.term > this.#challengedTerm && [record.holder, record.previous].includes(context.id)) {
+      const message = `The lease of election "${context.election}" was lost before the checkpoint could be changed. Try again.`;
+      throw new TenureError('RequestFailed', message);
+    }
+    if (!(await this.#shouldChallenge(record)) || this.stop.isSet) return;
+    this.#challengedTerm = record.term;
+    await candidate.challenge(record, OPERATOR_RANK, 'an operator changes the checkpoint');
   }
 
   async #shouldChallenge(record: LeaseRecord): Promise<boolean> {
@@ -152,6 +156,12 @@ export class CheckpointOperator {
     if (!this.#isExpected(previous)) return { changed: false, previous };
     await (json === undefined ? leadership.resetCheckpoint() : leadership.checkpoint.save(JSON.parse(json)));
     return { changed: true, previous };
+  }
+
+  /** It names no successor: a reservation for one environment of a function would make the others skip their events. */
+  async #release(term: Term): Promise<void> {
+    void term.quit({ reason: 'resigned', skipsHoldOff: true }); // the caller may want to lead next
+    await term.resign();
   }
 
   #isExpected(value: unknown): boolean {

@@ -27,7 +27,7 @@ async function outboxOf(
     const id = Number(request.headers['idempotency-key']);
     const status = statusOf(id);
     if (status === 200) received.push(id);
-    response.writeHead(status, status === 429 ? headers : {}).end();
+    response.writeHead(status, headers).end();
   });
   onTestFinished(async () => {
     await Promise.all(relays.map((one) => one.end()));
@@ -99,7 +99,7 @@ describe.skipIf(POSTGRES_PROGRAMS === undefined).concurrent('the outbox relay', 
 
   test('a receiver that stays down fails the work, and loses no message', async (context) => {
     let isDown = true;
-    const outbox = await outboxOf(context, 60, (id) => (isDown && id > 5 ? 503 : 200));
+    const outbox = await outboxOf(context, 60, (id) => (isDown && id > 5 ? 503 : 200), { 'retry-after': '3600' });
     await outbox.startRelay().waitFor('accepts no message');
     expect(await outbox.left()).toBe(55);
     isDown = false;

@@ -1,7 +1,7 @@
 /** An operator's change of a checkpoint: that it holds, and whom it disturbs. */
 import { describe, expect } from 'vitest';
 import { type Leadership, wait } from '../../../lib/index.js';
-import { isChallenge, isRaise } from '../../support/requests.js';
+import { isChallenge, isHeartbeat, isRaise } from '../../support/requests.js';
 import { type CandidateOptions, type Scene, TIMINGS, untilAborted, WAIT_MS } from '../../support/scene.js';
 import { until } from '../../support/until.js';
 import { test } from '../../support/virtual-scene.js';
@@ -57,8 +57,9 @@ describe('a change', () => {
     expect(await election.setCheckpoint(null, { expect: { b: null, a: 1 } })).toMatchObject({ changed: true });
     expect(await election.resetCheckpoint({ expect: null })).toEqual({ changed: true, previous: null });
     expect(await election.setCheckpoint(1, { expect: null })).toEqual({ changed: false, previous: undefined });
-    expect(performance.now() - startedAt).toBeLessThan(TIMINGS.leaseMs);
     expect(await election.leader()).toMatchObject({ term: 3, holder: undefined, successor: undefined });
+    await (await election.campaign()).resign({ to: election.id });
+    expect(performance.now() - startedAt).toBeLessThan(TIMINGS.leaseMs);
     await scene.table.put(scene.name, { ...(await scene.item('fence')), checkpoint: { S: '{' } }, 'fence');
     await expect(election.checkpointStatus()).rejects.toMatchObject({ code: 'MalformedRecord' });
     expect(await election.setCheckpoint(2)).toEqual({ changed: true, previous: undefined });
@@ -97,14 +98,13 @@ describe('a change', () => {
     expect(performance.now() - startedAt).toBeLessThan(WAIT_MS + 200);
   });
 
-  test('gets a free lease that a busy function keeps reserving', async ({ scene }) => {
+  test('without interruption waits until a busy function has stopped reserving the lease', async ({ scene }) => {
     const { election } = scene.candidate();
     const run = () => election.tryRun(() => wait(300), { successor: election.id });
     await run();
     const change = scene.candidate().election.setCheckpoint(1, { interrupt: false });
-    for (let n = 0; n < 3; n += 1) expect(await wait(TIMINGS.renewMs).then(run)).toMatchObject({ led: true });
-    expect(await election.checkpointStatus()).toEqual({ value: 1 });
-    await change;
+    for (let n = 0; n < 3; n += 1) expect(await wait(TIMINGS.renewMs).then(run)).toMatchObject({ term: n + 2 });
+    expect(await change).toMatchObject({ changed: true });
   });
 });
 
@@ -151,7 +151,9 @@ describe('a change that does not happen leaves the leader at work', () => {
   });
 
   test.for([
-    ['raise', isRaise, 'FenceBlocked'],
+    ['raise', isRaise, 'RequestFailed'],
+    ['heartbeat', isHeartbeat, 'RequestFailed'],
+    ['term', (request) => isRaise(request) || isHeartbeat(request), 'RequestFailed'],
     ['save', isSave, 'LeadershipLost'],
   ] as const)('after one interruption if the %s is throttled for good', async ([, matches, code], { scene }) => {
     const { starts, leader } = await idleLeader(scene);

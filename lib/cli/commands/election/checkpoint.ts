@@ -137,7 +137,7 @@ async function changeWithin(
     if (!timeout.isSet) throw new Failure('Interrupted. The checkpoint was not changed.', EXIT.timedOut);
     throw new Failure(
       `The checkpoint was not changed, because the lease of ${name} was not free within ${formatDuration(timeoutMs)}. ` +
-        `Raise --timeout, or pause the job or stop the candidates first. To see who holds it: tenure status ${name}${tableFlags(options)}`,
+        `Raise --timeout, or first pause the job or the function's trigger, or stop the candidates. To see who holds it: tenure status ${name}${tableFlags(options)}`,
       EXIT.timedOut,
     );
   } finally {
