@@ -20,7 +20,10 @@ const resolve = {
     { find: /^tenure$/, replacement: at('lib/index.ts') },
     { find: /^tenure\/lambda$/, replacement: at('lib/serverless/index.ts') },
     { find: /^tenure\/(cluster|workforce)$/, replacement: at('lib/tasks/$1/index.ts') },
-    { find: /^tenure\/(cloud|recipes|http|opentelemetry|postgres|testing)$/, replacement: at('lib/$1/index.ts') },
+    {
+      find: /^tenure\/(cloud|recipes|http|opentelemetry|postgres|forward|testing)$/,
+      replacement: at('lib/$1/index.ts'),
+    },
     { find: /^tenure-work$/, replacement: at('lambda/work.ts') },
   ],
 };

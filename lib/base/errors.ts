@@ -55,6 +55,8 @@ export type TenureErrorCode =
   | 'FenceBlocked'
   /** PostgreSQL has refused a raise or a transaction, because another holder has raised the fence. */
   | 'FencedOff'
+  /** A server's requests reach no leader. `details.address` has the leader's address, if there is one. */
+  | 'LeaderUnreachable'
   /** The table does not support transactions. */
   | 'FenceUnsupported'
   /** A run or campaign is already in progress. */

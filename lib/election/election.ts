@@ -19,6 +19,7 @@ import { type AcceptedEffects, type Context, contextOf, type GivenEffects } from
 import { type CampaignOptions, type Challenged, checkSignal, type UntilOptions } from './election-calls.js';
 import { optionsFromEnvironment } from './environment.js';
 import type { CandidateState, EventName, Listener } from './events.js';
+import { electionInternals } from './internals.js';
 import {
   ABANDON,
   actOnJob,
@@ -84,10 +85,11 @@ export class Election implements AsyncDisposable {
    */
   constructor(options: ElectionOptions, effects: GivenEffects | AcceptedEffects = {}) {
     const context = contextOf(options, effects);
-    const { rosterStore, succession, wake, emitter } = context;
+    const { rosterStore, succession, wake, emitter, view, value, drainMs } = context;
     this.#context = context;
     this.name = context.election;
     tableNames().set(this, context.tableName);
+    electionInternals().set(this, { emitter, view, value, drainMs });
     const isListed = succession !== undefined || wake !== undefined;
     this.#roster = isListed && rosterStore ? new Roster(context, rosterStore, succession) : undefined;
     if (wake !== undefined && this.#roster !== undefined) {
@@ -152,6 +154,7 @@ export class Election implements AsyncDisposable {
     if (typeof work !== 'function')
       throw badOption('The work of run()', 'a function that is given the leadership', work);
     const signal = checkSignal('run()', options, ['signal']);
+    electionInternals().get(this)?.checkRun?.();
     const { stop, finish } = this.#startCampaign(signal);
     try {
       const leaveRoster = this.#roster?.join();
@@ -551,7 +554,7 @@ export class Election implements AsyncDisposable {
    * released or has expired. A leadership from {@link campaign} is released only when its owner resigns, because only
    * the owner knows that the work has stopped; until then it is renewed for up to `drainMs`. A job with `finishOnShutdown`
    * first ends its try. If the table is unavailable, it gives up at most `leaseMs` plus `renewMs` after the work has
-   * stopped. Idempotent; never throws.
+   * stopped. Idempotent; never throws. Afterwards {@link leader} still works, and still emits `office`.
    */
   close(): Promise<void> {
     this.#closing ??= this.#close();

@@ -265,6 +265,17 @@ export const ENTRIES = [
     },
   },
   {
+    name: 'tenure/forward',
+    file: 'lib/forward/index.ts',
+    module: 'forward',
+    page: 'forward.md',
+    about:
+      "Requests that reach the leader: `import { forwardToLeader } from 'tenure/forward'`. See the [guide](../../elections/forwarding.md).",
+    sections: {
+      Forwarding: ['forwardToLeader', 'ownAddress', 'ForwardOptions', 'Forwarder', 'LeaderContext'],
+    },
+  },
+  {
     name: 'tenure/http',
     file: 'lib/http/index.ts',
     module: 'http',

@@ -23,8 +23,8 @@ const API_CODES = [
   'Internal',
 ] as const;
 
-/** Only `tenure/postgres` throws `FencedOff`, so no response has it. */
-type ServedCode = Exclude<TenureErrorCode, 'FencedOff'>;
+/** No response has the codes of `tenure/postgres` and `tenure/forward`. */
+type ServedCode = Exclude<TenureErrorCode, 'FencedOff' | 'LeaderUnreachable'>;
 
 const TENURE_STATUS: Record<ServedCode, number> = {
   BadOption: 400,
@@ -94,7 +94,7 @@ export class Problem extends Error {
 /** Converts any error to a problem. Unexpected errors reveal no details. */
 export function asProblem(error: unknown): Problem {
   if (error instanceof Problem) return error;
-  if (isTenureError(error) && error.code !== 'FencedOff')
+  if (isTenureError(error) && error.code !== 'FencedOff' && error.code !== 'LeaderUnreachable')
     return new Problem(isTransient(error) ? 503 : TENURE_STATUS[error.code], error.code, detailOf(error));
   return new Problem(500, 'Internal', 'The request failed unexpectedly. See the server log.');
 }

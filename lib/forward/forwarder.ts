@@ -1,0 +1,208 @@
+/**
+ * Routes each request to the leader, and sends it at most once.
+ *
+ * A connection that breaks does not show whether its request has run, so a request that was sent can never be repeated.
+ * A follower therefore first asks the leader, and leaves the request unread until it has a promise to take it. A dead
+ * connection, a paused leader or another service at the address meets only the question, which is safe to repeat.
+ *
+ *   1. A client's request has one path through `#route()`: it is executed here, piped to the leader, or refused.
+ *   2. `pipeToLeader()` makes one HTTP request, and reports any failure as "may have been executed".
+ *   3. A peer's request is executed or refused, and never held or forwarded again. So there is no loop either.
+ */
+import type { IncomingMessage, ServerResponse } from 'node:http';
+import type { Server, Socket } from 'node:net';
+import { TenureError } from '../base/errors.js';
+import { badOption } from '../base/option-checks.js';
+import { describeThrown } from '../base/thrown.js';
+import type { Election } from '../election/election.js';
+import { type ElectionInternals, electionInternals } from '../election/internals.js';
+import type { Leadership } from '../election/term/leadership.js';
+import { checkOwnAddress } from './address.js';
+import { refuse } from './failures.js';
+import { HeldRequests } from './holding.js';
+import { type ForwardOptions, type ResolvedOptions, resolveOptions } from './options.js';
+import { pipeToLeader, type SentRequest } from './pipe.js';
+import { headerOf, isQuestion, parseClaim, takeHeader } from './protocol.js';
+import { endLastPromise, type Handler, type LeaderContext, ServedTerm } from './served-term.js';
+
+/** The result of {@link forwardToLeader}. `State` is what the leader passes to `serve()`. */
+export interface Forwarder<State = unknown> {
+  /**
+   * Wraps a server's whole request listener, so that a forwarded request meets the middleware once, on the leader. It
+   * catches no error of the listener.
+   * @throws TenureError `BadOption` if the listener is no function
+   * @example createServer(leader.wrap(app)).listen(8080);
+   */
+  wrap<Request extends IncomingMessage, Response extends ServerResponse>(
+    listener: (req: Request, res: Response) => unknown,
+  ): (req: Request, res: Response) => void;
+
+  /**
+   * Executes requests until the leadership's signal aborts, and resolves when they have drained. Load your state before
+   * the call, and save it afterwards.
+   * @param state what handlers get as `of(req).state`
+   * @throws TenureError `BadOption` for another election's leadership, or if the leader has no address
+   * @example await election.run(async (leadership) => leader.serve(leadership, await loadState(leadership)));
+   */
+  serve(leadership: Leadership, ...state: undefined extends State ? [state?: State] : [state: State]): Promise<void>;
+
+  /**
+   * Returns the term that executes a request.
+   * @param req Node's own request: `request.raw` in Fastify, and `c.env.incoming` in Hono
+   * @throws TenureError `BadOption` if the request was not routed to the leader
+   * @example const { fence, state } = leader.of(req);
+   */
+  of(req: IncomingMessage): LeaderContext<State>;
+}
+
+/**
+ * Lets every server of an election take requests that only the leader may execute. Tenure sends each at most once, but
+ * a load balancer or a client may repeat it.
+ *
+ * @param election its `value.address` is this server's URL. One that never campaigns needs none
+ * @param options see {@link ForwardOptions}
+ * @throws TenureError `BadOption` for an invalid option or address
+ * @example
+ * const election = Election.fromEnvironment({ value: { address: ownAddress(8080) } });
+ * const leader = forwardToLeader<{ count: number }>(election);
+ */
+export function forwardToLeader<State = unknown>(election: Election, options: ForwardOptions = {}): Forwarder<State> {
+  const internals = electionInternals().get(election);
+  if (internals === undefined) throw badOption('The election of forwardToLeader()', 'an Election', election);
+  const checkAddress = () => checkOwnAddress(election.name, internals.value);
+  if (internals.value === undefined) internals.checkRun = checkAddress;
+  else checkAddress();
+  const router = new Router<State>(election, internals, resolveOptions(options, internals.drainMs));
+  return {
+    wrap: (listener) => router.wrap(listener as Handler),
+    serve: (leadership, ...[state]) => router.serve(leadership, state as State),
+    of: (req) => router.of(req),
+  };
+}
+
+/** A request that a term has taken. A property costs less than an entry in a `WeakMap`. */
+type Taken<State> = IncomingMessage & { [context: symbol]: LeaderContext<State> | undefined };
+
+class Router<State> {
+  readonly #header: string;
+  readonly #contextKey = Symbol('tenure.context');
+  readonly #held: HeldRequests;
+  /** The requests that were sent in the current term, and have not been answered in full. */
+  readonly #sent = new Set<SentRequest>();
+  /** This server's term, from `serve()` to the end of its drain. */
+  #served: ServedTerm<State> | undefined;
+  #hasListened = false;
+
+  constructor(
+    private readonly election: Election,
+    private readonly internals: ElectionInternals,
+    private readonly options: ResolvedOptions,
+  ) {
+    this.#header = headerOf(election.name);
+    this.#held = new HeldRequests(election, internals, options, () => this.#served?.isOpen === true);
+    election.on('office', ({ term, holder }) => {
+      for (const sent of this.#sent) {
+        if (sent.term === term && holder !== undefined) continue;
+        this.#sent.delete(sent);
+        void sent.cutOffWhenSilent();
+      }
+      this.#held.wakeAll();
+    });
+  }
+
+  async serve(leadership: Leadership, state: State): Promise<void> {
+    const { name } = this.election;
+    if (leadership?.fence?.name !== name)
+      throw badOption('The first argument of serve()', `a leadership of election "${name}"`, leadership);
+    if (leadership.signal.aborted) return;
+    checkOwnAddress(name, this.internals.view.latest?.value);
+    const served = new ServedTerm(leadership, state, this.options.drainMs);
+    this.#served = served;
+    this.#held.onProgress();
+    await served.untilDrained();
+    if (this.#served === served) this.#served = undefined;
+  }
+
+  of(req: IncomingMessage): LeaderContext<State> {
+    const context = (req as Taken<State> | undefined)?.[this.#contextKey];
+    if (context !== undefined) return context;
+    throw new TenureError(
+      'BadOption',
+      `of() needs a request that was routed to the leader of election "${this.election.name}". This one is excluded by ` +
+        "`when`, has not passed wrap(), or is not Node's own: pass `request.raw` in Fastify, and `c.env.incoming` in Hono.",
+    );
+  }
+
+  wrap(handler: Handler): (req: IncomingMessage, res: ServerResponse) => void {
+    if (typeof handler !== 'function') throw badOption('The argument of wrap()', 'a request listener', handler);
+    return (req, res) => {
+      endLastPromise(req.socket);
+      // `server.close()` waits for busy connections, and a peer or a balancer would keep them busy for ever.
+      const isClosing = this.#isClosing(req.socket);
+      if (isClosing) res.setHeader('connection', 'close');
+      const claim = takeHeader(req, this.#header);
+      if (claim !== undefined) return inTurn(res, () => this.#fromPeer(req, res, handler, claim, isClosing));
+      const isForLeader = this.#isForLeader(req);
+      if (isForLeader === undefined) return refuse(res, 500, 'The server could not route the request.');
+      return isForLeader ? inTurn(res, () => this.#route(req, res, handler)) : handler(req, res);
+    };
+  }
+
+  /** A server that gets its connections from another process has never listened. */
+  #isClosing(socket: Socket & { server?: Server }): boolean {
+    const isListening = socket.server?.listening === true;
+    this.#hasListened ||= isListening;
+    return this.#hasListened && !isListening;
+  }
+
+  /** Undefined if `when` throws, as `new URL()` does for some paths. */
+  #isForLeader(req: IncomingMessage): boolean | undefined {
+    if (isQuestion(req)) return false; // it may be for another election of this server
+    try {
+      return Boolean(this.options.when(req));
+    } catch (cause) {
+      const error = new TenureError('ListenerFailed', `\`when\` has failed: ${describeThrown(cause)}`, { cause });
+      this.internals.emitter.emit('error', error);
+      this.internals.emitter.warnIfNoListener(error);
+      return undefined;
+    }
+  }
+
+  /** Executes a client's request here, or sends it to the leader. */
+  #route(req: IncomingMessage, res: ServerResponse, handler: Handler): void {
+    if (/websocket/i.test(req.headers.upgrade ?? ''))
+      refuse(res, 501, 'A WebSocket cannot be forwarded to the leader.');
+    else if (this.#served?.isOpen) this.#execute(this.#served, req, res, handler);
+    else if (this.#held.isFull) refuse(res, 503, 'Too many requests are waiting for a leader.');
+    else void this.#hold(req, res, handler);
+  }
+
+  async #hold(req: IncomingMessage, res: ServerResponse, handler: Handler): Promise<void> {
+    const promise = await this.#held.untilTaken(res);
+    if (res.destroyed) return;
+    if (promise !== undefined) pipeToLeader(req, res, promise, this.#sent);
+    else if (this.#served?.isOpen) this.#execute(this.#served, req, res, handler);
+    else refuse(res, 503, 'No leader has taken the request in time.');
+  }
+
+  /** The header grants nothing that a client's own request to the leader lacks, so it need not be secret. */
+  #fromPeer(req: IncomingMessage, res: ServerResponse, handler: Handler, text: string, isClosing: boolean): void {
+    const claim = parseClaim(text);
+    const served = claim?.leader === this.#served?.name ? this.#served : undefined;
+    if (claim?.kind === 'run' && served?.admits(claim.ticket)) this.#execute(served, req, res, handler);
+    else if (claim?.kind === 'ask' && isQuestion(req) && !isClosing && served?.isOpen)
+      served.promise(claim.ticket, res);
+    else refuse(res, 503, 'This server takes no requests of the term that the request names.');
+  }
+
+  #execute(served: ServedTerm<State>, req: IncomingMessage, res: ServerResponse, handler: Handler): void {
+    (req as Taken<State>)[this.#contextKey] = served.context;
+    served.execute(req, res, handler);
+  }
+}
+
+/** A response that is queued behind another has no socket yet, and would never be told that its client has left. */
+function inTurn(res: ServerResponse, take: () => void): void {
+  if (res.socket === null) res.once('socket', () => process.nextTick(take));
+  else take();
+}

@@ -1,0 +1,46 @@
+/** What servers send each other. Servers of different releases share it: see docs/internals/forwarding.md. */
+import type { IncomingMessage } from 'node:http';
+
+/** How long a peer may be silent: after a question, after a promise, and once its term is known to be over. */
+export const SILENCE_MS = 2_000;
+
+export const QUESTION = { method: 'OPTIONS', path: '/.tenure' } as const;
+/** The answer that promises to take a request. Its header repeats the ticket. */
+export const PROMISE = { status: 204, header: 'tenure-promise' } as const;
+
+/** The value of the election's header. */
+export interface Claim {
+  /** `ask` on the question, and `run` on the request. */
+  readonly kind: 'ask' | 'run';
+  /** See {@link leaderName}. */
+  readonly leader: string;
+  /** Random, and the same for a question and its request. */
+  readonly ticket: string;
+}
+
+export const isQuestion = ({ method, url }: IncomingMessage): boolean =>
+  method === QUESTION.method && url === QUESTION.path;
+
+/** A header's name has no case, and nginx drops one that has a dot or an underscore. */
+export const headerOf = (election: string): string =>
+  `tenure-forward-${election.replace(/[^a-z0-9]/g, (other) => `-${other.charCodeAt(0).toString(16)}`)}`;
+
+export const leaderName = (term: number, id: string): string => `${term}/${encodeURIComponent(id)}`;
+
+export const formatClaim = ({ kind, leader, ticket }: Claim): string => `${kind} ${leader} ${ticket}`;
+
+/** Further words are ignored, so that a later release can add some. */
+export function parseClaim(text: string): Claim | undefined {
+  const [, kind, leader = '', ticket = ''] = /^(ask|run) (\S+) ([\w-]{1,64})(?: |$)/.exec(text) ?? [];
+  return kind === undefined ? undefined : { kind: kind as Claim['kind'], leader, ticket };
+}
+
+/** Returns the header's value, and hides it, because a handler may pass its headers on to this very service. */
+export function takeHeader({ headers, rawHeaders }: IncomingMessage, name: string): string | undefined {
+  const value = headers[name] as string | undefined;
+  if (value === undefined) return undefined;
+  delete headers[name];
+  // Node has counted the raw headers, so this one is only emptied. An empty one is ignored.
+  for (let at = 0; at < rawHeaders.length; at += 2) if (rawHeaders[at]!.toLowerCase() === name) rawHeaders[at + 1] = '';
+  return value === '' ? undefined : value;
+}

@@ -1,0 +1,52 @@
+/** Asks the leader whether it will take a request. The question has nothing of the client's, and is safe to repeat. */
+import { randomUUID } from 'node:crypto';
+import { type Agent, request } from 'node:http';
+import { messageOf } from '../base/thrown.js';
+import type { Peer } from './address.js';
+import { formatClaim, PROMISE, QUESTION, SILENCE_MS } from './protocol.js';
+
+/** A leader as the record shows it, and how to reach it. */
+export interface Target {
+  readonly term: number;
+  /** The name of the leader in a claim. */
+  readonly leader: string;
+  readonly header: string;
+  readonly connection: Peer & { readonly agent: Agent };
+}
+
+/** A leader's promise to take one request. */
+export interface LeaderPromise {
+  readonly target: Target;
+  readonly ticket: string;
+}
+
+/**
+ * @param onAnswer called once, with the promise or with why there is none, unless the question is abandoned. Right
+ * afterwards, its connection is the first in the agent's pool, so the request gets one that has just worked
+ * @returns a function that abandons the question
+ */
+export function ask(target: Target, onAnswer: (answer: LeaderPromise | string) => void): () => void {
+  const { leader, header, connection } = target;
+  const ticket = randomUUID();
+  const headers = { [header]: formatClaim({ kind: 'ask', leader, ticket }) };
+  let answer: LeaderPromise | string = 'the connection was closed';
+  try {
+    const question = request({ ...connection, ...QUESTION, headers, timeout: SILENCE_MS });
+    question.on('timeout', () => question.destroy(new Error(`no answer within ${SILENCE_MS} ms`)));
+    question.on('error', (error) => {
+      answer = messageOf(error);
+    });
+    question.on('response', (reply) => {
+      const isPromise = reply.statusCode === PROMISE.status && reply.headers[PROMISE.header] === ticket;
+      answer = isPromise ? { target, ticket } : `the server there answered ${reply.statusCode}, and not as the leader`;
+      if (isPromise) reply.resume();
+      else question.destroy(); // another service's answer may never end
+    });
+    const onClose = () => onAnswer(answer);
+    question.on('close', onClose).end();
+    return () => question.off('close', onClose).destroy();
+  } catch (error) {
+    queueMicrotask(() => onAnswer(`${messageOf(error)} (the option \`agent\` must suit the address)`));
+    return () => {};
+  }
+}
