@@ -3,7 +3,8 @@
  * framework need Node 22, and would replace only this file.
  */
 import { type ClientRequest, type IncomingMessage, request, type ServerResponse } from 'node:http';
-import { setTimeout as wait } from 'node:timers/promises';
+import { realClock, sleep } from '../base/clock.js';
+import { Latch } from '../base/latch.js';
 import { breakOff, refuse, reportUnknownOutcome } from './failures.js';
 import { requestHeaders, responseHeaders } from './headers.js';
 import { formatClaim, SILENCE_MS } from './protocol.js';
@@ -39,6 +40,7 @@ export function pipeToLeader(
 }
 
 export class SentRequest {
+  readonly #closed = new Latch();
   #isSilent = false;
 
   constructor(
@@ -56,6 +58,7 @@ export class SentRequest {
     upstream.on('socket', (socket) => socket.off('error', ignore).on('error', ignore));
     upstream.on('response', (reply) => this.#respond(reply));
     upstream.on('close', () => {
+      this.#closed.set();
       client.off('close', abandon);
       req.resume();
       if (!res.headersSent) reportUnknownOutcome(res, this.#isSilent ? 504 : 502);
@@ -66,9 +69,9 @@ export class SentRequest {
   /** A former leader's answer may still be on its way, or be held up by a slow client. A paused leader's never comes. */
   async cutOffWhenSilent(): Promise<void> {
     const { upstream, res } = this;
-    while (!upstream.destroyed && !this.#isSilent) {
+    while (!this.#closed.isSet && !this.#isSilent) {
       const bytesBefore = upstream.socket?.bytesRead;
-      await wait(SILENCE_MS, undefined, { ref: false });
+      await sleep(realClock, SILENCE_MS, this.#closed);
       this.#isSilent = upstream.socket?.bytesRead === bytesBefore && !res.writableNeedDrain;
     }
     upstream.destroy();

@@ -31,8 +31,9 @@ export function ask(target: Target, onAnswer: (answer: LeaderPromise | string) =
   const headers = { [header]: formatClaim({ kind: 'ask', leader, ticket }) };
   let answer: LeaderPromise | string = 'the connection was closed';
   try {
-    const question = request({ ...connection, ...QUESTION, headers, timeout: SILENCE_MS });
-    question.on('timeout', () => question.destroy(new Error(`no answer within ${SILENCE_MS} ms`)));
+    const question = request({ ...connection, ...QUESTION, headers });
+    const timer = setTimeout(() => question.destroy(new Error(`no answer within ${SILENCE_MS} ms`)), SILENCE_MS);
+    question.on('close', () => clearTimeout(timer));
     question.on('error', (error) => {
       answer = messageOf(error);
     });

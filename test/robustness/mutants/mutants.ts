@@ -11,6 +11,7 @@ import { CHECKPOINT_MUTANTS } from './checkpoint.js';
 import { CLUSTER_MUTANTS } from './cluster.js';
 import { CONTAINER_MUTANTS } from './container.js';
 import { ETCD_MUTANTS } from './etcd.js';
+import { FORWARD_MUTANTS } from './forward.js';
 import { FORWARDING_MUTANTS } from './forwarding.js';
 import { GUARDIAN_MUTANTS } from './guardian.js';
 import { HOLDER_MUTANTS } from './holder.js';
@@ -51,6 +52,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...RECIPE_MUTANTS,
   ...CONTAINER_MUTANTS,
   ...POSTGRES_MUTANTS,
+  ...FORWARD_MUTANTS,
   ...CELL_MUTANTS,
   ...FORWARDING_MUTANTS,
   ...RELAY_MUTANTS,

@@ -1,0 +1,52 @@
+/** The question and its header are a protocol between releases. */
+import { createServer } from 'node:http';
+import { describe, expect } from 'vitest';
+import { call, ignoreOwnStalls, ok, test } from '../integration/forward/servers.js';
+import { buildRelease, load } from './builds.js';
+import { commitOf, releasesFrom } from './release-table.js';
+
+ignoreOwnStalls();
+
+const HEADER = 'tenure-forward-my-5f-41pp-2ev2';
+const election = { name: 'my_App.v2', id: 'web 1' };
+
+test('a follower sends the messages of the manual', async ({ servers }) => {
+  const seen: unknown[] = [];
+  const leader = createServer(({ method, url, headers }, res) => {
+    seen.push([method, url, headers[HEADER]]);
+    res.writeHead(204, { 'tenure-promise': `${headers[HEADER]}`.split(' ')[2] }).end();
+  });
+  const value = { address: `http://127.0.0.1:${await servers.listen(leader)}` };
+  const leadership = await servers.election({ ...election, value }).campaign();
+  const { port } = await servers.start(ok, { work: false, election: { name: election.name } });
+  await call(port, { path: '/orders' });
+  await leadership.resign();
+  const [, ticket] = /^ask 1\/web%201 ([\w-]{1,64})$/.exec(seen[0]![2])!;
+  expect(seen).toEqual([
+    ['OPTIONS', '/.tenure', `ask 1/web%201 ${ticket}`],
+    ['POST', '/orders', `run 1/web%201 ${ticket}`],
+  ]);
+});
+
+test('a leader answers the messages of the manual, also with further words', async ({ servers }) => {
+  const { port } = await servers.start(ok, { election });
+  const question = { method: 'OPTIONS', path: '/.tenure', headers: { [HEADER]: 'ask 1/web%201 t-1 later' } };
+  expect(await call(port, question)).toMatchObject({ status: 204, headers: { 'tenure-promise': 't-1' } });
+  expect(await call(port, { headers: { [HEADER]: 'run 1/web%201 t-1 later' } })).toMatchObject({ body: 'ok' });
+});
+
+/** 0.11 is the last release without `tenure/forward`. The first and the last of the later ones stand for all. */
+const LATER = releasesFrom('0.11').slice(1);
+
+describe.for([...new Set(['the working tree', ...LATER.slice(0, 1), ...LATER.slice(-1)])])('beside %s', (release) => {
+  test.for(['leads', 'follows'])('which %s first, requests get through a hand-over', async (role, { servers }) => {
+    const built = LATER.includes(release) ? await buildRelease(commitOf(release)) : undefined;
+    const build = built && { core: await load(built, 'tenure'), forward: await load(built, 'tenure/forward') };
+    const first = await servers.start(ok, { build: role === 'leads' ? build : undefined });
+    const second = await servers.start(ok, { build: role === 'leads' ? undefined : build });
+    await call(second.port, { path: '/before' });
+    await first.election.close();
+    await call(first.port, { path: '/after' });
+    expect([first.calls, second.calls]).toEqual([['/before'], ['/after']]);
+  });
+});
