@@ -28,6 +28,7 @@ jobs:
           - { name: tasks, node: 24, command: "npm test -- --suite tasks $SINCE" }
           - { name: locks, node: 24, command: "npm test -- --suite locks $SINCE" }
           - { name: postgres, node: 24, command: "npm test -- --suite postgres $SINCE" }
+          - { name: forward, node: 24, command: "npm test -- --suite forward $SINCE" }
           - { name: tools, node: 24, command: "npm test -- --suite tools $SINCE" }
           - { name: languages, node: 24, command: "npm test -- --suite languages $SINCE" }
           - { name: python, node: 24, command: "npm test -- --suite python $SINCE" }

@@ -14,6 +14,7 @@ export const TESTS = {
     ...under('integration', 'base/', 'dynamo/', 'lease/', 'election/', 'serverless/', 'recipes/', 'cloud/', 'package/'),
     ...under('integration/cli', 'run', 'job', 'shutdown', 'signal-to-all'),
     ...under('integration/http', 'leases', 'locks'),
+    ...under('integration/forward', 'at-most-once', 'drain', 'traffic'),
     ...under('integration/tasks', 'cluster/', 'workforce/'),
     ...under('integration/cells', 'gateway/', 'zookeeper/', 'etcd/'),
   ],
@@ -39,6 +40,7 @@ export const TESTS = {
   ],
   locks: under('simulation/lock-scoreboard', 'mutex', 'http'),
   postgres: ['integration/postgres/', 'compat/postgres-fence'],
+  forward: ['integration/forward/', 'compat/forward'],
   tools: [
     'simulation/console/',
     ...under('integration', 'cli/', 'http/', 'console/', 'demo/', 'local/', 'permissions/', 'simulation/'),

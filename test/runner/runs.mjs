@@ -115,6 +115,10 @@ export const SUITES = {
       ...tests('postgres'),
     ],
   },
+  forward: {
+    subject: ['lib/forward/', 'examples/forward/', 'test/integration/forward/'],
+    steps: [within('mutants', mutants('the mutants of forwarding', '--in', 'lib/forward/')), ...tests('forward')],
+  },
   tools: {
     subject: [
       ...COMMAND,

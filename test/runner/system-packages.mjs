@@ -23,6 +23,7 @@ const PACKAGES = {
   'bind9-dnsutils': onPath('dig'),
   'dnsmasq-base': onPath('dnsmasq', '/usr/sbin/dnsmasq'),
   haproxy: onPath('haproxy', '/usr/sbin/haproxy'),
+  nginx: onPath('nginx', '/usr/sbin/nginx'),
   postgresql: 'ls /usr/lib/postgresql/*/bin/initdb',
   pgbouncer: onPath('pgbouncer', '/usr/sbin/pgbouncer'),
   'python3-boto3': 'python3 -c "import boto3"',

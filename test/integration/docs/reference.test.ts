@@ -65,6 +65,10 @@ const IMPORTS: Record<string, string> = {
     "import { instrumentElections, instrumentTasks, suppressBackgroundSpans } from 'tenure/opentelemetry';\n" +
     'declare const me: any, handler: any;\n',
   'postgres.md': "import { raiseFence } from 'tenure/postgres';\ndeclare const pool: import('pg').Pool;\n",
+  'forward.md':
+    "import { createServer } from 'node:http';\nimport { Election } from 'tenure';\n" +
+    "import { type Forwarder, forwardToLeader, ownAddress } from 'tenure/forward';\n" +
+    "declare const leader: Forwarder, req: import('node:http').IncomingMessage, loadState: any;\n",
   'testing.md':
     "import { type TestCandidate, TestWorld } from 'tenure/testing';\n" +
     "declare const world: TestWorld, ada: TestCandidate, mutex: import('tenure/recipes').Mutex;\n" +

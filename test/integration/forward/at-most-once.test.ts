@@ -45,10 +45,16 @@ describe.concurrent('a request', () => {
     expect([status, executed], 'its outcome is unknown').toEqual([502, 'unknown']);
   });
 
-  test('does not meet a connection that the leader has just closed', async ({ servers }) => {
-    const [first, second] = await servers.pair(ok);
-    second.server.prependListener('request', () => first.server.closeIdleConnections());
-    for (let n = 0; n < 3; n += 1) expect((await call(second.port)).status, 'the question goes first').toBe(200);
+  test('does not meet a connection that has died while it was idle', async ({ servers }) => {
+    const first = await servers.start(ok, { drainMs: 0 });
+    const second = await servers.start(ok);
+    const used = new Set();
+    first.server.on('connection', (socket) => used.add(socket));
+    await call(second.port);
+    const dead = new Set(used);
+    first.server.prependListener('request', ({ socket }) => dead.has(socket) && socket.resetAndDestroy());
+    expect((await call(second.port)).status, 'the question goes first').toBe(200);
+    expect([dead.size, first.calls]).toEqual([1, ['/', '/']]);
   });
 
   test("reaches no other service at the leader's address, and makes no loop", async ({ servers }) => {

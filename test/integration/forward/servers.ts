@@ -10,7 +10,7 @@ import { Table } from '../../../lib/simulation/election/table.js';
 import { startStallFreeClock } from '../../support/stall-free-clock.js';
 import { sleep, until } from '../../support/until.js';
 
-export const TIMINGS = { leaseMs: 4_000, renewMs: 300, stepDownMs: 200, requestTimeoutMs: 300 };
+const TIMINGS = { leaseMs: 4_000, renewMs: 300, stepDownMs: 200, requestTimeoutMs: 300 };
 
 export type Handler = (req: IncomingMessage, res: ServerResponse, leader: forward.Forwarder) => unknown;
 
@@ -122,7 +122,7 @@ export const open = (port: number, options: RequestOptions = {}) =>
   request({ host: '127.0.0.1', port, method: 'POST', agent: false, ...options }).on('error', () => {});
 
 /** The status is the error's code if the connection breaks. */
-export async function answerTo(sent: ReturnType<typeof open>) {
+async function answerTo(sent: ReturnType<typeof open>) {
   try {
     const [res] = (await once(sent, 'response')) as [IncomingMessage];
     const { statusCode: status, headers } = res;

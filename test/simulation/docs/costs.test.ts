@@ -40,7 +40,7 @@ test('the amounts that the README quotes', () => {
   const totalsIn = (text: string) => text.match(/\$[\d.]+(?= \|$)/gm)!;
   const [election, , leader, , serverJob, job, pool, , cell] = totalsIn(page);
   const [lock] = totalsIn(read('docs/elections/costs.md').match(/^\| acquire a mutex.*/m)![0]);
-  expect(totalsIn(read('README.md'))).toEqual([election, leader, serverJob, job, lock, pool, cell]);
+  expect(totalsIn(read('README.md'))).toEqual([election, election, leader, serverJob, job, lock, pool, cell]);
 });
 
 test('the prices of the demo app', () => {

@@ -1,6 +1,7 @@
 /** A project with `exactOptionalPropertyTypes`: whatever may be left out may be `undefined`, too. Compiled, never run. */
 import { Election, type ElectionOptions } from 'tenure';
 import { Cluster } from 'tenure/cluster';
+import { forwardToLeader } from 'tenure/forward';
 import { leaderOnly } from 'tenure/lambda';
 import { type PostgresPool, raiseFence } from 'tenure/postgres';
 import { Configuration, Mutex, Semaphore } from 'tenure/recipes';
@@ -84,4 +85,18 @@ export async function use(): Promise<void> {
 export async function useFence(pool: PostgresPool): Promise<number> {
   const fence = await raiseFence(pool, { fence: { name: 'billing', term: 1 }, signal }, { onWaiting: undefined });
   return fence.transaction(() => 7, { isolation: undefined });
+}
+
+/** The state has the type that was given, and is then required. */
+export function useForwarding(election: Election): Promise<void> {
+  const leader = forwardToLeader<{ count: number }>(election, {
+    when: undefined,
+    agent: undefined,
+    drainMs: undefined,
+  });
+  leader.wrap((req, res) => res.end(leader.of(req).state.count.toFixed()));
+  // @ts-expect-error: the state is missing
+  void election.run((leadership) => leader.serve(leadership));
+  void election.run((leadership) => forwardToLeader(election).serve(leadership));
+  return election.run((leadership) => leader.serve(leadership, { count: 0 }));
 }
