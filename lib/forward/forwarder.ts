@@ -10,7 +10,6 @@
  *   3. A peer's request is executed or refused, and never held or forwarded again. So there is no loop either.
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import type { Server, Socket } from 'node:net';
 import { TenureError } from '../base/errors.js';
 import { badOption } from '../base/option-checks.js';
 import { describeThrown } from '../base/thrown.js';
@@ -18,6 +17,7 @@ import type { Election } from '../election/election.js';
 import { type ElectionInternals, electionInternals } from '../election/internals.js';
 import type { Leadership } from '../election/term/leadership.js';
 import { checkOwnAddress } from './address.js';
+import { endConnectionIfClosing } from './closing.js';
 import { refuse } from './failures.js';
 import { HeldRequests } from './holding.js';
 import { type ForwardOptions, type ResolvedOptions, resolveOptions } from './options.js';
@@ -91,7 +91,6 @@ class Router<State> {
   readonly #sent = new Set<SentRequest>();
   /** This server's term, from `serve()` to the end of its drain. */
   #served: ServedTerm<State> | undefined;
-  #hasListened = false;
 
   constructor(
     private readonly election: Election,
@@ -137,22 +136,13 @@ class Router<State> {
     if (typeof handler !== 'function') throw badOption('The argument of wrap()', 'a request listener', handler);
     return (req, res) => {
       endLastPromise(req.socket);
-      // `server.close()` waits for busy connections, and a peer or a balancer would keep them busy for ever.
-      const isClosing = this.#isClosing(req.socket);
-      if (isClosing) res.setHeader('connection', 'close');
+      const isClosing = endConnectionIfClosing(res);
       const claim = takeHeader(req, this.#header);
       if (claim !== undefined) return inTurn(res, () => this.#fromPeer(req, res, handler, claim, isClosing));
       const isForLeader = this.#isForLeader(req);
       if (isForLeader === undefined) return refuse(res, 500, 'The server could not route the request.');
       return isForLeader ? inTurn(res, () => this.#route(req, res, handler)) : handler(req, res);
     };
-  }
-
-  /** A server that gets its connections from another process has never listened. */
-  #isClosing(socket: Socket & { server?: Server }): boolean {
-    const isListening = socket.server?.listening === true;
-    this.#hasListened ||= isListening;
-    return this.#hasListened && !isListening;
   }
 
   /** Undefined if `when` throws, as `new URL()` does for some paths. */

@@ -2,6 +2,7 @@
 import { once } from 'node:events';
 import { Agent } from 'node:http';
 import { connect } from 'node:net';
+import { buffer } from 'node:stream/consumers';
 import { describe, expect } from 'vitest';
 import { latch } from '../../support/scene.js';
 import { sleep, until } from '../../support/until.js';
@@ -129,5 +130,22 @@ describe.concurrent('a leader under load stops, and fails nothing, if it closes'
     const agent = new Agent({ keepAlive: true, maxSockets: 1 });
     const replies = await Promise.all(['/', '/close', '/'].map((path) => call(port, { agent, path, method: 'GET' })));
     expect(replies.map(({ headers }) => headers.connection)).toEqual(['keep-alive', 'keep-alive', 'close']);
+  });
+
+  test('the server first, while a connection is busy that is never used again', async ({ servers }) => {
+    const SIZE = 30e6;
+    const { server, port } = await servers.start((_req, res) => {
+      server.close();
+      res.end(Buffer.alloc(SIZE));
+    });
+    server.keepAliveTimeout = 600_000;
+    let isClosed = false;
+    server.on('close', () => (isClosed = true));
+    const [slow] = await once(open(port, { agent: new Agent({ keepAlive: true }) }).end(), 'response');
+    await sleep(1_500);
+    expect((await buffer(slow)).length, 'a response is not cut off').toBe(SIZE);
+    await until('the idle connection to be closed', () => isClosed, { limitMs: 20_000 });
+    await once(server.listen(0, '127.0.0.1'), 'listening');
+    expect(server.keepAliveTimeout, 'a server that listens again has its own timeout').toBe(600_000);
   });
 });
