@@ -2,6 +2,7 @@
 import '../test/support/no-aws.js';
 import { failover, idleRequests, lostReplies } from './compare.js';
 import { etcd } from './etcd/etcd.js';
+import { forward } from './forward/forward.js';
 import { functions } from './functions.js';
 import { guardian } from './guardian.js';
 import { heartbeatCpu } from './heartbeat-cpu.js';
@@ -32,6 +33,7 @@ const MEASURE: { readonly [Name in Part]: (options: Options) => Promise<Parts[Na
   python,
   postgres,
   'postgres-raise': postgresRaise,
+  forward,
   tasks: taskTargets,
   zookeeper,
   etcd,

@@ -14,6 +14,7 @@ export const PARTS = [
   'python',
   'postgres',
   'postgres-raise',
+  'forward',
   'tasks',
   'zookeeper',
   'etcd',

@@ -1,5 +1,6 @@
 /** Formats the results as Markdown tables, for the terminal and the docs. */
 import { etcdTable } from './etcd/report.js';
+import { forwardTable } from './forward/report.js';
 import { locksTable } from './locks/report.js';
 import { PARTS, type Part } from './options.js';
 import { registryTable } from './registry/report.js';
@@ -25,6 +26,7 @@ export function tables(results: Results): string {
     python: results.python && pythonTable(results.python),
     postgres: results.postgres && postgresTable(results.postgres),
     'postgres-raise': results['postgres-raise'] && postgresRaiseTable(results['postgres-raise']),
+    forward: results.forward && forwardTable(results.forward),
     tasks: tasks && tasksTable(tasks),
     zookeeper: zookeeper && zooKeeperTable(zookeeper),
     etcd: etcd && etcdTable(etcd),

@@ -1,6 +1,8 @@
 /** The results of a run, as stored in `bench/results.json`. All times are in milliseconds. */
+
 import type { BesideEtcd } from './etcd/report.js';
 import type { Crash, LostReply, Traffic } from './failovers.js';
+import type { ForwardResults } from './forward/results.js';
 import type { BesideLockClient } from './locks/report.js';
 import type { BesideRegistries } from './registry/report.js';
 import type { Setting } from './setup.js';
@@ -66,6 +68,7 @@ export interface Parts {
   };
   /** The times of a raise on an empty `tenure_fences`, and on one with this many keys. */
   readonly 'postgres-raise': { readonly keys: number; readonly empty: Spread; readonly filled: Spread };
+  readonly forward: ForwardResults;
   readonly tasks: {
     readonly tenure: TargetRow;
     readonly bullmq: TargetRow;
