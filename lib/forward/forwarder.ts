@@ -22,7 +22,7 @@ import { refuse } from './failures.js';
 import { HeldRequests } from './holding.js';
 import { type ForwardOptions, type ResolvedOptions, resolveOptions } from './options.js';
 import { pipeToLeader, type SentRequest } from './pipe.js';
-import { headerOf, isQuestion, parseClaim, takeHeader } from './protocol.js';
+import { hasHeader, headerOf, isQuestion, parseClaim, takeHeader } from './protocol.js';
 import { endLastPromise, type Handler, type LeaderContext, ServedTerm } from './served-term.js';
 
 /** The result of {@link forwardToLeader}. `State` is what the leader passes to `serve()`. */
@@ -160,7 +160,7 @@ class Router<State> {
 
   /** Executes a client's request here, or sends it to the leader. */
   #route(req: IncomingMessage, res: ServerResponse, handler: Handler): void {
-    if (/websocket/i.test(req.headers.upgrade ?? ''))
+    if (hasHeader(req, 'upgrade') && /websocket/i.test(req.headers.upgrade ?? ''))
       refuse(res, 501, 'A WebSocket cannot be forwarded to the leader.');
     else if (this.#served?.isOpen) this.#execute(this.#served, req, res, handler);
     else if (this.#held.isFull) refuse(res, 503, 'Too many requests are waiting for a leader.');

@@ -35,14 +35,16 @@ export const responseHeaders = (reply: IncomingMessage): Headers => withLength(e
 
 /** From the raw headers, which keep their spelling and their repeats. Without the length. */
 function endToEnd({ headers: parsed, rawHeaders }: IncomingMessage, replaced: readonly string[]): Headers {
-  const dropped = [...replaced, 'content-length', ...(parsed.connection?.toLowerCase().split(/\s*,\s*/) ?? [])];
+  const { connection = 'keep-alive' } = parsed;
+  // The headers that `Connection` names are hop-by-hop too. Usually it names no further one.
+  const named = HOP_BY_HOP.has(connection) ? [] : connection.toLowerCase().split(/\s*,\s*/);
   const headers: Headers = Object.create(null);
   const spellings = new Map<string, string>();
   for (let at = 0; at < rawHeaders.length; at += 2) {
     const name = rawHeaders[at]!;
     const value = rawHeaders[at + 1]!;
     const key = name.toLowerCase();
-    if (HOP_BY_HOP.has(key) || dropped.includes(key)) continue;
+    if (HOP_BY_HOP.has(key) || key === 'content-length' || replaced.includes(key) || named.includes(key)) continue;
     const first = spellings.get(key);
     if (first === undefined) spellings.set(key, name);
     headers[first ?? name] = first === undefined ? value : [headers[first]!, value].flat();

@@ -28,7 +28,7 @@ export function pipeToLeader(
   let upstream: ClientRequest;
   try {
     const headers = requestHeaders(req, header, formatClaim({ kind: 'run', leader, ticket }));
-    upstream = request({ ...connection, method: req.method, path: req.url, headers, maxHeaderSize: MAX_HEADER_BYTES });
+    upstream = request({ method: req.method, path: req.url, headers, maxHeaderSize: MAX_HEADER_BYTES, ...connection });
   } catch {
     // A server can accept what Node's client refuses to send, such as a request of HTTP/2.
     refuse(res, 501, 'A request of this form cannot be forwarded to the leader.');

@@ -36,11 +36,20 @@ export function parseClaim(text: string): Claim | undefined {
 }
 
 /** Returns the header's value, and hides it, because a handler may pass its headers on to this very service. */
-export function takeHeader({ headers, rawHeaders }: IncomingMessage, name: string): string | undefined {
+export function takeHeader(req: IncomingMessage, name: string): string | undefined {
+  if (!hasHeader(req, name)) return undefined;
+  const { headers, rawHeaders } = req;
   const value = headers[name] as string | undefined;
-  if (value === undefined) return undefined;
   delete headers[name];
   // Node has counted the raw headers, so this one is only emptied. An empty one is ignored.
-  for (let at = 0; at < rawHeaders.length; at += 2) if (rawHeaders[at]!.toLowerCase() === name) rawHeaders[at + 1] = '';
+  for (let at = 0; at < rawHeaders.length; at += 2) if (isNamed(rawHeaders[at]!, name)) rawHeaders[at + 1] = '';
   return value === '' ? undefined : value;
 }
+
+/** Cheaper than a look at `req.headers`, which Node builds when it is first read. @param name in lower case */
+export function hasHeader({ rawHeaders }: IncomingMessage, name: string): boolean {
+  for (let at = 0; at < rawHeaders.length; at += 2) if (isNamed(rawHeaders[at]!, name)) return true;
+  return false;
+}
+
+const isNamed = (raw: string, name: string): boolean => raw.length === name.length && raw.toLowerCase() === name;

@@ -31,7 +31,7 @@ export function ask(target: Target, onAnswer: (answer: LeaderPromise | string) =
   const headers = { [header]: formatClaim({ kind: 'ask', leader, ticket }) };
   let answer: LeaderPromise | string = 'the connection was closed';
   try {
-    const question = request({ ...connection, ...QUESTION, headers });
+    const question = request({ method: QUESTION.method, path: QUESTION.path, headers, ...connection });
     const timer = setTimeout(() => question.destroy(new Error(`no answer within ${SILENCE_MS} ms`)), SILENCE_MS);
     question.on('close', () => clearTimeout(timer));
     question.on('error', (error) => {
