@@ -5,7 +5,7 @@ import { violationsOf } from '../../test/integration/forward/fleet/checker.js';
 import { Fleet, type FleetOptions, SERVER_PROGRAM } from '../../test/integration/forward/fleet/fleet.js';
 import { ROOT } from '../setup.js';
 import { between } from '../statistics.js';
-import { type FailureCount, type ForwardResults, PAUSE_MS } from './results.js';
+import { type FailureCount, type ForwardResults, PAUSE_MS, REQUESTS_PER_SECOND } from './results.js';
 
 export async function failures(table: FleetOptions['table']): Promise<ForwardResults['failures']> {
   return {
@@ -24,7 +24,7 @@ export async function failures(table: FleetOptions['table']): Promise<ForwardRes
 /** @throws Error if a request has run twice, or its answer was false */
 async function during(table: FleetOptions['table'], fault: (fleet: Fleet) => Promise<unknown>): Promise<FailureCount> {
   await using fleet = await Fleet.start({ program: join(ROOT, SERVER_PROGRAM), table, framework: 'Express' });
-  fleet.client.startLoad();
+  fleet.client.startLoad(REQUESTS_PER_SECOND);
   await sleep(between(2_000, 5_000));
   await fault(fleet);
   await fleet.untilServing();

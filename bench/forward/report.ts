@@ -1,8 +1,14 @@
 /** Formats the results of the part `forward`. */
-import { REQUESTS_PER_SECOND } from '../../test/integration/forward/fleet/client.js';
 import { spread } from '../statistics.js';
 import { ms, type Section, table, whole } from '../table.js';
-import { type CpuRound, type FailureCount, type ForwardResults, IN_FLIGHT, PAUSE_MS } from './results.js';
+import {
+  type CpuRound,
+  type FailureCount,
+  type ForwardResults,
+  IN_FLIGHT,
+  PAUSE_MS,
+  REQUESTS_PER_SECOND,
+} from './results.js';
 
 export function forwardTable({ cpu, failures }: ForwardResults): Section {
   const median = (of: (round: CpuRound) => number): number => spread(cpu.map(of))!.p50;

@@ -1,6 +1,7 @@
 /** The results of the part `forward`. */
 
 export const IN_FLIGHT = 16;
+export const REQUESTS_PER_SECOND = 20;
 export const PAUSE_MS = 15_000;
 
 /** The CPU time for a request in µs, of all servers on its path. */

@@ -7,8 +7,6 @@ import { hostMs } from '../../../../lib/local/process/host-clock.js';
 import type { Tls } from './nginx.js';
 import type { Interval, Order } from './server-program.js';
 
-export const REQUESTS_PER_SECOND = 20;
-
 export interface Outcome extends Interval {
   readonly id: string;
   /** The error's code if the connection broke. */
@@ -43,8 +41,8 @@ export class Client {
   }
 
   /** Sends at a fixed rate, without waiting for answers. */
-  startLoad(): void {
-    this.#load = setInterval(() => void this.send(), 1_000 / REQUESTS_PER_SECOND);
+  startLoad(perSecond = 20): void {
+    this.#load = setInterval(() => void this.send(), 1_000 / perSecond);
   }
 
   /** Resolves when every request has its outcome. */

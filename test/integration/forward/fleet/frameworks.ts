@@ -4,7 +4,7 @@ import type { RequestListener, Server } from 'node:http';
 import type { HttpBindings } from '@hono/node-server';
 import type { Forwarder, LeaderContext } from 'tenure/forward';
 
-export interface Wiring<State, Body> {
+interface Wiring<State, Body> {
   readonly leader: Forwarder<State>;
   readonly port: number;
   /** That of `node:http` or `node:https`. */
