@@ -1,4 +1,7 @@
-/** Start several of this server, each with its own PORT. Any of them takes a POST, and the leader counts it. */
+/**
+ * Start several of this server, with the same TENURE_ELECTION and TENURE_TABLE, and each with its own PORT. Any of them
+ * takes a POST, and the leader counts it.
+ */
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import { Election, type Leadership } from 'tenure';
 import { forwardToLeader, ownAddress } from 'tenure/forward';

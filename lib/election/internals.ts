@@ -2,7 +2,9 @@
 import { processWide } from '../base/process-wide.js';
 import type { Context } from './context.js';
 
-export interface ElectionInternals extends Pick<Context, 'emitter' | 'view' | 'value' | 'drainMs'> {
+export interface ElectionInternals extends Pick<Context, 'emitter' | 'view' | 'value' | 'drainMs' | 'timings'> {
+  /** Tells the work to stop, and resigns when it has. */
+  stepDown(): void;
   /** Throws if `run()` must not start. */
   checkRun?: () => void;
 }

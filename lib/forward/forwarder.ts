@@ -9,20 +9,23 @@
  *   2. `pipeToLeader()` makes one HTTP request, and reports any failure as "may have been executed".
  *   3. A peer's request is executed or refused, and never held or forwarded again. So there is no loop either.
  */
-import type { IncomingMessage, ServerResponse } from 'node:http';
+import type { IncomingMessage, RequestListener, ServerResponse } from 'node:http';
+import { every, realClock } from '../base/clock.js';
 import { TenureError } from '../base/errors.js';
 import { badOption } from '../base/option-checks.js';
+import { processWide } from '../base/process-wide.js';
 import { describeThrown } from '../base/thrown.js';
+import { warnOnce } from '../base/warnings.js';
 import type { Election } from '../election/election.js';
 import { type ElectionInternals, electionInternals } from '../election/internals.js';
 import type { Leadership } from '../election/term/leadership.js';
-import { checkOwnAddress } from './address.js';
-import { endConnectionIfClosing } from './closing.js';
+import { addressIn, checkOwnAddress, peerAt } from './address.js';
+import { KnownServers } from './closing.js';
 import { refuse } from './failures.js';
 import { HeldRequests } from './holding.js';
 import { type ForwardOptions, type ResolvedOptions, resolveOptions } from './options.js';
 import { pipeToLeader, type SentRequest } from './pipe.js';
-import { hasHeader, headerOf, isQuestion, parseClaim, takeHeader } from './protocol.js';
+import { DRAINING_HEADER, hasHeader, headerOf, isQuestion, parseClaim, takeHeader } from './protocol.js';
 import { endLastPromise, type Handler, type LeaderContext, ServedTerm } from './served-term.js';
 
 /** The result of {@link forwardToLeader}. `State` is what the leader passes to `serve()`. */
@@ -33,13 +36,11 @@ export interface Forwarder<State = unknown> {
    * @throws TenureError `BadOption` if the listener is no function
    * @example createServer(leader.wrap(app)).listen(8080);
    */
-  wrap<Request extends IncomingMessage, Response extends ServerResponse>(
-    listener: (req: Request, res: Response) => unknown,
-  ): (req: Request, res: Response) => void;
+  wrap(listener: (req: IncomingMessage, res: ServerResponse) => unknown): RequestListener;
 
   /**
-   * Executes requests until the leadership's signal aborts, and resolves when they have drained. Load your state before
-   * the call, and save it afterwards.
+   * Executes requests until the leadership's signal aborts, and resolves when they have drained. A leader whose server
+   * is closed steps down. Load your state before the call, and save it afterwards.
    * @param state what handlers get as `of(req).state`
    * @throws TenureError `BadOption` for another election's leadership, or if the leader has no address
    * @example await election.run(async (leadership) => leader.serve(leadership, await loadState(leadership)));
@@ -72,9 +73,11 @@ export function forwardToLeader<State = unknown>(election: Election, options: Fo
   const checkAddress = () => checkOwnAddress(election.name, internals.value);
   if (internals.value === undefined) internals.checkRun = checkAddress;
   else checkAddress();
-  const router = new Router<State>(election, internals, resolveOptions(options, internals.drainMs));
+  const router = new Router<State>(election, internals, resolveOptions(options, internals));
+  if (peerAt(addressIn(internals.value))?.protocol === 'https:' && options.agent === undefined)
+    warnOnce('forwardToLeader() needs the option `agent` to reach a leader at an https: address.', 'NoEffect');
   return {
-    wrap: (listener) => router.wrap(listener as Handler),
+    wrap: (listener) => router.wrap(listener),
     serve: (leadership, ...[state]) => router.serve(leadership, state as State),
     of: (req) => router.of(req),
   };
@@ -83,10 +86,17 @@ export function forwardToLeader<State = unknown>(election: Election, options: Fo
 /** A request that a term has taken. A property costs less than an entry in a `WeakMap`. */
 type Taken<State> = IncomingMessage & { [context: symbol]: LeaderContext<State> | undefined };
 
+const CHECK_SERVERS_MS = 100;
+const NOT_SERVED = 'This server takes no requests of the term that the request names.';
+
+/** The headers of this process's elections. One server can have several, each wrapped around the next. */
+const ownHeaders = processWide('forward-headers', () => new Set<string>());
+
 class Router<State> {
   readonly #header: string;
   readonly #contextKey = Symbol('tenure.context');
   readonly #held: HeldRequests;
+  readonly #servers = new KnownServers();
   /** The requests that were sent in the current term, and have not been answered in full. */
   readonly #sent = new Set<SentRequest>();
   /** This server's term, from `serve()` to the end of its drain. */
@@ -98,6 +108,7 @@ class Router<State> {
     private readonly options: ResolvedOptions,
   ) {
     this.#header = headerOf(election.name);
+    ownHeaders.add(this.#header);
     this.#held = new HeldRequests(election, internals, options, () => this.#served?.isOpen === true);
     election.on('office', ({ term, holder }) => {
       for (const sent of this.#sent) {
@@ -105,7 +116,7 @@ class Router<State> {
         this.#sent.delete(sent);
         void sent.cutOffWhenSilent();
       }
-      this.#held.wakeAll();
+      this.#held.onLeaderChange();
     });
   }
 
@@ -117,8 +128,13 @@ class Router<State> {
     checkOwnAddress(name, this.internals.view.latest?.value);
     const served = new ServedTerm(leadership, state, this.options.drainMs);
     this.#served = served;
-    this.#held.onProgress();
+    this.#held.onLeaderChange();
+    // No peer can reach a closed server, and `server.close()` may take for ever before the application goes on.
+    const stopChecking = every(realClock, CHECK_SERVERS_MS, () => {
+      if (served.isOpen && this.#servers.areClosing) this.internals.stepDown();
+    });
     await served.untilDrained();
+    stopChecking();
     if (this.#served === served) this.#served = undefined;
   }
 
@@ -132,22 +148,27 @@ class Router<State> {
     );
   }
 
-  wrap(handler: Handler): (req: IncomingMessage, res: ServerResponse) => void {
+  wrap(handler: Handler): RequestListener {
     if (typeof handler !== 'function') throw badOption('The argument of wrap()', 'a request listener', handler);
     return (req, res) => {
       endLastPromise(req.socket);
-      const isClosing = endConnectionIfClosing(res);
+      const isClosing = this.#servers.see(res);
       const claim = takeHeader(req, this.#header);
       if (claim !== undefined) return inTurn(res, () => this.#fromPeer(req, res, handler, claim, isClosing));
+      if (isQuestion(req)) return this.#isForOther(req) ? handler(req, res) : refuse(res, 503, NOT_SERVED);
       const isForLeader = this.#isForLeader(req);
       if (isForLeader === undefined) return refuse(res, 500, 'The server could not route the request.');
       return isForLeader ? inTurn(res, () => this.#route(req, res, handler)) : handler(req, res);
     };
   }
 
+  /** Any other question must not reach the application, whose handler may expect that it was routed. */
+  #isForOther({ headers }: IncomingMessage): boolean {
+    return Object.keys(headers).some((name) => ownHeaders.has(name) && headers[name] !== '');
+  }
+
   /** Undefined if `when` throws, as `new URL()` does for some paths. */
   #isForLeader(req: IncomingMessage): boolean | undefined {
-    if (isQuestion(req)) return false; // it may be for another election of this server
     try {
       return Boolean(this.options.when(req));
     } catch (cause) {
@@ -170,8 +191,10 @@ class Router<State> {
   async #hold(req: IncomingMessage, res: ServerResponse, handler: Handler): Promise<void> {
     const promise = await this.#held.untilTaken(res);
     if (res.destroyed) return;
-    if (promise !== undefined) pipeToLeader(req, res, promise, this.#sent);
-    else if (this.#served?.isOpen) this.#execute(this.#served, req, res, handler);
+    if (promise !== undefined) {
+      pipeToLeader(req, res, promise, this.#sent);
+      this.#held.onProgress(); // only now, or a woken request's question would take this one's connection
+    } else if (this.#served?.isOpen) this.#execute(this.#served, req, res, handler);
     else refuse(res, 503, 'No leader has taken the request in time.');
   }
 
@@ -179,10 +202,11 @@ class Router<State> {
   #fromPeer(req: IncomingMessage, res: ServerResponse, handler: Handler, text: string, isClosing: boolean): void {
     const claim = parseClaim(text);
     const served = claim?.leader === this.#served?.name ? this.#served : undefined;
+    const isAsked = claim?.kind === 'ask' && isQuestion(req) && served !== undefined;
     if (claim?.kind === 'run' && served?.admits(claim.ticket)) this.#execute(served, req, res, handler);
-    else if (claim?.kind === 'ask' && isQuestion(req) && !isClosing && served?.isOpen)
-      served.promise(claim.ticket, res);
-    else refuse(res, 503, 'This server takes no requests of the term that the request names.');
+    else if (isAsked && served.isOpen && !isClosing) served.promise(claim.ticket, res);
+    else if (isAsked) refuse(res.setHeader(DRAINING_HEADER, claim.ticket), 503, 'The leader is stepping down.');
+    else refuse(res, 503, NOT_SERVED);
   }
 
   #execute(served: ServedTerm<State>, req: IncomingMessage, res: ServerResponse, handler: Handler): void {

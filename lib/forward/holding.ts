@@ -9,7 +9,7 @@ import type { LeaderStatus } from '../election/leader-status.js';
 import { addressIn, peerAt } from './address.js';
 import type { ResolvedOptions } from './options.js';
 import { headerOf, leaderName } from './protocol.js';
-import { ask, type LeaderPromise, type Target } from './question.js';
+import { ask, DRAINING, type LeaderPromise, type Target } from './question.js';
 
 /** How often a server reads the record and asks again, while a request is stuck. */
 const POLL_MS = 100;
@@ -56,28 +56,29 @@ export class HeldRequests {
     let promise = await this.#ask(held);
     while (promise === undefined && !this.isServedHere() && !res.destroyed) {
       if (this.#isOverdue(held)) {
-        this.#report();
+        if (this.#lastFailure !== undefined || this.#target() === undefined) this.#report();
         break;
       }
       promise = await this.#ask(held);
     }
     res.off('close', wake);
     this.#held.delete(held);
-    if (promise !== undefined && (this.#stuckAt ?? this.#lastFailure) !== undefined) this.onProgress();
     return promise;
   }
 
-  /** The leader has changed, so each question is for the wrong one. */
-  wakeAll(): void {
+  /** Each question is now for the wrong leader, and so is each failure. */
+  onLeaderChange(): void {
+    this.#stuckAt = undefined;
+    this.#lastFailure = undefined;
     for (const held of this.#held) held.wake();
   }
 
-  /** A leader takes requests again, so those that were stuck need not wait for the next poll. */
+  /** A leader has taken a request, so those that were stuck need not wait for the next poll. */
   onProgress(): void {
+    if (this.#stuckAt === undefined && this.#lastFailure === undefined) return;
     this.#stuckAt = undefined;
     this.#lastFailure = undefined;
-    const isServedHere = this.isServedHere();
-    for (const held of this.#held) if (isServedHere || !held.isAsking) held.wake();
+    for (const held of this.#held) if (!held.isAsking) held.wake();
   }
 
   /** Resolves with the leader's promise, or with nothing when the request is woken. */
@@ -148,7 +149,7 @@ export class HeldRequests {
 
   /** Most clients give up before `holdMs`. A leader that goes on renewing is alive, and yet takes nothing. */
   #checkProgress(status: LeaderStatus): void {
-    if (this.#stuckAt?.term !== status.term) this.#stuckAt = status;
+    if (this.#stuckAt?.term !== status.term || this.#lastFailure === DRAINING) this.#stuckAt = status;
     const { holder, renewedAt = 0, renewMs = 0 } = status;
     if (holder !== undefined && renewedAt - this.#stuckAt.renewedAt! >= 2 * renewMs) this.#report();
   }

@@ -7,6 +7,8 @@ export const SILENCE_MS = 2_000;
 export const QUESTION = { method: 'OPTIONS', path: '/.tenure' } as const;
 /** The answer that promises to take a request. Its header repeats the ticket. */
 export const PROMISE = { status: 204, header: 'tenure-promise' } as const;
+/** Repeats the ticket in the refusal of a leader that is stepping down, and so is not unreachable. */
+export const DRAINING_HEADER = 'tenure-draining';
 
 /** The value of the election's header. */
 export interface Claim {

@@ -3,7 +3,7 @@ import { randomUUID } from 'node:crypto';
 import { type Agent, request } from 'node:http';
 import { messageOf } from '../base/thrown.js';
 import type { Peer } from './address.js';
-import { formatClaim, PROMISE, QUESTION, SILENCE_MS } from './protocol.js';
+import { DRAINING_HEADER, formatClaim, PROMISE, QUESTION, SILENCE_MS } from './protocol.js';
 
 /** A leader as the record shows it, and how to reach it. */
 export interface Target {
@@ -19,6 +19,8 @@ export interface LeaderPromise {
   readonly target: Target;
   readonly ticket: string;
 }
+
+export const DRAINING = 'the leader is stepping down, and waits for its requests';
 
 /**
  * @param onAnswer called once, with the promise or with why there is none, unless the question is abandoned. Right
@@ -40,6 +42,7 @@ export function ask(target: Target, onAnswer: (answer: LeaderPromise | string) =
     question.on('response', (reply) => {
       const isPromise = reply.statusCode === PROMISE.status && reply.headers[PROMISE.header] === ticket;
       answer = isPromise ? { target, ticket } : `the server there answered ${reply.statusCode}, and not as the leader`;
+      if (reply.headers[DRAINING_HEADER] === ticket) answer = DRAINING;
       if (isPromise) reply.resume();
       else question.destroy(); // another service's answer may never end
     });

@@ -87,6 +87,13 @@ describe.concurrent('a request', () => {
     expect(replies).toMatchObject(replies.map(() => NOT_EXECUTED));
   });
 
+  test('that looks like a question reaches no handler', async ({ servers }) => {
+    const { port, calls } = await servers.start(ok, { when: () => true });
+    for (const headers of [{}, { [HEADER]: '' }, { 'tenure-forward-elsewhere': 'ask 1/a t' }])
+      expect(await call(port, { method: 'OPTIONS', path: '/.tenure', headers })).toMatchObject(NOT_EXECUTED);
+    expect(calls).toEqual([]);
+  });
+
   test('that was promised does not run after the lease has ended', async ({ servers }) => {
     const first = await servers.start(ok, { work: false });
     const leadership = await first.election.campaign();
@@ -124,7 +131,7 @@ describe.concurrent('a request', () => {
   });
 
   test("keeps a former leader's response for a slow client", async ({ servers }) => {
-    const [first, second] = await servers.pair((_req, res) => res.end(Buffer.alloc(30e6)));
+    const [first, second] = await servers.pair((_req, res) => res.end(Buffer.alloc(30e6)), { drainMs: 100 });
     const [res] = await once(open(second.port).end(), 'response');
     await first.election.close();
     await sleep(4_500);
@@ -205,6 +212,19 @@ describe.concurrent('held requests', () => {
     const { address } = (await first.election.leader()).value as { address: string };
     const message = expect.stringContaining(address);
     expect(errors).toMatchObject([{ code: 'LeaderUnreachable', message, details: { address, term: 1 } }]);
+  });
+
+  test('each go on the connection of their promise', async ({ servers }) => {
+    const work = async (leadership, leader) => leader.serve(leadership, await sleep(500));
+    const [first, { port }] = await servers.pair(ok, { work });
+    const connections = new Set();
+    const unasked: unknown[] = [];
+    first.server.prependListener('request', ({ method, socket }) => {
+      if (method === 'OPTIONS') connections.add(socket);
+      else if (!connections.delete(socket)) unasked.push(socket.remotePort);
+    });
+    await Promise.all(Array.from({ length: 5 }, () => call(port)));
+    expect([first.calls.length, unasked]).toEqual([5, []]);
   });
 
   test('report nothing for a leader that is only far away', async ({ servers }) => {

@@ -1,6 +1,6 @@
 /** A leader that stops: which requests its release waits for, and that a deployment fails none. */
 import { once } from 'node:events';
-import { Agent } from 'node:http';
+import { Agent, createServer } from 'node:http';
 import { connect } from 'node:net';
 import { buffer } from 'node:stream/consumers';
 import { describe, expect } from 'vitest';
@@ -37,6 +37,19 @@ describe.concurrent('the release waits for', () => {
     expect(order, 'the request ends before the release').toEqual(['finished']);
   });
 
+  test('a response that a slow client is still reading', async ({ servers }) => {
+    const { server, port, election } = await servers.start((_req, res) => res.end(Buffer.alloc(30e6)));
+    const [slow] = await once(open(port).end(), 'response');
+    const size = sleep(1_500)
+      .then(() => buffer(slow))
+      .then(
+        ({ length }) => length,
+        () => 'cut off',
+      );
+    await election.close().then(() => server.close());
+    expect(await size, 'the response is sent before the release').toBe(30e6);
+  });
+
   test('a request that it has promised, and that is on its way', async ({ servers }) => {
     const first = await servers.start(ok, { address: servers.behind({ delayMs: 1_000 }) });
     const { port } = await servers.start(ok);
@@ -57,10 +70,11 @@ describe.concurrent('a drain', () => {
     const closed = first.election.close();
     await until('the drain', () => first.election.state === 'stepping down');
     const held = [call(first.port, { path: '/held' }), call(second.port, { path: '/held' })];
-    await sleep(500);
+    await sleep(1_500);
     slow.open();
     await Promise.all([running, closed, ...held]);
     expect([first.calls, second.calls], 'new requests go to the next leader').toEqual([['/slow'], ['/held', '/held']]);
+    expect([first.errors, second.errors], 'a draining leader is not unreachable').toEqual([[], []]);
   });
 
   test("has a limit, and only then does the handler's signal abort", async ({ servers }) => {
@@ -78,6 +92,17 @@ describe.concurrent('a drain', () => {
     expect(context.signal.aborted, 'the signal aborts before the release').toBe(true);
     expect(await hanging).toMatchObject({ status: 502, executed: 'unknown' });
     expect(await second.election.leader()).toMatchObject({ reason: 'resigned' });
+  });
+
+  test('is not held up by a handler that has hung since its client left long ago', async ({ servers }) => {
+    const first = await servers.start(() => new Promise(() => {}), { drainMs: 2_000 });
+    const leaving = open(first.port).end();
+    await until('the request', () => first.calls.length);
+    leaving.destroy();
+    await sleep(2_500);
+    const startedAt = performance.now();
+    await first.election.close();
+    expect(performance.now() - startedAt).toBeLessThan(2_000);
   });
 
   test('is not held up by a finished handler whose client has left, or by a pipelined request', async ({ servers }) => {
@@ -132,20 +157,20 @@ describe.concurrent('a leader under load stops, and fails nothing, if it closes'
     expect(replies.map(({ headers }) => headers.connection)).toEqual(['keep-alive', 'keep-alive', 'close']);
   });
 
-  test('the server first, while a connection is busy that is never used again', async ({ servers }) => {
-    const SIZE = 30e6;
-    const { server, port } = await servers.start((_req, res) => {
-      server.close();
-      res.end(Buffer.alloc(SIZE));
-    });
-    server.keepAliveTimeout = 600_000;
-    let isClosed = false;
-    server.on('close', () => (isClosed = true));
-    const [slow] = await once(open(port, { agent: new Agent({ keepAlive: true }) }).end(), 'response');
-    await sleep(1_500);
-    expect((await buffer(slow)).length, 'a response is not cut off').toBe(SIZE);
-    await until('the idle connection to be closed', () => isClosed, { limitMs: 20_000 });
-    await once(server.listen(0, '127.0.0.1'), 'listening');
-    expect(server.keepAliveTimeout, 'a server that listens again has its own timeout').toBe(600_000);
+  test('the server first, while a stream keeps it open', async ({ servers }) => {
+    const handler: Handler = (req, res) => (req.method === 'GET' ? res.write('endless') : res.end());
+    const [first, second] = await servers.pair(handler, { holdMs: 5_000 });
+    await once(open(first.port, { method: 'GET' }).end(), 'response');
+    first.server.close();
+    expect([(await call(second.port)).status, second.calls], 'the next leader takes over').toEqual([200, ['/']]);
   });
+});
+
+test('a leader stays if only one of its servers is closed', async ({ servers }) => {
+  const { leader, port, election } = await servers.start(ok);
+  const other = createServer(leader.wrap((_req, res) => res.end()));
+  await Promise.all([call(port), call(await servers.listen(other))]);
+  other.close();
+  await sleep(500);
+  expect([election.state, (await election.leader()).term]).toEqual(['leading', 1]);
 });

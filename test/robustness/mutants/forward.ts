@@ -53,12 +53,7 @@ export const FORWARD_MUTANTS: readonly Mutant[] = [
     number: 1804,
     name: "a peer's request is forwarded again",
     breaks: "a peer's request runs only in the term that it names",
-    patches: [
-      forwarder(
-        "refuse(res, 503, 'This server takes no requests of the term that the request names.');",
-        'this.#route(req, res, handler);',
-      ),
-    ],
+    patches: [forwarder('else refuse(res, 503, NOT_SERVED);', 'else this.#route(req, res, handler);')],
     by: FORGED,
   },
   {
@@ -79,14 +74,14 @@ export const FORWARD_MUTANTS: readonly Mutant[] = [
     number: 1807,
     name: 'a drain takes a request for ended when its client has left',
     breaks: 'the request ends before the release',
-    patches: [served('if (res.writableEnded) this.#responses.delete(res);', 'if (true) this.#responses.delete(res);')],
+    patches: [served(' && res.writableEnded && ', ' && ')],
     by: drain('a handler whose client has left'),
   },
   {
     number: 1808,
     name: "a drain does not wait for a handler's promise",
     breaks: 'the request ends before the release',
-    patches: [served(' || this.#pending > 0', '')],
+    patches: [served(' && !isPending;', ';')],
     by: drain('a handler that goes on after its response'),
   },
   {
@@ -123,5 +118,19 @@ export const FORWARD_MUTANTS: readonly Mutant[] = [
     breaks: 'no request fails',
     patches: [served('.flushHeaders();', '.end();')],
     by: drain('both together'),
+  },
+  {
+    number: 1814,
+    name: 'a drain does not wait until a response has been sent',
+    breaks: 'the response is sent before the release',
+    patches: [served('isClosed && res.writableEnded', 'res.writableEnded')],
+    by: drain('a response that a slow client'),
+  },
+  {
+    number: 1815,
+    name: 'a leader whose server is closed keeps its lease',
+    breaks: 'the next leader takes over',
+    patches: [forwarder('this.internals.stepDown();', ';')],
+    by: drain('while a stream keeps it open'),
   },
 ];

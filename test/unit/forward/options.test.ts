@@ -1,5 +1,6 @@
 /** What `tenure/forward` refuses at the start. */
-import { expect, test } from 'vitest';
+import { Agent } from 'node:https';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { forwardToLeader, ownAddress } from '../../../lib/forward/index.js';
 import { type TestOptions, TestWorld } from '../../../lib/testing/index.js';
 
@@ -37,7 +38,9 @@ test.each([
 test.each(['http://a', 'https://peer.example:8443/', 'http://[fd00::7]:8080', ownAddress(8080), ownAddress('8080')])(
   'the address %s is accepted, also with a short drain of the election',
   (address) => {
-    expect(() => forwardToLeader(electionWith({ value: { address, version: 2 }, drainMs: 1_000 }))).not.toThrow();
+    expect(() =>
+      forwardToLeader(electionWith({ value: { address, version: 2 }, drainMs: 1_000 }), { agent: new Agent() }),
+    ).not.toThrow();
   },
 );
 
@@ -56,4 +59,11 @@ test('wrong arguments are named', async () => {
   expect(() => leader.wrap({} as never)).toThrow(badOption('a request listener'));
   expect(() => forwardToLeader({} as never)).toThrow(badOption('an Election'));
   expect(() => ownAddress(undefined as never)).toThrow(badOption('`port`'));
+});
+
+test('an https: address without an agent causes a warning', () => {
+  const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
+  onTestFinished(() => warn.mockRestore());
+  forwardToLeader(electionWith({ value: { address: 'https://a' } }));
+  expect(warn.mock.calls).toEqual([[expect.stringContaining('`agent`'), expect.anything()]]);
 });

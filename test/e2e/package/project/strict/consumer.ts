@@ -1,4 +1,5 @@
 /** A project with `exactOptionalPropertyTypes`: whatever may be left out may be `undefined`, too. Compiled, never run. */
+import { createServer, type IncomingMessage, type RequestListener } from 'node:http';
 import { Election, type ElectionOptions } from 'tenure';
 import { Cluster } from 'tenure/cluster';
 import { forwardToLeader } from 'tenure/forward';
@@ -87,6 +88,9 @@ export async function useFence(pool: PostgresPool): Promise<number> {
   return fence.transaction(() => 7, { isolation: undefined });
 }
 
+/** Express's application has these two overloads. */
+declare const expressApp: RequestListener & ((req: IncomingMessage & { query: object }, res: never) => void);
+
 /** The state has the type that was given, and is then required. */
 export function useForwarding(election: Election): Promise<void> {
   const leader = forwardToLeader<{ count: number }>(election, {
@@ -95,6 +99,7 @@ export function useForwarding(election: Election): Promise<void> {
     drainMs: undefined,
   });
   leader.wrap((req, res) => res.end(leader.of(req).state.count.toFixed()));
+  createServer(leader.wrap(expressApp));
   // @ts-expect-error: the state is missing
   void election.run((leadership) => leader.serve(leadership));
   void election.run((leadership) => forwardToLeader(election).serve(leadership));
