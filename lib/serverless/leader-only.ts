@@ -1,7 +1,7 @@
 /** Wraps a Lambda handler so that it runs only in the leader. */
 
 import { isTenureError, TenureError } from '../base/errors.js';
-import { badOption, checkFlag, warnOfUnknownKeys } from '../base/option-checks.js';
+import { badOption, warnOfUnknownKeys } from '../base/option-checks.js';
 import type { Election } from '../election/election.js';
 import type { LeaderStatus } from '../election/leader-status.js';
 import type { Leadership } from '../election/term/leadership.js';
@@ -14,7 +14,7 @@ import { type InvocationWork, leadInvocation, logSkip, RESIGNATION_STARTS_NO_RUN
 import type { InvocationContext, LambdaContext } from './lambda.js';
 import { hideFields } from './logged-error.js';
 import { checkSink, type MetricSink } from './meter.js';
-import { OverrunWatch } from './overrun.js';
+import { checkExitOnOverrun, OverrunWatch } from './overrun.js';
 
 /** The handler that {@link leaderOnly} calls in the leader. Its context is an {@link InvocationContext}. */
 export type LeaderHandler<E, R, C = LambdaContext> = (event: E, leadership: Leadership, context: C) => R | Promise<R>;
@@ -44,7 +44,7 @@ export interface LeaderOnlyOptions<E, O> {
   /**
    * Ends the process, which fails the invocation, if the work is still running when the invocation is over. Without it,
    * Lambda freezes that work and thaws it in later invocations, beside the work of later terms. Your code around the
-   * handler does not run after the exit. Default `false`.
+   * handler does not run after the exit. On Lambda Managed Instances, it ends other invocations too. Default `false`.
    */
   exitOnOverrun?: boolean | undefined;
 }
@@ -175,7 +175,7 @@ function oncePerMinute(): () => boolean {
 
 function checkOptions<E, O>(options: LeaderOnlyOptions<E, O>): void {
   warnOfUnknownKeys('leaderOnly()', options, ['otherwise', 'ifNotLeader', 'sink', 'exitOnOverrun']);
-  checkFlag('exitOnOverrun', options.exitOnOverrun);
+  checkExitOnOverrun(options.exitOnOverrun);
   const { otherwise, ifNotLeader, sink } = options;
   if (otherwise !== undefined && typeof otherwise !== 'function')
     throw badOption('`otherwise`', 'a function', otherwise);

@@ -1,7 +1,20 @@
 /** Ends a function's process if its work outlasts the invocation. Lambda would freeze it, and thaw it in later ones. */
+import { checkFlag } from '../base/option-checks.js';
+import { warnOnce } from '../base/warnings.js';
 import { logLine } from './telemetry.js';
 
 const MESSAGE = 'The work did not stop when its signal aborted, so its process ends.';
+
+/** Called when a handler is created. The construct's job always has the option, so the first advice does not need it. */
+export function checkExitOnOverrun(given: boolean | undefined): void {
+  if (!checkFlag('exitOnOverrun', given) || process.env.AWS_LAMBDA_MAX_CONCURRENCY === undefined) return;
+  warnOnce(
+    'This function exits if its work outlasts an invocation (`exitOnOverrun`, which a ScheduledJob always sets). On ' +
+      'Lambda Managed Instances, that also ends the other invocations of its thread, and the thread is not replaced. ' +
+      'Remove the function from the capacity provider, or make sure that the work stops when its signal aborts.',
+    'SharedEnvironment',
+  );
+}
 
 /** Watches the work of one invocation, which may share its process with others. */
 export class OverrunWatch {

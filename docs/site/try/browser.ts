@@ -30,7 +30,12 @@ class Unavailable {}
 export const [openSync, readSync, closeSync, readlinkSync, randomBytes, randomUUID, hash] = Array(7).fill(
   unavailable('device'),
 ) as (() => never)[];
-export const [readdirSync, readFileSync, writeSync] = Array(3).fill(unavailable('files')) as (() => never)[];
+export const [accessSync, readdirSync, readFileSync, writeSync] = Array(4).fill(
+  unavailable('files'),
+) as (() => never)[];
+export const constants = {};
+export const isMainThread = true;
+export const inspect = String;
 export const [spawn, basename, resolve] = Array(3).fill(unavailable('process')) as (() => never)[];
 export const [createSocket, isIP, isIPv6, networkInterfaces] = Array(4).fill(unavailable('network')) as (() => never)[];
 export default { lookup: unavailable('network') };
@@ -55,6 +60,7 @@ export {
   Unavailable as BatchExecuteStatementCommand,
   Unavailable as BatchGetItemCommand,
   Unavailable as ConditionalCheckFailedException,
+  Unavailable as Console,
   Unavailable as DeleteItemCommand,
   Unavailable as DynamoDBClient,
   Unavailable as EventEmitter,

@@ -1,5 +1,6 @@
 /** The messages between a candidate and the process or thread that sends its release. */
 import type { SignedRequest } from '../../dynamo/signed-request.js';
+import type { Sandbox } from './other-processes.js';
 
 /** The exit code of a guardian that was started in another PID namespace and cannot see its parent. */
 export const EXIT_PARENT_INVISIBLE = 3;
@@ -12,6 +13,8 @@ export const UNSUPPORTED_IN_LAMBDA =
  */
 export interface CrashOrders {
   readonly request: SignedRequest;
+  /** The term that the request ends. */
+  readonly ends: { readonly term: number; readonly holder: string };
   readonly leaseMs: number;
   /** The candidates to wake after sending the request. */
   readonly wake: {
@@ -41,6 +44,19 @@ export interface ReleaseSender {
   unregister(key: number): Promise<void>;
 }
 
+/** The outcomes of a release. Any other is the HTTP status of a refusal, after which the lease is still held. */
+export const OUTCOME = { unconfirmed: 0, termOver: 1, released: 200 } as const;
+
+/** The longest that the releases delay the end of an exiting process. A function of 128 MB needs over a second. */
+export const EXIT_GIVE_UP_MS = 5_000;
+
+/** The input of the program that replaces an exiting process, as JSON in the variable `TENURE_EXIT`. */
+export interface ReplacementOrders {
+  readonly orders: readonly CrashOrders[];
+  readonly exitCode: number;
+  readonly sandbox: Sandbox;
+}
+
 /** The values of `ExitOrders.state`. */
 export const EXIT_STATE = { sending: 0, sent: 1, otherThread: 2 } as const;
 
@@ -51,6 +67,6 @@ export interface ExitOrders {
   readonly endedThreads: number;
   /** Shared memory with one number, for which the main thread waits. */
   readonly state: Int32Array;
-  /** Shared memory for the HTTP status of each release. It stays 0 until there is one. */
-  readonly statuses: Int32Array;
+  /** Shared memory for the outcome of each release. */
+  readonly outcomes: Int32Array;
 }

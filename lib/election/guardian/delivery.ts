@@ -1,7 +1,7 @@
 /** Sends a guardian's release, and wakes the standbys. It is part of both guardians' programs, which are CommonJS. */
 import type * as Dgram from 'node:dgram';
-import { send } from '../../dynamo/send-signed.js';
-import type { CrashOrders } from './crash-orders.js';
+import { type RawResponse, send } from '../../dynamo/send-signed.js';
+import { type CrashOrders, OUTCOME } from './crash-orders.js';
 
 const TRY_MS = 1_000;
 
@@ -14,14 +14,41 @@ export function udpSocket(type: Dgram.SocketType): Dgram.Socket {
   return createSocket(type);
 }
 
-/** Resolves to the HTTP status of the first response that is no transient error. */
-export async function deliver({ request, wake }: CrashOrders): Promise<number> {
-  for (let pauseMs = 25; ; pauseMs *= 2) {
+/** Resolves to one of `OUTCOME`, or to the HTTP status of a refusal. It tries until the table responds. */
+export async function deliver({ request, ends, wake }: CrashOrders): Promise<number> {
+  let respond: (response: RawResponse) => void;
+  // The first response to any try counts, however late it is. A transient error is no response.
+  const responded = new Promise<RawResponse>((resolve) => {
+    respond = resolve;
+  });
+  for (let tries = 1, pauseMs = 25; ; tries += 1, pauseMs *= 2) {
+    const settled = send(request).then(
+      (response) => response && respond(response),
+      () => {},
+    );
     // Use our own timer: after a connection reset, Node may report neither an error nor a timeout.
-    const response = await Promise.race([send(request).catch(() => undefined), pause(TRY_MS)]);
-    if (response?.status === 200) await wakeOthers(wake, JSON.parse(response.text).Attributes);
-    if (response !== undefined) return response.status; // applied, or refused because the term is already over
-    await pause(pauseMs);
+    const nextTry = Promise.race([settled, pause(TRY_MS)]).then(() => pause(pauseMs));
+    const response = await Promise.race([responded, nextTry]);
+    if (response === undefined) continue;
+    if (response.status !== 200) return outcomeOfRefusal(response, ends, tries > 1);
+    await wakeOthers(wake, JSON.parse(response.text).Attributes);
+    return OUTCOME.released;
+  }
+}
+
+/**
+ * A failed condition returns the record. Its `reason` and `previous` describe the last term that has ended, so they
+ * show this term's release until the next term ends too.
+ */
+function outcomeOfRefusal({ status, text }: RawResponse, ends: CrashOrders['ends'], hasOtherTry: boolean): number {
+  try {
+    const { term, holder, reason, previous } = JSON.parse(text).Item;
+    if (holder !== undefined && Number(term.N) === ends.term) return status;
+    const lastEnded = Number(term.N) - (holder === undefined ? 0 : 1);
+    const isReleased = lastEnded === ends.term && previous?.S === ends.holder && reason?.S === 'crashed';
+    return isReleased && hasOtherTry ? OUTCOME.released : OUTCOME.termOver;
+  } catch {
+    return status; // it has no record, as after an expired signature
   }
 }
 

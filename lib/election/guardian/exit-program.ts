@@ -1,23 +1,43 @@
 /**
- * The thread that sends the releases while the main thread waits in its last listener of `exit`. It runs as a string:
- * after a change, run `npm run programs`.
+ * Sends the releases of an exiting process: as the program that has replaced it, or as a thread while the main thread
+ * waits in its last listener of `exit`. It runs as a string: after a change, run `npm run programs`.
  */
-import { threadId, workerData } from 'node:worker_threads';
-import { EXIT_STATE, type ExitOrders } from './crash-orders.js';
-import { deliver } from './delivery.js';
+import { isMainThread, threadId, workerData } from 'node:worker_threads';
+import {
+  type CrashOrders,
+  EXIT_GIVE_UP_MS,
+  EXIT_STATE,
+  type ExitOrders,
+  type ReplacementOrders,
+} from './crash-orders.js';
+import { deliver, pause } from './delivery.js';
+import { logLeftToExpire, logOutcome, OTHER_PROCESS } from './exit-log.js';
+import { hasOtherProcessIn } from './other-processes.js';
 
-const { orders, endedThreads, state, statuses } = workerData as ExitOrders;
+async function releaseAll(orders: readonly CrashOrders[], outcomes: Int32Array): Promise<void> {
+  await Promise.allSettled(orders.map(async (one, index) => Atomics.store(outcomes, index, await deliver(one))));
+}
 
-function finish(outcome: number): void {
-  Atomics.store(state, 0, outcome);
+/** It logs last and exits at once, because the error of a closed stderr would change the exit code. */
+async function runAsProcess({ orders, exitCode, sandbox }: ReplacementOrders): Promise<void> {
+  // A thread may have started a child since the last check. Now no thread is left that could start another.
+  if (hasOtherProcessIn(sandbox)) {
+    for (const one of orders) logLeftToExpire(one, OTHER_PROCESS);
+  } else {
+    const outcomes = new Int32Array(orders.length);
+    await Promise.race([releaseAll(orders, outcomes), pause(EXIT_GIVE_UP_MS)]);
+    for (const [index, one] of orders.entries()) logOutcome(one, outcomes[index]!);
+  }
+  process.exit(exitCode);
+}
+
+async function runAsThread({ orders, endedThreads, state, outcomes }: ExitOrders): Promise<void> {
+  // Node numbers a process's threads from 1, including those that other threads and the module loader start.
+  const isAlone = threadId === endedThreads + 1;
+  if (isAlone) await releaseAll(orders, outcomes);
+  Atomics.store(state, 0, isAlone ? EXIT_STATE.sent : EXIT_STATE.otherThread);
   Atomics.notify(state, 0);
 }
 
-async function releaseAll(): Promise<void> {
-  await Promise.allSettled(orders.map(async (one, index) => Atomics.store(statuses, index, await deliver(one))));
-  finish(EXIT_STATE.sent);
-}
-
-// Node numbers a process's threads from 1, including those that other threads and the module loader start.
-if (threadId === endedThreads + 1) void releaseAll();
-else finish(EXIT_STATE.otherThread);
+if (isMainThread) void runAsProcess(JSON.parse(process.env.TENURE_EXIT!));
+else void runAsThread(workerData);

@@ -3,9 +3,9 @@
  * killed.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
-import { readlinkSync } from 'node:fs';
 import { basename } from 'node:path';
 import { networkHelperSettings, reap, unrefChild } from '../../base/helper-process.js';
+import { pidNamespace } from '../../base/proc.js';
 import {
   type CrashOrders,
   EXIT_PARENT_INVISIBLE,
@@ -77,7 +77,8 @@ class GuardianProcess implements ReleaseSender {
     }
     try {
       const { options, env } = networkHelperSettings();
-      const child = spawn(process.execPath, [...options, '-e', GUARDIAN_PROGRAM, `${process.pid}`, pidNamespace()], {
+      const args = [...options, '-e', GUARDIAN_PROGRAM, `${process.pid}`, pidNamespace() ?? ''];
+      const child = spawn(process.execPath, args, {
         argv0: `tenure-guardian ${process.pid}`,
         detached: true, // its own session, so that signals to our process group do not reach it
         cwd: '/',
@@ -119,15 +120,6 @@ class GuardianProcess implements ReleaseSender {
   #fail(why: string): void {
     this.#failure = why;
     for (const failed of this.#onFailure.values()) failed(why);
-  }
-}
-
-/** The PID namespace of this process; empty on systems without namespaces. */
-function pidNamespace(): string {
-  try {
-    return readlinkSync('/proc/self/ns/pid');
-  } catch {
-    return '';
   }
 }
 

@@ -9,8 +9,8 @@
  * It runs as a string: after a change, run `npm run programs`. To stay small, it loads the network's modules only when
  * it has a request. Simulations use a model of it; integration tests and the nemesis run this code.
  */
-import { existsSync, readdirSync, readFileSync, readlinkSync } from 'node:fs';
 import { Duplex } from 'node:stream';
+import { membersOf, pidNamespace } from '../../base/proc.js';
 import { exchange, loadTls, transportOf } from '../../dynamo/send-signed.js';
 import type { SignedRequest } from '../../dynamo/signed-request.js';
 import { type CrashOrders, EXIT_PARENT_INVISIBLE, type InputLine } from './crash-orders.js';
@@ -29,7 +29,7 @@ let isWarm = false;
 let timer: NodeJS.Timeout | undefined;
 
 // A different parent at startup means that ours has already died, unless we are in another PID namespace.
-if (process.ppid !== parent && process.platform === 'linux' && !isInPidNamespace(process.argv[2])) {
+if (process.ppid !== parent && process.platform === 'linux' && pidNamespace() !== process.argv[2]) {
   process.exit(EXIT_PARENT_INVISIBLE);
 }
 // Survive the signals that kill the parent, including nodemon's SIGUSR2. The guardian cannot linger, because it keeps
@@ -52,14 +52,6 @@ process.stdin.on('close', () => {
 checkParent(CHECK_EVERY_MS);
 
 function ignore(): void {}
-
-function isInPidNamespace(namespace: string | undefined): boolean {
-  try {
-    return readlinkSync('/proc/self/ns/pid') === namespace;
-  } catch {
-    return false;
-  }
-}
 
 function obey(line: InputLine): void {
   if (line.key === undefined) {
@@ -104,19 +96,10 @@ function killGroup(id: number): boolean {
   }
 }
 
-/** Without an init process nobody reaps the group, so it never disappears. As in lib/cli/process/zombies.ts. */
+/** Without an init process nobody reaps the group, so it never disappears. */
 function hasOnlyZombies(id: number): boolean {
-  if (!existsSync('/proc/self/stat')) return false;
-  const members = readdirSync('/proc').flatMap((pid) => {
-    try {
-      const stat = /^\d+$/.test(pid) ? readFileSync(`/proc/${pid}/stat`, 'latin1') : '';
-      const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
-      return Number(fields[2]) === id ? [fields[0] === 'Z' && fields[17] === '1'] : [];
-    } catch {
-      return [];
-    }
-  });
-  return members.length > 0 && members.every(Boolean);
+  const members = membersOf(id);
+  return members.length > 0 && members.every(({ isZombie }) => isZombie);
 }
 
 /** Loads and runs the code of a release once, against a stream in memory. Otherwise that would be most of a failover. */

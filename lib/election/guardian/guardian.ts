@@ -1,27 +1,27 @@
 /**
  * Release on crash. With each write that starts or extends the lease, the leader signs the release that is sent if it
- * dies: by the guardian process, or by a thread as it exits.
+ * dies: by the guardian process, or by the process itself as it exits.
  */
 
 import type { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { TenureError } from '../../base/errors.js';
 import { processWide } from '../../base/process-wide.js';
 import { parseAddress } from '../../base/udp.js';
-import { type SignedRequest, signedRequest } from '../../dynamo/signed-request.js';
+import { signedRequest } from '../../dynamo/signed-request.js';
 import { DynamoLeaseStore } from '../../lease/dynamodb.js';
 import { electionKeys } from '../../lease/key.js';
 import type { CrashReleaseWrite } from '../../lease/store.js';
 import type { Emitter } from '../events.js';
 import type { WakeTarget } from '../wake/datagrams.js';
-import { type ReleaseSender, UNSUPPORTED_IN_LAMBDA } from './crash-orders.js';
+import { type CrashOrders, type ReleaseSender, UNSUPPORTED_IN_LAMBDA } from './crash-orders.js';
 import { ExitGuardian } from './exit-guardian.js';
 import { guardianProcess as ofThisProcess } from './guardian-process.js';
 
-/**
- * Defined only in the bundles of Tenure's Lambda functions (lib/cloud/shared/function.ts), to drop the process's code.
- */
+/** Defined only in the bundles of Tenure's Lambda functions (lib/local/bundle-settings.ts), to drop the process's code. */
 declare const TENURE_IN_FUNCTION: true | undefined;
 const guardianProcess = typeof TENURE_IN_FUNCTION === 'undefined' ? ofThisProcess : undefined;
+
+type SignedRelease = Pick<CrashOrders, 'request' | 'ends'>;
 
 /** Releases one candidate's lease if its process dies. */
 export interface Guardian {
@@ -56,8 +56,8 @@ export class ProcessGuardian implements Guardian {
   #settled = 0;
   #failed = false;
   #standbys: readonly WakeTarget[] = [];
-  /** The latest signed request; undefined outside a term. */
-  #request: SignedRequest | undefined;
+  /** The latest one; undefined outside a term. */
+  #release: SignedRelease | undefined;
   readonly #sender: ReleaseSender | undefined;
 
   constructor(private readonly target: GuardedElection) {
@@ -79,19 +79,19 @@ export class ProcessGuardian implements Guardian {
 
   regroup(standbys: readonly WakeTarget[]): void {
     this.#standbys = standbys;
-    if (this.#request !== undefined) this.#sendOrders(this.#request);
+    if (this.#release !== undefined) this.#sendOrders(this.#release);
   }
 
   forget(): void {
     this.#settled = this.#requested;
-    this.#request = undefined;
+    this.#release = undefined;
     if (this.#key !== undefined && !this.#failed) this.#sender?.setOrders(this.#key, undefined);
   }
 
   async close(): Promise<void> {
     const key = this.#key;
     this.#settled = this.#requested;
-    this.#request = undefined;
+    this.#release = undefined;
     this.#key = undefined;
     if (key !== undefined) await this.#sender?.unregister(key);
   }
@@ -100,26 +100,26 @@ export class ProcessGuardian implements Guardian {
     const { client, tableName, election } = this.target;
     // Let the electing write go out before signing: nobody leads until it lands. For heartbeats, sign at once, so that
     // the guardian knows the nonce before the write lands.
-    if (this.#request === undefined) await new Promise(setImmediate);
+    if (this.#release === undefined) await new Promise(setImmediate);
     try {
       const request = await signedRequest(client!, (sender) =>
         new DynamoLeaseStore(sender, tableName, electionKeys(election)).bury(write),
       );
       if (number <= this.#settled) return;
       this.#settled = number;
-      this.#request = request;
-      this.#sendOrders(request);
+      this.#release = { request, ends: { term: write.office.term, holder: write.office.holder } };
+      this.#sendOrders(this.#release);
     } catch (error) {
       // Other failures, such as missing credentials, may be transient, and the heartbeat reports them.
       if (error instanceof TenureError && error.code === 'BadOption') this.#fail(error.message);
     }
   }
 
-  #sendOrders(request: SignedRequest): void {
+  #sendOrders(release: SignedRelease): void {
     const { election, leaseMs } = this.target;
     if (this.#key === undefined) return;
     const to = this.#standbys.flatMap(({ wakeAt }) => parseAddress(wakeAt) ?? []);
-    this.#sender?.setOrders(this.#key, { request, leaseMs, wake: { election, to } });
+    this.#sender?.setOrders(this.#key, { ...release, leaseMs, wake: { election, to } });
   }
 
   #fail(why: string): void {

@@ -1,34 +1,33 @@
 /** Whether a process that the leader's work has started may still be running. */
-import { readdirSync, readFileSync } from 'node:fs';
+import { allProcesses, membersOf, statOf } from '../../base/proc.js';
 import { processWide } from '../../base/process-wide.js';
 
-const sandbox = processWide('sandbox', () => ({ hasOtherProcess: hasYoungerProcess }));
+/** What holds a function's processes: a PID namespace as in Lambda, or the process group that the runtime leads. */
+export type Sandbox = 'namespace' | 'group';
+
+const sandbox = processWide('sandbox', () => ({ hasOtherProcess: hasYoungerProcess, isGroup: false }));
 
 /** True if there is such a process, or if that cannot be known. */
 export const hasOtherProcess = (): boolean => sandbox.hasOtherProcess();
 
-/** Replaces the check, for a runtime that has no PID namespace but knows which processes are the function's. */
+export const currentSandbox = (): Sandbox => (sandbox.isGroup ? 'group' : 'namespace');
+
+/** Replaces the check, for a runtime that has no PID namespace, and leads a process group instead. */
 export function setSandbox(check: () => boolean): void {
   sandbox.hasOtherProcess = check;
+  sandbox.isGroup = true;
+}
+
+/** The check for the program that has replaced the process. Without `/proc`, a group has only the earlier check. */
+export function hasOtherProcessIn(kind: Sandbox): boolean {
+  if (kind === 'namespace') return hasYoungerProcess();
+  return membersOf(process.pid).some(({ pid, isZombie }) => !isZombie && pid !== process.pid);
 }
 
 /** Parents prove nothing, because a daemon leaves its own. Lambda starts a function's extensions before its runtime. */
 function hasYoungerProcess(): boolean {
-  const startedAt = startOf('self');
-  if (startedAt === undefined) return true;
-  const pids = readdirSync('/proc').filter((name) => /^\d+$/.test(name));
-  return pids.some((pid) => (startOf(pid) ?? 0) > startedAt);
-}
-
-/** In clock ticks since the boot. Undefined for a process that has ended, and on a system without `/proc`. */
-function startOf(pid: string): number | undefined {
-  try {
-    const stat = readFileSync(`/proc/${pid}/stat`, 'latin1');
-    const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
-    // A process whose main thread has ended also shows as a zombie, while its other threads run.
-    const hasEnded = fields[0] === 'Z' && fields[17] === '1';
-    return hasEnded ? undefined : Number(fields[19]);
-  } catch {
-    return undefined;
-  }
+  const self = statOf('self');
+  const all = allProcesses();
+  if (self === undefined || all.length === 0) return true;
+  return all.some(({ startTime, isZombie }) => !isZombie && startTime > self.startTime);
 }

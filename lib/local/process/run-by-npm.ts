@@ -1,6 +1,7 @@
 /** Tells a command that npm runs and waits for from one that has only inherited npm's environment. */
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
+import { procPath } from '../../base/proc.js';
 
 /** A script that puts something in the background. `&&` and redirections such as `2>&1` do not. */
 const DETACHES = /(?<![&<>])&(?![&>])|\b(nohup|setsid)\b/;
@@ -51,8 +52,8 @@ function infoOf(pid: number): ProcessInfo | undefined {
 }
 
 function fromProc(pid: number): ProcessInfo {
-  const parent = Number(/^PPid:\s*(\d+)/m.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))![1]);
-  return { parent, commandLine: readFileSync(`/proc/${pid}/cmdline`, 'utf8').replaceAll('\0', ' ') };
+  const parent = Number(/^PPid:\s*(\d+)/m.exec(readFileSync(procPath(`${pid}/status`), 'utf8'))![1]);
+  return { parent, commandLine: readFileSync(procPath(`${pid}/cmdline`), 'utf8').replaceAll('\0', ' ') };
 }
 
 function fromPs(pid: number): ProcessInfo {

@@ -16,7 +16,7 @@ import type { JobRun } from '../../election/jobs/run-record.js';
 import { logCrashes } from '../crashes.js';
 import type { LambdaContext } from '../lambda.js';
 import { hideFields } from '../logged-error.js';
-import { OverrunWatch } from '../overrun.js';
+import { checkExitOnOverrun, OverrunWatch } from '../overrun.js';
 import { loggerOf } from '../telemetry.js';
 import { JobDeadlines } from './deadlines.js';
 import { isFailure, jobMetricsOf, writeJobMetrics } from './metrics.js';
@@ -44,7 +44,7 @@ export type ScheduledJobOptions = (
   /**
    * Ends the process, which fails the invocation, if the work is still running when the invocation is over. Without it,
    * Lambda freezes that work and thaws it in later invocations, beside the work of later terms. Your code around the
-   * handler does not run after the exit. Default `false`.
+   * handler does not run after the exit. On Lambda Managed Instances, it ends other invocations too. Default `false`.
    */
   readonly exitOnOverrun?: boolean | undefined;
 };
@@ -120,7 +120,7 @@ export function handlerOf(
   if (typeof job !== 'function') throw badOption('The job of scheduledJob()', 'a function', job);
   checkKeys('scheduledJob()', options, OPTIONS);
   const { everyMinute, minTryMs, exitOnOverrun, ...runOptions } = options;
-  checkFlag('exitOnOverrun', exitOnOverrun);
+  checkExitOnOverrun(exitOnOverrun);
   const isTicked = checkFlag('everyMinute', everyMinute);
   const resolved = resolveJob(isTicked ? 'runDue()' : 'runOnce()', job, runOptions);
   if (minTryMs !== undefined) checkMinTry(minTryMs, resolved.timeoutMs);

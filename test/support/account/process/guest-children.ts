@@ -43,6 +43,8 @@ export function installChildren(): void {
       return children.at(-1);
     },
   });
+  // The exit guardian's program would leave the model, and use the real network.
+  Reflect.deleteProperty(process, 'execve');
   const kill = process.kill.bind(process);
   process.kill = (pid, signal) => {
     if (pid === process.pid && signal === 'SIGKILL') return kill(pid, signal);
