@@ -1,6 +1,6 @@
 /**
- * Measures the failover after a function's crash, with and without the guardian. The shipped heartbeater, watchdog and
- * publisher run on Lambda's own runtime, with the construct's default timings.
+ * Measures the failover after a function's crash, with and without the guardian, and with a tracer. The shipped
+ * heartbeater, watchdog and publisher run on Lambda's own runtime, with the construct's default timings.
  */
 import { resolveTimings } from '../lib/lease/timing.js';
 import { startEngine } from '../lib/local/engine/engine.js';
@@ -8,6 +8,7 @@ import type { Assembly } from '../test/support/account/template.js';
 import { Deployment } from '../test/support/lambda-runtime/deployment.js';
 import { faultyElection, planFault, workLinesOf } from '../test/support/lambda-runtime/faulty-election.js';
 import { installRuntime, missingRuntime } from '../test/support/lambda-runtime/install.js';
+import { installTracers, type Tracer, trace } from '../test/support/lambda-runtime/tracers.js';
 import { until } from '../test/support/until.js';
 import type { Options } from './options.js';
 import type { Parts } from './results.js';
@@ -20,15 +21,16 @@ const GUARDED_TERM_MS = 10_500;
 export async function functions({ quick, engine: name = FASTEST_ENGINE }: Options): Promise<Parts['functions']> {
   const missing = missingRuntime();
   if (missing !== undefined) throw new Error(`Lambda's runtime cannot run here: ${missing}`);
-  const runtime = await installRuntime();
+  const [runtime] = await Promise.all([installRuntime(), installTracers()]);
   const count = quick ? 2 : 12;
   const unguardedStack = faultyElection({ candidates: 3, guardian: false });
   const guardedStack = faultyElection({ candidates: 3, guardian: true });
   const engine = await startEngine({ engine: name });
 
   /** Each term crashes once it is `leastMs` old, and the crashes are spread evenly between two heartbeats. */
-  async function crashes(assembly: Assembly, leastMs: number): Promise<number[]> {
+  async function crashes(assembly: Assembly, leastMs: number, tracer?: Tracer): Promise<number[]> {
     await using deployment = await Deployment.open(runtime, assembly, engine.endpoint);
+    using _collector = tracer && (await trace(deployment, tracer));
     const afterMs = Array.from({ length: count }, (_, index) => leastMs + (renewMs * (index + 0.5)) / count);
     planFault(deployment, 'exception', afterMs);
     deployment.startTicks();
@@ -49,7 +51,9 @@ export async function functions({ quick, engine: name = FASTEST_ENGINE }: Option
       crashes(unguardedStack, renewMs),
       crashes(guardedStack, GUARDED_TERM_MS),
     ]);
-    return { leaseMs, plain, guarded };
+    // A tracer's cold starts take enough CPU to disturb the other rows.
+    const traced = await crashes(guardedStack, GUARDED_TERM_MS, 'Sentry');
+    return { leaseMs, plain, guarded, traced };
   } finally {
     await engine.stop();
   }

@@ -87,7 +87,7 @@ function guardianTable({ leaseMs, crashes, process }: Parts['guardian']): Sectio
   ];
 }
 
-function functionsTable({ leaseMs, plain, guarded }: Parts['functions']): Section {
+function functionsTable({ leaseMs, plain, guarded, traced }: Parts['functions']): Section {
   const row = (title: string, times: number[]) => [
     title,
     `${leaseMs / 1000} s`,
@@ -98,10 +98,11 @@ function functionsTable({ leaseMs, plain, guarded }: Parts['functions']): Sectio
     'A crash of a Lambda function',
     table(
       ['candidates', 'lease', 'crashes', 'ms to the next leader’s work, p50', 'p90', 'max'],
-      [row('functions', plain), row('functions with `guardian`', guarded)],
+      [row('functions', plain), row('functions with `guardian`', guarded), row('the same with Sentry', traced)],
     ),
-    `The guardian makes the median ${ms(median(plain) / median(guarded))} times shorter. ` +
-      'AWS’s deliveries and a small function’s slower CPU come on top of both rows.',
+    `The guardian makes the median ${ms(median(plain) / median(guarded))} times shorter, ` +
+      `and ${ms(median(plain) / median(traced))} times with Sentry. ` +
+      'AWS’s deliveries and a small function’s slower CPU come on top of all rows.',
   ];
 }
 

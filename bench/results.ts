@@ -50,7 +50,13 @@ export interface Parts {
     readonly process: Readonly<Record<'bareMb' | 'guardianMb' | 'bareStartMs' | 'guardianStartMs', number>>;
   };
   /** The times from a function's crash to the next leader's work. */
-  readonly functions: { readonly leaseMs: number; readonly plain: number[]; readonly guarded: number[] };
+  readonly functions: {
+    readonly leaseMs: number;
+    readonly plain: number[];
+    readonly guarded: number[];
+    /** With the guardian and Sentry. */
+    readonly traced: number[];
+  };
   readonly requests: PerSystem<Traffic>;
   readonly 'lost-replies': PerSystem<readonly LostReply[]>;
   readonly cpu: HeartbeatCpu;

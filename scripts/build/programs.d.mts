@@ -1,2 +1,4 @@
 /** The types of `programs.mjs`. */
-export function generatedPrograms(): Promise<{ readonly path: string; readonly text: string }[]>;
+import type { Plugin } from 'esbuild';
+
+export function generatedPrograms(plugins?: Plugin[]): Promise<{ readonly path: string; readonly text: string }[]>;

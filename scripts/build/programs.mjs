@@ -20,10 +20,10 @@ const PROGRAMS = [
   },
 ];
 
-/** The path from the root and the text of each generated module. */
-export const generatedPrograms = () => Promise.all(PROGRAMS.map(generate));
+/** The path from the root and the text of each generated module. A mutant's patches come as a plugin of esbuild. */
+export const generatedPrograms = (plugins = []) => Promise.all(PROGRAMS.map((one) => generate(one, plugins)));
 
-async function generate({ name, source, notice = '' }) {
+async function generate({ name, source, notice = '' }, plugins) {
   const { outputFiles } = await build({
     entryPoints: [source],
     absWorkingDir: ROOT,
@@ -36,6 +36,7 @@ async function generate({ name, source, notice = '' }) {
     footer: { js: notice },
     logLevel: 'warning',
     write: false,
+    plugins,
   });
   const header = `// Generated from ${basename(source)} by \`npm run programs\`. Do not edit.`;
   const text = `${header}\nexport const ${name}: string = ${JSON.stringify(outputFiles[0].text)};\n`;

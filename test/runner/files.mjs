@@ -60,6 +60,7 @@ export const TESTS = {
     'integration/serverless/runtime',
   ],
   docs: ['simulation/docs/', 'integration/docs/', 'integration/examples/'],
+  package: ['integration/package/file-tracing'],
   harness: ['integration/support/', 'unit/nemesis/', 'unit/account/'],
   robustness: ['robustness/'],
   // These build releases before the last one.

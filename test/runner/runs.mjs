@@ -160,6 +160,7 @@ export const SUITES = {
       ...['test/e2e/cdk-versions/', 'examples/order-locks/', 'lib/recipes/', 'examples/http/', 'lib/http/api/'],
     ],
     steps: [
+      within('mutants', mutants('the mutants of the guardians', '--in', 'lib/election/guardian/')),
       ...tests('aws'),
       within('alarms', script('functions and their alarms, in short', ALARMS, '--short')),
       within(
@@ -203,7 +204,10 @@ export const SUITES = {
   },
   package: {
     subject: [...PACKED, 'test/e2e/package/'],
-    steps: [within('package', script('the package, installed from git and by each package manager', PACKAGE))],
+    steps: [
+      within('package', script('the package, installed from git and by each package manager', PACKAGE)),
+      ...tests('package'),
+    ],
   },
   harness: {
     subject: ['test/support/', 'test/e2e/aws/', 'test/robustness/nemesis/', 'test/robustness/rehearsal/'],

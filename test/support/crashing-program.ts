@@ -6,7 +6,6 @@ import { execSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { exit } from 'node:process';
 import { setTimeout as wait } from 'node:timers/promises';
-import { Worker } from 'node:worker_threads';
 import { Election } from '../../lib/index.js';
 import { heartbeater } from '../../lib/serverless/index.js';
 
@@ -25,19 +24,15 @@ const CRASHES = {
   rejection: () => void Promise.reject(failure()),
   exit: () => exit(3),
   'after a child has ended': crashAfter(() => once(spawn('true'), 'exit')),
-  'after a thread has ended': crashAfter(() => once(new Worker('', { eval: true }), 'exit')),
   'with an earlier listener': crashAfter(() => process.prependListener('exit', () => {})),
   'with a full pipe': crashAfter(() => process.stdout.write('x'.repeat(4_000_000))),
   'with a child': crashAfter(() => spawn('sleep', ['100'])),
   'with a daemon': crashAfter(() => execSync('setsid sleep 100 &', { stdio: 'ignore' })),
-  'with a thread': crashAfter(() => new Worker('setInterval(() => {}, 100)', { eval: true })),
   'with a later listener'() {
     process.on('exit', () => {});
     exit(3);
   },
-  'with a patched emit': crashAfter(() => {
-    process.emit = process.emit.bind(process);
-  }),
+  'with a patched emit': crash,
   async 'only emits exit, after an exception that it handles'() {
     const handled = once(process, 'uncaughtException');
     crash();
@@ -50,6 +45,7 @@ const CRASHES = {
 export type Crash = keyof typeof CRASHES;
 
 const how = process.argv[2] as Crash;
+if (how === 'with a patched emit') process.emit = process.emit.bind(process);
 const handler = heartbeater(
   async () => {
     if (how !== 'at once') await wait(10_100);

@@ -5,6 +5,8 @@ import { type CrashOrders, OUTCOME } from './crash-orders.js';
 
 const TRY_MS = 1_000;
 
+type TryResponse = RawResponse & { readonly isRetry: boolean };
+
 export function pause(ms: number): Promise<undefined> {
   return new Promise((resolve) => setTimeout(resolve, ms, undefined));
 }
@@ -16,21 +18,21 @@ export function udpSocket(type: Dgram.SocketType): Dgram.Socket {
 
 /** Resolves to one of `OUTCOME`, or to the HTTP status of a refusal. It tries until the table responds. */
 export async function deliver({ request, ends, wake }: CrashOrders): Promise<number> {
-  let respond: (response: RawResponse) => void;
+  let respond: (response: TryResponse) => void;
   // The first response to any try counts, however late it is. A transient error is no response.
-  const responded = new Promise<RawResponse>((resolve) => {
+  const responded = new Promise<TryResponse>((resolve) => {
     respond = resolve;
   });
-  for (let tries = 1, pauseMs = 25; ; tries += 1, pauseMs *= 2) {
+  for (let isRetry = false, pauseMs = 25; ; isRetry = true, pauseMs *= 2) {
     const settled = send(request).then(
-      (response) => response && respond(response),
+      (response) => response && respond({ ...response, isRetry }),
       () => {},
     );
     // Use our own timer: after a connection reset, Node may report neither an error nor a timeout.
     const nextTry = Promise.race([settled, pause(TRY_MS)]).then(() => pause(pauseMs));
     const response = await Promise.race([responded, nextTry]);
     if (response === undefined) continue;
-    if (response.status !== 200) return outcomeOfRefusal(response, ends, tries > 1);
+    if (response.status !== 200) return outcomeOfRefusal(response, ends);
     await wakeOthers(wake, JSON.parse(response.text).Attributes);
     return OUTCOME.released;
   }
@@ -38,15 +40,15 @@ export async function deliver({ request, ends, wake }: CrashOrders): Promise<num
 
 /**
  * A failed condition returns the record. Its `reason` and `previous` describe the last term that has ended, so they
- * show this term's release until the next term ends too.
+ * show this term's release until the next term ends too. Without an earlier try, that release is a clone's.
  */
-function outcomeOfRefusal({ status, text }: RawResponse, ends: CrashOrders['ends'], hasOtherTry: boolean): number {
+function outcomeOfRefusal({ status, text, isRetry }: TryResponse, ends: CrashOrders['ends']): number {
   try {
     const { term, holder, reason, previous } = JSON.parse(text).Item;
     if (holder !== undefined && Number(term.N) === ends.term) return status;
     const lastEnded = Number(term.N) - (holder === undefined ? 0 : 1);
     const isReleased = lastEnded === ends.term && previous?.S === ends.holder && reason?.S === 'crashed';
-    return isReleased && hasOtherTry ? OUTCOME.released : OUTCOME.termOver;
+    return isReleased && isRetry ? OUTCOME.released : OUTCOME.termOver;
   } catch {
     return status; // it has no record, as after an expired signature
   }

@@ -4,11 +4,13 @@
  */
 
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
+import { once } from 'node:events';
 import { readFileSync, readlinkSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { describe, expect } from 'vitest';
 import { openUdp } from '../../../lib/base/udp.js';
+import { EXIT_PARENT_INVISIBLE, type InputLine } from '../../../lib/election/guardian/crash-orders.js';
 import { GUARDIAN_PROGRAM } from '../../../lib/election/guardian/guardian-program.generated.js';
 import { engineEnv } from '../../../lib/local/engine/engine.js';
 import { endWithParent } from '../../../lib/local/process/end-with-parent.js';
@@ -16,12 +18,15 @@ import { bundled } from '../../support/bundled.js';
 import type { GuardedReport, GuardedTask, ProcessFault } from '../../support/guarded-program.js';
 import { ignoreStalls } from '../../support/ignore-stalls.js';
 import { type Scene, test } from '../../support/scene.js';
+import { APPLIED, scriptedTable } from '../../support/scripted-table.js';
 import { ON_LINUX } from '../../support/skips.js';
 import { until } from '../../support/until.js';
 
 ignoreStalls();
 
 const PROGRAM = await bundled('guarded-program');
+/** Above all pids. */
+const DEAD = '4194305';
 
 interface Guarded {
   readonly child: ChildProcess;
@@ -188,6 +193,32 @@ describe.concurrent('with a guardian (these tests read /proc)', ON_LINUX, () => 
     expect(await until('a hint', () => hints[0])).toBe('tenure-wake billing 3 7 1');
   });
 
+  test('a guardian whose input has ended sends nothing for a live parent, and ends after one lease', async () => {
+    using table = await scriptedTable(APPLIED);
+    const code = await runGuardian([{ key: 1, ...table.orders, leaseMs: 100 }], { parent: `${process.pid}` });
+    expect(table.tries, 'releases for a live parent').toBe(0);
+    expect(code).toBe(0);
+  });
+
+  test('a guardian in another PID namespace sends nothing, because it cannot see its parent', async () => {
+    using table = await scriptedTable(APPLIED);
+    const code = await runGuardian([{ key: 1, ...table.orders }], { namespace: 'pid:[1]' });
+    expect(table.tries, 'releases for an invisible parent').toBe(0);
+    expect(code).toBe(EXIT_PARENT_INVISIBLE);
+  });
+
+  test("a guardian releases only after the command's process group has ended", async ({ scene }) => {
+    const command = spawn('sleep', ['600'], { detached: true, stdio: 'ignore' });
+    scene.afterwards(() => command.kill('SIGKILL'));
+    let wasRunning: boolean | undefined;
+    using table = await scriptedTable((response) => {
+      wasRunning = /^State:\s+[^Z\s]/m.test(stat(command.pid!) ?? '');
+      APPLIED(response);
+    });
+    await runGuardian([{ group: command.pid! }, { key: 1, ...table.orders }]);
+    expect(wasRunning, 'the command ran at the release').toBe(false);
+  });
+
   test('the end of a leading worker thread is not a crash, so the lease must expire', async ({ scene }) => {
     const one = await leader(scene, { inThread: true });
     one.suffer('end the thread');
@@ -228,13 +259,24 @@ describe.concurrent('with a guardian (these tests read /proc)', ON_LINUX, () => 
   });
 });
 
+/** Runs a guardian with this input, and resolves to its exit code. */
+async function runGuardian(
+  input: readonly InputLine[],
+  { parent = DEAD, namespace = readlinkSync('/proc/self/ns/pid') } = {},
+): Promise<number> {
+  const child = spawn(process.execPath, ['-e', GUARDIAN_PROGRAM, parent, namespace], {
+    stdio: ['pipe', 'ignore', 'inherit'],
+  });
+  child.stdin.on('error', () => {}).end(input.map((line) => `${JSON.stringify(line)}\n`).join(''));
+  return (await once(child, 'exit'))[0];
+}
+
 /** Runs a guardian whose parent is dead. It must send its request and exit. @param ports those of the standbys to wake */
 async function sendsAndEnds(program: string, ports: readonly number[] = []): Promise<void> {
   const released = JSON.stringify({ Attributes: { term: { N: '3' }, beat: { N: '7' } } });
   const server = createServer((_, response) => response.end(released));
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
-  const dead = '4194305'; // above all pids
-  const child = spawn(process.execPath, ['-e', program, dead, readlinkSync('/proc/self/ns/pid')], {
+  const child = spawn(process.execPath, ['-e', program, DEAD, readlinkSync('/proc/self/ns/pid')], {
     stdio: ['pipe', 'ignore', 'inherit'],
   });
   endWithParent(child);

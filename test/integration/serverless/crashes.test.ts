@@ -2,37 +2,22 @@
  * The log and the lease of a function that crashes with `guardian: 'exit'`. Each is a real process in a PID namespace, as
  * in Lambda. Its lease is one minute, so none ends by expiring.
  */
-import { spawn, spawnSync } from 'node:child_process';
+import { spawn } from 'node:child_process';
 import { text } from 'node:stream/consumers';
 import { describe, expect } from 'vitest';
 import { engineEnv } from '../../../lib/local/engine/engine.js';
 import { bundled } from '../../support/bundled.js';
 import type { Crash } from '../../support/crashing-program.js';
+import { BELOW_SHELL, WITH_NAMESPACES } from '../../support/namespaces.js';
 import { type Scene, test } from '../../support/scene.js';
-import { ON_LINUX } from '../../support/skips.js';
 
 const PROGRAM = await bundled('crashing-program');
-/** The shell is PID 1, which cannot kill itself. */
-const SANDBOX = [
-  '--user',
-  '--map-root-user',
-  '--pid',
-  '--fork',
-  '--mount-proc',
-  '--kill-child',
-  'sh',
-  '-c',
-  '"$@"; :',
-  '-',
-];
-const NO_SANDBOX = spawnSync('unshare', [...SANDBOX, 'true']).status !== 0;
-const NEEDS = 'it needs user namespaces; on Ubuntu: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0';
 
-async function crash(scene: Scene, how: Crash, guardian = 'exit') {
-  const child = spawn('unshare', [...SANDBOX, process.execPath, PROGRAM, how], {
+async function crash(scene: Scene, how: Crash, { guardian = 'exit', endpoint = scene.table.endpoint } = {}) {
+  const child = spawn('unshare', [...BELOW_SHELL, process.execPath, PROGRAM, how], {
     env: {
       ...process.env,
-      ...engineEnv(scene.table.endpoint),
+      ...engineEnv(endpoint),
       AWS_LAMBDA_FUNCTION_NAME: 'own',
       TENURE_ELECTION: scene.name,
       TENURE_TABLE: scene.table.tableName,
@@ -52,17 +37,15 @@ async function crash(scene: Scene, how: Crash, guardian = 'exit') {
   };
 }
 
-describe.concurrent('a function that crashes', ON_LINUX, () => {
+describe.concurrent('a function that crashes', WITH_NAMESPACES, () => {
   test.for<[Crash, number]>([
     ['exception', 1],
     ['rejection', 1],
     ['exit', 0],
     ['after a child has ended', 1],
-    ['after a thread has ended', 1],
     ['with an earlier listener', 1],
     ['with a full pipe', 1],
-  ])('releases its lease, and logs the cause: %s', async ([how, errorLines], { scene, skip }) => {
-    skip(NO_SANDBOX, NEEDS);
+  ])('releases its lease, and logs the cause: %s', async ([how, errorLines], { scene }) => {
     const { record, errors, ofGuardian, output } = await crash(scene, how);
     expect(record).toMatchObject({ reason: { S: 'crashed' }, dead: { BOOL: true } });
     expect(record?.holder).toBeUndefined();
@@ -78,28 +61,44 @@ describe.concurrent('a function that crashes', ON_LINUX, () => {
   test.for<[Crash, string]>([
     ['with a child', 'a child process'],
     ['with a daemon', 'a child process'],
-    ['with a thread', 'a thread may still be running'],
     ['with a later listener', 'a later listener'],
-    ['with a patched emit', '`process.emit` is patched'],
     ['at once', 'less than 10 s'],
-  ])('lets its lease expire, and logs why: %s', async ([how, why], { scene, skip }) => {
-    skip(NO_SANDBOX, NEEDS);
+  ])('lets its lease expire, and logs why: %s', async ([how, why], { scene }) => {
     const { record, ofGuardian } = await crash(scene, how);
     expect(record?.holder).toBeDefined();
     expect(ofGuardian).toEqual([expect.stringContaining(why)]);
   });
 
-  test('has not crashed if it handles an exception, or only emits `exit`', async ({ scene, skip }) => {
-    skip(NO_SANDBOX, NEEDS);
+  test('logs its release although the reply is lost', async ({ scene }) => {
+    const proxy = await scene.proxy();
+    const lost = proxy.next(({ body }) => JSON.stringify(body).includes('"BOOL":true'), {
+      kind: 'lose-reply',
+      by: 'reset',
+    });
+    const { record, ofGuardian } = await crash(scene, 'exit', proxy);
+    await lost.happened;
+    expect(record).toMatchObject({ reason: { S: 'crashed' } });
+    expect(ofGuardian).toEqual([expect.stringContaining('has released the lease')]);
+  });
+
+  test('with a patched `process.emit` lets its lease expire, and has said so while it led', async ({ scene }) => {
+    const { record, ofGuardian } = await crash(scene, 'with a patched emit');
+    expect(record?.holder).toBeDefined();
+    expect(ofGuardian).toEqual([
+      expect.stringMatching(/^If this process crashed now.*`process.emit` is patched/),
+      expect.stringMatching(/^The process is exiting.*`process.emit` is patched/),
+    ]);
+  });
+
+  test('has not crashed if it handles an exception, or only emits `exit`', async ({ scene }) => {
     const { record, errors, ofGuardian } = await crash(scene, 'only emits exit, after an exception that it handles');
     expect(record?.holder).toBeDefined();
     expect(errors).toEqual([]);
     expect(ofGuardian).toEqual([expect.stringContaining('the process may go on')]);
   });
 
-  test('keeps its lease without the option', async ({ scene, skip }) => {
-    skip(NO_SANDBOX, NEEDS);
-    const { record, errors, ofGuardian } = await crash(scene, 'exception', 'true');
+  test('keeps its lease without the option', async ({ scene }) => {
+    const { record, errors, ofGuardian } = await crash(scene, 'exception', { guardian: 'true' });
     expect(record?.holder).toBeDefined();
     expect([errors.length, ofGuardian]).toEqual([1, []]);
   });

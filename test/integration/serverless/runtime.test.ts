@@ -15,11 +15,13 @@ import type { Environment } from '../../support/lambda-runtime/environment.js';
 import { faultyElection, jsonLinesOf, planFault, workLinesOf } from '../../support/lambda-runtime/faulty-election.js';
 import { type Fault, STEP_MS } from '../../support/lambda-runtime/faulty-work.js';
 import { installRuntime, missingRuntime, type Runtime } from '../../support/lambda-runtime/install.js';
+import { installTracers, trace } from '../../support/lambda-runtime/tracers.js';
+import { guardianMessages } from '../../support/scripted-table.js';
 import { until } from '../../support/until.js';
 
 /** The guardian leaves a term of under 10 s to expire. The rest allows for a stall. */
 const LONG_TERM_MS = 15_000;
-/** The first run builds the emulator and the client. */
+/** The first run builds the emulator and the client, and installs the tracers. */
 const INSTALL_MS = 900_000;
 
 let runtime: Runtime;
@@ -70,7 +72,7 @@ function operatorOf({ variables }: EmulatedFunction): Election {
 
 describe.skipIf(missingRuntime() !== undefined).concurrent("on Lambda's own runtime", () => {
   beforeAll(async () => {
-    runtime = await installRuntime();
+    [runtime] = await Promise.all([installRuntime(), installTracers()]);
     app = synthesiseApp((scope) => new TenureStack(scope, 'Tenure', readConfig({ candidates: 2 })));
     faulty = faultyElection({ candidates: 1, guardian: true });
   }, INSTALL_MS);
@@ -156,4 +158,25 @@ describe.skipIf(missingRuntime() !== undefined).concurrent("on Lambda's own runt
       if (fault === 'exception with a child') expect(guardianSaid).toMatch(/left to expire: a child process/);
     },
   );
+
+  test.for([
+    { tracer: 'Sentry', output: 'The customer has no account.' },
+    { tracer: 'OpenTelemetry', output: '@opentelemetry/instrumentation-http' },
+    { tracer: 'pino', output: 'The last line of pino' },
+  ] as const)('a crash beside $tracer releases the lease', async ({ tracer, output }, { expect }) => {
+    await using deployment = await deploy(faulty);
+    using collector = await trace(deployment, tracer);
+    const leader = await startFaulty(deployment, 'exception', LONG_TERM_MS);
+    expect(await firstResponseOf(leader)).toEqual(exitedWith('exit status 1'));
+    const next = await electionOf(deployment, 2);
+    await workOf(deployment, 2);
+
+    expect(guardianMessages(leader.log)).toEqual([expect.stringContaining('has released the lease')]);
+    expect(next.reason).toBe('crashed');
+    // Sentry handles the exception: it prints it as plain text, and then calls `process.exit(1)`.
+    expect(errorsOf(leader)).toHaveLength(tracer === 'Sentry' ? 0 : 1);
+    expect(leader.log.match(/^Error: The customer has no account/gm), 'plain reports').toHaveLength(1);
+    expect(leader.log).not.toContain('top-secret');
+    expect(tracer === 'pino' ? leader.log : collector.received.join(), "the tracer's own output").toContain(output);
+  });
 });

@@ -14,6 +14,7 @@ import { ETCD_MUTANTS } from './etcd.js';
 import { FORWARD_MUTANTS } from './forward.js';
 import { FORWARDING_MUTANTS } from './forwarding.js';
 import { GUARDIAN_MUTANTS } from './guardian.js';
+import { GUARDIAN_CODE_MUTANTS } from './guardian-code.js';
 import { HOLDER_MUTANTS } from './holder.js';
 import type { Mutant } from './mutant.js';
 import { PARTIAL_OUTAGE_MUTANTS } from './partial-outage.js';
@@ -39,6 +40,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...HOLDER_MUTANTS,
   ...CANDIDATE_MUTANTS,
   ...GUARDIAN_MUTANTS,
+  ...GUARDIAN_CODE_MUTANTS,
   ...BACKUP_MUTANTS,
   ...CHECKPOINT_MUTANTS,
   ...PROOF_MUTANTS,

@@ -99,7 +99,7 @@ async function kill(mutant: Mutant, endpoint: string, packages: Packages): Promi
   const { by } = mutant;
   if ('test' in by) {
     const { failuresOf } = await import('./patched-test.js'); // it loads vitest, which simulations do not need
-    return verdictOf(mutant, `test "${by.test}"`, await failuresOf(by.file, by.test, mutant.patches));
+    return verdictOf(mutant, `test "${by.test}"`, await failuresOf(by.file, by.test, mutant.patches, endpoint));
   }
   const built = await bundle(WORKER, mutant.patches, [], packages);
   let seeds = 0;

@@ -65,7 +65,11 @@ const exactly = (text: string): RegExp => new RegExp(`^${text.replace(/[\\^$.*+?
  * @throws Error as {@link patched}
  */
 export async function patchPlugin(patches: readonly Patch[]): Promise<Plugin> {
-  const texts = await patched(patches);
+  return contentsPlugin(await patched(patches));
+}
+
+/** Makes esbuild use these contents, by their files' absolute paths. */
+export function contentsPlugin(texts: Iterable<readonly [string, string]>): Plugin {
   return {
     name: 'patches',
     setup({ onLoad }) {

@@ -68,6 +68,32 @@ describe.each(Object.entries(HANDLERS))('%s()', (_, make) => {
   });
 });
 
+test.for(['leaderOnly', 'scheduledJob'] as const)(
+  '%s() warns when it is created with the option on Managed Instances, and only then',
+  async (name, { scene }) => {
+    vi.resetModules(); // a process gives each warning once
+    const fresh = await import('../../../lib/serverless/index.js');
+    const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
+    onTestFinished(() => {
+      warn.mockRestore();
+      vi.unstubAllEnvs();
+    });
+    const { election } = scene.candidate();
+    const create = (options: Options) =>
+      name === 'leaderOnly'
+        ? fresh.leaderOnly(election, forEver, options)
+        : fresh.scheduledJob(election, forEver, { periodMs: 3_600_000, ...options });
+    create({ exitOnOverrun: true });
+    vi.stubEnv('AWS_LAMBDA_MAX_CONCURRENCY', '64');
+    create({});
+    expect(warn).not.toHaveBeenCalled();
+    create({ exitOnOverrun: true });
+    expect(warn.mock.calls).toEqual([
+      [expect.stringContaining('capacity provider'), { type: 'TenureWarning', code: 'SharedEnvironment' }],
+    ]);
+  },
+);
+
 test('an invocation that skips does not end the work of another in its process', async ({ scene }) => {
   const work = vi.fn(untilAborted);
   const { invoke } = invoker(HANDLERS.leaderOnly!(scene.candidate(TIMINGS).election, work, { exitOnOverrun: true }));
