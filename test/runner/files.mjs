@@ -43,6 +43,7 @@ export const TESTS = {
   forward: ['integration/forward/', 'compat/forward'],
   tools: [
     'simulation/console/',
+    'integration/package/file-tracing',
     ...under('integration', 'cli/', 'http/', 'console/', 'demo/', 'local/', 'permissions/', 'simulation/'),
   ],
   languages: ['integration/languages/'],
@@ -60,7 +61,6 @@ export const TESTS = {
     'integration/serverless/runtime',
   ],
   docs: ['simulation/docs/', 'integration/docs/', 'integration/examples/'],
-  package: ['integration/package/file-tracing'],
   harness: ['integration/support/', 'unit/nemesis/', 'unit/account/'],
   robustness: ['robustness/'],
   // These build releases before the last one.

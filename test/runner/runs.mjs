@@ -204,10 +204,7 @@ export const SUITES = {
   },
   package: {
     subject: [...PACKED, 'test/e2e/package/'],
-    steps: [
-      within('package', script('the package, installed from git and by each package manager', PACKAGE)),
-      ...tests('package'),
-    ],
+    steps: [within('package', script('the package, installed from git and by each package manager', PACKAGE))],
   },
   harness: {
     subject: ['test/support/', 'test/e2e/aws/', 'test/robustness/nemesis/', 'test/robustness/rehearsal/'],

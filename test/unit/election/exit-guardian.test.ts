@@ -23,7 +23,7 @@ function stat(startTime: number, { name = 'node', state = 'S', threadCount = 1 }
 }
 
 const IS_MAIN_THREAD = threads.isMainThread;
-const ALONE = { self: stat(500), 7: stat(500) };
+const ALONE: Record<string, string> = { self: stat(500), 7: stat(500) };
 
 interface Surroundings {
   /** The entries of `/proc`. Undefined means that the process ended after it was listed. */

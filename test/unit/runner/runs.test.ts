@@ -111,7 +111,7 @@ describe('a release', () => {
       );
     expect(shortForms('lib/log/any.ts')).toEqual([]);
     expect(shortForms('LICENSE')).toContain('clients');
-    expect(shortForms('LICENSE', 'suite:aws')).toEqual(['alarms', 'e2e']);
+    expect(shortForms('LICENSE', 'suite:aws')).toEqual(['mutants', 'alarms', 'e2e']);
   });
 
   test('is published only by hand, after the long parts', () => {
