@@ -167,7 +167,7 @@ export interface ElectionOptions {
    * In Lambda, use `'exit'`: the process releases the lease itself, just before it exits after an uncaught exception, an
    * unhandled rejection or `process.exit()`. That does not cover a kill or a lack of memory. If the work might go on, as
    * in a child process, or if the term has lasted less than 10 s, it logs why and lets the lease expire. Outside Lambda
-   * and before Node.js 22.15, a thread has that effect too, and native work such as a file write can outlive the release.
+   * and before Node.js 22.15, a thread has that effect too, and native work, such as I/O, can outlive the release.
    */
   readonly guardian?: boolean | 'exit' | undefined;
   /**

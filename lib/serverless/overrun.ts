@@ -5,7 +5,7 @@ import { logLine } from './telemetry.js';
 
 const MESSAGE = 'The work did not stop when its signal aborted, so its process ends.';
 
-/** Called when a handler is created. The construct's job always has the option, so the first advice does not need it. */
+/** Called when a handler is created. The construct's job always has the option, so the advice is not to remove it. */
 export function checkExitOnOverrun(given: boolean | undefined): void {
   if (!checkFlag('exitOnOverrun', given) || process.env.AWS_LAMBDA_MAX_CONCURRENCY === undefined) return;
   warnOnce(

@@ -7,7 +7,7 @@ import { ON_LINUX } from './skips.js';
 /** The arguments of `unshare` that run a command below a shell. That is PID 1, which ignores most signals. */
 export const BELOW_SHELL = [...AS_PID_1, 'sh', '-c', '"$@"; exit $?', '-'];
 
-/** On Linux, the skip counts as a failure. Ubuntu needs `sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0`. */
+/** On Linux, a skip is a failure. Ubuntu needs `sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0`. */
 export const WITH_NAMESPACES: TestOptions = {
   skip: spawnSync('unshare', [...BELOW_SHELL, 'true']).status !== 0,
   ...ON_LINUX,

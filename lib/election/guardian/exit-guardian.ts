@@ -1,7 +1,7 @@
 /**
- * The guardian that needs no other process, because Lambda gives those no time once the runtime has ended. It acts in the
- * last listener of `exit`, after which the main thread runs no more JavaScript. There it replaces the process, or else
- * waits for a thread. Whenever the work might still go on, it leaves the lease to expire and logs why.
+ * The guardian that needs no other process, because Lambda gives those no time once the runtime has ended. It acts in
+ * the last listener of `exit`, after which the main thread runs no more JavaScript. There it replaces the process, or
+ * else waits for a thread. Whenever the work might still go on, it leaves the lease to expire and logs why.
  */
 import { Console } from 'node:console';
 import { EventEmitter } from 'node:events';

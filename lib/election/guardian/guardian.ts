@@ -17,7 +17,7 @@ import { type CrashOrders, type ReleaseSender, UNSUPPORTED_IN_LAMBDA } from './c
 import { ExitGuardian } from './exit-guardian.js';
 import { guardianProcess as ofThisProcess } from './guardian-process.js';
 
-/** Defined only in the bundles of Tenure's Lambda functions (lib/local/bundle-settings.ts), to drop the process's code. */
+/** Defined only in the bundles of Tenure's functions (lib/local/bundle-settings.ts), to drop the process's code. */
 declare const TENURE_IN_FUNCTION: true | undefined;
 const guardianProcess = typeof TENURE_IN_FUNCTION === 'undefined' ? ofThisProcess : undefined;
 

@@ -10,7 +10,7 @@ import { contentsPlugin, type Patch, patched } from '../../support/simulation/bu
 const TIMEOUT_MS = 60_000;
 
 /**
- * The patches also apply to the programs that run from strings, and to those of `bundled()`, but not to the built package.
+ * The patches also reach the programs that run from strings, and those of `bundled()`, but not the built package.
  * @param title a part of the test's name
  * @param endpoint that of the dynoxide which the test gets
  * @returns the messages with which the test failed

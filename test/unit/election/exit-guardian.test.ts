@@ -7,18 +7,20 @@ import fs from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
 import { Writable } from 'node:stream';
 import threads from 'node:worker_threads';
-import { describe, expect, test, vi } from 'vitest';
+import { describe, expect, onTestFinished, test, vi } from 'vitest';
+import { processWide } from '../../../lib/base/process-wide.js';
 import { type CrashOrders, EXIT_STATE, type ExitOrders, OUTCOME } from '../../../lib/election/guardian/crash-orders.js';
 import { ExitGuardian } from '../../../lib/election/guardian/exit-guardian.js';
+import { currentSandbox, hasOtherProcessIn, setSandbox } from '../../../lib/election/guardian/other-processes.js';
 import { guardianMessages } from '../../support/scripted-table.js';
 
 const RELEASED = 'The process is exiting, and its guardian has released the lease.';
 const left = (why: string) => `The process is exiting, and its lease is left to expire: ${why}.`;
 
 /** A line of `/proc/PID/stat`, as proc(5) numbers its fields. */
-function stat(startTime: number, { name = 'node', state = 'S', threadCount = 1 } = {}) {
+function stat(startTime: number, { name = 'node', state = 'S', threadCount = 1, pid = 7, group = 7 } = {}) {
   const fields = Array(53).fill(0);
-  Object.assign(fields, { 1: 7, 2: `(${name})`, 3: state, 20: threadCount, 22: startTime });
+  Object.assign(fields, { 1: pid, 2: `(${name})`, 3: state, 5: group, 20: threadCount, 22: startTime });
   return `${fields.slice(1).join(' ')}\n`;
 }
 
@@ -77,6 +79,7 @@ function runLife(life: Life, surroundings: Surroundings = {}) {
     stderr,
     hasUncaughtExceptionCaptureCallback: () => false,
     exit: () => void fake.emit('exit'),
+    pid: 7,
     env: {},
     execArgv: [],
     execPath: '/var/lang/bin/node',
@@ -284,6 +287,19 @@ describe('a release that fails', () => {
 });
 
 describe('other processes', () => {
+  test("in a local runtime, the new program counts only its group, and not the machine's other processes", () => {
+    const sandbox = processWide('sandbox', () => ({}));
+    const before = { ...sandbox };
+    onTestFinished(() => void Object.assign(sandbox, before));
+    const proc = { ...ALONE, 9: stat(501, { pid: 9, group: 9 }) };
+    const found: boolean[] = [];
+    const checks: Life = () => found.push(hasOtherProcessIn(currentSandbox()));
+    runLife(checks, { proc });
+    setSandbox(() => false);
+    runLife(checks, { proc });
+    expect(found).toEqual([true, false]);
+  });
+
   test.for<[string, Surroundings['proc']]>([
     ['an extension, which started earlier', { ...ALONE, 2: stat(499) }],
     ['a zombie', { ...ALONE, 9: stat(501, { state: 'Z' }) }],
