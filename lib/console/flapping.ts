@@ -8,8 +8,8 @@ export const FLAPPING_TEXT = `The leader has changed at least ${MIN_CHANGES} tim
 
 export class Flapping {
   isOn = false;
-  /** When each recent term was last seen, oldest first. */
-  #seen: { readonly term: number; readonly at: number }[] = [];
+  /** When each recent term was last seen, and the leaders that its record named. The oldest is first. */
+  #seen: { readonly term: number; readonly at: number; readonly leaders: readonly string[] }[] = [];
 
   /** Takes each read of the record. Returns whether {@link isOn} has changed. */
   see({ term, holder, previous, reason, successor }: LeaderStatus, at: number): boolean {
@@ -17,9 +17,10 @@ export class Flapping {
     const isIntended =
       previous !== undefined && (previous === successor || (previous === holder && reason === 'yielded'));
     this.#seen = isIntended ? [] : this.#seen.filter((one) => one.term < term && at - one.at < WINDOW_MS);
-    this.#seen.push({ term, at });
+    this.#seen.push({ term, at, leaders: [holder, previous].filter((id) => id !== undefined) });
     const was = this.isOn;
-    this.isOn = term - this.#seen[0]!.term >= MIN_CHANGES;
+    const leaders = new Set(this.#seen.flatMap((one) => one.leaders));
+    this.isOn = leaders.size > 1 && term - this.#seen[0]!.term >= MIN_CHANGES;
     return this.isOn !== was;
   }
 }

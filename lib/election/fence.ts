@@ -8,7 +8,7 @@ import { isTenureError, show, TenureError } from '../base/errors.js';
 import { badOption, checkFlag, warnOfUnknownKeys } from '../base/option-checks.js';
 import { warnOnce } from '../base/warnings.js';
 import { type LeaseKeys, partitionKey } from '../lease/key.js';
-import { type FencedWriteOptions, type TransactItem, writeFenced } from './fenced-write.js';
+import { type FencedWriteOptions, readFenceTerm, type TransactItem, writeFenced } from './fenced-write.js';
 
 /** The table, election and term that a fence is bound to. */
 export interface FenceScope {
@@ -119,7 +119,16 @@ export class Fence {
     items: readonly TransactItem[],
     options: FencedWriteOptions = {},
   ): Promise<void> {
-    return writeFenced({ documents, items, options, fences: [this], checks: [this.check()] });
+    const check = this.check();
+    try {
+      await writeFenced({ documents, items, options, fences: [this], checks: [check] });
+    } catch (error) {
+      if (error === options?.signal?.reason || !isTenureError(error, 'LeadershipLost')) throw error;
+      // The write lock was released, so the table has not refused this write. Only a read can show a later writer.
+      const fenceTerm = await readFenceTerm(documents, check.ConditionCheck);
+      const details = { ...error.details, election: this.scope.election, fenceTerm };
+      throw new TenureError('LeadershipLost', error.message, { details });
+    }
   }
 
   /**

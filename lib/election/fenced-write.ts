@@ -1,6 +1,11 @@
 /** Sends the transactions of `fence.write()`: through the fence's queue, and again after a conflict. */
 import { isDeepStrictEqual } from 'node:util';
-import { type DynamoDBClient, type TransactWriteItem, TransactWriteItemsCommand } from '@aws-sdk/client-dynamodb';
+import {
+  type DynamoDBClient,
+  GetItemCommand,
+  type TransactWriteItem,
+  TransactWriteItemsCommand,
+} from '@aws-sdk/client-dynamodb';
 import type { DynamoDBDocumentClient, TransactWriteCommandInput } from '@aws-sdk/lib-dynamodb';
 import { type Clock, realClock } from '../base/clock.js';
 import { TenureError } from '../base/errors.js';
@@ -43,6 +48,8 @@ const MAX_TRIES = 30;
 const MAX_DELAY_MS = 250;
 /** DynamoDB remembers a `ClientRequestToken` for ten minutes. The other half is for the request's way there. */
 const RESEND_WITHIN_MS = 5 * 60_000;
+/** The application's client may have no timeout. */
+const READ_WITHIN_MS = 1_000;
 
 /** The application's client runs in real time even beside a simulated election, so the effects are the real ones. */
 export async function writeFenced(
@@ -93,6 +100,21 @@ function refuseLateRequests(command: TransactWriteItemsCommand, fences: readonly
     },
     { step: 'deserialize' },
   );
+}
+
+/** The term of a fence item, or undefined if it cannot be read in time. */
+export async function readFenceTerm(
+  documents: DynamoDBDocumentClient,
+  { TableName, Key: { pk, sk } }: { readonly TableName: string; readonly Key: { pk: string; sk: string } },
+): Promise<number | undefined> {
+  const read = new GetItemCommand({ TableName, Key: { pk: { S: pk }, sk: { S: sk } }, ConsistentRead: true });
+  try {
+    const abortSignal = AbortSignal.timeout(READ_WITHIN_MS);
+    const { Item } = await (documents as DynamoDBClient).send(read, { abortSignal });
+    return Item && Number(Item.term?.N);
+  } catch {
+    return undefined;
+  }
 }
 
 const releasedError = (wasSent: boolean): TenureError =>

@@ -15,7 +15,7 @@ import type { CandidateState } from '../events.js';
 import { Fence } from '../fence.js';
 import { asTenureError } from '../request.js';
 import type { Roster } from '../roster/roster.js';
-import { raiseFence } from '../term/fence-raising.js';
+import { raiseTermFence } from '../term/fence-raising.js';
 import { Leadership } from '../term/leadership.js';
 import { startsHoldOff } from '../term/release.js';
 import { ShortWork } from '../term/short-work.js';
@@ -84,7 +84,9 @@ export class Candidate {
       const end = await runWork(this.context, led.term, led.leadership, work, stop, { reason: 'closed', timed: true });
       // 3. Pause if the work keeps ending at once.
       const pauseMs = shortWork.record(end);
-      if (pauseMs > 0) await sleep(this.context.clock, pauseMs, stop);
+      if (pauseMs === 0) continue;
+      this.idle();
+      await sleep(this.context.clock, pauseMs, stop);
     }
     this.idle();
   }
@@ -149,7 +151,7 @@ export class Candidate {
     let fenceItem: FenceRecord | undefined;
     // 1. Raise the fence, so that writes of earlier terms are rejected before our work starts.
     if (!stop.isSet) {
-      const raised = await raiseFence(context, term, stop);
+      const raised = await raiseTermFence(context, term, stop);
       this.#fenceFailure = raised.is === 'given up' ? raised.failure : undefined;
       if (raised.is === 'raised') fenceItem = raised.fence;
       else if (raised.is === 'ahead') await this.#onFenceAhead(term, raised.term);

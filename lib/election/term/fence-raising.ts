@@ -24,7 +24,7 @@ export type RaiseResult =
   | { readonly is: 'cloned' }
   | { readonly is: 'given up'; readonly failure: TenureError | undefined };
 
-export async function raiseFence(
+export async function raiseTermFence(
   context: Context,
   { ownership, ended }: Term,
   stop: ReadonlyLatch,

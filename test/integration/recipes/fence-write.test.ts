@@ -73,6 +73,24 @@ test("a write lock's release waits for its queued writes, drops those with its s
   await queued;
 });
 
+test("a write after a write lock's release counts as refused only if a later writer has started", async () => {
+  const { writeLock } = new ReadWriteLock({ ...LOCK, key: 'released' });
+  const { fence } = await writeLock.run(async (lease) => lease);
+  const isRefused = async (through = documents) => {
+    const error = await errorOf(fence.write(through, [add('released')]));
+    expect(error.code).toBe('LeadershipLost');
+    return fence.refused(error);
+  };
+  expect(await isRefused()).toBe(false);
+  await writeLock.run(async () => {});
+  expect([await isRefused(), await count('released')]).toEqual([true, 0]);
+
+  const silent = await startProxy({ target: proxy.endpoint });
+  onTestFinished(() => silent.stop());
+  silent.next(() => true, { kind: 'hang' });
+  expect(await isRefused(DynamoDBDocument.from(table.clientAt(silent.endpoint)))).toBe(false);
+});
+
 test("a write lock's release gives up on a hung write, which is not sent again", async () => {
   const faulty = await startProxy({ target: proxy.endpoint });
   onTestFinished(() => faulty.stop());

@@ -54,8 +54,8 @@ export const CANDIDATE_MUTANTS: readonly Mutant[] = [
     breaks: 'S9',
     patches: [
       candidate(
-        'const raised = await raiseFence(context, term, stop);',
-        "const raised = { is: 'raised' } as Awaited<ReturnType<typeof raiseFence>>;\n      void raiseFence(context, term, stop);",
+        'const raised = await raiseTermFence(context, term, stop);',
+        "const raised = { is: 'raised' } as Awaited<ReturnType<typeof raiseTermFence>>;\n      void raiseTermFence(context, term, stop);",
       ),
     ],
     by: seeds(100),
@@ -175,8 +175,8 @@ export const CANDIDATE_MUTANTS: readonly Mutant[] = [
     breaks: 'b started its work after it was stopped',
     patches: [
       candidate(
-        'const raised = await raiseFence(context, term, stop);',
-        'const raised = await raiseFence(context, term, new Latch());',
+        'const raised = await raiseTermFence(context, term, stop);',
+        'const raised = await raiseTermFence(context, term, new Latch());',
       ),
       candidate('    if (!stop.isSet) {\n      const raised', '    {\n      const raised'),
       candidate('!stop.isSet && (await term.secured(stop)) && !stop.isSet', '(await term.secured(new Latch()))'),

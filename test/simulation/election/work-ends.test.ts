@@ -64,6 +64,17 @@ describe('work that keeps ending', () => {
     expect(await warningsOf(scene, fail)).toEqual([expect.stringMatching(/Error: no broker.*add a listener/)]);
   });
 
+  test('at once leaves the candidate idle while it pauses', async ({ scene }) => {
+    const { election } = scene.candidate();
+    let terms = 0;
+    void election.run(() => {
+      terms += 1;
+    });
+    await until('two terms', () => terms === 2);
+    await pause(TIMINGS.renewMs / 2);
+    expect([terms, election.state]).toEqual([2, 'idle']);
+  });
+
   for (const [how, work, hasListener] of [
     ['by throwing to a listener', fail, true],
     ['by resigning', (leadership) => leadership.resign()],

@@ -26,6 +26,13 @@ test.each<[string, Read[], boolean]>([
     ],
     false,
   ],
+  ['runs of one host', every(3, { previous: 'ada' }), false],
+  ['runs of one host, seen between them', every(3, { holder: undefined, previous: 'ada' }), false],
+  [
+    'two hosts, seen between their terms',
+    every(3).map(([atS, term]): Read => [atS, term, { holder: undefined, previous: ['ada', 'ben'][term % 2] }]),
+    true,
+  ],
   ['relays', every(3, { previous: 'ada', reason: 'yielded' }), false],
   ['good runs of a function', every(3, { holder: undefined, previous: 'ada', successor: 'ada' }), false],
 ])('%s', (_, reads, isOn) => {
