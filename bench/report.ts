@@ -189,7 +189,7 @@ function importTable(found: Parts['import']): Section {
   return ['CPU time of an import, including Node’s start-up', table(head, body)];
 }
 
-function tasksTable({ tenure, bullmq, polledStartMs, replayedPerSecond }: Parts['tasks']): Section {
+function tasksTable({ tenure, bullmq, polledStartMs }: Parts['tasks']): Section {
   const both = (what: string, cell: (row: TargetRow) => string) => [what, cell(bullmq), cell(tenure)];
   const times = ({ p50, p90 }: Spread) => `${p50.toFixed(1)} / ${p90.toFixed(1)}`;
   return [
@@ -204,7 +204,6 @@ function tasksTable({ tenure, bullmq, polledStartMs, replayedPerSecond }: Parts[
         both("a worker's heap, MB", ({ heapMb }) => ms(heapMb)),
       ],
     ),
-    `With the pool’s requests replayed, the local engine alone reaches ${ms(replayedPerSecond)} tasks/s.`,
   ];
 }
 

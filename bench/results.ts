@@ -80,8 +80,6 @@ export interface Parts {
     readonly bullmq: TargetRow;
     /** From submission to start without `wake`. */
     readonly polledStartMs: Spread;
-    /** Tasks per second when the pool's recorded requests are sent to a new engine. */
-    readonly replayedPerSecond: number;
   };
   readonly zookeeper: {
     readonly real: ZooKeeperServer;

@@ -2,7 +2,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { SupervisedProcess } from '../lib/local/process/supervised-process.js';
 import type { Options } from './options.js';
-import { Recorder, replay } from './queues/replay.js';
 import { type Server, startRedis, startTables } from './queues/servers.js';
 import type { Parts, TargetRow } from './results.js';
 import { bundle, installPeers } from './setup.js';
@@ -25,7 +24,7 @@ export async function taskTargets({ quick, engine }: Options): Promise<Parts['ta
     const bench = new Bench('tenure', tables, files, sizes);
     return { polledStartMs: await bench.startMs(false), tenure: await bench.row() };
   });
-  return { ...measured, bullmq, replayedPerSecond: await engineLimit(engine, files, sizes) };
+  return { ...measured, bullmq };
 }
 
 /** A process of the benchmark: calls one of its actions, and waits for the result. */
@@ -64,22 +63,15 @@ class Bench {
     });
   }
 
-  /**
-   * From the first submission to the last result, with one worker.
-   * @param mark is called before the first measured run, and after each
-   */
-  perSecond(mark = () => {}): Promise<number> {
+  /** From the first submission to the last result, with one worker. */
+  perSecond(): Promise<number> {
     const { tasks, runs } = this.sizes;
     return this.#withQueue(async (start) => {
       const [submitter, worker] = await Promise.all([start(), start()]);
       await worker('work', { wake: true });
       await submitter('complete', Math.ceil(tasks / 3)); // warms up the JIT
       const rates: number[] = [];
-      mark();
-      for (let run = 0; run < runs; run += 1) {
-        rates.push(await submitter('complete', tasks));
-        mark();
-      }
+      for (let run = 0; run < runs; run += 1) rates.push(await submitter('complete', tasks));
       return spread(rates)!.p50;
     });
   }
@@ -127,18 +119,6 @@ class Bench {
       await Promise.all(running.map((one) => one.end()));
     }
   }
-}
-
-/** Tasks per second if Tenure took no time: records the requests of a throughput run, and replays them on a new engine. */
-async function engineLimit(engine: Options['engine'], files: Files, sizes: Sizes): Promise<number> {
-  const recording = await withTables(engine, async (tables) => {
-    const recorder = await Recorder.start(tables.endpoint!);
-    const bench = new Bench('tenure', { ...tables, endpoint: recorder.endpoint }, files, sizes);
-    await bench.perSecond(() => recorder.mark()).finally(() => recorder.stop());
-    return recorder.recording;
-  });
-  const runsMs = await withTables(engine, (tables) => replay(recording, tables.endpoint!));
-  return spread(runsMs.map((runMs) => (sizes.tasks * 1000) / runMs))!.p50;
 }
 
 async function withTables<T>(engine: Options['engine'], use: (tables: Server) => Promise<T>): Promise<T> {

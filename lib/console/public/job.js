@@ -41,10 +41,7 @@ export function showJob(job, canAct, act) {
     if (canAct) act({ action: 'runJob', firing: firing.value.trim() });
   };
   byId('reruns').hidden = job.reruns === undefined;
-  setText(
-    byId('reruns'),
-    `Waiting for a host of release 0.6 or later to run again: ${job.reruns?.map(iso).join(', ')}`,
-  );
+  setText(byId('reruns'), `Waiting for a host to run again: ${job.reruns?.map(iso).join(', ')}`);
   if (shownRuns === job.runs) return;
   shownRuns = job.runs;
   byId('runs').hidden = job.runs.length === 0;
@@ -96,6 +93,6 @@ export function showJobTime({ nextAt, pausedAt, requestedAt, heldUntil, state, r
       ? ' It waits for the run in progress.'
       : heldUntil !== undefined || now - requestedAt < UNTAKEN_MS
         ? ''
-        : ' A function or a crontab finds it at its next invocation. Otherwise, check that a host of release 0.5 or later is running.';
+        : ' A function or a crontab finds it at its next invocation. Otherwise, check that a host is running.';
   setText(byId('requested'), `No host has started the run that was requested at ${moment(requestedAt)}.${advice}`);
 }

@@ -106,9 +106,9 @@ function startText({ state, heldUntil }: JobStatus): string {
 export const AFTER_ACTION = {
   pause: ({ state }: JobStatus): string =>
     `${state === 'running' ? 'The run in progress continues. ' : ''}Firings are skipped until the job is resumed, and ` +
-    'are not made up for. Hosts of release 0.4 ignore a pause, and still run the job.',
+    'are not made up for.',
   resume: ({ nextAt, suspended }: JobStatus): string =>
     suspended ? SUSPENDED : `The job runs at its next firing${nextAt === undefined ? '' : `, ${formatTime(nextAt)}`}.`,
-  run: (status: JobStatus): string => `${startText(status)} Hosts of release 0.4 ignore the request.`,
-  rerun: (status: JobStatus): string => `${startText(status)} Hosts before release 0.6 leave the request pending.`,
+  run: startText,
+  rerun: startText,
 };

@@ -107,7 +107,7 @@ describe.concurrent('tenure job', () => {
   test('pauses and resumes', async ({ cli, scene }) => {
     const host = hostOf(scene);
     await host.runDue(succeed, LEAP_DAYS);
-    expect((await cli.runInProcess(['job', 'pause', scene.name])).out).toMatch(/^Paused .*release 0\.4 ignore/);
+    expect((await cli.runInProcess(['job', 'pause', scene.name])).out).toMatch(/^Paused .*Firings are skipped/);
     expect(await host.runOnce(succeed, LEAP_DAYS)).toMatchObject({ why: 'paused' });
     const paused = await cli.runInProcess(['job', 'status', scene.name]);
     expect(paused).toMatchObject({ code: 5, out: expect.stringContaining('none while paused') });

@@ -70,7 +70,9 @@ describe.skipIf(chromium === undefined)('a job in the console', () => {
     await headline(page, 'Waiting for the first run');
     await page.click('#pauseJob');
     await headline(page, 'Paused');
-    await until('the advice', async () => (await page.textContent('#said'))?.includes('release 0.4 ignore a pause'));
+    await until('the advice', async () =>
+      (await page.textContent('#said'))?.includes('Firings are skipped until the job is resumed'),
+    );
     await page.click('#runJob');
     await page.waitForSelector('#requested:has-text("No host has started the run")');
     expect(await hosts.backup.runDue(() => {}, LEAP_DAYS)).toMatchObject({ ran: true });

@@ -36,7 +36,7 @@ export function withRetries<T>({ cluster }: PoolContext, send: () => Promise<T>,
     if (count.failures === count.tries) throw error;
     return true;
   };
-  return retry(cluster, send, { maxDelayMs: outage.maxDelayMs, backoffAfter: countOf, shouldRetry }) as Promise<T>;
+  return retry(cluster, send, { backoffAfter: countOf, shouldRetry }) as Promise<T>;
 }
 
 /**
