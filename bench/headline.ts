@@ -18,15 +18,21 @@ export function headline(failover: Parts['failover'], functions: Parts['function
     const times = failover[system];
     if (times === undefined) return [];
     const crashes = times.crashes.map(({ gapMs }) => gapMs);
-    return [[TITLES[system], setUp, median(crashes), median(times.shutdowns)]];
+    return [[TITLES[system], setUp, '`SIGKILL`', median(crashes), median(times.shutdowns)]];
   });
-  const head = ['system', 'it needs', 'after a crash', 'after a shutdown'];
+  const head = ['system', 'it needs', 'the crash', 'after it', 'after a shutdown'];
   return table(head, [...rows, ...(functions === undefined ? [] : functionRows(functions))]);
 }
 
 function functionRows({ leaseMs, plain, guarded }: Parts['functions']): string[][] {
   return [
-    [`Tenure on Lambda, with a lease of ${leaseMs / 1000} s`, 'the construct `ServerlessElection`', median(plain), ''],
-    ['the same with `guardian`', 'that, and one option', median(guarded), ''],
+    [
+      `Tenure on Lambda, with a lease of ${leaseMs / 1000} s`,
+      '`ServerlessElection`',
+      'an uncaught exception',
+      median(plain),
+      '',
+    ],
+    ['the same with `guardian`', 'that, and one option', 'the same, in a term of at least 10 s', median(guarded), ''],
   ];
 }

@@ -1,4 +1,7 @@
-/** Measures the CPU time of `import 'tenure'` against the DynamoDB client alone, which every election needs. */
+/**
+ * Measures the CPU time of `import 'tenure'` against the DynamoDB client alone, which every election needs. It runs on
+ * the images' Node, and compares each start with the SDK's start just before it.
+ */
 import { execFileSync } from 'node:child_process';
 import { NODE_VERSION } from '../lib/names/node-version.js';
 import { nodeRelease } from '../test/e2e/package/nodes.js';

@@ -1,4 +1,7 @@
-/** Measures a raise beside a million keys against one on an empty table. Each key of a lock leaves a row there. */
+/**
+ * Measures a raise beside a million keys against one on an empty table. Each key of a lock leaves a row there. Raises
+ * on the two tables take turns, and half of them are for a key that the filled table lacks.
+ */
 import pg from 'pg';
 import { createFenceTable, raiseFence } from '../lib/postgres/index.js';
 import { POSTGRES_PROGRAMS, startPostgres } from '../test/support/postgres.js';

@@ -1,4 +1,8 @@
-/** Measures fenced transactions a second against bare ones, on a local PostgreSQL that flushes each commit to disk. */
+/**
+ * Measures fenced transactions a second against bare ones, on a local PostgreSQL behind a Unix socket that flushes each
+ * commit to disk. Bare and fenced rounds take turns on one pool. A prepared check would be faster, but is state in the
+ * session, which poolers lose or pin.
+ */
 import pg from 'pg';
 import { createFenceTable, raiseFence } from '../lib/postgres/index.js';
 import { POSTGRES_PROGRAMS, startPostgres } from '../test/support/postgres.js';

@@ -1,4 +1,7 @@
-/** Measures a pool beside BullMQ: the start of a task in an idle pool, throughput, and a backlog. */
+/**
+ * Measures a pool beside BullMQ: the start of a task in an idle pool, throughput, and a backlog. Tasks do nothing, and
+ * Redis runs without persistence.
+ */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { SupervisedProcess } from '../lib/local/process/supervised-process.js';
 import type { Options } from './options.js';

@@ -1,4 +1,8 @@
-/** Compares gateways with a real etcd, with etcd's Go client on the same machine. */
+/**
+ * Compares gateways with a real etcd, with etcd's Go client on the same machine. It uses one connection, and its Ranges
+ * are linearizable. With a new random value for each Put, the gateway holds its writes below the limit of a DynamoDB
+ * partition, as it does on AWS.
+ */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { startEngine } from '../../lib/local/engine/engine.js';
 import { ensureGoProgram } from '../../test/robustness/cells/etcd/install.js';

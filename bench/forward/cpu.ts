@@ -1,4 +1,7 @@
-/** Measures the servers' CPU time for a request: on the leader beside a plain server, and forwarded beside a proxy. */
+/**
+ * Measures the servers' CPU time for a request: on the leader beside a plain server, and forwarded beside a proxy. They
+ * take turns, with small POSTs to a handler that does nothing.
+ */
 import { once } from 'node:events';
 import { Agent, type IncomingMessage, request } from 'node:http';
 import { freePort } from '../../lib/local/engine/server.js';

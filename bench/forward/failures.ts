@@ -1,4 +1,8 @@
-/** Counts the requests that fail behind nginx while the leader changes, on the fleet of the tests. */
+/**
+ * Counts the requests that fail while the leader changes, with three Express servers behind nginx, the default timings
+ * and a fenced write in each request. A deployment takes the leader out of nginx before its SIGTERM, whereas a paused
+ * leader stays in, so a third of the requests wait until it resumes.
+ */
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { violationsOf } from '../../test/integration/forward/fleet/checker.js';

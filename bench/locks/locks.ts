@@ -1,4 +1,9 @@
-/** Measures a mutex with keys: its requests and time beside `dynamodb-lock-client`, and its heap after many keys. */
+/**
+ * Measures a mutex with keys: its requests and time beside `dynamodb-lock-client`, and its heap after many keys. Each
+ * use creates a new `Mutex`, as a request handler does, and a proxy delays each request. The used keys rotate, because
+ * a process that holds one lock most of the time backs off. Rivals take one key without work or pause, one system after
+ * the other. The heap is measured after a garbage collection, and does not include the table.
+ */
 import { execFile, type PromiseWithChild } from 'node:child_process';
 import { once } from 'node:events';
 import { promisify } from 'node:util';

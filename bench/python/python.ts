@@ -1,4 +1,7 @@
-/** Measures the Python client's CPU time for a lock by a signed URL against that by `Invoke`, both over TLS. */
+/**
+ * Measures the Python client's CPU time for a lock by a signed URL against that by `Invoke`, both over TLS, through a
+ * local stand-in for Lambda. The two ways take turns in one process, on free keys.
+ */
 import { execFile } from 'node:child_process';
 import { writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';

@@ -1,4 +1,6 @@
-/** Measures service lookups, and many blocking queries. */
+/**
+ * Measures service lookups, and many blocking queries. Those wait at one gateway, and the changes are made at another.
+ */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { until } from '../../test/support/until.js';
 import type { Server } from '../cells.js';

@@ -13,7 +13,7 @@ import { redactSecret, withoutSecrets } from './redaction.js';
 export type TenureErrorCode =
   /** An option or argument is invalid. */
   | 'BadOption'
-  /** An item does not match its schema. It is reported and never overwritten. */
+  /** An item does not match its schema. It is reported and never overwritten, except that a save replaces a checkpoint. */
   | 'MalformedRecord'
   /** An item has a newer format than this version supports. It is reported and never overwritten. */
   | 'NewerFormat'

@@ -8,8 +8,9 @@ import { CLIENTS } from './clients.js';
 
 const [chosen, ...given] = process.argv.slice(2);
 if (chosen !== undefined && !Object.hasOwn(CLIENTS, chosen)) {
-  console.error(`There is no ${chosen} here. Choose one of: ${Object.keys(CLIENTS).join(', ')}.`);
-  process.exit(2);
+  if (chosen !== 'help') console.error(`There is no ${chosen} here.`);
+  console.error(`Choose one of: ${Object.keys(CLIENTS).join(', ')}.`);
+  process.exit(chosen === 'help' ? 0 : 2);
 }
 for (const name of chosen === undefined ? Object.keys(CLIENTS) : [chosen]) {
   try {
