@@ -23,3 +23,9 @@ export const releasesFrom = (first: string): string[] => RELEASES.slice(RELEASES
 
 /** The first release with `tenure/postgres`, and the last one. */
 export const FENCING_RELEASES: readonly string[] = [...new Set(['0.11', LAST_RELEASE])];
+
+/** The releases whose programs a test runs: all, or with `TENURE_FEW_RELEASES` the first and the last two. */
+export const liveReleasesFrom = (first: string): string[] =>
+  releasesFrom(first).filter(
+    (_, index, all) => !process.env.TENURE_FEW_RELEASES || index === 0 || index >= all.length - 2,
+  );

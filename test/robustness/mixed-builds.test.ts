@@ -11,8 +11,7 @@ import { engineEnv } from '../../lib/local/engine/engine.js';
 import { Subprocess } from '../../lib/local/process/subprocess.js';
 import { type Build, buildRelease, programArgs, TSX, workingTree } from '../compat/builds.js';
 import type { CandidateCommand, Report } from '../compat/programs/candidate.js';
-import { commitOf } from '../compat/release-table.js';
-import { releases } from '../compat/snapshots.js';
+import { commitOf, liveReleasesFrom } from '../compat/release-table.js';
 import { freshTable, type TestTable } from '../support/table.js';
 import { until } from '../support/until.js';
 
@@ -64,10 +63,10 @@ class Candidate {
   }
 }
 
-describe.each(releases())('release %s and the current build in one election', (release) => {
+describe.each(liveReleasesFrom('0.1'))('release %s and the current build in one election', (release) => {
   const builds = { current: workingTree() } as Record<'released' | 'current', Build>;
   beforeAll(async () => {
-    builds.released = await buildRelease(release);
+    builds.released = await buildRelease(commitOf(release));
   });
 
   test.each([
@@ -83,7 +82,7 @@ describe.each(releases())('release %s and the current build in one election', (r
 
     // The first two exchange datagrams. The first release rejects the option.
     const waking = (build: keyof typeof builds) =>
-      build === 'released' && release === commitOf('0.1') ? {} : { wake: {} };
+      build === 'released' && release === '0.1' ? {} : { wake: {} };
     const ada = start(first, waking(first));
     await ada.expectToLead(1);
 

@@ -19,7 +19,7 @@ import { engineEnv } from '../../lib/local/engine/engine.js';
 import { Subprocess } from '../../lib/local/process/subprocess.js';
 import { TRIMMED } from '../../lib/log/store.js';
 import { buildRelease } from '../compat/builds.js';
-import { commitOf, releasesFrom } from '../compat/release-table.js';
+import { commitOf, liveReleasesFrom } from '../compat/release-table.js';
 import { built } from '../support/built.js';
 import { freshTable } from '../support/table.js';
 import { sleep, until } from '../support/until.js';
@@ -204,7 +204,7 @@ test('gateways of 0.2 are replaced one by one, and the cell is upgraded, while c
   expect((await observer.read()).slot).toBe(slot);
 }, 600_000);
 
-test.each(releasesFrom('0.3'))(
+test.each(liveReleasesFrom('0.3'))(
   'gateways of %s follow, overwrite and start from a log that a current one trims',
   async (release) => {
     const RING = 200;

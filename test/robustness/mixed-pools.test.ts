@@ -9,7 +9,7 @@ import { Subprocess } from '../../lib/local/process/subprocess.js';
 import { createWorkTable } from '../../lib/tasks/workforce/index.js';
 import { type Build, buildRelease, programArgs, workingTree } from '../compat/builds.js';
 import type { WorkerCommand, WorkerReport } from '../compat/programs/worker.js';
-import { commitOf, releasesFrom } from '../compat/release-table.js';
+import { commitOf, liveReleasesFrom } from '../compat/release-table.js';
 import { freshTable } from '../support/table.js';
 import { until } from '../support/until.js';
 
@@ -54,7 +54,7 @@ async function freshPool() {
   return { reports, start, runnersOf, submit, finish, stamp };
 }
 
-describe.each(releasesFrom('0.2'))('with release %s', (release) => {
+describe.each(liveReleasesFrom('0.2'))('with release %s', (release) => {
   const commit = commitOf(release);
 
   test('old and new workers share a pool through an update and a rollback, and each task has one effect', async () => {

@@ -73,13 +73,3 @@ function dependenciesOf(run) {
  */
 export const changesFor = (run, changed) =>
   changed.filter((file) => SETTINGS.includes(file) || isSubject(run, file) || dependenciesOf(run).has(file));
-
-const CELL_CODE = { subject: ['lib/cells/', 'lib/log/', 'lib/names/node-version.ts'], steps: [] };
-
-/**
- * Whether a change concerns a part that runs other projects' clients on cells. Only the cells' own imports count: the
- * command that serves them imports everything.
- * @param {import('./runs.mjs').Run} part @param {readonly string[]} changed @returns {boolean}
- */
-export const concernsCells = (part, changed) =>
-  changed.some((file) => isSubject(part, file) || isSubject(CELL_CODE, file) || dependenciesOf(CELL_CODE).has(file));

@@ -16,17 +16,8 @@ export const TESTS = {
     ...under('integration/http', 'leases', 'locks'),
     ...under('integration/forward', 'at-most-once', 'drain', 'traffic'),
     ...under('integration/tasks', 'cluster/', 'workforce/'),
-    ...under('integration/cells', 'gateway/', 'zookeeper/', 'etcd/'),
   ],
-  cells: [
-    ...under('simulation/cells', 'etcd/simulation', 'registry/simulation'),
-    ...under('simulation/cells/cell', 'simulation', 'billing', 'load', 'polling'),
-    'integration/cells/',
-    ...under('integration/cells', 'etcd/large-state', 'zookeeper/large-state'),
-    // These need other projects' programs.
-    ...under('integration/cells/etcd', 'auth', 'stock-clients'),
-    ...under('integration/cells/zookeeper', 'import', 'leave'),
-  ],
+  cells: ['simulation/cells/', 'integration/cells/'],
   tasks: [
     ...under(
       'simulation/tasks',

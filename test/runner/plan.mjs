@@ -1,6 +1,6 @@
 /** Turns the command line of `test/run.mjs` into what is to run. */
 import { parseArgs } from 'node:util';
-import { changesFor, concernsCells } from './dependencies.mjs';
+import { changesFor } from './dependencies.mjs';
 import { changedSince, lastRelease } from './files.mjs';
 import { BUILD, GATE, LONG_PARTS, LONG_TIER, QUICK, SUITES } from './runs.mjs';
 import { vitest } from './steps.mjs';
@@ -48,15 +48,23 @@ function suites(names, changed) {
   return { first: [BUILD], runs: chosen.map((name) => SUITES[name]), unchanged, needsSystemPackages: true };
 }
 
+/** The cells are complete, so only a change to these makes a release wait for their long checks. */
+const CELLS = ['lib/cells/', 'lib/log/', 'lib/names/node-version.ts'];
+
+/** @param {Step[]} steps @param {boolean} haveCellsChanged @returns {Step[]} */
+const forRelease = (steps, haveCellsChanged) =>
+  steps
+    .filter(({ onlyFor }) => onlyFor === undefined || (onlyFor === 'cells' && haveCellsChanged))
+    .map((step) => ({ ...step, env: { ...step.env, TENURE_FEW_RELEASES: '1' } }));
+
 function long(names, isForRelease, changes) {
   const asked = known('part', names, LONG_TIER);
-  const changed = isForRelease ? changes(lastRelease()) : undefined;
-  const isNeeded = (part) => changed === undefined || !part.isOfCells || concernsCells(part, changed);
-  const chosen = asked.filter((name) => isNeeded(LONG_TIER[name]));
-  const runs = chosen.map((name) => ({
-    name,
-    steps: LONG_TIER[name].steps.filter(({ within }) => !chosen.includes(within)),
-  }));
+  const changed = isForRelease ? changes(lastRelease()) : [];
+  const haveCellsChanged = changed.some((file) => CELLS.some((prefix) => file.startsWith(prefix)));
+  const stepsOf = (name) =>
+    isForRelease ? forRelease(LONG_TIER[name].steps, haveCellsChanged) : LONG_TIER[name].steps;
+  const chosen = asked.filter((name) => stepsOf(name).length > 0);
+  const runs = chosen.map((name) => ({ name, steps: stepsOf(name).filter(({ within }) => !chosen.includes(within)) }));
   return {
     first: [BUILD],
     runs: runs.filter(({ steps }) => steps.length > 0),

@@ -7,8 +7,7 @@ import { endToEnd, pytest, script, tool, vitest, withReport } from './steps.mjs'
  * @typedef {object} Run
  * @property {import('./steps.mjs').Step[]} steps
  * @property {string[]} [subject] prefixes of paths: what it tests, and what it reads or starts without an import.
- * A part that always runs has none
- * @property {boolean} [isOfCells] a release needs it only if the cells have changed since the last one
+ * Only a suite has one
  */
 
 const SIMULATE = 'test/robustness/simulation/main.ts';
@@ -21,11 +20,15 @@ const TONIGHT = firstSeedOf(new Date());
 /** Marks a short form, which is left out of a run that has the long part. */
 const within = (part, step) => ({ ...step, within: part });
 
+/** Marks steps that run each night, but for a release never, or only if the cells have changed since the last one. */
+const onlyFor = (reason, ...steps) => steps.map((step) => ({ ...step, onlyFor: reason }));
+
 const seeds = (kind, count) =>
   script(`${count} seeds from ${TONIGHT}: ${kind}`, SIMULATE, kind, '--seeds', `${count}`, '--from', `${TONIGHT}`);
 const mutants = (title, ...args) => script(title, SIMULATE, 'mutants', ...args);
 const rehearsal = (title, ...args) => script(`rehearsal: ${title}`, 'test/robustness/rehearsal/main.ts', ...args);
 const client = (name) => script(`${name} on gateways`, 'test/robustness/clients/main.ts', name);
+const clients = (...names) => onlyFor('cells', ...names.map(client));
 const requestLayer = (sdk) => vitest(`the request layer on the ${sdk} AWS SDK`, ['test/integration/dynamo/'], { sdk });
 
 const filesOf = (run) => TEST_FILES.filter((file) => runOf(file) === run);
@@ -82,7 +85,6 @@ const CELLS = ['lib/cells/', 'lib/log/', 'lib/cli/commands/cell/', 'lib/cloud/ce
 const TASKS = ['lib/tasks/', 'lib/cli/commands/tasks/', 'lib/cli/commands/cluster/', 'lib/cloud/cluster/'];
 
 const COMMAND = ['bin/tenure.ts', 'lib/cli/process/'];
-const GATEWAY = ['lib/cells/gateway/', 'lib/cli/commands/cell/', 'test/robustness/clients/'];
 const PACKED = ['package.json', 'entries/', 'scripts/build/', 'scripts/install', 'scripts/prepare', 'lib/index.ts'];
 
 /** Shared code, such as `lib/base`, selects the suites that import it. @type {Record<string, Run>} */
@@ -217,6 +219,8 @@ const ALL_SEEDS = {
   election: 20_000,
   cluster: 2_000,
   workforce: 300,
+};
+const SEEDS_OF_CELLS = {
   cell: 2_000,
   'cell-with-pokes': 500,
   'cell-forwarding': 1_000,
@@ -240,20 +244,23 @@ const OF_COVERED_CODE = GATE_FILES.filter((file) => !/\/(cells|cloud|cli|robustn
 export const LONG_PARTS = {
   versions: {
     steps: [
-      ...['20', '22', '24'].flatMap((node) => tests(`Node ${node}`, OF_UNITS_AND_STORES, { node })),
+      ...['20', '22'].flatMap((node) => tests(`Node ${node}`, OF_UNITS_AND_STORES, { node })),
       requestLayer('newest'),
       vitest("Node's support for proxies", ['test/integration/dynamo/proxy.test.ts'], { node: '24' }),
     ],
   },
   mutants: {
-    steps: [mutants('all mutants')],
+    steps: [
+      mutants('the mutants outside cells', '--outside', 'lib/cells/'),
+      ...onlyFor('cells', mutants('the mutants of cells', '--in', 'lib/cells/')),
+    ],
   },
   alarms: {
     steps: [script('functions and their alarms', ALARMS)],
   },
   e2e: { steps: [endToEnd('all scenarios on the emulator')] },
   robustness: {
-    steps: tests('robustness'),
+    steps: onlyFor('cells', ...tests('robustness')),
   },
   releases: {
     steps: [BUILD_RELEASES, ...tests('releases')],
@@ -270,10 +277,11 @@ export const LONG_PARTS = {
   package: {
     steps: [script('the package, on each Node', PACKAGE, '--long')],
   },
-  coverage: { steps: [vitest('branch coverage', [...OF_COVERED_CODE, '--coverage'])] },
+  coverage: { steps: onlyFor('night', vitest('branch coverage', [...OF_COVERED_CODE, '--coverage'])) },
   'all-seeds': {
     steps: [
       ...Object.entries(ALL_SEEDS).map(([kind, count]) => seeds(kind, count)),
+      ...onlyFor('cells', ...Object.entries(SEEDS_OF_CELLS).map(([kind, count]) => seeds(kind, count))),
       vitest('the simulated table beside the engines', ['test/contract/simulation/'], {
         env: { SIMULATION_OPERATIONS: '4000', SIMULATION_SEED: `${TONIGHT}` },
       }),
@@ -286,7 +294,7 @@ export const LONG_PARTS = {
     steps: [
       script('nemesis: elections', NEMESIS, '--seconds', '60'),
       script('nemesis: workers', NEMESIS, '--workers', '--each', '24'),
-      script('nemesis: gateways', NEMESIS, '--gateways', '--each', '24'),
+      ...onlyFor('cells', script('nemesis: gateways', NEMESIS, '--gateways', '--each', '24')),
       script('nemesis: locks', NEMESIS, '--locks', '--each', '12'),
       script('nemesis: PostgreSQL', NEMESIS, '--postgres', '--each', '12'),
       script('nemesis: containers', NEMESIS, '--containers', '--each', '4'),
@@ -294,9 +302,8 @@ export const LONG_PARTS = {
     ],
   },
   rehearsal: {
-    isOfCells: true,
-    subject: [...CELLS, 'test/robustness/rehearsal/'],
-    steps: [
+    steps: onlyFor(
+      'cells',
       rehearsal('each protocol'),
       rehearsal('a table that fails in part', '--partial'),
       rehearsal('stock clients behind a load balancer', '--cloud-map', '--props', '{"loadBalancer":true}'),
@@ -310,22 +317,16 @@ export const LONG_PARTS = {
         '{"memoryLimitMiB":512,"writeBudget":25}',
       ),
       rehearsal('a blocked Put must fail it', '--plant', 'blocked-put', '--expect', 'its event loop was blocked'),
-    ],
+    ),
   },
   clients: {
-    isOfCells: true,
-    subject: ['lib/cells/zookeeper/', ...GATEWAY, 'test/robustness/cells/zookeeper/clients/'],
-    steps: ['kazoo', 'go', 'curator', 'kafka', 'sasl', 'solr'].map(client),
+    steps: clients('kazoo', 'go', 'curator', 'kafka', 'sasl', 'solr'),
   },
   etcd: {
-    isOfCells: true,
-    subject: ['lib/cells/etcd/', ...GATEWAY, 'test/robustness/cells/etcd/'],
-    steps: ['etcdctl', 'python', 'patroni', 'jetcd', 'locks', 'concurrency', 'robustness', 'kubernetes'].map(client),
+    steps: clients('etcdctl', 'python', 'patroni', 'jetcd', 'locks', 'concurrency', 'robustness', 'kubernetes'),
   },
   registry: {
-    isOfCells: true,
-    subject: ['lib/cells/registry/', ...GATEWAY, 'test/robustness/cells/registry/'],
-    steps: ['consul', 'eureka', 'rolling'].map(client),
+    steps: clients('consul', 'eureka', 'rolling'),
   },
 };
 

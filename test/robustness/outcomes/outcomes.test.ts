@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { beforeAll, expect, test } from 'vitest';
 import { buildRelease, ROOT } from '../../compat/builds.js';
-import { commitOf, RELEASES, releasesFrom } from '../../compat/release-table.js';
+import { commitOf, liveReleasesFrom, releasesFrom } from '../../compat/release-table.js';
 import { CORRECTIONS } from './corrections.js';
 import { PRICES } from './prices.js';
 import type { Outcome } from './programs/report.js';
@@ -21,7 +21,7 @@ const FIRST_RELEASE: Record<string, Release> = {
 };
 
 const BUILD_LIMIT_MS = 1_800_000;
-const releasesFor = (file: string) => releasesFrom(FIRST_RELEASE[file]!);
+const releasesFor = (file: string) => liveReleasesFrom(FIRST_RELEASE[file]!);
 
 /** The facts that differ, for each program that has any. */
 function differences(earlier: Map<string, Outcome>, current: Map<string, Outcome>) {
@@ -40,7 +40,7 @@ function listedFor(file: string, release: Release) {
 }
 
 beforeAll(async () => {
-  for (const release of RELEASES) await buildRelease(commitOf(release));
+  for (const release of new Set(Object.keys(FIRST_RELEASE).flatMap(releasesFor))) await buildRelease(commitOf(release));
 }, BUILD_LIMIT_MS);
 
 // One file at a time. With some fifty busy programs, a new connection waits seconds for the engine's proxy.
@@ -64,7 +64,7 @@ test('each correction is for a program that runs on its releases, and has a head
   const headings = [...page.matchAll(/^#+ (.+)$/gm)].map(([, text]) => text);
   for (const { program, releases, heading } of CORRECTIONS) {
     expect(Object.keys(FIRST_RELEASE)).toContain(program[0]);
-    expect(releasesFor(program[0])).toEqual(expect.arrayContaining([...releases]));
+    expect(releasesFrom(FIRST_RELEASE[program[0]]!)).toEqual(expect.arrayContaining([...releases]));
     expect(headings).toContain(heading);
   }
   for (const { heading } of PRICES) expect(headings).toContain(heading);

@@ -39,7 +39,8 @@ npm run simulate -- KIND [--seeds N] [--from S]     simulates another part: ${KI
 npm run mutants -- [options]      checks that each mutant is caught, and prints how
   --only N        only this mutant; repeatable
   --fixed         the fixed set of the gate
-  --in PATH       those that patch a file whose path starts with this`;
+  --in PATH       those that patch a file whose path starts with this
+  --outside PATH  all others`;
 
 async function simulateMany(seeds: number, from: number, only: readonly Fault[] | undefined): Promise<boolean> {
   const built = await bundle(WORKER);
@@ -136,9 +137,11 @@ function chosenMutants(): Mutant[] {
     if (mutant === undefined) throw new Error(`There is no mutant ${number}.`);
     return mutant;
   });
-  const path = values.in;
+  const isIn = (path: string, { patches }: Mutant) => patches.some(({ file }) => file.startsWith(path));
+  const { in: path, outside } = values;
+  if (outside !== undefined) return all.filter((mutant) => !isIn(outside, mutant));
   if (path === undefined) return chosen.length > 0 ? chosen : all;
-  const inPath = all.filter(({ patches }) => patches.some(({ file }) => file.startsWith(path)));
+  const inPath = all.filter((mutant) => isIn(path, mutant));
   if (inPath.length === 0) throw new Error(`No mutant patches a file in ${path}.`);
   return [...new Set([...chosen, ...inPath])];
 }
@@ -176,6 +179,7 @@ const { values, positionals } = parseArgs({
     only: { type: 'string', multiple: true, default: [] },
     fixed: { type: 'boolean', default: false },
     in: { type: 'string' },
+    outside: { type: 'string' },
     timeline: { type: 'boolean', default: false },
     help: { type: 'boolean', default: false },
   },

@@ -1,7 +1,7 @@
 /** A check that no run includes would never fail. */
-import { describe, expect, test } from 'vitest';
+import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { parse } from 'yaml';
-import { commitOf, LAST_RELEASE } from '../../compat/release-table.js';
+import { commitOf, LAST_RELEASE, liveReleasesFrom, RELEASES } from '../../compat/release-table.js';
 import { CLIENTS } from '../../robustness/clients/clients.js';
 import { KINDS } from '../../robustness/simulation/kinds.js';
 import { runOf, TEST_FILES, TESTS } from '../../runner/files.mjs';
@@ -14,7 +14,7 @@ const commandsOf = (...args: string[]): string[][] => {
   const { first, runs } = planOf(args, () => ['lib/log/any.ts']);
   return [...first, ...runs.flatMap(({ steps }) => steps)].map(({ command }) => command);
 };
-const LONG = commandsOf('--long');
+const LONG = commandsOf('--long', ...Object.keys(LONG_TIER));
 const firstArguments = (program: string) => LONG.filter(([, file]) => file === program).map(([, , first]) => first);
 
 test('the workflows run every suite, and every part of the long tier', () => {
@@ -85,19 +85,41 @@ describe('a change selects', () => {
 });
 
 describe('a release', () => {
-  const OF_CELLS = ['rehearsal', 'clients', 'etcd', 'registry'];
-  const leftOut = (file: string, ...args: string[]) =>
-    planOf(['--long', ...args], (commit) => (commit === commitOf(LAST_RELEASE) ? [file] : [])).unchanged;
+  const LEFT_OUT = ['robustness', 'coverage', 'rehearsal', 'clients', 'etcd', 'registry'];
+  const planAfter = (file: string, ...args: string[]) =>
+    planOf(['--long', ...args], (commit) => (commit === commitOf(LAST_RELEASE) ? [file] : []));
+  const leftOut = (file: string, ...args: string[]) => planAfter(file, ...args).unchanged;
 
   test.each([
-    ['lib/election/fence.ts', OF_CELLS],
-    ['package-lock.json', OF_CELLS],
-    ['lib/cells/etcd/protocol.ts', []],
-    ['lib/base/clock.ts', []],
-    ['lib/names/node-version.ts', []],
-    ['test/robustness/rehearsal/main.ts', OF_CELLS.slice(1)],
+    ['lib/base/errors.ts', LEFT_OUT],
+    ['package-lock.json', LEFT_OUT],
+    ['lib/cells/etcd/protocol.ts', ['coverage']],
+    ['lib/log/log.ts', ['coverage']],
+    ['lib/names/node-version.ts', ['coverage']],
   ])('after a change to %s leaves out %j', (file, parts) => {
     expect(leftOut(file)).toEqual(parts);
+  });
+
+  test("runs the cells' seeds, mutants and nemesis only if they have changed, and the others' always", () => {
+    const [ofCells, others] = [
+      ['cell-relays', '--in lib/cells/', '--gateways'],
+      ['main.ts election', 'main.ts workforce', '--outside lib/cells/', '--locks'],
+    ];
+    const runAfter = (file: string) => {
+      const lines = planAfter(file).runs.flatMap(({ steps }) => steps.map(({ command }) => command.join(' ')));
+      return [...ofCells, ...others].filter((words) => lines.some((line) => line.includes(words)));
+    };
+    expect([runAfter('LICENSE'), runAfter('lib/log/log.ts')]).toEqual([others, [...ofCells, ...others]]);
+  });
+
+  test('runs the programs of the oldest release and the last two, and the night those of all', () => {
+    onTestFinished(() => void vi.unstubAllEnvs());
+    const releasesIn = (...args: string[]) => {
+      vi.stubEnv('TENURE_FEW_RELEASES', planAfter('LICENSE', ...args).runs[0].steps.at(-1).env.TENURE_FEW_RELEASES);
+      return liveReleasesFrom('0.2');
+    };
+    expect(releasesIn('--release', 'releases')).toEqual(['0.2', ...RELEASES.slice(-2)]);
+    expect(releasesIn('releases')).toEqual(RELEASES.slice(1));
   });
 
   test('runs a part that is named, unless it is asked only for what it needs', () => {
