@@ -85,12 +85,11 @@ export class Election implements AsyncDisposable {
    */
   constructor(options: ElectionOptions, effects: GivenEffects | AcceptedEffects = {}) {
     const context = contextOf(options, effects);
-    const { rosterStore, succession, wake, emitter, view, value, drainMs, timings } = context;
+    const { rosterStore, succession, wake, emitter, view, value, drainMs } = context;
     this.#context = context;
     this.name = context.election;
     tableNames().set(this, context.tableName);
-    const stepDown = () => void this.#candidate.term?.quit({ reason: 'resigned' });
-    electionInternals().set(this, { emitter, view, value, drainMs, timings, stepDown });
+    electionInternals().set(this, { emitter, view, value, drainMs });
     const isListed = succession !== undefined || wake !== undefined;
     this.#roster = isListed && rosterStore ? new Roster(context, rosterStore, succession) : undefined;
     if (wake !== undefined && this.#roster !== undefined) {

@@ -2,9 +2,7 @@
 import { processWide } from '../base/process-wide.js';
 import type { Context } from './context.js';
 
-export interface ElectionInternals extends Pick<Context, 'emitter' | 'view' | 'value' | 'drainMs' | 'timings'> {
-  /** Tells the work to stop, and resigns when it has. */
-  stepDown(): void;
+export interface ElectionInternals extends Pick<Context, 'emitter' | 'view' | 'value' | 'drainMs'> {
   /** Throws if `run()` must not start. */
   checkRun?: () => void;
 }

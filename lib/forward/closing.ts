@@ -1,23 +1,41 @@
-/** Notices that the application has called `server.close()`, for which Node has no event until it has finished. */
+/**
+ * Lets `server.close()` finish soon. A leader whose server has stopped listening takes no more requests, so all are
+ * held until the application goes on to close the election.
+ */
 import type { Server, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
 
-export class KnownServers {
-  /** A server that gets its connections from another process has never listened, and is not among them. */
-  readonly #haveListened = new Set<Server>();
+/** A closing server's `keepAliveTimeout`. Node adds a second to it. */
+const CLOSING_KEEP_ALIVE_MS = 100;
 
-  /** Whether all have stopped listening. */
-  get areClosing(): boolean {
-    return this.#haveListened.size > 0 && ![...this.#haveListened].some(({ listening }) => listening);
-  }
+const serverOf = (res: ServerResponse): Server | undefined => (res.req.socket as Socket & { server?: Server })?.server;
 
-  /** Takes note of a response's server. @returns whether that is closing */
-  see(res: ServerResponse): boolean {
-    const { server } = res.req.socket as Socket & { server?: Server };
-    if (server?.listening) this.#haveListened.add(server);
-    if (server === undefined || server.listening || !this.#haveListened.has(server)) return false;
-    // `server.close()` waits for busy connections, and a peer or a balancer would keep them busy for ever.
-    res.setHeader('connection', 'close');
-    return true;
+/** A server that gets its connections from another process has never listened. */
+const haveListened = new WeakSet<Server>();
+
+/** Ends a response's connection if the server closes before the response is sent. @returns whether it is closing now */
+export function endConnectionIfClosing(res: ServerResponse): boolean {
+  const server = serverOf(res);
+  if (server === undefined) return false;
+  if (server.listening) {
+    haveListened.add(server);
+    res.prependListener('finish', shortenKeepAlive); // before Node starts the timeout
+    return false;
   }
+  if (!haveListened.has(server)) return false;
+  // `server.close()` waits for busy connections, and a peer or a balancer would keep them busy for ever.
+  res.setHeader('connection', 'close');
+  return true;
+}
+
+/**
+ * `server.close()` ends only the connections that are idle at that moment, and the others would stay for the whole
+ * timeout. `closeIdleConnections()` would also cut off a response that a slow client is still reading.
+ */
+function shortenKeepAlive(this: ServerResponse): void {
+  const server = serverOf(this);
+  if (server === undefined || server.listening || server.keepAliveTimeout === CLOSING_KEEP_ALIVE_MS) return;
+  const { keepAliveTimeout } = server;
+  server.keepAliveTimeout = CLOSING_KEEP_ALIVE_MS;
+  server.once('listening', () => Object.assign(server, { keepAliveTimeout }));
 }

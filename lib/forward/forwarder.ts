@@ -10,7 +10,6 @@
  *   3. A peer's request is executed or refused, and never held or forwarded again. So there is no loop either.
  */
 import type { IncomingMessage, RequestListener, ServerResponse } from 'node:http';
-import { every, realClock } from '../base/clock.js';
 import { TenureError } from '../base/errors.js';
 import { badOption } from '../base/option-checks.js';
 import { processWide } from '../base/process-wide.js';
@@ -20,7 +19,7 @@ import type { Election } from '../election/election.js';
 import { type ElectionInternals, electionInternals } from '../election/internals.js';
 import type { Leadership } from '../election/term/leadership.js';
 import { addressIn, checkOwnAddress, peerAt } from './address.js';
-import { KnownServers } from './closing.js';
+import { endConnectionIfClosing } from './closing.js';
 import { refuse } from './failures.js';
 import { HeldRequests } from './holding.js';
 import { type ForwardOptions, type ResolvedOptions, resolveOptions } from './options.js';
@@ -39,8 +38,8 @@ export interface Forwarder<State = unknown> {
   wrap(listener: (req: IncomingMessage, res: ServerResponse) => unknown): RequestListener;
 
   /**
-   * Executes requests until the leadership's signal aborts, and resolves when they have drained. A leader whose server
-   * is closed steps down. Load your state before the call, and save it afterwards.
+   * Executes requests until the leadership's signal aborts, and resolves when they have drained. Load your state before
+   * the call, and save it afterwards.
    * @param state what handlers get as `of(req).state`
    * @throws TenureError `BadOption` for another election's leadership, or if the leader has no address
    * @example await election.run(async (leadership) => leader.serve(leadership, await loadState(leadership)));
@@ -73,7 +72,7 @@ export function forwardToLeader<State = unknown>(election: Election, options: Fo
   const checkAddress = () => checkOwnAddress(election.name, internals.value);
   if (internals.value === undefined) internals.checkRun = checkAddress;
   else checkAddress();
-  const router = new Router<State>(election, internals, resolveOptions(options, internals));
+  const router = new Router<State>(election, internals, resolveOptions(options, internals.drainMs));
   if (peerAt(addressIn(internals.value))?.protocol === 'https:' && options.agent === undefined)
     warnOnce('forwardToLeader() needs the option `agent` to reach a leader at an https: address.', 'NoEffect');
   return {
@@ -86,7 +85,6 @@ export function forwardToLeader<State = unknown>(election: Election, options: Fo
 /** A request that a term has taken. A property costs less than an entry in a `WeakMap`. */
 type Taken<State> = IncomingMessage & { [context: symbol]: LeaderContext<State> | undefined };
 
-const CHECK_SERVERS_MS = 100;
 const NOT_SERVED = 'This server takes no requests of the term that the request names.';
 
 /** The headers of this process's elections. One server can have several, each wrapped around the next. */
@@ -96,7 +94,6 @@ class Router<State> {
   readonly #header: string;
   readonly #contextKey = Symbol('tenure.context');
   readonly #held: HeldRequests;
-  readonly #servers = new KnownServers();
   /** The requests that were sent in the current term, and have not been answered in full. */
   readonly #sent = new Set<SentRequest>();
   /** This server's term, from `serve()` to the end of its drain. */
@@ -129,12 +126,7 @@ class Router<State> {
     const served = new ServedTerm(leadership, state, this.options.drainMs);
     this.#served = served;
     this.#held.onLeaderChange();
-    // No peer can reach a closed server, and `server.close()` may take for ever before the application goes on.
-    const stopChecking = every(realClock, CHECK_SERVERS_MS, () => {
-      if (served.isOpen && this.#servers.areClosing) this.internals.stepDown();
-    });
     await served.untilDrained();
-    stopChecking();
     if (this.#served === served) this.#served = undefined;
   }
 
@@ -152,7 +144,7 @@ class Router<State> {
     if (typeof handler !== 'function') throw badOption('The argument of wrap()', 'a request listener', handler);
     return (req, res) => {
       endLastPromise(req.socket);
-      const isClosing = this.#servers.see(res);
+      const isClosing = endConnectionIfClosing(res);
       const claim = takeHeader(req, this.#header);
       if (claim !== undefined) return inTurn(res, () => this.#fromPeer(req, res, handler, claim, isClosing));
       if (isQuestion(req)) return this.#isForOther(req) ? handler(req, res) : refuse(res, 503, NOT_SERVED);

@@ -18,6 +18,8 @@ interface HeldRequest {
   /** In monotonic ms. */
   readonly since: number;
   isAsking: boolean;
+  /** The leader has changed meanwhile, so the wait is not the current one's fault. */
+  hasSeenChange?: boolean;
   /** Abandons its question, and makes it decide again. */
   wake(): void;
 }
@@ -56,7 +58,7 @@ export class HeldRequests {
     let promise = await this.#ask(held);
     while (promise === undefined && !this.isServedHere() && !res.destroyed) {
       if (this.#isOverdue(held)) {
-        if (this.#lastFailure !== undefined || this.#target() === undefined) this.#report();
+        if (!held.hasSeenChange || this.#target() === undefined) this.#report();
         break;
       }
       promise = await this.#ask(held);
@@ -70,7 +72,10 @@ export class HeldRequests {
   onLeaderChange(): void {
     this.#stuckAt = undefined;
     this.#lastFailure = undefined;
-    for (const held of this.#held) held.wake();
+    for (const held of this.#held) {
+      held.hasSeenChange = true;
+      held.wake();
+    }
   }
 
   /** A leader has taken a request, so those that were stuck need not wait for the next poll. */

@@ -1,7 +1,6 @@
 /** The options of `forwardToLeader()`, and their defaults. */
 import { Agent, type IncomingMessage } from 'node:http';
 import { badOption, checkInteger, checkKeys, checkMs } from '../base/option-checks.js';
-import type { ElectionInternals } from '../election/internals.js';
 
 /** The options of {@link forwardToLeader}. */
 export interface ForwardOptions {
@@ -10,7 +9,7 @@ export interface ForwardOptions {
    * Default: all but `GET`, `HEAD` and `OPTIONS`.
    */
   readonly when?: ((req: IncomingMessage) => boolean) | undefined;
-  /** How long a request waits for a leader, in ms: 100 to 300 000. Default: 20 000, or two leases if that is longer. */
+  /** How long a request waits for a leader, in ms: 100 to 300 000. Default 20 000, which covers a lease or a drain. */
   readonly holdMs?: number | undefined;
   /** How many requests may wait for a leader's promise in this server. Default 1 000. */
   readonly maxHeld?: number | undefined;
@@ -31,13 +30,9 @@ const MAX_HOLD_MS = 300_000;
 const isWrite = ({ method }: IncomingMessage): boolean => method !== 'GET' && method !== 'HEAD' && method !== 'OPTIONS';
 
 /** @throws TenureError `BadOption` */
-export function resolveOptions(
-  options: ForwardOptions,
-  { drainMs: electionDrainMs, timings }: ElectionInternals,
-): ResolvedOptions {
+export function resolveOptions(options: ForwardOptions, electionDrainMs: number): ResolvedOptions {
   checkKeys('forwardToLeader()', options, ['when', 'holdMs', 'maxHeld', 'drainMs', 'agent']);
-  const { when = isWrite, maxHeld = 1_000, agent = new Agent({ keepAlive: true }) } = options;
-  const { holdMs = Math.min(MAX_HOLD_MS, Math.max(20_000, 2 * timings.leaseMs)) } = options;
+  const { when = isWrite, holdMs = 20_000, maxHeld = 1_000, agent = new Agent({ keepAlive: true }) } = options;
   const { drainMs = Math.min(10_000, electionDrainMs) } = options;
   if (typeof when !== 'function') throw badOption('`when`', 'a function that is given the request', when);
   if (!(agent instanceof Agent)) throw badOption('`agent`', 'an Agent of node:http or node:https', typeof agent);

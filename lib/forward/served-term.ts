@@ -40,24 +40,16 @@ const lastPromises = processWide('forward-promises', () => new WeakMap<Socket, S
 /** Lets the next response on the connection start. */
 export const endLastPromise = (socket: Socket): void => void lastPromises.get(socket)?.end();
 
-/** Express and Fastify return no promise, and show a handler's end only by its `end()`. */
-interface RunningRequest {
-  readonly res: ServerResponse;
-  /** The response has been sent, or the client has left. */
-  isClosed: boolean;
-  /** The handler has returned a promise that has yet to settle. */
-  isPending: boolean;
-}
-
-const hasEnded = ({ res, isClosed, isPending }: RunningRequest): boolean => isClosed && res.writableEnded && !isPending;
-
 export class ServedTerm<State> {
   readonly name: string;
   readonly context: LeaderContext<State>;
   readonly #cutOff = new AbortController();
   /** The answer to each ticket whose request has yet to come, and the timer at which it lapses. */
   readonly #promised = new Map<string, { readonly res: ServerResponse; readonly timer: NodeJS.Timeout }>();
-  readonly #running = new Set<RunningRequest>();
+  /** The responses that have not been sent in full. Express and Fastify show a handler's end only by their `end()`. */
+  readonly #responses = new Set<ServerResponse>();
+  /** The handlers whose promise is pending. */
+  #pending = 0;
 
   constructor(
     private readonly leadership: Leadership,
@@ -91,25 +83,19 @@ export class ServedTerm<State> {
   }
 
   execute(req: IncomingMessage, res: ServerResponse, handler: Handler): void {
-    const running: RunningRequest = { res, isClosed: false, isPending: false };
-    let timer: NodeJS.Timeout | undefined;
-    const forget = () => {
-      clearTimeout(timer);
-      this.#running.delete(running);
+    this.#responses.add(res);
+    const onClose = () => {
+      if (res.writableEnded) this.#responses.delete(res);
+      // A client that leaves does not stop the handler. Some handlers then never call `end()`.
+      else setTimeout(() => this.#responses.delete(res), this.drainMs).unref();
     };
-    this.#running.add(running);
-    res.on('close', () => {
-      running.isClosed = true;
-      // A client that leaves does not stop the handler. Some handlers then never end, and must not delay a later drain.
-      if (hasEnded(running)) forget();
-      else timer = setTimeout(forget, this.drainMs).unref();
-    });
+    if (res.destroyed) onClose();
+    else res.on('close', onClose);
     const result = handler(req, res);
     if (!(result instanceof Promise)) return;
-    running.isPending = true;
+    this.#pending += 1;
     void result.finally(() => {
-      running.isPending = false;
-      if (hasEnded(running)) forget();
+      this.#pending -= 1;
     });
   }
 
@@ -123,11 +109,12 @@ export class ServedTerm<State> {
     for (const ticket of this.#promised.keys()) this.#settle(ticket);
     this.#cutOff.abort(leadership.signal.reason);
     // After a response of ours, the handler's own would throw.
-    for (const { res } of this.#running) if (!res.writableEnded) breakOff(res);
+    for (const res of this.#responses) if (!res.writableEnded) breakOff(res);
   }
 
   #isBusy(): boolean {
-    return this.#promised.size > 0 || ![...this.#running].every(hasEnded);
+    const isUnfinished = (res: ServerResponse) => !res.destroyed || !res.writableEnded;
+    return this.#promised.size > 0 || this.#pending > 0 || [...this.#responses].some(isUnfinished);
   }
 
   /** @returns whether the ticket was promised */

@@ -214,6 +214,14 @@ describe.concurrent('held requests', () => {
     expect(errors).toMatchObject([{ code: 'LeaderUnreachable', message, details: { address, term: 1 } }]);
   });
 
+  test('report a silent leader even if `holdMs` ends before the question has failed', async ({ servers }) => {
+    await servers.start(ok, { address: servers.behind({ delayMs: 0, isSilent: true }) });
+    const { port, errors, election } = await servers.start(ok, { holdMs: 300 });
+    await election.leader();
+    expect(await call(port)).toMatchObject(NOT_EXECUTED);
+    expect(errors).toMatchObject([{ code: 'LeaderUnreachable' }]);
+  });
+
   test('each go on the connection of their promise', async ({ servers }) => {
     const work = async (leadership, leader) => leader.serve(leadership, await sleep(500));
     const [first, { port }] = await servers.pair(ok, { work });

@@ -94,15 +94,33 @@ describe.concurrent('a drain', () => {
     expect(await second.election.leader()).toMatchObject({ reason: 'resigned' });
   });
 
-  test('is not held up by a handler that has hung since its client left long ago', async ({ servers }) => {
-    const first = await servers.start(() => new Promise(() => {}), { drainMs: 2_000 });
-    const leaving = open(first.port).end();
-    await until('the request', () => first.calls.length);
-    leaving.destroy();
-    await sleep(2_500);
-    const startedAt = performance.now();
+  test("waits for a listener's promise, however long ago its response was sent", async ({ servers }) => {
+    let wasAborted: boolean | undefined;
+    const handler: Handler = async (req, res, leader) => {
+      res.end();
+      await sleep(3_000);
+      wasAborted = leader.of(req).signal.aborted;
+    };
+    const first = await servers.start(handler, { drainMs: 2_500 });
+    await call(first.port);
+    await sleep(2_600);
     await first.election.close();
-    expect(performance.now() - startedAt).toBeLessThan(2_000);
+    expect(wasAborted).toBe(false);
+  });
+
+  test('is not held up by a client that left before its request was routed', async ({ servers }) => {
+    const first = await servers.start(ok, { drainMs: 20_000 });
+    let isAnswered = false;
+    const routed = first.leader.wrap((_req, res) => (isAnswered = Boolean(res.end())));
+    const server = createServer((req, res) => {
+      res.on('close', () => setImmediate(routed, req, res));
+      req.socket.destroy();
+    });
+    open(await servers.listen(server)).end();
+    await until('the handler', () => isAnswered);
+    let isClosed = false;
+    void first.election.close().then(() => (isClosed = true));
+    await until('the release', () => isClosed, { limitMs: 10_000 });
   });
 
   test('is not held up by a finished handler whose client has left, or by a pipelined request', async ({ servers }) => {
@@ -157,20 +175,31 @@ describe.concurrent('a leader under load stops, and fails nothing, if it closes'
     expect(replies.map(({ headers }) => headers.connection)).toEqual(['keep-alive', 'keep-alive', 'close']);
   });
 
-  test('the server first, while a stream keeps it open', async ({ servers }) => {
-    const handler: Handler = (req, res) => (req.method === 'GET' ? res.write('endless') : res.end());
-    const [first, second] = await servers.pair(handler, { holdMs: 5_000 });
-    await once(open(first.port, { method: 'GET' }).end(), 'response');
-    first.server.close();
-    expect([(await call(second.port)).status, second.calls], 'the next leader takes over').toEqual([200, ['/']]);
+  test('the server first, while a connection is busy that is never used again', async ({ servers }) => {
+    const SIZE = 30e6;
+    const { server, port } = await servers.start((_req, res) => {
+      server.close();
+      res.end(Buffer.alloc(SIZE));
+    });
+    server.keepAliveTimeout = 600_000;
+    let isClosed = false;
+    server.on('close', () => (isClosed = true));
+    const [slow] = await once(open(port, { agent: new Agent({ keepAlive: true }) }).end(), 'response');
+    await sleep(1_500);
+    expect((await buffer(slow)).length, 'a response is not cut off').toBe(SIZE);
+    await until('the idle connection to be closed', () => isClosed, { limitMs: 20_000 });
+    await once(server.listen(0, '127.0.0.1'), 'listening');
+    expect(server.keepAliveTimeout, 'a server that listens again has its own timeout').toBe(600_000);
   });
 });
 
-test('a leader stays if only one of its servers is closed', async ({ servers }) => {
-  const { leader, port, election } = await servers.start(ok);
-  const other = createServer(leader.wrap((_req, res) => res.end()));
-  await Promise.all([call(port), call(await servers.listen(other))]);
-  other.close();
-  await sleep(500);
+test('a leader stays if each request has a server of its own, as under supertest', async ({ servers }) => {
+  const { leader, election } = await servers.start(ok);
+  for (let count = 0; count < 2; count += 1) {
+    const server = createServer(leader.wrap((_req, res) => res.end()));
+    expect((await call(await servers.listen(server))).status).toBe(200);
+    server.close();
+    await sleep(300);
+  }
   expect([election.state, (await election.leader()).term]).toEqual(['leading', 1]);
 });

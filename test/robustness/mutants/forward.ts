@@ -74,14 +74,14 @@ export const FORWARD_MUTANTS: readonly Mutant[] = [
     number: 1807,
     name: 'a drain takes a request for ended when its client has left',
     breaks: 'the request ends before the release',
-    patches: [served(' && res.writableEnded && ', ' && ')],
+    patches: [served('if (res.writableEnded) this.#responses.delete(res);', 'if (true) this.#responses.delete(res);')],
     by: drain('a handler whose client has left'),
   },
   {
     number: 1808,
     name: "a drain does not wait for a handler's promise",
     breaks: 'the request ends before the release',
-    patches: [served(' && !isPending;', ';')],
+    patches: [served(' || this.#pending > 0', '')],
     by: drain('a handler that goes on after its response'),
   },
   {
@@ -123,14 +123,7 @@ export const FORWARD_MUTANTS: readonly Mutant[] = [
     number: 1814,
     name: 'a drain does not wait until a response has been sent',
     breaks: 'the response is sent before the release',
-    patches: [served('isClosed && res.writableEnded', 'res.writableEnded')],
+    patches: [served('!res.destroyed || ', '')],
     by: drain('a response that a slow client'),
-  },
-  {
-    number: 1815,
-    name: 'a leader whose server is closed keeps its lease',
-    breaks: 'the next leader takes over',
-    patches: [forwarder('this.internals.stepDown();', ';')],
-    by: drain('while a stream keeps it open'),
   },
 ];
