@@ -83,6 +83,8 @@ export function bundleOf(
   const { banner, define } = FORMATS[isCommonJs ? 'cjs' : 'esm'];
   const needsMain = isCommonJs || (Stack.of(scope).bundlingRequired && requiresDefaultExport(work, given));
   const alias = given.forceDockerBundling ? pathInDocker(work) : work;
+  // The line limit splits strings, and a hook may search the bundle for one.
+  const ownArgs = given.commandHooks ? {} : OWN_BUNDLING.esbuildArgs;
   return {
     entry: given.nodeModules ? entryInPackageOf(work, entry) : entry,
     bundling: {
@@ -91,7 +93,7 @@ export function bundleOf(
       ...given,
       banner: [banner, given.banner ?? ''].join(' ').trim(),
       define: { ...define, ...given.define, ...OWN_BUNDLING.define },
-      esbuildArgs: { ...OWN_BUNDLING.esbuildArgs, ...given.esbuildArgs, '--alias:tenure-work': alias },
+      esbuildArgs: { ...ownArgs, ...given.esbuildArgs, '--alias:tenure-work': alias },
     },
   };
 }

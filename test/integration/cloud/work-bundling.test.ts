@@ -136,6 +136,21 @@ test("the user's line limit overrides Tenure's", () => {
   expect(bundling.esbuildArgs).toMatchObject({ '--line-limit': '0' });
 });
 
+test('a command hook finds each placeholder, because no line limit splits the strings', () => {
+  const versions = Array.from({ length: 200 }, (_, step) => `step ${step} of release __VERSION__`);
+  const commandHooks = {
+    beforeBundling: () => [],
+    beforeInstall: () => [],
+    afterBundling: (_: string, out: string) => [`sed -i.old s/__VERSION__/1.2.3/g ${out}/index.mjs`],
+  };
+  const { seen } = load('heartbeater', `const seen = ${JSON.stringify(versions)}`, { commandHooks });
+  expect(seen).toEqual(versions.map((text) => text.replace('__VERSION__', '1.2.3')));
+
+  const given = { commandHooks, esbuildArgs: { '--line-limit': '80' } };
+  const { bundling } = bundleOf(makeStack(), 'entry.ts', join(ROOT, 'lambda/work.ts'), given);
+  expect(bundling.esbuildArgs).toMatchObject({ '--line-limit': '80' });
+});
+
 test('`preCompilation` is refused, with what to do instead', () => {
   const bundling = { preCompilation: true } as WorkBundling;
   expect(() => bundleOf(makeStack(), 'entry.ts', 'work.ts', bundling)).toThrow('Run `tsc` before synthesis');
