@@ -5,6 +5,9 @@ import { messageOf } from '../base/thrown.js';
 import { hideFieldsOfUnhandled } from './logged-error.js';
 import { logLine } from './telemetry.js';
 
+/** The start of a crash's log message, by which `tenure dev --work` recognises it. */
+export const CRASH_PREFIX = 'Uncaught exception: ';
+
 /**
  * In Lambda, makes a crash leave one line of level ERROR, without the error's private fields. The runtime of Node.js 22
  * writes that line itself. That of Node.js 24 has no listener, and Node's own report is plain text, which counts as INFO.
@@ -15,7 +18,7 @@ export function logCrashes(service: string): void {
   hideFieldsOfUnhandled();
   const listener = processWide('crash-logger', () => (error: unknown) => {
     if (!isExceptionFatal()) return;
-    writeBeforeExit(process.stdout, logLine(service, 'ERROR', `Uncaught exception: ${messageOf(error)}`, { error }));
+    writeBeforeExit(process.stdout, logLine(service, 'ERROR', CRASH_PREFIX + messageOf(error), { error }));
   });
   process.off('uncaughtExceptionMonitor', listener).on('uncaughtExceptionMonitor', listener);
 }

@@ -2,6 +2,7 @@
 import { stripVTControlCharacters } from 'node:util';
 import { formatExactMs } from '../../../../base/durations.js';
 import { METRIC_NAMESPACE } from '../../../../names/metrics.js';
+import { CRASH_PREFIX } from '../../../../serverless/crashes.js';
 
 export interface LogEntry {
   readonly at: number;
@@ -43,7 +44,7 @@ export class ElectionLog {
     const isOwn = typeof service === 'string' && typeof fields.level === 'string' && typeof message === 'string';
     this.write({ at: Date.now(), source, pid, message: isOwn ? readable(fields) : line });
     // With a guardian, the process ends only after the release.
-    if (isOwn && pid === this.#leaderPid && message.startsWith('Uncaught exception')) this.startFailover(this.#term);
+    if (isOwn && pid === this.#leaderPid && message.startsWith(CRASH_PREFIX)) this.startFailover(this.#term);
     if (service !== 'heartbeater') return;
     if (message === 'lost' && pid === this.#leaderPid) this.#leaderPid = undefined;
     if (message !== 'elected') return;
