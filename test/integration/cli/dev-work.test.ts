@@ -1,63 +1,12 @@
 /** `tenure dev --work`, run as the built program on a user's project. */
-import { execFileSync } from 'node:child_process';
-import { mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { mkdirSync, readFileSync, realpathSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { describe, expect } from 'vitest';
-import { packageRoot } from '../../../lib/base/package-root.js';
-import type { LogEntry } from '../../../lib/cli/commands/local/functions/log.js';
 import { findDynamoDbLocal } from '../../../lib/local/engine/dynamodb-local.js';
 import { until } from '../../support/until.js';
 import { type Cli, isAlive, test } from './cli.js';
+import { argsFor, isFrozen, START_CHILD, start, workWith } from './dev-project.js';
 
 const hasJava = !('missing' in (await findDynamoDbLocal()));
-
-/** Work that runs `body`, and then holds the lease. */
-const workWith = (body = '', head = '') => `${head}
-  import { spawn } from 'node:child_process';
-  import { once } from 'node:events';
-  export async function lead({ signal, term }: { signal: AbortSignal; term: number }) {
-    ${body}
-    if (!signal.aborted) await once(signal, 'abort');
-  }`;
-
-const START_CHILD = "console.log('child', spawn('sleep', ['600'], { stdio: 'ignore' }).pid);";
-
-function argsFor(cli: Cli, source: string): string[] {
-  mkdirSync(cli.file('node_modules/legacy'), { recursive: true });
-  writeFileSync(cli.file('node_modules/legacy/index.js'), "module.exports = () => require('os').EOL.length;");
-  symlinkSync(join(packageRoot(), 'node_modules/@aws-sdk'), cli.file('node_modules/@aws-sdk'));
-  writeFileSync(cli.file('work.ts'), source);
-  return ['dev', '--port', '0', '--table', 'tenure', '--work', cli.file('work.ts')];
-}
-
-async function start(cli: Cli, source: string, flags: string[], env: NodeJS.ProcessEnv = {}) {
-  const dev = cli.start([...argsFor(cli, source), '--json', '--candidates', '2', '--lease', '8s', ...flags], { env });
-  await dev.waitFor('\n', 'out');
-  const lines = () => dev.out.split('\n').slice(0, -1);
-  const info: { pid: number; env: Record<string, string> } = JSON.parse(lines()[0]!);
-  const log = (): LogEntry[] =>
-    lines()
-      .slice(1)
-      .map((line) => JSON.parse(line));
-  const numbersAfter = (pattern: RegExp) =>
-    log().flatMap(({ message }) => pattern.exec(message)?.slice(1).map(Number) ?? []);
-  return {
-    process: dev,
-    log,
-    children: () => numbersAfter(/^child (\d+)/),
-    pids: () => [info.pid, ...numbersAfter(/^(?:child|cold start in process) (\d+)/)],
-    tenure: (...args: string[]) => cli.run(args, { env: info.env }),
-    async logged(text: string): Promise<LogEntry> {
-      await dev.waitFor(new RegExp(`${text}.*\n`), 'out');
-      return log().find(({ message }) => new RegExp(text).test(message))!;
-    },
-  };
-}
-
-const isFrozen = (pid: number): boolean =>
-  execFileSync('ps', ['-o', 'stat=', '-p', `${pid}`], { encoding: 'utf8' })
-    .trim()
-    .startsWith('T');
 
 describe('a killed leader is replaced through the timer, the stream and the event', () => {
   const failOver = async (cli: Cli, engine: string) => {
@@ -95,14 +44,43 @@ test('a relay takes a second environment, and kill -9 of the command leaves no p
   await until('all processes to be gone', () => !dev.pids().some(isAlive));
 });
 
-test('tenure failover elects the next leader', async ({ cli }) => {
-  const dev = await start(cli, workWith(), []);
+test('tenure failover elects the next leader, and without --watch a save changes nothing', async ({ cli }) => {
+  const dev = await start(cli, workWith("console.log('old code in term', term);"), []);
   await dev.logged('leads term 1 in');
+  writeFileSync(cli.file('work.ts'), workWith());
   expect(await dev.tenure('failover', 'dev', '--yes')).toMatchObject({
     code: 0,
     out: expect.stringContaining('term 2'),
   });
   await dev.logged('Leader Revoked invokes');
+  await dev.logged('old code in term 2');
+  expect([...dev.steps('reload'), ...dev.steps('hint')]).toEqual([]);
+});
+
+test("a stack trace has the work's path if the temporary folder is a link, as on macOS", async ({ cli }) => {
+  mkdirSync(cli.file('private/var'), { recursive: true });
+  symlinkSync(cli.file('private/var'), cli.file('var'));
+  const work = workWith("console.log('traced', new Error().stack.split('\\n')[1]);");
+  const dev = await start(cli, work, ['--candidates', '1'], { TMPDIR: cli.file('var') });
+  expect((await dev.logged('traced')).message).toContain(`(${realpathSync(cli.file('work.ts'))}:`);
+});
+
+test('--external loads packages from node_modules, and leaves them there', async ({ cli }) => {
+  const readsBesideItself = "module.exports = require('fs').readFileSync(__dirname + '/data', 'utf8');";
+  const names = ['plain', '@one/named', '@all/first', '@all/second'];
+  for (const name of names) {
+    mkdirSync(cli.file(`node_modules/${name}`), { recursive: true });
+    writeFileSync(cli.file(`node_modules/${name}/index.js`), readsBesideItself);
+    writeFileSync(cli.file(`node_modules/${name}/data`), name);
+  }
+  const work = workWith(`console.log('read', ${names.map((name) => `require('${name}')`)});
+    if (term < 0) require('optional');`);
+  const flags = ['plain', '@one/named', '@all/*', '@all/second', 'optional'].flatMap((name) => ['--external', name]);
+  const dev = await start(cli, work, ['--candidates', '1', ...flags]);
+  await dev.logged(`read ${names.join(' ')}`);
+  dev.process.kill('SIGINT');
+  await dev.process.ended;
+  expect(names.map((name) => readFileSync(cli.file(`node_modules/${name}/data`), 'utf8'))).toEqual(names);
 });
 
 test('work that blocks is killed at its timeout', async ({ cli }) => {
@@ -163,6 +141,8 @@ test.for([
   ['a missing file', '', ['--work', 'absent.ts'], 2, '--work must be a file'],
   ['a timeout within the lease', '', ['--timeout', '10s'], 2, 'Raise --timeout, or lower --lease'],
   ['a timeout that Lambda lacks', '', ['--timeout', '1h'], 2, '--timeout must be at most 15m'],
+  ['a list of packages', '', ['--external', 'knex,pg'], 2, 'It must be one package'],
+  ['a debugger for two candidates', '', ['--inspect', '--candidates', '2'], 2, 'cannot be used with'],
   ['a bad name', '', ['--election', 'a b'], 2, '--election must have'],
 ] as const)('%s is explained', async ([, source, flags, code, message], { cli }) => {
   const ended = await cli.run([...argsFor(cli, source), ...flags]);

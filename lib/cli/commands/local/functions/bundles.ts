@@ -1,7 +1,7 @@
 /** Bundles the election's functions with the constructs' settings. */
-import { existsSync, statSync } from 'node:fs';
-import { join, resolve } from 'node:path';
-import type { BuildFailure, BuildOptions } from 'esbuild';
+import { existsSync, mkdirSync, statSync, writeFileSync } from 'node:fs';
+import { dirname, join, resolve } from 'node:path';
+import type { BuildFailure, BuildOptions, OutputFile } from 'esbuild';
 import {
   FORMATS,
   loadEsbuild,
@@ -10,68 +10,74 @@ import {
   requiresDefaultExport,
 } from '../../../../local/bundle-settings.js';
 import { Failure, usage } from '../../../failure.js';
+import { badWork } from './bad-work.js';
+import type { ElectionSettings } from './flags.js';
 
 const FUNCTIONS = ['heartbeater', 'watchdog', 'publisher'] as const;
+export type FunctionName = (typeof FUNCTIONS)[number];
 
-/** The code and the source map of each function. */
-export type Bundles = Record<(typeof FUNCTIONS)[number], readonly { path: string; contents: Uint8Array }[]>;
-
-/** Work that cannot be used. The details are esbuild's lines, which show the place in the source. */
-export class BadWork extends Failure {
-  constructor(
-    message: string,
-    readonly details: readonly string[],
-  ) {
-    super(message);
-  }
+export interface Folders {
+  /** The folder of the functions' entry points. */
+  readonly handlers: string;
+  /** Where the bundles will be written, each to a folder with its name. */
+  readonly output: string;
 }
 
 /**
- * @param handlers the folder of the functions' entry points
- * @param folder where the bundles will be written, each to a folder with its name
+ * @returns the code and the source maps. With `watch`, the heartbeater's are left to the watcher
  * @throws Failure that says what to install or to correct
  */
-export async function bundleFunctions(given: string, handlers: string, folder: string): Promise<Bundles> {
-  const work = resolve(given);
+export async function bundleFunctions(settings: ElectionSettings, folders: Folders): Promise<OutputFile[]> {
+  const work = resolve(settings.work);
   if (!statSync(work, { throwIfNoEntry: false })?.isFile()) {
     throw usage(`--work must be a file that exports \`lead(leadership)\`, but there is none at ${work}.`);
   }
   const esbuild = requireEsbuild(work);
-  const { mainFields, minify, keepNames, define, esbuildArgs } = OWN_SETTINGS;
-  const withWork: BuildOptions = {
-    mainFields: requiresDefaultExport(work, {}) ? MAIN_FIRST : mainFields,
-    banner: { js: FORMATS.esm.banner },
-    define: { ...FORMATS.esm.define, ...define },
-    alias: { 'tenure-work': work },
-  };
-  const bundle = async (name: string) => {
-    const source = join(handlers, `${name}.ts`);
-    const { outputFiles } = await esbuild.build({
-      ...{ mainFields, minify, keepNames, define, lineLimit: Number(esbuildArgs['--line-limit']) },
-      ...(name === 'heartbeater' && { ...withWork, sourcemap: true }),
-      entryPoints: [existsSync(source) ? source : join(handlers, `${name}.js`)],
-      outfile: join(folder, name, 'index.mjs'),
-      bundle: true,
-      platform: 'node',
-      format: 'esm',
-      target: `node${process.versions.node}`,
-      write: false,
-      logLevel: 'silent',
-    });
-    return [name, outputFiles];
-  };
+  const names = FUNCTIONS.filter((name) => !(settings.watch && name === 'heartbeater'));
   try {
-    return Object.fromEntries(await Promise.all(FUNCTIONS.map(bundle)));
+    const built = await Promise.all(names.map((name) => esbuild.build(buildOptionsOf(name, settings, folders))));
+    return built.flatMap(({ outputFiles = [] }) => outputFiles);
   } catch (error) {
     const { errors } = error as Partial<BuildFailure>;
-    if (errors === undefined) throw error;
-    if (errors.some(({ text }) => /^No matching export .* for import "lead"/.test(text))) {
-      throw new Failure(`${given} does not export \`lead\`. Add \`export async function lead(leadership) { ... }\`.`);
-    }
-    const details = await esbuild.formatMessages(errors, { kind: 'error', color: false });
-    throw new BadWork(`${given} cannot be bundled: ${errors[0]?.text}`, details.join('').trimEnd().split('\n'));
+    throw errors === undefined ? error : await badWork(settings.work, errors);
   } finally {
     await esbuild.stop(); // its process would keep 300 MB
+  }
+}
+
+export function buildOptionsOf(name: FunctionName, settings: ElectionSettings, folders: Folders): BuildOptions {
+  const { mainFields, minify, keepNames, define, esbuildArgs } = OWN_SETTINGS;
+  const source = join(folders.handlers, `${name}.ts`);
+  return {
+    ...{ mainFields, minify, keepNames, define, lineLimit: Number(esbuildArgs['--line-limit']) },
+    ...(name === 'heartbeater' && optionsOfWork(settings)),
+    entryPoints: [existsSync(source) ? source : join(folders.handlers, `${name}.js`)],
+    outfile: join(folders.output, name, 'index.mjs'),
+    bundle: true,
+    platform: 'node',
+    format: 'esm',
+    target: `node${process.versions.node}`,
+    write: false,
+    logLevel: 'silent',
+  };
+}
+
+function optionsOfWork({ work, external = [], inspect }: ElectionSettings): BuildOptions {
+  return {
+    ...(requiresDefaultExport(resolve(work), { nodeModules: external }) && { mainFields: MAIN_FIRST }),
+    ...(inspect && { minify: false }),
+    banner: { js: FORMATS.esm.banner },
+    define: { ...FORMATS.esm.define, ...OWN_SETTINGS.define },
+    alias: { 'tenure-work': resolve(work) },
+    external: [...external],
+    sourcemap: true,
+  };
+}
+
+export function writeBundles(files: readonly OutputFile[]): void {
+  for (const { path, contents } of files) {
+    mkdirSync(dirname(path), { recursive: true, mode: 0o700 });
+    writeFileSync(path, contents);
   }
 }
 

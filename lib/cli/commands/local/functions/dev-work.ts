@@ -2,9 +2,11 @@
 import { fileURLToPath } from 'node:url';
 import { formatDuration } from '../../../../base/durations.js';
 import { programBeside } from '../../../../base/thread.js';
+import { isFree } from '../../../../local/engine/server.js';
 import { runnable } from '../../../../local/process/runnable.js';
 import type { CommandCall } from '../../../command.js';
-import { BadWork } from './bundles.js';
+import { Failure } from '../../../failure.js';
+import { BadWork } from './bad-work.js';
 import type { ElectionSettings } from './flags.js';
 import { LocalElection } from './local-election.js';
 import { type LogEntry, linesOf, sourceWidth } from './log.js';
@@ -14,6 +16,10 @@ export async function prepareWork(
   settings: ElectionSettings,
   { options, print, note, json, style }: CommandCall<object>,
 ): Promise<Pick<LocalElection, 'run' | 'stop'>> {
+  // Node would only warn, and the user's debugger would attach to the other program.
+  if (settings.inspect && !(await isFree(settings.inspect, '127.0.0.1'))) {
+    throw new Failure(`Port ${settings.inspect} of 127.0.0.1 is in use or not permitted. Give --inspect another port.`);
+  }
   const programs = {
     runtime: runnable(programBeside(import.meta.url, 'runtime-program')),
     handlers: fileURLToPath(new URL('../../../../../lambda', import.meta.url)),

@@ -36,12 +36,23 @@ const REFUSAL = {
   __type: 'UnsupportedOperation',
   message: 'tenure dev never contacts AWS, and has no service but DynamoDB. Give this client an endpoint of its own.',
 };
+const JSON_TYPE = 'application/x-amz-json-1.0';
+
+/** The content type and the body of a refusal, in the protocol of the service that the request is signed for. */
+function refusalOf({ headers: { authorization = '', 'content-type': type = '' } }: IncomingMessage): [string, string] {
+  const [, service = ''] = /([\w-]+)\/aws4_request/.exec(authorization) ?? [];
+  const error = `<Error><Code>${REFUSAL.__type}</Code><Message>${REFUSAL.message}</Message></Error>`;
+  if (['s3', 's3express', 's3-object-lambda', 's3-outposts'].includes(service)) return ['text/xml', error];
+  if (service === 'ec2') return ['text/xml', `<Response><Errors>${error}</Errors></Response>`];
+  const isXml = type.includes('form-urlencoded') || ['route53', 'cloudfront'].includes(service);
+  return isXml ? ['text/xml', `<ErrorResponse>${error}</ErrorResponse>`] : [JSON_TYPE, JSON.stringify(REFUSAL)];
+}
 
 export async function startEndpoint({ onTimer, onEvent }: Receivers): Promise<Endpoint> {
   const server = createServer(async (request, response) => {
     const output = await accept(request).catch(() => undefined);
-    response.writeHead(output ? 200 : 400, { 'content-type': 'application/x-amz-json-1.0' });
-    response.end(JSON.stringify(output ?? REFUSAL));
+    const [type, body] = output ? [JSON_TYPE, JSON.stringify(output)] : refusalOf(request);
+    response.writeHead(output ? 200 : 400, { 'content-type': type }).end(body);
   });
   // A frozen client cannot notice that an idle connection was closed.
   server.keepAliveTimeout = 0;

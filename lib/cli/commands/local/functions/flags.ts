@@ -1,5 +1,5 @@
 /** The flags of `tenure dev --work`. */
-import { type Command, Option } from 'commander';
+import { type Command, InvalidArgumentError, Option } from 'commander';
 import { show } from '../../../../base/errors.js';
 import { isElectionName } from '../../../../base/option-checks.js';
 import { type Timings, waitMs } from '../../../../lease/timing.js';
@@ -10,6 +10,9 @@ import { asFlag, parseCount, parseDurationMs } from '../../../option-values.js';
 import { timingsFromFlags } from '../../../timing-flags.js';
 
 const MAX_TIMEOUT_MS = 900_000;
+/** The longest that a heartbeater accepts. */
+const INSPECT_TIMEOUT_MS = 86_400_000;
+const PACKAGE_OR_SCOPE = /^(@[\w.-]+\/\*|(@[\w.-]+\/)?\w[\w.-]*)$/;
 
 export interface WorkFlags {
   readonly work?: string;
@@ -19,6 +22,10 @@ export interface WorkFlags {
   readonly lease: string;
   readonly timeout: string;
   readonly guardian?: boolean;
+  readonly watch?: boolean;
+  readonly external?: readonly string[];
+  /** The debugger's port. */
+  readonly inspect?: number;
 }
 
 export interface ElectionSettings extends Omit<WorkFlags, 'lease' | 'timeout'> {
@@ -35,22 +42,40 @@ export const addWorkFlags = (command: Command): Command =>
     .addOption(new Option('--mode <name>', 'their mode').choices(Object.keys(MODE_VARIABLE)).default('always'))
     .option('--lease <duration>', 'the lease duration', '10s')
     .option('--timeout <duration>', "a candidate's timeout; below 150s, the tick comes five times per timeout", '15m')
-    .option('--guardian', 'release the lease when the leader crashes, as `guardian: true` of the construct does');
+    .option('--guardian', 'release the lease when the leader crashes, as `guardian: true` of the construct does')
+    .option('--watch', 'after each change of the work, kill the candidates and let the new code lead the next term')
+    .option(
+      '--external <package>',
+      'load this package from node_modules instead of bundling it; repeatable',
+      addPackage,
+    )
+    .addOption(
+      new Option('--inspect [port]', 'let a debugger attach to one candidate, with a lease of 10m and a timeout of 1d')
+        .preset('9229')
+        .argParser(parseCount(1, 65_535))
+        .conflicts(['candidates', 'timeout'])
+        .implies({ lease: '10m' }),
+    );
+
+function addPackage(name: string, earlier: readonly string[] = []): string[] {
+  if (PACKAGE_OR_SCOPE.test(name)) return [...earlier, name];
+  throw new InvalidArgumentError('It must be one package, such as knex, @scope/name or @scope/*. Repeat it for more.');
+}
 
 /**
  * @returns undefined without `--work`
  * @throws Failure that names the flag
  */
 export function settingsFromFlags(flags: WorkFlags): ElectionSettings | undefined {
-  const { work, election, candidates, mode, guardian } = flags;
+  const { work, election, mode, guardian, watch, external, inspect } = flags;
   if (work === undefined) return undefined;
   if (!isElectionName(election)) {
     throw usage(`--election must have 1 to 64 letters, digits, dots, dashes or underscores, but is ${show(election)}.`);
   }
   const leaseMs = parseDurationMs('--lease', flags.lease);
   const timings = timingsFromFlags(leaseMs, () => ({ leaseMs }), { leaseMs: '--lease' });
-  const timeoutMs = parseDurationMs('--timeout', flags.timeout);
-  if (timeoutMs > MAX_TIMEOUT_MS) {
+  const timeoutMs = inspect ? INSPECT_TIMEOUT_MS : parseDurationMs('--timeout', flags.timeout);
+  if (!inspect && timeoutMs > MAX_TIMEOUT_MS) {
     throw usage(`--timeout must be at most ${asFlag(MAX_TIMEOUT_MS)}, as in Lambda, but is ${asFlag(timeoutMs)}.`);
   }
   if (waitMs(leaseMs, timings.drift) + shutdownMarginMs(timeoutMs) > timeoutMs) {
@@ -60,5 +85,6 @@ export function settingsFromFlags(flags: WorkFlags): ElectionSettings | undefine
         'Raise --timeout, or lower --lease.',
     );
   }
-  return { work, election, candidates, mode, guardian, timings, timeoutMs };
+  const candidates = inspect ? 1 : flags.candidates;
+  return { work, election, candidates, mode, guardian, watch, external, inspect, timings, timeoutMs };
 }

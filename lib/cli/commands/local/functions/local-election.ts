@@ -1,14 +1,14 @@
 /** Runs an election's bundled functions, and delivers what AWS would: the tick, the timers, the stream and the events. */
 import { randomUUID } from 'node:crypto';
-import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
+import { realpathSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { dirname, join } from 'node:path';
+import { join } from 'node:path';
 import type { DynamoDBClient } from '@aws-sdk/client-dynamodb';
+import type { OutputFile } from 'esbuild';
 import { every, realClock, sleep } from '../../../../base/clock.js';
 import { formatDuration } from '../../../../base/durations.js';
 import { Latch } from '../../../../base/latch.js';
 import { describeTable } from '../../../../dynamo/table.js';
-import { DynamoLeaseStore } from '../../../../lease/dynamodb.js';
 import { electionKeys } from '../../../../lease/key.js';
 import { engineEnv } from '../../../../local/engine/client.js';
 import { isolateFromAws } from '../../../../local/engine/isolate-from-aws.js';
@@ -21,14 +21,16 @@ import {
 } from '../../../../names/heartbeaters.js';
 import { LEADERLESS_EVENTS, LOSS_EVENTS } from '../../../../names/leadership-events.js';
 import { Failure } from '../../../failure.js';
-import { type Bundles, bundleFunctions } from './bundles.js';
+import { bundleFunctions, type Folders, type FunctionName, writeBundles } from './bundles.js';
+import { Candidates } from './candidates.js';
 import { type BusEvent, type Endpoint, startEndpoint } from './endpoint.js';
 import type { ElectionSettings } from './flags.js';
 import { LocalFunction } from './local-function.js';
 import { ElectionLog, type LogEntry } from './log.js';
+import { OwnLease } from './own-lease.js';
 import { Stream } from './stream.js';
+import { watchWork } from './watch-work.js';
 
-const TICK = { source: 'aws.scheduler', 'detail-type': 'Scheduled Event', detail: {} };
 const POLL_STREAM_MS = 100;
 /** For a timer or a stream record. After the last try, the next tick finds that there is no leader. */
 const MAX_TRIES = 5;
@@ -53,27 +55,28 @@ export class LocalElection {
   readonly #log: ElectionLog;
   readonly #stopped = new Latch();
   readonly #cleanups: (() => unknown)[] = [];
-  readonly #candidates: LocalFunction[] = [];
+  #candidates: Candidates | undefined;
   #lastTimer: string | undefined;
   #hasHolder = false;
 
-  /** @throws Failure if the work cannot be bundled */
+  /** @throws Failure if the work cannot be bundled, except with `watch` */
   static async bundle(
     settings: ElectionSettings,
     programs: Programs,
     write: (entry: LogEntry) => void,
   ): Promise<LocalElection> {
-    const folder = join(tmpdir(), `tenure-dev-${randomUUID()}`);
-    const bundles = await bundleFunctions(settings.work, programs.handlers, folder);
-    return new LocalElection(settings, { runtime: programs.runtime, folder, bundles }, write);
+    // Node resolves links before it follows the relative paths of a source map.
+    const output = join(realpathSync(tmpdir()), `tenure-dev-${randomUUID()}`);
+    const files = await bundleFunctions(settings, { ...programs, output });
+    return new LocalElection(settings, { ...programs, output, files }, write);
   }
 
   private constructor(
     private readonly settings: ElectionSettings,
-    private readonly code: { readonly runtime: string; readonly folder: string; readonly bundles: Bundles },
+    private readonly code: Programs & Folders & { readonly files: readonly OutputFile[] },
     write: (entry: LogEntry) => void,
   ) {
-    this.#log = new ElectionLog(write);
+    this.#log = new ElectionLog(write, settings);
   }
 
   /** A minute, unless the relay window of a short timeout needs more ticks. */
@@ -84,16 +87,16 @@ export class LocalElection {
 
   /** The number of candidates with an invocation in flight. */
   get runningCandidates(): number {
-    return this.#candidates.filter(({ isRunning }) => isRunning).length;
+    return this.#candidates?.running ?? 0;
   }
 
   /**
    * Runs until {@link stop}.
-   * @throws Failure if the work crashes while it loads
+   * @throws Failure if the work crashes while it loads, except with `watch`
    */
   async run(table: LocalTable): Promise<void> {
     const { client, tableName } = table;
-    const { election, candidates, timeoutMs, work } = this.settings;
+    const { settings, code } = this;
     const stream = new Stream(table.endpoint, table.region, (await describeTable(client, tableName))?.LatestStreamArn);
     this.#atStop(() => stream.close());
     await stream.read();
@@ -102,23 +105,23 @@ export class LocalElection {
       onEvent: (event) => this.#deliverEvent(event),
     });
     this.#atStop(endpoint.close);
-    this.#writeBundles();
-    const env = environmentOf(this.settings, table, endpoint);
-    const watchdog = this.#add('watchdog', 'watchdog', WATCHDOG_TIMEOUT_S * 1000, env);
-    const publisher = this.#add('publisher', 'publisher', PUBLISHER_TIMEOUT_S * 1000, env);
-    for (const letter of 'abcdefghijklmnopqrstuvwxyz'.slice(0, candidates)) {
-      const id = `${election}-${letter}`;
-      this.#candidates.push(this.#add(id, 'heartbeater', timeoutMs, { ...env, [ENVIRONMENT.candidate]: id }));
-    }
-    if (!(await this.#candidates[0]?.warmUp())) {
-      throw new Failure(`${work} failed while it was loaded, or its \`lead\` is not a function. See its log above.`);
-    }
-    const { holder } = (await new DynamoLeaseStore(client, tableName, electionKeys(election)).read()) ?? {};
-    if (holder !== undefined)
-      this.#log.step('start', 'timer', `${holder} of an earlier run has a lease, which must expire first`);
-    const tick = () => this.#invokeCandidates('tick', 'invokes the candidates', TICK);
-    this.#atStop(every(realClock, this.tickMs, tick));
-    tick();
+    writeBundles(code.files);
+    const env = environmentOf(settings, table, endpoint);
+    const watchdog = this.#functionOf('watchdog', 'watchdog', WATCHDOG_TIMEOUT_S * 1000, env);
+    const publisher = this.#functionOf('publisher', 'publisher', PUBLISHER_TIMEOUT_S * 1000, env);
+    const candidates = new Candidates({
+      settings,
+      lease: new OwnLease(client, tableName, electionKeys(settings.election)),
+      log: this.#log,
+      folder: code.output,
+      functionOf: (id) =>
+        this.#functionOf(id, 'heartbeater', settings.timeoutMs, { ...env, [ENVIRONMENT.candidate]: id }),
+    });
+    this.#candidates = candidates;
+    for (const part of [watchdog, publisher, candidates]) this.#atStop(() => part.stop());
+    if (settings.watch) this.#atStop(watchWork(settings, code, (built) => candidates.reload(built)));
+    else await candidates.load();
+    this.#atStop(every(realClock, this.tickMs, () => candidates.tick()));
     await this.#deliverStream(stream, publisher);
   }
 
@@ -126,7 +129,7 @@ export class LocalElection {
   async stop(): Promise<void> {
     this.#stopped.set();
     await Promise.all(this.#cleanups.splice(0).map((cleanup) => cleanup()));
-    rmSync(this.code.folder, { recursive: true, force: true });
+    rmSync(this.code.output, { recursive: true, force: true });
   }
 
   /** @throws Failure if the election has been stopped, which ends a start that is still in flight */
@@ -136,36 +139,23 @@ export class LocalElection {
     throw new Failure('The election was stopped while it started.');
   }
 
-  #writeBundles(): void {
-    for (const { path, contents } of Object.values(this.code.bundles).flat()) {
-      mkdirSync(dirname(path), { recursive: true, mode: 0o700 });
-      writeFileSync(path, contents);
-    }
-  }
-
-  #add(name: string, bundle: keyof Bundles, timeoutMs: number, env: NodeJS.ProcessEnv): LocalFunction {
-    const added = new LocalFunction({
+  #functionOf(name: string, bundle: FunctionName, timeoutMs: number, env: NodeJS.ProcessEnv): LocalFunction {
+    return new LocalFunction({
       runtime: this.code.runtime,
-      folder: join(this.code.folder, bundle),
+      folder: join(this.code.output, bundle),
       env: { ...env, AWS_LAMBDA_FUNCTION_NAME: name },
       timeoutMs,
+      inspect: bundle === 'heartbeater' ? this.settings.inspect : undefined,
       onStart: (pid) => this.#log.step('start', name, `cold start in process ${pid}`, pid),
       onOutput: (pid, line) => this.#log.output(name, pid, line),
       onEnd: (pid, how) => this.#log.step('end', name, `process ${pid} ${how}`, pid),
     });
-    this.#atStop(() => added.stop());
-    return added;
-  }
-
-  #invokeCandidates(source: 'tick' | 'event', message: string, event: object): void {
-    this.#log.step(source, source, message);
-    for (const candidate of this.#candidates) void candidate.invoke(event);
   }
 
   #deliverEvent(event: BusEvent): void {
     const type = event['detail-type'];
     const waking: readonly string[] = this.settings.mode === 'always' ? LEADERLESS_EVENTS : LOSS_EVENTS;
-    if (waking.includes(type)) this.#invokeCandidates('event', `${type} invokes the candidates`, event);
+    if (waking.includes(type)) this.#candidates?.invoke('event', `${type} invokes the candidates`, event);
   }
 
   async #deliverTimer(watchdog: LocalFunction, body: string, delayMs: number): Promise<void> {
@@ -215,7 +205,10 @@ export class LocalElection {
   }
 }
 
-/** The user's environment is kept for the work's own settings. A loader in NODE_OPTIONS would disable the guardian. */
+/**
+ * The user's environment is kept for the work's own settings. NODE_OPTIONS is not: Lambda would not have it, and before
+ * Node 22.15 a loader there would disable the guardian.
+ */
 function environmentOf(settings: ElectionSettings, table: LocalTable, endpoint: Endpoint): NodeJS.ProcessEnv {
   const { election, mode, guardian, timings } = settings;
   const inherited = Object.entries(process.env).filter(([name]) => !/^(TENURE_|NODE_OPTIONS$)/.test(name));

@@ -25,9 +25,11 @@ export interface FunctionOptions {
   readonly folder: string;
   readonly env: NodeJS.ProcessEnv;
   readonly timeoutMs: number;
+  /** The port for a debugger, which could not attach to a frozen process. */
+  readonly inspect?: number | undefined;
   readonly onStart: (pid: number) => void;
   readonly onOutput: (pid: number, line: string) => void;
-  /** Called after the last output of a process that was not stopped by {@link LocalFunction.stop}. */
+  /** Called after the last output of a process that was not ended by {@link LocalFunction.endEnvironments}. */
   readonly onEnd: (pid: number, how: string) => void;
 }
 
@@ -56,6 +58,11 @@ export class LocalFunction {
 
   async stop(): Promise<void> {
     this.#isStopped = true;
+    await this.endEnvironments();
+  }
+
+  /** Kills each process with its children. */
+  async endEnvironments(): Promise<void> {
     await Promise.all([...this.#environments].map((environment) => environment.stop()));
   }
 
@@ -80,7 +87,8 @@ class Environment {
     private readonly options: FunctionOptions,
     onExit: () => void,
   ) {
-    this.#process = new Subprocess(process.execPath, ['--enable-source-maps', options.runtime], {
+    const inspect = options.inspect ? [`--inspect=127.0.0.1:${options.inspect}`] : [];
+    this.#process = new Subprocess(process.execPath, ['--enable-source-maps', ...inspect, options.runtime], {
       cwd: options.folder,
       env: options.env,
       group: CAN_FREEZE,
@@ -119,7 +127,7 @@ class Environment {
   }
 
   freeze(): void {
-    if (CAN_FREEZE) this.#signal('SIGSTOP');
+    if (CAN_FREEZE && !this.options.inspect) this.#signal('SIGSTOP');
     this.isIdle = true;
   }
 

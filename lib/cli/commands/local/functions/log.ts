@@ -3,13 +3,14 @@ import { stripVTControlCharacters } from 'node:util';
 import { formatExactMs } from '../../../../base/durations.js';
 import { METRIC_NAMESPACE } from '../../../../names/metrics.js';
 import { CRASH_PREFIX } from '../../../../serverless/crashes.js';
+import type { ElectionSettings } from './flags.js';
 
 export interface LogEntry {
   readonly at: number;
-  /** A function's name, or a delivery: `tick`, `timer`, `stream` or `event`. */
+  /** A function's name, a delivery (`tick`, `timer`, `stream` or `event`), `watch` or `hint`. */
   readonly source: string;
   /** Absent from a function's own output. */
-  readonly step?: 'start' | 'end' | 'tick' | 'timer' | 'stream' | 'event' | 'leader' | 'error';
+  readonly step?: 'start' | 'end' | 'tick' | 'timer' | 'stream' | 'event' | 'leader' | 'reload' | 'hint' | 'error';
   readonly message: string;
   readonly pid?: number;
   /** The time since the leader crashed or its process ended, or else since its lease expired or was revoked. */
@@ -18,18 +19,31 @@ export interface LogEntry {
 
 type Fields = Record<string, unknown>;
 
+/** The refusal of a raise. That of a transaction is what a replaced leader should get. */
+const REFUSED_RAISE = /term \d+ is fenced off: .* in tenure_fences/;
+const FENCE_HINT =
+  'PostgreSQL remembers the terms of earlier starts, but the local table does so only with --file.\n' +
+  "If nothing else uses that database, delete this election's row from tenure_fences.";
+
 export class ElectionLog {
   #leaderPid: number | undefined;
   #term = 0;
   #failedAt: number | undefined;
+  #hasExplainedFence = false;
 
-  constructor(private readonly write: (entry: LogEntry) => void) {}
+  constructor(
+    private readonly write: (entry: LogEntry) => void,
+    private readonly settings: Pick<ElectionSettings, 'watch' | 'inspect'>,
+  ) {}
 
   step(step: LogEntry['step'], source: string, message: string, pid?: number): void {
-    if (step === 'end' && pid === this.#leaderPid) this.startFailover(this.#term);
+    const isLeadersEnd = step === 'end' && pid === this.#leaderPid;
+    if (isLeadersEnd) this.startFailover(this.#term);
+    if (step === 'reload') this.#failedAt = undefined;
     const at = Date.now();
     const failover = this.#failedAt !== undefined && { failoverMs: at - this.#failedAt };
     this.write({ at, source, step, message, pid, ...failover });
+    if (isLeadersEnd) this.#explainRerun();
   }
 
   /** Does nothing during a failover, or if the term already has a successor. */
@@ -43,15 +57,33 @@ export class ElectionLog {
     const { service, message, term } = fields;
     const isOwn = typeof service === 'string' && typeof fields.level === 'string' && typeof message === 'string';
     this.write({ at: Date.now(), source, pid, message: isOwn ? readable(fields) : line });
+    if (!this.#hasExplainedFence && REFUSED_RAISE.test(line)) {
+      this.#hasExplainedFence = true;
+      this.#hint(FENCE_HINT);
+    }
     // With a guardian, the process ends only after the release.
     if (isOwn && pid === this.#leaderPid && message.startsWith(CRASH_PREFIX)) this.startFailover(this.#term);
     if (service !== 'heartbeater') return;
-    if (message === 'lost' && pid === this.#leaderPid) this.#leaderPid = undefined;
+    if (message === 'lost' && pid === this.#leaderPid) {
+      this.#leaderPid = undefined;
+      this.#explainRerun();
+    }
     if (message !== 'elected') return;
     this.step('leader', source, `leads term ${term} in process ${pid}`, pid);
     this.#leaderPid = pid;
     this.#term = Number(term);
     this.#failedAt = undefined;
+  }
+
+  /** The next term waits for a tick or for a whole lease, which is long under a debugger. */
+  #explainRerun(): void {
+    const { inspect, watch } = this.settings;
+    const how = watch ? 'save a change' : 'restart this command. With --watch, saving a change does that';
+    if (inspect) this.#hint(`The work has stopped. To run it again at once, ${how}.`);
+  }
+
+  #hint(message: string): void {
+    this.write({ at: Date.now(), source: 'hint', step: 'hint', message });
   }
 }
 
