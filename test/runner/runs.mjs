@@ -110,7 +110,12 @@ export const SUITES = {
     steps: tests('locks'),
   },
   postgres: {
-    subject: ['lib/postgres/', 'test/integration/postgres/'],
+    subject: [
+      'lib/postgres/',
+      'test/integration/postgres/',
+      'lib/cli/commands/local/functions/',
+      'examples/local-loop/',
+    ],
     steps: [
       script('the ORMs, and the releases with the fence', 'test/integration/postgres/prepare.ts'),
       within('mutants', mutants('the mutants of the fence in PostgreSQL', '--in', 'lib/postgres/')),

@@ -1,0 +1,2 @@
+/** Stands for your own function. */
+export { handler } from '../lambda.js';
