@@ -1,4 +1,4 @@
-/** `tenure dev --work` with `--watch` and `--inspect`. No test would outlast a lease, so each shows that none is awaited. */
+/** `tenure dev --work` with `--watch` and `--inspect`. The leases are longer than a test, so none can be awaited. */
 import { once } from 'node:events';
 import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { type AddressInfo, createServer } from 'node:net';
@@ -37,7 +37,7 @@ test('however an editor saves, the old code ends with its children, and the new 
   await dev.logged('version renamed in term 2');
   expect(old).toHaveLength(2);
   expect([...old, dev.children()[0]!].filter(isAlive)).toEqual([]);
-  expect((await dev.tenure('status', 'dev')).out).toContain('after dev-a');
+  expect((await dev.tenure('status', 'dev')).out).toMatch(/after dev-[ab]: revoked/);
 
   save(cli, partOf('in place', "throw new Error('planned');"));
   await dev.logged('version in place in term 3');

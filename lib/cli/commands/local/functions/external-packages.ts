@@ -4,8 +4,8 @@ import { dirname, join, resolve } from 'node:path';
 import { closest } from '../../../../local/bundle-settings.js';
 
 /**
- * Links each package into `folder`, as the construct's `nodeModules` would install it. One that is not installed is left
- * out, because it may be another package's optional dependency.
+ * Links each package into `folder`, as the construct's `nodeModules` would install it. One that is not installed is
+ * left out, because it may be another package's optional dependency.
  * @param names packages, or whole scopes as `@scope/*`
  */
 export function linkPackages(work: string, names: readonly string[], folder: string): void {
