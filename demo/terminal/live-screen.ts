@@ -1,5 +1,6 @@
 /** The common part of the live views: periodic redrawing, an event log and key bindings. */
 import { anySet } from '../../lib/base/latch.js';
+import { QUIT_KEYS } from './keyboard.js';
 import type { TerminalTraits, TimedText } from './layout.js';
 import { TerminalScreen } from './screen.js';
 
@@ -18,11 +19,9 @@ export class LiveScreen {
     private readonly layOut: (terminal: TerminalTraits) => readonly string[],
     keys: Readonly<Record<string, () => void>> = {},
   ) {
-    const quit = () => this.#quit.abort();
-    // In raw mode, Ctrl-C and Ctrl-D arrive as ordinary input.
-    const all: typeof keys = { ...keys, q: quit, '\x03': quit, '\x04': quit };
+    const onKey = (key: string) => (QUIT_KEYS.includes(key) ? this.#quit.abort() : keys[key]?.());
     const draw = () => this.#draw();
-    this.#screen = new TerminalScreen(process.stdin, process.stdout, (key) => all[key]?.(), draw);
+    this.#screen = new TerminalScreen(process.stdin, process.stdout, onKey, draw);
   }
 
   /** Appends to the event log. */

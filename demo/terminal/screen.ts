@@ -1,5 +1,6 @@
 /** Draws on the terminal's alternate screen, and restores the terminal on every exit except SIGKILL. */
 import type { ReadStream, WriteStream } from 'node:tty';
+import { readKeys } from './keyboard.js';
 import type { TerminalTraits } from './layout.js';
 
 const OPEN = '\x1b[?1049h\x1b[?25l\x1b[?7l\x1b[2J';
@@ -11,9 +12,7 @@ const REST_OF_SCREEN = '\x1b[J';
 export class TerminalScreen {
   #isOpen = false;
   readonly #close = () => this.close();
-  readonly #onInput = (text: string) => {
-    for (const key of text) this.onKey(key);
-  };
+  #stopReading: (() => void) | undefined;
 
   constructor(
     private readonly input: ReadStream,
@@ -28,8 +27,7 @@ export class TerminalScreen {
     process.once('exit', this.#close);
     this.output.write(OPEN);
     this.output.on('resize', this.onResize);
-    this.input.setRawMode(true);
-    this.input.setEncoding('utf8').on('data', this.#onInput).resume();
+    this.#stopReading = readKeys(this.input, this.onKey);
   }
 
   /** Idempotent. */
@@ -38,8 +36,7 @@ export class TerminalScreen {
     this.#isOpen = false;
     process.off('exit', this.#close);
     this.output.off('resize', this.onResize);
-    this.input.off('data', this.#onInput).pause();
-    this.input.setRawMode(false);
+    this.#stopReading?.();
     this.output.write(CLOSE);
   }
 
