@@ -14,7 +14,7 @@ export interface Stage extends Narrator {
   readonly tableName: string;
   /** An unused name for the election, cluster or cell. */
   readonly name: string;
-  /** Whether the demo is interactive, with a live view and a console. Only then is the console's code loaded. */
+  /** Whether the demo is interactive, with keys and any live view or console. Only then is a console's code loaded. */
   readonly isLive: boolean;
   readonly signal: AbortSignal;
 }

@@ -48,7 +48,7 @@ export const HELP = `Runs a local demo of Tenure, with real processes and a loca
 
   npm start                       an interactive election: press keys to kill, pause or add candidates
   npm start -- --tour             a narrated tour that needs no input (the default without a terminal)
-  npm start -- --lambda           Lambda functions elect a leader; after its crash, a timer and an event elect the next
+  npm start -- --lambda           a failover of Lambda functions, told at reading pace (with --tour: at once)
   npm start -- --cluster          a cluster runs a thousand tasks while its members are killed and paused
   npm start -- --cell             stock ZooKeeper clients elect a leader, and survive the crash of a gateway
   npm start -- --cell etcd        the same with stock etcd clients

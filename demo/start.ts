@@ -13,6 +13,7 @@ import { showElection } from './election/show.js';
 import { showLambda } from './lambda/show.js';
 import type { Stage } from './stage.js';
 import { HELP, parseOptions, type StartOptions } from './start-options.js';
+import { timePrefix } from './tour.js';
 
 const TABLE = 'tenure-start';
 const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
@@ -56,8 +57,11 @@ async function start(options: StartOptions, signal: AbortSignal): Promise<number
   let engine: Engine | undefined;
   try {
     engine = await startEngine({ engine: options.engine, prefer: 'dynoxide', onProgress: log });
-    log(engine.line);
-    log(timingsLine(options));
+    // The Lambda tour names the engine and the timings in its story.
+    if (!options.lambda) {
+      log(engine.line);
+      log(timingsLine(options));
+    }
     const { endpoint } = engine;
     const client = engineClient(endpoint);
     await createTable({ client, tableName: TABLE });
@@ -97,10 +101,7 @@ function isTerminal(): boolean {
 /** Prints lines with the time since the start. */
 function timestampedLogger(): (line: string) => void {
   const startedAt = performance.now();
-  return (line) => {
-    const seconds = ((performance.now() - startedAt) / 1000).toFixed(1);
-    console.log(`[${seconds.padStart(5)} s] ${line}`);
-  };
+  return (line) => console.log(timePrefix(performance.now() - startedAt) + line);
 }
 
 /**

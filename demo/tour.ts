@@ -12,8 +12,14 @@ export interface Tour<Context> {
   readonly summary: { readonly title: string; lines(context: Context): Promise<string[]> };
 }
 
+/** The start of an event's line, with the time since the tour began. */
+export const timePrefix = (elapsedMs: number): string => `[${(elapsedMs / 1000).toFixed(1).padStart(5)} s] `;
+
 /** @returns the lines of the summary, which it has also printed */
-export async function runTour<Context extends Narrator>(tour: Tour<Context>, context: Context): Promise<string[]> {
+export async function runTour<Context extends Pick<Narrator, 'print'>>(
+  tour: Tour<Context>,
+  context: Context,
+): Promise<string[]> {
   const printHeading = (title: string) => {
     context.print('');
     context.print(title);

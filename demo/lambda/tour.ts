@@ -1,86 +1,165 @@
-/** The tour of the Lambda functions: an election, a crash, the timer, the event and the next leader. */
+/**
+ * The tour of the Lambda functions: an election, the work, a crash, the timer, the event and the next leader. A step
+ * first explains its parts, and then tells what the log shows of them.
+ */
 import { formatExactMs } from '../../lib/base/durations.js';
-import type { LocalElection } from '../../lib/cli/commands/local/functions/local-election.js';
 import type { LogEntry } from '../../lib/cli/commands/local/functions/log.js';
+import type { Timings } from '../../lib/lease/timing.js';
 import type { Narrator, Tour } from '../tour.js';
+import { isLeader, isWork, type Matcher, type Story, termOf } from './story.js';
 
-type Matcher = (entry: LogEntry) => boolean;
+/** How many lines the work prints before the crash. */
+const WORK_LINES = 3;
+const LIST = new Intl.ListFormat('en-GB');
 
-export interface LambdaContext extends Narrator {
-  readonly election: LocalElection;
-  /** The log so far. */
-  readonly entries: readonly LogEntry[];
-  /** Prints the log until `isDone`, but nothing from the first entry of the next step onwards. */
-  follow(what: string, isDone: () => boolean | Promise<boolean>, isOfNextStep?: Matcher): Promise<void>;
-  /** The item that the work writes. */
-  readCounter(): Promise<{ readonly count: number; readonly term: number; readonly leader: string | undefined }>;
-  /** The number of entries, and the work's term, when the leader was killed. */
-  crash?: { readonly index: number; readonly term: number };
+export interface LambdaContext extends Pick<Narrator, 'print'> {
+  readonly story: Story;
+  readonly candidates: number;
+  readonly timings: Pick<Timings, 'leaseMs' | 'renewMs'>;
+  /** Prints how a part works. Whatever has happened goes through `story` or `remark`. */
+  explain(text: string): void;
+  /** Adds an observation to the last event. */
+  remark(text: string): void;
+  /** The number of candidates with an invocation in flight. */
+  runningCandidates(): number;
+  kill(pid: number): void;
+  /** The entry of the killed leader's end, and its term. */
+  crash?: { readonly end: LogEntry; readonly term: number };
 }
 
-const isLeader: Matcher = ({ step }) => step === 'leader';
-const sinceCrash = ({ entries, crash }: LambdaContext) => entries.slice(crash?.index);
-
-/** Prints the log up to the first entry after the crash that matches. */
-const followUpTo = (context: LambdaContext, what: string, matches: Matcher): Promise<void> =>
-  context.follow(what, () => sinceCrash(context).some(matches), matches);
+/** @param engine the local DynamoDB */
+export const introductionOf = (candidates: number, engine: string): string[] => [
+  'Leader election with Lambda functions',
+  '',
+  `Here ${candidates} functions, the candidates, have the same work, and only their leader may run it. The tour lets ` +
+    'them elect one, kills it, and shows how the next takes over although no candidate is left running.',
+  '',
+  "These are Tenure's real functions, each in a process on this machine. The AWS services around them are emulated " +
+    `(for DynamoDB: ${engine}).`,
+];
 
 export const LAMBDA_TOUR: Tour<LambdaContext> = {
   steps: [
-    {
-      title: 'The minute tick invokes the candidates. One leads, and the others return and are frozen',
-      async run({ election, entries, follow, readCounter }) {
-        const isPublished = () => entries.some(({ source, step }) => source === 'publisher' && step === undefined);
-        await follow('the first leader', async () => {
-          return isPublished() && election.runningCandidates === 1 && (await readCounter()).count > 0;
-        });
-      },
-    },
-    {
-      title: 'The leader crashes. No other candidate is running, so none can notice',
-      async run(context) {
-        const { entries, log, follow, readCounter } = context;
-        const { source, pid } = entries.findLast(isLeader)!;
-        context.crash = { term: (await readCounter()).term, index: entries.length };
-        log(`${source} (process ${pid}) is killed with SIGKILL`);
-        process.kill(pid!, 'SIGKILL');
-        await follow('the crash', () => sinceCrash(context).some(({ step }) => step === 'end'));
-      },
-    },
-    {
-      title: 'The timer of its last heartbeat fires, and the watchdog expires the lease',
-      run: (context) => followUpTo(context, 'the expiry', ({ step }) => step === 'stream'),
-    },
-    {
-      title: "The table's stream invokes the publisher, whose event invokes the candidates",
-      async run(context) {
-        const hasEvent = () => sinceCrash(context).some(({ step }) => step === 'event');
-        await context.follow(
-          'the event',
-          hasEvent,
-          ({ source }) => !['stream', 'publisher', 'watchdog', 'event'].includes(source),
-        );
-      },
-    },
-    {
-      title: 'The next leader continues the work',
-      async run(context) {
-        await context.follow('the next leader', async () => {
-          return sinceCrash(context).some(isLeader) && (await context.readCounter()).term > context.crash!.term;
-        });
-      },
-    },
+    { title: 'An election: the tick invokes the candidates', run: elect },
+    { title: 'The leader works', run: work },
+    { title: 'The leader crashes', run: crash },
+    { title: 'A timer and the watchdog free the lease', run: expire },
+    { title: 'The publisher wakes the candidates', run: publish },
+    { title: 'The next leader continues the work', run: takeOver },
   ],
   summary: {
     title: 'Summary',
-    async lines(context) {
-      const { source, failoverMs = 0 } = sinceCrash(context).find(isLeader)!;
-      const { count, term, leader } = await context.readCounter();
+    async lines({ story, crash }) {
+      const { failoverMs } = story.since(crash!.end).find(isLeader)!;
+      if (failoverMs === undefined) throw new Error('The leader changed before the crash. Run the tour again.');
       return [
-        `${source} led ${formatExactMs(failoverMs)} after the crash. On AWS, the deliveries and a small function's CPU add to that.`,
-        `The work's counter is at ${count}, last written by ${leader} in term ${term}.`,
+        `The failover took ${formatExactMs(failoverMs)}, from the crash to the next leader.`,
+        'A failover waits for the rest of the lease. On AWS, the deliveries and cold starts add to that.',
         'To run your own work in this way: tenure dev --work work.ts',
       ];
     },
   },
 };
+
+async function elect(context: LambdaContext): Promise<void> {
+  const { story, explain } = context;
+  explain(
+    'The tick is a schedule that fires once a minute. Each candidate then tries to acquire the lease, a record in a ' +
+      'DynamoDB table. Its holder leads for one numbered term.',
+  );
+  const tick = await story.next('the tick', ({ step }) => step === 'tick');
+  story.tellThrough(tick);
+  await tellElection(context, tick);
+}
+
+async function work({ story, explain, timings, runningCandidates }: LambdaContext): Promise<void> {
+  explain(
+    `The lease lasts ${formatExactMs(timings.leaseMs)}, and the leader keeps running to renew it with a heartbeat ` +
+      `every ${formatExactMs(timings.renewMs)}. Its work, which would be your code, counts and saves each number in ` +
+      'the table.',
+  );
+  for (let index = 0; index < WORK_LINES; index++) {
+    story.tellThrough(await story.until('the work', () => story.since().filter(isWork)[index]));
+  }
+  await story.until('only the leader to run', () => runningCandidates() === 1);
+}
+
+async function crash(context: LambdaContext): Promise<void> {
+  const { story, remark, kill, runningCandidates } = context;
+  const leader = story.since().findLast(isLeader)!;
+  kill(leader.pid!);
+  const end = await story.next('the crash', ({ step, pid }) => step === 'end' && pid === leader.pid, leader);
+  context.crash = { end, term: termOf(leader) };
+  story.tell(end, `the tour kills ${end.source} (process ${end.pid}) with SIGKILL, so it cannot release the lease`);
+  if (runningCandidates() === 0) remark('no candidate is running now, so none can notice');
+}
+
+async function expire(context: LambdaContext): Promise<void> {
+  const { story, explain } = context;
+  const { end } = context.crash!;
+  explain(
+    'Whenever the leader acquired or renewed the lease, it also set a timer: an SQS message that is delayed until ' +
+      'the lease runs out. Timers invoke the watchdog, a function that does nothing if the lease has been renewed since.',
+  );
+  const isTimer: Matcher = ({ step }) => step === 'timer';
+  const isExpiry: Matcher = ({ source, message }) => source === 'watchdog' && message.startsWith('INFO expired');
+  const first = await story.next('the timer', (entry) => isTimer(entry) || isExpiry(entry), end);
+  if (isTimer(first)) story.tell(first, `the last timer of ${end.source} fires, and invokes the watchdog`);
+  else explain('SQS delays by whole seconds. So the last timer fired before the crash, and the watchdog has waited.');
+  const expiry = await story.next('the expiry', isExpiry, end);
+  // The watchdog logs after its write, whose effects may have been logged by then.
+  const isEffect: Matcher = (entry) => isStreamedExpiry(context, entry) || isLeader(entry);
+  const earliest = story.since(end).find((entry) => entry === expiry || isEffect(entry))!;
+  story.tell(earliest, 'the watchdog finds that the lease has run out, and marks it as expired in the table');
+}
+
+async function publish(context: LambdaContext): Promise<void> {
+  const { story, explain } = context;
+  explain(
+    "The publisher is a function that reads the table's stream of changes, and turns them into EventBridge events. " +
+      'So the candidates need not wait for the next tick.',
+  );
+  const { end } = context.crash!;
+  const record = await story.next('the stream', (entry) => isStreamedExpiry(context, entry), end);
+  const event = await story.next('the event', ({ step }) => step === 'event', record);
+  if (story.since(end).find((entry) => entry === event || isLeader(entry)) !== event) {
+    explain('This time a candidate was already running, and was faster than the event.');
+    return;
+  }
+  story.tell(record, 'the stream delivers the expiry to the publisher');
+  story.tell(event, 'the publisher sends an event, which invokes the candidates');
+}
+
+async function takeOver(context: LambdaContext): Promise<void> {
+  const { story, remark } = context;
+  const { end } = context.crash!;
+  await tellElection(context, end);
+  const first = await story.next('the work of the next leader', isWork, end);
+  story.tellThrough(first);
+  const last = story.since().findLast((entry) => isWork(entry) && entry.pid === end.pid);
+  if (last !== undefined && countOf(first) <= countOf(last)) {
+    throw new Error(`The next leader did not continue the work: it ${first.message} again.`);
+  }
+  remark('so the count has survived the crash');
+}
+
+/** Tells who has won the first election from `start` onwards, and that the others have returned. */
+async function tellElection(context: LambdaContext, start: LogEntry): Promise<void> {
+  const { story, remark, candidates, runningCandidates } = context;
+  const leader = await story.next('a leader', isLeader, start);
+  story.tellThrough(leader);
+  const isSkip: Matcher = ({ source, message }) => source !== leader.source && message.startsWith('INFO Skipped');
+  const others = await story.until('the other candidates to return', () => {
+    const skips = story.since(start).filter(isSkip);
+    const names = new Map(skips.map((entry) => [entry.source, story.nameOf(entry)]));
+    return names.size === candidates - 1 && runningCandidates() === 1 && [...names.values()].sort();
+  });
+  const outcome =
+    others.length === 1 ? 'finds it taken, and its invocation ends' : 'find it taken, and their invocations end';
+  remark(`${LIST.format(others)} ${outcome}`);
+}
+
+const isStreamedExpiry = ({ crash }: LambdaContext, { step, message }: LogEntry): boolean =>
+  step === 'stream' && message.startsWith(`term ${crash!.term} expired`);
+
+const countOf = ({ message }: LogEntry): number => Number(/\d+/.exec(message)?.[0]);

@@ -22,6 +22,15 @@ export function start(test: Test, ...argv: string[]): Subprocess {
   return launch(test, [...PROGRAM, ...argv]);
 }
 
+/** Keys are written to the child's `stdin`. It needs the `script` of Linux. */
+export function startAtTerminal({ onTestFinished }: Test, env: NodeJS.ProcessEnv, ...argv: string[]): Subprocess {
+  const line = `exec ${[...PROGRAM, ...argv].map((word) => `"${word}"`).join(' ')}`;
+  const options = { env: { ...OWN_ENV, TERM: 'xterm', ...env }, stdin: 'pipe' } as const;
+  const terminal = new Subprocess('script', ['-qec', line, '/dev/null'], options);
+  onTestFinished(() => terminal.kill('SIGKILL'));
+  return terminal;
+}
+
 /** Gives the tour an engine that has DynamoDB's transaction conflicts. */
 export async function startWithConflicts(test: Test, ...argv: string[]): Promise<Subprocess> {
   const { endpoint, stop } = await withConflicts(await startEngine({ engine: 'dynoxide' }));

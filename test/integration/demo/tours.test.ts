@@ -1,8 +1,13 @@
 /** Runs the Lambda, cluster and cell tours to completion. Two run at a time: they mostly wait for leases, but each has many processes. */
+import { mkdtempSync, readdirSync, readFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
+import { eventsOf, FAILOVER } from '../../support/lambda-story.js';
+import { ON_LINUX } from '../../support/skips.js';
 import { until } from '../../support/until.js';
 import { isDead, isGone } from '../local/helpers.js';
-import { start, startWithConflicts } from './npm-start.js';
+import { start, startAtTerminal, startWithConflicts } from './npm-start.js';
 
 /** For each line that counts watches, their sum over the gateways. */
 const watchTotals = (output: string) =>
@@ -10,22 +15,56 @@ const watchTotals = (output: string) =>
     line.match(/\d(?= at gateway)/g)!.reduce((sum, count) => sum + Number(count), 0),
   );
 
+async function untilFunctionsGone(log: string): Promise<void> {
+  const pids = [...log.matchAll(/cold start in process (\d+)/g)].map(([, pid]) => Number(pid));
+  expect(pids.length).toBeGreaterThanOrEqual(3);
+  await until('the functions to be gone', () => pids.every(isGone));
+}
+
 describe('a tour', () => {
-  test.concurrent('a function crashes, and a timer and an event elect the next leader', async (context) => {
+  test.concurrent('a function crashes, and the failover is told once, in causal order', async (context) => {
     const tour = start(context, '--lambda', '--lease', '8000');
     expect(await tour.closed, tour.output).toEqual({ code: 0, signal: null });
-    const steps = [
-      /leads term 1/,
-      /ended with SIGKILL/,
-      /invokes the watchdog/,
-      /Leader Expired invokes the candidates/,
-      /leads term 2/,
-      /led [\d,]+ ms after the crash/,
-      /last written by demo-\w in term 2/,
-    ];
-    expect(tour.output).toMatch(new RegExp(steps.map(({ source }) => source).join('.*'), 's'));
-    const pids = [...tour.output.matchAll(/cold start in process (\d+)/g)].map(([, pid]) => Number(pid));
-    await until('all processes to be gone', () => pids.every(isGone));
+    const story = tour.out;
+    const events = eventsOf(story);
+    const subjects = events.map(({ subject }) => subject);
+    const counts = subjects.filter((subject) => subject.startsWith('counted'));
+    expect(subjects, story).toEqual(['tick', 'term 1', ...counts.slice(0, -1), ...FAILOVER, counts.at(-1)]);
+    expect(counts.length).toBeGreaterThan(1);
+    const times = events.map(({ seconds }) => seconds);
+    expect(times).toEqual([...times].sort((a, b) => a - b));
+    expect(story.match(/term \d+/g)).toEqual(['term 1', 'term 2']);
+
+    // The last line names the full log, which has each time of the story.
+    const path = /\S+$/.exec(story.trimEnd())![0];
+    const log = readFileSync(path, 'utf8');
+    for (const seconds of times) expect(log).toContain(` ${seconds.toFixed(1)} s]`);
+    const [, failover] = /leads term 2 .*\(\+(.*)\)/.exec(log)!;
+    expect(story.slice(story.indexOf('SIGKILL')).match(/\d[\d,.]* m?s\b(?!\])/g)).toEqual([failover]);
+    expect(story.split('\n').filter((line) => line.length > 100 && line !== path)).toEqual([]);
+    await untilFunctionsGone(log);
+  });
+
+  test.concurrent('at a terminal, the Lambda story is paced, and Ctrl-C ends it', ON_LINUX, async (context) => {
+    const folder = mkdtempSync(join(tmpdir(), 'terminal-'));
+    const terminal = startAtTerminal(context, { TMPDIR: folder }, '--lambda', '--lease', '120000');
+    const readLog = () => {
+      const own = readdirSync(folder).find((name) => name.startsWith('tenure-tour-'))!;
+      return readFileSync(join(folder, own, 'full.log'), 'utf8');
+    };
+    await until('the crash', () => readLog().includes('SIGKILL'));
+    expect(terminal.output).not.toContain('term 1');
+    const pressEnter = () => {
+      terminal.child.stdin!.write('\r');
+      return terminal.output.includes('SIGKILL');
+    };
+    // Without the key, the story needs about twice this limit.
+    await until('Enter to bring the story to the crash', pressEnter, { limitMs: 20_000 });
+    terminal.child.stdin!.write('\x03');
+    expect(await terminal.closed, terminal.output).toEqual({ code: 0, signal: null });
+    expect(terminal.output).toContain('full.log');
+    await untilFunctionsGone(readLog());
+    await until('the engine to be gone', () => isDead(/http:[\d/.:]+\d/.exec(terminal.output)![0]));
   });
 
   test.concurrent('members are killed and paused, others join, and each task has one result', async (context) => {
