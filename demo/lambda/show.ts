@@ -40,13 +40,16 @@ export async function showLambda(stage: Stage): Promise<boolean> {
   };
   const quit = new AbortController();
   const { signal, release } = anySignal(stage.signal, quit.signal);
-  onceSet(signal, () => pacer.stop());
   const onKey = (key: string) => {
     if (QUIT_KEYS.includes(key)) quit.abort();
     if (key === '\r' || key === ' ') pacer.skip();
   };
   const stopReading = isLive ? readKeys(process.stdin, onKey) : undefined;
   if (!isLive) pacer.hurry();
+  onceSet(signal, () => {
+    pacer.stop();
+    stopReading?.(); // a further Ctrl-C is a signal again, and can end a slow shutdown
+  });
   try {
     const introduction = introductionOf(options.candidates, title.replace('engine: ', ''));
     for (const text of isLive ? [...introduction, '', PACE_NOTE] : introduction) write('', text);
@@ -61,6 +64,7 @@ export async function showLambda(stage: Stage): Promise<boolean> {
     await pacer.printed;
     stopReading?.();
     release();
+    print('');
     for (const line of wrap('', `The full log of this run is in ${log.path}`, columns)) print(line);
   }
   return true;

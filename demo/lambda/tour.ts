@@ -31,8 +31,8 @@ export interface LambdaContext extends Pick<Narrator, 'print'> {
 export const introductionOf = (candidates: number, engine: string): string[] => [
   'Leader election with Lambda functions',
   '',
-  `Here ${candidates} functions, the candidates, have the same work, and only their leader may run it. The tour lets ` +
-    'them elect one, kills it, and shows how the next takes over although no candidate is left running.',
+  `Here ${candidates} functions, the candidates, have the same work, but only their leader may run it. You will see ` +
+    'an election, a crash of the leader, and how the next one takes over without a server.',
   '',
   "These are Tenure's real functions, each in a process on this machine. The AWS services around them are emulated " +
     `(for DynamoDB: ${engine}).`,
