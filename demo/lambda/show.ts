@@ -22,9 +22,8 @@ const MARGIN_MS = 90_000;
 const MAX_COLUMNS = 100;
 const STEP_INDENT = ' '.repeat('1. '.length);
 const EVENT_INDENT = ' '.repeat(timePrefix(0).length);
-const PACE_NOTE =
-  'The times in brackets are measured. The story is told more slowly than it happens: press Enter for the next line, ' +
-  'or q to quit.';
+const TITLE = 'Leader election with Lambda functions';
+const PACE_NOTE = 'This is told more slowly than it happens. Press Enter for the next line, or q to quit.';
 
 /** Prints a text after a prefix, in as many lines as it needs. */
 type Write = (prefix: string, text: string) => void;
@@ -52,7 +51,7 @@ export async function showLambda(stage: Stage): Promise<boolean> {
   });
   try {
     const introduction = introductionOf(options.candidates, title.replace('engine: ', ''));
-    for (const text of isLive ? [...introduction, '', PACE_NOTE] : introduction) write('', text);
+    for (const text of [TITLE, ...(isLive ? [PACE_NOTE] : []), '', ...introduction]) write('', text);
     await runElection({ ...stage, signal }, log, write);
     await pacer.printed;
     stage.signal.throwIfAborted();

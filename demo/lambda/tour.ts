@@ -29,13 +29,11 @@ export interface LambdaContext extends Pick<Narrator, 'print'> {
 
 /** @param engine the local DynamoDB */
 export const introductionOf = (candidates: number, engine: string): string[] => [
-  'Leader election with Lambda functions',
+  `Tenure elects a leader among ${candidates} Lambda functions, the candidates. All have the same code, but only the ` +
+    'leader may run its work. You will see an election, a crash of the leader, and how the next one takes over.',
   '',
-  `Here ${candidates} functions, the candidates, have the same work, but only their leader may run it. You will see ` +
-    'an election, a crash of the leader, and how the next one takes over without a server.',
-  '',
-  "These are Tenure's real functions, each in a process on this machine. The AWS services around them are emulated " +
-    `(for DynamoDB: ${engine}).`,
+  'The functions are the ones that Tenure deploys. Here each is a local process, the AWS services are emulated, and a ' +
+    `local program stands in for DynamoDB (${engine}). The brackets show the seconds since the start.`,
 ];
 
 export const LAMBDA_TOUR: Tour<LambdaContext> = {
@@ -54,8 +52,8 @@ export const LAMBDA_TOUR: Tour<LambdaContext> = {
       if (failoverMs === undefined) throw new Error('The leader changed before the crash. Run the tour again.');
       return [
         `The failover took ${formatExactMs(failoverMs)}, from the crash to the next leader.`,
-        'A failover waits for the rest of the lease. On AWS, the deliveries and cold starts add to that.',
-        'To run your own work in this way: tenure dev --work work.ts',
+        'That is the rest of the lease, plus the time for the timer and the event, which take longer on AWS.',
+        'To run your own work in this way, see "Develop locally" in docs/elections/lambda.md.',
       ];
     },
   },
@@ -98,8 +96,8 @@ async function expire(context: LambdaContext): Promise<void> {
   const { story, explain } = context;
   const { end } = context.crash!;
   explain(
-    'Whenever the leader acquired or renewed the lease, it also set a timer: an SQS message that is delayed until ' +
-      'the lease runs out. Timers invoke the watchdog, a function that does nothing if the lease has been renewed since.',
+    'With each heartbeat, the leader also set a timer: an SQS message that is delayed until the lease runs out. It ' +
+      'invokes the watchdog, a function. That does nothing if the lease has been renewed since.',
   );
   const isTimer: Matcher = ({ step }) => step === 'timer';
   const isExpiry: Matcher = ({ source, message }) => source === 'watchdog' && message.startsWith('INFO expired');
@@ -110,7 +108,7 @@ async function expire(context: LambdaContext): Promise<void> {
   // The watchdog logs after its write, whose effects may have been logged by then.
   const isEffect: Matcher = (entry) => isStreamedExpiry(context, entry) || isLeader(entry);
   const earliest = story.since(end).find((entry) => entry === expiry || isEffect(entry))!;
-  story.tell(earliest, 'the watchdog finds that the lease has run out, and marks it as expired in the table');
+  story.tell(earliest, 'the watchdog finds that the lease has run out, and records that in the table');
 }
 
 async function publish(context: LambdaContext): Promise<void> {
