@@ -14,8 +14,7 @@ try {
   process.exit(2);
 }
 const { first, runs, budget, allowsSkips = false, needsSystemPackages, unchanged = [] } = plan;
-if (unchanged.length > 0)
-  console.log(`Left out, because these changes do not need them: ${unchanged.join(', ')}`);
+if (unchanged.length > 0) console.log(`Left out, because these changes do not need them: ${unchanged.join(', ')}`);
 if (runs.length === 0) {
   console.log('0 passed, 0 failed');
   process.exit(0);

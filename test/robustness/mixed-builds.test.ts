@@ -81,8 +81,7 @@ describe.each(liveReleasesFrom('0.1'))('release %s and the current build in one 
     };
 
     // The first two exchange datagrams. The first release rejects the option.
-    const waking = (build: keyof typeof builds) =>
-      build === 'released' && release === '0.1' ? {} : { wake: {} };
+    const waking = (build: keyof typeof builds) => (build === 'released' && release === '0.1' ? {} : { wake: {} });
     const ada = start(first, waking(first));
     await ada.expectToLead(1);
 
