@@ -78,6 +78,7 @@ function assemble(simulation: Simulation, parts: NodeParts): CandidateNode {
   });
   const store = new SimulatedStore(simulation, machine, link, {
     requested: (kind) => traffic.requested(node, kind),
+    raised: (fence) => checker.rewinds.raised(fence),
     saved: (was, write) => checkSave(simulation, was, write),
     succession,
   });

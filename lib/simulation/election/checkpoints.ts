@@ -28,6 +28,7 @@ export async function count(
 export function checkSave({ checker }: Simulation, was: FenceRecord, { term, change }: CheckpointWrite): void {
   if (checker.begunTerm > term)
     checker.violated(`S27: a save of term ${term} committed after term ${checker.begunTerm} began`);
-  if (Number(change?.json) !== Number(was.checkpoint ?? 0) + 1)
+  const isContinued = ({ checkpoint }: FenceRecord) => Number(change?.json) === Number(checkpoint ?? 0) + 1;
+  if (![was, ...checker.rewinds.earlierRaises(was.mark)].some(isContinued))
     checker.violated(`S27: term ${term} saved ${change?.json} over ${was.checkpoint}`);
 }

@@ -10,11 +10,14 @@
  * - Increasing terms and a linearizable record, from the restored state on.
  * - No late write by `check()`, if the fence survived: it is never raised to the same term twice.
  * - No late write by `stamp()`, because users' items were not restored.
+ * - A save continues the checkpoint that the raise of its term found. If a rewind has undone that raise, a duplicate of
+ *   it can put the same nonce on an older checkpoint, and the save then replaces that one.
  * - An observer goes back only after reporting `TermFell` or `RecordVanished`, and never reports those without a
  *   rewind.
  * - Without other faults, a rewind that removes a term older than one lease is reported within two leases.
  */
 
+import type { FenceRecord } from '../../lease/record.js';
 import type { Scheduler } from '../kernel/scheduler.js';
 import { raisedTo } from './table.js';
 
@@ -32,6 +35,8 @@ export class Rewinds {
   readonly #reports: number[] = [];
   /** The epoch of each term: the number of rewinds before it was acquired. */
   readonly #epochs = new Map<string, number>();
+  /** The fence after each raise, and the number of rewinds before it. */
+  readonly #raises: { readonly fence: FenceRecord; readonly epoch: number }[] = [];
   #acquiredAt = 0;
 
   /** @param longestLeaseMs the longest lease of any candidate */
@@ -55,6 +60,17 @@ export class Rewinds {
     const key = raisedTo({ term, attempt });
     this.#epochs.set(key, this.#epochs.get(key) ?? this.count);
     this.#acquiredAt = this.world.now;
+  }
+
+  raised(fence: FenceRecord): void {
+    this.#raises.push({ fence, epoch: this.count });
+  }
+
+  /** The fences that the raise with this nonce produced before the last rewind. */
+  earlierRaises(mark: string | undefined): FenceRecord[] {
+    return this.#raises
+      .filter(({ fence, epoch }) => fence.mark === mark && epoch < this.count)
+      .map(({ fence }) => fence);
   }
 
   reported(): void {

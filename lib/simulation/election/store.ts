@@ -36,6 +36,8 @@ import type { Table } from './table.js';
 export interface RequestHooks {
   /** Called for each request. */
   requested(kind: RequestKind): void;
+  /** Called when a raise is applied, with the new fence. */
+  raised?(fence: FenceRecord): void;
   /** Called when a save is applied, with the fence that it has replaced. */
   saved?(was: FenceRecord, write: CheckpointWrite): void;
   readonly succession: Pick<SuccessionChecker, 'shown' | 'acquires' | 'challenges' | 'renews'>;
@@ -122,7 +124,11 @@ export class SimulatedStore implements LeaseStore {
   }
 
   raise(fence: RaiseWrite, options?: CallOptions): Promise<Reply<FenceRecord>> {
-    return this.#call('other', options, () => this.#table.raise(fence));
+    return this.#call('other', options, () => {
+      const reply = this.#table.raise(fence);
+      if (reply.applied) this.watch?.raised?.(reply.record!);
+      return reply;
+    });
   }
 
   saveCheckpoint(write: CheckpointWrite, options?: CallOptions, onApplied?: () => void): Promise<Reply<FenceRecord>> {

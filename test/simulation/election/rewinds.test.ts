@@ -11,6 +11,7 @@ import { simulate } from '../../../lib/simulation/election/run.js';
 import { Table } from '../../../lib/simulation/election/table.js';
 import { SimulatedHost } from '../../../lib/simulation/kernel/machine.js';
 import { Scheduler } from '../../../lib/simulation/kernel/scheduler.js';
+import { DirectedWorld } from '../../support/simulation/election/directed.js';
 import { CALM } from '../../support/simulation/election/scenarios.js';
 
 const LEASE_MS = CALM.leaseMs;
@@ -106,6 +107,65 @@ describe('a leader from before a rewind', () => {
     const violations = await overlapped(LEASE_MS + 1);
     expect(violations.join()).toMatch(/S1: .*at once/);
     expect(violations.join()).toMatch(/S2: a leads term 1, but the record has term 2 and holder b/);
+  });
+});
+
+describe('a save after the fence was restored from checkpoint 2 to 1', () => {
+  /** Term 1 has saved 1 and 2, and term 2 has saved 3. The nonce of a write is its name. */
+  async function restored() {
+    const on = new DirectedWorld();
+    const { table, checker } = on;
+    const { store } = on.node('a');
+    const applies = async (sent: Promise<{ applied: boolean }>) => {
+      await on.pass(LEASE_MS);
+      expect((await sent).applied).toBe(true);
+    };
+    const raise = (term: number) => applies(store.raise({ term, attempt: 'of a', mark: `raise ${term}` }));
+    const save = (term: number, value: number, seen: string) =>
+      applies(
+        store.saveCheckpoint({ term, attempt: 'of a', seen, mark: `save ${value}`, change: { json: `${value}` } }),
+      );
+    await raise(1);
+    await save(1, 1, 'raise 1');
+    table.update(() => TERM); // the backup
+    await save(1, 2, 'save 1');
+    await raise(2);
+    await save(2, 3, 'raise 2');
+    table.restore(1, true);
+    checker.rewound(TERM, table, true);
+    return { raise, save, found: () => checker.violations.map((violation) => violation.replace(/^at .* ms: /, '')) };
+  }
+
+  test('may continue the checkpoint that a duplicated raise found the first time', async () => {
+    const { raise, save, found } = await restored();
+    await raise(2);
+    await save(2, 3, 'raise 2');
+    await save(2, 4, 'save 3');
+    expect(found()).toEqual([]);
+  });
+
+  test('but no other', async () => {
+    const { raise, save, found } = await restored();
+    await raise(2);
+    await save(2, 4, 'raise 2');
+    expect(found()).toEqual(['S27: term 2 saved 4 over 1']);
+  });
+
+  test('and only once', async () => {
+    const { raise, save, found } = await restored();
+    await raise(2);
+    await save(2, 3, 'raise 2');
+    await save(2, 3, 'save 3');
+    expect(found()).toEqual(['S27: term 2 saved 3 over 3']);
+  });
+
+  test('must continue the restored checkpoint in the restored term, and in a new one', async () => {
+    const { raise, save, found } = await restored();
+    await raise(3);
+    await save(3, 3, 'raise 3');
+    const other = await restored();
+    await other.save(1, 3, 'save 1');
+    expect([...other.found(), ...found()]).toEqual(['S27: term 1 saved 3 over 1', 'S27: term 3 saved 3 over 1']);
   });
 });
 
