@@ -100,7 +100,7 @@ describe.concurrent('a checkpoint', () => {
     await setTotal(0);
     open();
     await late.landed;
-    expect([checkpoint.value, await total()]).toEqual([undefined, 0]);
+    expect([checkpoint.value, await total()], 'a rejected save has no effect').toEqual([undefined, 0]);
     await checkpoint.save(1, add());
     expect(await total()).toBe(1);
   });
