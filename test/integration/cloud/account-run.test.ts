@@ -3,6 +3,7 @@ import { beforeAll, describe, expect, it } from 'vitest';
 import { Election } from '../../../lib/index.js';
 import type { Provoked } from '../../e2e/aws/account/alarms.js';
 import type { Call } from '../../e2e/aws/account/checking.js';
+import { BUSY_CHECKS } from '../../e2e/aws/account/election/busy-leader.js';
 import { FAILOVER_CHECKS } from '../../e2e/aws/account/election/failover.js';
 import { checkElection } from '../../e2e/aws/account/election.js';
 import { orderedCrashes } from '../../e2e/aws/account/election-monitoring.js';
@@ -42,17 +43,20 @@ describe('the checks of the election', () => {
     assembly = await synthesisePart('account/election');
   });
 
-  async function check(account: Account, plant: Plant, heardFrom = 1) {
+  /** A minute of saves takes thousands of requests, so the default is the emulator's few seconds. */
+  async function check(account: Account, plant: Plant, { heardFrom = 1, isEmulated = true } = {}) {
     await account.deploy(assembly);
     plant(account);
     const dynamodb = clientOf(account);
     const report = new Report(() => {});
     return onTimeOf(account, async () => {
       const observed = observe(account, dynamodb, heardFrom);
-      await checkElection(new Environment({ dynamodb } as Cloud, report), observed);
+      await checkElection(new Environment({ dynamodb, isEmulated } as Cloud, report), observed);
       await observed.watch.stop();
       const failed = report.lines.filter(({ outcome }) => outcome === 'failed').map(({ what }) => what);
-      return { observed, failed, notPassed: report.lines.filter(({ outcome }) => outcome !== 'passed') };
+      const notPassed = report.lines.filter(({ outcome }) => outcome !== 'passed').map(({ what }) => what);
+      const delays = report.times.filter(({ what }) => what.startsWith('from the expiry to its event'));
+      return { observed, failed, notPassed, delays };
     });
   }
 
@@ -76,22 +80,30 @@ describe('the checks of the election', () => {
 
   it('pass on a healthy stack whose first event they miss, and fire no other alarm than they expect', async () => {
     await using account = await Account.open();
-    const { notPassed, observed } = await check(account, () => {}, 2);
+    const { notPassed, observed, delays } = await check(account, () => {}, { heardFrom: 2, isEmulated: false });
     expect(notPassed).toEqual([]);
+    expect(delays.map(({ what }) => what.split(', ')[1])).toEqual([
+      expect.stringMatching(/^after 2\d\d saves with items in 6\d s$/),
+      'without saves',
+      'without saves',
+    ]);
     expect(await falseAlarms(account, orderedCrashes(observed))).toEqual([]);
   });
 
   it('pass if the tick wins one kill', async () => {
     await using account = await Account.open();
-    const { notPassed, observed } = await check(account, late('Watchdog', 80_000));
+    const { notPassed, observed, delays } = await check(account, late('Watchdog', 80_000));
     const isByTick = (term: number) =>
       observed.watch.sightings.find(({ record }) => record.term === term)!.record.vacatedAt === undefined;
-    expect([notPassed, ...observed.killed.map(({ term }) => isByTick(term + 1))]).toEqual([[], true, false]);
+    expect(observed.killed.slice(0, 2).map(({ term }) => isByTick(term + 1))).toEqual([true, false]);
+    expect(notPassed).toEqual([BUSY_CHECKS.prompt]);
+    expect(delays).toHaveLength(3);
   });
 
   it("pass if the stream's polling starts after five minutes", async () => {
     await using account = await Account.open();
-    expect((await check(account, late('Publisher', 5 * MINUTE))).notPassed).toEqual([]);
+    const { failed, notPassed } = await check(account, late('Publisher', 5 * MINUTE));
+    expect({ failed, notPassed }).toEqual({ failed: [], notPassed: [BUSY_CHECKS.prompt] });
   });
 
   const luckyTicks: Plant = (account) => {
@@ -107,6 +119,43 @@ describe('the checks of the election', () => {
     await using account = await Account.open();
     const { failed } = await check(account, plant);
     expect(failed.filter((what) => Object.values(FAILOVER_CHECKS).includes(what))).toEqual(expected);
+  });
+
+  /** Four polls a second, each of ten records before the filter. */
+  const batchesBeforeFilter: Plant = ({ tables, timeline }) => {
+    const readers = tables.readers.splice(0);
+    let readAt = 0;
+    tables.readers.push((record) => {
+      readAt = Math.max(readAt, timeline.now) + 1_000 / (4 * 10);
+      timeline.after(readAt - timeline.now, () => {
+        for (const read of readers) read(record);
+      });
+    });
+  };
+  it('fail if the saves delay the event, and show that beside the other crashes', async () => {
+    await using account = await Account.open();
+    const { failed, delays } = await check(account, batchesBeforeFilter, { isEmulated: false });
+    expect(failed).toEqual([BUSY_CHECKS.prompt]);
+    expect(delays.map(({ ms }) => Math.floor(ms / MINUTE))).toEqual([1, 0, 0]);
+  });
+
+  /** Answers each save with success, but carries out only these elements of its transaction. */
+  const keepsOfSaves =
+    (start: number, end?: number): Plant =>
+    ({ tables }) => {
+      const serve = tables.serve.bind(tables);
+      tables.serve = (operation, input, accesses) => {
+        const { TransactItems } = input as { TransactItems?: object[] };
+        if (TransactItems === undefined) return serve(operation, input, accesses);
+        return serve(operation, { ...input, TransactItems: TransactItems.slice(start, end) });
+      };
+    };
+  it.each<[string, Plant, string[]]>([
+    ['an item is not written', keepsOfSaves(1), [BUSY_CHECKS.items]],
+    ['no checkpoint is stored', keepsOfSaves(0, 1), [BUSY_CHECKS.saves, BUSY_CHECKS.items]],
+  ])('fail if %s', async (_, plant, expected) => {
+    await using account = await Account.open();
+    expect((await check(account, plant)).failed).toEqual(expected);
   });
 });
 

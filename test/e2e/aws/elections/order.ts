@@ -1,16 +1,25 @@
-/** The kill command: an item beside the election's record, which the leader's work polls. */
+/** The orders to a leader: an item beside the election's record, which the leader's work polls. */
 import { type DynamoDBClient, UpdateItemCommand } from '@aws-sdk/client-dynamodb';
 
-/** Its key. IAM lets a candidate read all items of its own election. */
-export const orderOf = (election: string) => ({ pk: { S: `election#${election}` }, sk: { S: 'die' } });
+export const ORDER_POLL_MS = 500;
 
-/** Tells the leader of this term to kill itself. */
-export async function orderDeath(client: DynamoDBClient, table: string, election: string, term: number): Promise<void> {
+/** Its key. IAM lets a candidate read all items of its own election. */
+export const orderOf = (election: string) => ({ pk: { S: `election#${election}` }, sk: { S: 'order' } });
+
+/** Tells the leader of this term to kill itself, or to start saving checkpoints. */
+export async function orderLeader(
+  client: DynamoDBClient,
+  table: string,
+  election: string,
+  term: number,
+  order: 'die' | 'save',
+): Promise<void> {
   await client.send(
     new UpdateItemCommand({
       TableName: table,
       Key: orderOf(election),
-      UpdateExpression: 'SET term = :term',
+      UpdateExpression: 'SET #order = :term',
+      ExpressionAttributeNames: { '#order': order },
       ExpressionAttributeValues: { ':term': { N: String(term) } },
     }),
   );

@@ -11,7 +11,7 @@ import { createTable } from '../../../../lib/index.js';
 import type { LeaseRecord } from '../../../../lib/lease/record.js';
 import { until } from '../../../support/until.js';
 import type { Cloud, Context } from '../cloud.js';
-import { orderDeath } from '../elections/order.js';
+import { orderLeader } from '../elections/order.js';
 import type { Environment } from '../environment.js';
 import { linesOf } from '../logs.js';
 import { query } from '../signed.js';
@@ -134,7 +134,7 @@ export async function leaderDies(
 ): Promise<LeaseRecord> {
   const { cloud, report } = world;
   const { record } = await watch.leader();
-  await orderDeath(cloud.dynamodb, stack.table, election, record.term);
+  await orderLeader(cloud.dynamodb, stack.table, election, record.term, 'die');
   const next = await watch.until('the next leader', (one) => one.term > record.term && one.holder !== undefined);
   const ofDead = (one: Sighting) => one.record.term === record.term && one.record.holder !== undefined;
   const last = watch.sightings.findLast(ofDead);

@@ -18,8 +18,8 @@ const { bus, leadershipEvents } = new ServerlessElection(stack, 'Election', {
   election,
   candidates: [1, 2, 3].map((number) => ({ id: `${election}-${number}` })),
   work: { entry: fileURLToPath(new URL('../../elections/work.ts', import.meta.url)) },
-  // The checks cause five elections, which is the default threshold. One more is no flapping.
-  monitoring: { alarms: { flapping: { threshold: 6 } } },
+  // The checks cause six elections, which is above the default threshold. One more is no flapping.
+  monitoring: { alarms: { flapping: { threshold: 7 } } },
   removalPolicy,
 });
 const heard = new Queue(stack, 'Heard', { removalPolicy });

@@ -62,7 +62,7 @@ export async function twoKills(world: Environment, observed: Observed): Promise<
 }
 
 /** @returns the successor's record */
-async function kill(world: Environment, { watch, stack, killed }: Observed): Promise<LeaseRecord> {
+export async function kill(world: Environment, { watch, stack, killed }: Observed): Promise<LeaseRecord> {
   // A leader that dies before its first heartbeat may not have sent its timer.
   const since = watch.sightings.length;
   const { record } = await watch.until('a heartbeat', ({ holder, beat }) => holder !== undefined && beat > 0, {
