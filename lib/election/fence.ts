@@ -124,6 +124,8 @@ export class Fence {
       await writeFenced({ documents, items, options, fences: [this], checks: [check] });
     } catch (error) {
       if (error === options?.signal?.reason || !isTenureError(error, 'LeadershipLost')) throw error;
+      // An earlier try may have committed, and a caller may repeat a refused write.
+      if (error.details.wasSent) throw error;
       // The write lock was released, so the table has not refused this write. Only a read can show a later writer.
       const fenceTerm = await readFenceTerm(documents, check.ConditionCheck);
       const details = { ...error.details, election: this.scope.election, fenceTerm };

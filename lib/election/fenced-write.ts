@@ -122,7 +122,7 @@ const releasedError = (wasSent: boolean): TenureError =>
     'LeadershipLost',
     `The write lock was released, so this write was not sent${wasSent ? ' again. An earlier try may have committed' : ''}. ` +
       'Await all writes before the release.',
-    { details: { reason: 'resigned' } },
+    { details: { reason: 'resigned', wasSent } },
   );
 
 function checkWrite(write: FencedWrite): void {

@@ -96,13 +96,19 @@ test("a write lock's release gives up on a hung write, which is not sent again",
   onTestFinished(() => faulty.stop());
   const hung = faulty.next(() => true, { kind: 'hang' });
   const retrying = DynamoDBDocument.from(table.clientAt(faulty.endpoint, { maxAttempts: 3 }));
-  const lease = await new ReadWriteLock({ ...LOCK, key: 'g' }).writeLock.acquire();
+  const { writeLock } = new ReadWriteLock({ ...LOCK, key: 'g' });
+  const lease = await writeLock.acquire();
   const writes = many(2, () => errorOf(lease.fence.write(retrying, [add('hung')])));
   await hung.happened;
   await lease.release();
+  await writeLock.run(async () => {});
   faulty.partition(true);
-  const messages = (await writes).map(({ message }) => message);
-  expect(messages).toEqual([expect.stringContaining('may have committed'), expect.stringContaining('was not sent.')]);
+  faulty.partition(false);
+  // A caller may repeat a refused write, so one that may have committed does not count as refused.
+  expect((await writes).map((error) => [error.message, lease.fence.refused(error)])).toEqual([
+    [expect.stringContaining('may have committed'), false],
+    [expect.stringContaining('was not sent.'), true],
+  ]);
   expect(faulty.requests.TransactWriteItems).toBe(1);
 });
 
