@@ -9,6 +9,7 @@ import {
 } from '@aws-sdk/client-dynamodb';
 import { describe, expect } from 'vitest';
 import { engineClient } from '../../../lib/local/engine/engine.js';
+import { startProxy } from '../../support/fault-proxy.js';
 import { ignoreStalls } from '../../support/ignore-stalls.js';
 import { LeaseFixture, ownershipOf } from '../../support/lease.js';
 import { LONG_TIMINGS, type Scene, untilAborted } from '../../support/scene.js';
@@ -49,6 +50,15 @@ describe.concurrent('commands', () => {
     const Item = { ...(await scene.item('fence')), checkpoint: { N: '1' } };
     await scene.table.client.send(new PutItemCommand({ TableName: scene.table.tableName, Item }));
     expect(await status()).toMatchObject({ code: 0, err: expect.stringContaining('is damaged') });
+  });
+
+  test('status repeats a throttled read of the checkpoint', async ({ scene }) => {
+    await scene.candidate(LONG_TIMINGS).election.setCheckpoint(5);
+    const proxy = await startProxy({ target: scene.table.endpoint });
+    scene.afterwards(() => proxy.stop());
+    proxy.next(({ body }) => JSON.stringify(body).includes('"fence"'), { kind: 'throttle' }, { times: 3 });
+    const flags = ['--json', '--table', scene.table.tableName, '--endpoint', proxy.endpoint];
+    expect(json((await tenure('status', scene.name, ...flags)).out).checkpoint).toBe(5);
   });
 
   test('status: new, led, vacant', async ({ cli, scene }) => {

@@ -2,8 +2,10 @@
 import { show } from '../../../base/errors.js';
 import { tryParseJson } from '../../../base/json-text.js';
 import { messageOf } from '../../../base/thrown.js';
-import { jsonOf } from '../../../election/checkpoint/value.js';
-import type { Election } from '../../../election/election.js';
+import { jsonOf, parseCheckpoint } from '../../../election/checkpoint/value.js';
+import { DynamoLeaseStore } from '../../../lease/dynamodb.js';
+import { electionKeys } from '../../../lease/key.js';
+import type { Connection } from '../../connection.js';
 import { usage } from '../../failure.js';
 import { quoted } from '../../output/command-lines.js';
 
@@ -36,10 +38,15 @@ export function parseTypedValue(what: string, text: string): unknown {
 
 const asString = (text: string): string => quoted(JSON.stringify(text));
 
-/** Undefined if there is none, or if it cannot be read. */
-export async function readCheckpointIfReadable(election: Election, note: (line: string) => void): Promise<unknown> {
+/** Undefined if there is none, or if it cannot be read. The command's client repeats more often than an election. */
+export async function readCheckpointIfReadable(
+  connection: Connection,
+  election: string,
+  note: (line: string) => void,
+): Promise<unknown> {
+  const store = new DynamoLeaseStore(connection.client, connection.tableName, electionKeys(election));
   try {
-    return (await election.checkpointStatus()).value;
+    return parseCheckpoint(election, (await store.readFence())?.checkpoint);
   } catch (error) {
     note(`tenure: The checkpoint cannot be shown. ${messageOf(error)}`);
     return undefined;

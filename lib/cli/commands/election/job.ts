@@ -195,7 +195,7 @@ async function remove(call: CommandCall<{ readonly yes?: boolean }>): Promise<nu
   const isConfirmed = options.yes || (await confirmed('Removing a job', question));
   if (isConfirmed) await election.removeJob();
   // A host that is left would repeat all of its work if the checkpoint went too.
-  const checkpoint = isConfirmed ? await readCheckpointIfReadable(election, call.note) : undefined;
+  const checkpoint = isConfirmed ? await readCheckpointIfReadable(connection, name, call.note) : undefined;
   if (options.json) json({ election: name, outcome: isConfirmed ? 'removed' : 'kept', checkpoint });
   else {
     print(isConfirmed ? `Removed ${name}.` : 'Cancelled.');

@@ -57,7 +57,7 @@ async function status(call: CommandCall<StatusFlags>): Promise<number> {
   // Permission to read the record is enough: the rest is optional.
   const [job, checkpoint, roster, changes] = await Promise.all([
     readJobIfReadable(election, note),
-    readCheckpointIfReadable(election, note),
+    readCheckpointIfReadable(connection, name, note),
     election.roster().catch(() => undefined),
     leader.term === 0 ? undefined : lastChanges(connection, name, CHANGES_SHOWN),
   ]);
