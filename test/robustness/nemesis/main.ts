@@ -8,7 +8,7 @@ import { installPeers } from '../../../bench/setup.js';
 import { TITLES } from '../../../bench/systems/system.js';
 import { type Engine, quietSdk, startEngine } from '../../../lib/local/engine/engine.js';
 import { BadArguments } from '../../../lib/local/process/arguments.js';
-import { withConflicts } from '../../support/dynamo-rules/conflict-proxy.js';
+import { type ConflictProxy, withConflicts } from '../../support/dynamo-rules/conflict-proxy.js';
 import { collectInternalErrors, takeInternalErrors } from '../../support/internal-errors.js';
 import { bundle } from '../../support/simulation/build.js';
 import { Clocks, missingFaketime } from './clocks.js';
@@ -23,6 +23,7 @@ import { ROUNDS, warmUp } from './warm.js';
 import { runCommands } from './work/commands.js';
 import { runContainers } from './work/containers.js';
 import { runLocks, runLocksOnPostgres } from './work/locks.js';
+import { MAX_FEEDS, runSaves } from './work/saves.js';
 import type { Workload } from './work/workload.js';
 import { runWorkers } from './workforce.js';
 
@@ -38,11 +39,17 @@ const PLANT_LIMIT_SECONDS = 180;
 const PLANT_PROCESSES = 4;
 const PLANT_ELECTIONS = 8;
 
-const WORKLOADS = { locks: runLocks, postgres: runLocksOnPostgres, containers: runContainers, commands: runCommands };
+const WORKLOADS = {
+  locks: runLocks,
+  postgres: runLocksOnPostgres,
+  saves: runSaves,
+  containers: runContainers,
+  commands: runCommands,
+};
 
 /** The resources shared by all runs. */
 interface Environment {
-  readonly engine: Engine;
+  readonly engine: Engine & ConflictProxy;
   readonly clocks: Clocks;
   readonly signal: AbortSignal;
 }
@@ -84,7 +91,7 @@ async function runAndCheck(settings: Settings, environment: Environment): Promis
   const size =
     subject === 'containers' || subject === 'commands'
       ? { elections: 1, leaseMs: settings.leaseMs ?? STEADY_LEASE_MS }
-      : await sizeRun(settings, environment, ROUNDS);
+      : await sizeRun(settings, environment, ROUNDS, subject === 'saves' ? MAX_FEEDS : undefined);
   console.log(commandOf(settings, size));
   if (subject === 'workers') return (await checkWorkers(settings, size, environment)) ? 0 : 1;
   if (subject === 'gateways') return (await checkGateways(settings, size, environment)) ? 0 : 1;
@@ -156,17 +163,24 @@ async function checkGateways(
 
 async function checkWorkload(
   name: keyof typeof WORKLOADS,
-  { seed, each }: Settings,
-  { leaseMs }: RunSize,
+  settings: Settings,
+  size: RunSize,
   { engine, ...rest }: Environment,
 ): Promise<boolean> {
   const workload: Workload = WORKLOADS[name];
-  const shared = { endpoint: engine.endpoint, leaseMs, ...rest };
-  const { summary, faults, violations } = await workload({ ...shared, patches: [], seed, each });
+  const { seed, each } = settings;
+  const on = ({ endpoint, seen }: ConflictProxy) => ({ endpoint, conflicts: seen, ...size, ...rest });
+  const { summary, faults, violations } = await workload({ ...on(engine), patches: [], seed, each });
   console.log(`\n${name}: ${summary}\n  faults: ${counted(faults)}`);
   if (!reportViolations(violations)) return false;
-  const plant = WORKLOAD_PLANTS[name];
-  return hunt(plant, (round) => workload({ ...shared, patches: plant.patches, seed: seed + round, each: 1 }));
+  const caught: boolean[] = [];
+  for (const plant of WORKLOAD_PLANTS[name]) {
+    const fresh = name === 'saves' ? await startPlantEngine(settings) : undefined; // only their table has a stream
+    const planted = { ...on(fresh ?? engine), patches: plant.patches, each: 1 };
+    const hunting = hunt(plant, (round) => workload({ ...planted, seed: seed + round }));
+    caught.push(await hunting.finally(() => fresh?.stop()));
+  }
+  return !caught.includes(false);
 }
 
 /** @returns whether there were none */
@@ -242,12 +256,18 @@ async function run(
   }
 }
 
+/**
+ * A fresh engine, because retained stream records slow an engine down. A planted bug tests the nemesis itself, so it
+ * can use dynoxide, which needs no warm-up.
+ */
+async function startPlantEngine({ engine }: Settings): Promise<Engine & ConflictProxy> {
+  return withConflicts(await startEngine({ engine, prefer: 'dynoxide' }));
+}
+
 async function plantIn(plant: Plant, settings: Settings, environment: Environment): Promise<Caught> {
   const { name, patches } = plant;
   console.log(`\nplanted: ${name}`);
-  // A fresh engine, because retained stream records slow an engine down. This run tests the nemesis itself, so it can
-  // use dynoxide, which needs no warm-up.
-  const engine = await withConflicts(await startEngine({ engine: settings.engine, prefer: 'dynoxide' }));
+  const engine = await startPlantEngine(settings);
   const { engine: _, ...rest } = environment;
   const size = await sizeRun(settings, { ...rest, engine }, ROUNDS, PLANT_ELECTIONS);
   const program = await bundle(PROGRAM, patches);

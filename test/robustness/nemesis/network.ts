@@ -20,6 +20,8 @@ const RATES: Record<Kind, number> = {
 };
 /** A storm multiplies the probabilities by this. */
 const STORM = 12;
+/** Outside a storm, the probabilities for a request that the run targets are multiplied by this. */
+const TARGETED = 6;
 const EMPTIED_EVERY_MS = 50;
 
 /**
@@ -41,13 +43,23 @@ export class Network {
   private constructor(
     private readonly random: SeededRandom,
     private readonly leaseMs: number,
+    private readonly isTargeted: (request: SeenRequest) => boolean,
   ) {
     this.#emptying = setInterval(() => this.#emptyLogs(), EMPTIED_EVERY_MS);
   }
 
-  /** @param target the engine's endpoint */
-  static async open(target: string, slots: number, leaseMs: number, random: SeededRandom): Promise<Network> {
-    const network = new Network(random, leaseMs);
+  /**
+   * @param target the engine's endpoint
+   * @param isTargeted selects the requests that get more faults than the others
+   */
+  static async open(
+    target: string,
+    slots: number,
+    leaseMs: number,
+    random: SeededRandom,
+    isTargeted: (request: SeenRequest) => boolean = () => false,
+  ): Promise<Network> {
+    const network = new Network(random, leaseMs, isTargeted);
     for (let slot = 0; slot < slots; slot += 1) {
       const proxy = await startProxy({ target });
       proxy.on((request) => network.#inject(slot, request));
@@ -84,19 +96,19 @@ export class Network {
     await Promise.all(this.#proxies.map((proxy) => proxy.stop()));
   }
 
-  #inject(slot: number, { op }: SeenRequest): Harm | undefined {
+  #inject(slot: number, request: SeenRequest): Harm | undefined {
     this.requests += 1;
     if (this.#calm) return undefined;
     const cut = this.#cuts.get(slot);
     if (cut === 'deaf') return { kind: 'lose-reply', by: 'hang' };
     if (cut === 'half-open') return { kind: 'hang' };
-    const often = cut === 'storm' ? STORM : 1;
+    const often = cut === 'storm' ? STORM : this.isTargeted(request) ? TARGETED : 1;
     let left = this.random.unit();
     for (const kind of TO_REQUESTS) {
       left -= RATES[kind] * often;
       if (left >= 0) continue;
       this.injected[kind] = (this.injected[kind] ?? 0) + 1;
-      return this.#faultOf(kind, op);
+      return this.#faultOf(kind, request.op);
     }
     return undefined;
   }

@@ -5,7 +5,7 @@ import { BadArguments, oneOf, parseArguments, parseInteger } from '../../../lib/
 import { PEERS, type PeerName } from './messages.js';
 import { MIN_LEASE_MS, STEADY_LEASE_MS } from './timings.js';
 
-const SUBJECTS = ['workers', 'gateways', 'locks', 'postgres', 'containers', 'commands'] as const;
+const SUBJECTS = ['workers', 'gateways', 'locks', 'postgres', 'saves', 'containers', 'commands'] as const;
 
 export interface Settings {
   readonly seconds: number;
@@ -39,6 +39,7 @@ const OPTIONS = {
   gateways: { type: 'boolean' },
   locks: { type: 'boolean' },
   postgres: { type: 'boolean' },
+  saves: { type: 'boolean' },
   containers: { type: 'boolean' },
   commands: { type: 'boolean' },
   help: { type: 'boolean', short: 'h' },
@@ -61,6 +62,7 @@ export const HELP = `npm run nemesis -- [options]     injects faults into real p
   --gateways      the gateways of a cell, instead of elections
   --locks         updates under a keyed mutex, instead of elections
   --postgres      the same updates in PostgreSQL, with tenure/postgres
+  --saves         a checkpoint's saves with items and an operator's changes, instead of elections
   --containers    leaders in containers whose children do the work, instead of elections
   --commands      the commands of tasks and jobs while their service is stopped, instead of elections
   --help          this text
@@ -105,6 +107,7 @@ export function commandOf(
 ): string {
   const whose = peer === undefined ? '' : ` --peer ${peer}`;
   const start = `npm run nemesis -- --seed ${seed} --lease ${leaseMs}`;
+  if (subject === 'saves') return `${start} --saves --each ${each} --elections ${elections}`;
   if (subject !== undefined) return `${start} --${subject} --each ${each}`;
   return `${start} --seconds ${seconds} --elections ${elections} --processes ${processes}${whose}`;
 }

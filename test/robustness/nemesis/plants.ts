@@ -37,39 +37,52 @@ export const GATEWAY_PLANT: Plant = { ...mutantOf(306), breaks: 'C3' }; // an ac
 
 /** For the workloads that are judged by their work. Release 0.9 had the last two bugs. */
 export const WORKLOAD_PLANTS = {
-  locks: {
-    name: "a fence's check passes after a later holder has begun",
-    breaks: 'lost update',
-    patches: [
-      {
-        file: 'lib/election/fence.ts',
-        find: '#term = :term AND #attempt = :attempt',
-        replace: '#term >= :term OR #attempt = :attempt',
-      },
-    ],
-  },
-  postgres: {
-    name: "a transaction checks the fence's row without locking it",
-    breaks: 'lost update',
-    patches: [{ file: 'lib/postgres/statements.ts', find: ' FOR KEY SHARE)', replace: ')' }],
-  },
-  containers: {
-    name: "the entry script lets a crashed leader's children live",
-    breaks: 'overlap',
-    patches: [{ file: 'examples/ecs-service/start.sh', find: '"-$child"', replace: '"$child"' }],
-  },
-  commands: {
-    name: 'the deadline enforcer does not report its signals',
-    breaks: 'unfinished',
-    patches: [
-      {
-        file: 'lib/cli/process/deadline-enforcer.ts',
-        find: 'process.on(signal, () => ',
-        replace: 'process.on(signal, () => false && ',
-      },
-    ],
-  },
-} satisfies Record<string, Plant>;
+  locks: [
+    {
+      name: "a fence's check passes after a later holder has begun",
+      breaks: 'lost update',
+      patches: [
+        {
+          file: 'lib/election/fence.ts',
+          find: '#term = :term AND #attempt = :attempt',
+          replace: '#term >= :term OR #attempt = :attempt',
+        },
+      ],
+    },
+  ],
+  postgres: [
+    {
+      name: "a transaction checks the fence's row without locking it",
+      breaks: 'lost update',
+      patches: [{ file: 'lib/postgres/statements.ts', find: ' FOR KEY SHARE)', replace: ')' }],
+    },
+  ],
+  saves: [
+    { ...mutantOf(1767), breaks: 'effects' }, // a repeated or late try commits too
+    { ...mutantOf(1860), breaks: 'failed save' }, // no second nonce
+    { ...mutantOf(1861), breaks: 'expect' }, // the leader has moved the value meanwhile
+  ],
+  containers: [
+    {
+      name: "the entry script lets a crashed leader's children live",
+      breaks: 'overlap',
+      patches: [{ file: 'examples/ecs-service/start.sh', find: '"-$child"', replace: '"$child"' }],
+    },
+  ],
+  commands: [
+    {
+      name: 'the deadline enforcer does not report its signals',
+      breaks: 'unfinished',
+      patches: [
+        {
+          file: 'lib/cli/process/deadline-enforcer.ts',
+          find: 'process.on(signal, () => ',
+          replace: 'process.on(signal, () => false && ',
+        },
+      ],
+    },
+  ],
+} satisfies Record<string, Plant[]>;
 
 export const PLANTS: readonly Plant[] = [
   { ...mutantOf(23), breaks: 'S1' }, // steps down only when a renewal fails

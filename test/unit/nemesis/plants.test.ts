@@ -9,6 +9,6 @@ test('a planted bug is caught only by the guarantee that it breaks', () => {
   expect(catches({ breaks: 'S10' }, 'S9, S10: assertHeld() passed after the end of term 3')).toBe(true);
 });
 
-test.each(Object.values(WORKLOAD_PLANTS))('the patch applies: $name', async ({ patches }) => {
+test.each(Object.values(WORKLOAD_PLANTS).flat())('the patch applies: $name', async ({ patches }) => {
   expect((await patched(patches)).size).toBe(1);
 });

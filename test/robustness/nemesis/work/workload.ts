@@ -1,4 +1,5 @@
 /** The workloads' common parts. Each is judged by what its work has recorded, and not by its leases. */
+import type { ConflictCounts } from '../../../support/dynamo-rules/conflicts.js';
 import type { Patch } from '../../../support/simulation/build.js';
 import { until } from '../../../support/until.js';
 import type { Clocks } from '../clocks.js';
@@ -7,10 +8,14 @@ export interface WorkloadOptions {
   /** The planted bug, or none. */
   readonly patches: readonly Patch[];
   readonly endpoint: string;
+  /** The engine's running counts. */
+  readonly conflicts: Readonly<ConflictCounts>;
   readonly clocks: Clocks;
   readonly seed: number;
   /** How many faults of each kind to inject. */
   readonly each: number;
+  /** How many elections the machine sustains with this lease. */
+  readonly elections: number;
   readonly leaseMs: number;
   readonly signal: AbortSignal;
 }

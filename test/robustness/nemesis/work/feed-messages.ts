@@ -1,0 +1,51 @@
+/** What the processes of the saves' workload store, and what they exchange with the nemesis. */
+
+export interface FeedTask {
+  readonly tableName: string;
+  /** The table of the messages' effects and of the permits. */
+  readonly effectsTable: string;
+  /** The name of each feed is that of its election. */
+  readonly feeds: readonly string[];
+  readonly leaseMs: number;
+  readonly seed: number;
+}
+
+/** The value of a checkpoint. */
+export interface Cursor {
+  /** The number of the last message that is not to be consumed. Messages are numbered from 1. */
+  readonly at: number;
+  /** The unique id of the save or change that wrote it. */
+  readonly by: string;
+}
+
+export interface Save {
+  readonly feed: string;
+  readonly id: string;
+  /** `rejected`: by an item's condition. `overtaken`: by an earlier save whose outcome was unknown. */
+  readonly outcome: 'saved' | 'rejected' | 'overtaken' | 'unknown';
+}
+
+/** The requests of a change after which its process may be killed. */
+export type Step = 'challenge' | 'raise' | 'saveCheckpoint';
+
+/** An order to change a checkpoint. */
+export interface Change {
+  readonly feed: string;
+  /** Also the id under which the operator campaigns. */
+  readonly id: string;
+  /** Undefined resets the checkpoint. */
+  readonly value: Cursor | undefined;
+  readonly expect: Cursor | undefined;
+  /** When the operator gives up. */
+  readonly timeoutMs: number;
+  readonly killedAfter: Step | undefined;
+}
+
+export interface ChangeResult {
+  readonly id: string;
+  /** `failed`: with an error that promises that nothing has changed. */
+  readonly outcome: 'changed' | 'mismatch' | 'failed' | 'unknown';
+  readonly previous?: Cursor | undefined;
+}
+
+export type FeedReport = { readonly save: Save } | { readonly change: ChangeResult };
