@@ -50,7 +50,7 @@ const ENGINES: readonly EngineName[] = ['dynamodb-local', 'dynoxide', 'endpoint'
 export const HELP = `npm run nemesis -- [options]     injects faults into real processes, and checks the guarantees
 
   --seconds N     for elections: how long faults are injected (default 60)
-  --each N        for all but elections: how many faults of each kind (default 4)
+  --each N        for all but elections: how many faults of each kind (default 4, and 12 for saves)
   --seed S        repeats the faults, but not their exact timing (default: random, and printed)
   --elections N   the number of elections, 1 to 500 (default: 32, or fewer on a busy machine)
   --processes N   the number of processes, 2 to 32; each election has three candidates (default 6)
@@ -82,7 +82,7 @@ export function parseOptions(argv: readonly string[]): Settings {
   }
   return {
     seconds: whole('seconds', 1, 86_400) ?? 60,
-    each: whole('each', 1, 1_000) ?? 4,
+    each: whole('each', 1, 1_000) ?? (subject === 'saves' ? 12 : 4),
     seed: whole('seed', 0, 2 ** 31) ?? Math.floor(Math.random() * 1_000_000),
     elections: whole('elections', 1, 500),
     processes: whole('processes', 2, 32) ?? 6,
