@@ -28,7 +28,8 @@ const node = (code: string): string[] => [
 
 async function untilReady(script: Subprocess): Promise<void> {
   await script.waitFor('ready', 'out');
-  await script.waitFor('+ wait', 'err');
+  // BusyBox traces word by word, so the child's trace can come between `+` and `wait`. `PARENT` quotes a `wait` too.
+  await script.waitFor(/wait(?!')/, 'err');
 }
 
 /** Starts a child and a grandchild that ignore SIGTERM, and then a detached child. */
