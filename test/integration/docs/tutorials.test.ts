@@ -36,8 +36,6 @@ test.concurrent('README.md', () =>
 
     reader.save('job.mjs');
     await startInSameTerminal('node job.mjs').prints('sending the invoices of 2');
-
-    reader.next('sh', '--omit=optional'); // test/e2e/package runs it
   }));
 
 test.concurrent('docs/elections/tutorial.md', () =>
