@@ -61,7 +61,7 @@ export async function installAsPrinted(project: string, spec: string): Promise<s
   return project;
 }
 
-/** The README's install on the oldest Node, and then its install for production. */
+/** The README's install on the oldest Node, and then the manual's install for production. */
 export async function checkProductionInstall(
   checks: Checks,
   oldest: NodeRelease,
@@ -76,7 +76,7 @@ export async function checkProductionInstall(
   const hasEngine = () => existsSync(join(project, 'node_modules', '@dynoxide', `${process.platform}-${process.arch}`));
   await sh(pasted('README.md').install.replace(PACKAGE, tarball));
   const hadEngine = hasEngine();
-  await sh(/```sh\n(npm install --omit.*)\n/.exec(readFileSync(join(ROOT, 'README.md'), 'utf8'))![1]!);
+  await sh(/`(npm install --omit.*?)`/.exec(readFileSync(join(ROOT, 'docs/reference/deployment.md'), 'utf8'))![1]!);
   checks.that('only the install for production lacks the local engine', hadEngine && !hasEngine() ? undefined : 'no');
   const { file, code } = pasted('README.md');
   writeFileSync(join(project, file), code.replace("tableName: 'tenure'", "tableName: 'production'"));
