@@ -1,6 +1,7 @@
 /** Every example works with exactly the permissions that examples/README.md lists for it. */
 import { DynamoDBDocumentClient, PutCommand } from '@aws-sdk/lib-dynamodb';
 import { expect, test } from 'vitest';
+import { freePort } from '../../../lib/local/engine/server.js';
 import { ignoreStalls } from '../../support/ignore-stalls.js';
 import { filesIn } from '../../support/markdown.js';
 import { until } from '../../support/until.js';
@@ -58,6 +59,13 @@ const SCENARIOS: Readonly<Record<string, Scenario>> = {
     await catalogue(account);
     await account.start(`examples/${file}`).waitFor('leads');
   },
+  async 'forward/server.ts'(account, file) {
+    const port = await freePort('127.0.0.1');
+    const started = account.start(`examples/${file}`, [], { ...ELECTION, PORT: `${port}` });
+    await account.sent('UpdateItem', 'fence');
+    expect(await (await fetch(`http://127.0.0.1:${port}`, { method: 'POST' })).text()).toBe('1\n');
+    await shutDown(started);
+  },
   'cluster/member.ts': program('myself'),
   'workforce/worker.ts': worker('shop', 'sums', [1, 2]),
   'api.ts': module,
@@ -85,8 +93,9 @@ const WITHOUT_POLICY: Readonly<Record<string, RegExp>> = {
     /(^|\/)stack\.ts$|^(cdk-app|upgrade-stacks|(scheduled-job|container-job|function-job|ecs-service|order-locks)\/app)\.ts$|^python-stack\//,
   'a part of another example':
     /^(heartbeater-work|metrics|billing\/charge|nestjs\/invoice-job|scheduled-job\/report|schedulers\/on-one-host|workforce\/lambda)\.ts$/,
-  'runs on a local engine or in memory': /^billing\/(run|story|thousand)\.ts$|^testing\//,
+  'runs on a local engine or in memory': /^billing\/(run|story|thousand)\.ts$|^(testing|local-loop)\//,
   'sends no request': /^(ecs-service\/start\.sh|first-work\.ts)$/,
+  'a function that saves a checkpoint, as forward/server.ts does': /^checkpoint\.ts$/,
   'sends the requests of worker.ts': /^supervisors\/leader\.mjs$/,
   'a client of an agent or a gateway': /^(http|sidecar|etcd|zookeeper|registry)\//,
   'runs under the policy of its stack in e2e/aws/scenarios/order-locks.ts': /^order-locks\/handler\.ts$/,
