@@ -138,14 +138,14 @@ const inOrder =
     for (const step of steps) step(elections, process);
   };
 
-/** What was sent by a thread, and each election's last message, after this life and `process.exit()`. */
+/** The threads' requests, and each election's last message, after this life and `process.exit()`. */
 function exitAfter(life: Life, surroundings?: Surroundings) {
   const { sent, log } = runLife(inOrder(life, exits), surroundings);
   const lines = log.match(/.+/g)!.map((line) => JSON.parse(line));
   return { sent, logged: Object.fromEntries(lines.map(({ election, message }) => [election, message])) };
 }
 
-/** What Node does after an exception. Without a listener, it then ends the process. */
+/** Imitates Node after an exception. Without a listener, it then ends the process. */
 const throws =
   (thrown: unknown): Life =>
   (_, process) => {

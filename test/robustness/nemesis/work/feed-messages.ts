@@ -1,4 +1,4 @@
-/** What the processes of the saves' workload store, and what they exchange with the nemesis. */
+/** The values that the processes of the saves' workload store, and their messages to and from the nemesis. */
 
 export interface FeedTask {
   readonly tableName: string;

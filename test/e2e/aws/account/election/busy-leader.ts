@@ -30,7 +30,7 @@ const SAVING_MS = 60_000;
 const EMULATED_SAVING_MS = 5_000;
 const SAVING_MARGIN_MS = 30_000;
 const EVENT_LIMIT_MS = 3 * 60_000;
-/** What Lambda would read in a second with the publisher's batch size, at its base rate of four polls. */
+/** The records that Lambda would read in a second with the publisher's batch size, at its base rate of four polls. */
 const SUSPECTED_RECORDS_PER_S = 4 * 10;
 
 export async function busyLeaderDies(world: Environment, observed: Observed): Promise<void> {
