@@ -2,6 +2,7 @@
 import { SeededRandom } from '../../../../../lib/base/seeded-random.js';
 import { faultsOf } from '../cluster/faults.js';
 import { LEASE_MS } from '../cluster/table.js';
+import { untilTasksEnd } from './deadline.js';
 import { type TaskScript, type WorkerProcess, WorkforceSimulation } from './simulation.js';
 import { troubles } from './troubles.js';
 
@@ -149,8 +150,7 @@ export async function chaos(seed: number): Promise<WorkforceSimulation> {
   await Promise.all([sim.pass(LEASE_MS), ...[...sim.submitted].map((key) => sim.submit(last, key))]);
   await sim.pass(4 * LEASE_MS); // a pause may still land
   await sim.answer(last.pool.resume());
-  const backoffLeases = 4 * (sim.maxDeaths + 1); // before each start from number `maxDeaths` on
-  await sim.until('L7: all tasks have ended', () => sim.isDone(), (60 + backoffLeases) * LEASE_MS);
+  await untilTasksEnd(sim);
   await sim.until('L7: all lanes are owned', () => sim.isOwned(), 20 * LEASE_MS);
   return sim;
 }

@@ -87,6 +87,8 @@ export class WorkforceSimulation extends ClusterSimulation {
   readonly submitted = new Set<string>();
   /** How often each task has started. */
   readonly runs = new Map<string, number>();
+  /** How often a task has blocked its worker's event loop. */
+  blocks = 0;
   /** The tasks whose signal has aborted during a run. */
   readonly aborted = new Set<string>();
   /** The latest run of each task, until it returns. */
@@ -309,6 +311,7 @@ export class WorkforceSimulation extends ClusterSimulation {
 
   /** Blocks the event loop. The caller continues before the timers that came due meanwhile. */
   #block({ machine }: WorkerProcess, ms: number): Promise<void> {
+    this.blocks += 1;
     machine.freeze(false);
     return new Promise((resolve) =>
       this.world.after(ms, () => {
