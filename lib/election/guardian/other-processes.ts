@@ -2,7 +2,7 @@
 import { allProcesses, membersOf, statOf } from '../../base/proc.js';
 import { processWide } from '../../base/process-wide.js';
 
-/** What holds a function's processes: a PID namespace as in Lambda, or the process group that the runtime leads. */
+/** How a function's processes are isolated: in a PID namespace, as in Lambda, or in the runtime's process group. */
 export type Sandbox = 'namespace' | 'group';
 
 const sandbox = processWide('sandbox', () => ({ hasOtherProcess: hasYoungerProcess, isGroup: false }));
