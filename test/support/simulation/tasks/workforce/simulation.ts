@@ -9,6 +9,7 @@ import { sleep } from '../../../../../lib/base/clock.js';
 import { type Item, toItem } from '../../../../../lib/dynamo/item.js';
 import type { Sender } from '../../../../../lib/dynamo/send.js';
 import type { Fault } from '../../../../../lib/simulation/election/faults.js';
+import type { SimulatedHost } from '../../../../../lib/simulation/kernel/machine.js';
 import type { Task } from '../../../../../lib/tasks/workforce/tasks/claim.js';
 import { PostponeError } from '../../../../../lib/tasks/workforce/tasks/handler-errors.js';
 import { parents } from '../../../../../lib/tasks/workforce/tasks/parent-wait.js';
@@ -87,8 +88,8 @@ export class WorkforceSimulation extends ClusterSimulation {
   readonly submitted = new Set<string>();
   /** How often each task has started. */
   readonly runs = new Map<string, number>();
-  /** How often a task has blocked its worker's event loop. */
-  blocks = 0;
+  /** The process of each block of the event loop that was long enough to cost its lease. */
+  readonly longBlocks: SimulatedHost[] = [];
   /** The tasks whose signal has aborted during a run. */
   readonly aborted = new Set<string>();
   /** The latest run of each task, until it returns. */
@@ -311,7 +312,7 @@ export class WorkforceSimulation extends ClusterSimulation {
 
   /** Blocks the event loop. The caller continues before the timers that came due meanwhile. */
   #block({ machine }: WorkerProcess, ms: number): Promise<void> {
-    this.blocks += 1;
+    if (ms > LEASE_MS / 2) this.longBlocks.push(machine);
     machine.freeze(false);
     return new Promise((resolve) =>
       this.world.after(ms, () => {
