@@ -2,7 +2,7 @@
 import { allProcesses, membersOf, statOf } from '../../base/proc.js';
 import { processWide } from '../../base/process-wide.js';
 
-/** How a function's processes are isolated: in a PID namespace, as in Lambda, or in the runtime's process group. */
+/** How a function's processes are grouped: in a PID namespace, as in Lambda, or in the runtime's process group. */
 export type Sandbox = 'namespace' | 'group';
 
 const sandbox = processWide('sandbox', () => ({ hasOtherProcess: hasYoungerProcess, isGroup: false }));

@@ -36,11 +36,16 @@ describe("the simulation's deadline for all tasks", () => {
   });
 
   it.each([
-    ['one task that blocks', { blockers: 1 }],
+    ['the first ten blocks', { blockers: 1 }],
     ['short blocks', { blockers: 12, blocksMs: 0.3 * LEASE_MS }],
-    ['blocks of several workers', { workers: 2, blockers: 3 }],
   ])('is not extended by %s', async (_, pool) => {
     expect(await leasesUntilReported(await poolWith(pool))).toBe(84);
+  });
+
+  it('is not extended by blocks of several workers', async () => {
+    const sim = await poolWith({ workers: 2, blockers: 3 });
+    expect(await leasesUntilReported(sim)).toBe(84);
+    expect(sim.longBlocks.length).toBeGreaterThan(10);
   });
 
   it('is not extended by earlier blocks', async () => {

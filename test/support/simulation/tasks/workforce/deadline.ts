@@ -24,5 +24,5 @@ export async function untilTasksEnd(sim: WorkforceSimulation): Promise<void> {
   };
   const what = 'L7: all tasks have ended';
   await sim.until(what, () => sim.isDone() || sim.world.now >= startedAt + limitMs(), MAX_LEASES * LEASE_MS);
-  if (!sim.isDone()) throw new Error(`timed out after ${limitMs()} virtual ms: ${what}`);
+  if (!sim.isDone()) throw new Error(`timed out after ${Math.round(sim.world.now - startedAt)} virtual ms: ${what}`);
 }

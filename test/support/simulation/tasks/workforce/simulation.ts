@@ -88,7 +88,7 @@ export class WorkforceSimulation extends ClusterSimulation {
   readonly submitted = new Set<string>();
   /** How often each task has started. */
   readonly runs = new Map<string, number>();
-  /** The process of each block of the event loop that was long enough to cost its lease. */
+  /** For each block of an event loop that lasted over half a lease, the blocked process. */
   readonly longBlocks: SimulatedHost[] = [];
   /** The tasks whose signal has aborted during a run. */
   readonly aborted = new Set<string>();
