@@ -16,6 +16,8 @@ export interface ElectionSummary {
   readonly trouble: string | undefined;
   /** An explanation, while the leader keeps changing. */
   readonly flapping?: string;
+  /** The operator and their reason, while the election is paused. */
+  readonly pausedBy?: string | undefined;
 }
 
 export interface PoolSummary {

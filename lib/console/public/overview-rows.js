@@ -35,10 +35,11 @@ function problemOfScan(scan) {
     : scan.trouble;
 }
 
-function electionRow({ name, term, leader, trouble, flapping }) {
+function electionRow({ name, term, leader, trouble, flapping, pausedBy }) {
   const row = { kind: 'election', name, href: link('./', { election: name }) };
   if (trouble !== undefined) return { ...row, ...unknown(trouble) };
   if (term === undefined) return { ...row, text: 'Reading…' };
+  if (pausedBy !== undefined) return { ...row, text: 'Paused', detail: `By ${pausedBy}`, status: 'draining' };
   if (flapping !== undefined) return { ...row, text: 'The leader keeps changing', detail: flapping, status: 'down' };
   if (leader === undefined) return { ...row, text: 'No leader', status: 'silent' };
   return { ...row, text: `${leader} leads term ${term}`, status: 'up' };

@@ -13,7 +13,13 @@ const REASONS = {
 /** Process states that are known before the record shows them. */
 const EXIT_TEXT = { dead: 'is dead', left: 'has exited' };
 
-const healthOf = ({ job, flapping }) => job?.health ?? (flapping === undefined ? undefined : 'flapping');
+const isPaused = ({ vacancy }) => vacancy?.reason === 'paused';
+
+function healthOf(known) {
+  if (known.job !== undefined) return known.job.health;
+  if (isPaused(known)) return 'paused';
+  return known.flapping === undefined ? undefined : 'flapping';
+}
 
 /**
  * Renders the parts that change only on events.
@@ -29,7 +35,7 @@ export function showLeadership(known, now, outage, toBegin) {
     state: outage === undefined ? (healthOf(known) ?? state) : 'unknown',
     name: `${job === undefined ? 'Election' : 'Job'} ${known.name}`,
     headline: outage === undefined ? headline(known, leadership) : staleHeadline(known, leadership, outage),
-    why: outage?.why ?? job?.words.health ?? known.flapping ?? why(known, leadership),
+    why: outage?.why ?? job?.words.health ?? whyPaused(known) ?? known.flapping ?? why(known, leadership),
     toType: isNew ? toBegin : undefined,
   });
   setText(byId('next'), next(known));
@@ -70,7 +76,7 @@ function headline(known, leadership) {
   if (known.job !== undefined) return known.job.words.headline;
   const { state, last } = leadership;
   if (state === 'new') return 'No leader has been elected yet';
-  if (state !== 'led') return 'No leader';
+  if (state !== 'led') return isPaused(known) ? 'Paused' : 'No leader';
   const exitStatus = exitStatusOf(known, leadership);
   return exitStatus === undefined
     ? `${last.holder} leads term ${last.term}`
@@ -81,6 +87,11 @@ function staleHeadline({ job }, { state, last }, { heardAt }) {
   if (job !== undefined) return `Unknown. At ${clock(heardAt)}, the job's state was: ${job.words.state}`;
   const then = state === 'led' ? `${last.holder} led term ${last.term}` : 'there was no leader';
   return `Unknown. At ${clock(heardAt)}, ${then}`;
+}
+
+function whyPaused(known) {
+  if (!isPaused(known)) return undefined;
+  return `Paused by ${known.vacancy.previous}. Nobody leads until the election is resumed. Ask them before you resume it.`;
 }
 
 function why(known, leadership) {

@@ -5,6 +5,7 @@ import { Latch, type ReadonlyLatch } from '../../base/latch.js';
 import { backoffMs } from '../../base/retry.js';
 import { type LeaseRecord, versionKey } from '../../lease/record.js';
 import { MAX_LEASE_MS } from '../../lease/timing.js';
+import { isPaused, whyPaused } from '../../names/reasons.js';
 import type { Candidate } from '../campaign/candidate.js';
 import { RELAY_RANK } from '../campaign/challenge-rules.js';
 import { ONE_RUN } from '../campaign/owner-token.js';
@@ -152,6 +153,7 @@ export class SingleTry {
       const dead = versionKey(record) === first.key ? deadHolder(record, clock.now().wall, timings.drift) : undefined;
       return dead ?? { why: `${record.holder} leads term ${record.term}` };
     }
+    if (record !== undefined && isPaused(record)) return { why: whyPaused(record) };
     const unconfirmed = record && versionKey(record) === first.key && unconfirmedEnd(record, timings.drift);
     if (unconfirmed) return unconfirmed;
     const isReserved = record?.successor !== undefined && record.successor !== id;
