@@ -1,6 +1,7 @@
 /** `tenure console` on a table that was in use before it started, in a real browser. */
 import type { Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
+import { electionInternals } from '../../../lib/election/internals.js';
 import { Election, type ElectionOptions, type Leadership } from '../../../lib/index.js';
 import { engineEnv } from '../../../lib/local/engine/engine.js';
 import { Cluster } from '../../../lib/tasks/cluster/index.js';
@@ -99,6 +100,20 @@ describe.skipIf(chromium === undefined)('the console on a table in use', () => {
     await page.waitForSelector(`${row('dora')}[data-status="standby"]`);
     expect(await page.textContent('#next')).toContain('dora');
     expect([await page.isVisible('#no-roster'), await page.isVisible('#history')]).toEqual([false, false]);
+  });
+
+  test('shows who has paused an election and why, as text, until it is resumed', async () => {
+    const table = await tableOf(false);
+    const operator = electionInternals().get(candidate(table, { name: 'billing', id: `operator (${MARKUP})` }))!;
+    await operator.pause(true, new AbortController().signal);
+    const address = await startConsole(table);
+    const overview = await pages.open(address.replace('/?', '/overview.html?'));
+    await overview.waitForSelector(`text=By operator (${MARKUP})`);
+    const page = await pages.open(address.replace('/?', '/?election=billing&'));
+    await until('the pause', async () => (await page.textContent('#headline')) === 'Paused');
+    expect(await page.textContent('#why')).toContain(`Paused by operator (${MARKUP}).`);
+    await operator.resume(1);
+    await until('the resume', async () => (await page.textContent('#headline')) === 'No leader');
   });
 
   test('shows the checkpoint as text, and no row for an election without one', async () => {

@@ -33,6 +33,13 @@ describe('the tracker of an election', () => {
     expect(events.map(({ is }) => is)).toEqual(['term', 'heartbeat', 'vacancy']);
   });
 
+  test('emits a pause and its end once each', () => {
+    const { events, tracker } = tracked();
+    for (const reason of ['paused', 'paused', 'resigned', 'paused', 'resigned'])
+      tracker.vacated({ term: 2, previous: 'operator (schema 7)', reason, at: 2_500 });
+    expect(events).toMatchObject([{ text: 'paused by operator (schema 7)' }, { text: 'the pause has ended' }]);
+  });
+
   test('after terms that were too short to see, the time without a leader counts from the last release', () => {
     const { events, tracker } = tracked();
     tracker.termStarted(begun(1, 'ada', 1_000));

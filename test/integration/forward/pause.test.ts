@@ -1,0 +1,21 @@
+/** A forwarding server during an operator's pause. */
+import { expect } from 'vitest';
+import { electionInternals } from '../../../lib/election/internals.js';
+import { call, ignoreOwnStalls, NOT_EXECUTED, ok, test } from './servers.js';
+
+ignoreOwnStalls();
+
+test('held requests cause one read for each heartbeat period, and go on after the resume', async ({ servers }) => {
+  const operator = electionInternals().get(servers.election({ id: 'operator', renewMs: 1_000 }))!;
+  const { port, election, errors } = await servers.start(ok, { holdMs: 2_500 });
+  const { term } = (await operator.pause(true, new AbortController().signal))!;
+  await election.leader();
+  let reads = 0;
+  election.on('request', () => (reads += 1));
+  expect(await call(port)).toMatchObject(NOT_EXECUTED);
+  expect(reads).toBeLessThanOrEqual(2 * 4); // the standby's own polls, and as many for the request
+  expect(errors.map(({ message }) => message)).toEqual([expect.stringContaining('operator has paused the election')]);
+  const held = call(port);
+  await operator.resume(term);
+  expect(await held).toMatchObject({ status: 200 });
+});
