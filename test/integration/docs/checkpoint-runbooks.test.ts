@@ -1,108 +1,223 @@
 /** The runbooks of docs/elections/alarms.md that move a cursor, judged by the effects of 100 messages. */
-import { PutItemCommand, UpdateItemCommand } from '@aws-sdk/client-dynamodb';
-import { describe, expect } from 'vitest';
-import { Election, wait } from '../../../lib/index.js';
+import { UpdateItemCommand } from '@aws-sdk/client-dynamodb';
+import { beforeAll, describe, expect, vi } from 'vitest';
+import { consume, consumeWithItems, type Message } from '../../../examples/checkpoint.js';
+import { type Election, type Leadership, type TransactItem, wait } from '../../../lib/index.js';
 import { ignoreStalls } from '../../support/ignore-stalls.js';
-import { commandsIn, read } from '../../support/markdown.js';
-import { runCommands } from '../../support/runbook.js';
-import { longer, Scene } from '../../support/scene.js';
-import { freshTable, type TestTable } from '../../support/table.js';
+import type { Scene } from '../../support/scene.js';
 import { until } from '../../support/until.js';
-import { Cli, test } from '../cli/cli.js';
-import { updateUnder } from './runbook-commands.js';
+import { test } from '../cli/cli.js';
+import { Deployment, range } from './deployment.js';
+import { commandAfter, linesUnder, updateUnder } from './runbook-commands.js';
 
 ignoreStalls();
 
-const range = (from: number, to: number) => Array.from({ length: to - from + 1 }, (_, n) => from + n);
+// The guide's consumer logs each failed batch.
+beforeAll(() => {
+  const warn = vi.spyOn(console, 'warn').mockImplementation(() => {});
+  return () => warn.mockRestore();
+});
 
-/** The `tenure` commands under a heading, one for each line. */
-function commandsUnder(heading: string): string[] {
-  const section = read('docs/elections/alarms.md').split(`\n${heading}\n`)[1]!.split('\n#')[0]!;
-  return commandsIn(section).flatMap((block) => block.match(/(?<=^ *)tenure checkpoint [^#\n]*/gm) ?? []);
-}
+const POISON = '### A poison message';
+const RESTORED = '### A restored table';
+const ALL_BUT_POISON = [...range(1, 41), ...range(43, 100)];
 
-/** A consumer of the election `billing` on a table of its own, and an operator who confirms each change. */
+/** A consumer of the election `billing` that takes one message at a time. */
 async function deployment(scene: Scene, effects: number[]) {
-  const table: TestTable = await freshTable();
-  const own = new Scene(table);
-  scene.afterwards(() => own.end());
-  const feed = { last: 100, poison: 0, hangs: false };
-  const start = () => {
-    const election = new Election({
-      name: 'billing',
-      tableName: table.tableName,
-      client: table.client,
-      ...longer(2),
-      drainMs: 0,
-    });
-    own.afterwards(() => election.close());
+  const site = await Deployment.in(scene);
+  const feed = { last: 100, poison: 0 };
+  const start = (): Election => {
+    const election = site.candidate('billing', { drainMs: feed.poison === 0 ? 5_000 : 0 });
     void election.run(async ({ checkpoint, signal }) => {
       while (!signal.aborted) {
         const next = Number(checkpoint.value ?? 0) + 1;
-        if (next === feed.poison) await (feed.hangs ? new Promise(() => {}) : Promise.reject(new Error('Poison.')));
+        if (next === feed.poison) await new Promise(() => {});
         if (next > feed.last) await wait(50);
         else await checkpoint.save(next).then(() => effects.push(next));
       }
     });
     return election;
   };
-  const cli = new Cli(own);
-  const operate = (line: string) => runCommands(cli, line.includes(' get ') ? line : `${line} --yes`);
-  return { table, feed, start, operate };
+  return { site, feed, start };
 }
 
-describe.concurrent('the runbook for', () => {
-  test.for(['fails', 'hangs'])('a poison message on which the work %s skips it alone', async (how, { scene }) => {
-    const effects: number[] = [];
-    const { feed, start, operate } = await deployment(scene, effects);
-    Object.assign(feed, { poison: 42, hangs: how === 'hangs' });
-    const consumer = start();
-    await until('the poison message', () => effects.length === 41);
-    const [get, set] = commandsUnder('### A poison message');
-    if (feed.hangs) await consumer.close();
-    expect(await operate(get!)).toBe('41\n');
-    await operate(set!);
-    if (feed.hangs) start();
-    await until('the rest', () => effects.at(-1) === 100);
-    await expect(operate(set!)).rejects.toMatchObject({ code: 6 });
-    expect(effects).toEqual([...range(1, 41), ...range(43, 100)]);
+/** Messages in batches of 7, so that message 42 ends the batch after cursor 35. Their effects are counters in a table. */
+async function batches(scene: Scene) {
+  const site = await Deployment.in(scene);
+  const TableName = site.table.tableName;
+  const feed = {
+    size: 7,
+    after: (cursor: number): Promise<Message[]> =>
+      wait(20).then(() => range(cursor + 1, Math.min(cursor + feed.size, 100)).map((id) => ({ id }))),
+  };
+  const updateOf = ({ id }: Message) => ({
+    TableName,
+    Key: { pk: 'effect', sk: `${id}` },
+    UpdateExpression: 'ADD times :one',
+    ExpressionAttributeValues: { ':one': 1 },
+  });
+  const parse = (message: Message): TransactItem => {
+    if (message.id === 42) throw new Error('Cannot parse message 42.');
+    return { Update: updateOf(message) };
+  };
+  /** Each message, as often as it has taken effect. */
+  const effects = async (): Promise<number[]> =>
+    (await site.backUp())
+      .filter(({ pk }) => pk?.S === 'effect')
+      .flatMap(({ sk, times }) => Array<number>(Number(times!.N)).fill(Number(sk!.S)))
+      .sort((a, b) => a - b);
+  /** Starts two hosts, and waits until the work has failed in two terms. */
+  const failTwice = async (work: (leadership: Leadership) => Promise<void>): Promise<void> => {
+    let failures = 0;
+    for (const id of ['a', 'b']) {
+      const election = site.candidate('billing', { id });
+      election.on('error', ({ code }) => (failures += Number(code === 'WorkFailed')));
+      void election.run(work);
+    }
+    await until('two failures', () => failures >= 2);
+  };
+  const finished = (): Promise<unknown> => until('the rest', async () => (await effects()).includes(100));
+  return { site, feed, updateOf, parse, effects, failTwice, finished };
+}
+
+describe.concurrent('the runbook for a poison message skips it alone', () => {
+  const [get, set, getObject, setObject, setFromFurtherBack] = linesUnder(POISON) as [
+    string,
+    string,
+    string,
+    string,
+    string,
+  ];
+
+  test("with the guide's consumer that delivers", async ({ scene }) => {
+    const { site, feed, parse, failTwice } = await batches(scene);
+    const delivered: number[] = [];
+    const deliver = async (message: Message): Promise<void> => {
+      parse(message);
+      delivered.push(message.id);
+    };
+    await failTwice((leadership) => consume(leadership, { ...feed, deliver }));
+    const printed = await site.operate(getObject);
+    expect(JSON.parse(printed)).toMatchObject({ cursor: 41 });
+    await site.operate(setObject.replace(/(?<=--expect ')[^']*/, printed));
+    await until('the rest', () => delivered.includes(100));
+    expect(delivered).toEqual(ALL_BUT_POISON);
   });
 
+  test.for(['its code', 'DynamoDB'])("with the guide's items, if %s rejects it", async (who, { scene }) => {
+    const { site, feed, updateOf, parse, effects, failTwice, finished } = await batches(scene);
+    const conditional = (message: Message): TransactItem => ({
+      Update: { ...updateOf(message), ...(message.id === 42 && { ConditionExpression: 'attribute_exists(pk)' }) },
+    });
+    const itemOf = who === 'DynamoDB' ? conditional : parse;
+    await failTwice((leadership) => consumeWithItems(leadership, feed, site.documents, itemOf));
+    expect(await site.operate(get)).toBe('41');
+    await site.operate(set);
+    await finished();
+    expect(await site.attempt(set)).toMatchObject({ code: 6 });
+    expect(await effects()).toEqual(ALL_BUT_POISON);
+  });
+
+  test.for(['a batch size of 1', 'hand'])('if only whole batches commit, by %s', async (remedy, { scene }) => {
+    const { site, feed, parse, effects, failTwice, finished } = await batches(scene);
+    await failTwice(async ({ checkpoint, signal }) => {
+      while (!signal.aborted) {
+        const batch = await feed.after(Number(checkpoint.value ?? 0));
+        const items = batch.map(parse);
+        if (items.length > 0) await checkpoint.save(batch.at(-1)!.id, { documents: site.documents, items });
+      }
+    });
+    expect(await site.operate(get)).toBe('35');
+    expect(await site.attempt(set), 'the usual command must not lose the batch').toMatchObject({ code: 6 });
+    if (remedy === 'hand') {
+      for (const id of range(36, 41))
+        await site.restore([{ pk: { S: 'effect' }, sk: { S: `${id}` }, times: { N: '1' } }]);
+      await site.operate(setFromFurtherBack);
+    } else {
+      feed.size = 1;
+      await until('the good messages', async () => (await effects()).includes(41));
+      await site.operate(set);
+    }
+    await finished();
+    expect(await effects()).toEqual(ALL_BUT_POISON);
+  });
+
+  test('if the work hangs on it', async ({ scene }) => {
+    const effects: number[] = [];
+    const { site, feed, start } = await deployment(scene, effects);
+    feed.poison = 42;
+    const consumer = start();
+    await until('the poison message', () => effects.length === 41);
+    await consumer.close();
+    expect(await site.operate(get)).toBe('41');
+    await site.operate(set);
+    start();
+    await until('the rest', () => effects.at(-1) === 100);
+    expect(effects).toEqual(ALL_BUT_POISON);
+  });
+});
+
+describe.concurrent('the runbook for', () => {
   test('a replay repeats the chosen messages, or all', async ({ scene }) => {
     const effects: number[] = [];
-    const { start, operate } = await deployment(scene, effects);
+    const { site, start } = await deployment(scene, effects);
     start();
-    const [set, reset] = commandsUnder('### A replay');
+    const [set, reset] = linesUnder('### A replay');
     await until('the feed', () => effects.length === 100);
-    await operate(set!);
+    await site.operate(set!);
     await until('the replay', () => effects.length === 120);
-    await operate(reset!);
+    await site.operate(reset!);
     await until('the whole replay', () => effects.length === 220);
     expect(effects).toEqual([...range(1, 100), ...range(81, 100), ...range(1, 100)]);
   });
 
-  test.for(['### An empty table', '### A restored table'])('%s repeats no effect', async (heading, { scene }) => {
-    const effects: number[] = [];
-    const [old, next] = [await deployment(scene, effects), await deployment(scene, effects)];
-    old.feed.last = 20;
-    const consumer = old.start();
-    await until('the first messages', () => effects.length === 20);
-    const backup = [await old.table.item('billing'), await old.table.item('billing', 'fence')];
-    old.feed.last = 60;
-    await until('more messages', () => effects.length === 60);
-    await consumer.close();
-
-    const { client, tableName: TableName } = next.table;
-    const isRestored = heading.includes('restored');
-    if (isRestored) for (const Item of backup) await client.send(new PutItemCommand({ TableName, Item }));
-    await client.send(new UpdateItemCommand(updateUnder(isRestored ? '## The term fell' : heading, TableName)));
-    for (const line of commandsUnder(heading)) {
-      if (line.includes('OLD_TABLE')) expect(await old.operate(line)).toBe('60\n');
-      else await next.operate(line);
-    }
-    const successor = next.start();
+  test('an empty table repeats no effect', async ({ scene }) => {
+    const effects = range(1, 60);
+    const { site, start } = await deployment(scene, effects);
+    await site.table.client.send(new UpdateItemCommand(updateUnder('### An empty table', site.table.tableName)));
+    await site.operate(linesUnder('### An empty table').at(-1)!);
+    const successor = start();
     await until('the rest', () => effects.at(-1) === 100);
     expect(effects).toEqual(range(1, 100));
     expect((await successor.leader()).term).toBeGreaterThan(4_711);
   });
+
+  test.for(['without a pause', 'from during a pause', 'from before a pause'])(
+    'a restored table repeats no effect, with a backup %s',
+    async (kind, { scene }) => {
+      const effects: number[] = [];
+      const [old, next] = [await deployment(scene, effects), await deployment(scene, effects)];
+      const [pauseOld, getOld, set] = linesUnder(RESTORED)
+        .filter((line) => line.includes(' billing '))
+        .map((line) => line.replace('OLD_TABLE', old.site.table.tableName));
+      old.feed.last = 20;
+      old.start();
+      await until('the first messages', () => effects.length === 20);
+      if (kind === 'from during a pause') await old.site.operate('tenure pause billing');
+      await next.site.restore(await old.site.backUp());
+      if (kind === 'from during a pause') await old.site.operate('tenure resume billing');
+      old.feed.last = 60;
+      await until('more messages', () => effects.length === 60);
+      const isMigrating = kind === 'from before a pause';
+      if (isMigrating) await old.site.operate('tenure pause billing');
+
+      expect(await next.site.attempt(pauseOld!)).toMatchObject({ code: isMigrating ? 6 : 0 });
+      old.feed.last = 100; // Its candidate still runs, and must not take these.
+      const { client, tableName } = next.site.table;
+      await client.send(new UpdateItemCommand(updateUnder('## The term fell', tableName)));
+      expect(await next.site.operate(getOld!)).toBe('60');
+      await next.site.operate(set!);
+      if (isMigrating) await next.site.operate(commandAfter(RESTORED, '| paused | not paused |'));
+      if (kind === 'from during a pause') await next.site.operate(commandAfter(RESTORED, '| not paused | paused |'));
+      const successor = next.start();
+      if (isMigrating) {
+        await wait(3_000);
+        expect(effects).toEqual(range(1, 60));
+        await next.site.operate('tenure resume billing');
+      }
+      await until('the rest', () => effects.at(-1) === 100);
+      expect(effects).toEqual(range(1, 100));
+      expect((await successor.leader()).term).toBeGreaterThan(4_711);
+    },
+  );
 });

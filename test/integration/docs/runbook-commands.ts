@@ -1,6 +1,6 @@
-/** Reads the AWS CLI's commands in docs/elections/alarms.md. */
+/** Reads the commands in docs/elections/alarms.md. */
 import type { UpdateItemCommandInput } from '@aws-sdk/client-dynamodb';
-import { read } from '../../support/markdown.js';
+import { commandsIn, read } from '../../support/markdown.js';
 
 /** The `aws dynamodb update-item` command under a heading, as a request. */
 export function updateUnder(heading: string, tableName: string, election = 'billing'): UpdateItemCommandInput {
@@ -16,4 +16,24 @@ export function updateUnder(heading: string, tableName: string, election = 'bill
     ConditionExpression: option('condition-expression'),
     ExpressionAttributeValues: JSON.parse(option('expression-attribute-values') ?? 'null'),
   };
+}
+
+/** The text between a heading and the next one. */
+const textUnder = (heading: string): string =>
+  read('docs/elections/alarms.md').split(`\n${heading}\n`)[1]!.split('\n#')[0]!;
+
+/** The lines of the shell blocks under a heading, without their comments. */
+export function linesUnder(heading: string): string[] {
+  const lines = commandsIn(textUnder(heading)).flatMap((block) => block.trim().split('\n'));
+  return lines.map((line) => line.replace(/ # .*/, '').trim());
+}
+
+/**
+ * The first `tenure` command in a code span that follows these words under a heading, in the same table row or paragraph.
+ * @returns an empty command if there is none
+ */
+export function commandAfter(heading: string, words: string): string {
+  const [, rest] = textUnder(heading).split(words);
+  if (rest === undefined) throw new Error(`"${heading}" does not say "${words}".`);
+  return /`(tenure [^`]*)`/.exec(rest.split(/\|\n|\n\n/)[0]!)?.[1] ?? '';
 }

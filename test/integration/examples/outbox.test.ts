@@ -51,6 +51,7 @@ async function outboxOf(
   return {
     received,
     left,
+    postgres,
     drained: () => until('an empty outbox', async () => (await left()) === 0),
     startRelay(): Subprocess {
       relays.push(new Subprocess(process.execPath, [built('examples/outbox/relay.ts')], { env }));
@@ -95,6 +96,15 @@ describe.skipIf(POSTGRES_PROGRAMS === undefined).concurrent('the outbox relay', 
     await outbox.drained();
     expect(performance.now() - refusedAt).toBeGreaterThan(11_000);
     expect([outbox.received, relay.output]).toEqual([ids(1, 5), expect.not.stringContaining('accepts no message')]);
+  });
+
+  test("the page's statement skips a poison message alone", async (context) => {
+    const outbox = await outboxOf(context, 60, (id) => (id === 42 ? 400 : 200));
+    await outbox.startRelay().waitFor('Message 42 failed');
+    const [, statement] = /```sql\n(DELETE FROM outbox .*)/.exec(read('docs/elections/postgres.md'))!;
+    expect(await outbox.postgres.rows(statement!)).toHaveLength(1);
+    await outbox.drained();
+    expect(outbox.received).toEqual([...ids(1, 41), ...ids(43, 60)]);
   });
 
   test('a receiver that stays down fails the work, and loses no message', async (context) => {
