@@ -113,6 +113,7 @@ const WRITES: [string, Item, (store: LeaseStore) => Promise<unknown>][] = [
   ['proclaim', HELD, (store) => store.renew({ ...by(office), beat: 1, at: AT, proclaim: { value: 1 } })],
   ['extend', HELD, (store) => store.extend(office, AT)],
   ['resign', HELD, (store) => store.resign({ ...by(office), beat: 1, at: AT })],
+  ['pause', HELD, (store) => store.resign({ ...by(office), beat: 1, at: AT, paused: true })],
   [
     'handOver',
     { ...HELD, ...only(challenger({})) },

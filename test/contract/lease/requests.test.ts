@@ -45,6 +45,13 @@ const LIFE_CYCLE: [string, (store: LeaseStore) => Promise<unknown>][] = [
       store.acquire({ seen: (await store.read())!, office: ownershipOf('b', 5), declare: TERM_SETTINGS, at: AT }),
   ],
   ['resign', (store) => store.resign({ ...by(ownershipOf('b', 5)), beat: 1, at: AT })],
+  [
+    'acquire for a pause',
+    async (store) =>
+      store.acquire({ seen: (await store.read())!, office: ownershipOf('b', 6), declare: TERM_SETTINGS, at: AT }),
+  ],
+  ['pause', (store) => store.resign({ ...by(ownershipOf('b', 6)), beat: 1, at: AT, paused: true })],
+  ['resume', (store) => store.resume!({ term: 6, at: AT })],
   ['read record and fence', async (store) => [await store.read(), await store.readFence()]],
 ];
 
