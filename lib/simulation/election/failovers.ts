@@ -3,6 +3,7 @@
  * machine.
  */
 import type { LeaseRecord } from '../../lease/record.js';
+import { isPaused } from '../../names/reasons.js';
 import type { Log } from '../kernel/event-log.js';
 import type { ObservedLeadership } from './observed-leadership.js';
 
@@ -35,6 +36,10 @@ export class Failovers {
   /** Called for every write that the table applies. */
   changed(is: LeaseRecord): void {
     if (this.#last !== undefined && is.term > this.#last.leadership.term) this.#reason ??= is.reason ?? 'unknown';
+    if (!isPaused(is)) return;
+    // The gap that contains a pause is no failover.
+    this.#last = undefined;
+    this.#since = undefined;
   }
 
   /** Called after every event, with the leader if there is one. */

@@ -4,6 +4,7 @@
  */
 
 import { SeededRandom } from '../../base/seeded-random.js';
+import { isPaused } from '../../names/reasons.js';
 import { type LogEntry, logTo } from '../kernel/event-log.js';
 import { Scheduler } from '../kernel/scheduler.js';
 import { copyOf, makeNode, release, run } from './candidates.js';
@@ -13,6 +14,7 @@ import { FaultInjector } from './fault-injector.js';
 import { FunctionCandidate } from './function-candidate.js';
 import { Lockstep } from './lockstep.js';
 import type { CandidateNode } from './node.js';
+import { Operators } from './operators.js';
 import { type Constraints, type Settings, settingsOf } from './settings.js';
 import type { Simulation } from './simulation.js';
 import { Table } from './table.js';
@@ -113,11 +115,14 @@ export async function simulate(
   for (let index = 0; index < settings.functions; index += 1) functions.push(new FunctionCandidate(simulation, index));
   for (const one of functions) one.tick();
 
+  const operators = new Operators(simulation);
   const injector = new FaultInjector(simulation, {
     all,
     clone,
     isProcess: (node) => nodes.includes(node),
-    lives: (id) => [...all(), ...replaced].some(({ election, machine }) => election.id === id && machine.alive),
+    lives: (id) =>
+      operators.lives(id) ||
+      [...all(), ...replaced].some(({ election, machine }) => election.id === id && machine.alive),
     restart: (node) => {
       const index = nodes.indexOf(node);
       if (index < 0) return;
@@ -127,28 +132,45 @@ export async function simulate(
     },
   });
   const check = () => checker.check(table);
-  injector.begin();
-  await world.runUntil(Math.max(FAULTY_LEASES * leaseMs, FAULTY_INTERVALS * paceMs), check);
-  const { rest } = traffic;
+  const suffer = () => {
+    ceased.faults = false;
+    injector.begin();
+    return world.runUntil(world.now + Math.max(FAULTY_LEASES * leaseMs, FAULTY_INTERVALS * paceMs), check);
+  };
+  /** Faults stop. A leader must now emerge. */
+  const recover = async () => {
+    ceased.faults = true;
+    log('relief', () => 'faults stop');
+    table.outage = false;
+    operators.kill();
+    await world.runUntil(world.now + 3 * leaseMs, check);
+    for (const node of all()) {
+      node.unhealthySince = undefined;
+      node.link.sends = true;
+      node.link.hears = true;
+      node.machine.thaw();
+    }
+    for (const [index, node] of nodes.entries()) {
+      if (!node.machine.alive || node.stop.signal.aborted) start(index);
+    }
+    operators.resumeIfPaused();
+    const leads = ({ machine, election }: CandidateNode) => machine.alive && election.state === 'leading';
+    const led = () => !isPaused(table.record) && all().some(leads);
+    // The longest hold-off after repeated resignations, plus two of the longest leases.
+    await untilLed(world, led, 26 * leaseMs, check);
+    if (!led()) checker.violated('L1: there is no leader although faults have stopped');
+  };
 
-  // Faults stop. A leader must now emerge.
-  ceased.faults = true;
-  log('relief', () => 'faults stop');
-  table.outage = false;
-  await world.runUntil(world.now + 3 * leaseMs, check);
-  for (const node of all()) {
-    node.unhealthySince = undefined;
-    node.link.sends = true;
-    node.link.hears = true;
-    node.machine.thaw();
+  await suffer();
+  const { rest } = traffic;
+  await recover();
+  // Pauses have a period of their own, so that the first one of a seed is the same with and without them.
+  if (settings.pauses) {
+    log('fault', () => 'faults return, with operators who pause the election');
+    operators.begin();
+    await suffer();
+    await recover();
   }
-  for (const [index, node] of nodes.entries()) {
-    if (!node.machine.alive || node.stop.signal.aborted) start(index);
-  }
-  // The longest hold-off after repeated resignations, plus two of the longest leases.
-  const led = () => all().some(({ machine, election }) => machine.alive && election.state === 'leading');
-  await untilLed(world, led, 26 * leaseMs, check);
-  if (!led()) checker.violated('L1: there is no leader although faults have stopped');
   checker.end();
   for (const node of all()) node.machine.alive = false;
   return {

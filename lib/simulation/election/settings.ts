@@ -32,6 +32,9 @@ const SLOW: readonly Fault[] = SLOW_CONDITIONS;
 /** The share of seeds whose leaders save a checkpoint. */
 const SAVING_SHARE = 0.15;
 
+/** The share of seeds that go on with operators who pause the election. */
+const PAUSING_SHARE = 0.15;
+
 /** The share of seeds whose clocks drift by the maximum while leaders are partitioned. */
 const MARGIN_SHARE = 0.06;
 
@@ -70,6 +73,8 @@ export interface Settings {
   readonly wakes: boolean;
   /** Whether leaders count with their checkpoint. */
   readonly saves?: boolean;
+  /** Whether a second period of faults follows, in which operators pause and resume the election. */
+  readonly pauses?: boolean;
 }
 
 /**
@@ -175,7 +180,8 @@ export function settingsOf(random: SeededRandom, { only, plan }: Constraints = {
   const isSlow = aside.withProbability(SLOW_SHARE) && !quiet && only === undefined && plan === undefined;
   if (isSlow) return { ...drawnSettings, ...slow(aside) };
   const saves = aside.withProbability(SAVING_SHARE) && !quiet && only === undefined && plan === undefined;
-  return { ...drawnSettings, saves };
+  const pauses = aside.withProbability(PAUSING_SHARE) && !quiet && only === undefined && plan === undefined;
+  return { ...drawnSettings, saves, pauses };
 }
 
 function slow(random: SeededRandom): Partial<Settings> {

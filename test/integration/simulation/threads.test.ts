@@ -47,10 +47,10 @@ describe('a constraint changes no other setting', () => {
   test('the named faults are enabled in every run, and no others', () => {
     for (let seed = 1; seed <= 50; seed += 1) {
       const only: readonly Fault[] = ['kill', 'reply lost'];
-      const { faults, quiet, bias, wakes, saves, ...others } = settings(seed, { only });
+      const { faults, quiet, bias, wakes, saves, pauses, ...others } = settings(seed, { only });
       expect(FAULTS.filter((fault) => faults[fault] > 0).sort()).toEqual([...only].sort());
-      expect([quiet, bias, wakes, saves]).toEqual([false, undefined, false, false]);
-      const { faults: drawn, quiet: _, bias: leaning, wakes: __, saves: ___, ...same } = settings(seed);
+      expect([quiet, bias, wakes, saves, pauses]).toEqual([false, undefined, false, false, false]);
+      const { faults: drawn, quiet: _, bias: leaning, wakes: __, saves: ___, pauses: ____, ...same } = settings(seed);
       if (isSpecialRun(drawn)) continue; // it has its own network settings
       // That bias sets its own lease and network, and a run with named faults has no bias.
       const { leaseMs, maxDelayMs } = leaning === 'clocks at the margin' ? others : same;
