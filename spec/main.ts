@@ -11,7 +11,7 @@ import { startEngine } from '../lib/local/engine/engine.js';
 import { firstSeedOf } from '../test/runner/first-seed.mjs';
 import { FOR_CI, FOR_NIGHT, MUTANTS } from './mutants.js';
 import { CORES, coreSeconds, sideBySide } from './programs.js';
-import { BACKUP_SHARE, BACKUP_STEP, randomTraces, typeCheck, variants } from './quint.js';
+import { EXTRA_SHARE, EXTRA_STEPS, randomTraces, typeCheck, variants } from './quint.js';
 import { replay } from './replay.js';
 import { grouped, type Result, tableOf } from './result.js';
 import { catchMutants, exhaust, missingPrograms } from './spin.js';
@@ -83,9 +83,10 @@ async function replayAll(traces: number, seed: number): Promise<Result> {
       seed: seed + index,
       traces: Math.min(BATCH, traces - index * BATCH),
     }));
-    const withBackup = { seed, traces: Math.ceil(traces * BACKUP_SHARE), step: BACKUP_STEP };
+    const extra = Math.ceil(traces * EXTRA_SHARE);
+    const extras = Object.values(EXTRA_STEPS).map((step) => ({ seed, traces: extra, step }));
     const done = await sideBySide(
-      [...batches, withBackup],
+      [...batches, ...extras],
       async (batch) => replay(await makeTraces(batch), engine.endpoint),
       CORES,
     );
@@ -93,7 +94,7 @@ async function replayAll(traces: number, seed: number): Promise<Result> {
     const writes = done.reduce((sum, { steps }) => sum + steps, 0);
     return {
       part: 'replay on the code',
-      checked: `${grouped(traces + withBackup.traces)} traces, ${grouped(writes)} writes`,
+      checked: `${grouped(traces + extra * extras.length)} traces, ${grouped(writes)} writes`,
       seconds: (performance.now() - began) / 1000,
       fine: differences.length === 0,
       detail:

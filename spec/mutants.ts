@@ -23,6 +23,8 @@ const EXTENDED: Bounds = { ...PLAIN, REQUESTS: 3, EXTENDS: 1 };
 const TIMED_BACKUP: Bounds = { ...EXTENDED, FAULTS: 0, NOTICES: 1 };
 /** In a lease of two ticks, a renewal is never later than the heartbeat before it by the holder's clock. */
 const LONG_BACKUP: Bounds = { ...EXTENDED, FAULTS: 0, LEASE_A: 3, LEASE_B: 3 };
+/** Two terms that each end in a pause, so that a copy of the first resume can meet the second pause. */
+const PAUSED: Bounds = { ...PLAIN, PAUSES: 2 };
 const LANES: Bounds = { LEASE: 2, REVISIONS: 4 };
 /** The bounds of the lane model. */
 const lanes = (number: number, name: string, more: Bounds = {}): ModelMutant => {
@@ -151,6 +153,9 @@ export const MUTANTS: readonly ModelMutant[] = [
     spin: TIMED_BACKUP,
     quint: 'not modelled',
   },
+  { number: 1870, name: 'a pause keeps format 1', spin: PAUSED, quint: 'default' },
+  { number: 1871, name: 'a resume does not compare the term', spin: PAUSED, quint: 'default' },
+  { number: 1872, name: 'a resume keeps the heartbeat counter', spin: PAUSED, quint: 'default' },
   lanes(170, 'one plan revokes a lane and reassigns it'),
   lanes(171, 'a worker acknowledges a revoke before it has stopped'),
   lanes(175, 'the token of a lane is the term of the leader'),
@@ -195,6 +200,8 @@ export const FOR_CI: readonly Configuration[] = [
   { name: 'a backup and a challenge', bounds: { ...EXTENDED, FAULTS: 0, CHALLENGES: 1, PROOFS: 1 }, slots: 24 },
   { name: 'a backup and expiry timers', bounds: TIMED_BACKUP, slots: 24 },
   { name: 'a backup and leases of three ticks', bounds: LONG_BACKUP, slots: 24 },
+  { name: 'two pauses', bounds: PAUSED, slots: 24 },
+  { name: 'a pause, a proof and a revoke', bounds: { ...PROVED, REQUESTS: 3, PAUSES: 1, REVOKES: 1 }, slots: 24 },
   { name: 'a clone', bounds: CLONED, slots: 24 },
   { name: 'a revoke', bounds: REVOKED, slots: 24 },
   { name: 'fenced writes', bounds: { ...PLAIN, WORKS: 1 }, slots: 24 },

@@ -11,15 +11,18 @@ import { type Ran, run, sideBySide } from './programs.js';
 import { grouped, type Result } from './result.js';
 
 export const MODEL = fileURLToPath(new URL('tenure.qnt', import.meta.url));
-const INVARIANTS = ['S1', 'S2', 'S3', 'S4', 'S5', 'S6', 'S7', 'S10', 'S11'];
+const INVARIANTS = ['S1', 'S2', 'S3', 'S4', 'S5', 'S6', 'S7', 'S10', 'S11', 'S28'];
 /** The number of processes. It is fixed, so that results depend only on the seed. */
 const SHARES = 2;
 /** Steps per trace: enough for several terms. */
 const STEPS = 50;
-/** The model's step for leaders with a backup thread. It has traces of its own, which leaves those of other seeds as they are. */
-export const BACKUP_STEP = 'stepWithBackup';
-/** How many such traces are added, as a share of the others. */
-export const BACKUP_SHARE = 0.1;
+/**
+ * The model's steps for leaders with a backup thread and for pauses, by the bound that enables the same in Spin. Each
+ * has traces of its own, which leaves those of other seeds as they are.
+ */
+export const EXTRA_STEPS: Readonly<Record<string, string>> = { EXTENDS: 'stepWithBackup', PAUSES: 'stepWithPauses' };
+/** How many traces each of these steps adds, as a share of the others. */
+export const EXTRA_SHARE = 0.1;
 
 const QUINT = join(
   dirname(createRequire(import.meta.url).resolve('@informalsystems/quint/package.json')),
@@ -71,12 +74,13 @@ export async function randomTraces(traces: number, seed: number): Promise<Result
     seed: seed + index,
     samples: Math.ceil((traces * (index + 1)) / SHARES) - Math.ceil((traces * index) / SHARES),
   })).filter(({ samples }) => samples > 0);
-  const withBackup = { seed, samples: Math.ceil(traces * BACKUP_SHARE), step: BACKUP_STEP };
+  const samples = Math.ceil(traces * EXTRA_SHARE);
+  const extras = Object.values(EXTRA_STEPS).map((step) => ({ seed, samples, step }));
   const args = (share: { seed: number; samples: number; step?: string }) => [
     ...['run', MODEL, '--main=good', ...simulation(share.seed, share.samples, share.step)],
     ...['--invariants', ...INVARIANTS, '--witnesses', ...witnesses],
   ];
-  const runs = await sideBySide([...shares, withBackup], async (share) => ({
+  const runs = await sideBySide([...shares, ...extras], async (share) => ({
     share,
     ran: await quint(...args(share)),
   }));
@@ -92,7 +96,7 @@ export async function randomTraces(traces: number, seed: number): Promise<Result
   return [
     {
       part: 'quint: random traces',
-      checked: `${grouped(traces)} traces and ${grouped(withBackup.samples)} with a backup, seeds ${seeds}`,
+      checked: `${grouped(traces)} traces and ${grouped(samples)} each with a backup and with pauses, seeds ${seeds}`,
       seconds,
       fine: broken.length === 0,
       detail: detail.join('\n'),
@@ -139,13 +143,16 @@ async function foundTogether(numbers: readonly number[], seed: number, folder: s
   return numbers.map((number) => seen.reduce((sum, map) => sum + (map.get(`killed${number}`) ?? 0), 0));
 }
 
-const needsBackup = (number: number): boolean =>
-  MUTANTS.some((one) => one.number === number && one.spin !== 'not modelled' && 'EXTENDS' in one.spin);
+/** The extra step that this mutant needs, if any. */
+function stepOf(number: number): string | undefined {
+  const { spin } = MUTANTS.find((one) => one.number === number)!;
+  return Object.entries(EXTRA_STEPS).find(([bound]) => spin !== 'not modelled' && bound in spin)?.[1];
+}
 
 /** The number of traces needed to catch it. Undefined if it survives. */
 async function foundAlone(number: number, most: number, seed: number, folder: string): Promise<number | undefined> {
   const file = await moduleOf([number], folder);
-  const step = needsBackup(number) ? BACKUP_STEP : undefined;
+  const step = stepOf(number);
   const { output } = await quint(
     ...['run', file, '--main=only', ...simulation(seed, most, step), '--invariant=safe', '--witnesses=sawWork'],
   );
@@ -172,7 +179,7 @@ export async function variants(
     kills.set(number, how);
   };
   const numbers = ours.map(({ number }) => number);
-  const together = numbers.filter((number) => !needsBackup(number));
+  const together = numbers.filter((number) => stepOf(number) === undefined);
   const times = await foundTogether(together, seed, folder);
   for (const [index, number] of together.entries()) {
     if (times[index]! > 0) killed(number, `by ${times[index]} of ${TOGETHER}`);

@@ -28,6 +28,9 @@
 #ifndef EXTENDS
 #define EXTENDS 0       /* heartbeats that a holder's backup thread sends */
 #endif
+#ifndef PAUSES
+#define PAUSES 0        /* releases that pause the election; an operator may resume each */
+#endif
 #ifndef CLONES
 #define CLONES 0        /* 1: candidate 1 starts as a clone of candidate 0, with its memory, clock and requests in flight */
 #endif
@@ -77,6 +80,7 @@
 byte term, beat, holder, attempt, declarer;      /* declarer: the candidate whose lease time was declared last */
 byte challenger;                               /* the challenge's owner token; its sender is not the holder */
 bit revoked, dead;                             /* how the lease was released: by an operator, or with proof of death */
+bit isPaused;                                  /* it was released with the reason `paused` and format 2 */
 byte fence;
 /*
  * Write nonces. A nonce rejects a write only if a clone wrote first, so it only needs to say whose memory it came
@@ -99,6 +103,7 @@ typedef Candidate {
   byte bid, bidAge;
   byte asked;
   byte request, requestAge, fate, shown;       /* the request in flight; once it is applied, its reply */
+  bit pausing;                                 /* that request is a resignation that pauses the election */
   bit old;                                     /* that request was sent before it was cloned */
   bit unproved;                                /* its term was cloned, and no renewal has been answered since */
   byte confirmed;                              /* with PROOFS: the last beat that it saw in the record as its own */
@@ -121,6 +126,7 @@ Late late[2];
 #define EXPIRE 7
 #define WITHDRAW 8
 #define EXTEND 9
+#define RESUME 10
 
 #define FLYING 0
 #define LANDED 1
@@ -132,6 +138,9 @@ Late late[2];
 
 /* A datagram with a holder's secret. It can arrive at any time and repeatedly. `proofHeir`: the challenge that it grants. */
 byte proofTerm, proofBeat, proofHeir;
+
+/* The term in an operator's resume, which can be applied at any time and repeatedly. */
+byte resumeTerm;
 
 /* An expiry timer in the queue, and its age by the queue's clock. Once due, it can be delivered repeatedly. */
 byte noticeTerm, noticeBeat, noticeAttempt, noticeAge;
@@ -154,7 +163,7 @@ byte extends, markBeat;
 #define SHOWS_RENEWAL(n) (beat == me[n].beat)
 #endif
 
-byte requests, faults, revokes, challenges, notices, works, clones, proofs;   /* how many are spent */
+byte requests, faults, revokes, challenges, notices, works, clones, proofs, pauses;   /* how many are spent */
 byte fresh;                                    /* owner tokens are never reused */
 byte buried[2];                                /* this candidate's owner tokens up to here belong to dead processes */
 
@@ -166,7 +175,7 @@ byte paused, stamp;                            /* the term of a write that the w
 byte gone;                                     /* challenges that were withdrawn while none of their requests was in flight */
 byte common, shared;                           /* owner tokens up to here, and this term's raise, are shared by both clones */
 
-hidden byte wasTerm, wasBeat, wasHolder, wasAttempt;
+hidden byte wasTerm, wasBeat, wasHolder, wasAttempt, wasPaused;
 hidden byte applied, mailing, drawn;
 
 #define IS_MINE(t, a, w) (term == (t) && attempt == (a) && holder == (w))
@@ -209,6 +218,7 @@ hidden byte applied, mailing, drawn;
 #define S1 (!(LEADS(0) && LEADS(1)) || me[0].unproved || me[1].unproved)
 #define S2(n) (!LEADS(n) || me[n].unproved || IS_MINE(me[n].term, me[n].attempt, NAME(n)) || \
   (term == me[n].term && attempt == me[n].attempt && holder == 0 && revoked && !dead))
+#define S28(n) (!(isPaused && LEADS(n)) || me[n].unproved)
 #define S5 (begunTerm <= fence)
 /* A leader that holds the lease is never fenced off. */
 #define K4(n) (!(LEADS(n) && IS_MINE(me[n].term, me[n].attempt, NAME(n))) || fence == me[n].term)
@@ -241,7 +251,7 @@ inline tidy() {
 
 inline check() {
   tidy(); assert(S1); assert(S2(0)); assert(S2(1)); assert(S5); assert(S10(0)); assert(S10(1)); assert(LEFT);
-  assert(K4(0)); assert(K4(1))
+  assert(K4(0)); assert(K4(1)); assert(S28(0)); assert(S28(1))
 }
 
 /* ---- Applying one write: its condition, its effect, and the check that the version increases ---- */
@@ -259,13 +269,28 @@ inline vacate(isRevoked) { holder = 0; challenger = 0; revoked = isRevoked; dead
 #define FITS_CHALLENGE(a, how) (how != YIELDED || challenger == a)
 #endif
 
+/*
+ * Every write but a resume requires format 1. Only an acquisition would otherwise fit a record without a holder.
+ * Candidates here take a paused lease for a free one, so the invariants rest on this condition alone.
+ */
+#ifdef VARIANT_1870
+#define FITS_FORMAT true
+#else
+#define FITS_FORMAT (!isPaused)
+#endif
+#ifdef VARIANT_1871
+#define FITS_PAUSE(t) isPaused
+#else
+#define FITS_PAUSE(t) (isPaused && term == t)
+#endif
+
 inline land(aKind, sender, ofTerm, ofBeat, ofAttempt, ofHeir, aMark) {
-  wasTerm = term; wasBeat = beat; wasHolder = holder; wasAttempt = attempt; applied = 0;
+  wasTerm = term; wasBeat = beat; wasHolder = holder; wasAttempt = attempt; wasPaused = isPaused; applied = 0;
   if
 #ifdef VARIANT_4
-  :: aKind == ACQUIRE && term == ofTerm ->
+  :: aKind == ACQUIRE && FITS_FORMAT && term == ofTerm ->
 #else
-  :: aKind == ACQUIRE && term == ofTerm && FITS_BEAT(ofBeat, ofHeir) && FITS_CHALLENGE(ofAttempt, ofHeir) ->
+  :: aKind == ACQUIRE && FITS_FORMAT && term == ofTerm && FITS_BEAT(ofBeat, ofHeir) && FITS_CHALLENGE(ofAttempt, ofHeir) ->
 #endif
     applied = 1;
 #ifdef VARIANT_7
@@ -295,9 +320,16 @@ inline land(aKind, sender, ofTerm, ofBeat, ofAttempt, ofHeir, aMark) {
 #else
   :: aKind == RESIGN && IS_MINE(ofTerm, ofAttempt, NAME(sender)) && beat < ofBeat && KNOWS(aMark) ->
 #endif
-    applied = 1; beat = ofBeat; mark = aMark; vacate(0)
+    applied = 1; beat = ofBeat; mark = aMark; vacate(0); isPaused = ofHeir
 #ifdef VARIANT_5
     ; term = 0; beat = 0; attempt = 0
+#endif
+#if PAUSES > 0
+  :: aKind == RESUME && FITS_PAUSE(ofTerm) ->
+#ifndef VARIANT_1872
+    beat++;
+#endif
+    applied = 1; isPaused = 0
 #endif
 #if CHALLENGES > 0
   :: aKind == HAND_OVER && IS_MINE(ofTerm, ofAttempt, NAME(sender)) && challenger == ofHeir && ofHeir > 0 ->
@@ -337,6 +369,7 @@ inline land(aKind, sender, ofTerm, ofBeat, ofAttempt, ofHeir, aMark) {
     assert(term > wasTerm || (term == wasTerm && beat > wasBeat));     /* S4, S7 */
     assert(term == wasTerm || wasTerm == 0 || attempt != wasAttempt);  /* S3 */
     assert(term != wasTerm || attempt == wasAttempt);
+    assert(!wasPaused || (aKind == RESUME && ofTerm == wasTerm));      /* S28 */
     if
     :: aKind == RENEW || aKind == RESIGN || aKind == HAND_OVER || aKind == EXTEND ->
       assert(!(settled[sender] == ofTerm && settledSeen[sender]))  /* S10 */
@@ -404,7 +437,7 @@ inline landOwn(n) {
   if
   :: me[n].request == ACQUIRE -> land(ACQUIRE, n, me[n].watchTerm, me[n].watchBeat, me[n].bid, me[n].proof, drawn)
   :: me[n].request == RENEW -> land(RENEW, n, me[n].term, me[n].beat, me[n].attempt, DECLARES(n), drawn)
-  :: me[n].request == RESIGN -> land(RESIGN, n, me[n].term, me[n].beat, me[n].attempt, 0, drawn)
+  :: me[n].request == RESIGN -> land(RESIGN, n, me[n].term, me[n].beat, me[n].attempt, me[n].pausing, drawn)
   :: else -> land(HAND_OVER, n, me[n].term, 0, me[n].attempt, me[n].heir, drawn)
   fi;
   judge(n)
@@ -424,13 +457,16 @@ inline abandon(i, n) {
   if
   :: me[n].request == ACQUIRE -> keepLate(i, ACQUIRE, n, me[n].watchTerm, me[n].watchBeat, me[n].bid, me[n].proof, drawn)
   :: me[n].request == RENEW -> keepLate(i, RENEW, n, me[n].term, me[n].beat, me[n].attempt, DECLARES(n), drawn)
-  :: me[n].request == RESIGN -> keepLate(i, RESIGN, n, me[n].term, me[n].beat, me[n].attempt, 0, drawn)
+  :: me[n].request == RESIGN -> keepLate(i, RESIGN, n, me[n].term, me[n].beat, me[n].attempt, me[n].pausing, drawn)
   :: else -> keepLate(i, HAND_OVER, n, me[n].term, 0, me[n].attempt, me[n].heir, drawn)
   fi
 }
 
 /* ---- Candidates ------------------------------------------------------------------------------------------------------ */
-inline quiet(n) { me[n].request = NONE; me[n].requestAge = NEVER(n); me[n].fate = FLYING; me[n].shown = 0; me[n].old = 0 }
+inline quiet(n) {
+  me[n].request = NONE; me[n].requestAge = NEVER(n); me[n].fate = FLYING; me[n].shown = 0; me[n].old = 0;
+  me[n].pausing = 0
+}
 inline unwatch(n) {
   me[n].watching = 0; me[n].watchFree = 0; me[n].watchTerm = 0; me[n].watchBeat = 0; me[n].watchHolder = 0;
   me[n].watchDeclarer = 0; me[n].watchAge = 0
@@ -759,7 +795,8 @@ inline copyWatch() {
 }
 inline copyRequest() {
   me[0].old = (me[0].request != NONE); me[1].old = me[0].old;
-  me[1].request = me[0].request; me[1].requestAge = me[0].requestAge; me[1].fate = me[0].fate; me[1].shown = me[0].shown
+  me[1].request = me[0].request; me[1].requestAge = me[0].requestAge; me[1].fate = me[0].fate; me[1].shown = me[0].shown;
+  me[1].pausing = me[0].pausing
 }
 inline makeClone() {
   clones++; common = fresh; shared = (HAS_RAISED -> me[0].term : 0);
@@ -805,6 +842,19 @@ inline hearBackup(n) {
 #define EXTENDING
 #endif
 
+/* An operator is a candidate that releases its lease as paused. Anyone who has read that may resume. */
+#if PAUSES > 0
+#define PAUSING(n) \
+  :: atomic { !STANDBY(n) && MAY_ASK(n) && pauses < PAUSES -> \
+       d_step { pauses++; me[n].beat++; me[n].releasing = 1; me[n].pausing = 1; ask(n, RESIGN); check() } }
+#define RESUMING \
+  :: atomic { isPaused -> d_step { resumeTerm = term } } \
+  :: atomic { resumeTerm > 0 -> d_step { land(RESUME, 0, resumeTerm, 0, 0, 0, 0); check() } }
+#else
+#define PAUSING(n)
+#define RESUMING
+#endif
+
 /* One candidate's steps. */
 #define CANDIDATE(n) \
   :: atomic { AWAKE(n) && STANDBY(n) && IDLE(n) -> d_step { look(n); check() } } \
@@ -815,6 +865,7 @@ inline hearBackup(n) {
   CHALLENGING(n) \
   PROVING(n) \
   BACKING_UP(n) \
+  PAUSING(n) \
   :: atomic { !STANDBY(n) && MAY_ASK(n) && !me[n].releasing && (!me[n].begun || HAS_LEASE(n)) -> \
        MAIL_OR_NOT; d_step { me[n].beat++; ask(n, RENEW); mail(me[n].term, me[n].beat, me[n].attempt); DONE } } \
   :: atomic { !STANDBY(n) && IDLE(n) && !me[n].begun && !me[n].releasing && HAS_LEASE(n) -> d_step { begin(n); check() } } \
@@ -865,6 +916,7 @@ end:
   LATE(0)
   LATE(1)
   EXTENDING
+  RESUMING
   CLONING
   /* Each clock errs as it may. */
   :: atomic { d_step { tick(0, 0); check() } }

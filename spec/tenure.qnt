@@ -44,6 +44,9 @@ module tenure {
   pure def versionOf(r: Record): Version = { term: r.term, beat: r.beat, attempt: r.attempt, holder: r.holder }
   pure def isOlder(a: Record, b: Record): bool = a.term < b.term or (a.term == b.term and a.beat < b.beat)
 
+  // A paused record, and no other, has format 2.
+  pure def isPaused(r: Record): bool = r.holder == "" and r.reason == "paused"
+
   // A released lease that can be taken without waiting.
   def isFree(r: Record): bool = and {
     r.holder == "",
@@ -56,8 +59,8 @@ module tenure {
   type Message = {
     id: int, kind: str, from: str,
     office: Office,      // the writer's term; for create and acquire, the term that it wants
-    beat: int,           // renew and resign: the holder's heartbeat counter; extend: its clock when it was sent
-    seen: Version,       // acquire, expire, revoke, challenge: the version that the writer read
+    beat: int,           // renew, resign and pause: the holder's heartbeat counter; extend: its clock when it was sent
+    seen: Version,       // acquire, expire, revoke, challenge, resume: the version that the writer read
     lease: int,          // set by create, acquire, and the first renewal after a hand-over; otherwise 0
     to: Challenger,      // hand over: the successor; challenge and withdraw: the challenger
     dead: bool, successor: str,
@@ -73,7 +76,10 @@ module tenure {
   pure def isMine(r: Record, o: Office): bool = r.term == o.term and r.attempt == o.attempt and r.holder == o.holder
   pure def isSame(r: Record, v: Version): bool = r.term == v.term and r.beat == v.beat and r.attempt == v.attempt
 
-  def applies(r: Record, m: Message): bool = r.term > 0 and or {
+  // Every write but a resume requires format 1.
+  def fitsFormat(r: Record, m: Message): bool = not(isPaused(r)) or m.kind == "resume" or omitted == 1870
+
+  def applies(r: Record, m: Message): bool = r.term > 0 and fitsFormat(r, m) and or {
     and { m.kind == "acquire", if (omitted == 4) r.term == m.seen.term else isSame(r, m.seen) },
     and {
       m.kind == "renew",
@@ -82,9 +88,10 @@ module tenure {
       }
     },
     and {
-      m.kind == "resign",
+      m.kind == "resign" or m.kind == "pause",
       if (omitted == 12) r.holder == m.office.holder else and { isMine(r, m.office), r.beat < m.beat, m.known.contains(r.mark) }
     },
+    and { m.kind == "resume", isPaused(r), r.term == m.seen.term or omitted == 1871 },
     and { m.kind == "handOver", isMine(r, m.office), m.known.contains(r.mark), r.challenger.attempt == m.to.attempt, m.to.attempt > 0 },
     and { m.kind == "extend", isMine(r, m.office) or omitted == 1750 },
     and { m.kind == "expire", isSame(r, m.seen), r.holder != "" },
@@ -120,6 +127,8 @@ module tenure {
     else if (m.kind == "extend") { ...r, beat: if (omitted == 1751) r.beat else r.beat + 1 }
     else if (m.kind == "resign" and omitted == 5) NO_RECORD
     else if (m.kind == "resign") { ...vacated(r, "resigned", m.beat), successor: m.successor, mark: m.mark }
+    else if (m.kind == "pause") { ...vacated(r, "paused", m.beat), mark: m.mark }
+    else if (m.kind == "resume") { ...r, reason: "resigned", beat: if (omitted == 1872) r.beat else r.beat + 1 }
     else if (m.kind == "handOver") {
       ...r, term: m.office.term + 1, beat: 0, holder: m.to.id, attempt: m.to.attempt, challenger: NOBODY,
       previous: m.office.holder, reason: "yielded", dead: false, successor: "", mark: m.mark, value: 0
@@ -144,6 +153,7 @@ module tenure {
     else if (r.holder == o.holder) ""
     else if (r.holder != "") "superseded"
     else if (Set("revoked", "expired", "resigned").contains(r.reason)) r.reason
+    else if (isPaused(r)) "resigned"
     else "superseded"
 
   // My term, owner token and id, with a nonce that I did not draw: I have a clone.
@@ -469,6 +479,14 @@ module tenure {
     }
   }
 
+  // An operator is a candidate that releases its lease as paused. The other candidates know nothing of pauses, and
+  // contend once they have watched the record for a lease, so the invariants rest on the table's conditions alone.
+  action pause(proc: str): bool = {
+    val me = candidate.get(proc)
+    val m = { ...marked(me, "pause", me.beat + 1), from: proc }
+    all { not(isStandby(me)), isIdle(me), send(proc, { ...knowing(me, m), releasing: true }, m, Set()) }
+  }
+
   // Hands over to the challenger seen in a reply.
   action handOver(proc: str): bool = {
     val me = candidate.get(proc)
@@ -543,7 +561,7 @@ module tenure {
     val answer = { applied: applied, record: newRecord, fence: newFence }
     val isAwaited = CANDIDATES.contains(m.from) and reply != "lost" and waiting.get(m.from).request.id == m.id
     val isHeard = isAwaited and reply == "heard"
-    val gaveBack = isHeard and Set("resign", "handOver").contains(m.kind) and fateOf(m, answer) == "landed"
+    val gaveBack = isHeard and Set("resign", "pause", "handOver").contains(m.kind) and fateOf(m, answer) == "landed"
     all {
       record' = newRecord, was' = record, fence' = newFence,
       belongs' = if (belongs.keys().contains(newRecord.term)) belongs else belongs.put(newRecord.term, newRecord.attempt),
@@ -573,7 +591,7 @@ module tenure {
 
   action receive(proc: str): bool = {
     val me = candidate.get(proc)
-    val gaveBack = Set("resign", "handOver").contains(me.request.kind) and fateOf(me.request, me.answer) == "landed"
+    val gaveBack = Set("resign", "pause", "handOver").contains(me.request.kind) and fateOf(me.request, me.answer) == "landed"
     all {
       me.isAnswered,
       candidate' = candidate.set(proc, afterAnswer(proc, me, me.request, me.answer, clock(proc))),
@@ -603,6 +621,11 @@ module tenure {
     record.holder != "",
     post({ ...NO_MESSAGE, kind: "challenge", from: "operator", seen: versionOf(record),
       to: { id: "operator", attempt: fresh, rank: RANKS.get("operator") } })
+  }
+
+  action resume = all {
+    isPaused(record),
+    post({ ...NO_MESSAGE, kind: "resume", from: "operator", seen: versionOf(record) })
   }
 
   // A timer is ignored unless the record has its key's hash, and discarded if the queue's timestamps show that it is early.
@@ -744,6 +767,22 @@ module tenure {
     any { step, step, step, extend(proc), disturbed }
   }
 
+  // A resume is delivered, and a copy of it stays in flight.
+  action resumeLands = {
+    val resumes = wire.filter(m => m.kind == "resume")
+    all {
+      resumes != Set(),
+      nondet m = resumes.oneOf()
+      land(m, true, "lost")
+    }
+  }
+
+  // The steps of an election that operators pause and resume.
+  action stepWithPauses = {
+    nondet proc = started.oneOf()
+    any { step, step, step, look(proc), contend(proc), strives(proc), pause(proc), resume, resumeLands }
+  }
+
   // ------------------------------------------------------------------------------------------------------------------
   // The invariants.
 
@@ -797,12 +836,18 @@ module tenure {
   // A released term is never led again, and none of its writes succeeds once the release was acknowledged.
   val S10 = and {
     settled.forall(s => leads(s.proc) implies candidate.get(s.proc).office.term != s.term),
-    not(last.afterEnd and last.answer.applied and Set("renew", "extend", "resign", "handOver").contains(last.message.kind))
+    not(last.afterEnd and last.answer.applied and Set("renew", "extend", "resign", "pause", "handOver").contains(last.message.kind))
   }
 
   // An expiry timer never ends a lease that its holder can still rely on.
   val S11 = (last.did == "write" and last.message.kind == "expire" and last.answer.applied) implies
     CANDIDATES.forall(proc => not(leads(proc) and candidate.get(proc).office.term == was.term))
+
+  // No term starts during a pause: only the resume of its own term changes a paused record, and nobody leads.
+  val S28 = and {
+    isPaused(was) and record != was implies last.message.kind == "resume" and last.message.seen.term == was.term,
+    isPaused(record) implies CANDIDATES.forall(proc => not(leads(proc)) or isUnproved(candidate.get(proc)))
+  }
 
   // A candidate that has left never leads through a withdrawn challenge, and no standby mistakes its own win for another's.
   val W1 = record.holder != "" implies not(gone.contains(record.attempt))
@@ -814,7 +859,7 @@ module tenure {
   // Within a term the record never goes back to an older proclamation.
   val V1 = record.term == was.term and record.holder != "" implies record.value >= was.value
 
-  val safe = and { S1, S2, S3, S4, S5, S6, S7, S10, S11, K1, K2, K3, W1, W2, V1 }
+  val safe = and { S1, S2, S3, S4, S5, S6, S7, S10, S11, S28, K1, K2, K3, W1, W2, V1 }
 
   // ------------------------------------------------------------------------------------------------------------------
   // Witnesses: states that must be reachable, or the invariants would hold vacuously.
@@ -844,6 +889,10 @@ module tenure {
   val sawOperatorCorrected = last.message.kind == "challenge" and was.challenger.id == "operator" and last.answer.applied
   val sawExtend = last.message.kind == "extend" and last.answer.applied
   val sawExtendRefused = last.message.kind == "extend" and not(last.answer.applied)
+  val sawResume = last.message.kind == "resume" and last.answer.applied
+  val sawAcquireRefusedByPause = last.message.kind == "acquire" and isPaused(record) and isSame(record, last.message.seen)
+  val sawLateResumeRefused = last.message.kind == "resume" and isPaused(record)
+  val sawWorkAfterResume = sawWork and wire.exists(m => m.kind == "resume")
   val sawProclaimed = last.message.kind == "renew" and last.answer.applied and was.value > 0 and record.value > was.value
 
 }
