@@ -52,7 +52,9 @@ export const CHECKPOINT_MUTANTS: readonly Mutant[] = [
     number: 1861,
     name: 'an operator compares `expect` only before the leader has stopped',
     breaks: 'to deeply equal { changed: false, previous: 9 }',
-    patches: [operator('if (!this.#isExpected(previous)) return { changed: false, previous };', '')],
+    patches: [
+      operator('if (!this.#isExpected(previous)) return { changed: false, previous };\n    await (json', 'await (json'),
+    ],
     by: changeTest('is refused if the leader moves the value while it stops'),
   },
   {

@@ -18,6 +18,7 @@ import { GUARDIAN_CODE_MUTANTS } from './guardian-code.js';
 import { HOLDER_MUTANTS } from './holder.js';
 import type { Mutant } from './mutant.js';
 import { PARTIAL_OUTAGE_MUTANTS } from './partial-outage.js';
+import { PAUSE_MUTANTS } from './pause.js';
 import { PEERS_MUTANTS } from './peers.js';
 import { POSTGRES_MUTANTS } from './postgres.js';
 import { PROOF_MUTANTS } from './proof.js';
@@ -43,6 +44,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...GUARDIAN_CODE_MUTANTS,
   ...BACKUP_MUTANTS,
   ...CHECKPOINT_MUTANTS,
+  ...PAUSE_MUTANTS,
   ...PROOF_MUTANTS,
   ...SLOW_MUTANTS,
   ...CLUSTER_MUTANTS,
