@@ -23,7 +23,8 @@ import type { WatchedPool } from './watched-pool.js';
 const DISCOVER_MS = 30_000;
 const MAX_ELECTIONS = 200;
 /** Does not quote AWS, whose messages name roles and accounts. */
-const UNREADABLE_HISTORY = "The table's stream cannot be read: `tenure history` shows why.";
+const unreadableHistory = (target: string): string =>
+  `The table's stream cannot be read: \`tenure history ${target}\` shows why.`;
 
 export interface Discovered {
   /** The elections of removed jobs, which are no longer shown. */
@@ -43,6 +44,8 @@ export interface TableSourceOptions {
   readonly cells?: CellCatalog | undefined;
   /** Loads the terms from before the console started. Default: they are not shown. */
   readonly history?: ReadHistory;
+  /** The flags that choose the table in the commands that the page shows, each after a space. Default: `--table`. */
+  readonly tableFlags?: string;
   /** Shown in the page header. Default: the table's name. */
   readonly title?: string;
   /**
@@ -54,7 +57,7 @@ export interface TableSourceOptions {
 
 /** @throws TenureError `BadOption` for an invalid election name or an empty list */
 export function tableSource(options: TableSourceOptions): TableSource {
-  return new TableSource(options);
+  return new TableSource({ tableFlags: ` --table ${options.tableName}`, ...options });
 }
 
 export class TableSource implements ConsoleSource {
@@ -97,11 +100,11 @@ export class TableSource implements ConsoleSource {
   /** The history is read by one reader at a time, because DynamoDB throttles a stream with more than two. */
   #loading: Promise<void> = Promise.resolve();
 
-  constructor(private readonly options: TableSourceOptions) {
+  constructor(private readonly options: TableSourceOptions & { readonly tableFlags: string }) {
     const { elections, tableName } = options;
     this.title = options.title ?? `table ${tableName}`;
     const [name = 'billing'] = typeof elections === 'function' ? [] : elections;
-    this.toBegin = `tenure run ${name} --table ${tableName} -- sleep 600`;
+    this.toBegin = `tenure run ${name}${options.tableFlags} -- sleep 600`;
     this.cell = options.cells && new WatchedCells(options.cells, this.#table);
     if (typeof elections === 'function') return;
     this.#scan = { value: 0 };
@@ -192,7 +195,7 @@ export class TableSource implements ConsoleSource {
     for (const name of names) void this.#watches.get(name)!.showHistory('Loading earlier terms…');
     this.#loading = this.#loading.then(async () => {
       if (signal.aborted) return;
-      const found = await history(names, signal).catch(() => UNREADABLE_HISTORY);
+      const found = await history(names, signal).catch(() => unreadableHistory(names[0] + this.options.tableFlags));
       for (const name of names) {
         const own = typeof found === 'string' ? `Earlier terms are not shown. ${found}` : (found.get(name) ?? []);
         void this.#watches.get(name)?.showHistory(own);

@@ -7,6 +7,7 @@ import type { TableKind } from '../../names/tables.js';
 import { EXIT, Failure } from '../failure.js';
 import { profileNames } from '../profiles.js';
 import { createCommandOf } from '../tables.js';
+import { quoted, type RepeatedFlags, withTableFlags } from './command-lines.js';
 
 export interface Explanation {
   readonly message: string;
@@ -22,6 +23,8 @@ export interface TableLocation {
   readonly tableKind?: TableKind;
   /** The Region or endpoint, if known. */
   readonly place: string;
+  /** The flags that have chosen it, which the commands in an explanation repeat. */
+  readonly flags?: RepeatedFlags;
 }
 
 interface KnownError {
@@ -66,9 +69,9 @@ const KNOWN_ERRORS: readonly KnownError[] = [
   },
   {
     matches: named('CredentialsProviderError', 'TokenProviderError'),
-    explain: ({ message }) =>
+    explain: ({ message }, { flags }) =>
       `No AWS credentials were found (${message}). Pass --profile, set AWS_PROFILE or AWS_ACCESS_KEY_ID and ` +
-      'AWS_SECRET_ACCESS_KEY, or sign in: aws sso login',
+      `AWS_SECRET_ACCESS_KEY, or sign in: aws sso login${flags?.profile ? ` --profile ${quoted(flags.profile)}` : ''}`,
     permanent: true,
   },
   {
@@ -111,6 +114,11 @@ const KNOWN_ERRORS: readonly KnownError[] = [
 
 /** Explains the error that ended a command. */
 export function explainError(error: unknown, where: TableLocation): Explanation {
+  const explanation = explanationOf(error, where);
+  return { ...explanation, message: withTableFlags(explanation.message, where.flags ?? {}) };
+}
+
+function explanationOf(error: unknown, where: TableLocation): Explanation {
   if (error instanceof Failure) return { message: error.message, exitCode: error.exitCode, permanent: true };
   if (isTenureError(error) && isCredentialLapse(error)) {
     return { message: error.message, exitCode: EXIT.failed, permanent: false };

@@ -29,7 +29,7 @@ export function cardsOf({ isNamed, scan, elections, clusters, cellTables }) {
 
 function problemOfScan(scan) {
   if (isPending(scan)) return 'Scanning the table…';
-  const advice = 'To see one, name it: tenure console NAME.';
+  const advice = 'To see one, add its name to the command that started the console.';
   return scan.value > 0
     ? `The console is at its limit, and omits ${count(scan.value, 'election')}. ${advice}`
     : scan.trouble;

@@ -86,7 +86,7 @@ describe.concurrent('tenure checkpoint', () => {
     await host.runOnce(({ checkpoint }) => checkpoint.save('row-4711'), { cron: '@yearly' });
     const { out } = await cli.runInProcess(['job', 'remove', scene.name, '--yes']);
     expect([out, await stored(scene)]).toEqual([expect.stringContaining('"row-4711" is kept'), '"row-4711"']);
-    await runCommands(cli, `${/tenure checkpoint reset .*/.exec(out)![0]} --yes`);
+    await runCommands(cli, /tenure checkpoint reset .*/.exec(out)![0].replace(' && ', ' --yes && '));
     expect(await stored(scene)).toBeUndefined();
   });
 });

@@ -1,10 +1,12 @@
 /** The roster: the order of succession over several terms, and candidates that join and leave. */
+
 import { PutItemCommand } from '@aws-sdk/client-dynamodb';
 import { describe, expect } from 'vitest';
+import { anySet, Latch } from '../../../lib/base/latch.js';
 import { rosterKey } from '../../../lib/election/roster/roster-store.js';
 import type { ElectionEvents } from '../../../lib/index.js';
 import { type Candidate, type CandidateOptions, LONG_TIMINGS, type Scene, untilAborted } from '../../support/scene.js';
-import { until } from '../../support/until.js';
+import { sleep, until } from '../../support/until.js';
 import { test } from '../../support/virtual-scene.js';
 
 const PATIENT = { leaseMs: 15_000, renewMs: 1_000, stepDownMs: 200, requestTimeoutMs: 1_000 };
@@ -127,6 +129,52 @@ describe('joining and leaving', () => {
     await (await a.lead()).resign();
     expect(await a.election.roster()).toEqual([]);
     expect(a.requests.filter(({ operation }) => operation === 'roster')).toEqual([]);
+  });
+});
+
+describe('a former leader', () => {
+  const OPTIONS = { ...LINE, drainMs: 500 };
+  const standbys = async ({ election }: Candidate) =>
+    (await election.roster()).filter(({ present, leads }) => present && !leads).map(({ id }) => id);
+
+  /** Starts `a` with this work and then two standbys, and ends the term of `a`. */
+  async function afterFirstTerm(scene: Scene, work: typeof untilAborted) {
+    const a = new RunningCandidate(scene.candidate(OPTIONS), work);
+    await until('a leads', () => a.candidate.seen('elected').length === 1);
+    const all = [a];
+    for (const count of [2, 3]) {
+      const one = new RunningCandidate(scene.candidate(OPTIONS));
+      await until('it is listed', () => one.line.length === count);
+      all.push(one);
+    }
+    const outside = scene.candidate({ ...LONG_TIMINGS, id: 'outside' });
+    await outside.election.challenge();
+    await until('b leads', async () => (await leader(scene)) === 'b');
+    return { outside, stop: () => Promise.all(all.map((one) => one.stop())) };
+  }
+
+  test('whose work hangs moves to the back, lapses, and is listed again when its work ends', async ({ scene }) => {
+    const freed = new Latch();
+    const { outside, stop } = await afterFirstTerm(scene, () => anySet(freed).then(() => {}));
+    await sleep(1_500);
+    expect(await standbys(outside)).toEqual(['c', 'a']);
+    await sleep(60_000); // the leader has also deleted its entry by then
+    expect(await standbys(outside)).toEqual(['c']);
+    freed.set();
+    await sleep(200);
+    expect(await standbys(outside)).toEqual(['c', 'a']);
+    await sleep(30_000);
+    expect(await standbys(outside)).toEqual(['c', 'a']);
+    await stop();
+  });
+
+  test('whose work has stopped stays listed', async ({ scene }) => {
+    const { outside, stop } = await afterFirstTerm(scene, untilAborted);
+    for (let second = 0; second < 40; second += 1) {
+      await sleep(1_000);
+      expect(await standbys(outside)).toContain('a');
+    }
+    await stop();
   });
 });
 

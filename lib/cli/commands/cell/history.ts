@@ -130,7 +130,8 @@ async function changes(call: CellCall<{ since: string; limit: number; each?: boo
     .filter(({ until }) => until!.index > 0 && (until!.at ?? since) >= since);
   if (!isCurrent) gaps.push({ after: stretches.at(-1)?.to, until: undefined });
   if (options.json) json({ changes: listed, omitted, gaps });
-  else if (listed.length === 0) note(`The log has no such changes since ${formatTime(since)}.`);
+  else if (listed.length === 0)
+    note(`The log in ${call.connection.title} has no such changes since ${formatTime(since)}.`);
   else {
     const rows = listed.map(({ index, at, action, key, count, client, gateway }) => [
       String(index),
@@ -168,6 +169,7 @@ async function get(call: CellCall<MomentFlags>): Promise<number> {
     for (const item of items)
       print(`${keyspace.textOf(item.key)}  ${valueText(item, 200)}${item.held ? `  (${item.held})` : ''}`);
   }
+  if (items.length === 0 && !options.json) note(`Looked in ${call.connection.title}.`);
   if (items.length === 0 && args[0]) note(spellingAdvice(keyspace, args[0]));
   return items.length > 0 ? EXIT.done : EXIT.nobody;
 }

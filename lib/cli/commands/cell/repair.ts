@@ -12,7 +12,7 @@ import { commandPace } from '../../../cells/cell/writing/command-pace.js';
 import type { CommandCall } from '../../command.js';
 import { confirmed } from '../../confirm.js';
 import { Failure, usage } from '../../failure.js';
-import { quoted } from '../../output/command-lines.js';
+import { quoted, tableFlags } from '../../output/command-lines.js';
 import { scanItems } from '../../scan.js';
 import { type RepairJob, repairOrContinue } from './lost-table.js';
 import { describePosition } from './plan-text.js';
@@ -32,8 +32,8 @@ export interface RepairFlags extends ProtocolFlags, BudgetFlags {
   readonly acceptLoss?: boolean;
 }
 
-/** The options that a suggested command repeats. */
-const REPEATED = ['endpoint', 'region', 'profile', 'skip', 'protocol', 'writeBudget'] as const;
+/** The options that a suggested command repeats, besides those that choose the table. */
+const REPEATED = ['skip', 'protocol', 'writeBudget'] as const;
 
 function siteOf({ connection: { client, tableName }, options }: CommandCall<BudgetFlags>, name: string): Site {
   const pace = commandPace(realClock, options.writeBudget);
@@ -56,7 +56,7 @@ export async function repair(name: string, call: CommandCall<RepairFlags>): Prom
     warn: call.warn,
     consents: async (question) => options.acceptLoss || (process.stdin.isTTY && confirmed('The repair', question)),
     command: (flags) =>
-      `tenure cell repair ${flags} --cell ${name} --table ${site.place.tableName}${repeated.join('')}`,
+      `tenure cell repair ${flags} --cell ${name}${tableFlags({ ...options, table: site.place.tableName })}${repeated.join('')}`,
     guessHead: () => guessHead(name, call),
     findLogs: async () => (await findLogs(name, call)) ?? [],
     refuseIfServed: () =>

@@ -16,7 +16,8 @@ export interface Dialog {
   command(flags: string): string;
 }
 
-const noStates = ({ name }: CellPlace): string => `No gateway has saved a state of cell ${show(name)}`;
+const noStates = ({ name, tableName }: CellPlace): string =>
+  `No gateway has saved a state of cell ${show(name)} in table ${show(tableName)}`;
 
 export const noCell = ({ name, tableName }: CellPlace): Failure =>
   usage(

@@ -77,7 +77,7 @@ async function undo(call: Call): Promise<number> {
   if (found === undefined) {
     const message = `There was no ${keyspace.noun} under ${show(args[0])} as of ${describePoint(point)}.`;
     const advice = `Check the prefix, or choose an earlier moment. ${spellingAdvice(keyspace, args[0]!)}`;
-    throw new Failure(`${message} ${advice}`, EXIT.nobody);
+    throw new Failure(`${message} ${advice} Looked in ${call.connection.title}.`, EXIT.nobody);
   }
   note(`${options.write ? 'Returning to' : 'Comparing with'} the state of ${describePoint(point)}.`);
   const { plan, room } = found;

@@ -1,7 +1,9 @@
 /** `tenure member down|draining|up <cluster> <id>`: sets or clears an operator's override of a member's status. */
+
 import type { Command } from 'commander';
 import type { CommandCall, ToAction } from '../../command.js';
 import { EXIT } from '../../failure.js';
+import { commandLine } from '../../output/command-lines.js';
 
 const SUMMARIES = {
   down: 'mark a member as down',
@@ -50,7 +52,7 @@ async function override(
   const member = (await cluster.members()).find((one) => one.id === id);
   if (options.json) json({ id, status: member?.status ?? null, override: status === 'up' ? null : status });
   else if (status === 'up') print(`Cleared the override of ${id} in ${name}.`);
-  else print(`${id} in ${name} is ${status}. To undo: tenure member up ${name} ${id}`);
-  if (member === undefined) note(`tenure: ${name} currently has no member ${id}.`);
+  else print(`${id} in ${name} is ${status}. To undo: ${commandLine(options, 'member up', [name, id])}`);
+  if (member === undefined) note(`tenure: ${name} currently has no member ${id} in ${connection.title}.`);
   return EXIT.done;
 }

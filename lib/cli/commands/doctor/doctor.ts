@@ -1,10 +1,12 @@
 /** `tenure doctor`: checks a real table with the caller's own credentials. */
+
 import type { Command } from 'commander';
 import { isLoopback } from '../../../base/loopback.js';
 import { plainTableName } from '../../../dynamo/table-name.js';
 import type { CommandCall, ToAction } from '../../command.js';
 import type { Connection } from '../../connection.js';
 import { EXIT } from '../../failure.js';
+import { type RepeatedFlags, withTableFlags } from '../../output/command-lines.js';
 import { onFirstSignal } from '../../process/termination.js';
 import type { Finding } from './findings.js';
 import { closingLines, findingLine, headLine, type Report, withoutAccount } from './report.js';
@@ -61,7 +63,7 @@ async function doctor(call: CommandCall<DoctorOptions>, tenure: string): Promise
   const checks: Finding[] = [];
   const onFinding = (finding: Finding) => {
     checks.push(withoutAccount(finding));
-    say(findingLine(checks.at(-1)!, style, tables.length > 1));
+    say(withTableFlags(findingLine(checks.at(-1)!, style, tables.length > 1), shareableFlags(options)));
   };
   // The first Ctrl-C waits for the clean-up, and a second one ends the process.
   const interruption = new AbortController();
@@ -81,6 +83,16 @@ async function doctor(call: CommandCall<DoctorOptions>, tenure: string): Promise
   else for (const line of closingLines(report)) print(line);
   if (hasFailed) return EXIT.failed;
   return signal.aborted ? EXIT.timedOut : EXIT.done;
+}
+
+/** The report names no account and no address, so its commands have placeholders for an ARN and a remote endpoint. */
+function shareableFlags(flags: RepeatedFlags): RepeatedFlags {
+  const { table, endpoint } = flags;
+  return {
+    ...flags,
+    ...(table !== undefined && table !== plainTableName(table) && { table: '<ARN>' }),
+    ...(endpoint !== undefined && !isLoopback(endpoint) && { endpoint: '<URL>' }),
+  };
 }
 
 /** An endpoint's URL could name an internal host, or hold a password. */

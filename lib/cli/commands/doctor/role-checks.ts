@@ -111,12 +111,12 @@ async function allowed(scratch: Scratch, subject: Subject): Promise<Result | und
   if (tried.size === 0) return undefined;
   const role = `the role (${roles.join(', ')})`;
   if (denied.length === 0) return passed(`${role} needs ${countOf(tried.size, 'kind')} of request, and none is denied`);
-  const { kind } = tables.at(-1)!;
+  const { kind, name: tableName } = tables.at(-1)!;
   const flags = [...(kind === 'elections' ? [] : [`--${kind}`]), ...roles.map((one) => `--grant ${one}=${name}`)];
   const more = denied.length > MAX_NAMED ? ` and ${denied.length - MAX_NAMED} more` : '';
   return failed(
     `${role} needs, but is denied: ${denied.slice(0, MAX_NAMED).join(', ')}${more}`,
-    `Attach the policy of \`tenure table print ${flags.join(' ')}\`. If it is attached, look for a deny in ` +
+    `Attach the policy of \`tenure table print ${flags.join(' ')} --table ${plainTableName(tableName)}\`. If it is attached, look for a deny in ` +
       "the table's, the VPC endpoint's or the organization's policies.",
   );
 }

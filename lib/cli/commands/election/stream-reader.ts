@@ -15,6 +15,7 @@ import { describeTable } from '../../../dynamo/table.js';
 import { electionKeys } from '../../../lease/key.js';
 import { COMMAND_POLICY, type Connection } from '../../connection.js';
 import { Failure } from '../../failure.js';
+import { tableFlags } from '../../output/command-lines.js';
 
 /** The allowed skew between the table's clock and this host's. */
 const CLOCK_SKEW_MS = 2_000;
@@ -86,7 +87,7 @@ async function currentItem(
 }
 
 /** @throws Failure that explains how to enable the stream */
-async function streamArn({ client, tableName, place }: Connection): Promise<string> {
+async function streamArn({ client, tableName, place, flags }: Connection): Promise<string> {
   const Table = await describeTable(client, tableName);
   const { StreamSpecification: stream, LatestStreamArn, Replicas = [] } = Table ?? {};
   if (Replicas.length > 0) {
@@ -99,13 +100,13 @@ async function streamArn({ client, tableName, place }: Connection): Promise<stri
   if (stream?.StreamEnabled && stream.StreamViewType === 'NEW_AND_OLD_IMAGES' && LatestStreamArn)
     return LatestStreamArn;
   const found = stream?.StreamEnabled ? `a stream of ${stream.StreamViewType} only` : 'no stream';
-  const command = `tenure table create --table ${tableName} --stream`;
+  const command = `tenure table create --table ${tableName} --stream${tableFlags({ ...flags, table: undefined })}`;
   const remedy = stream?.StreamEnabled
-    ? `If nothing reads that stream, disable it, then run: ${command}.`
-    : `Enable it: ${command}.`;
+    ? `If nothing reads that stream, disable it, then run: ${command}`
+    : `Enable it: ${command}`;
   throw new Failure(
-    `Table ${tableName} ${place} has ${found}, but the history needs a stream of NEW_AND_OLD_IMAGES. ${remedy} ` +
-      `The stream keeps later writes for 24 hours. \`tenure status\` shows the last change without it.`,
+    `Table ${tableName} ${place} has ${found}, but the history needs a stream of NEW_AND_OLD_IMAGES. ` +
+      `The stream keeps later writes for 24 hours. \`tenure status\` shows the last change without it. ${remedy}`,
   );
 }
 

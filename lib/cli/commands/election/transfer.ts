@@ -65,12 +65,15 @@ async function transfer(call: CommandCall<TransferOptions>): Promise<number> {
     return EXIT.nobody;
   }
   const timeoutMs = limitMs ?? 2 * (before.leaseMs ?? 0) + 3 * (before.renewMs ?? 0);
-  const after = await pollLeader(election, timeoutMs, ({ term, holder }) => term > before.term && holder !== undefined);
+  let now = status;
+  const after = await pollLeader(election, timeoutMs, (read) => {
+    now = read;
+    return read.term > before.term && read.holder !== undefined;
+  });
   if (after?.holder === to) {
     printOutcome('transferred', after, `${to} leads ${election.name} in term ${after.term}, after ${before.holder}.`);
     return EXIT.done;
   }
-  const now = after ?? (await election.leader());
   const waited = after === undefined ? ` after ${formatDuration(timeoutMs)}` : '';
   printOutcome('not transferred', now, `${to} does not lead ${election.name}${waited}: ${changeLine(now)}.`);
   return EXIT.timedOut;

@@ -67,7 +67,7 @@ async function list({ args, connection, options, print, note, style }: CommandCa
   await withProgress(() => `Scanning: ${amountRead(tally)} so far`, printAll);
   // After a failure the array stays open, so that no program takes a part of the list for the whole.
   if (options.json) writeOut(listed === 0 ? '[]\n' : ']\n');
-  note(`Scanned ${amountRead(tally)} in table ${connection.tableName}, and found ${counted(listed, 'holder')}.`);
+  note(`Scanned ${amountRead(tally)} in ${connection.title}, and found ${counted(listed, 'holder')}.`);
   return exitCode;
 }
 

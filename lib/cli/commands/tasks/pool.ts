@@ -8,6 +8,7 @@ import { YEAR_MS } from '../../../tasks/workforce/tasks/policy.js';
 import type { CommandCall } from '../../command.js';
 import { Failure, usage } from '../../failure.js';
 import { parseDurationMs } from '../../option-values.js';
+import { quoted } from '../../output/command-lines.js';
 import { createCommandOf, defaultTable } from '../../tables.js';
 
 export interface OpenPool {
@@ -15,6 +16,8 @@ export interface OpenPool {
   readonly title: string;
   readonly cluster: Cluster;
   readonly pool: Workforce;
+  /** A sentence that names the tasks table, for a command that finds nothing. */
+  readonly lookedIn: string;
 }
 
 export interface PoolFlags {
@@ -52,7 +55,8 @@ export async function withPool(
   const tableName = (await tasksTableOf(cluster, name)) ?? tasksTable;
   if (tableName === undefined) {
     throw usage(
-      `Pool ${show(name)} does not exist in cluster ${show(clusterName)}: see \`tenure pools ${clusterName}\`. ` +
+      `Pool ${show(name)} does not exist in cluster ${show(clusterName)} of ${connection.title}: ` +
+        `see \`tenure pools ${quoted(clusterName)}\`. ` +
         `To create it, name its tasks table: --tasks-table ${defaultTable('tasks')}`,
     );
   }
@@ -64,7 +68,7 @@ export async function withPool(
   }
   await using pool = new Workforce({ cluster, name, tableName });
   try {
-    return await use({ title, cluster, pool });
+    return await use({ title, cluster, pool, lookedIn: `Looked in table ${tableName} ${connection.place}.` });
   } catch (error) {
     if (!isTenureError(error, 'TableMissing') || !error.message.includes(`table ${show(tableName)}`)) throw error;
     const remedy = `Create it with \`${createCommandOf('tasks', tableName)}\`.`;

@@ -54,7 +54,7 @@ function cancel(call: CommandCall<CancelFlags>): Promise<number> {
 const tasks = (count: number, kind: string): string =>
   `${count.toLocaleString('en-US')} ${kind} ${count === 1 ? 'task' : 'tasks'}`;
 
-async function cancelWaiting(call: CommandCall<CancelFlags>, { pool, title }: OpenPool): Promise<number> {
+async function cancelWaiting(call: CommandCall<CancelFlags>, { pool, title, lookedIn }: OpenPool): Promise<number> {
   const { options, print, note, json } = call;
   const { group } = options;
   const { BulkCancellation } = await import('../../../tasks/workforce/tasks/cancel-all.js');
@@ -66,6 +66,7 @@ async function cancelWaiting(call: CommandCall<CancelFlags>, { pool, title }: Op
   );
   const found = tasks(bulk.waiting, 'waiting');
   note(`Found ${found} and ${tasks(bulk.running, 'running')} in ${place}.`);
+  if (bulk.waiting === 0 && !options.json) note(lookedIn);
   const question = `Cancel ${found}? A cancelled task cannot be retried.`;
   if (bulk.waiting > 0 && !options.yes && !(await confirmed('Cancelling all waiting tasks', question)))
     throw new Failure('No task was cancelled.');

@@ -1,15 +1,17 @@
 /** Waits for task results and prints them. Ctrl-C stops waiting, but not the tasks. */
+
 import { mkdtempSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { realClock } from '../../../base/clock.js';
+import { isTenureError } from '../../../base/errors.js';
 import { stringifyJson } from '../../../base/json-source.js';
 import { anySet, anySignal } from '../../../base/latch.js';
 import type { TaskResult } from '../../../tasks/workforce/index.js';
 import type { CommandCall } from '../../command.js';
-import { EXIT } from '../../failure.js';
+import { EXIT, usage } from '../../failure.js';
 import { parseDurationMs } from '../../option-values.js';
-import { quoted } from '../../output/command-lines.js';
+import { commandLine, quoted, type RepeatedFlags } from '../../output/command-lines.js';
 import { ProgressLine } from '../../output/terminal.js';
 import { terminationSignal } from '../../process/termination.js';
 import { pauseNotes, readPause } from './pause.js';
@@ -28,7 +30,7 @@ const MAX_INLINE_KEYS = 10;
  */
 export async function printResults(
   { options, print, note, json }: CommandCall<WaitFlags>,
-  { pool, title }: OpenPool,
+  { pool, title, lookedIn }: OpenPool,
   keys: readonly string[],
   stop = terminationSignal(),
 ): Promise<number> {
@@ -43,7 +45,7 @@ export async function printResults(
   try {
     // Only a hint, so it must not fail the wait or outlast it.
     const paused = await Promise.race([readPause(pool).catch(() => undefined), anySet(signal).then(() => undefined)]);
-    for (const line of pauseNotes(title, paused)) note(`tenure: ${line}`);
+    for (const line of pauseNotes(title, paused, options)) note(`tenure: ${line}`);
     showProgress();
     for await (const result of pool.gather(keys, { signal, raw: true })) {
       progress.clear();
@@ -54,9 +56,11 @@ export async function printResults(
       showProgress();
     }
   } catch (error) {
+    const isUnknownTask = isTenureError(error, 'BadOption') && error.details?.key !== undefined;
+    if (isUnknownTask) throw usage(`${error.message} ${lookedIn}`);
     if (!signal.aborted) throw error;
     progress.clear();
-    note(`tenure: The tasks are still open. To wait again: ${waitAgain(title, keys.slice(ended))}`);
+    note(`tenure: The tasks are still open. To wait again: ${waitAgain(title, keys.slice(ended), options)}`);
     return EXIT.timedOut;
   } finally {
     progress.clear();
@@ -67,9 +71,10 @@ export async function printResults(
 }
 
 /** The command line that resumes waiting. Many keys go into a file for `xargs`. */
-function waitAgain(title: string, keys: readonly string[]): string {
-  const command = `tenure task wait ${title}${keys.some((key) => key.startsWith('-')) ? ' --' : ''}`;
-  if (keys.length <= MAX_INLINE_KEYS) return `${command} ${keys.map(quoted).join(' ')}`;
+function waitAgain(title: string, keys: readonly string[], options: RepeatedFlags): string {
+  if (keys.length <= MAX_INLINE_KEYS) return commandLine(options, 'task wait', [title, ...keys]);
+  const needsDashes = !title.startsWith('-') && keys.some((key) => key.startsWith('-'));
+  const command = commandLine(options, 'task wait', [title]) + (needsDashes ? ' --' : '');
   const file = join(mkdtempSync(join(tmpdir(), 'tenure-')), 'keys');
   writeFileSync(file, `${keys.map(quoted).join('\n')}\n`);
   return `xargs ${command} < ${quoted(file)}`;
