@@ -62,7 +62,7 @@ export const HELP = `npm run nemesis -- [options]     injects faults into real p
   --gateways      the gateways of a cell, instead of elections
   --locks         updates under a keyed mutex, instead of elections
   --postgres      the same updates in PostgreSQL, with tenure/postgres
-  --saves         a checkpoint's saves with items and an operator's changes, instead of elections
+  --saves         a checkpoint's saves with items and an operator's changes and pauses, instead of elections
   --containers    leaders in containers whose children do the work, instead of elections
   --commands      the commands of tasks and jobs while their service is stopped, instead of elections
   --help          this text

@@ -9,6 +9,8 @@ export interface FeedHistory {
   readonly feed: string;
   /** Each state of the fence item, in the table's order, with the holder of its term. */
   readonly fences: readonly { term: number; holder: string | undefined; cursor: Cursor | undefined }[];
+  /** Each state of the election's record, in the table's order. */
+  readonly records: readonly { term: number; isPaused: boolean }[];
   /** The count of each message, by its number. */
   readonly effects: ReadonlyMap<number, number>;
   /** The reports that have arrived. A killed process sends none. */
@@ -22,6 +24,10 @@ export interface ReportedChange extends Pick<Change, 'id' | 'value' | 'expect'> 
 
 /** A write of the fence item other than a raise. */
 export interface Commit {
+  readonly term: number;
+  /** Whether that term ended in a pause. */
+  readonly isInPause: boolean;
+  /** Who led. During a pause nobody does, so this is the id in the stored value. */
   readonly holder: string | undefined;
   readonly was: Cursor | undefined;
   readonly is: Cursor | undefined;
@@ -37,10 +43,17 @@ export function judgeFeed(history: FeedHistory): string[] {
   return [...judgeEffects(history, commits), ...judgeSaves(history), ...changes];
 }
 
-export function commitsOf({ fences }: FeedHistory): Commit[] {
+export const pausedTermsOf = ({ records }: FeedHistory): Set<number> =>
+  new Set(records.filter(({ isPaused }) => isPaused).map(({ term }) => term));
+
+export function commitsOf(history: FeedHistory): Commit[] {
+  const { fences } = history;
+  const paused = pausedTermsOf(history);
   return fences.flatMap(({ term, holder, cursor }, n) => {
     const before = fences[n - 1];
-    return before?.term === term ? [{ holder, was: before.cursor, is: cursor }] : [];
+    if (before?.term !== term) return [];
+    const isInPause = paused.has(term);
+    return [{ term, isInPause, holder: isInPause ? cursor?.by : holder, was: before.cursor, is: cursor }];
   });
 }
 

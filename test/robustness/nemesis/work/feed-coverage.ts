@@ -1,5 +1,6 @@
 /** Counts the situations that a run of the saves has exercised. Without them, it would pass whatever the code does. */
-import { commitsOf, type FeedHistory, positionOf, storedIds } from './feed-checker.js';
+import { commitsOf, type FeedHistory, pausedTermsOf, positionOf, storedIds } from './feed-checker.js';
+import type { PauseHistory } from './pause-checker.js';
 
 /** A small fraction of what a run with `--each 12` has, so that chance does not fail it. */
 const MINIMUMS = {
@@ -15,16 +16,21 @@ const MINIMUMS = {
   'unconfirmed changes that committed': 1,
   'unconfirmed changes that did not': 1,
   conflicts: 5,
+  'confirmed pauses': 1,
+  'unconfirmed pauses that were stored': 0, // too rare to demand
+  'changes during a pause': 1,
+  'resumes after which the work went on': 2,
 };
 
 export type Coverage = Record<keyof typeof MINIMUMS, number>;
 type Situation = keyof Coverage;
 
 /** @param conflicts the number of transactions that a conflict has cancelled */
-export function coverageOf(histories: readonly FeedHistory[], conflicts: number): Coverage {
+export function coverageOf(histories: readonly PauseHistory[], conflicts: number): Coverage {
   const coverage = Object.fromEntries(Object.keys(MINIMUMS).map((situation) => [situation, 0])) as Coverage;
   for (const history of histories) {
-    for (const situation of [...savesOf(history), ...changesOf(history)]) coverage[situation] += 1;
+    for (const situation of [...savesOf(history), ...changesOf(history), ...pausesOf(history)])
+      coverage[situation] += 1;
   }
   return { ...coverage, conflicts };
 }
@@ -60,9 +66,19 @@ function* changesOf(history: FeedHistory): Iterable<Situation> {
       continue;
     }
     if (isUnconfirmed) yield 'unconfirmed changes that committed';
+    if (commit.isInPause) yield 'changes during a pause';
     if (expect !== undefined) yield 'matches of expect';
     if (commit.is === undefined) yield 'resets';
     else if (commit.is.at > positionOf(commit.was)) yield 'skips';
     else if (commit.is.at < positionOf(commit.was)) yield 'replays';
+  }
+}
+
+function* pausesOf(history: PauseHistory): Iterable<Situation> {
+  const { changes, confirmed } = history;
+  const saves = commitsOf(history).filter(({ holder }) => !changes.some(({ id }) => id === holder));
+  for (const term of pausedTermsOf(history)) {
+    yield confirmed.includes(term) ? 'confirmed pauses' : 'unconfirmed pauses that were stored';
+    if (saves.some((save) => save.term > term)) yield 'resumes after which the work went on';
   }
 }

@@ -48,4 +48,20 @@ export interface ChangeResult {
   readonly previous?: Cursor | undefined;
 }
 
-export type FeedReport = { readonly save: Save } | { readonly change: ChangeResult };
+/** The requests of a pause after which its process may be killed. */
+export type PauseStep = 'challenge' | 'raise' | 'resign';
+
+/** An order to pause a feed's election. */
+export interface Pause extends Pick<Change, 'feed' | 'id' | 'timeoutMs'> {
+  readonly killedAfter: PauseStep | undefined;
+}
+
+/** The term that ended in a pause. */
+export interface PausedTerm {
+  readonly feed: string;
+  readonly term: number;
+}
+
+export type Order = { readonly change: Change } | { readonly pause: Pause } | { readonly resume: PausedTerm };
+
+export type FeedReport = { readonly save: Save } | { readonly change: ChangeResult } | { readonly paused: PausedTerm };

@@ -1,11 +1,12 @@
 /** Direct access to the tables of the saves' workload, bypassing the fault proxies. */
 import { randomBytes } from 'node:crypto';
 import { DeleteTableCommand, DescribeTableCommand, type DynamoDBClient } from '@aws-sdk/client-dynamodb';
-import { DynamoDBDocumentClient, GetCommand, paginateQuery } from '@aws-sdk/lib-dynamodb';
+import { DynamoDBDocumentClient, GetCommand, type GetCommandOutput, paginateQuery } from '@aws-sdk/lib-dynamodb';
 import { createTable } from '../../../../lib/dynamo/table.js';
 import { parseFence, parseRecord } from '../../../../lib/lease/attributes.js';
 import { electionKeys, partitionKey } from '../../../../lib/lease/key.js';
 import { engineClient } from '../../../../lib/local/engine/engine.js';
+import { isPaused } from '../../../../lib/names/reasons.js';
 import { until } from '../../../support/until.js';
 import { type Change as ItemChange, Stream } from '../stream.js';
 import type { FeedHistory } from './feed-checker.js';
@@ -35,18 +36,31 @@ export class FeedTables {
   }
 
   async cursor(feed: string): Promise<Cursor | undefined> {
-    return parseCursor((await this.#readFence(feed))?.checkpoint);
+    return parseCursor((await this.#read(feed, 'fence'))?.checkpoint);
   }
 
-  /** Every state of a feed's fence, and the effects as of the last one. */
-  history(feed: string): Promise<Pick<FeedHistory, 'fences' | 'effects'>> {
+  /** The term of the feed's pause, if it is paused now. */
+  async pausedTerm(feed: string): Promise<number | undefined> {
+    const record = await this.#read(feed, 'leader');
+    return isPaused(record) ? record!.term : undefined;
+  }
+
+  async countEffects(feed: string): Promise<number> {
+    return [...(await this.#readEffects(feed)).values()].reduce((sum, count) => sum + count, 0);
+  }
+
+  /** Every state of a feed's record and fence, and the effects as of the last one. */
+  history(feed: string): Promise<Pick<FeedHistory, 'records' | 'fences' | 'effects'>> {
     return until(`the stream to reach the fence of ${feed}`, async () => {
       for (const change of await this.stream.read()) this.#changes.push(change);
       const fences = this.#itemsOf(feed, 'fence').map((item) => parseFence(electionKeys(feed), item));
       const effects = await this.#readEffects(feed);
-      if ((await this.#readFence(feed))?.mark !== fences.at(-1)?.mark) return undefined;
-      const holders = this.#holdersOf(feed);
+      if ((await this.#read(feed, 'fence'))?.mark !== fences.at(-1)?.mark) return undefined;
+      const records = this.#itemsOf(feed, 'leader').map((item) => parseRecord(electionKeys(feed), item));
+      const held = records.filter(({ holder }) => holder !== undefined);
+      const holders = new Map(held.map(({ term, holder }) => [term, holder]));
       return {
+        records: records.map((record) => ({ term: record.term, isPaused: isPaused(record) })),
         fences: fences.map(({ term, checkpoint }) => ({
           term,
           holder: holders.get(term),
@@ -71,13 +85,8 @@ export class FeedTables {
     return this.#changes.filter((change) => change.pk === pk && change.sk === sk).map(({ item }) => item!);
   }
 
-  #holdersOf(feed: string): Map<number, string | undefined> {
-    const records = this.#itemsOf(feed, 'leader').map((item) => parseRecord(electionKeys(feed), item));
-    return new Map(records.filter(({ holder }) => holder !== undefined).map(({ term, holder }) => [term, holder]));
-  }
-
-  async #readFence(feed: string): Promise<{ mark?: string; checkpoint?: string } | undefined> {
-    const Key = { pk: partitionKey(feed), sk: 'fence' };
+  async #read(feed: string, sk: 'leader' | 'fence'): Promise<GetCommandOutput['Item']> {
+    const Key = { pk: partitionKey(feed), sk };
     return (await this.#documents.send(new GetCommand({ TableName: this.tableName, Key, ConsistentRead: true }))).Item;
   }
 
