@@ -57,7 +57,16 @@ export const TESTS = {
   // These build releases before the last one.
   releases: [
     'robustness/mixed-',
-    ...under('compat', 'checkpoint', 'container-run', 'held-run', 'lock-scoreboard', 'turn', 'waiter-hint'),
+    ...under(
+      'compat',
+      'checkpoint',
+      'container-run',
+      'held-run',
+      'lock-scoreboard',
+      'mixed-pause',
+      'turn',
+      'waiter-hint',
+    ),
   ],
   outcomes: ['robustness/outcomes/'],
 };

@@ -14,6 +14,7 @@ import { recordFunctionJob } from './function-job.js';
 import { startGateway } from './gateway.js';
 import { HTTP_CELLS, type HttpCellName, startHttpGateway } from './http-cells.js';
 import { recordHttpLocks } from './http-locks.js';
+import { recordPausedTable } from './paused-table.js';
 import { COMMAND_LINES, readCronJob, readData, readDismissed, readJobs, readPause, runCommands } from './read.js';
 import { recordDelta } from './record-delta.js';
 import { recordRescue } from './record-rescue.js';
@@ -74,6 +75,9 @@ export async function recordStoredData(build: Build, release: string): Promise<v
     ...(pools && 'list' in pools.Workforce.prototype ? COMMAND_LINES.failedTasks : []),
   ];
   writeSnapshot(release, 'outputs', await runCommands(deployment, lines));
+  // Its table is created last, so that it is not among those above.
+  if ('tenure pause' in readSnapshot(release, 'commands').values)
+    writeSnapshot(release, 'paused-table', await recordPausedTable(build, release));
 }
 
 const hasFlag = (release: string, flag: string): boolean =>
