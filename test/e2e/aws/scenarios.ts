@@ -22,6 +22,7 @@ import { deployJobs, jobs } from './scenarios/job.js';
 import { languages } from './scenarios/languages.js';
 import { type DeployedApi, deployLeaseApi, leaseApi } from './scenarios/lease-api.js';
 import { orderLocks } from './scenarios/order-lock-faults.js';
+import { pause } from './scenarios/pause.js';
 import { poison } from './scenarios/poison.js';
 import { printed } from './scenarios/printed.js';
 import { readme } from './scenarios/readme.js';
@@ -54,6 +55,7 @@ export const SCENARIOS = {
   'account-run': 'the run for an account',
   'account-faults': 'the run for an account, when it fails or is interrupted',
   languages: 'Python and Node under one lock, and a Python job, from the packed package',
+  pause: "an operator's pause, resume and removal",
 } as const;
 export type ScenarioName = keyof typeof SCENARIOS;
 
@@ -78,7 +80,7 @@ export async function runScenarios(
 
   // One stack is left undisturbed, and one has its leaders killed.
   const steady = chosen('first-leader', 'relay', 'events', 'update') ? await world.deploy('steady') : undefined;
-  const failing = chosen('first-leader', 'crash', 'lost-events', 'hand-over', 'events', 'poison')
+  const failing = chosen('first-leader', 'crash', 'lost-events', 'hand-over', 'events', 'poison', 'pause')
     ? await world.deploy('failing')
     : undefined;
   if (failing) await firstCall(world, failing, run); // it is timed, so the other deployments wait
@@ -162,6 +164,7 @@ async function watchSteady(world: Environment, steady: Deployed, run: Run): Prom
 }
 
 async function fail(world: Environment, failing: Deployed, run: Run): Promise<void> {
+  await run("an operator's pause, resume and removal", 'pause', () => pause(world, failing));
   await run('poison', 'poison', () => poison(world, failing));
   await run('the leader is killed', 'crash', () => crash(world, failing));
   await run('a challenge, and a named successor', 'hand-over', () => handOver(world, failing));

@@ -53,6 +53,12 @@ export async function get<T>(account: Account, service: string, path: string): P
   return JSON.parse(await send(account, service, {}, '', { method: 'GET', path })) as T;
 }
 
+/** Replaces a resource of a REST service. */
+export async function put(account: Account, service: string, path: string, resource: object): Promise<void> {
+  const headers = { 'content-type': 'application/json' };
+  await send(account, service, headers, JSON.stringify(resource), { method: 'PUT', path });
+}
+
 /** The text of every XML element with this name. */
 export function texts(xml: string, element: string): string[] {
   return [...xml.matchAll(new RegExp(`<${element}>([^<]*)</${element}>`, 'g'))].map(([, text = '']) => text);

@@ -16,6 +16,7 @@ import {
 import { unmarshall } from '@aws-sdk/util-dynamodb';
 import { ENVIRONMENT } from '../../../lib/names/environment.js';
 import type { Cloud } from './cloud.js';
+import { get, put } from './signed.js';
 
 /** A function and its settings. */
 export interface DeployedFunction {
@@ -110,6 +111,21 @@ export class Stack {
   async switch(rules: readonly Rule[], on: boolean): Promise<void> {
     const Command = on ? EnableRuleCommand : DisableRuleCommand;
     for (const { Name, EventBusName } of rules) await this.cloud.events.send(new Command({ Name, EventBusName }));
+  }
+
+  /** Switches the schedules of the functions' ticks off or on, and returns their number. */
+  async switchTicks(on: boolean): Promise<number> {
+    const { account } = this.cloud;
+    const resources = await this.cloud.resourcesOf(this.name);
+    const namesOf = (type: string) =>
+      resources.filter((one) => one.ResourceType === type).map((one) => one.PhysicalResourceId?.split('/').at(-1));
+    const [group] = namesOf('AWS::Scheduler::ScheduleGroup');
+    const names = namesOf('AWS::Scheduler::Schedule');
+    for (const name of names) {
+      const schedule = await get<object>(account, 'scheduler', `/schedules/${name}?groupName=${group}`);
+      await put(account, 'scheduler', `/schedules/${name}`, { ...schedule, State: on ? 'ENABLED' : 'DISABLED' });
+    }
+    return names.length;
   }
 
   /** Kills the processes of a candidate's function with SIGKILL, and returns their number. */

@@ -78,6 +78,12 @@ async function checkpoint({ client }: Account): Promise<void> {
   await operator.setCheckpoint(41);
 }
 
+async function pauseElection({ engine }: Account): Promise<void> {
+  expect(await tenure('pause', 'billing', '--table', TABLES.elections, '--endpoint', engine)).toMatchObject({
+    code: 0,
+  });
+}
+
 async function runAhead({ client }: Account): Promise<void> {
   await using host = new Election({ name: 'nightly', tableName: TABLES.elections, client });
   await host.runOnce(() => {}, { cron: '@yearly', at: new Date('2400-01-01') });
@@ -211,8 +217,14 @@ const SCENARIOS: Readonly<Record<string, Scenario>> = {
   'job abandon': after(openContainer, 'job abandon nightly --yes'),
   'job remove': after(job, 'job remove nightly --yes'),
   'checkpoint get': after(checkpoint, 'checkpoint get billing'),
-  'checkpoint set': after(election, 'checkpoint set billing 42 --yes'),
+  async 'checkpoint set'(account) {
+    await after(election, 'checkpoint set billing 42 --yes')(account);
+    await after(pauseElection, 'checkpoint set billing 43 --yes')(account);
+  },
   'checkpoint reset': after(checkpoint, 'checkpoint reset billing --expect 41 --yes'),
+  pause: after(election, 'pause billing --why v7'),
+  resume: after((account) => election(account).then(() => pauseElection(account)), 'resume billing'),
+  remove: after(checkpoint, 'remove billing'),
   challenge: after(election, 'challenge billing'),
   resign: after(election, 'resign billing --timeout 1m'),
   revoke: after(election, 'revoke billing --term 1 --dead --yes'),
