@@ -30,6 +30,12 @@ export const handler = leaderOnly(
     }
     return { reminded };
   },
-  { exitOnOverrun: true, otherwise: ({ holder, successor }) => ({ leftTo: holder ?? successor }) },
+  {
+    exitOnOverrun: true,
+    otherwise: ({ holder, successor, reason }) => {
+      if (reason === 'paused') throw new Error('The election is paused.'); // nobody else handles this event
+      return { leftTo: holder ?? successor };
+    },
+  },
 );
 // #endregion

@@ -35,7 +35,11 @@ export const handler = leaderOnly(
   },
   {
     exitOnOverrun: true,
-    otherwise: (status, event) => ({ day: dayOf(event), ran: false, why: `${status.holder ?? 'another'} is at it` }),
+    otherwise: ({ holder, reason }, event) => {
+      if (reason === 'paused')
+        throw new Error(`The election is paused, so nobody sends the statements of ${dayOf(event)}.`);
+      return { day: dayOf(event), ran: false, why: `${holder ?? 'another'} is at it` };
+    },
   },
 );
 

@@ -37,7 +37,7 @@ describe.concurrent('completion', () => {
     const offers = await bash(cli);
     // Each case starts a shell and the CLI, so they run in parallel.
     const lines: [string[], (found: string[]) => void][] = [
-      [['re'], (found) => expect(found).toEqual(['resign', 'revoke'])],
+      [['re'], (found) => expect(found).toEqual(['resume', 'resign', 'revoke', 'remove'])],
       [['run', '--on'], (found) => expect(found).toEqual(['--once', '--on-lost'])],
       [['run', '--on-lost', ''], (found) => expect(found).toEqual(['restart', 'exit'])],
       [['--table', 'no-such-table', 'status', ''], (found) => expect(found).toEqual([])],

@@ -4,6 +4,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { findHead } from '../../../lib/cells/cell/storage/dynamodb.js';
 import { keyIn } from '../../../lib/cells/cell/storage/place.js';
 import { registryProtocol } from '../../../lib/cells/registry/protocol.js';
+import { withTableFlags } from '../../../lib/cli/output/command-lines.js';
 import { openCellConsole } from '../../../lib/console/cell-source.js';
 import { engineEnv } from '../../../lib/local/engine/engine.js';
 import { Subprocess } from '../../../lib/local/process/subprocess.js';
@@ -62,7 +63,8 @@ test.skipIf(chromium === undefined)('both say that the cell is not served, and p
   const place = { client, tableName, name: 'shop' };
   await client.send(new PutItemCommand({ TableName: tableName, Item: keyIn(place, 'head') }));
   const { message } = await findHead(place).catch((error) => error);
-  expect(await ls()).toMatchObject({ code: 1, err: expect.stringContaining(message) });
+  const withFlags = withTableFlags(message, { table: tableName, endpoint });
+  expect(await ls()).toMatchObject({ code: 1, err: expect.stringContaining(withFlags) });
   await page.goto(await show());
   await until('the error', async () => (await page.textContent('#why')) === message);
   expect(await page.textContent('#link')).not.toBe('Live');

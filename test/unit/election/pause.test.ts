@@ -41,6 +41,7 @@ describe('a pause', () => {
     const servers = [await server(scene, { via }), await server(scene, { via })];
     const { pause, resume } = operator(scene);
     expect(await pause()).toEqual({ term: 2, unconfirmed: [] });
+    expect(servers.flatMap(({ seen }) => seen('challenged'))[0]?.challenger.to).toBeUndefined(); // it would only take room
     await wait(TIMINGS.leaseMs);
     const sentBefore = via.log.length;
     await wait(60 * TIMINGS.renewMs);
@@ -177,6 +178,8 @@ describe('leaderOnly()', () => {
     await expect(handler(EVENT, context)).rejects.toMatchObject(BUSY);
     await until("the operator's term", () => via.log.some(isPause), { everyMs: 5 });
     await expect(handler(EVENT, context)).rejects.toMatchObject(BUSY);
+    const deciding = leaderOnly(scene.candidate().election, nothing, { otherwise: ({ reason }) => reason });
+    expect(await deciding(EVENT, context)).toBe('paused');
     held.open();
     await pausing;
   });
