@@ -119,7 +119,7 @@ heartbeat() {
     200:*)
       stamp_mono=$sent_mono stamp_wall=$sent_wall hold_ms=$(number holdMs) failures=0
       # An operator has challenged the leader, perhaps naming a successor.
-      case $answer in *'"yields":true'*) why=${why:-yielded} heir=$(printf '%s' "$answer" | sed -n 's/.*"to":"\([A-Za-z0-9._-]*\)".*/\1/p') ;; esac
+      case $answer in *'"yields":true'*) why=${why:-yielded} heir=$(printf '%s' "$answer" | sed -n 's/.*"to":"\([^"\\]*\)".*/\1/p') ;; esac
       ;;
     409:LeadershipLost) why=superseded ;;
     *) failed heartbeat $((renew_ms / 3)); return 1 ;;
