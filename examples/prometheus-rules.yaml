@@ -26,3 +26,9 @@ groups:
           sum by (tenure_election_name) (increase(tenure_job_runs_total{tenure_job_outcome!="done"}[15m])) > 0
         annotations:
           summary: "A try of job {{ $labels.tenure_election_name }} has failed, or a firing was missed."
+      # A host that a deployment stops during a run is not scraped again, so only this rule sees that failure.
+      - alert: TenureJobUnhealthy
+        expr: |
+          max by (tenure_election_name, tenure_job_health) (tenure_job_unhealthy) == 1
+        annotations:
+          summary: "Job {{ $labels.tenure_election_name }} has the state {{ $labels.tenure_job_health }}."
