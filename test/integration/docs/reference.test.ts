@@ -62,7 +62,7 @@ const IMPORTS: Record<string, string> = {
     'declare const mutex: Mutex, lock: ReadWriteLock, limits: Configuration<{ perSecond: number }>;\n' +
     'declare const readPrices: any, replacePrices: any, addUp: any, limiter: any, query: any;\n',
   'opentelemetry.md':
-    "import { instrumentElections, instrumentTasks, suppressBackgroundSpans } from 'tenure/opentelemetry';\n" +
+    "import { instrumentElections, instrumentLocks, instrumentTasks, suppressBackgroundSpans } from 'tenure/opentelemetry';\n" +
     'declare const me: any, handler: any;\n',
   'postgres.md': "import { raiseFence } from 'tenure/postgres';\ndeclare const pool: import('pg').Pool;\n",
   'forward.md':

@@ -1,0 +1,94 @@
+/** The hooks through which metrics observe the locks of a process. */
+import { onceSet } from '../base/latch.js';
+import { processWide } from '../base/process-wide.js';
+import type { LockContext } from './context.js';
+import { type Grant, lossOf } from './grant.js';
+
+export type LockKind = 'mutex' | 'multi_mutex' | 'semaphore' | 'read' | 'write';
+
+export const WAIT_OUTCOMES = ['acquired', 'busy', 'timeout', 'cancelled', 'failed'] as const;
+export const HOLD_OUTCOMES = ['released', 'lost'] as const;
+
+type WaitOutcome = (typeof WAIT_OUTCOMES)[number];
+type HoldOutcome = (typeof HOLD_OUTCOMES)[number];
+
+/** It has no key, because keys are unbounded and may be personal data. */
+export interface MeasuredLock {
+  readonly name: string;
+  readonly kind: LockKind;
+}
+
+export interface LockInstrumentation {
+  /** A caller has started to wait. */
+  waiting(lock: MeasuredLock): void;
+  waited(lock: MeasuredLock, outcome: WaitOutcome, ms: number): void;
+  held(lock: MeasuredLock, outcome: HoldOutcome, ms: number): void;
+}
+
+/** The hooks, each under a key of its owner's choice. */
+export const lockInstrumentations = (): Map<object, LockInstrumentation> =>
+  processWide('lockInstrumentations', () => new Map());
+
+const parts = new WeakSet<object>();
+
+/** Leaves a lock out of the metrics, because the lock that it is a part of is measured. */
+export function markAsPart(lock: object): void {
+  parts.add(lock);
+}
+
+/** Starts to measure a call of `lock`. Returns undefined if nothing records it. */
+export function measureCall(lock: object, context: LockContext, kind: LockKind | undefined): MeasuredCall | undefined {
+  if (lockInstrumentations().size === 0 || kind === undefined || parts.has(lock)) return undefined;
+  return new MeasuredCall(context.clock, { name: context.name, kind });
+}
+
+/** One caller's wait, and the hold that may follow. Only the first end of the wait counts. */
+class MeasuredCall {
+  readonly #startedAt: number;
+  #isWaiting = true;
+
+  constructor(
+    private readonly clock: LockContext['clock'],
+    private readonly lock: MeasuredLock,
+  ) {
+    this.#startedAt = clock.now().mono;
+    notify((hooks) => hooks.waiting(lock));
+  }
+
+  /** The hold lasts until the grant's signal aborts, because a lost lease may never be released. */
+  acquired(grant: Grant): void {
+    const acquiredAt = this.clock.now().mono;
+    this.#endWait('acquired');
+    onceSet(grant.signal, () => {
+      const ms = this.clock.now().mono - acquiredAt;
+      notify((hooks) => hooks.held(this.lock, lossOf(grant) === undefined ? 'released' : 'lost', ms));
+    });
+  }
+
+  /** The wait has ended without the lock, and without a failure. @param signal the caller's */
+  gaveUp(signal: AbortSignal | undefined): void {
+    if (!signal?.aborted) this.#endWait('busy');
+    else this.#endWait(signal.reason?.name === 'TimeoutError' ? 'timeout' : 'cancelled');
+  }
+
+  failed(): void {
+    this.#endWait('failed');
+  }
+
+  #endWait(outcome: WaitOutcome): void {
+    if (!this.#isWaiting) return;
+    this.#isWaiting = false;
+    const ms = this.clock.now().mono - this.#startedAt;
+    notify((hooks) => hooks.waited(this.lock, outcome, ms));
+  }
+}
+
+function notify(call: (hooks: LockInstrumentation) => void): void {
+  for (const hooks of lockInstrumentations().values()) {
+    try {
+      call(hooks);
+    } catch {
+      // A meter that throws must not fail an acquisition, or leave a lock held by nobody.
+    }
+  }
+}
