@@ -46,6 +46,7 @@ export const TESTS = {
       'bundles',
       'keys',
       'nag',
+      'native-addons',
       'template-inputs',
       'work-bundling',
     ),

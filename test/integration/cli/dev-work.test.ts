@@ -83,6 +83,20 @@ test('--external loads packages from node_modules, and leaves them there', async
   expect(names.map((name) => readFileSync(cli.file(`node_modules/${name}/data`), 'utf8'))).toEqual(names);
 });
 
+test('a package that fails while it loads gets the hint of --external, unless it is external', async ({ cli }) => {
+  const packages = { '@native/images': "require('loader');", loader: "throw new Error('no addon');" };
+  for (const [name, source] of Object.entries(packages)) {
+    mkdirSync(cli.file(`node_modules/${name}`), { recursive: true });
+    writeFileSync(cli.file(`node_modules/${name}/index.js`), source);
+  }
+  const errorOf = async (head: string, ...flags: string[]) =>
+    (await cli.run([...argsFor(cli, workWith('', head)), ...flags])).err;
+  const withoutHint = /See its log above\.\n$/;
+  expect(await errorOf("import '@native/images';")).toMatch(/add --external @native\/images\n$/);
+  expect(await errorOf("import '@native/images';", '--external', '@native/*')).toMatch(withoutHint);
+  expect(await errorOf("throw new Error('planned');")).toMatch(withoutHint);
+});
+
 test('work that blocks is killed at its timeout', async ({ cli }) => {
   const dev = await start(cli, workWith('for (;;);'), ['--timeout', '12s', '--candidates', '1']);
   const { pid } = await dev.logged('was killed at its timeout of 12 s');

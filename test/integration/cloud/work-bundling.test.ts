@@ -1,11 +1,11 @@
 /** Work that loads in a `NodejsFunction` loads in Tenure's functions, and `work.bundling` takes the same options. */
 import { execFileSync } from 'node:child_process';
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { Stack } from 'aws-cdk-lib';
 import { OutputFormat } from 'aws-cdk-lib/aws-lambda-nodejs';
-import { afterAll, expect, test } from 'vitest';
+import { afterAll, expect, onTestFinished, test } from 'vitest';
 import { ServerlessElection, TenureCluster, type WorkBundling } from '../../../lib/cloud/index.js';
 import { bundleOf } from '../../../lib/cloud/shared/bundling.js';
 import { makeApp, makeStack, Synthesised } from './template.js';
@@ -123,6 +123,30 @@ test("the versions of `nodeModules` come from the work's own package", () => {
   const { entry } = bundleOf(makeStack(), handler, write('app/src/work.ts', ''), { nodeModules: ['zod'] });
   expect(dirname(entry)).toBe(join(own, 'app/node_modules/.cache/tenure'));
   expect(join(dirname(entry), /"(.*)"/.exec(readFileSync(entry, 'utf8'))![1]!)).toBe(handler);
+});
+
+test('an app whose node_modules is a link gets the same resources and handlers as one that has the package inside', () => {
+  const resourcesOf = () => {
+    const app = makeApp({ bundling: true });
+    const stack = new Stack(app, 'Stack');
+    new ServerlessElection(stack, 'Mail', { election: 'mail', candidates: 1, notices: 'off', work: { entry } });
+    made.push(app.synth().directory);
+    return Object.entries(new Synthesised(stack).json.Resources).map(([id, { Properties }]) => {
+      const hash = Properties?.Code?.S3Key?.replace('.zip', '');
+      const bundle = hash && readFileSync(join(made.at(-1)!, `asset.${hash}`, 'index.mjs'), 'utf8');
+      return { id, exportsHandler: bundle && /export ?\{[^}]*\bhandler\b/.test(bundle) };
+    });
+  };
+  const entry = write('worktree/work.ts', 'export function lead() {}');
+  const inside = resourcesOf();
+  expect(inside).toContainEqual({ id: expect.any(String), exportsHandler: true });
+  expect(bundleOf(makeStack(), join(ROOT, 'lambda/work.ts'), undefined).entry).toBe(join(ROOT, 'lambda/work.ts'));
+  write('worktree/package-lock.json', '{}');
+  symlinkSync(join(ROOT, 'node_modules'), join(own, 'worktree/node_modules'));
+  const before = process.cwd();
+  process.chdir(join(own, 'worktree'));
+  onTestFinished(() => process.chdir(before));
+  expect(resourcesOf()).toEqual(inside);
 });
 
 test('in Docker, the work is found in the mounted project', () => {

@@ -1,7 +1,6 @@
 /** The candidates of a local election: loads their code, replaces it, and invokes them. */
 import type { OutputFile } from 'esbuild';
-import { Failure } from '../../../failure.js';
-import { BadWork } from './bad-work.js';
+import { BadWork, loadFailure } from './bad-work.js';
 import { writeBundles } from './bundles.js';
 import { linkPackages } from './external-packages.js';
 import type { ElectionSettings } from './flags.js';
@@ -98,10 +97,7 @@ export class Candidates {
       this.#isLoading = !isCurrent();
     }
     if (!isCurrent()) return;
-    if (!hasLoaded) {
-      const how = 'failed while it was loaded, or its `lead` is not a function';
-      throw new Failure(`${settings.work} ${how}. See its log above.`);
-    }
+    if (!hasLoaded) throw loadFailure(settings, log.packageInStack);
     // After a reload, the standbys start at the next tick or event, which keeps the log short.
     if (version > 1) return void first.invoke(TICK);
     const { holder } = (await lease.read()) ?? {};
