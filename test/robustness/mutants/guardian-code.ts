@@ -48,7 +48,7 @@ export const GUARDIAN_CODE_MUTANTS: readonly Mutant[] = [
     number: 1824,
     name: 'the exit guardian releases beside a child',
     breaks: "sent: [ 'a' ]",
-    patches: [guardian('if (hasOtherProcess()) return OTHER_PROCESS;', '')],
+    patches: [guardian('if (hasOtherProcess()) return otherProcessText(currentSandbox());', '')],
     by: unit('the lease is left to expire for a child'),
   },
   {
