@@ -13,7 +13,8 @@ export function reportUnknownOutcome(res: ServerResponse, status: 502 | 504): vo
 }
 
 function respond(res: ServerResponse, status: number, executed: 'no' | 'unknown', text: string): void {
-  res.writeHead(status, { 'content-type': 'text/plain', 'cache-control': 'no-store', 'tenure-executed': executed });
+  res.setHeader('tenure-executed', executed); // a logger's `getHeader()` would miss one that only `writeHead()` has
+  res.writeHead(status, { 'content-type': 'text/plain', 'cache-control': 'no-store' });
   res.end(`${text}\n`);
 }
 
