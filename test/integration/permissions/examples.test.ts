@@ -101,7 +101,7 @@ const WITHOUT_POLICY: Readonly<Record<string, RegExp>> = {
   'runs under the policy of its stack in e2e/aws/scenarios/order-locks.ts': /^order-locks\/handler\.ts$/,
   'runs under the policies of its modules in e2e/templates': /^terraform\//,
   'needs PostgreSQL, and runs under its policy in docs/production.test.ts': /^production\//,
-  'needs PostgreSQL, and sends the requests of worker.ts': /^outbox\//,
+  'needs PostgreSQL, and sends the requests of worker.ts': /^(outbox|postgres)\//,
 };
 
 test('the page lists every example that sends requests, and each has a scenario', () => {
