@@ -65,8 +65,14 @@ const member = (it) => {
 
 /** The names of exported string literal unions. The compiler inlines some of them, but readers want the name. */
 const namesOfWords = new Map();
+const wordsByName = new Map();
 const keyOfWords = (list) => [...list].sort().join(' ');
-export const nameWords = (name, list) => namesOfWords.set(keyOfWords(list), name);
+export function nameWords(name, list) {
+  namesOfWords.set(keyOfWords(list), name);
+  wordsByName.set(name, list);
+}
+/** The members of the exported string literal union with this name, as TypeScript. */
+export const wordsNamed = (name) => wordsByName.get(name);
 const nameOfWords = ({ types }) => namesOfWords.get(keyOfWords(types.map(typeText)));
 
 /** A type as TypeScript, on one line. */

@@ -33,7 +33,7 @@ export interface ContainerWork {
   readonly securityGroups?: readonly ISecurityGroup[];
   /** Whether a Fargate task gets a public address, which it needs in a public subnet. Default `false`. */
   readonly assignPublicIp?: boolean;
-  /** Default: Fargate if the task definition allows it, and otherwise EC2. */
+  /** Where the task runs. Default: Fargate if the task definition allows it, and otherwise EC2. */
   readonly launchType?: LaunchType;
   /** Capacity providers of the cluster, such as `FARGATE_SPOT`, instead of `launchType`. Default: none. */
   readonly capacityProviderStrategies?: readonly CapacityProviderStrategy[];

@@ -32,16 +32,18 @@ const DASHBOARD: Known<DashboardSettings> = { name: true, interval: true };
 /** The settings that the monitoring of elections, clusters and cells has in common. */
 export interface MonitorOptions {
   /**
-   * SNS topics that are notified when an alarm fires or clears. Default: none; alarms then notify nobody, which
-   * synthesis and the dashboard point out. Topics of
-   * this app are opened to CloudWatch. For an imported topic, a warning shows the statement that its owner must add.
+   * SNS topics that are notified when an alarm fires or clears. Topics of this app are opened to CloudWatch. For an
+   * imported topic, a warning shows the statement that its owner must add. Without a topic or an action, alarms notify
+   * nobody, and synthesis and the dashboard say so. Default: none.
    */
   readonly topic?: ITopic | readonly ITopic[];
   /** Other CloudWatch actions to run when an alarm fires or clears. Default: none. */
   readonly actions?: IAlarmAction | readonly IAlarmAction[];
-  /** The URL of your own runbook. Each alarm appends its name, as in `https://wiki/tenure#` + `noLeader`. */
+  /**
+   * The URL of your own runbook. Each alarm appends its name, as in `https://wiki/tenure#` + `noLeader`. Default: none.
+   */
   readonly runbook?: string;
-  /** Settings of the dashboard, or `false` for none. */
+  /** Settings of the dashboard, or `false` for none. Default: a dashboard with a generated name. */
   readonly dashboard?: false | DashboardSettings;
   /**
    * The series to emit and read. Those by `'name'` mix all stacks that use the name in an account and Region. Those by

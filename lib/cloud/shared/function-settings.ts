@@ -32,6 +32,7 @@ export interface FunctionSettings {
   /**
    * Other properties of `lambda.Function`, such as `tracing`, `layers`, `runtime`, `architecture`, `codeSigningConfig`,
    * `role` and `reservedConcurrentExecutions`. They override the defaults, except that `environment` is merged.
+   * Default: none.
    */
   readonly functionProps?: PassedProps;
   /** The retention of logs. Default: two weeks. */

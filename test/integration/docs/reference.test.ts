@@ -1,4 +1,4 @@
-/** The API reference is up to date, and its examples compile. */
+/** The pages that are generated from the doc comments are up to date, and the API reference's examples compile. */
 import { execFile } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -11,6 +11,7 @@ const run = promisify(execFile);
 const root = fileURLToPath(new URL('../../../', import.meta.url));
 const reference = join(root, 'docs/reference/api');
 const pages = readdirSync(reference).filter((file) => file.endsWith('.md'));
+const SHIPPED_PAGES = ['constructs.md', 'election.md', 'jobs.md', 'locks.md'];
 const read = (folder: string, file: string) => readFileSync(join(folder, file), 'utf8');
 
 let scratch: string;
@@ -22,8 +23,11 @@ afterAll(() => rmSync(scratch, { recursive: true }));
 test('matches the doc comments (if not, run `npm run reference`)', async () => {
   const made = join(scratch, 'made');
   await run(process.execPath, [join(root, 'scripts/reference/make.mjs'), made]);
-  expect(readdirSync(made).sort()).toEqual([...pages].sort());
-  for (const page of pages) expect(read(made, page), `docs/reference/api/${page}`).toBe(read(reference, page));
+  expect(readdirSync(made).sort()).toEqual(['api', ...SHIPPED_PAGES]);
+  expect(readdirSync(join(made, 'api')).sort()).toEqual([...pages].sort());
+  for (const page of [...SHIPPED_PAGES, ...pages.map((file) => `api/${file}`)]) {
+    expect(read(made, page), `docs/reference/${page}`).toBe(read(join(reference, '..'), page));
+  }
 });
 
 /** Variables that the examples use without declaring them. */
