@@ -1,4 +1,5 @@
 /** A unit test of a scheduled job, with vitest. */
+// #region testing-job
 import type { JobHandler } from 'tenure';
 import { TestWorld } from 'tenure/testing';
 import { expect, test } from 'vitest';
@@ -20,3 +21,4 @@ test('after a crash the other host repeats the firing, with the same key', async
   await world.until(() => keys.length === 2);
   expect(keys).toEqual(['invoices/2023-11-14T22:30:00.000Z', 'invoices/2023-11-14T22:30:00.000Z']);
 });
+// #endregion

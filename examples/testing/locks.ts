@@ -1,4 +1,5 @@
 /** A unit test of a lock whose holder crashes. */
+// #region testing-locks
 import { type TestCandidate, TestWorld } from 'tenure/testing';
 import { expect, test } from 'vitest';
 import { shipOrder } from './orders.js';
@@ -20,3 +21,4 @@ test('a crashed worker blocks only its own order, for one lease', async () => {
   expect(await world.settle(ship(ben, '18'))).toBe('shipped');
   expect(await world.settle(ship(ben, '17'))).toBe('shipped');
 });
+// #endregion

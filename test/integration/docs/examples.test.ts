@@ -2,7 +2,18 @@
 
 import { DynamoDBDocumentClient, GetCommand, UpdateCommand } from '@aws-sdk/lib-dynamodb';
 import { afterEach, beforeAll, expect, test, vi } from 'vitest';
-import { byHand, consuming, fenced, guarded, observing, operating, withSuccession } from '../../../examples/api.js';
+import {
+  byHand,
+  configured,
+  consuming,
+  fenced,
+  guarded,
+  logEvents,
+  observing,
+  operating,
+  roleOf,
+  withSuccession,
+} from '../../../examples/api.js';
 import { Election } from '../../../lib/index.js';
 import { engineEnv } from '../../../lib/local/engine/engine.js';
 import { Subprocess } from '../../../lib/local/process/subprocess.js';
@@ -118,6 +129,30 @@ test('api.ts: the roster shows the order of succession', async () => {
   stop.abort();
   await running;
   expect(await outside.roster()).toEqual([]);
+});
+
+test('api.ts: a paused leader stops calling itself the leader before it notices, and then logs its loss', async () => {
+  const world = new TestWorld();
+  const ada = world.candidate('ada');
+  const lines: string[] = [];
+  logEvents(ada.election, (line) => lines.push(line));
+  expect(roleOf(ada.election)).toBe('not the leader');
+  await world.settle(ada.election.campaign());
+  expect(roleOf(ada.election)).toBe('the leader');
+  ada.pause();
+  await world.pass(10_000);
+  expect(roleOf(ada.election)).toBe('not the leader');
+  ada.resume();
+  await world.pass(1_000);
+  expect(lines).toEqual(['leading term 1', 'term 1 is over: expired']);
+});
+
+test('api.ts: a name replaces the one in the environment', async () => {
+  vi.stubEnv('TENURE_ELECTION', 'billing');
+  vi.stubEnv('TENURE_TABLE', table.tableName);
+  const elections = configured();
+  expect(elections.map(({ name }) => name)).toEqual(['billing', 'invoices']);
+  await Promise.all(elections.map((election) => election.close()));
 });
 
 test.each([

@@ -12,7 +12,7 @@ const requirements = join(packageRoot(), 'clients/python/tests/requirements.txt'
 const packages = { title: 'boto3', folder: 'python-boto3', requirements, modules: ['boto3'] };
 const python = await ensurePython(packages, console.log);
 
-const STEP = /```python\n(.*?)```/s.exec(read('docs/elections/guide.md'))![1]!;
+const STEP = /```python\n(.*?)```/s.exec(read('docs/elections/checkpoints.md'))![1]!;
 const PROGRAM = `
 import sys, boto3
 from tenure import Lease
@@ -40,7 +40,7 @@ with Lease(url, name, "b").acquire() as second:
 print(dynamodb.get_item(**total, ConsistentRead=True)["Item"]["n"]["N"])
 `;
 
-test("the guide's cursor over HTTP refuses an earlier term and an overtaken step", async ({ scene }) => {
+test("the manual's cursor over HTTP refuses an earlier term and an overtaken step", async ({ scene }) => {
   const { url } = await agentHost(scene);
   const { endpoint, tableName } = scene.table;
   const env = { ...engineEnv(endpoint), AWS_PROFILE: undefined, PYTHONPATH: file('.') };
