@@ -13,6 +13,7 @@ import { CONTAINER_MUTANTS } from './container.js';
 import { ETCD_MUTANTS } from './etcd.js';
 import { FORWARD_MUTANTS } from './forward.js';
 import { FORWARDING_MUTANTS } from './forwarding.js';
+import { GROUP_COMMIT_MUTANTS } from './group-commit.js';
 import { GUARDIAN_MUTANTS } from './guardian.js';
 import { GUARDIAN_CODE_MUTANTS } from './guardian-code.js';
 import { HOLDER_MUTANTS } from './holder.js';
@@ -44,6 +45,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...GUARDIAN_CODE_MUTANTS,
   ...BACKUP_MUTANTS,
   ...CHECKPOINT_MUTANTS,
+  ...GROUP_COMMIT_MUTANTS,
   ...PAUSE_MUTANTS,
   ...PROOF_MUTANTS,
   ...SLOW_MUTANTS,
