@@ -1,4 +1,4 @@
-/** The steps of `npm test`, of the gate, of each suite and of each part of the long tier. CONTRIBUTING.md describes them. */
+/** The steps of `npm test`, of the gate, of each suite and of each part of the long tier. test/README.md describes them. */
 import { isComputing, runOf, TEST_FILES } from './files.mjs';
 import { firstSeedOf } from './first-seed.mjs';
 import { endToEnd, pytest, script, tool, vitest, withReport } from './steps.mjs';

@@ -44,7 +44,7 @@ export class Tally {
   skip(what, excuse) {
     if (excuse !== undefined) this.#skips.push(`${what} (${excuse})`);
     else if (this.#allowsSkips) this.#skips.push(what);
-    else this.fail(what, 'It was asked for, but did not run. CONTRIBUTING.md lists the programs that the tests need.');
+    else this.fail(what, 'It was asked for, but did not run. test/README.md lists the programs that the tests need.');
   }
 
   /** Call it when the step's program has ended, which is when its CPU time is added to this process's. */

@@ -11,7 +11,7 @@ function resolves(target: string, anchor?: string): boolean {
 }
 
 test('relative links in Markdown files resolve', () => {
-  const broken = PAGES.flatMap((page) =>
+  const broken = [...PAGES, 'test/README.md'].flatMap((page) =>
     linksOf(page)
       .filter(({ target, anchor }) => !resolves(target, anchor))
       .map(({ target, anchor }) => `${page} -> ${target}${anchor ? `#${anchor}` : ''}`),
