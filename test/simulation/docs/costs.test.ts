@@ -43,6 +43,18 @@ test('the amounts that the README quotes', () => {
   expect(totalsIn(read('README.md'))).toEqual([election, election, leader, serverJob, job, lock, pool, cell]);
 });
 
+test('the summary of elections and jobs repeats the overview', () => {
+  const amountsIn = (text: string) => text.match(/\$\d+\.\d+/g)!;
+  const rowOf = (label: string) => amountsIn(page.split('\n').find((line) => line.startsWith(`| ${label}`))!);
+  const [servers] = rowOf('an election between two servers');
+  const [, , serversWithConstruct] = rowOf('the same with `ServerlessElection`');
+  const [leader, , monitoredLeader] = rowOf('`ServerlessElection` with a continuous leader');
+  const [job, , monitoredJob] = rowOf('a job in Lambda');
+  const [lock] = rowOf('acquire a mutex');
+  const summary = amountsIn(read('docs/elections/costs.md').split('\n## ')[0]!);
+  expect(summary).toEqual([servers, serversWithConstruct, leader, monitoredLeader, job, monitoredJob, lock]);
+});
+
 test('the prices of the demo app', () => {
   expect(read('README.md')).toContain(`about ${dollars(hourly(DEMO_STACK))} an hour`);
   expect(page).toContain(`\`fromTable\` adds about ${dollars(FROM_TABLE)}`);
