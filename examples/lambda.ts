@@ -1,6 +1,6 @@
 /**
  * Your own function, whose work runs only in the leader even if several invocations are concurrent. `connect()` sets
- * its environment and grants; see docs/elections/lambda.md.
+ * its environment and grants; see docs/elections/leader-only.md.
  */
 // #region leader-only
 import { DynamoDBClient } from '@aws-sdk/client-dynamodb';

@@ -74,6 +74,7 @@ async function elect(context: ElectionTourContext): Promise<void> {
     `the lease record: ${holder} leads term ${term} and proclaims ${JSON.stringify(value)}; ` +
       `the lease is ${formatExactMs(leaseMs)}, with a heartbeat every ${formatExactMs(renewMs)}`,
   );
+  log('each new term has a higher number, so the table can refuse the write of a former leader by its term');
   await group.until(`heartbeats of ${leader.id}`, () => context.heartbeatsToShow === 0 || !leader.isLeading);
 }
 

@@ -53,7 +53,7 @@ export const LAMBDA_TOUR: Tour<LambdaContext> = {
       return [
         `The failover took ${formatExactMs(failoverMs)}, from the crash to the next leader.`,
         'That is the rest of the lease, plus the time for the timer and the event, which take longer on AWS.',
-        'To run your own work in this way, see "Develop locally" in docs/elections/lambda.md.',
+        'To run your own work in this way, see docs/elections/lambda-local.md.',
       ];
     },
   },
@@ -63,7 +63,8 @@ async function elect(context: LambdaContext): Promise<void> {
   const { story, explain } = context;
   explain(
     'The tick is a schedule that fires once a minute. Each candidate then tries to acquire the lease, a record in a ' +
-      'DynamoDB table. Its holder leads for one numbered term.',
+      'DynamoDB table. Its holder leads for one numbered term. Each new term has a higher number, so a write that ' +
+      'carries the number can be refused if it comes from a former leader.',
   );
   const tick = await story.next('the tick', ({ step }) => step === 'tick');
   story.tellThrough(tick);

@@ -175,7 +175,7 @@ test('a crash while the work loads is logged as an error, without its private fi
 
 test('a restart on the same file says what it waits for, and reports no election before one', async ({ cli }) => {
   const flags = ['--file', cli.file('data.db'), '--lease', '10m'];
-  const first = await start(cli, readFileSync('examples/first-work.ts', 'utf8'), flags);
+  const first = await start(cli, workWith("console.log('working in term', term);"), flags);
   await first.logged('working in term 1');
   await first.process.stop();
   rmSync(cli.file('node_modules'), { recursive: true });

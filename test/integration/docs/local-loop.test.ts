@@ -1,4 +1,4 @@
-/** The recipes under "Develop locally", pasted into an empty project. The suite `postgres` runs the one with Knex. */
+/** The recipes of lambda-local.md, pasted into an empty project. The suite `postgres` runs the one with Knex. */
 import { once } from 'node:events';
 import { cpSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
@@ -8,12 +8,12 @@ import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { freePort } from '../../../lib/local/engine/server.js';
 import { built } from '../../support/built.js';
-import { commandsIn, ROOT, read, sectionOf } from '../../support/markdown.js';
+import { commandsIn, ROOT, read } from '../../support/markdown.js';
 import { Terminal } from './tutorial-reader.js';
 
-const SECTION = sectionOf('docs/elections/lambda.md', 'Develop locally');
-const [FIRST_WORK, OWN_TABLE, INVOKE] = [...SECTION.matchAll(/```ts\n(.*?)```/gs)].map(([, block]) => block!);
-const [DAILY, WITH_ENV_FILE, CALL] = commandsIn(SECTION);
+const PAGE = read('docs/elections/lambda-local.md');
+const [FIRST_WORK, OWN_TABLE, INVOKE] = [...PAGE.matchAll(/```ts\n(.*?)```/gs)].map(([, block]) => block!);
+const [DAILY, WITH_ENV_FILE, CALL] = commandsIn(PAGE);
 
 /** A project with the packages linked instead of installed. */
 async function newProject() {
@@ -68,7 +68,7 @@ test('an env file, which names the emulator of another service', async () => {
   await once(emulator, 'listening');
   const { save, start } = await newProject();
   save('.env', `SQS_ENDPOINT=http://127.0.0.1:${(emulator.address() as AddressInfo).port}\n`);
-  const client = /`(new SQSClient.*?)`/.exec(SECTION)![1];
+  const client = /`(new SQSClient.*?)`/.exec(PAGE)![1];
   save(
     'work.ts',
     `import { ListQueuesCommand, SQSClient } from '@aws-sdk/client-sqs';

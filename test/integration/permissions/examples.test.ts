@@ -90,11 +90,11 @@ const SCENARIOS: Readonly<Record<string, Scenario>> = {
 /** The examples that are not run here, by the reason. */
 const WITHOUT_POLICY: Readonly<Record<string, RegExp>> = {
   'a CDK app':
-    /(^|\/)stack\.ts$|^(cdk-app|upgrade-stacks|(scheduled-job|container-job|function-job|ecs-service|order-locks)\/app)\.ts$|^python-stack\//,
+    /(^|\/)stack\.ts$|^(cdk-app|upgrade-stacks|(scheduled-job|container-job|function-job|ecs-service|order-locks|serverless-election)\/app)\.ts$|^python-stack\//,
   'a part of another example':
     /^(heartbeater-work|metrics|billing\/charge|nestjs\/invoice-job|scheduled-job\/report|schedulers\/on-one-host|workforce\/lambda)\.ts$/,
   'runs on a local engine or in memory': /^billing\/(run|story|thousand)\.ts$|^(testing|local-loop)\//,
-  'sends no request': /^(ecs-service\/start\.sh|first-work\.ts)$/,
+  'sends no request': /^(ecs-service\/start\.sh|serverless-election\/work\.ts)$/,
   'a function that saves a checkpoint, as forward/server.ts does': /^checkpoint\.ts$/,
   'sends the requests of worker.ts': /^supervisors\/leader\.mjs$/,
   'a client of an agent or a gateway': /^(http|sidecar|etcd|zookeeper|registry)\//,

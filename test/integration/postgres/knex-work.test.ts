@@ -55,7 +55,7 @@ describe.skipIf(POSTGRES_PROGRAMS === undefined)('work with Knex', () => {
     const { knex, pg } = JSON.parse(read('package.json')).devDependencies;
     writeFileSync(join(project, 'package.json'), JSON.stringify({ dependencies: { knex, pg } }));
     writeFileSync(join(project, 'work.ts'), WORK);
-    const printed = /`work: (\{.*\})`/.exec(sectionOf('docs/elections/lambda.md', 'Develop locally'))![1];
+    const printed = /`work: (\{.*\})`/.exec(sectionOf('docs/elections/lambda.md', 'Bundle packages and files'))![1];
     const { entry, bundling } = new Function(`return ${printed}`)();
 
     const app = makeApp({ bundling: true });

@@ -1,4 +1,4 @@
-/** As in "leaderOnly" of docs/elections/lambda.md. */
+/** As in docs/elections/leader-only.md. */
 import { Election } from 'tenure';
 import { leaderOnly } from 'tenure/lambda';
 import { lead } from './work.js';
