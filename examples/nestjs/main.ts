@@ -1,12 +1,22 @@
-/** A NestJS application to start on several hosts. It needs TENURE_ELECTION and TENURE_TABLE, and the `@nestjs` packages. */
-import { Logger, Module } from '@nestjs/common';
+/**
+ * A NestJS application to start on several hosts. It needs TENURE_TABLE, the `@nestjs` packages, and the decorators of
+ * this folder's tsconfig.json: `npx tsx --tsconfig nestjs/tsconfig.json nestjs/main.ts`
+ */
+import { Module } from '@nestjs/common';
 import { NestFactory } from '@nestjs/core';
-import { Election } from 'tenure';
-import { InvoiceJob } from './invoice-job.js';
+import { Billing } from './billing.js';
+import { TenureModule } from './tenure.module.js';
 
-@Module({ providers: [{ provide: Election, useFactory: () => Election.fromEnvironment() }, InvoiceJob] })
+// #region nestjs-module
+@Module({
+  imports: [TenureModule.forRoot({ tableName: process.env.TENURE_TABLE ?? 'tenure' })],
+  providers: [Billing],
+})
 class AppModule {}
 
-const app = await NestFactory.createApplicationContext(AppModule); // or create(), for an HTTP server
-app.enableShutdownHooks(); // without it, SIGTERM ends the process and the lease must expire
-Logger.log('started');
+async function bootstrap(): Promise<void> {
+  const app = await NestFactory.createApplicationContext(AppModule); // or create(), for an HTTP server
+  app.enableShutdownHooks(); // without it, SIGTERM ends the process and the leases must expire
+}
+void bootstrap();
+// #endregion

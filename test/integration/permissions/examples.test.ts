@@ -48,7 +48,7 @@ const SCENARIOS: Readonly<Record<string, Scenario>> = {
   'worker.ts': program('working'),
   'lock.ts': (account, file) => account.start(`examples/${file}`).waitFor('done'),
   'job.ts': program('sending the invoices'),
-  'nestjs/main.ts': program('sending invoices'),
+  'nestjs/main.ts': program('polling payments'),
   'leader.ts': program(['UpdateItem', 'work#billing']),
   'ecs-service/server.ts': program(['PutItem', 'order#1']),
   'schedulers/nightly.ts': program('"sent"', { SCHEDULE: '* * * * * *' }),
@@ -92,11 +92,12 @@ const WITHOUT_POLICY: Readonly<Record<string, RegExp>> = {
   'a CDK app':
     /(^|\/)stack\.ts$|^(cdk-app|upgrade-stacks|(scheduled-job|container-job|function-job|ecs-service|order-locks|serverless-election)\/app)\.ts$|^python-stack\//,
   'a part of another example':
-    /^(heartbeater-work|metrics|billing\/charge|nestjs\/invoice-job|scheduled-job\/report|schedulers\/on-one-host|workforce\/lambda)\.ts$/,
+    /^(heartbeater-work|metrics|billing\/charge|nestjs\/(billing|tenure\.module)|scheduled-job\/report|schedulers\/on-one-host|workforce\/lambda)\.ts$/,
   'runs on a local engine or in memory': /^billing\/(run|story|thousand)\.ts$|^(testing|local-loop)\//,
   'sends no request': /^(ecs-service\/start\.sh|serverless-election\/work\.ts)$/,
   'a function that saves a checkpoint, as forward/server.ts does': /^checkpoint\.ts$/,
   'sends the requests of worker.ts': /^supervisors\/leader\.mjs$/,
+  'sends the requests of workforce/worker.ts and workforce/submit.ts': /^nestjs\/receipts\.ts$/,
   'a client of an agent or a gateway': /^(http|sidecar|etcd|zookeeper|registry)\//,
   'runs under the policy of its stack in e2e/aws/scenarios/order-locks.ts': /^order-locks\/handler\.ts$/,
   'runs under the policies of its modules in e2e/templates': /^terraform\//,
