@@ -153,7 +153,7 @@ class Elections implements OnModuleInit, OnApplicationBootstrap, OnModuleDestroy
     }
   }
 
-  /** Tells all methods to stop at the same time, waits for them, and releases their leases. */
+  /** Closes the elections in parallel. Each tells its method to stop, waits for it, and releases its lease. */
   async onModuleDestroy(): Promise<void> {
     await Promise.all([...this.elections.keys()].map((election) => election.close()));
   }

@@ -7,7 +7,6 @@ import { engineEnv } from '../../../../lib/local/engine/engine.js';
 import { Subprocess } from '../../../../lib/local/process/subprocess.js';
 import { Cluster } from '../../../../lib/tasks/cluster/index.js';
 import { createWorkTable, Workforce } from '../../../../lib/tasks/workforce/index.js';
-import { built } from '../../../support/built.js';
 import { freshTable, type TestTable } from '../../../support/table.js';
 import { until } from '../../../support/until.js';
 import { APP, compileProject, type Project } from './project.js';
@@ -169,11 +168,14 @@ test('under Jest, the module checks its methods at start-up, and closes them tog
   expect(jest.err).toContain('9 passed, 9 total');
 });
 
-test('nodemon with --signal SIGTERM lets a leader release its lease at a reload', async () => {
-  const args = [project.command('nodemon'), '--signal', 'SIGTERM', built('examples/leader.ts')];
-  const nodemon = start(args, await freshTable());
-  await nodemon.waitFor('leading term 1');
+test.each([
+  ['a program that listens with process.on()', ['--signal', 'SIGTERM', `dist/${APP}/reloaded.js`]],
+  ['NestJS', ['dist/examples/nestjs/main.js']],
+])('a reload by nodemon releases the lease of %s', async (_, args) => {
+  // This lease cannot expire within the test.
+  const env = { TENURE_ELECTION: 'payments', TENURE_LEASE_MS: '600000', TENURE_RENEW_MS: '1000' };
+  const nodemon = start([project.command('nodemon'), ...args], await freshTable(), env);
+  await nodemon.waitFor('term 1');
   nodemon.child.stdin!.write('rs\n');
-  await nodemon.waitFor('leading term 2');
-  expect(nodemon.output).toContain('term 1 is over: closed');
+  await expect(nodemon.waitFor('term 2')).resolves.toBeDefined();
 });

@@ -71,7 +71,7 @@ test('a disabled module creates no election, and still checks the names', async 
   await assert.rejects(start([Billing, Copy], disabled()), /both named/);
 });
 
-test('all methods are told to stop together, and a database closes after them', async () => {
+test('the elections close in parallel, and a database closes after them', async () => {
   const steps: string[] = [];
   /** Resolves for both methods once both have called it. */
   const meeting = (step: string) => {
@@ -103,7 +103,10 @@ test('all methods are told to stop together, and a database closes after them', 
       steps.push('database');
     }
   }
-  const app = await start([Pollers], [TenureModule.forRootAsync({ useFactory: () => ({ leaseMs: 30_000 }) })]);
+  const app = await start(
+    [Pollers],
+    [TenureModule.forRootAsync({ useFactory: () => ({ leaseMs: 30_000, renewMs: 1_000 }) })],
+  );
   await leading.opened;
   await app.close();
   assert.equal(steps.join(' '), 'leading leading stopping stopping stopped stopped database');
