@@ -27,6 +27,8 @@ const KILLER = { scenario: 'a task that crashes its workers ends up dead, and ta
 const SLOW = { scenario: "slow responses do not extend a worker's lease on its lanes" };
 const DEATHS = { scenario: 'workers crash while running tasks: each task has one result' };
 
+const HAND_OVER = 'test/simulation/tasks/workforce/hand-over.test.ts';
+
 export const WORKFORCE_MUTANTS: readonly Mutant[] = [
   {
     number: 170,
@@ -458,5 +460,26 @@ export const WORKFORCE_MUTANTS: readonly Mutant[] = [
     breaks: 'z waits',
     patches: [groups("head?.state === 'cancelled' && ", 'false && ')],
     by: { scenario: "a group waits for a cancelled task's handler, and skips cancelled tasks that have not started" },
+  },
+  {
+    number: 1953,
+    name: 'a lone assigner waits for its next heartbeat',
+    breaks: 'it is quick',
+    patches: [assigner('return void leadership.resign();', 'return;')],
+    by: { file: HAND_OVER, test: 'a lone idle worker shuts down in half a second' },
+  },
+  {
+    number: 1954,
+    name: 'a closing assigner resigns although another member may be starting a worker',
+    breaks: 'the lanes move within a poll',
+    patches: [assigner('hasOtherMembers: entries.some(', 'hasOtherMembers: false && entries.some(')],
+    by: { file: HAND_OVER, test: 'a closing assigner gives lanes to a member whose worker is just starting' },
+  },
+  {
+    number: 1955,
+    name: 'a closing assigner resigns although other workers remain',
+    breaks: 'the lanes move within a poll',
+    patches: [assigner('hasWorkerClosed && !hasOtherMembers && !hasWorkers', 'hasWorkerClosed')],
+    by: { file: HAND_OVER, test: 'a closing assigner moves the lanes of a worker that closes after it' },
   },
 ];
