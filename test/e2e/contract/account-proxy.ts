@@ -83,10 +83,10 @@ export async function startAccountProxy(client: DynamoDBClient, prefix: string):
   };
 }
 
-/** Renames the tables of a request. An ARN becomes an invalid name. */
+/** Renames the tables of a request. In an ARN, the name follows `:table/`. */
 function withPrefix(request: object, prefix: string): { TableName?: string; IndexName?: string } {
   const renamed = Object.entries(request).map(([name, value]) => {
-    if (name === 'TableName') return [name, prefix + value];
+    if (name === 'TableName') return [name, value.replace(/^(arn:[^/]*:table\/)?/, `$&${prefix}`)];
     if (name === 'RequestItems')
       return [name, Object.fromEntries(Object.entries(value).map(([table, batch]) => [prefix + table, batch]))];
     if (name === 'TransactItems' || name === 'Statements')
