@@ -303,6 +303,7 @@ export const LONG_PARTS = {
       script('nemesis: locks', NEMESIS, '--locks', '--each', '12'),
       script('nemesis: PostgreSQL', NEMESIS, '--postgres', '--each', '12'),
       script('nemesis: saves', NEMESIS, '--saves', '--each', '12'),
+      script('nemesis: groups', NEMESIS, '--groups', '--each', '12'),
       script('nemesis: containers', NEMESIS, '--containers', '--each', '4'),
       script('nemesis: commands', NEMESIS, '--commands', '--each', '4'),
     ],

@@ -22,6 +22,7 @@ import { electionsFor, leaseFor, STEADY_LEASE_MS } from './timings.js';
 import { ROUNDS, warmUp } from './warm.js';
 import { runCommands } from './work/commands.js';
 import { runContainers } from './work/containers.js';
+import { MAX_GROUP_ELECTIONS, runGroups } from './work/groups.js';
 import { runLocks, runLocksOnPostgres } from './work/locks.js';
 import { MAX_FEEDS, runSaves } from './work/saves.js';
 import type { Workload } from './work/workload.js';
@@ -43,9 +44,12 @@ const WORKLOADS = {
   locks: runLocks,
   postgres: runLocksOnPostgres,
   saves: runSaves,
+  groups: runGroups,
   containers: runContainers,
   commands: runCommands,
 };
+
+const MAX_ELECTIONS: Partial<Record<string, number>> = { saves: MAX_FEEDS, groups: MAX_GROUP_ELECTIONS };
 
 /** The resources shared by all runs. */
 interface Environment {
@@ -91,7 +95,7 @@ async function runAndCheck(settings: Settings, environment: Environment): Promis
   const size =
     subject === 'containers' || subject === 'commands'
       ? { elections: 1, leaseMs: settings.leaseMs ?? STEADY_LEASE_MS }
-      : await sizeRun(settings, environment, ROUNDS, subject === 'saves' ? MAX_FEEDS : undefined);
+      : await sizeRun(settings, environment, ROUNDS, subject && MAX_ELECTIONS[subject]);
   console.log(commandOf(settings, size));
   if (subject === 'workers') return (await checkWorkers(settings, size, environment)) ? 0 : 1;
   if (subject === 'gateways') return (await checkGateways(settings, size, environment)) ? 0 : 1;
@@ -175,7 +179,8 @@ async function checkWorkload(
   if (!reportViolations(violations)) return false;
   const caught: boolean[] = [];
   for (const plant of WORKLOAD_PLANTS[name]) {
-    const fresh = name === 'saves' ? await startPlantEngine(settings) : undefined; // only their table has a stream
+    const hasStream = name === 'saves' || name === 'groups';
+    const fresh = hasStream ? await startPlantEngine(settings) : undefined;
     const planted = { ...on(fresh ?? engine), patches: plant.patches, each: 1 };
     const hunting = hunt(plant, (round) => workload({ ...planted, seed: seed + round }));
     caught.push(await hunting.finally(() => fresh?.stop()));

@@ -30,6 +30,14 @@ const EMPTIED_EVERY_MS = 50;
  */
 export type Cut = 'partition' | 'deaf' | 'half-open' | 'storm';
 
+/** The requests that get other faults than the rest. */
+export interface SpecialRequests {
+  /** They get more faults. */
+  readonly isTargeted?: (request: SeenRequest) => boolean;
+  /** The proxy never sends them twice. */
+  readonly isNeverDuplicated?: (request: SeenRequest) => boolean;
+}
+
 export class Network {
   /** How often each kind was injected. */
   readonly injected: Partial<Record<Kind, number>> = {};
@@ -43,23 +51,20 @@ export class Network {
   private constructor(
     private readonly random: SeededRandom,
     private readonly leaseMs: number,
-    private readonly isTargeted: (request: SeenRequest) => boolean,
+    private readonly special: SpecialRequests,
   ) {
     this.#emptying = setInterval(() => this.#emptyLogs(), EMPTIED_EVERY_MS);
   }
 
-  /**
-   * @param target the engine's endpoint
-   * @param isTargeted selects the requests that get more faults than the others
-   */
+  /** @param target the engine's endpoint */
   static async open(
     target: string,
     slots: number,
     leaseMs: number,
     random: SeededRandom,
-    isTargeted: (request: SeenRequest) => boolean = () => false,
+    special: SpecialRequests = {},
   ): Promise<Network> {
-    const network = new Network(random, leaseMs, isTargeted);
+    const network = new Network(random, leaseMs, special);
     for (let slot = 0; slot < slots; slot += 1) {
       const proxy = await startProxy({ target });
       proxy.on((request) => network.#inject(slot, request));
@@ -102,11 +107,12 @@ export class Network {
     const cut = this.#cuts.get(slot);
     if (cut === 'deaf') return { kind: 'lose-reply', by: 'hang' };
     if (cut === 'half-open') return { kind: 'hang' };
-    const often = cut === 'storm' ? STORM : this.isTargeted(request) ? TARGETED : 1;
+    const often = cut === 'storm' ? STORM : this.special.isTargeted?.(request) ? TARGETED : 1;
     let left = this.random.unit();
     for (const kind of TO_REQUESTS) {
       left -= RATES[kind] * often;
       if (left >= 0) continue;
+      if (kind === 'duplicate' && this.special.isNeverDuplicated?.(request)) return undefined;
       this.injected[kind] = (this.injected[kind] ?? 0) + 1;
       return this.#faultOf(kind, request.op);
     }

@@ -5,7 +5,7 @@ import { BadArguments, oneOf, parseArguments, parseInteger } from '../../../lib/
 import { PEERS, type PeerName } from './messages.js';
 import { MIN_LEASE_MS, STEADY_LEASE_MS } from './timings.js';
 
-const SUBJECTS = ['workers', 'gateways', 'locks', 'postgres', 'saves', 'containers', 'commands'] as const;
+const SUBJECTS = ['workers', 'gateways', 'locks', 'postgres', 'saves', 'groups', 'containers', 'commands'] as const;
 
 export interface Settings {
   readonly seconds: number;
@@ -40,6 +40,7 @@ const OPTIONS = {
   locks: { type: 'boolean' },
   postgres: { type: 'boolean' },
   saves: { type: 'boolean' },
+  groups: { type: 'boolean' },
   containers: { type: 'boolean' },
   commands: { type: 'boolean' },
   help: { type: 'boolean', short: 'h' },
@@ -50,7 +51,7 @@ const ENGINES: readonly EngineName[] = ['dynamodb-local', 'dynoxide', 'endpoint'
 export const HELP = `npm run nemesis -- [options]     injects faults into real processes, and checks the guarantees
 
   --seconds N     for elections: how long faults are injected (default 60)
-  --each N        for all but elections: how many faults of each kind (default 4, and 12 for saves)
+  --each N        for all but elections: how many faults of each kind (default 4, and 12 for saves and groups)
   --seed S        repeats the faults, but not their exact timing (default: random, and printed)
   --elections N   the number of elections, 1 to 500 (default: 32, or fewer on a busy machine)
   --processes N   the number of processes, 2 to 32; each election has three candidates (default 6)
@@ -63,6 +64,7 @@ export const HELP = `npm run nemesis -- [options]     injects faults into real p
   --locks         updates under a keyed mutex, instead of elections
   --postgres      the same updates in PostgreSQL, with tenure/postgres
   --saves         a checkpoint's saves with items and an operator's changes and pauses, instead of elections
+  --groups        concurrent fenced writes with group commit, instead of elections
   --containers    leaders in containers whose children do the work, instead of elections
   --commands      the commands of tasks and jobs while their service is stopped, instead of elections
   --help          this text
@@ -82,7 +84,7 @@ export function parseOptions(argv: readonly string[]): Settings {
   }
   return {
     seconds: whole('seconds', 1, 86_400) ?? 60,
-    each: whole('each', 1, 1_000) ?? (subject === 'saves' ? 12 : 4),
+    each: whole('each', 1, 1_000) ?? (subject === 'saves' || subject === 'groups' ? 12 : 4),
     seed: whole('seed', 0, 2 ** 31) ?? Math.floor(Math.random() * 1_000_000),
     elections: whole('elections', 1, 500),
     processes: whole('processes', 2, 32) ?? 6,
@@ -107,7 +109,8 @@ export function commandOf(
 ): string {
   const whose = peer === undefined ? '' : ` --peer ${peer}`;
   const start = `npm run nemesis -- --seed ${seed} --lease ${leaseMs}`;
-  if (subject === 'saves') return `${start} --saves --each ${each} --elections ${elections}`;
+  if (subject === 'saves' || subject === 'groups')
+    return `${start} --${subject} --each ${each} --elections ${elections}`;
   if (subject !== undefined) return `${start} --${subject} --each ${each}`;
   return `${start} --seconds ${seconds} --elections ${elections} --processes ${processes}${whose}`;
 }

@@ -1,23 +1,20 @@
 /** The processes of a workload, each with its own fault proxy and clock. */
 import { SeededRandom } from '../../../../lib/base/seeded-random.js';
 import { SupervisedProcess } from '../../../../lib/local/process/supervised-process.js';
-import type { SeenRequest } from '../../../support/fault-proxy.js';
 import { bundle } from '../../../support/simulation/build.js';
 import { sweep } from '../clocks.js';
 import { injectFaults } from '../inject-faults.js';
-import { Network } from '../network.js';
+import { Network, type SpecialRequests } from '../network.js';
 import type { WorkloadOptions } from './workload.js';
 
 const PROCESSES = 4;
 
-export interface FleetOptions<Report> {
+export interface FleetOptions<Report> extends SpecialRequests {
   /** The path of the program's source. */
   readonly program: string;
   /** @param seed differs for each process that is started */
   readonly taskOf: (seed: number) => unknown;
   readonly onReport: (report: Report) => void;
-  /** The requests that get more faults than the others. */
-  readonly isTargeted?: (request: SeenRequest) => boolean;
   /** Whether the program sends itself SIGKILL, after which it is started again. */
   readonly killsItself?: boolean;
 }
@@ -49,7 +46,7 @@ export class Fleet<Report, Command = never> {
   ): Promise<Fleet<Report, Command>> {
     const { endpoint, leaseMs, seed, patches } = run;
     const program = await bundle(options.program, patches);
-    const network = await Network.open(endpoint, PROCESSES, leaseMs, new SeededRandom(seed + 3), options.isTargeted);
+    const network = await Network.open(endpoint, PROCESSES, leaseMs, new SeededRandom(seed + 3), options);
     const fleet = new Fleet<Report, Command>(run, options, program, network);
     for (let slot = 0; slot < PROCESSES; slot += 1) await fleet.#addSlot(slot);
     return fleet;
