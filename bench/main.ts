@@ -4,6 +4,7 @@ import { failover, idleRequests, lostReplies } from './compare.js';
 import { etcd } from './etcd/etcd.js';
 import { forward } from './forward/forward.js';
 import { functions } from './functions.js';
+import { groupCommit } from './group-commit/group-commit.js';
 import { guardian } from './guardian.js';
 import { heartbeatCpu } from './heartbeat-cpu.js';
 import { untilIdle } from './idle.js';
@@ -34,6 +35,7 @@ const MEASURE: { readonly [Name in Part]: (options: Options) => Promise<Parts[Na
   postgres,
   'postgres-raise': postgresRaise,
   forward,
+  'group-commit': groupCommit,
   tasks: taskTargets,
   zookeeper,
   etcd,

@@ -15,6 +15,7 @@ export const PARTS = [
   'postgres',
   'postgres-raise',
   'forward',
+  'group-commit',
   'tasks',
   'zookeeper',
   'etcd',

@@ -1,6 +1,7 @@
 /** Formats the results as Markdown tables, for the terminal and the docs. */
 import { etcdTable } from './etcd/report.js';
 import { forwardTable } from './forward/report.js';
+import { groupCommitTable } from './group-commit/report.js';
 import { locksTable } from './locks/report.js';
 import { PARTS, type Part } from './options.js';
 import { registryTable } from './registry/report.js';
@@ -27,6 +28,7 @@ export function tables(results: Results): string {
     postgres: results.postgres && postgresTable(results.postgres),
     'postgres-raise': results['postgres-raise'] && postgresRaiseTable(results['postgres-raise']),
     forward: results.forward && forwardTable(results.forward),
+    'group-commit': results['group-commit'] && groupCommitTable(results['group-commit']),
     tasks: tasks && tasksTable(tasks),
     zookeeper: zookeeper && zooKeeperTable(zookeeper),
     etcd: etcd && etcdTable(etcd),

@@ -3,6 +3,7 @@
 import type { BesideEtcd } from './etcd/report.js';
 import type { Crash, LostReply, Traffic } from './failovers.js';
 import type { ForwardResults } from './forward/results.js';
+import type { GroupCommitRow } from './group-commit/report.js';
 import type { BesideLockClient } from './locks/report.js';
 import type { BesideRegistries } from './registry/report.js';
 import type { Setting } from './setup.js';
@@ -75,6 +76,7 @@ export interface Parts {
   /** The times of a raise on an empty `tenure_fences`, and on one with this many keys. */
   readonly 'postgres-raise': { readonly keys: number; readonly empty: Spread; readonly filled: Spread };
   readonly forward: ForwardResults;
+  readonly 'group-commit': readonly GroupCommitRow[];
   readonly tasks: {
     readonly tenure: TargetRow;
     readonly bullmq: TargetRow;

@@ -66,6 +66,14 @@ const SCENARIOS: Readonly<Record<string, Scenario>> = {
     expect(await (await fetch(`http://127.0.0.1:${port}`, { method: 'POST' })).text()).toBe('1\n');
     await shutDown(started);
   },
+  async 'forward/seats.ts'(account, file) {
+    const port = await freePort('127.0.0.1');
+    const env = { ...ELECTION, PORT: `${port}`, WORK_TABLE: TABLES.elections };
+    const started = account.start(`examples/${file}`, [], env);
+    await account.sent('UpdateItem', 'fence');
+    expect((await fetch(`http://127.0.0.1:${port}/seats/12?owner=ada`, { method: 'POST' })).status).toBe(200);
+    await shutDown(started);
+  },
   'cluster/member.ts': program('myself'),
   'workforce/worker.ts': worker('shop', 'sums', [1, 2]),
   'api.ts': module,
@@ -94,7 +102,7 @@ const WITHOUT_POLICY: Readonly<Record<string, RegExp>> = {
   'a part of another example':
     /^(heartbeater-work|metrics|billing\/charge|nestjs\/(billing|tenure\.module)|scheduled-job\/report|schedulers\/on-one-host|workforce\/lambda)\.ts$/,
   'runs on a local engine or in memory': /^billing\/(run|story|thousand)\.ts$|^(testing|local-loop)\//,
-  'sends no request': /^(ecs-service\/start\.sh|serverless-election\/work\.ts)$/,
+  'sends no request': /^(ecs-service\/start\.sh|forward\/(health|streams)\.ts|serverless-election\/work\.ts)$/,
   'a function that saves a checkpoint, as forward/server.ts does': /^checkpoint\.ts$/,
   'sends the requests of worker.ts': /^supervisors\/leader\.mjs$/,
   'sends the requests of workforce/worker.ts and workforce/submit.ts': /^nestjs\/receipts\.ts$/,

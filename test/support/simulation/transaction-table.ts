@@ -34,7 +34,6 @@ function actionOf({ Update: { Key, ExpressionAttributeValues: values } }): Actio
 }
 
 export const wait = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms));
-const reset = () => Object.assign(new Error('socket hang up'), { code: 'ECONNRESET' });
 const FENCE = 'the fence';
 
 export class TransactionTable {
@@ -61,15 +60,19 @@ export class TransactionTable {
   async answer(request) {
     const { random, faults } = this;
     await wait(random.between(1, 8));
-    if (random.withProbability(faults.lostRequest)) throw reset();
+    if (random.withProbability(faults.lostRequest)) return this.#fail();
     if (random.withProbability(faults.lateArrival)) {
       void wait(random.between(5, 1_500)).then(() => this.#execute(request));
-      throw reset();
+      return this.#fail();
     }
     const reply = await this.#execute(request);
     await wait(random.between(1, 8));
-    if (!random.withProbability(faults.lostReply)) return reply;
-    if (random.withProbability(0.5)) throw reset();
+    return random.withProbability(faults.lostReply) ? this.#fail() : reply;
+  }
+
+  /** Neither failure says whether the request has taken effect. */
+  #fail() {
+    if (this.random.withProbability(0.5)) throw Object.assign(new Error('socket hang up'), { code: 'ECONNRESET' });
     return [500, { __type: 'InternalServerError' }];
   }
 
