@@ -6,7 +6,7 @@ import { ms, table } from './table.js';
 
 const SET_UPS: readonly (readonly [SystemName, string])[] = [
   ['tenure', 'a DynamoDB table'],
-  ['tenure-guardian', 'the table, [two options and a UDP port](docs/elections/concepts.md#fast-failover)'],
+  ['tenure-guardian', 'the table, [two options and a UDP port](docs/elections/failover.md#make-failover-faster)'],
   ['tenure-container', 'those, and [an entry script](docs/elections/containers.md#failover-after-a-crash)'],
   ['etcd', 'servers with disks: one here, usually three'],
 ];
