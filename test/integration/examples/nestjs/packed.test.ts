@@ -109,6 +109,7 @@ test('through five deployments and a kill, no firing runs twice, and each lost o
   }
   await Promise.all(replicas.map(shutDown));
 
+  expect(steps('used a closed database')).toEqual([]);
   const log = all.map(({ err }) => err).join('\n');
   const held = steps('began').filter(({ isHeld }) => isHeld);
   expect(held).toHaveLength(2);
@@ -123,7 +124,6 @@ test('through five deployments and a kill, no firing runs twice, and each lost o
     expect(silent, `the lost firings of ${name} that are not in this log:\n${log}`).toEqual([]);
     for (const step of held) if (step.name === name) expect(lost).toContain(Date.parse(step.firing!));
   }
-  expect(steps('used a closed database')).toEqual([]);
 
   const terms = steps('polled')
     .sort((a, b) => a.at - b.at)
@@ -149,23 +149,29 @@ test('during a shutdown, the worker takes no more tasks, but requests still subm
   const order = async () => (await fetch(url!, { method: 'POST', headers: { connection: 'close' } })).status;
   expect(await order()).toBe(201);
   await server.waitFor('the receipt of order-1');
+  const [stopping] = await cluster.members();
 
   server.kill('SIGTERM');
   await server.waitFor('draining');
   expect(await order(), server.output).toBe(201);
+  const successor = startServer();
+  await until('the successor to own all lanes', async () =>
+    (await pool.lanes()).every(({ owner }) => owner !== undefined && owner !== stopping!.id),
+  );
+  await successor.waitFor('the receipt of order-2');
+
   server.child.stdin!.write('\n');
   expect((await server.closed).signal, server.output).toBe('SIGTERM');
   expect(server.out).not.toContain('order-2');
-  expect(await cluster.members()).toEqual([]);
-
-  await startServer().waitFor('the receipt of order-2');
+  expect((await cluster.members()).map(({ id }) => id)).not.toContain(stopping!.id);
   expect(await pool.result('order-2')).toMatchObject({ state: 'done' });
 });
 
 test('under Jest, the module checks its methods at start-up, and closes them together', async () => {
   const jest = start([project.command('jest'), '--rootDir=dist', '--testTimeout=60000'], await freshTable());
-  expect((await jest.closed).code, jest.output).toBe(0);
+  await jest.waitFor(/^Tests:.* total/m); // after a failure, an open election can keep Jest from exiting
   expect(jest.err).toContain('9 passed, 9 total');
+  expect((await jest.closed).code, jest.output).toBe(0);
 });
 
 test.each([

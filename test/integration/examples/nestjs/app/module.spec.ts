@@ -103,10 +103,8 @@ test('the elections close in parallel, and a database closes after them', async 
       steps.push('database');
     }
   }
-  const app = await start(
-    [Pollers],
-    [TenureModule.forRootAsync({ useFactory: () => ({ leaseMs: 30_000, renewMs: 1_000 }) })],
-  );
+  const options = { leaseMs: 30_000, renewMs: 1_000, drainMs: 900_000 }; // no election gives up on its method
+  const app = await start([Pollers], [TenureModule.forRootAsync({ useFactory: () => options })]);
   await leading.opened;
   await app.close();
   assert.equal(steps.join(' '), 'leading leading stopping stopping stopped stopped database');
