@@ -94,7 +94,7 @@ async function streamArn({ client, tableName, place, flags }: Connection): Promi
     throw new Failure(
       `Table ${tableName} ${place} is a global table. Its stream allows one reader, the function that publishes ` +
         'leadership events, and a second would slow it down. That function logs each change ' +
-        `(docs/elections/alarms.md), and \`tenure watch\` shows future changes.`,
+        `(docs/elections/alarms.md#find-the-leader), and \`tenure watch\` shows future changes.`,
     );
   }
   if (stream?.StreamEnabled && stream.StreamViewType === 'NEW_AND_OLD_IMAGES' && LatestStreamArn)
