@@ -199,6 +199,7 @@ export const SUITES = {
   docs: {
     subject: [
       ...COMMAND,
+      ...PACKED,
       'README.md',
       'CHANGELOG.md',
       'CONTRIBUTING.md',

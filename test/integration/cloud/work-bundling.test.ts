@@ -149,6 +149,17 @@ test('an app whose node_modules is a link gets the same resources and handlers a
   expect(resourcesOf()).toEqual(inside);
 });
 
+test('a linked package needs no write to node_modules', () => {
+  write('frozen/package-lock.json', '{}');
+  write('frozen/node_modules/.cache', 'a file, so that even root cannot make the folder');
+  const before = process.cwd();
+  process.chdir(join(own, 'frozen'));
+  onTestFinished(() => process.chdir(before));
+  const { entry } = bundleOf(makeStack(), join(ROOT, 'lambda/work.ts'), undefined);
+  expect(entry.startsWith(join(own, 'frozen'))).toBe(true);
+  expect(join(dirname(entry), /"(.*)"/.exec(readFileSync(entry, 'utf8'))![1]!)).toBe(join(ROOT, 'lambda/work.ts'));
+});
+
 test('in Docker, the work is found in the mounted project', () => {
   const { bundling } = bundleOf(makeStack(), 'entry.ts', join(ROOT, 'lambda/work.ts'), { forceDockerBundling: true });
   expect(bundling.esbuildArgs).toEqual({ '--line-limit': '500', '--alias:tenure-work': '/asset-input/lambda/work.ts' });
