@@ -1,7 +1,7 @@
 /** Helpers for a Lambda function's init phase, and for the context and the deadline of an invocation. */
 
 import { realClock } from '../base/clock.js';
-import type { TryOptions } from '../election/campaign/try-run.js';
+import type { TryOptions } from '../election/try-run/try-run.js';
 import { shutdownMarginMs } from '../names/limits.js';
 
 /** The part of the Lambda context that Tenure uses. */

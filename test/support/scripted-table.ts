@@ -2,7 +2,7 @@
 import { once } from 'node:events';
 import { createServer, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import type { CrashOrders } from '../../lib/election/guardian/crash-orders.js';
+import type { CrashOrders } from '../../lib/election/guardian/messages.js';
 
 export type Responder = (response: ServerResponse) => unknown;
 

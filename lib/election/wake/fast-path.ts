@@ -12,8 +12,8 @@ import type { Claims, LeaseClaim, WonTerm } from '../campaign/claims.js';
 import type { HoldOff } from '../campaign/hold-off.js';
 import { isSecretOf } from '../campaign/owner-token.js';
 import type { Context } from '../context.js';
-import type { Observation, RecordWatcher } from '../record-watcher.js';
 import { asTenureError, sendRequest } from '../request.js';
+import type { Observation, RecordWatcher } from '../watch/record-watcher.js';
 import type { Announcement } from './hint.js';
 
 /** The extra conditions of an acquisition whose version was named by a datagram and not read. */

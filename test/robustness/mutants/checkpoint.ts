@@ -2,7 +2,7 @@
 import { at, type Mutant, seeds } from './mutant.js';
 
 const checkpoint = at('lib/election/checkpoint/term-checkpoint.ts');
-const operator = at('lib/election/checkpoint/operator.ts');
+const operator = at('lib/election/checkpoint/change.ts');
 const table = at('lib/simulation/election/table.ts');
 const writes = at('lib/lease/writes.ts');
 const changeTest = (test: string) => ({ file: 'test/unit/election/checkpoint-change.test.ts', test });

@@ -155,7 +155,8 @@ test('grouped calls behave as if they were sent one after the other', async () =
   for (let seed = FIRST_SEED; seed < FIRST_SEED + SEEDS; seed += 1) {
     const result = await run(seed);
     const violations = check(result);
-    if (violations.length > 0) throw new Error(`${violations.slice(0, 10).join('; ')}. To repeat: TENURE_SEED=${seed} FUZZ_RUNS=1`);
+    if (violations.length > 0)
+      throw new Error(`${violations.slice(0, 10).join('; ')}. To repeat: TENURE_SEED=${seed} FUZZ_RUNS=1`);
     for (const { outcome } of result.calls) seen.add(outcome);
     if (result.table.log.some(({ actions }) => actions.length > 10)) seen.add('a large group');
     vi.restoreAllMocks();

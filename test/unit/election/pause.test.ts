@@ -1,7 +1,7 @@
 /** An operator's pause: what it claims, how candidates and functions wait, and what happens when requests fail. */
 import { beforeEach, describe, expect, test as plain, vi } from 'vitest';
 import { electionInternals } from '../../../lib/election/internals.js';
-import { UnconfirmedStops } from '../../../lib/election/unconfirmed-stops.js';
+import { UnconfirmedStops } from '../../../lib/election/operator/unconfirmed-stops.js';
 import { type Leadership, wait } from '../../../lib/index.js';
 import { PAUSE_BUILD } from '../../../lib/names/reasons.js';
 import { leaderOnly } from '../../../lib/serverless/index.js';

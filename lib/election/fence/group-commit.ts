@@ -15,9 +15,9 @@
  * Every transaction has the fence's check, so no call commits after a later leader has raised the fence.
  */
 import type { TransactWriteItem, TransactWriteItemsCommand } from '@aws-sdk/client-dynamodb';
-import { isTenureError, show, TenureError } from '../base/errors.js';
-import { anySet, Latch, type ReadonlyLatch } from '../base/latch.js';
-import { cancellationCodes, isRefusal, narrowCancellation } from '../dynamo/transaction.js';
+import { isTenureError, show, TenureError } from '../../base/errors.js';
+import { anySet, Latch, type ReadonlyLatch } from '../../base/latch.js';
+import { cancellationCodes, isRefusal, narrowCancellation } from '../../dynamo/transaction.js';
 
 /** A call of `write()` that has not been sent yet. */
 export interface Call {

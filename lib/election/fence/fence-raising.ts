@@ -7,7 +7,7 @@ import { OCCUPIED_PAUSE_MS, wasOccupied } from '../../dynamo/occupied.js';
 import type { FenceRecord } from '../../lease/record.js';
 import type { Context } from '../context.js';
 import { asTenureError, sendRequest } from '../request.js';
-import type { Term } from './term.js';
+import type { Term } from '../term/term.js';
 
 /** The first delay after a failure other than an occupied item. It doubles. */
 const FIRST_PAUSE_MS = 25;

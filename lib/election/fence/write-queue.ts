@@ -3,8 +3,8 @@
  * transactions and checkpoints of a holder use the fence's item. So they are sent one at a time, in order.
  */
 import { setMaxListeners } from 'node:events';
-import { realClock, sleep } from '../base/clock.js';
-import { anySet, Latch, onceSet, type ReadonlyLatch } from '../base/latch.js';
+import { realClock, sleep } from '../../base/clock.js';
+import { anySet, Latch, onceSet, type ReadonlyLatch } from '../../base/latch.js';
 
 /** By fence, resolves when all calls so far have ended. It is absent while there are none. */
 const queues = new WeakMap<object, Promise<void>>();

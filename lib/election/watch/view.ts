@@ -2,12 +2,12 @@
  * The latest record that this process knows. All reads and write replies pass through here, in any order, and only
  * newer versions are emitted (monotonic observers).
  */
-import type { Clock } from '../base/clock.js';
-import { TenureError } from '../base/errors.js';
-import { Latch, type ReadonlyLatch } from '../base/latch.js';
-import { compareVersions, type LeaseRecord, sameVersion } from '../lease/record.js';
-import type { Emitter } from './events.js';
-import { leaderStatusOf, sameLeadership } from './leader-status.js';
+import type { Clock } from '../../base/clock.js';
+import { TenureError } from '../../base/errors.js';
+import { Latch, type ReadonlyLatch } from '../../base/latch.js';
+import { compareVersions, type LeaseRecord, sameVersion } from '../../lease/record.js';
+import type { Emitter } from '../events.js';
+import { leaderStatusOf, sameLeadership } from '../leader-status.js';
 
 /**
  * A token taken just before a strongly consistent read. The read cannot return anything older than was seen by then.

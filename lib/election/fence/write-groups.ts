@@ -3,11 +3,11 @@
  * queue, so saves and plain calls keep their places. No call waits for a group to fill.
  */
 import type { TransactWriteItem } from '@aws-sdk/client-dynamodb';
-import { show, TenureError } from '../base/errors.js';
-import { Latch } from '../base/latch.js';
-import { badOption, checkKeys } from '../base/option-checks.js';
-import { type Item, itemBytes } from '../dynamo/item.js';
-import { MAX_TRANSACTION_ITEMS } from '../dynamo/transaction.js';
+import { show, TenureError } from '../../base/errors.js';
+import { Latch } from '../../base/latch.js';
+import { badOption, checkKeys } from '../../base/option-checks.js';
+import { type Item, itemBytes } from '../../dynamo/item.js';
+import { MAX_TRANSACTION_ITEMS } from '../../dynamo/transaction.js';
 import { type Call, commit, type Sender } from './group-commit.js';
 import { enqueue, lastInQueue, setOnAbort } from './write-queue.js';
 
