@@ -16,7 +16,7 @@ const HOP_BY_HOP = new Set([
 ]);
 
 /** The headers of a client's request for the leader. @param own the election's header, in lower case, and its value */
-export function requestHeaders(req: IncomingMessage, own: string, claim: string): Headers {
+export function requestHeaders(req: IncomingMessage, own: string, message: string): Headers {
   const { host, 'transfer-encoding': framing } = req.headers;
   const headers = endToEnd(req, ['host', 'x-forwarded-for', 'x-forwarded-proto', own]);
   if (host !== undefined) headers.host = host;
@@ -25,7 +25,7 @@ export function requestHeaders(req: IncomingMessage, own: string, claim: string)
   headers['x-forwarded-for'] = req.headers['x-forwarded-for'] ?? req.socket.remoteAddress ?? 'unknown';
   headers['x-forwarded-proto'] =
     req.headers['x-forwarded-proto'] ?? ((req.socket as TLSSocket).encrypted ? 'https' : 'http');
-  headers[own] = claim;
+  headers[own] = message;
   // Without its framing, Node would send the body of a DELETE bare, and the leader would read it as a second request.
   if (framing) headers['transfer-encoding'] = framing;
   return withLength(headers, req);

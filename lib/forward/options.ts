@@ -11,7 +11,7 @@ export interface ForwardOptions {
   readonly when?: ((req: IncomingMessage) => boolean) | undefined;
   /** How long a request waits for a leader, in ms: 100 to 300 000. Default 20 000, which covers a lease or a drain. */
   readonly holdMs?: number | undefined;
-  /** How many requests may wait for a leader's promise in this server. Default 1 000. */
+  /** How many requests may wait in this server for a leader to accept them. Default 1 000. */
   readonly maxHeld?: number | undefined;
   /**
    * How long a leader that stops waits for its requests, in ms. All new ones are held meanwhile. It is at most the

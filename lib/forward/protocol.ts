@@ -1,17 +1,17 @@
 /** What servers send each other. Servers of different releases share it: see docs/internals/forwarding.md. */
 import type { IncomingMessage } from 'node:http';
 
-/** How long a peer may be silent: after a question, after a promise, and once its term is known to be over. */
+/** How long a peer may be silent: after a question, after an acceptance, and once its term is known to be over. */
 export const SILENCE_MS = 2_000;
 
 export const QUESTION = { method: 'OPTIONS', path: '/.tenure' } as const;
-/** The answer that promises to take a request. Its header repeats the ticket. */
-export const PROMISE = { status: 204, header: 'tenure-promise' } as const;
+/** The answer that accepts a request. Its header repeats the ticket. */
+export const ACCEPTANCE = { status: 204, header: 'tenure-promise' } as const;
 /** Repeats the ticket in the refusal of a leader that is stepping down, and so is not unreachable. */
 export const DRAINING_HEADER = 'tenure-draining';
 
 /** The value of the election's header. */
-export interface Claim {
+export interface PeerMessage {
   /** `ask` on the question, and `run` on the request. */
   readonly kind: 'ask' | 'run';
   /** See {@link leaderName}. */
@@ -29,12 +29,12 @@ export const headerOf = (election: string): string =>
 
 export const leaderName = (term: number, id: string): string => `${term}/${encodeURIComponent(id)}`;
 
-export const formatClaim = ({ kind, leader, ticket }: Claim): string => `${kind} ${leader} ${ticket}`;
+export const formatMessage = ({ kind, leader, ticket }: PeerMessage): string => `${kind} ${leader} ${ticket}`;
 
 /** Further words are ignored, so that a later release can add some. */
-export function parseClaim(text: string): Claim | undefined {
+export function parseMessage(text: string): PeerMessage | undefined {
   const [, kind, leader = '', ticket = ''] = /^(ask|run) (\S+) ([\w-]{1,64})(?: |$)/.exec(text) ?? [];
-  return kind === undefined ? undefined : { kind: kind as Claim['kind'], leader, ticket };
+  return kind === undefined ? undefined : { kind: kind as PeerMessage['kind'], leader, ticket };
 }
 
 /** Returns the header's value, and hides it, because a handler may pass its headers on to this very service. */

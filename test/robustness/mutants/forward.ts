@@ -44,9 +44,9 @@ export const FORWARD_MUTANTS: readonly Mutant[] = [
   },
   {
     number: 1803,
-    name: 'any 204 counts as a promise',
+    name: 'any 204 counts as an acceptance',
     breaks: 'only the leader gets it',
-    patches: [question(' && reply.headers[PROMISE.header] === ticket', '')],
+    patches: [question(' && reply.headers[ACCEPTANCE.header] === ticket', '')],
     by: once('reaches no other service'),
   },
   {
@@ -60,14 +60,14 @@ export const FORWARD_MUTANTS: readonly Mutant[] = [
     number: 1805,
     name: "a leader takes a peer's request for any term",
     breaks: "a peer's request runs only in the term that it names",
-    patches: [forwarder('claim?.leader === this.#served?.name ? this.#served : undefined', 'this.#served')],
+    patches: [forwarder('message?.leader === this.#served?.name ? this.#served : undefined', 'this.#served')],
     by: FORGED,
   },
   {
     number: 1806,
-    name: 'a promised request runs after the lease has ended',
+    name: 'an accepted request runs after the lease has ended',
     breaks: 'no request starts without the lease',
-    patches: [served('promised ? this.leadership.remainingMs() > 0 : this.isOpen', 'promised || this.isOpen')],
+    patches: [served('wasAccepted ? this.leadership.remainingMs() > 0 : this.isOpen', 'wasAccepted || this.isOpen')],
     by: once('that was promised'),
   },
   {
@@ -86,9 +86,9 @@ export const FORWARD_MUTANTS: readonly Mutant[] = [
   },
   {
     number: 1809,
-    name: 'a drain does not wait for a promised request',
+    name: 'a drain does not wait for an accepted request',
     breaks: 'a promise is kept',
-    patches: [served('this.#promised.size > 0 || ', '')],
+    patches: [served('this.#accepted.size > 0 || ', '')],
     by: drain('a request that it has promised'),
   },
   {
@@ -114,7 +114,7 @@ export const FORWARD_MUTANTS: readonly Mutant[] = [
   },
   {
     number: 1813,
-    name: 'a promise is ended at once, so a server that closes cuts its connection',
+    name: 'an acceptance is ended at once, so a server that closes cuts its connection',
     breaks: 'no request fails',
     patches: [served('.flushHeaders();', '.end();')],
     by: drain('both together'),
