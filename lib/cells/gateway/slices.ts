@@ -46,48 +46,6 @@ export function runInSlices<T>(scheduler: Scheduler, work: Sliced<T>, { startsLi
   });
 }
 
-/**
- * The body of a large response. Each chunk is made in a slice, and only once the reader asks for it, so a slow client
- * holds one chunk and not the whole body.
- * @param chunks yields undefined after a slice that has no output
- */
-export function streamInSlices(
-  scheduler: Scheduler,
-  chunks: Iterator<Uint8Array | undefined, void>,
-): ReadableStream<Uint8Array> {
-  let isCancelled = false;
-  return new ReadableStream(
-    {
-      async pull(controller) {
-        const chunk = await runInSlices(
-          scheduler,
-          nextChunk(chunks, () => isCancelled),
-        );
-        if (chunk !== undefined) controller.enqueue(chunk);
-        else if (!isCancelled) controller.close();
-      },
-      cancel() {
-        isCancelled = true;
-        chunks.return?.();
-      },
-    },
-    { highWaterMark: 0 },
-  );
-}
-
-function* nextChunk(
-  chunks: Iterator<Uint8Array | undefined, void>,
-  isCancelled: () => boolean,
-): Sliced<Uint8Array | undefined> {
-  while (!isCancelled()) {
-    const next = chunks.next();
-    if (next.done) break;
-    if (next.value !== undefined) return next.value;
-    yield;
-  }
-  return undefined;
-}
-
 export function* eachInSlices<T>(items: Iterable<T>, visit: (item: T) => void): Sliced<void> {
   let count = 0;
   for (const item of items) {
