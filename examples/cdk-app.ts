@@ -134,6 +134,16 @@ export function ownParts(scope: Construct, mine: { bus: IEventBus; key: IKey; vp
   // #endregion
 }
 
+/** Only a table, for candidates that are all servers. */
+export function tableOnly(scope: Construct, task: FargateTaskDefinition): void {
+  // #region cdk-table-only
+  const table = new LeaseTable(scope, 'Leases');
+  table.grantCandidate(task.taskRole, 'billing');
+  task.defaultContainer?.addEnvironment('TENURE_TABLE', table.tableName);
+  task.defaultContainer?.addEnvironment('TENURE_ELECTION', 'billing');
+  // #endregion
+}
+
 /** Several elections on one existing table. */
 export function several(scope: Construct, existing: TableV2): [ServerlessElection, ServerlessElection, ILeaseTable] {
   // #region cdk-several

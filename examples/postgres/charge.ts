@@ -10,12 +10,14 @@ await createFenceTable(pool);
 
 const election = new Election({ name: 'billing', tableName: process.env.TENURE_TABLE ?? 'tenure' });
 election.on('error', (error) => console.error(error.message));
+process.once('SIGTERM', () => election.close()); // a deploy: hand over to a standby, then exit
 
 await election.run(async (leadership) => {
   const fence = await raiseFence(pool, leadership); // from here on, no earlier leader can commit
   while (!leadership.signal.aborted) {
     await fence.transaction((sql) => sql.query('UPDATE orders SET charged = true WHERE NOT charged'));
-    await wait(1_000, leadership.signal);
+    await wait(1_000, leadership.signal); // Tenure's wait() returns as soon as the signal aborts
   }
 });
+await pool.end();
 // #endregion

@@ -1,20 +1,7 @@
-/** The snippets of docs/tasks/guide.md, except the worker. */
+/** The snippets of docs/tasks, except the worker and the submitter. */
 import { type DynamoDBDocumentClient, TransactWriteCommand } from '@aws-sdk/lib-dynamodb';
 import type { Membership } from 'tenure/cluster';
 import { NonRetryableError, RetryAfterError, type Workforce } from 'tenure/workforce';
-
-/** Submits one task with an idempotency key, then a batch. */
-export async function submitting(pool: Workforce, print: (line: string) => void): Promise<void> {
-  // #region workforce-submit
-  const { created } = await pool.submit([1, 2, 3], { key: 'order-17' });
-  const { state, value } = await pool.result('order-17', { signal: AbortSignal.timeout(60_000) });
-  print(`order-17 is ${state}: ${value}${created ? '' : ' (already submitted)'}`);
-
-  const pairs = [1, 2, 3].map((n) => ({ payload: [n, n] }));
-  const keys = await pool.scatter(pairs);
-  for await (const result of pool.gather(keys)) print(`${result.state}: ${result.value}`);
-  // #endregion
-}
 
 /** An order and its task are stored together, or not at all. */
 export async function ordering(

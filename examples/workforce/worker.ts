@@ -1,4 +1,4 @@
-/** A worker that sums up the numbers of each task. Start several: `npx tsx worker.ts`, and submit tasks with submit.ts. */
+/** A worker that sums up the numbers of each task. Start several: `npx tsx worker.ts`, and submit tasks with submitter.ts. */
 // #region workforce-worker
 import { Cluster } from 'tenure/cluster';
 import { Workforce } from 'tenure/workforce';

@@ -17,6 +17,7 @@ import {
   ownParts,
   reminders,
   several,
+  tableOnly,
   threeRegions,
   withRules,
 } from '../../../examples/cdk-app.js';
@@ -188,6 +189,18 @@ describe('stacks', () => {
     join(team!, billing, task);
     const variables = JSON.stringify(both.synth().getStackByName('Team').template);
     expect(variables).toContain('TENURE_NOTICE_QUEUE_URL');
+  });
+
+  test('cdk-app.ts: servers get a table, its name and a grant, and no function', () => {
+    const scope = stack();
+    const task = new FargateTaskDefinition(scope, 'Task');
+    task.addContainer('billing', { image: ContainerImage.fromRegistry('billing') });
+    tableOnly(scope, task);
+    const template = checkedTemplate(scope);
+    template.resourceCountIs('AWS::DynamoDB::GlobalTable', 1);
+    template.resourceCountIs('AWS::Lambda::Function', 0);
+    expect(JSON.stringify(template.findResources('AWS::IAM::Policy'))).toContain('election#billing');
+    expect(JSON.stringify(template.findResources('AWS::ECS::TaskDefinition'))).toContain('TENURE_TABLE');
   });
 
   test('cdk-app.ts: existing resources, several elections, three Regions', () => {

@@ -10,7 +10,7 @@ import { freshTable } from '../../support/table.js';
 import { until } from '../../support/until.js';
 
 describe.skipIf(POSTGRES_PROGRAMS === undefined)('postgres/charge.ts', () => {
-  test('charges orders until a later term raises the fence', async () => {
+  test('charges orders until a later term raises the fence, and exits on SIGTERM', async () => {
     await using postgres = await startPostgres();
     await postgres.rows(read('examples/production/schema.sql'));
     await postgres.rows('INSERT INTO orders (amount) VALUES (10)');
@@ -27,6 +27,9 @@ describe.skipIf(POSTGRES_PROGRAMS === undefined)('postgres/charge.ts', () => {
       const before = refusals();
       await until('the leader is refused', () => refusals() > before);
       expect(await open()).toEqual([{ amount: 20 }]);
+
+      leader.child.kill('SIGTERM');
+      expect(await leader.closed, leader.output).toEqual({ code: 0, signal: null });
     } finally {
       await leader.end();
     }

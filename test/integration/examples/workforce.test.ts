@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import { DynamoDBDocumentClient, GetCommand } from '@aws-sdk/lib-dynamodb';
 import { afterEach, expect, onTestFinished, test, vi } from 'vitest';
-import { downloading, ordering, owning, paying, retrying, submitting } from '../../../examples/workforce/submit.js';
+import { downloading, ordering, owning, paying, retrying } from '../../../examples/workforce/submit.js';
 import { Cluster } from '../../../lib/tasks/cluster/index.js';
 import { createWorkTable, Workforce } from '../../../lib/tasks/workforce/index.js';
 import { ignoreStalls } from '../../support/ignore-stalls.js';
@@ -24,12 +24,12 @@ async function scene() {
 }
 
 test('a worker completes submitted tasks and shuts down gracefully', async () => {
-  const { endpoint, tableName, work, cluster, poolOf } = await scene();
-  const worker = new Program('workforce/worker.ts', endpoint, { TENURE_TABLE: tableName, TENURE_WORK_TABLE: work });
-  const lines: string[] = [];
-  await using pool = poolOf('sums');
-  await submitting(pool, (line) => lines.push(line));
-  expect(lines).toEqual(['order-17 is done: 6', 'done: 2', 'done: 4', 'done: 6']);
+  const { endpoint, tableName, work, cluster } = await scene();
+  const env = { TENURE_TABLE: tableName, TENURE_WORK_TABLE: work };
+  const worker = new Program('workforce/worker.ts', endpoint, env);
+  const submitter = new Program('workforce/submitter.ts', endpoint, env);
+  expect(await submitter.closed, submitter.output).toEqual({ code: 0, signal: null });
+  expect(submitter.output).toContain('order-17 is done: 6\ndone: 2\ndone: 4\ndone: 6\n');
   worker.child.kill('SIGTERM');
   expect(await worker.closed, worker.output).toEqual({ code: 0, signal: null });
   expect(await cluster.members()).toEqual([]);

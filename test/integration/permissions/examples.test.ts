@@ -76,6 +76,12 @@ const SCENARIOS: Readonly<Record<string, Scenario>> = {
   },
   'cluster/member.ts': program('myself'),
   'workforce/worker.ts': worker('shop', 'sums', [1, 2]),
+  async 'workforce/submitter.ts'(account, file) {
+    const { cluster, pool } = account.pool('shop', 'sums');
+    pool.work(await cluster.join(), () => 0);
+    const started = account.start(`examples/${file}`);
+    expect((await started.closed).code, started.output).toBe(0);
+  },
   'api.ts': module,
   'lambda.ts': module,
   'scheduled-job/handler.ts': module,
@@ -105,7 +111,7 @@ const WITHOUT_POLICY: Readonly<Record<string, RegExp>> = {
   'sends no request': /^(ecs-service\/start\.sh|forward\/(health|streams)\.ts|serverless-election\/work\.ts)$/,
   'a function that saves a checkpoint, as forward/server.ts does': /^checkpoint\.ts$/,
   'sends the requests of worker.ts': /^supervisors\/leader\.mjs$/,
-  'sends the requests of workforce/worker.ts and workforce/submit.ts': /^nestjs\/receipts\.ts$/,
+  'sends the requests of workforce/worker.ts and workforce/submitter.ts': /^nestjs\/receipts\.ts$/,
   'a client of an agent or a gateway': /^(http|sidecar|etcd|zookeeper|registry)\//,
   'runs under the policy of its stack in e2e/aws/scenarios/order-locks.ts': /^order-locks\/handler\.ts$/,
   'runs under the policies of its modules in e2e/templates': /^terraform\//,

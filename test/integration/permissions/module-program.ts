@@ -71,7 +71,6 @@ const MODULES: Readonly<Record<string, () => Promise<unknown>>> = {
     const summing = pool.work(me, ({ payload }) => {
       if (payload === 'fails') throw new NonRetryableError('no');
     });
-    await tasks.submitting(pool, ignore);
     await pool.result((await pool.submit('fails')).key);
     await summing.close();
     const paying = tasks.paying(pool, me, documents, `${tableName}-work`);
