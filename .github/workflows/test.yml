@@ -24,6 +24,7 @@ jobs:
           - { name: gate, node: 24, command: .ci/run }
           - { name: node-20, node: 20, command: npm test }
           - { name: node-22, node: 22, command: npm test }
+          - { name: node-26, node: 26, command: npm test }
           - { name: cells, node: 24, command: "npm test -- --suite cells $SINCE" }
           - { name: tasks, node: 24, command: "npm test -- --suite tasks $SINCE" }
           - { name: locks, node: 24, command: "npm test -- --suite locks $SINCE" }

@@ -3,14 +3,14 @@
  * JavaScript and as TypeScript.
  */
 import { cpSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { delimiter, dirname, join } from 'node:path';
+import { join } from 'node:path';
 import { transformSync } from 'esbuild';
 import type { Engine } from '../../../lib/local/engine/engine.js';
 import { startsAndEnds } from './background.js';
 import { type Checks, must, ownEnvironment, run } from './checks.js';
 import { engineOfAUser } from './elections.js';
 import type { NodeRelease } from './nodes.js';
-import { MANIFEST, ROOT } from './packed.js';
+import { ALLOW_GIT, MANIFEST, ROOT } from './packed.js';
 
 const PAGES = ['README.md', 'docs/elections/tutorial.md'];
 const JEST = '30.5.2';
@@ -43,10 +43,10 @@ export function pasted(page: string): Pasted {
 }
 
 /** An environment with this Node version first on the path. */
-const environmentWith = ({ file }: NodeRelease, engine: Engine): NodeJS.ProcessEnv => ({
+const environmentWith = ({ path }: NodeRelease, engine: Engine): NodeJS.ProcessEnv => ({
   ...ownEnvironment(),
   ...engineOfAUser(engine),
-  PATH: `${dirname(file)}${delimiter}${process.env.PATH}`,
+  PATH: path,
 });
 
 /** Node 20 cannot run TypeScript. */
@@ -56,6 +56,7 @@ const typescript = (version: string, file: string): string =>
 /** Runs the README's install commands in an empty folder. @param spec replaces the placeholder for the package */
 export async function installAsPrinted(project: string, spec: string): Promise<string> {
   mkdirSync(project);
+  if (spec.startsWith('git+')) writeFileSync(join(project, '.npmrc'), ALLOW_GIT);
   const commands = pasted('README.md').install.replace(PACKAGE, spec);
   await must(`the README's commands, with ${spec},`, run('sh', ['-ec', commands], project));
   return project;

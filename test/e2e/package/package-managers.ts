@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { type Checks, must, run } from './checks.js';
 import { bunRelease, oldPnpmRelease, pnpmRelease } from './nodes.js';
-import { emptyProject, MANIFEST, QUIETLY } from './packed.js';
+import { ALLOW_GIT, emptyProject, MANIFEST, QUIETLY } from './packed.js';
 
 const ADVICE = /run.+npm.pack.+install.the.tarball/i;
 const NO_REPORTS = { DO_NOT_TRACK: '1' };
@@ -30,6 +30,7 @@ export const NPM: PackageManager = {
   name: 'npm',
   add: ['npm', 'install', '--ignore-scripts', ...QUIETLY],
   runtime: [process.execPath],
+  settings: { '.npmrc': ALLOW_GIT },
 };
 
 export async function otherManagers(): Promise<PackageManager[]> {
