@@ -2,8 +2,9 @@
 import { parseArgs } from 'node:util';
 import { changesFor } from './dependencies.mjs';
 import { changedSince, lastRelease } from './files.mjs';
-import { BUILD, GATE, LONG_PARTS, LONG_TIER, QUICK, SUITES } from './runs.mjs';
+import { BUILD, BUILT_TEMPLATES, GATE, LONG_PARTS, LONG_TIER, QUICK, SUITES } from './runs.mjs';
 import { vitest } from './steps.mjs';
+import { templatesDifferFrom } from './templates.mjs';
 
 export const USAGE = `Usage:
   npm test                                  lint, types, the unit tests and real failovers
@@ -48,21 +49,24 @@ function suites(names, changed) {
   return { first: [BUILD], runs: chosen.map((name) => SUITES[name]), unchanged, needsSystemPackages: true };
 }
 
-/** The cells are complete, so only a change to these makes a release wait for their long checks. */
-const CELLS = ['lib/cells/', 'lib/log/', 'lib/names/node-version.ts'];
-
-/** @param {Step[]} steps @param {boolean} haveCellsChanged @returns {Step[]} */
-const forRelease = (steps, haveCellsChanged) =>
+/** @param {Step[]} steps @param {string[]} changed since the last release @returns {Step[]} */
+const forRelease = (steps, changed) =>
   steps
-    .filter(({ onlyFor }) => onlyFor === undefined || (onlyFor === 'cells' && haveCellsChanged))
+    .filter(({ onlyAfter }) => onlyAfter?.some((prefix) => changed.some((file) => file.startsWith(prefix))) ?? true)
     .map((step) => ({ ...step, env: { ...step.env, TENURE_FEW_RELEASES: '1' } }));
 
-function long(names, isForRelease, changes) {
+/** The templates take time to build, so they are compared only for a step that depends on them. */
+function changesOfRelease(parts, changes, templatesDiffer) {
+  const commit = lastRelease();
+  const files = changes(commit);
+  const paths = parts.flatMap((name) => LONG_TIER[name].steps).flatMap(({ onlyAfter = [] }) => onlyAfter);
+  return paths.includes(BUILT_TEMPLATES) && templatesDiffer(commit) ? [...files, BUILT_TEMPLATES] : files;
+}
+
+function long(names, isForRelease, changes, templatesDiffer) {
   const asked = known('part', names, LONG_TIER);
-  const changed = isForRelease ? changes(lastRelease()) : [];
-  const haveCellsChanged = changed.some((file) => CELLS.some((prefix) => file.startsWith(prefix)));
-  const stepsOf = (name) =>
-    isForRelease ? forRelease(LONG_TIER[name].steps, haveCellsChanged) : LONG_TIER[name].steps;
+  const changed = isForRelease ? changesOfRelease(asked, changes, templatesDiffer) : [];
+  const stepsOf = (name) => (isForRelease ? forRelease(LONG_TIER[name].steps, changed) : LONG_TIER[name].steps);
   const chosen = asked.filter((name) => stepsOf(name).length > 0);
   const runs = chosen.map((name) => ({ name, steps: stepsOf(name).filter(({ within }) => !chosen.includes(within)) }));
   return {
@@ -73,14 +77,19 @@ function long(names, isForRelease, changes) {
   };
 }
 
-/** @param {string[]} args @param {(commit: string) => string[]} changes @returns {Plan} */
-export function planOf(args, changes = changedSince) {
+/**
+ * @param {string[]} args
+ * @param {(commit: string) => string[]} changes
+ * @param {(commit: string) => boolean} templatesDiffer
+ * @returns {Plan}
+ */
+export function planOf(args, changes = changedSince, templatesDiffer = templatesDifferFrom) {
   const { values, positionals: names } = parseArgs({ args, options: OPTIONS, allowPositionals: true });
   const { ci, release, since, suite } = values;
   const wantsSuites = since !== undefined || suite !== undefined;
   const ways = [ci, wantsSuites, values.long || names.length > 0].filter(Boolean);
   if (ways.length > 1 || (release && !values.long)) throw new Error(`These do not go together: ${args.join(' ')}.`);
-  if (values.long) return long(names, release || names.length === 0, changes);
+  if (values.long) return long(names, release || names.length === 0, changes, templatesDiffer);
   if (wantsSuites) return suites(suite ?? [], since === undefined ? undefined : changes(since));
   if (names.length > 0) return { first: [], runs: [{ steps: [vitest('selected tests', names)] }] };
   const { budget, first, steps } = ci ? GATE : QUICK;

@@ -20,15 +20,21 @@ const TONIGHT = firstSeedOf(new Date());
 /** Marks a short form, which is left out of a run that has the long part. */
 const within = (part, step) => ({ ...step, within: part });
 
-/** Marks steps that run each night, but for a release never, or only if the cells have changed since the last one. */
-const onlyFor = (reason, ...steps) => steps.map((step) => ({ ...step, onlyFor: reason }));
+/** Stands for the built templates in a list of paths. */
+export const BUILT_TEMPLATES = 'dist/templates/';
+
+/** Marks steps that run each night, but for a release only if one of these paths has changed since the last one. */
+const onlyAfter = (paths, ...steps) => steps.map((step) => ({ ...step, onlyAfter: paths }));
+const onlyAtNight = (...steps) => onlyAfter([], ...steps);
+/** The cells are complete, so only a change to these makes a release wait for their long checks. */
+const onlyForCells = (...steps) => onlyAfter(['lib/cells/', 'lib/log/', 'lib/names/node-version.ts'], ...steps);
 
 const seeds = (kind, count) =>
   script(`${count} seeds from ${TONIGHT}: ${kind}`, SIMULATE, kind, '--seeds', `${count}`, '--from', `${TONIGHT}`);
 const mutants = (title, ...args) => script(title, SIMULATE, 'mutants', ...args);
 const rehearsal = (title, ...args) => script(`rehearsal: ${title}`, 'test/robustness/rehearsal/main.ts', ...args);
 const client = (name) => script(`${name} on gateways`, 'test/robustness/clients/main.ts', name);
-const clients = (...names) => onlyFor('cells', ...names.map(client));
+const clients = (...names) => onlyForCells(...names.map(client));
 const requestLayer = (sdk) => vitest(`the request layer on the ${sdk} AWS SDK`, ['test/integration/dynamo/'], { sdk });
 
 const filesOf = (run) => TEST_FILES.filter((file) => runOf(file) === run);
@@ -86,6 +92,12 @@ const TASKS = ['lib/tasks/', 'lib/cli/commands/tasks/', 'lib/cli/commands/cluste
 
 const COMMAND = ['bin/tenure.ts', 'lib/cli/process/'];
 const PACKED = ['package.json', 'entries/', 'scripts/build/', 'scripts/install', 'scripts/prepare', 'lib/index.ts'];
+const TESTS_OF_TEMPLATES = [
+  'test/e2e/templates/',
+  'examples/terraform/',
+  'test/e2e/aws/requirements.txt',
+  'test/e2e/aws/conflict-proxy-program',
+];
 
 /** Shared code, such as `lib/base`, selects the suites that import it. @type {Record<string, Run>} */
 export const SUITES = {
@@ -190,11 +202,14 @@ export const SUITES = {
         'lib/cli/commands/local/template/',
         'lib/cli/commands/local/print/hcl',
       ],
-      ...['lib/cloud/', 'lambda/', 'examples/terraform/', 'examples/http/tenure.py', 'test/e2e/templates/'],
-      ...['docs/elections/terraform-tutorial.md', 'docs/elections/templates.md', 'test/e2e/aws/requirements.txt'],
-      'test/e2e/aws/conflict-proxy-program',
+      ...['lib/cloud/', 'lambda/', 'examples/http/tenure.py'],
+      ...['docs/elections/terraform-tutorial.md', 'docs/elections/templates.md'],
+      ...TESTS_OF_TEMPLATES,
     ],
-    steps: [withReport(script('Terraform, SAM and an upgrade on the emulator', 'test/e2e/templates/main.ts'))],
+    steps: onlyAfter(
+      [BUILT_TEMPLATES, 'lib/cli/commands/local/template/', ...TESTS_OF_TEMPLATES],
+      withReport(script('Terraform, SAM and an upgrade on the emulator', 'test/e2e/templates/main.ts')),
+    ),
   },
   docs: {
     subject: [
@@ -250,7 +265,7 @@ const OF_COVERED_CODE = GATE_FILES.filter((file) => !/\/(cells|cloud|cli|robustn
 export const LONG_PARTS = {
   versions: {
     steps: [
-      ...['20', '22'].flatMap((node) => tests(`Node ${node}`, OF_UNITS_AND_STORES, { node })),
+      ...['20', '22', '26'].flatMap((node) => tests(`Node ${node}`, OF_UNITS_AND_STORES, { node })),
       requestLayer('newest'),
       vitest("Node's support for proxies", ['test/integration/dynamo/proxy.test.ts'], { node: '24' }),
     ],
@@ -258,7 +273,7 @@ export const LONG_PARTS = {
   mutants: {
     steps: [
       mutants('the mutants outside cells', '--outside', 'lib/cells/'),
-      ...onlyFor('cells', mutants('the mutants of cells', '--in', 'lib/cells/')),
+      ...onlyForCells(mutants('the mutants of cells', '--in', 'lib/cells/')),
     ],
   },
   alarms: {
@@ -266,7 +281,7 @@ export const LONG_PARTS = {
   },
   e2e: { steps: [endToEnd('all scenarios on the emulator')] },
   robustness: {
-    steps: onlyFor('cells', ...tests('robustness')),
+    steps: onlyForCells(...tests('robustness')),
   },
   releases: {
     steps: [BUILD_RELEASES, ...tests('releases')],
@@ -283,24 +298,24 @@ export const LONG_PARTS = {
   package: {
     steps: [script('the package, on each Node', PACKAGE, '--long')],
   },
-  coverage: { steps: onlyFor('night', vitest('branch coverage', [...OF_COVERED_CODE, '--coverage'])) },
+  coverage: { steps: onlyAtNight(vitest('branch coverage', [...OF_COVERED_CODE, '--coverage'])) },
   'all-seeds': {
     steps: [
       ...Object.entries(ALL_SEEDS).map(([kind, count]) => seeds(kind, count)),
-      ...onlyFor('cells', ...Object.entries(SEEDS_OF_CELLS).map(([kind, count]) => seeds(kind, count))),
+      ...onlyForCells(...Object.entries(SEEDS_OF_CELLS).map(([kind, count]) => seeds(kind, count))),
       vitest('the simulated table beside the engines', ['test/contract/simulation/'], {
         env: { SIMULATION_OPERATIONS: '4000', SIMULATION_SEED: `${TONIGHT}` },
       }),
     ],
   },
   models: {
-    steps: [script('models', 'spec/main.ts', '--nightly')],
+    steps: onlyAfter(['spec/', 'lib/lease/'], script('models', 'spec/main.ts', '--nightly')),
   },
   nemesis: {
     steps: [
       script('nemesis: elections', NEMESIS, '--seconds', '60'),
       script('nemesis: workers', NEMESIS, '--workers', '--each', '24'),
-      ...onlyFor('cells', script('nemesis: gateways', NEMESIS, '--gateways', '--each', '24')),
+      ...onlyForCells(script('nemesis: gateways', NEMESIS, '--gateways', '--each', '24')),
       script('nemesis: locks', NEMESIS, '--locks', '--each', '12'),
       script('nemesis: PostgreSQL', NEMESIS, '--postgres', '--each', '12'),
       script('nemesis: saves', NEMESIS, '--saves', '--each', '12'),
@@ -310,8 +325,7 @@ export const LONG_PARTS = {
     ],
   },
   rehearsal: {
-    steps: onlyFor(
-      'cells',
+    steps: onlyForCells(
       rehearsal('each protocol'),
       rehearsal('a table that fails in part', '--partial'),
       rehearsal('stock clients behind a load balancer', '--cloud-map', '--props', '{"loadBalancer":true}'),

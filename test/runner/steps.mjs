@@ -18,7 +18,7 @@ const VITEST_SETUP = ['vitest.config.ts', 'test/support/engines.ts'];
  * @property {string[]} command
  * @property {Record<string, string>} [env]
  * @property {string} [within] the part of the long tier that contains all of its checks
- * @property {'night' | 'cells'} [onlyFor] a release leaves it out: always, or unless the cells have changed
+ * @property {string[]} [onlyAfter] prefixes of paths: a release leaves it out unless one of them has changed
  * @property {string[]} [uses] the files that it runs, besides those in its command
  * @property {(tally: Tally, output: string) => void} [count] counts its single checks; without it, the step is one check
  */

@@ -1,4 +1,8 @@
 /** A check that no run includes would never fail. */
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { parse } from 'yaml';
 import { commitOf, LAST_RELEASE, liveReleasesFrom, RELEASES } from '../../compat/release-table.js';
@@ -7,7 +11,8 @@ import { KINDS } from '../../robustness/simulation/kinds.js';
 import { runOf, TEST_FILES, TESTS } from '../../runner/files.mjs';
 import { firstSeedOf } from '../../runner/first-seed.mjs';
 import { planOf } from '../../runner/plan.mjs';
-import { LONG_PARTS, LONG_TIER, SUITES } from '../../runner/runs.mjs';
+import { BUILT_TEMPLATES, LONG_PARTS, LONG_TIER, SUITES } from '../../runner/runs.mjs';
+import { comparableTemplates } from '../../runner/templates.mjs';
 import { filesIn, read } from '../../support/markdown.js';
 
 const commandsOf = (...args: string[]): string[][] => {
@@ -45,10 +50,12 @@ test('every listed path exists', () => {
     'CONTRIBUTING.md',
     'package.json',
     'cdk.json',
+    BUILT_TEMPLATES,
   ];
   const prefixes = [
     ...Object.values(TESTS).flatMap((listed) => listed.map((prefix) => `test/${prefix}`)),
     ...Object.values(LONG_TIER).flatMap(({ subject = [] }) => subject),
+    ...Object.values(LONG_TIER).flatMap(({ steps }) => steps.flatMap(({ onlyAfter = [] }) => onlyAfter)),
   ];
   expect(prefixes.filter((prefix) => !files.some((file) => file.startsWith(prefix)))).toEqual([]);
 });
@@ -85,19 +92,66 @@ describe('a change selects', () => {
 });
 
 describe('a release', () => {
-  const LEFT_OUT = ['robustness', 'coverage', 'rehearsal', 'clients', 'etcd', 'registry'];
+  const OF_CELLS = ['robustness', 'rehearsal', 'clients', 'etcd', 'registry'];
+  const OPTIONAL = ['suite:templates', 'models', 'coverage', ...OF_CELLS];
   const planAfter = (file: string, ...args: string[]) =>
-    planOf(['--long', ...args], (commit) => (commit === commitOf(LAST_RELEASE) ? [file] : []));
+    planOf(
+      ['--long', ...args],
+      (commit) => (commit === commitOf(LAST_RELEASE) ? [file] : []),
+      () => false,
+    );
   const leftOut = (file: string, ...args: string[]) => planAfter(file, ...args).unchanged;
 
   test.each([
-    ['lib/base/errors.ts', LEFT_OUT],
-    ['package-lock.json', LEFT_OUT],
-    ['lib/cells/etcd/protocol.ts', ['coverage']],
-    ['lib/log/log.ts', ['coverage']],
-    ['lib/names/node-version.ts', ['coverage']],
-  ])('after a change to %s leaves out %j', (file, parts) => {
-    expect(leftOut(file)).toEqual(parts);
+    ['lib/base/errors.ts', []],
+    ['package-lock.json', []],
+    ['lib/cloud/shared/function.ts', []],
+    ['lib/cells/etcd/protocol.ts', OF_CELLS],
+    ['lib/log/log.ts', OF_CELLS],
+    ['lib/names/node-version.ts', OF_CELLS],
+    ['spec/tenure.pml', ['models']],
+    ['lib/lease/writes.ts', ['models']],
+    ['test/e2e/templates/jobs.ts', ['suite:templates']],
+    ['lib/cli/commands/local/template/folder.ts', ['suite:templates']],
+  ])('after a change to %s runs, of the optional parts, %j', (file, parts: string[]) => {
+    expect(new Set(leftOut(file))).toEqual(new Set(OPTIONAL.filter((name) => !parts.includes(name))));
+  });
+
+  test("deploys templates that differ from the last release's, and builds them only for that decision", () => {
+    const differ = vi.fn(() => true);
+    planOf(['--long', '--release', 'models'], () => [], differ);
+    planOf(['--long', 'suite:templates'], () => [], differ);
+    expect(differ).not.toHaveBeenCalled();
+    const { unchanged } = planOf(['--long'], () => [], differ);
+    expect(differ.mock.calls).toEqual([[commitOf(LAST_RELEASE)]]);
+    expect(OPTIONAL.filter((name) => !unchanged.includes(name))).toEqual(['suite:templates']);
+  });
+
+  test.each([
+    ['the version', true, {}],
+    ["a function's code", true, { 'built/watchdog.zip': 'other code' }],
+    ['a resource', false, { 'built/election.terraform.json': 'Tenure 0.2.0: two tables' }],
+    ['the set of archives', false, { 'built/publisher.zip': 'code' }],
+    ['the tutorial', false, { 'docs/elections/terraform-tutorial.md': 'npm add tenure-0.2.0.tgz' }],
+  ])('after a change to %s takes the templates for the same: %s', (_, isSame, changed) => {
+    const templatesOf = (version: string, others: object = {}) => {
+      const root = mkdtempSync(join(tmpdir(), 'tenure-checkout-'));
+      onTestFinished(() => rmSync(root, { recursive: true }));
+      const files = {
+        'package.json': JSON.stringify({ version }),
+        'built/election.terraform.json': `Tenure ${version}: a table`,
+        'built/watchdog.zip': 'code',
+        'docs/elections/terraform-tutorial.md': `npm install tenure-${version}.tgz`,
+        'docs/elections/templates.md': 'tofu apply',
+        ...others,
+      };
+      for (const [file, text] of Object.entries(files)) {
+        mkdirSync(dirname(join(root, file)), { recursive: true });
+        writeFileSync(join(root, file), text);
+      }
+      return comparableTemplates(root, join(root, 'built'));
+    };
+    expect(isDeepStrictEqual(templatesOf('0.1.0'), templatesOf('0.2.0', changed))).toBe(isSame);
   });
 
   test("runs the cells' seeds, mutants and nemesis only if they have changed, and the others' always", () => {
@@ -122,15 +176,13 @@ describe('a release', () => {
     expect(releasesIn('releases')).toEqual(RELEASES.slice(1));
   });
 
-  test('runs a part that is named, unless it is asked only for what it needs', () => {
-    expect([leftOut('LICENSE', 'etcd'), leftOut('LICENSE', '--release', 'etcd')]).toEqual([[], ['etcd']]);
+  test.each(['etcd', 'models', 'suite:templates'])('runs %s if it is named without --release', (part) => {
+    expect([leftOut('LICENSE', part), leftOut('LICENSE', '--release', part)]).toEqual([[], [part]]);
   });
 
   test('runs a short form only without the part that contains it', () => {
     const shortForms = (file: string, ...parts: string[]) =>
-      planOf(['--long', ...parts], () => [file]).runs.flatMap(({ steps }) =>
-        steps.flatMap(({ within }) => within ?? []),
-      );
+      planAfter(file, ...parts).runs.flatMap(({ steps }) => steps.flatMap(({ within }) => within ?? []));
     expect(shortForms('lib/log/any.ts')).toEqual([]);
     expect(shortForms('LICENSE')).toContain('clients');
     expect(shortForms('LICENSE', 'suite:aws')).toEqual(['mutants', 'alarms', 'e2e']);
