@@ -4,12 +4,12 @@ import { engineClient, startEngine } from '../lib/local/engine/engine.js';
 import { startEtcd } from '../test/robustness/cells/etcd/server.js';
 import { startZooKeeper } from '../test/robustness/cells/zookeeper/real/server.js';
 import { canRunContainers, NO_CONTAINERS } from '../test/support/container.js';
-import { countTraffic, crash, handOver, loseReplies } from './failovers.js';
+import { type Crash, countTraffic, crash, handOver, loseReplies } from './failovers.js';
 import type { Options } from './options.js';
 import type { Parts, PerSystem } from './results.js';
 import { bundle, installPeers, REAL_ZOOKEEPER } from './setup.js';
 import { DYNAMODB_CLIENTS, SYSTEMS, type SystemName } from './systems/system.js';
-import { Team } from './team.js';
+import { LEASE_MS, Team } from './team.js';
 
 /** The sample sizes for each system. `lossyMs` is the period in which every heartbeat's reply is lost. */
 const FULL = { crashes: 20, shutdowns: 16, resignations: 12, quietMs: 24_000, lossyMs: 70_000 };
@@ -27,8 +27,7 @@ export async function failover({ quick }: Options): Promise<Parts['failover']> {
     const zookeeper = await startZooKeeper({ ...REAL_ZOOKEEPER, config: { tickTime: TICK_MS } });
     const ports = { etcd: etcd.port, zookeeper: zookeeper.port };
     return await withTeams(SYSTEMS, ports, async (teams) => {
-      // The crashes are spread evenly between two heartbeats, so that no system gets luckier moments.
-      const crashes = await inRounds(teams, sizes.crashes, (team, n) => crash(team, (n + 0.5) / sizes.crashes));
+      const crashes = await crashesOf(teams, sizes.crashes);
       const shutdowns = await inRounds(teams, sizes.shutdowns, (team) => handOver(team, 'close'));
       const resignations = await inRounds(teams, sizes.resignations, (team) => handOver(team, 'resign'));
       return perTeam(teams, async (team) => ({
@@ -42,6 +41,15 @@ export async function failover({ quick }: Options): Promise<Parts['failover']> {
   }
 }
 
+/** The times of the guardian's crashes as in {@link failover}, but with another lease. */
+export function guardedCrashes({ quick }: Options, leaseMs: number): Promise<number[]> {
+  const measure = async (teams: readonly Team[]): Promise<number[]> => {
+    const crashes = await crashesOf(teams, (quick ? QUICK : FULL).crashes);
+    return teams.flatMap(crashes).map(({ gapMs }) => gapMs);
+  };
+  return withTeams(['tenure-guardian'], {}, measure, leaseMs);
+}
+
 export function idleRequests({ quick }: Options): Promise<Parts['requests']> {
   const { quietMs } = quick ? QUICK : FULL;
   return withTeams(DYNAMODB_CLIENTS, {}, (teams) => perTeam(teams, (team) => countTraffic(team, quietMs)));
@@ -52,16 +60,22 @@ export function lostReplies({ quick }: Options): Promise<Parts['lost-replies']> 
   return withTeams(DYNAMODB_CLIENTS, {}, (teams) => perTeam(teams, (team) => loseReplies(team, lossyMs)));
 }
 
+/** The crashes are spread evenly between two heartbeats, so that no system gets luckier moments. */
+function crashesOf(teams: readonly Team[], count: number): Promise<(team: Team) => Crash[]> {
+  return inRounds(teams, count, (team, n) => crash(team, (n + 0.5) / count));
+}
+
 /** @param ports of the systems that have a server of their own */
 async function withTeams<T>(
   systems: readonly SystemName[],
   ports: PerSystem<number>,
   use: (teams: readonly Team[]) => Promise<T>,
+  leaseMs = LEASE_MS,
 ): Promise<T> {
   const peers = await installPeers(console.log);
   const program = await bundle('candidate-program', { splitting: true });
   const engine = await startEngine({ engine: 'dynamodb-local', onProgress: console.log });
-  const stage = { engine: engine.endpoint, tableName: TABLE, program, peers };
+  const stage = { engine: engine.endpoint, tableName: TABLE, program, peers, leaseMs };
   const teams = systems.map((system) => new Team(system, { ...stage, port: ports[system] }));
   try {
     await createTable({ client: engineClient(engine.endpoint), tableName: TABLE, stream: false });

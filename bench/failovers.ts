@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { hostMs } from '../lib/local/process/host-clock.js';
 import { isWrite, type MeasuredCandidate, type Sent } from './measured-candidate.js';
-import { HEARTBEAT_MS, LEASE_MS, type Team } from './team.js';
+import { HEARTBEAT_MS, type Team } from './team.js';
 
 /** How long after a lost reply the leader may still lose its term: the client's retries, and one more heartbeat. */
 const SHOWS_WITHIN_MS = 2.5 * HEARTBEAT_MS;
@@ -24,7 +24,7 @@ export async function crash(team: Team, phase: number): Promise<Crash> {
   const killedAt = hostMs();
   await leader.crash();
   const { at } = await team.next(count);
-  return { gapMs: at - killedAt, beyondLeaseMs: at - leader.renewedAt! - LEASE_MS };
+  return { gapMs: at - killedAt, beyondLeaseMs: at - leader.renewedAt! - team.leaseMs };
 }
 
 /** From when the old leader's work had to stop until the next leader's starts. */

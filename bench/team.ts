@@ -7,7 +7,7 @@ import { MeasuredCandidate } from './measured-candidate.js';
 import { between } from './statistics.js';
 import type { Settings, SystemName } from './systems/system.js';
 
-/** The same for all systems, in milliseconds. */
+/** The same for all compared systems, in milliseconds. */
 export const LEASE_MS = 3_000;
 export const HEARTBEAT_MS = 1_000;
 const SIZE = 3;
@@ -20,6 +20,7 @@ export interface Stage {
   readonly tableName: string;
   readonly program: string;
   readonly peers: string;
+  readonly leaseMs: number;
   /** Of the system's own server, if it has one. */
   readonly port: number | undefined;
 }
@@ -40,6 +41,10 @@ export class Team {
     private readonly stage: Stage,
   ) {
     this.#name = `${system}-${randomBytes(3).toString('hex')}`;
+  }
+
+  get leaseMs(): number {
+    return this.stage.leaseMs;
   }
 
   get candidates(): readonly MeasuredCandidate[] {
@@ -94,14 +99,14 @@ export class Team {
   }
 
   async #add(): Promise<void> {
-    const { engine, tableName, program, peers, port } = this.stage;
+    const { engine, tableName, program, peers, leaseMs, port } = this.stage;
     if (this.#hasEnded) throw new Error(`${this.system}: the measurement was abandoned`);
     const settings: Omit<Settings, 'endpoint'> = {
       system: this.system,
       id: `${this.system}-${this.#candidates.length + 1}`,
       name: this.#name,
       tableName,
-      leaseMs: LEASE_MS,
+      leaseMs,
       heartbeatMs: HEARTBEAT_MS,
       peers,
       port,

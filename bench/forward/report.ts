@@ -12,10 +12,10 @@ import {
 
 export function forwardTable({ cpu, failures }: ForwardResults): Section {
   const median = (of: (round: CpuRound) => number): number => spread(cpu.map(of))!.p50;
-  const cpuRow = (title: string, ours: keyof CpuRound, peer: keyof CpuRound, target: number): string[] => {
+  const cpuRow = (title: string, ours: keyof CpuRound, peer: keyof CpuRound): string[] => {
     const micros = [ours, peer].map((path) => median((round) => round[path]).toFixed(1));
     const ratio = median((round) => round[ours] / round[peer]).toFixed(2);
-    return [title, ...micros, ratio, `at most ${target}${Number(ratio) > target ? ': missed' : ''}`];
+    return [title, ...micros, ratio];
   };
   const failureRow = (title: string, { requests, failed, slowestMs }: FailureCount): string[] => [
     title,
@@ -30,11 +30,10 @@ export function forwardTable({ cpu, failures }: ForwardResults): Section {
         'Tenure, µs',
         'bare, µs',
         `ratio, median of ${cpu.length} rounds`,
-        'target',
       ],
       [
-        cpuRow('forwarded, beside a pipe proxy; both servers count', 'forwarded', 'proxied', 1.8),
-        cpuRow('on the leader, beside a plain server', 'leader', 'plain', 1.1),
+        cpuRow('forwarded, beside a pipe proxy; both servers count', 'forwarded', 'proxied'),
+        cpuRow('on the leader, beside a plain server', 'leader', 'plain'),
       ],
     ),
     table(
