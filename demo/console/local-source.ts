@@ -61,6 +61,7 @@ export function openLocalConsole({
 class LocalSource implements ConsoleSource {
   readonly title: string;
   readonly actions: readonly ActionName[];
+  readonly checkpoint = (name: string) => this.#table.checkpoint(name);
   readonly #table: TableSource;
   readonly #group: CandidateGroup;
   readonly #statuses = new Map<string, string>();

@@ -4,7 +4,9 @@ import type { CellPageView, CellQuery } from './cell-view.js';
 import type { ClusterView } from './cluster-view.js';
 import type { EmitEvent } from './console-events.js';
 import type { OverviewView } from './overview-view.js';
+import type { Reading } from './sample.js';
 import type { TasksQuery, TasksView } from './tasks-view.js';
+import type { CheckpointText } from './watched-checkpoint.js';
 
 const election = z.string().min(1).max(64);
 const id = z.string().min(1).max(128);
@@ -67,6 +69,8 @@ export interface ConsoleSource {
   readonly toBegin?: string;
   /** Present unless the source shows only one cell. */
   readonly overview?: () => Promise<OverviewView>;
+  /** Present if the source can show checkpoints. @returns undefined for an unknown or internal election */
+  readonly checkpoint?: (election: string) => Promise<Reading<CheckpointText> | undefined>;
   /** Present if the source can show clusters. */
   readonly clusters?: {
     readonly names: () => readonly string[];

@@ -88,6 +88,7 @@ export class TableSource implements ConsoleSource {
     read: async (name: string) => this.#cluster(name).read(),
   };
   readonly tasks = { read: async (query: TasksQuery) => (await this.#pool(query))?.read(query) };
+  readonly checkpoint = async (name: string) => this.#watches.get(name)?.checkpoint?.read();
   readonly cell: WatchedCells | undefined;
   readonly #watches = new Map<string, WatchedElection>();
   readonly #clusters = new Map<string, WatchedCluster>();

@@ -1,29 +1,25 @@
-/** Watches the checkpoint of an election. */
-import { realClock, sleep } from '../base/clock.js';
+/** Reads the checkpoint of an election, only when a page asks for it. */
 import { isTenureError, isTransient } from '../base/errors.js';
 import { escapeInvisible } from '../base/plain-text.js';
 import type { Election } from '../election/election.js';
-import type { EmitEvent } from './console-events.js';
+import { Sample } from './sample.js';
 
-const POLL_MS = { withCheckpoint: 2_000, withoutCheckpoint: 15_000 };
+const FRESH_MS = 2_000;
 
-export async function watchCheckpoint(election: Election, emit: EmitEvent, stop: AbortSignal): Promise<void> {
-  let shown: string | undefined;
-  while (!stop.aborted) {
-    const value = await readText(election, shown);
-    if (value !== shown) emit({ is: 'checkpoint', election: election.name, at: realClock.now().wall, value });
-    shown = value;
-    await sleep(realClock, shown === undefined ? POLL_MS.withoutCheckpoint : POLL_MS.withCheckpoint, stop);
-  }
+/** The checkpoint as JSON text, or null if there is none to show. */
+export type CheckpointText = string | null;
+
+export function checkpointSample(election: Election, describe: (error: unknown) => string): Sample<CheckpointText> {
+  return new Sample({ load: () => readText(election), freshMs: () => FRESH_MS, describe });
 }
 
-/** @param shown stays while the table does not answer, which the reads of the lease report */
-async function readText(election: Election, shown: string | undefined): Promise<string | undefined> {
+/** @throws TenureError if the table does not answer */
+async function readText(election: Election): Promise<CheckpointText> {
   try {
     const { value } = await election.checkpointStatus();
-    return value === undefined ? undefined : escapeInvisible(JSON.stringify(value));
+    return value === undefined ? null : escapeInvisible(JSON.stringify(value));
   } catch (error) {
-    if (isTransient(error)) return shown;
-    return isTenureError(error, 'MalformedRecord') ? 'damaged' : undefined;
+    if (isTransient(error)) throw error;
+    return isTenureError(error, 'MalformedRecord') ? 'damaged' : null;
   }
 }

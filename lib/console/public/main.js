@@ -1,6 +1,7 @@
 /** The election page. Connects the event stream to the views, and the buttons to the actions. */
 import { confirmRevoke, sendAction, takeToken } from './actions.js';
 import { showCandidates } from './candidates.js';
+import { showCheckpoint } from './checkpoint.js';
 import { byId, enable, setText } from './format.js';
 import { Histogram } from './histogram.js';
 import { lanesOf } from './lane-marks.js';
@@ -156,6 +157,7 @@ function frame(at) {
   if (stale || shown !== lastShown) render(lanes);
   stale = false;
   lastShown = shown;
+  showCheckpoint(known?.name, token);
   if (known === undefined) return;
   fitSpan(known, now);
   showTime(known, now, outage);

@@ -47,8 +47,6 @@ function newElection(name) {
     roster: [],
     /** The scheduled job, if the election has one. */
     job: undefined,
-    /** The checkpoint as text, if the election has one. */
-    checkpoint: undefined,
     log: [],
     challenges: [],
     refusals: [],
@@ -104,9 +102,6 @@ const REDUCERS = {
   proclaimed(known, { value }) {
     const last = known.terms.at(-1);
     if (last) last.value = value;
-  },
-  checkpoint(known, { value }) {
-    known.checkpoint = value;
   },
   vacancy(known, fact) {
     const last = known.terms.at(-1);

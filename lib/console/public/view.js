@@ -42,8 +42,6 @@ export function showLeadership(known, now, outage, toBegin) {
   const value = state === 'vacant' ? '' : (last?.value ?? '');
   byId('value-row').hidden = value === '';
   setText(byId('value'), value);
-  byId('checkpoint-row').hidden = known.checkpoint === undefined;
-  setText(byId('checkpoint'), known.checkpoint ?? '');
   setText(byId('of'), last === undefined ? '' : `of ${span(last.leaseMs)}`);
 }
 

@@ -1,8 +1,10 @@
 /** The console of `npm start` over HTTP: actions on processes, and the resulting events. */
-import { afterAll, beforeAll, describe, expect, inject, test } from 'vitest';
+import { isDeepStrictEqual } from 'node:util';
+import { afterAll, beforeAll, describe, expect, inject, onTestFinished, test } from 'vitest';
 import { localSource, openLocalConsole } from '../../../demo/console/local-source.js';
 import { CandidateGroup } from '../../../demo/election/candidate-group.js';
 import { type Console, startConsole } from '../../../lib/console/console.js';
+import { Election } from '../../../lib/index.js';
 import { until } from '../../support/until.js';
 import { askOf, facts, type Message, readFrom } from './console-client.js';
 import { startTestGroup, type TestGroup, TOKEN } from './test-group.js';
@@ -50,6 +52,21 @@ describe('the console of local candidates', () => {
     expect([...candidates(seen).keys()].sort()).toEqual(local.group.all.map(({ id }) => id).sort());
     const { leader } = local.group;
     expect(facts(seen, 'term').at(-1)?.data).toMatchObject({ election: local.election, holder: leader?.id });
+  });
+
+  test("serves the election's checkpoint", async () => {
+    const { tableName, client } = local;
+    const operator = new Election({ name: 'with-a-checkpoint', tableName, client });
+    onTestFinished(() => operator.close());
+    await operator.setCheckpoint(7);
+    const group = new CandidateGroup({ ...local.group.options, election: operator.name });
+    onTestFinished(() => group.close());
+    const other = await openLocalConsole({ group, client, title: TITLE });
+    onTestFinished(() => other.close());
+    const ask = async (name: string) =>
+      (await fetch(`http://127.0.0.1:${other.port}/checkpoint?election=${name}`)).json();
+    await until('the checkpoint', async () => isDeepStrictEqual(await ask(operator.name), { value: '7' }));
+    expect(await ask('unwatched')).toEqual({ value: null });
   });
 
   test('closing it does not affect the candidates', async () => {

@@ -249,11 +249,17 @@ describe.concurrent('bad requests', () => {
     const source = tableSource({ tableName, client, elections: [name] });
     const open = await startConsole({ source, host: '0.0.0.0', port: 0, beyondThisMachine: true, token: TOKEN });
     try {
-      const at = (query: string) => fetch(`http://127.0.0.1:${open.port}/events${query}`);
-      expect((await at('')).status).toBe(401);
-      const answer = await at(`?token=${TOKEN}`);
-      expect(answer.status).toBe(200);
-      await answer.body?.cancel();
+      for (const path of ['/events', '/checkpoint']) {
+        const statusAt = async (port: number, query = '') => {
+          const answer = await fetch(`http://127.0.0.1:${port}${path}?election=${name}${query}`);
+          await answer.body?.cancel();
+          return answer.status;
+        };
+        expect(await statusAt(open.port), path).toBe(401);
+        expect(await statusAt(open.port, '&token=a-token-of-another-console'), path).toBe(401);
+        expect(await statusAt(open.port, `&token=${TOKEN}`), path).toBe(200);
+        expect(await statusAt(shown.port), `${path} on the loopback address`).toBe(200);
+      }
     } finally {
       await open.close();
     }
