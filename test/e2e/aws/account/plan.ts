@@ -25,6 +25,7 @@ export const LEFT_OUT: Readonly<Partial<Record<Scenario, string>>> = {
   'lost timers and events': 'a leader is killed from outside, by its process in the emulator',
   'hand-over, crash release, scheduled mode': 'only the hand-over runs: the others need another stack, or an ECS task',
   poison: 'a leader is killed from outside, by its process in the emulator',
+  "an operator's pause, resume and removal": 'it creates an IAM user, and switches off the ticks and rules',
   'update and destroy': 'the account is compared before and after, which nobody else may use meanwhile',
   'lease API, standby counter': 'only the lease API runs, without the Python client',
   'elections that share a table': 'it writes false metrics, and needs a second deployment',
