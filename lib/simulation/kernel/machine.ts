@@ -7,6 +7,8 @@ export class SimulatedHost {
   alive = true;
   /** Models both `SIGSTOP` and a blocked event loop: nothing runs, but the clocks advance. */
   #frozen = false;
+  /** The calls of {@link block} that have not ended. */
+  #blocks = 0;
   #deferred: (() => void)[] = [];
   #monoBase = 0;
   #monoFrom: number;
@@ -89,8 +91,20 @@ export class SimulatedHost {
     this.#monoStopped = true;
   }
 
+  /** Blocks the event loop for `ms`, and then calls `resume` before the timers that came due meanwhile. */
+  block(ms: number, resume: () => void): void {
+    this.#blocks += 1;
+    this.freeze(false);
+    this.world.after(ms, () => {
+      this.#blocks -= 1;
+      this.thaw();
+      this.run(resume);
+    });
+  }
+
+  /** Ends a pause. Like `SIGCONT`, it does not end a {@link block}. */
   thaw(): void {
-    if (!this.#frozen) return;
+    if (!this.#frozen || this.#blocks > 0) return;
     this.touch();
     this.#frozen = false;
     this.thawedAt = this.world.now;
