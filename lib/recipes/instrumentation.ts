@@ -6,11 +6,8 @@ import { type Grant, lossOf } from './grant.js';
 
 export type LockKind = 'mutex' | 'multi_mutex' | 'semaphore' | 'read' | 'write';
 
-export const WAIT_OUTCOMES = ['acquired', 'busy', 'timeout', 'cancelled', 'failed'] as const;
-export const HOLD_OUTCOMES = ['released', 'lost'] as const;
-
-type WaitOutcome = (typeof WAIT_OUTCOMES)[number];
-type HoldOutcome = (typeof HOLD_OUTCOMES)[number];
+export type WaitOutcome = 'acquired' | 'busy' | 'timeout' | 'cancelled' | 'failed';
+export type HoldOutcome = 'released' | 'lost';
 
 /** It has no key, because keys are unbounded and may be personal data. */
 export interface MeasuredLock {
@@ -25,8 +22,8 @@ export interface LockInstrumentation {
   held(lock: MeasuredLock, outcome: HoldOutcome, ms: number): void;
 }
 
-/** The hooks, each under a key of its owner's choice. */
-export const lockInstrumentations = (): Map<object, LockInstrumentation> =>
+/** The hooks, each under a key of its owner's choice. `metrics.ts` fills this map. */
+const lockInstrumentations = (): Map<object, LockInstrumentation> =>
   processWide('lockInstrumentations', () => new Map());
 
 const parts = new WeakSet<object>();
