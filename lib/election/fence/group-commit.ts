@@ -5,8 +5,8 @@
  * sent in several requests: by the SDK's retries, by the application's middleware, or again after a conflict.
  *
  * 1. All requests of a transaction have one `ClientRequestToken`, so DynamoDB applies the transaction at most once.
- * 2. A call goes into a further transaction only if the earlier one had no request, or DynamoDB has refused them all.
- *    Each request is counted when it is sent, so one that is lost, late or still in flight is not taken for refused.
+ * 2. A call goes into a further transaction only if DynamoDB has refused every request of the earlier one. Each request
+ *    is counted when it is sent, so one that is lost, late or still in flight is not taken for refused.
  * 3. Once a transaction has failed, no further request of it is sent. So a refused transaction never commits.
  *
  * Hence only a call's last transaction can commit, and only once. The count misses a copy of a request that is made
@@ -82,7 +82,7 @@ async function tryTogether(sender: Sender, calls: readonly Call[]): Promise<Outc
     requests.close();
     // The error must be a refusal too, because a middleware may have sent the items by a way that is not counted.
     const isRefused = requests.areAllRefused && (isRefusal(error) || isRefusal((error as Error)?.cause));
-    if (isRefused || requests.hasFailedToSerialize) return { kind: 'refused', error };
+    if (isRefused) return { kind: 'refused', error };
     // Tenure's own errors already say whether a request may have committed.
     return { kind: 'unknown', error: isTenureError(error) ? error : unconfirmedError(requests.lastFailure ?? error) };
   }
@@ -139,7 +139,6 @@ const unconfirmedError = (cause: unknown): TenureError =>
 export class Requests {
   /** The last error that was no refusal, such as a timeout. */
   lastFailure: unknown;
-  #serializer: 'not reached' | 'entered' | 'passed' = 'not reached';
   #started = 0;
   #sent = 0;
   #refused = 0;
@@ -150,31 +149,12 @@ export class Requests {
     return this.#refused === Math.max(this.#started, this.#sent);
   }
 
-  /** Whether the SDK has made no request at all, as when one call has a value that it cannot serialize. */
-  get hasFailedToSerialize(): boolean {
-    return this.#serializer === 'entered';
-  }
-
   /**
    * Counts below the SDK's retries and the application's middleware, because those report only one of the errors. A
    * refusal is visible only above the SDK's deserializer. Another middleware can lie below that point and repeat a
    * request, so requests are also counted at the very bottom.
    */
   count({ middlewareStack }: TransactWriteItemsCommand): void {
-    middlewareStack.add(
-      (next) => (request) => {
-        if (this.#serializer === 'not reached') this.#serializer = 'entered';
-        return next(request);
-      },
-      { step: 'serialize', priority: 'high' },
-    );
-    middlewareStack.add(
-      (next) => (request) => {
-        this.#serializer = 'passed';
-        return next(request);
-      },
-      { step: 'build', priority: 'high' },
-    );
     middlewareStack.add(
       (next) => async (request) => {
         this.#started += 1;
