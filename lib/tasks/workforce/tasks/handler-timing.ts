@@ -4,16 +4,23 @@ import type { ReadonlyLatch } from '../../../base/latch.js';
 import { guarded } from '../../../base/thrown.js';
 import { parents } from './parent-wait.js';
 
-let users = 0;
+/** The ends of the claims that need the timing. */
+const users = new Set<ReadonlyLatch>();
 let disable: (() => void) | undefined;
 
 export function timeHandlers(until: ReadonlyLatch): void {
-  if (users === 0) disable = guarded(enable); // other runtimes may lack the hooks
-  users += 1;
-  until.onceSet(() => {
-    users -= 1;
-    if (users === 0) disable?.();
-  });
+  if (users.size === 0) disable = guarded(enable); // other runtimes may lack the hooks
+  users.add(until);
+  until.onceSet(() => release(until));
+}
+
+/** For tests, because the claims of an abandoned simulation never end. */
+export function stopTimingHandlers(): void {
+  for (const until of users) release(until);
+}
+
+function release(until: ReadonlyLatch): void {
+  if (users.delete(until) && users.size === 0) disable?.();
 }
 
 function enable(): () => void {
