@@ -67,6 +67,17 @@ test("an election's cover the causes that are not its candidates' fault", () => 
   for (const text of [MarginTooSmallAlarm, TermFellAlarm]) expect(text).toContain('other elections of this name');
 });
 
+test.each([
+  [undefined, /get-item.*paused/],
+  ['https://wiki.example.com/tenure#', /get-item/],
+])('with the runbook %s, the advice on a pause does not push out the step that reads the record', (runbook, steps) => {
+  const stack = makeStack();
+  const work = { entry: 'examples/serverless-election/work.ts' };
+  new ServerlessElection(stack, 'E', { election: 'payments-reconciler-prod', work, monitoring: { runbook } });
+  const template = new Synthesised(stack);
+  expect(template.text(template.resources['E/Monitoring/NoLeader']!.Properties.AlarmDescription)).toMatch(steps);
+});
+
 test('the constructs keep the advice for the parts that they have, also beside a runbook', () => {
   const stack = makeStack();
   const runbook = 'https://wiki.example.com/platform/runbooks/tenure/docs/elections/alarms.md#';
