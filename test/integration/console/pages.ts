@@ -6,6 +6,8 @@ import { openBrowser } from './browser.js';
 
 /** Chromium logs these errors itself when a stopped console breaks the stream. */
 const BROKEN = /ERR_CONNECTION_REFUSED|ERR_INCOMPLETE_CHUNKED|ERR_CONNECTION_RESET|ERR_EMPTY_RESPONSE/;
+/** A page that reconnects on a kept connection, while the console drains, is refused in this way instead. */
+const CLOSING = /status of 503 .* at \S+\/events\b/;
 
 /** Pages share one renderer process, because a process for each would double their cost. */
 const SHARED_PROCESS_FLAGS = ['--disable-site-isolation-trials', '--renderer-process-limit=1'];
@@ -44,7 +46,8 @@ export class Pages {
     await page.setViewportSize(viewport ?? { width: 1280, height: 1000 });
     await page.emulateMedia(media);
     page.on('console', (message) => {
-      if (message.type() === 'error' && !BROKEN.test(message.text())) this.#errors.push(message.text());
+      const text = `${message.text()} at ${message.location().url}`;
+      if (message.type() === 'error' && !BROKEN.test(text) && !CLOSING.test(text)) this.#errors.push(text);
     });
     page.on('pageerror', (error) => this.#errors.push(error.message));
     await page.goto(address);
