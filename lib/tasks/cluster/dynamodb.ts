@@ -5,7 +5,18 @@ import { DeleteItemCommand, QueryCommand, UpdateItemCommand } from '@aws-sdk/cli
 import { isTenureError, isTransient, show, type TenureError } from '../../base/errors.js';
 import { tryParseJson } from '../../base/json-text.js';
 import { sendUpdate } from '../../dynamo/conditional-update.js';
-import { absent, below, either, is, renderUpdate, shapeOf, type Update } from '../../dynamo/expression.js';
+import {
+  above,
+  absent,
+  all,
+  below,
+  either,
+  is,
+  present,
+  renderUpdate,
+  shapeOf,
+  type Update,
+} from '../../dynamo/expression.js';
 import { isConditionFailure, withClassifiedErrors } from '../../dynamo/failure.js';
 import { type Item, keyOf, toItem } from '../../dynamo/item.js';
 import { pages } from '../../dynamo/paging.js';
@@ -39,6 +50,10 @@ const SECRET: Attributes = { secret: required(text(16, 128)) };
 
 /** Conditions that keep a malformed item from being overwritten or deleted. */
 const READABLE = [...shapeOf(RECORD), ...shapeOf(LOGGED_ATTRIBUTES)];
+
+/** Whether a member's lease was ever renewed, as a condition and as a test. Ending a lease raises `beat` too. */
+const RENEWED = either(all(present('holder'), above('beat', 0)), above('beat', 1));
+const isUnrenewed = ({ holder, beat }: Item): boolean => Number(beat?.N) <= (holder === undefined ? 1 : 0);
 
 export class DynamoClusterStore implements ClusterStore {
   constructor(
@@ -79,11 +94,12 @@ export class DynamoClusterStore implements ClusterStore {
   async note(slot: number, { what, member }: Change): Promise<boolean> {
     const place = memberKeys(this.cluster, member.id, member.incarnation);
     const key = keyOf(place, place.sk);
-    // No owner token is compared: an incarnation is never reused, so neither is its item.
-    const when = [either(absent('logged'), below('logged.slot', slot)), ...READABLE];
+    // No owner token is compared, because an incarnation is never reused. A delayed registration can recreate its
+    // deleted item, but without a renewal.
+    const when = [RENEWED, either(absent('logged'), below('logged.slot', slot)), ...READABLE];
     const update = { when, set: { logged: loggedStateOf(slot, member, what === 'left') }, remove: [] };
     const { applied, item } = await this.#sendWithRetry(() => sendUpdate(this.client, this.tableName, key, update));
-    return applied || item !== undefined;
+    return applied || (item !== undefined && !isUnrenewed(item));
   }
 
   async remove({ place, record, logged }: MemberEntry): Promise<void> {

@@ -35,7 +35,7 @@ export interface ClusterStore {
   count(): Promise<number>;
   /**
    * Records on a member's item that this slot mentions it. An older slot never replaces a newer one.
-   * @returns false if the item no longer exists
+   * @returns false if the item no longer exists, or only as one that a delayed registration has recreated
    */
   note(slot: number, change: Change): Promise<boolean>;
   /** Deletes the item of a member that has left, if its lease and logged state are unchanged. */

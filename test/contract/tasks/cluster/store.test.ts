@@ -103,6 +103,22 @@ function contract(fresh: () => Stores): void {
     expect((await store.list()).entries).toHaveLength(1);
   });
 
+  test('an item that was never renewed counts as absent, because a delayed registration may have recreated it', async () => {
+    const stores = fresh();
+    const change = { what: 'joined', member: memberOf('a') } as const;
+    await leaseOf(stores, 'a').create();
+    expect(await stores.store.note(1, change)).toBe(false);
+    await leaseOf(stores, 'a').resign(1);
+    expect(await stores.store.note(1, change)).toBe(false);
+    expect(await entryOf(stores, 'a')).toMatchObject({ logged: undefined });
+
+    // One renewal is enough, also after the lease has ended.
+    await joined(stores, 'b');
+    await leaseOf(stores, 'b').resign();
+    expect(await stores.store.note(1, { what: 'joined', member: memberOf('b') })).toBe(true);
+    expect((await entryOf(stores, 'b'))?.logged?.slot).toBe(1);
+  });
+
   test('a member that leaves before it is logged keeps its details, unless it never renewed its lease', async () => {
     const stores = fresh();
     await joined(stores, 'a');
