@@ -11,6 +11,8 @@ import { deployOrderLocks, readOrder, updateOrders } from './order-locks.js';
 
 /** For the requests that a process sent before it was stopped. */
 const SETTLE_MS = 500;
+/** From a holder's acquisition until it has usually read the order. */
+const MID_WORK_MS = 50;
 /** Longer than a waiter's poll interval. */
 const IDLE_MS = 1_000;
 
@@ -70,24 +72,28 @@ function stopHolder(world: Environment, app: DeployedApp, orderIds: readonly str
   let turn = 0;
   return until('a holder to stop', async () => {
     const orderId = orderIds[turn++ % orderIds.length]!;
-    const seen = await readLock(world, app, orderId);
-    // The default id ends with the process id and a random part.
-    const pid = Number(seen?.holder?.split('-').at(-2));
-    if (seen === undefined || !childrenOf(world.cloud.emulator.pid).includes(pid)) return undefined;
     // A holder that has just started is slow. A later one has usually read the order by now, and is in mid-work.
     if ((await readOrder(world, app, orderId)).lines.length === 0) return undefined;
-    await sleep(50);
+    const functions = childrenOf(world.cloud.emulator.pid);
+    // The work is short, so no request or scan comes between this read and the signal.
+    const seen = await readLock(world, app, orderId);
+    const pid = pidOf(seen);
+    if (seen === undefined || !functions.includes(pid)) return undefined;
+    await sleep(Math.max(0, seen.acquiredAt + MID_WORK_MS - Date.now()));
     process.kill(pid, 'SIGSTOP');
     await sleep(SETTLE_MS);
     const lock = await readLock(world, app, orderId);
     const { lines } = await readOrder(world, app, orderId);
-    const isHeld = lock?.term === seen.term && lock.holder === seen.holder;
-    const hasWritten = lines.some(({ addedAt }) => addedAt >= seen.acquiredAt);
-    if (isHeld && !hasWritten) return { pid, orderId, lock, lines: lines.length };
+    // The process may hold the lock in a later term by now, which serves as well.
+    if (lock !== undefined && pidOf(lock) === pid && lines.every(({ addedAt }) => addedAt < lock.acquiredAt))
+      return { pid, orderId, lock, lines: lines.length };
     process.kill(pid, 'SIGCONT');
     return undefined;
   });
 }
+
+/** The default id ends with the process id and a random part. */
+const pidOf = (lock: LeaseRecord | undefined): number => Number(lock?.holder?.split('-').at(-2));
 
 async function readLock({ cloud }: Environment, app: DeployedApp, key: string): Promise<LeaseRecord | undefined> {
   const { place } = mutexKeys({ name: 'orders', key });
