@@ -2,7 +2,6 @@
  * Forms the groups of group commit. Calls of `fence.write()` that wait next to each other take one place in the fence's
  * queue, so saves and plain calls keep their places. No call waits for a group to fill.
  */
-import { types } from 'node:util';
 import type { AttributeValue, TransactWriteItem } from '@aws-sdk/client-dynamodb';
 import { show, TenureError } from '../../base/errors.js';
 import { Latch } from '../../base/latch.js';
@@ -90,9 +89,9 @@ export async function writeInGroup(
  */
 export function hasOddBinary(item: TransactWriteItem): boolean {
   const isOdd = ({ B, BS = B ? [B] : [], L = [], M = {} }: AttributeValue): boolean =>
-    !BS.every(types.isUint8Array) || L.some(isOdd) || Object.values(M).some(isOdd);
+    !BS.every((bytes) => bytes instanceof Uint8Array) || L.some(isOdd) || Object.values(M).some(isOdd);
   const { Key, Item = Key, ExpressionAttributeValues } = inputOf(item);
-  return [Item, ExpressionAttributeValues].some((M = {}) => isOdd({ M }));
+  return [Item, ExpressionAttributeValues].some((values) => isOdd({ M: values ?? {} }));
 }
 
 /** @throws TenureError `BadOption` unless the option names at least one attribute */
