@@ -95,11 +95,11 @@ export class DynamoClusterStore implements ClusterStore {
     const place = memberKeys(this.cluster, member.id, member.incarnation);
     const key = keyOf(place, place.sk);
     // No owner token is compared, because an incarnation is never reused. A delayed registration can recreate its
-    // deleted item, but without a renewal.
-    const when = [RENEWED, either(absent('logged'), below('logged.slot', slot)), ...READABLE];
+    // deleted item, but without a renewal. If an earlier release has annotated such an item, its leave must follow.
+    const when = [either(all(absent('logged'), RENEWED), below('logged.slot', slot)), ...READABLE];
     const update = { when, set: { logged: loggedStateOf(slot, member, what === 'left') }, remove: [] };
     const { applied, item } = await this.#sendWithRetry(() => sendUpdate(this.client, this.tableName, key, update));
-    return applied || (item !== undefined && !isUnrenewed(item));
+    return applied || (item !== undefined && (item.logged !== undefined || !isUnrenewed(item)));
   }
 
   async remove({ place, record, logged }: MemberEntry): Promise<void> {

@@ -206,6 +206,16 @@ onEachEngine('the store of a cluster', (endpoint) => {
       .Item;
   };
 
+  test('a leave is recorded on an unrenewed item that an earlier release has annotated, so it is logged once', async () => {
+    const { store } = fresh();
+    await joined(stores, 'a');
+    await store.note(1, { what: 'joined', member: memberOf('a') });
+    await spoil((await entryOf(stores, 'a'))!.place.sk, 'beat', { N: '0' });
+    expect(await store.note(1, { what: 'joined', member: memberOf('a') })).toBe(true);
+    expect(await store.note(2, { what: 'left', member: memberOf('a') })).toBe(true);
+    expect((await entryOf(stores, 'a'))?.logged).toMatchObject({ slot: 2, left: true });
+  });
+
   test.each<[string, Item[string]]>([
     ['term', { S: 'one' }],
     ['format', { N: '2' }],
