@@ -88,7 +88,7 @@ class Parser {
   readonly #tokens: string[];
 
   constructor(expression: string) {
-    this.#tokens = expression.match(/[#:][\w.#]+|[a-z_]+|[A-Z]+|<=|[<=(),]/g)!;
+    this.#tokens = expression.match(/[#:][\w.#]+|[a-z_]+|[A-Z]+|<=|[<=>(),]/g)!;
   }
 
   or(): Predicate {
@@ -140,6 +140,7 @@ class Parser {
     if (sign === '=') return compare((a, b) => a === b);
     if (sign === '<') return compare((a, b) => a < b);
     if (sign === '<=') return compare((a, b) => a <= b);
+    if (sign === '>') return compare((a, b) => a > b);
     if (sign !== 'BETWEEN') throw new Error(`${sign} is not supported`);
     this.#expect('AND');
     const [lower, upper] = [compare((a, b) => a >= b), compare((a, b) => a <= b, operandOf(this.#next()))];
