@@ -64,6 +64,9 @@ async function life(): Promise<void> {
     for await (const { member } of observer.watch()) if (member.id === 'web-1') return;
   })();
   await Promise.all([joined, observer.discover()]);
+  // A submitter writes to the lease table only if it is the first to use the pool, whose settings it then stores.
+  const submitted = poolOf(submitter);
+  await submitted.submit(0, { group: 'g', ordered: true });
   const sums = poolOf(worker);
   const shards = poolOf(worker, 'shards');
   const own = await worker.join({ id: 'worker-1' });
@@ -80,8 +83,6 @@ async function life(): Promise<void> {
     await check(fence.check());
     await check(fence.complete('done'));
   });
-  const submitted = poolOf(submitter);
-  await submitted.submit(0, { group: 'g', ordered: true });
   await submitted.submit(1, { key: 'a', group: 'g', ordered: true });
   await submitted.scatter([{ payload: 2, key: 'b' }]);
   expect(await submitted.result('a')).toMatchObject({ state: 'done' });
