@@ -118,16 +118,23 @@ export async function settled(on: CellSimulation): Promise<void> {
   const stateOf = (state: typeof replicated.state) => JSON.stringify([...ledger.save(state)]);
   const isSame = ({ cell }: Gateway) =>
     cell?.index === replicated.index && stateOf(cell.state) === stateOf(replicated.state);
-  // Gateways that compete for the smallest ring have late writes, which add up to two leases.
-  const endsWithinMs = 3 * LEASE_MS + longest * 1.03 + 2_000;
-  const haveEnded = () => replicated.sessions.size === 0;
-  const allServe = () => open.every(({ cell }) => cell?.isServing);
-  // That ring can also be full for so long that a gateway loses its lease. The timeouts of its sessions then start again.
-  const isInterrupted = () => on.table.log.ring === SMALLEST_RING && !allServe();
-  await on.until('R2: dead sessions end', () => haveEnded() || isInterrupted(), endsWithinMs);
-  if (!haveEnded()) {
-    await on.until('R2: gateways serve again', allServe, 3 * LEASE_MS);
-    await on.until('R2: dead sessions end', haveEnded, endsWithinMs);
-  }
+  await deadSessionsEnd(on, open, longest);
   await on.until('R3: all gateways have the same state', () => open.every(isSame), 2 * LEASE_MS);
+}
+
+/**
+ * Gateways that compete for the smallest ring fill it even without faults. Their late writes add up to two leases, and
+ * one of them can lose its lease. The timeouts of its sessions then start again, within the limit of C19.
+ */
+async function deadSessionsEnd(on: CellSimulation, open: readonly Gateway[], ttlMs: number): Promise<void> {
+  const endsWithinMs = 3 * LEASE_MS + ttlMs * 1.03 + 2_000;
+  const latest = on.world.now + ttlMs + 15_000 + 120_000;
+  const haveEnded = () => on.checker.replicated.sessions.size === 0;
+  const allServe = () => open.every(({ cell }) => cell?.isServing);
+  const isInterrupted = () => on.table.log.ring === SMALLEST_RING && !allServe();
+  while (!haveEnded()) {
+    await on.until('R2: dead sessions end', () => haveEnded() || isInterrupted(), endsWithinMs);
+    if (on.world.now > latest) throw new Error('C19: lost leases have kept a dead session beyond the limit');
+    if (!haveEnded()) await on.until('R2: gateways serve again', allServe, 3 * LEASE_MS);
+  }
 }
