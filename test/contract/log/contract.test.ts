@@ -100,6 +100,15 @@ onEachEngine('the log', (endpoint) => {
   };
   contract(fresh, { bytes: expect.any(Number) });
 
+  test('a put that its caller has abandoned is not sent', async () => {
+    const log = fresh();
+    await expect(log.put(slot(1, 'abandoned'), { signal: AbortSignal.abort() })).rejects.toMatchObject({
+      code: 'RequestFailed',
+      details: { name: 'AbortError' },
+    });
+    expect(await log.put(slot(1))).toMatchObject({ applied: true });
+  });
+
   const sized = (number: number, bytes: number) => ({ ...slot(number), body: randomBytes(bytes).toString('base64') });
 
   test('a trimmed slot counts as overwritten, and the next lap replaces it at the cost of a small one', async () => {

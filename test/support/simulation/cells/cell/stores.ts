@@ -24,6 +24,8 @@ export const SLOT_BYTES = 2_500;
 /** As many chunks as the real store reads at the same time. */
 const READ_AHEAD = 4;
 const DAMAGED = '{"damaged';
+/** The real store sends no put that its caller has abandoned. */
+const ABORTED = new TenureError('RequestFailed', 'Request aborted', { details: { name: 'AbortError' } });
 
 export class CellTable {
   readonly log: MemoryLogStore;
@@ -193,7 +195,8 @@ export function storesOf(table: CellTable, send: Send, isStale: () => boolean, n
     log: {
       ring: table.log.ring,
       slotBytes: table.log.slotBytes,
-      put: (slot) => send('put', () => table.append(slot)),
+      put: (slot, options) =>
+        options?.signal?.aborted ? Promise.reject(ABORTED) : send('put', () => table.append(slot)),
       read: (slot) => send('read', () => table.log.at(slot)),
       readOn: (slot, max, { eventual = false } = {}) =>
         send(eventual ? 'follow' : 'read on', () => table.following(slot, max, eventual && isStale())),
