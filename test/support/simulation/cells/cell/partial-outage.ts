@@ -62,11 +62,16 @@ interface Outage {
   /** Without forwarding, gateways exchange only datagrams. */
   readonly isForwarding: boolean;
   readonly hasGuard?: boolean;
+  /** Whether a gateway may be so unlucky that it counts as crashed. Its clients, which try no other, may then expire. */
+  readonly mayCutOff?: boolean;
 }
 
 const KINDS = Object.keys(FAULTS) as Outage['fault'][];
 const SHARES = [0.1, 0.5, 0.9];
 const [STEP_MS, RETRY_MS, TIMEOUT_MS] = [250, 500, 5_000];
+/** The limit of C18: a gateway counts as crashed if none of these requests is answered for this long. */
+const LOG_REQUESTS = ['put', 'follow', 'read on'];
+const CUT_OFF_MS = 4_500;
 
 export function keepRenewing({ world }: Simulation, holder: Holder): void {
   const renew = () => {
@@ -94,7 +99,7 @@ export interface Figures {
 async function partialOutage<On extends Simulation>(
   protocol: Protocol<On>,
   seed: number,
-  { fault, share, streak, hits, ms, flaps, isForwarding, hasGuard = false }: Outage,
+  { fault, share, streak, hits, ms, flaps, isForwarding, hasGuard = false, mayCutOff = false }: Outage,
 ): Promise<On & { figures: Figures }> {
   const on = protocol.simulation(seed);
   const { world } = on;
@@ -105,19 +110,24 @@ async function partialOutage<On extends Simulation>(
   const isDown = () =>
     world.now >= from && world.now < to && (!flaps || (world.now - from) % (flaps.downMs + flaps.upMs) < flaps.downMs);
   const gateways: GatewayProcess[] = [];
-  const live: Holder[] = [];
+  const live = new Map<GatewayProcess, Holder[]>();
+  const answeredAt = [0, 0];
   for (const n of [0, 1]) {
     let requests = 0;
     const isUnlucky = () =>
       streak === undefined ? world.random.withProbability(share) : ++requests % (streak + 1) !== 0;
     const fails = () => hits.includes(n) && isDown() && isUnlucky();
-    const gateway = on.start(1, () => (fails() ? FAULTS[fault](world.random) : undefined));
+    const gateway = on.start(1, (what) => {
+      if (fails()) return FAULTS[fault](world.random);
+      if (LOG_REQUESTS.includes(what)) answeredAt[n] = world.now;
+      return undefined;
+    });
     gateways.push(gateway);
     await on.until('a gateway serves', () => gateway.cell?.isServing === true);
     await on.pass(STEP_MS);
     const holders = await protocol.holders(on, () => gateway, n);
     for (const holder of holders) keepRenewing(on, holder);
-    live.push(...holders);
+    live.set(gateway, holders);
   }
   await on.pass(world.random.between(1, 2) * LEASE_MS);
   const theirs = world.random.pick(gateways);
@@ -133,18 +143,21 @@ async function partialOutage<On extends Simulation>(
   };
   // Recovery takes up to three leases, and delays add up to two.
   const boundOf = ({ lastsMs, heldMs = 0 }: Holder) => 1.02 * lastsMs + heldMs + 5 * LEASE_MS;
-  const longestMs = Math.max(...live.map(({ lastsMs }) => lastsMs));
+  const longestMs = Math.max(...[...live.values()].flat().map(({ lastsMs }) => lastsMs));
   while (world.now < to + longestMs + LEASE_MS || dead.some((holder) => holder.exists())) {
     await on.pass(STEP_MS);
     for (const [n, gateway] of gateways.entries()) {
       if (gateway.cell!.isServing) servedMs[n]! += STEP_MS;
+      const isCutOff = !gateway.cell!.disruptions.reachesTable && world.now - answeredAt[n]! >= CUT_OFF_MS;
+      if (mayCutOff && isCutOff) live.delete(gateway);
       if (world.now > to) continue;
       if (hits.includes(n) && gateway.cell!.isServing) figures.served += STEP_MS / ms / hits.length;
       if (!gateway.cell!.isServing) void protocol.lookUp?.(on, gateway).then(onLookup);
       else figures.lookups += 1;
     }
     const at = `${Math.round(world.now - from)} ms after the outage began`;
-    for (const holder of live) must(`C18: ${holder.name} is renewed and lasts, ${at}`, holder.exists());
+    for (const holder of [...live.values()].flat())
+      must(`C18: ${holder.name} is renewed and lasts, ${at}`, holder.exists());
     for (const holder of dead.filter((one) => one.exists())) {
       must(
         `C19: ${holder.name} ends in the outage, ${at}`,
@@ -169,6 +182,7 @@ export function randomOutage<On extends Simulation>(protocol: Protocol<On>, seed
     ms: random.between(5_000, 90_000),
     isForwarding: random.withProbability(0.7),
     hasGuard: true,
+    mayCutOff: true,
   });
 }
 
