@@ -3,6 +3,7 @@ import { SeededRandom } from '../../../../../lib/base/seeded-random.js';
 import { faultsOf } from '../../tasks/cluster/faults.js';
 import type { Gateway } from './gateway.js';
 import { ledger } from './ledger.js';
+import { expiryCheck, SHORTEST_RING } from './overload.js';
 import { CellSimulation, LEASE_MS } from './simulation.js';
 
 /** The probability of each fault per request. */
@@ -15,8 +16,6 @@ export const RATES = {
   'stale read': 0.1,
   slow: 0.02,
 };
-
-const SMALLEST_RING = 16;
 
 const INCIDENTS = [
   'kill',
@@ -80,7 +79,7 @@ export async function chaos(
   { hasNotifications = false, isForwarding = false } = {},
 ): Promise<CellSimulation> {
   const random = new SeededRandom(seed);
-  const on = new CellSimulation(seed, RATES, random.pick([SMALLEST_RING, 40, 1_000]));
+  const on = new CellSimulation(seed, RATES, random.pick([SHORTEST_RING, 40, 1_000]));
   if (seed % 2 === 0) on.table.mostCopiedBytes = 0;
   on.hasNotifications = hasNotifications;
   const peers = isForwarding ? on.connectPeers(random.pick([0, 0.02, 0.1])) : undefined;
@@ -118,23 +117,8 @@ export async function settled(on: CellSimulation): Promise<void> {
   const stateOf = (state: typeof replicated.state) => JSON.stringify([...ledger.save(state)]);
   const isSame = ({ cell }: Gateway) =>
     cell?.index === replicated.index && stateOf(cell.state) === stateOf(replicated.state);
-  await deadSessionsEnd(on, open, longest);
+  // Gateways that compete for the shortest ring have late writes, which add up to two leases.
+  const endsWithinMs = 3 * LEASE_MS + longest * 1.03 + 2_000;
+  await expiryCheck(on)('R2: dead sessions end', () => replicated.sessions.size === 0, longest, endsWithinMs);
   await on.until('R3: all gateways have the same state', () => open.every(isSame), 2 * LEASE_MS);
-}
-
-/**
- * Gateways that compete for the smallest ring fill it even without faults. Their late writes add up to two leases, and
- * one of them can lose its lease. The timeouts of its sessions then start again, within the limit of C19.
- */
-async function deadSessionsEnd(on: CellSimulation, open: readonly Gateway[], ttlMs: number): Promise<void> {
-  const endsWithinMs = 3 * LEASE_MS + ttlMs * 1.03 + 2_000;
-  const latest = on.world.now + ttlMs + 15_000 + 120_000;
-  const haveEnded = () => on.checker.replicated.sessions.size === 0;
-  const allServe = () => open.every(({ cell }) => cell?.isServing);
-  const isInterrupted = () => on.table.log.ring === SMALLEST_RING && !allServe();
-  while (!haveEnded()) {
-    await on.until('R2: dead sessions end', () => haveEnded() || isInterrupted(), endsWithinMs);
-    if (on.world.now > latest) throw new Error('C19: lost leases have kept a dead session beyond the limit');
-    if (!haveEnded()) await on.until('R2: gateways serve again', allServe, 3 * LEASE_MS);
-  }
 }

@@ -6,6 +6,7 @@ import { LEASES, Operations } from '../../../cells/etcd/operations.js';
 import { RATES } from '../cell/chaos.js';
 import { LEASE_MS } from '../cell/gateway-simulation.js';
 import { injectIncidents, untilSameState } from '../cell/incidents.js';
+import { expiryCheck, SHORTEST_RING } from '../cell/overload.js';
 import type { EtcdGateway } from './gateway.js';
 import { EtcdSimulation } from './simulation.js';
 import { WatchClient } from './watch-client.js';
@@ -84,7 +85,7 @@ class Traffic {
 /** Injects eight incidents, then checks recovery. */
 export async function chaos(seed: number): Promise<EtcdSimulation> {
   const random = new SeededRandom(seed);
-  const on = new EtcdSimulation(seed, RATES, random.pick([16, 40, 1_000]));
+  const on = new EtcdSimulation(seed, RATES, random.pick([SHORTEST_RING, 40, 1_000]));
   const traffic = await injectIncidents(on, random, 8, () => new Traffic(on, random));
   traffic.isOn = false;
   await checkRecovery(on, traffic.streams);
@@ -95,9 +96,10 @@ async function checkRecovery(on: EtcdSimulation, streams: readonly WatchClient[]
   const { checker } = on;
   const living = () => on.gateways.filter(({ machine }) => machine.alive);
   await on.until('R1: every gateway serves', () => living().every(({ api, isOpen }) => isOpen && api!.isServing));
-  const longestMs = Math.max(...TTLS) * 1_030;
+  const longestMs = Math.max(...TTLS) * 1_000;
+  const haveEnded = () => checker.model.leases.size === 0;
   // A gateway that is about to lose its lease once more starts the grace period again.
-  await on.until('E7: silent leases end', () => checker.model.leases.size === 0, longestMs + 4 * LEASE_MS);
+  await expiryCheck(on)('E7: silent leases end', haveEnded, longestMs, longestMs * 1.03 + 4 * LEASE_MS);
   await on.until('E3: every watch gets its events', () => streams.every(({ isCurrent }) => isCurrent), 3 * LEASE_MS);
   await untilSameState(on, etcd.save, 'R3: all gateways have the same state');
 }

@@ -1,11 +1,10 @@
 /** The registry under random requests and random faults of all kinds, determined by a seed. */
 import { SeededRandom } from '../../../../../lib/base/seeded-random.js';
 import { registry } from '../../../../../lib/cells/registry/machine/machine.js';
-import { must } from '../../tasks/cluster/scenarios.js';
 import { RATES } from '../cell/chaos.js';
 import { LEASE_MS } from '../cell/gateway-simulation.js';
 import { injectIncidents, untilSameState } from '../cell/incidents.js';
-import { extensionOf } from '../cell/partial-outage.js';
+import { DRIFTS, expiryCheck, SHORTEST_RING } from '../cell/overload.js';
 import { Clients } from './clients.js';
 import * as consul from './consul.js';
 import * as eureka from './eureka.js';
@@ -17,14 +16,8 @@ const TREES = ['a/', 'a/b/', 'b/'];
 const SERVICES = ['web-1', 'web-2'];
 const NAMES = ['web', 'web', 'web', 'mail'];
 const INSTANCES = ['i1', 'i2', 'i3'];
-/** The margin for clocks that are fast, on a clock that is slow. */
-const DRIFTS = 1.02;
 /** A period of the brake, in which it lets one of a few instances go. */
 const BRAKE_PERIOD_MS = 30_000;
-/** Gateways that compete for so few slots have late writes even without faults. */
-const SHORTEST_RING = 16;
-/** The longest delay of an expiry in a cell that keeps failing (C19). It is the same for every TTL used here. */
-const LASTING_DELAY_MS = 15_000 + extensionOf(consul.SESSION_LASTS_MS);
 
 /** Single requests of all kinds. */
 class Traffic {
@@ -133,33 +126,14 @@ export async function chaos(seed: number): Promise<RegistrySimulation> {
   return on;
 }
 
-/**
- * Incidents can leave more than the three gateways that a run starts with. The heartbeats of six fill the shortest
- * ring. The gateways then wait for snapshots and lose their leases.
- */
-export function isOverloaded({ table, gateways }: RegistrySimulation): boolean {
-  const open = gateways.filter(({ isOpen }) => isOpen);
-  return table.log.ring === SHORTEST_RING && open.length >= 6 && open.some(({ isServing }) => !isServing);
-}
-
 async function checkRecovery(on: RegistrySimulation, { readers }: Clients, ring: number): Promise<void> {
   const { checker } = on;
   const isEmpty = (part: object) => Object.keys(part).length === 0;
   // D7 allows two leases. A late write postpones an expiry by two more (C19).
   const leases = ring === SHORTEST_RING ? 4 : 2;
-  const limitOf = (ms: number) => ms * DRIFTS + leases * LEASE_MS;
-  const startedAt = on.world.now;
-  let recoveredAt = startedAt;
-  // An overload restarts the limit, up to C19's time for a cell that keeps failing.
-  const by = async (what: string, holds: () => boolean, ms: number) => {
-    const isDecided = () => {
-      if (isOverloaded(on)) recoveredAt = on.world.now;
-      return holds() || on.world.now >= recoveredAt + limitOf(ms);
-    };
-    const lastingMs = (ms + LASTING_DELAY_MS) * DRIFTS;
-    await on.until(`${what}, although an overload goes on`, isDecided, startedAt + lastingMs - on.world.now);
-    must(`${what} within ${limitOf(ms)} virtual ms of the recovery`, holds());
-  };
+  const check = expiryCheck(on);
+  const by = (what: string, holds: () => boolean, ms: number) =>
+    check(what, holds, ms, ms * DRIFTS + leases * LEASE_MS);
   const areCritical = () => Object.values(checker.model.services).every(({ status }) => status === 'critical');
   await by('D7: silent checks fail', areCritical, consul.CHECK_LASTS_MS);
   await by('D7: silent sessions end', () => isEmpty(checker.model.sessions), consul.SESSION_LASTS_MS);
