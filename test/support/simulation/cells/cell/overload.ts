@@ -1,5 +1,6 @@
 /** A ring that is too short for its gateways is a fault that never ceases, so the checks of expiry must allow for it. */
 import { must } from '../../tasks/cluster/directed.js';
+import { LEASE_MS } from './gateway-simulation.js';
 import type { Simulation } from './partial-outage.js';
 
 /** Gateways that compete for so few slots have late writes even without faults. */
@@ -10,12 +11,12 @@ const LASTING_DELAY_MS = 15_000 + 120_000;
 export const DRIFTS = 1.02;
 
 /**
- * Incidents can leave more than the three gateways that a run starts with. The heartbeats of six fill the shortest
- * ring. The gateways then wait for snapshots and lose their leases.
+ * Incidents can leave more than the three gateways that a run starts with. Their heartbeats fill the shortest ring.
+ * The gateways then wait for snapshots and lose their leases.
  */
-export function isOverloaded({ table, gateways }: Simulation): boolean {
-  const open = gateways.filter(({ isOpen }) => isOpen);
-  return table.log.ring === SHORTEST_RING && open.length >= 6 && open.some(({ cell }) => !cell.isServing);
+export function isOverloaded({ table, gateways, world }: Simulation): boolean {
+  const wasFull = table.log.ring === SHORTEST_RING && world.now - table.filledAt < 2 * LEASE_MS;
+  return wasFull && gateways.some(({ isOpen, cell }) => isOpen && !cell.isServing);
 }
 
 /**

@@ -32,6 +32,8 @@ export class CellTable {
   pointer: SnapshotPointer | undefined;
   /** The last slot that any snapshot has covered, whatever has happened to it since. */
   coveredSlot = 0;
+  /** When a write last took the ring's last free position. */
+  filledAt = Number.NEGATIVE_INFINITY;
   isRepairRequested = false;
   /** Whether a fault has damaged an item. */
   isDamaged = false;
@@ -63,6 +65,7 @@ export class CellTable {
     // A late hedge may put a removed slot back exactly as it was, which adds nothing to the log.
     if (appended.applied && !isDeepStrictEqual(appended.found, this.#removed.get(slot.slot))) {
       this.#writtenAt.set(slot.slot, this.now());
+      if (slot.slot === this.coveredSlot + this.log.ring) this.filledAt = this.now();
       this.wrote(appended.found!);
     }
     return appended;
