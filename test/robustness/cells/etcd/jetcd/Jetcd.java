@@ -21,12 +21,14 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.List;
+import java.util.Queue;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 
 /**
@@ -63,8 +65,7 @@ public class Jetcd {
     var elections = client.getElectionClient();
     long first = retried(() -> kv.put(COUNTER, bytes("0"))).getHeader().getRevision() + 1;
     var seen = new ConcurrentLinkedQueue<Integer>();
-    client.getWatchClient().watch(COUNTER, WatchOption.builder().withRevision(first).build(), Watch.listener(
-        response -> response.getEvents().forEach(event -> seen.add(number(event.getKeyValue())))));
+    watch(first, seen);
     long adasLease = keptLease();
     long bensLease = keptLease();
     LeaderKey ada = retried(() -> elections.campaign(ELECTION, adasLease, bytes("ada"))).getLeader();
@@ -108,6 +109,21 @@ public class Jetcd {
     System.out.println(count + " transactions, each seen once by the watch; both leases and the leader were kept");
   }
 
+  /** jetcd resumes a watch by itself, except after the status UNKNOWN of a socket that has closed. */
+  static void watch(long revision, Queue<Integer> seen) {
+    var next = new AtomicLong(revision);
+    client.getWatchClient().watch(COUNTER, WatchOption.builder().withRevision(revision).build(), Watch.listener(
+        response -> response.getEvents().forEach(event -> {
+          seen.add(number(event.getKeyValue()));
+          next.set(event.getKeyValue().getModRevision() + 1);
+        }),
+        error -> {
+          boolean isUnknown = ((EtcdException) error).getErrorCode() == ErrorCode.UNKNOWN;
+          if (isUnknown && isClosedSocket(error)) watch(next.get(), seen);
+          else if (!isLostConnection(error)) error.printStackTrace();
+        }));
+  }
+
   static void contend(ByteSequence name, Path file) throws Exception {
     long lease = keptLease();
     for (;;) {
@@ -142,9 +158,13 @@ public class Jetcd {
     throw new TimeoutException("no server answered in 100 attempts");
   }
 
+  /** grpc-java reports UNKNOWN, not UNAVAILABLE, if the socket closes just as a call is written to it. */
+  static boolean isClosedSocket(Throwable error) {
+    return Throwables.getCausalChain(error).stream().anyMatch(ClosedChannelException.class::isInstance);
+  }
+
   static boolean isLostConnection(Throwable error) {
-    // grpc-java reports UNKNOWN, not UNAVAILABLE, if the socket closes just as a call is written to it.
-    if (Throwables.getCausalChain(error).stream().anyMatch(ClosedChannelException.class::isInstance)) return true;
+    if (isClosedSocket(error)) return true;
     for (Throwable cause = error; cause != null; cause = cause.getCause()) {
       if (cause instanceof EtcdException failure) return failure.getErrorCode() == ErrorCode.UNAVAILABLE;
     }
