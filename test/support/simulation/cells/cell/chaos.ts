@@ -120,5 +120,7 @@ export async function settled(on: CellSimulation): Promise<void> {
   // Gateways that compete for the shortest ring have late writes, which add up to two leases.
   const endsWithinMs = 3 * LEASE_MS + longest * 1.03 + 2_000;
   await expiryCheck(on)('R2: dead sessions end', () => replicated.sessions.size === 0, longest, endsWithinMs);
+  const allServe = () => open.every(({ cell }) => cell?.isServing);
+  if (on.table.log.ring === SHORTEST_RING) await on.until('R2: gateways serve again', allServe, 3 * LEASE_MS);
   await on.until('R3: all gateways have the same state', () => open.every(isSame), 2 * LEASE_MS);
 }

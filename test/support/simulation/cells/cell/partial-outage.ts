@@ -62,7 +62,7 @@ interface Outage {
   /** Without forwarding, gateways exchange only datagrams. */
   readonly isForwarding: boolean;
   readonly hasGuard?: boolean;
-  /** Whether a gateway may be so unlucky that it counts as crashed. Its clients, which try no other, may then expire. */
+  /** Whether a gateway may be so unlucky that it counts as crashed. Its clients try no other, so they may time out. */
   readonly mayCutOff?: boolean;
 }
 
@@ -72,6 +72,8 @@ const [STEP_MS, RETRY_MS, TIMEOUT_MS] = [250, 500, 5_000];
 /** The limit of C18: a gateway counts as crashed if none of these requests is answered for this long. */
 const LOG_REQUESTS = ['put', 'follow', 'read on'];
 const CUT_OFF_MS = 4_500;
+/** Its last notice, from which the others time its clients, may be this old by then. */
+const NOTICE_MS = 500;
 
 export function keepRenewing({ world }: Simulation, holder: Holder): void {
   const renew = () => {
@@ -110,7 +112,7 @@ async function partialOutage<On extends Simulation>(
   const isDown = () =>
     world.now >= from && world.now < to && (!flaps || (world.now - from) % (flaps.downMs + flaps.upMs) < flaps.downMs);
   const gateways: GatewayProcess[] = [];
-  const live = new Map<GatewayProcess, Holder[]>();
+  const live: Holder[][] = [];
   const answeredAt = [0, 0];
   for (const n of [0, 1]) {
     let requests = 0;
@@ -127,7 +129,7 @@ async function partialOutage<On extends Simulation>(
     await on.pass(STEP_MS);
     const holders = await protocol.holders(on, () => gateway, n);
     for (const holder of holders) keepRenewing(on, holder);
-    live.set(gateway, holders);
+    live.push(holders);
   }
   await on.pass(world.random.between(1, 2) * LEASE_MS);
   const theirs = world.random.pick(gateways);
@@ -136,6 +138,7 @@ async function partialOutage<On extends Simulation>(
   to = from + ms;
 
   const servedMs = [0, 0];
+  const cutOffMs = [0, 0];
   const figures = { served: 0, lookups: 0, refused: 0 };
   const onLookup = (isAnswered: boolean) => {
     figures.lookups += 1;
@@ -143,21 +146,22 @@ async function partialOutage<On extends Simulation>(
   };
   // Recovery takes up to three leases, and delays add up to two.
   const boundOf = ({ lastsMs, heldMs = 0 }: Holder) => 1.02 * lastsMs + heldMs + 5 * LEASE_MS;
-  const longestMs = Math.max(...[...live.values()].flat().map(({ lastsMs }) => lastsMs));
+  const longestMs = Math.max(...live.flat().map(({ lastsMs }) => lastsMs));
   while (world.now < to + longestMs + LEASE_MS || dead.some((holder) => holder.exists())) {
     await on.pass(STEP_MS);
     for (const [n, gateway] of gateways.entries()) {
       if (gateway.cell!.isServing) servedMs[n]! += STEP_MS;
       const isCutOff = !gateway.cell!.disruptions.reachesTable && world.now - answeredAt[n]! >= CUT_OFF_MS;
-      if (mayCutOff && isCutOff) live.delete(gateway);
+      cutOffMs[n] = isCutOff ? cutOffMs[n]! + STEP_MS : 0;
+      const hasRunOut = (holder: Holder) => !holder.exists() && cutOffMs[n]! >= holder.lastsMs - NOTICE_MS;
+      if (mayCutOff) live[n] = live[n]!.filter((holder) => !hasRunOut(holder));
       if (world.now > to) continue;
       if (hits.includes(n) && gateway.cell!.isServing) figures.served += STEP_MS / ms / hits.length;
       if (!gateway.cell!.isServing) void protocol.lookUp?.(on, gateway).then(onLookup);
       else figures.lookups += 1;
     }
     const at = `${Math.round(world.now - from)} ms after the outage began`;
-    for (const holder of [...live.values()].flat())
-      must(`C18: ${holder.name} is renewed and lasts, ${at}`, holder.exists());
+    for (const holder of live.flat()) must(`C18: ${holder.name} is renewed and lasts, ${at}`, holder.exists());
     for (const holder of dead.filter((one) => one.exists())) {
       must(
         `C19: ${holder.name} ends in the outage, ${at}`,
