@@ -27,6 +27,7 @@ export interface WorkEnd {
 /**
  * Runs the work to completion, then releases the term.
  * @param stopped how to release if the candidate is stopped. Its successor also applies when the work ends by itself
+ * @param onFailure receives what the work has thrown, unless the abort of its signal has caused that
  * @returns undefined if the work was told to stop, or has resigned
  */
 export async function runWork(
@@ -36,6 +37,7 @@ export async function runWork(
   work: Work,
   stop: ReadonlyLatch,
   stopped: ReleaseRequest,
+  onFailure?: (error: unknown) => void,
 ): Promise<WorkEnd | undefined> {
   const unsubscribe = stop.onceSet(() => void term.quit(stopped));
   const done = new Latch();
@@ -46,6 +48,7 @@ export async function runWork(
     .catch((cause) => {
       if (term.mustStop && isAbortError(cause)) return; // the work stopped as asked
       thrown = describeThrown(cause);
+      onFailure?.(cause);
       reportWorkFailure(context, term, thrown, cause);
     })
     .finally(() => {

@@ -122,6 +122,30 @@ describe('tryRun()', () => {
     expect(await a.office()).toMatchObject({ holder: undefined, reason: 'resigned' });
   });
 
+  test("rejects with the work's error, after the release", async ({ scene }) => {
+    const a = scene.candidate();
+    const error = new RangeError('The column exists.');
+    await expect(a.election.tryRun(() => Promise.reject(error))).rejects.toBe(error);
+    expect(await a.office()).toMatchObject({ term: 1, holder: undefined });
+  });
+
+  test.for([
+    ["the signal's reason", (reason: unknown) => reason, 'closed'],
+    ['another error', () => new Error('The flush failed.'), 'The flush failed.'],
+  ] as const)('after a stop, work throws %s', async ([, errorOf, outcome], { scene }) => {
+    const stop = new AbortController();
+    const work = async (leadership: Leadership) => {
+      stop.abort();
+      await untilAborted(leadership);
+      throw errorOf(leadership.signal.reason);
+    };
+    const tried = await scene
+      .candidate()
+      .election.tryRun(work, { signal: stop.signal })
+      .catch((error) => error);
+    expect(tried.reason ?? tried.message).toBe(outcome);
+  });
+
   test('rejects invalid options by name, without sending anything', async ({ scene }) => {
     const a = scene.candidate();
     for (const [options, name] of [
