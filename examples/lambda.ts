@@ -12,30 +12,20 @@ const documents = DynamoDBDocumentClient.from(new DynamoDBClient({}));
 const election = Election.fromEnvironment();
 election.on('error', (error) => console.error(error.message));
 
-export const handler = leaderOnly(
-  election,
-  async (event: { customers: string[] }, leadership) => {
-    let reminded = 0;
-    for (const customer of event.customers) {
-      if (leadership.signal.aborted) break; // the leadership is lost, or the invocation is about to time out
-      // A stamp will do, because this write depends on no read. After a read, use `fence.write()`.
-      const reminder = leadership.fence.stamp({
-        TableName: process.env.WORK_TABLE,
-        Key: { id: customer },
-        UpdateExpression: 'ADD reminders :one',
-        ExpressionAttributeValues: { ':one': 1 },
-      });
-      await documents.send(new UpdateCommand(reminder));
-      reminded += 1;
-    }
-    return { reminded };
-  },
-  {
-    exitOnOverrun: true,
-    otherwise: ({ holder, successor, reason }) => {
-      if (reason === 'paused') throw new Error('The election is paused.'); // nobody else handles this event
-      return { leftTo: holder ?? successor };
-    },
-  },
-);
+export const handler = leaderOnly(election, async (event: { customers: string[] }, leadership) => {
+  let reminded = 0;
+  for (const customer of event.customers) {
+    if (leadership.signal.aborted) break; // the invocation then fails, so that the event is delivered again
+    // A stamp will do, because this write depends on no read. After a read, use `fence.write()`.
+    const reminder = leadership.fence.stamp({
+      TableName: process.env.WORK_TABLE,
+      Key: { id: customer },
+      UpdateExpression: 'ADD reminders :one',
+      ExpressionAttributeValues: { ':one': 1 },
+    });
+    await documents.send(new UpdateCommand(reminder));
+    reminded += 1;
+  }
+  return { reminded };
+});
 // #endregion

@@ -6,4 +6,4 @@ import { lead } from './heartbeater-work.js';
 const election = Election.fromEnvironment({ build: process.env.BUILD }); // 1 to 16 letters and digits, new for each deploy
 election.on('error', (error) => console.error(error.message));
 
-export const handler = heartbeater(lead, { election, exitOnOverrun: true });
+export const handler = heartbeater(lead, { election });

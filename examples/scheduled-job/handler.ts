@@ -6,5 +6,4 @@ import { lead } from './report.js';
 export const handler = scheduledJob(Election.fromEnvironment(), lead, {
   cron: '0 9 * * MON-FRI',
   timeZone: 'Europe/London',
-  exitOnOverrun: true,
 });

@@ -17,31 +17,19 @@ election.on('error', (error) => console.error(error.message));
 /** The day for which the schedule fired, which is not always the day on which it runs. */
 const dayOf = (event: { time: string }) => event.time.slice(0, 10);
 
-export const handler = leaderOnly(
-  election,
-  async (event: { time: string }, leadership) => {
-    const day = dayOf(event);
-    const done = await read(`day#${day}`);
-    if (done !== undefined) return { day, ran: false, why: `it was done in term ${done.term}` };
-    let sent = 0;
-    for (const customer of await customers()) {
-      // Fail the invocation, so that Lambda retries it and the retry continues from here.
-      if (leadership.signal.aborted) throw new Error(`The statements of ${day} are not done: ${sent} were sent.`);
-      if (await sendStatement(leadership, customer, day)) sent += 1;
-    }
-    const mark = { id: `day#${day}`, term: leadership.term, sent };
-    await leadership.fence.write(documents, [{ Put: { TableName, Item: mark } }]);
-    return { day, ran: true, sent, term: leadership.term };
-  },
-  {
-    exitOnOverrun: true,
-    otherwise: ({ holder, reason }, event) => {
-      if (reason === 'paused')
-        throw new Error(`The election is paused, so nobody sends the statements of ${dayOf(event)}.`);
-      return { day: dayOf(event), ran: false, why: `${holder ?? 'another'} is at it` };
-    },
-  },
-);
+export const handler = leaderOnly(election, async (event: { time: string }, leadership) => {
+  const day = dayOf(event);
+  const done = await read(`day#${day}`);
+  if (done !== undefined) return { day, ran: false, why: `it was done in term ${done.term}` };
+  let sent = 0;
+  for (const customer of await customers()) {
+    leadership.signal.throwIfAborted(); // Lambda retries the invocation, and the retry continues from here
+    if (await sendStatement(leadership, customer, day)) sent += 1;
+  }
+  const mark = { id: `day#${day}`, term: leadership.term, sent };
+  await leadership.fence.write(documents, [{ Put: { TableName, Item: mark } }]);
+  return { day, ran: true, sent, term: leadership.term };
+});
 
 async function read(id: string): Promise<Record<string, unknown> | undefined> {
   return (await documents.send(new GetCommand({ TableName, Key: { id }, ConsistentRead: true }))).Item;

@@ -81,7 +81,7 @@ describe('functions', () => {
     vi.stubEnv('TENURE_CANDIDATE', 'remind-eu-west-1');
     vi.resetModules();
     const other = await import('../../../examples/lambda.js');
-    expect(await other.handler(event, invocation(20_000))).toEqual({ leftTo: 'remind-us-east-1' });
+    await expect(other.handler(event, invocation(20_000))).rejects.toThrow(/reserved for remind-us-east-1/);
     expect(await handler(event, invocation(20_000))).toEqual({ reminded: 2 });
     expect(await item('c1')).toEqual({ id: 'c1', reminders: 2, 'fence:reminders': 2 });
   });

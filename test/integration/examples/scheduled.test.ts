@@ -96,7 +96,7 @@ test.concurrent('concurrent and repeated invocations produce one statement for e
   await stage.customers(20);
   const all = [1, 2, 3].map(() => stage.start(LONG_LEASE_MS));
   const answers = await Promise.all(all.map((environment) => environment.invoke(TODAY)));
-  expect(answers.map(({ error }) => error)).toEqual([undefined, undefined, undefined]);
+  for (const { error } of answers.filter(({ result }) => result === undefined)) expect(error).toMatch(/does not lead/);
   expect(answers.filter(({ result }) => result?.ran)).toHaveLength(1);
   expect(answers.find(({ result }) => result?.ran)?.result).toMatchObject({ day: '2026-11-21', sent: 20 });
 
@@ -127,7 +127,7 @@ test.concurrent.for(['SIGKILL', 'SIGSTOP'] as const)(
     first.child.kill(signal);
 
     let answer = await second.invoke(TODAY);
-    expect(answer.result).toMatchObject({ ran: false, why: 'statements is at it' }); // its lease has not expired
+    expect(answer.error).toMatch(/statements leads term 1/); // its lease has not expired
     await until('the retry leads', async () => {
       answer = await second.invoke(TODAY);
       return answer.result?.ran;

@@ -144,11 +144,10 @@ describe('leaderOnly()', () => {
   const EVENT = { order: 17 };
   const TICK = { source: 'aws.scheduler', 'detail-type': 'Scheduled Event' };
   const BUSY = { code: 'Busy' };
+  const SKIP = { ifNotLeader: 'skip' } as const;
   const nothing = () => 'ran';
-  let log: string[];
   beforeEach(() => {
-    log = [];
-    const write = vi.spyOn(process.stdout, 'write').mockImplementation((line) => log.push(String(line)) > 0);
+    const write = vi.spyOn(process.stdout, 'write').mockReturnValue(true);
     return () => write.mockRestore();
   });
 
@@ -156,21 +155,30 @@ describe('leaderOnly()', () => {
     const { pause, resume } = operator(scene);
     await pause();
     const { election } = scene.candidate();
-    const skipping = leaderOnly(election, nothing, { ifNotLeader: 'skip' });
+    const skipping = leaderOnly(election, nothing, SKIP);
     await expect(skipping(EVENT, context)).rejects.toMatchObject(BUSY);
     await expect(leaderOnly(election, nothing)(EVENT, context)).rejects.toMatchObject(BUSY);
     expect(await skipping(TICK, context)).toBeUndefined();
     expect(await leaderOnly(election, nothing, { otherwise: ({ reason }) => reason })(EVENT, context)).toBe('paused');
-    expect(log.join()).not.toContain('is not delivered again');
     await resume(1);
     expect(await skipping(EVENT, context)).toBe('ran');
   });
 
+  test('sees the pause in an invocation that overlaps with another in its process', async ({ scene }) => {
+    await operator(scene).pause();
+    const twice = (options: object, event: object) => {
+      const handler = leaderOnly(scene.candidate().election, nothing, options);
+      return Promise.all([1, 2].map(() => handler(event, context).catch(({ code }) => code)));
+    };
+    expect(await twice(SKIP, EVENT)).toEqual(['Busy', 'Busy']);
+    expect(await twice(SKIP, TICK)).toEqual([undefined, undefined]);
+    expect(await twice({ otherwise: ({ reason }: { reason: string }) => reason }, EVENT)).toEqual(['paused', 'paused']);
+  });
+
   test('fails an event while the operator takes the lease, but skips one for any other leader', async ({ scene }) => {
     const leader = await server(scene);
-    const handler = leaderOnly(scene.candidate().election, nothing);
+    const handler = leaderOnly(scene.candidate().election, nothing, SKIP);
     expect(await handler(EVENT, context)).toBeUndefined();
-    expect(log.join()).toContain('is not delivered again');
     const [via, held] = [await scene.proxy(), latch()];
     via.next(isPause, { kind: 'hold', release: held.release });
     const pausing = operator(scene, { via }).pause();
@@ -189,7 +197,7 @@ describe('leaderOnly()', () => {
     ['another challenge', (scene: Scene) => scene.candidate().election.challenge(), 'returned'],
   ] as const)('ends an event that %s interrupts', async ([, interrupt, outcome], { scene }) => {
     const { election } = scene.candidate();
-    const handler = leaderOnly(election, (_event, leadership: Leadership) => untilAborted(leadership));
+    const handler = leaderOnly(election, (_event, leadership: Leadership) => untilAborted(leadership), SKIP);
     const invocation = handler(EVENT, context).then(
       () => 'returned',
       (error) => error.code,

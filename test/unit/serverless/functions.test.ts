@@ -181,7 +181,7 @@ describe('leaderOnly()', () => {
     expect(await only(a, handle)({ n: 1 }, invocation())).toBe('a did 1 in term 1');
     expect(await only(b, handle)({ n: 1 }, invocation())).toBe('not me, but a');
     expect(await only(a, handle)({ n: 2 }, invocation())).toBe('a did 2 in term 2');
-    expect(await leaderOnly(b.election, handle)({ n: 2 }, invocation())).toBeUndefined();
+    await expect(leaderOnly(b.election, handle)({ n: 2 }, invocation())).rejects.toMatchObject({ code: 'Busy' });
   });
 
   // Regression: a function subscribed to the event bus was woken by its own resignations, in an endless loop.
@@ -237,10 +237,9 @@ describe('leaderOnly()', () => {
   test('the work is aborted before the invocation times out', async ({ scene }) => {
     const a = scene.candidate(PATIENT);
     const context = invocation(6_000);
-    const left = await only(a, async (_, leadership) => {
-      await untilAborted(leadership);
-      return context.getRemainingTimeInMillis();
-    })({}, context);
+    const poll = (_: unknown, leadership: Leadership) =>
+      untilAborted(leadership).then(context.getRemainingTimeInMillis);
+    const left = await leaderOnly(a.election, poll, { ifNotLeader: 'skip' })({}, context);
     expect(left).toBeGreaterThan(0);
     expect((await a.office()).holder).toBeUndefined();
   });

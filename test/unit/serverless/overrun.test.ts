@@ -52,8 +52,18 @@ describe.each(Object.entries(HANDLERS))('%s()', (_, make) => {
     expect(JSON.parse(lines.at(-1)!)).toMatchObject({ level: 'ERROR', election: scene.name });
   });
 
-  test('does not end it without the option', async ({ scene }) => {
-    expect(await invoker(make(scene.candidate(TIMINGS).election, forEver, {})).invoke()).toBe('settled');
+  const IN_LAMBDA = { AWS_LAMBDA_RUNTIME_API: '127.0.0.1:9001' };
+
+  test.for([
+    ['in Lambda', IN_LAMBDA, {}, 'exit 1'],
+    ['in Lambda with `false`', IN_LAMBDA, { exitOnOverrun: false }, 'settled'],
+    ["in a test that sets the function's name", { AWS_LAMBDA_FUNCTION_NAME: 'report' }, {}, 'settled'],
+    ['on Managed Instances', { ...IN_LAMBDA, AWS_LAMBDA_MAX_CONCURRENCY: '64' }, {}, 'settled'],
+  ] as const)('an overrun %s', async ([, variables, options, outcome], { scene }) => {
+    const handler = make(scene.candidate(TIMINGS).election, forEver, options);
+    for (const [name, value] of Object.entries(variables)) vi.stubEnv(name, value);
+    onTestFinished(() => void vi.unstubAllEnvs());
+    expect(await invoker(handler).invoke()).toBe(outcome);
   });
 
   test('does not end it for work that stops on its signal, or that throws', async ({ scene }) => {

@@ -4,11 +4,7 @@ import { Election } from 'tenure';
 import { leaderOnly } from 'tenure/lambda';
 import { lead } from './work.js';
 
-export const handler = leaderOnly(
-  Election.fromEnvironment(),
-  async (_batch, leadership) => {
-    await wait(1_000);
-    await lead(leadership);
-  },
-  { ifNotLeader: 'fail' },
-);
+export const handler = leaderOnly(Election.fromEnvironment(), async (_batch, leadership) => {
+  await wait(1_000);
+  await lead(leadership);
+});

@@ -92,10 +92,11 @@ function invokerOf(world: World, tables: Tables, name: string, plan: FunctionPla
     const process = new Process(world);
     const election = new Election({ name, tableName: LEASE_TABLE, client: tables.clientOf(process), id: plan.id });
     election.on('error', () => {});
-    const handler = leaderOnly(election, async (trigger: Trigger, leadership) => {
+    const run = async (trigger: Trigger, leadership: Parameters<Behaviour>[0]) => {
       await plan.behaviour(leadership, plan.workMs);
       trigger.goodRuns += 1;
-    });
+    };
+    const handler = leaderOnly(election, run, { ifNotLeader: 'skip' });
     return { process, handler };
   };
   const idle: ReturnType<typeof coldStart>[] = [];
