@@ -20,6 +20,7 @@ import { firstByCall, firstByTick, strangersAreRefused } from './scenarios/first
 import { handOver } from './scenarios/hand-over.js';
 import { deployJobs, jobs } from './scenarios/job.js';
 import { languages } from './scenarios/languages.js';
+import { leaderOnly } from './scenarios/leader-only.js';
 import { type DeployedApi, deployLeaseApi, leaseApi } from './scenarios/lease-api.js';
 import { orderLocks } from './scenarios/order-lock-faults.js';
 import { pause } from './scenarios/pause.js';
@@ -56,6 +57,7 @@ export const SCENARIOS = {
   'account-faults': 'the run for an account, when it fails or is interrupted',
   languages: 'Python and Node under one lock, and a Python job, from the packed package',
   pause: "an operator's pause, resume and removal",
+  'leader-only': 'leaderOnly() with a queue, a stream and asynchronous events',
 } as const;
 export type ScenarioName = keyof typeof SCENARIOS;
 
@@ -107,6 +109,7 @@ export async function runScenarios(
     await run('a container as a job', 'container-job', () => containerJob(world));
     await run('a lock for each order', 'order-locks', () => transacting(orderLocks));
     await run('Python and Node under one lock, and a Python job', 'languages', () => transacting(languages));
+    await run('leaderOnly() loses no event', 'leader-only', () => leaderOnly(world));
   };
   await Promise.all([
     steady && watchSteady(world, steady, run),

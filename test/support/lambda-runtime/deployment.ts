@@ -76,6 +76,13 @@ export class Deployment {
     return this.#functions.filter(({ resource }) => resource.path.includes('/Heartbeater'));
   }
 
+  /** The function whose construct's path contains this text. */
+  functionAt(path: string): EmulatedFunction {
+    const found = this.#functions.find(({ resource }) => resource.path.includes(path));
+    if (found === undefined) throw new Error(`The template has no function at ${path}.`);
+    return found;
+  }
+
   get environments(): Environment[] {
     return this.#functions.flatMap(({ environments }) => environments);
   }
