@@ -10,7 +10,7 @@ from typing import Callable
 import pytest
 from fronts import Handler, answer, front, held, throttled
 from support import ARN, background, hang, lock, spy
-from tenure import Candidate, LockUnavailable, Pool, Problem
+from tenure import Candidate, LockTimeout, LockUnavailable, Pool, Problem
 
 
 @pytest.mark.parametrize(
@@ -26,8 +26,10 @@ def test_says_why_the_api_has_failed(fault: Callable, kind: type, text: str) -> 
 
 
 def test_does_not_take_a_failed_takeover_for_a_live_holder() -> None:
-    with pytest.raises(LockUnavailable):
+    with pytest.raises(LockUnavailable) as raised:
         lock(front(acquire=[held(86_400_000, lease_ms=1000), *[throttled] * 20]), timeout=0).acquire()
+    assert isinstance(raised.value, TimeoutError)
+    assert not isinstance(raised.value, LockTimeout)
 
 
 def test_does_not_name_an_old_holder_while_the_polls_of_an_earlier_waiter_hang() -> None:

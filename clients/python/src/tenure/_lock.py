@@ -30,8 +30,8 @@ class Lock:
     In a coroutine, use `async with`. Threads and tasks can share one Lock.
 
     api: the agent's URL, a function URL, or the ARN of the API's function for a plain Invoke.
-    timeout: the seconds to wait before `LockTimeout`. None waits without a limit. 0 does not wait for a live holder,
-        but takes over from a crashed one, which can take a lease.
+    timeout: the seconds to wait before `LockTimeout`, or `LockUnavailable` in an outage. None waits without a limit.
+        0 does not wait for a live holder, but takes over from a crashed one, which can take a lease.
     max_hold_ms: after this time the lock counts as lost, and is no longer renewed. Default: no limit.
     id: the holder's name, for people. Default: the host, the process id and a random part.
     token, sign: as for `Lease`. By default, requests to a function URL are signed with `aws_signer()`.

@@ -1,0 +1,24 @@
+"""Refuses a function whose call would not run its body."""
+
+from __future__ import annotations
+
+import inspect
+from typing import Any, Callable
+
+_AWAIT_IT = "Pass `lambda argument: asyncio.run(function(argument))`."
+
+
+def _check_handler(handler: Callable[..., Any]) -> None:
+    if inspect.iscoroutinefunction(handler):
+        raise TypeError(f"Nothing awaits an async function, so its work would not be done. {_AWAIT_IT}")
+    if inspect.isgeneratorfunction(handler) or inspect.isasyncgenfunction(handler):
+        raise TypeError("Nothing iterates a generator, so its work would not be done. Pass a function that does.")
+
+
+def _call_handler(handler: Callable[..., Any], argument: Any) -> Any:
+    """A coroutine has not begun. Any other awaitable, such as a future, may be under way, so it counts as a result."""
+    value = handler(argument)
+    if inspect.iscoroutine(value):
+        value.close()
+        raise TypeError(f"Nothing awaits the coroutine that was returned, so its work is not done. {_AWAIT_IT}")
+    return value
