@@ -88,7 +88,9 @@ export const narrow: Checkpoint = { value: 1, async save(value: number) {} };
 export const optional: Checkpoint = { value: 1, save: async (value?: string) => {} };
 export const part: Pick<Leadership, 'checkpoint'> = { checkpoint: { value: undefined, save: async () => {} } };
 export const spy: Checkpoint['save'] = (...given) => inferred.save(...given);
-export const erases = (...given: Parameters<Checkpoint['save']>) => [spy(...given), spy(undefined)];
+export const passes = (...given: Parameters<Checkpoint['save']>) => spy(...given);
+// @ts-expect-error An empty batch has no last id.
+export const erases = (ids: number[]) => inferred.save(ids.at(-1));
 export class Fake implements Checkpoint {
   value: number | undefined;
   async save(value: number | undefined) {}

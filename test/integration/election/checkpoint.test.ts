@@ -49,11 +49,11 @@ describe.concurrent('a checkpoint', () => {
     expect((await successor()).checkpoint.value).toEqual({ shard: 'é', at: [1] });
   });
 
-  test('is reset by `undefined`, but not by `null`', async ({ scene }) => {
-    const { checkpoint } = await setUp(scene);
+  test('is removed by a reset, but not by `null`', async ({ scene }) => {
+    const { checkpoint, leadership } = await setUp(scene);
     await checkpoint.save(null);
     expect([checkpoint.value, (await scene.item('fence'))?.checkpoint]).toEqual([null, { S: 'null' }]);
-    await checkpoint.save(undefined);
+    await leadership.resetCheckpoint();
     expect([checkpoint.value, (await scene.item('fence'))?.checkpoint]).toEqual([undefined, undefined]);
   });
 
@@ -150,6 +150,16 @@ describe.concurrent('a checkpoint', () => {
     await expect(checkpoint.save(1, add())).rejects.toMatchObject({ code: 'AccessDenied' });
     allow();
     await expect(checkpoint.save(1, add())).rejects.toThrow('Continue from `checkpoint.value`');
+    expect([checkpoint.value, await total()]).toEqual([1, 1]);
+  });
+
+  test('that was queued behind a failed save is rejected, and a later one commits', async ({ scene }) => {
+    const { checkpoint, add, total } = await setUp(scene);
+    const saves = [checkpoint.save(1, add('attribute_exists(pk)')), checkpoint.save(2, add()), checkpoint.save(3)];
+    const errors = await Promise.all(saves.map((save) => save.catch((error) => error.code ?? error.name)));
+    expect(errors).toEqual(['TransactionCanceledException', 'RequestFailed', 'RequestFailed']);
+    expect([checkpoint.value, await total()]).toEqual([undefined, 0]);
+    await checkpoint.save(1, add());
     expect([checkpoint.value, await total()]).toEqual([1, 1]);
   });
 

@@ -1,6 +1,6 @@
 /** Saves in a `TestWorld`: who gets them, what is recorded, and for how long they are repeated. */
 import { NumberValue } from '@aws-sdk/lib-dynamodb';
-import { expect, onTestFinished, test, vi } from 'vitest';
+import { expect, test } from 'vitest';
 import { consume } from '../../../examples/checkpoint.js';
 import { TestWorld } from '../../../lib/testing/index.js';
 
@@ -69,19 +69,27 @@ test.each([
   expect([world.savedItems, checkpoint.value]).toEqual([[], undefined]);
 });
 
-test('save(undefined) warns once with the value that it erases, and a reset does not', async () => {
-  const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
-  onTestFinished(() => warn.mockRestore());
-  const world = new TestWorld();
-  const leadership = await world.settle(world.candidate('ada', { name: 'erased' }).election.campaign());
+test('save(undefined) is refused, but an undefined field is saved, and a reset erases', async () => {
+  const { world, ada } = scene();
+  const leadership = await world.settle(ada.election.campaign());
   const { checkpoint } = leadership;
-  await world.settle(Promise.all([checkpoint.save(undefined), checkpoint.save(1), leadership.resetCheckpoint()]));
-  expect([warn.mock.calls, checkpoint.value]).toEqual([[], undefined]);
-  await world.settle(Promise.all([7020, undefined, 7021, undefined].map((value) => checkpoint.save(value))));
-  expect(warn.mock.calls).toEqual([
-    [expect.stringContaining('which was 7020'), { type: 'TenureWarning', code: 'Deprecated' }],
-  ]);
+  await world.settle(checkpoint.save({ day: 2, nextToken: undefined }));
+  await expect(world.settle(checkpoint.save(undefined as never))).rejects.toMatchObject({
+    code: 'BadOption',
+    message: expect.stringContaining('resetCheckpoint()'),
+  });
+  expect(checkpoint.value).toEqual({ day: 2 });
+  await world.settle(leadership.resetCheckpoint());
   expect(checkpoint.value).toBeUndefined();
+});
+
+test('saves that are queued behind a refused one report the loss too', async () => {
+  const { world, ada, ben } = scene();
+  const { checkpoint } = await world.settle(ada.election.campaign());
+  await world.settle(ben.election.revoke({ term: 1, holder: 'ada', dead: true }));
+  await world.settle(ben.election.campaign());
+  const codes = [1, 2].map((cursor) => checkpoint.save(cursor).catch(({ code }) => code));
+  expect(await world.settle(Promise.all(codes))).toEqual(['LeadershipLost', 'LeadershipLost']);
 });
 
 test("the guide's consumer keeps its cursor after an empty batch", async () => {
