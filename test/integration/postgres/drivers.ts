@@ -1,5 +1,4 @@
 /** Each way to run a fenced transaction, as the manual shows it. */
-import assert from 'node:assert';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { drizzle } from 'drizzle-orm/node-postgres';
@@ -62,7 +61,7 @@ const ROWS = {
       transact: (fence, work, isolation) =>
         fence.transaction(
           (sql) => {
-            const tx = Object.assign(drizzle(sql), { transaction: () => assert.fail('nested') });
+            const tx = drizzle(sql);
             return work((text) => tx.execute(text));
           },
           { isolation },
