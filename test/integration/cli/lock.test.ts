@@ -27,7 +27,7 @@ const TOKEN = 1_767_225_600_000;
 
 const optionsOf = ({ name, table }: Scene, id: string, key: string | undefined, leaseMs = 600_000) => ({
   name,
-  key,
+  ...(key !== undefined && { key }),
   id,
   leaseMs,
   pollMs: 50,

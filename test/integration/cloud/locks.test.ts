@@ -38,7 +38,7 @@ async function useLocks(name: string, key?: string, permits = 2) {
     },
     { step: 'initialize' },
   );
-  const options = { name, key, tableName, client, leaseMs: 900_000 };
+  const options = { name, ...(key !== undefined && { key }), tableName, client, leaseMs: 900_000 };
   const { readLock, writeLock } = new ReadWriteLock(options);
   await readLock.run(async () => {});
   for (const lock of [new Mutex(options), new Semaphore({ ...options, permits }), writeLock]) {

@@ -101,7 +101,8 @@ async function pauseJob({ client }: Account): Promise<void> {
 
 /** Holds the mutex `orders`, and returns its token. */
 async function holdLock(account: Account, key?: string): Promise<number> {
-  const lease = await new Mutex({ name: 'orders', key, tableName: TABLES.elections, client: account.client }).acquire();
+  const options = { name: 'orders', tableName: TABLES.elections, client: account.client };
+  const lease = await new Mutex(key === undefined ? options : { ...options, key }).acquire();
   account.afterwards(() => lease.release());
   return lease.token;
 }

@@ -66,18 +66,18 @@ onEachEngine('recipes', (endpoint) => {
       `${long}ab`,
     ];
     const tryAll = (given: ReturnType<typeof options>) =>
-      Promise.all([undefined, ...keys].map((key) => new Mutex({ ...given, key }).tryAcquire()));
+      Promise.all([given, ...keys.map((key) => ({ ...given, key }))].map((one) => new Mutex(one).tryAcquire()));
     const held = await tryAll(options());
     expect(held).not.toContain(undefined);
     expect(new Set(await tryAll(faulty()))).toEqual(new Set([undefined]));
     await Promise.all(held.map((lease) => lease!.release()));
   });
 
-  test.each([undefined, 'order:17'])(
-    'an isolated holder of key %s loses the mutex after its lease, and its late writes are refused',
-    async (key) => {
+  test.each([{}, { key: 'order:17' }])(
+    'an isolated holder with %o loses the mutex after its lease, and its late writes are refused',
+    async (keyed) => {
       const documents = DynamoDBDocumentClient.from(table.client);
-      const lost = await new Mutex({ ...faulty(), key, leaseMs: 3_000 }).acquire();
+      const lost = await new Mutex({ ...faulty(), ...keyed, leaseMs: 3_000 }).acquire();
       const write = (value: string) => ({
         ...{
           TableName: table.tableName,
@@ -88,7 +88,7 @@ onEachEngine('recipes', (endpoint) => {
       });
       await documents.send(new UpdateCommand(lost.fence.stamp(write('first'))));
       proxy.partition(true);
-      const held = await new Mutex({ ...options(), key }).acquire();
+      const held = await new Mutex({ ...options(), ...keyed }).acquire();
       expect(lost.signal.aborted).toBe(true);
       expect(() => lost.assertHeld()).toThrow(expect.objectContaining({ code: 'LeadershipLost' }));
       await documents.send(new UpdateCommand(held.fence.stamp(write('second'))));

@@ -23,7 +23,7 @@ async function processIn(scene: Scene, id: string) {
 }
 
 test('a key that is no text, or too long, is refused', () => {
-  for (const key of ['', 17, null, 'é'.repeat(513), '\ud83d']) {
+  for (const key of ['', 17, null, undefined, 'é'.repeat(513), '\ud83d']) {
     expect(() => new Mutex({ name: 'x', tableName: 'x', key: key as string })).toThrow(/`key` must be/);
   }
 });
@@ -188,7 +188,7 @@ const LOSSES: Record<string, Trouble> = {
 };
 
 for (const [when, trouble] of Object.entries(LOSSES)) {
-  test(`run() reports the loss of the lock only with throwIfLost, if ${when}`, async ({ scene }) => {
+  test(`throwIfLost reports a loss that the default accepts, if ${when}`, async ({ scene }) => {
     const ada = await processIn(scene, 'ada');
     const work = (lease: FencedLease) => trouble(scene, ada, lease).then(() => 'done');
     expect(await new Mutex(ada.options).run(work)).toBe('done');

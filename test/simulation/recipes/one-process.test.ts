@@ -116,35 +116,3 @@ test("run() keeps a subclass's default timeout", async ({ scene }) => {
   await expect(mutex.run(() => {})).rejects.toMatchObject({ name: 'TimeoutError' });
   expect(await mutex.run(() => 'ran', { signal: AbortSignal.timeout(LEASE_MS) })).toBe('ran');
 });
-
-test("run() gives a subclass's acquire() the getters of an options class", async ({ scene }) => {
-  class Request {
-    #label = 'import';
-    get label() {
-      return this.#label;
-    }
-  }
-  const mutex = new Mutex((await processIn(scene)).options);
-  const acquire = vi.spyOn(mutex, 'acquire');
-  await mutex.run(() => {}, new Request());
-  expect(acquire.mock.calls[0][0].label).toBe('import');
-});
-
-test("run() passes a subclass's own options to its acquire(), without a warning", async ({ scene }) => {
-  const warning = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
-  scene.afterwards(() => warning.mockRestore());
-  const labels = [];
-  class LabelledMutex extends Mutex {
-    override acquire({ label, ...options }) {
-      labels.push(label);
-      return super.acquire(options);
-    }
-  }
-  const mutex = new LabelledMutex((await processIn(scene)).options);
-  await mutex.run(() => {}, { label: 'import', throwIfLost: true });
-  expect(labels).toEqual(['import']);
-  expect(warning).not.toHaveBeenCalled();
-
-  await mutex.run(() => {}, { throwIfLoss: true });
-  expect(warning.mock.calls).toMatchObject([[expect.stringContaining('`throwIfLoss`'), {}]]);
-});

@@ -1,6 +1,6 @@
 /** How long a caller waits: for a lock that its own process uses, and for a table that fails. */
 import { GetItemCommand, QueryCommand } from '@aws-sdk/client-dynamodb';
-import { expect, onTestFinished, test, vi } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { sleep } from '../../../lib/base/clock.js';
 import { Mutex, ReadWriteLock, Semaphore } from '../../../lib/recipes/index.js';
 import { OPTIONS, RecipeSimulation } from '../../support/simulation/recipes/simulation.js';
@@ -109,16 +109,17 @@ test.each([
   },
 );
 
-test('run() names itself in its warning, and an undefined key causes one', async () => {
+test('run() refuses an unknown option, also in a subclass, and says how to limit the wait', async () => {
+  class LenientMutex extends Mutex {
+    override acquire() {
+      return super.acquire();
+    }
+  }
   const { sim, a } = scene();
-  const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
-  onTestFinished(() => warn.mockRestore());
-  await sim.answer(new Mutex(OPTIONS, a.effects).run(() => {}, { waitMs: 5, throwIfLost: true }));
-  for (let n = 0; n < 2; n += 1) new Mutex({ ...OPTIONS, key: undefined }, a.effects);
-  expect(warn.mock.calls.map(([message]) => message)).toEqual([
-    expect.stringMatching(/`waitMs`\. run\(\) accepts: signal, throwIfLost.*AbortSignal\.timeout/),
-    expect.stringContaining('is undefined'),
-  ]);
+  const running = new LenientMutex(OPTIONS, a.effects).run(() => {}, { waitMs: 5 });
+  await expect(sim.answer(running)).rejects.toThrow(
+    /`waitMs`\. run\(\) accepts: signal, throwIfLost.*AbortSignal\.timeout/,
+  );
 });
 
 test('a semaphore with spare permits is granted without a backoff', async () => {

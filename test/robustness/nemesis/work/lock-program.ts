@@ -63,7 +63,9 @@ async function increment(key: string, lease: FencedLease): Promise<void> {
 async function keepUpdating(): Promise<never> {
   for (;;) {
     const key = random.pick(keys);
-    await new Mutex({ name: 'counters', key, tableName, leaseMs }).run((lease) => increment(key, lease));
+    const mutex = new Mutex({ name: 'counters', key, tableName, leaseMs });
+    // An update whose read has failed can end after its lease without having used its fence.
+    await mutex.run((lease) => increment(key, lease), { throwIfLost: false });
   }
 }
 
