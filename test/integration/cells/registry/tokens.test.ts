@@ -20,12 +20,12 @@ test('a changed file takes effect, also on a waiting query, and a bad one is rep
   await send(OLD, 'a', 'PUT');
   const waiting = send(OLD, `a?index=${(await send(OLD)).headers.get('x-consul-index')}`);
 
-  save(`${OLD}\r\n${NEW} write:key:a\r\n`);
+  save(`${OLD} write\r\n${NEW} write:key:a\r\n`);
   await until('the new token', async () => (await statusOf(NEW)) === 200);
   save(`${NEW} write:kye:a`);
   await serving.waitForOutput('the earlier tokens stay in use. Word 2 on line 1');
   expect([await statusOf(OLD), await statusOf(NEW)]).toEqual([200, 200]);
-  await serving.waitForOutput('Tokens: 2 (1 added, 0 removed, 0 changed). Line 1 has a word without permissions');
+  await serving.waitForOutput('Tokens: 2 (1 added, 0 removed, 0 changed).');
   rmSync(cli.file('tokens'));
   await serving.waitForOutput('does not exist');
   expect(await statusOf(OLD)).toBe(200);

@@ -255,12 +255,21 @@ describe('the token file', () => {
     expect(parseTokens(`# all\r\n\r\n  ${TOKEN}\t# old\r${TOKEN}2\tread \n`).tokens.size).toBe(2);
   });
 
+  test('may omit the permissions of a single token, and of generated ones', () => {
+    expect(parseTokens('# all\nchosen-by-a-person\n').tokens.size).toBe(1);
+    expect(parseTokens(`${TOKEN}\n1B9D6BCD-BBFD-4B2D-9B5D-AB8DFBBD4BED\n`).tokens.size).toBe(2);
+  });
+
   test.each([
+    ...['production-monitoring', '-------------------', '2026-01-01-2027-01-01'].map((heading) => [
+      `${heading}\n${TOKEN} read`,
+      'Line 1 of the tokens has no permissions. Add them, or "write" for everything. Put "#" before a heading.',
+    ]),
     ['# nothing', 'The token must have 16'],
-    [`${TOKEN}\nshort`, 'The token on line 2 must have 16'],
+    [`${TOKEN}\nshort read`, 'The token on line 2 must have 16'],
     [`${TOKEN}\n${TOKEN} read`, 'Line 2 repeats a token'],
     [`${TOKEN} ${TOKEN}2`, 'Word 2 on line 1'],
-    [`${TOKEN}\nwrite:key:a-long-prefix/`, 'The token on line 2'],
+    [`${TOKEN}\nwrite:key:a-long-prefix/`, 'Line 2 of the tokens has no permissions'],
     ...['raed', 'read:key:', 'read:keys:a', 'read:service:a,b', 'read:key:"a"', 'read:service:*a', 'read:key:%'].map(
       (word) => [`${TOKEN} read ${word}`, 'Word 3 on line 1'],
     ),

@@ -6,8 +6,9 @@ import { registration } from '../../../support/cells/registry/eureka.js';
 import { startVirtualRegistry, type VirtualReply } from '../../../support/cells/registry/virtual-registry.js';
 import { manualClock } from '../../../support/manual-clock.js';
 
-/** In a file, a name in capitals stands for a token. */
-const expand = (text: string) => text.replace(/\b[A-Z]{3,}\b/g, (name) => name.padEnd(16, '_'));
+/** In a file, a name in capitals stands for a hexadecimal token. */
+const expand = (text: string) =>
+  text.replace(/\b[A-Z]{3,}\b/g, (name) => Buffer.from(name).toString('hex').padEnd(16, '0'));
 const fileOf = (lines: string) => expand(`ADMIN write\nMAIL write:key:mail/\n${lines}\n`);
 const BOTH = 'write:key:a/ write:key:b/ write:service:shop';
 const ONLY_A = 'write:key:a/ write:service:shop';
@@ -228,16 +229,16 @@ describe('the file', () => {
     expect(log.at(-1)).toContain('Tokens: 1 (1 added, 3 removed, 0 changed).');
   });
 
-  test('is reported by line if a heading may have become a token, at the start and at each reload', () => {
-    const { store, log } = storeOf(`production-services\n${WHOLE}`);
-    store.update(`${WHOLE}production-services\n-------------------\n`, false);
-    expect(log).toEqual([expect.stringContaining('Line 1 has a word'), expect.stringContaining('Lines 4, 5 each')]);
-    expect(log.join()).not.toMatch(/production|___/);
-    for (const text of [WHOLE, expand('ONLY')]) expect(storeOf(text).log).toEqual([]);
+  test('does not take effect if a heading has become a token', () => {
+    const { store, admits } = storeOf(WHOLE);
+    expect(() => store.update(`${WHOLE}production-services\n`, false)).toThrow(
+      'Line 4 of the tokens has no permissions',
+    );
+    expect([admits('production-services'), admits('ONE')]).toEqual([false, true]);
   });
 
   test.each([
-    [STRICT.replace('\n', '\nproduction-services\n'), 'Line 2 of the tokens has no permissions'],
+    [STRICT.replace('\n', expand('\nNEW\n')), 'Line 2 of the tokens has no permissions'],
     [`production-services\n${STRICT}`, 'Line 1 of the tokens is not between'],
     [STRICT + expand('NEW read'), 'Line 6 of the tokens is not between'],
     [`# Tenure: Begin\n${WHOLE}`, 'lack the line "#tenure:end"'],
