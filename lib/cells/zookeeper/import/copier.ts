@@ -1,4 +1,5 @@
 /** Writes the differences between source nodes and the cell's tree, in commands of bounded size, one at a time. */
+import { show, TenureError } from '../../../base/errors.js';
 import type { MigrationTarget } from '../../gateway/migration.js';
 import { ZXID_VERSION } from '../machine/copy.js';
 import type { ZooKeeperTypes } from '../machine/machine.js';
@@ -7,7 +8,7 @@ import type { Node } from '../machine/tree.js';
 import type { CopiedNode } from '../machine/types.js';
 import { sameAcl } from './block.js';
 import { childPath, type Source, type SourceNode } from './source.js';
-import { zxidAbove } from './zxids.js';
+import { LOWEST_AFTER_IMPORT, zxidAbove } from './zxids.js';
 
 export type Target = MigrationTarget<ZooKeeperTypes>;
 
@@ -15,6 +16,8 @@ export type Target = MigrationTarget<ZooKeeperTypes>;
 const COMMAND_BYTES = 250_000;
 /** The node data that is requested from the source at once. */
 const READ_BYTES = 4_000_000;
+/** The server's own nodes. It counts the usage of quotas there. */
+const RESERVED = /^\/zookeeper(\/|$)/;
 
 export class Copier {
   copied = 0;
@@ -27,7 +30,16 @@ export class Copier {
   constructor(
     private readonly source: Source,
     private readonly target: Target,
+    private readonly cell: string,
+    private readonly overwrite: boolean,
   ) {}
+
+  /** @throws TenureError `BadOption` if a client has written to the cell */
+  async checkUnused(): Promise<void> {
+    await this.target.sync();
+    await this.target.step(() => this.source.sync());
+    for (const [path, node] of this.target.state.entries()) this.#checkCopied(path, node);
+  }
 
   /**
    * Makes the cell match the source at these paths, once {@link flush} has returned. Parents must come before their
@@ -67,12 +79,24 @@ export class Copier {
     return this.target.version >= ZXID_VERSION;
   }
 
+  /** A copied node keeps the source's zxid, so one with a zxid that the source has not issued is a client's. */
+  #checkCopied(path: string, { mzxid }: Node): void {
+    const lastCopied = this.target.index < LOWEST_AFTER_IMPORT ? 0 : this.source.lastZxid;
+    if (this.overwrite || mzxid <= lastCopied || RESERVED.test(path)) return;
+    throw new TenureError(
+      'BadOption',
+      `Clients have written to cell ${show(this.cell)}, for example to ${show(path)}, and the import would delete that. ` +
+        'Check --cell. To discard their writes, add --overwrite.',
+    );
+  }
+
   /** Removes from the cell what the source's node replaces, and returns whether the node must be copied. */
   async #prepare(node: SourceNode): Promise<boolean> {
     const { state, session } = this.target;
     const here = state.at(node.path);
     const isWanted = !node.isEphemeral || session !== 0;
     if (here === undefined) return isWanted;
+    if (this.#keepsZxids) this.#checkCopied(node.path, here);
     // A copy changes neither the kind of a node nor its owner.
     const hasOtherOwner = node.isEphemeral && isWanted && here.session !== session;
     if (here.kind !== (node.isEphemeral ? 'ephemeral' : 'persistent') || hasOtherOwner) {
@@ -113,6 +137,7 @@ export class Copier {
     const { state } = this.target;
     const paths = state.at(root) ? [root] : [];
     for (const path of paths) for (const name of state.at(path)!.children ?? []) paths.push(childPath(path, name));
+    if (this.#keepsZxids) for (const path of paths) this.#checkCopied(path, state.at(path)!);
     for (const path of paths.reverse()) {
       await this.#makeRoom(path);
       this.#gone.push(path);

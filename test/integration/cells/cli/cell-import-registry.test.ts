@@ -6,6 +6,7 @@ import type { AddressInfo } from 'node:net';
 import { dirname } from 'node:path';
 import { promisify } from 'node:util';
 import { expect, onTestFinished, test } from 'vitest';
+import { readConsul } from '../../../../lib/cells/registry/import/source.js';
 import { startConsul } from '../../../robustness/cells/registry/consul-server.js';
 import { ensureProgram, missingProgram } from '../../../robustness/cells/registry/install.js';
 import { registration } from '../../../support/cells/registry/eureka.js';
@@ -79,6 +80,22 @@ test.skipIf(missingProgram('consul') !== undefined)(
     expect(await keysAt(back.url)).toHaveLength(7);
   },
 );
+
+test('a Consul that shows no keys is refused only if its ACLs deny a caller without a token', async () => {
+  let policy = 'deny';
+  const server = createServer((_, response) =>
+    response.writeHead(404, { 'x-consul-index': '17', 'x-consul-default-acl-policy': policy }).end(),
+  );
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  onTestFinished(() => void server.close());
+  const url = new URL(`http://127.0.0.1:${(server.address() as AddressInfo).port}`);
+  const read = (token?: string) => readConsul({ url }, token, () => {});
+
+  await expect(read()).rejects.toThrow('shows no keys without a token. Set CONSUL_HTTP_TOKEN');
+  expect(await read('secret')).toMatchObject({ keys: [] });
+  policy = 'allow';
+  expect(await read()).toMatchObject({ keys: [] });
+});
 
 test("Eureka's instances are read with a login, and an answer that cannot be used writes nothing", async () => {
   const table = await freshTable();

@@ -30,6 +30,23 @@ async function setUp(cli: Cli) {
   return { elections: tableName, cells: `${tableName}-cells`, endpoint, env, source, run, cutOver, hasCell };
 }
 
+test('--overwrite lets an import from ZooKeeper replace what clients have written', async ({ cli }) => {
+  const { cutOver } = await setUp(cli);
+  const { client, tableName } = await freshTable();
+  const options = { name: 'shop', table: { client, tableName }, leaseMs: 20_000, zookeeper: { port: 0 } };
+  const gateway = await startGateway(zookeeperProtocol, options);
+  onTestFinished(() => gateway.close());
+  await (await WireClient.connect(gateway.port)).request(OPERATION.create, (body) =>
+    body.text('/order').bytes(Buffer.from('paid')).int(1).int(31).text('world').text('anyone').int(0),
+  );
+  expect(await cutOver('--table', tableName)).toMatchObject({
+    code: 2,
+    err: expect.stringContaining('add --overwrite'),
+  });
+  const replaced = await cutOver('--table', tableName, '--overwrite');
+  expect(replaced).toMatchObject({ code: 0, out: expect.stringContaining('1 removed') });
+});
+
 test('without --table, serve and console open the cell that was imported', async ({ cli }) => {
   const { elections, env, source, run, cutOver, hasCell } = await setUp(cli);
   const writer = await WireClient.connect(source.port);

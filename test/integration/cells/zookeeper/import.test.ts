@@ -309,7 +309,7 @@ async function sourceInEpoch(epoch: number) {
   const address = { host: '127.0.0.1', port: from.port };
   const moving = await Import.open(address, { memory: cell });
   onTestFinished(async () => void (await Promise.all([moving.close(), from.close(), to.close()])));
-  return { moving, address, old: await WireClient.connect(from.port), port: to.port };
+  return { moving, address, cell, old: await WireClient.connect(from.port), port: to.port };
 }
 
 test('zxids of a late epoch keep rising, and so does a sequence number whose cversion has wrapped', async () => {
@@ -333,6 +333,45 @@ test('a failed cut-over does not unblock what an earlier one has blocked', async
   const cutOver = again.cutOver({ signal: interrupt.signal, onBlocking: () => interrupt.abort(new Error('stop')) });
   await expect(cutOver).rejects.toThrow('stop');
   expect([await again.rollBack(), (await create(old, '/late')).error]).toEqual([false, ERROR.NOAUTH]);
+});
+
+describe('a cell that clients have written to', () => {
+  const REFUSAL = /Clients have written to cell "main", for example to "\/order".*--overwrite/;
+
+  test('is refused at the first import', async () => {
+    const { moving, old, port } = await sourceInEpoch(1);
+    await create(await WireClient.connect(port), '/order');
+    await expect(moving.copy()).rejects.toThrow(REFUSAL);
+    await expect(moving.cutOver()).rejects.toThrow(REFUSAL);
+    expect((await create(old, '/still')).error).toBe(0);
+  });
+
+  test('is refused at a later one, unlike a cell that they have only read, and `overwrite` replaces it', async () => {
+    const { moving, address, cell, port } = await sourceInEpoch(1);
+    await moving.cutOver();
+    const now = await WireClient.connect(port);
+    await stat(now, '/queue');
+    await moving.cutOver();
+    await create(now, '/order');
+    await expect(moving.cutOver()).rejects.toThrow(REFUSAL);
+    const overwriting = await Import.open(address, { memory: cell }, { overwrite: true });
+    onTestFinished(() => overwriting.close());
+    expect(await overwriting.copy()).toMatchObject({ removed: 1 });
+  });
+
+  test.each(['/order', '/queue'])('stops an import that follows changes, and would replace %s', async (path) => {
+    const { moving, old, port } = await sourceInEpoch(1);
+    let isCopied = false;
+    const following = moving.follow(new AbortController().signal, () => {
+      isCopied = true;
+    });
+    const stopped = expect(following).rejects.toThrow(`for example to "${path}"`);
+    await until('the copy', () => isCopied);
+    const now = await WireClient.connect(port);
+    await (path === '/order' ? create(now, path) : ask(now, { ask: 'setData', path, data: 'x', version: -1 }));
+    await create(old, path === '/order' ? '/other' : '/queue/other');
+    await stopped;
+  });
 });
 
 test('an epoch that a cell cannot continue is refused before writes are blocked', async () => {
