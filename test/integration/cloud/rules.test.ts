@@ -4,7 +4,7 @@
  */
 import { Stack, Validations } from 'aws-cdk-lib';
 import { EventBus } from 'aws-cdk-lib/aws-events';
-import { expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { checkTemplates, type RuleId, type StackTemplate, TenureRules } from '../../../lib/cloud/index.js';
 import { makeApp } from './template.js';
 
@@ -176,6 +176,44 @@ test('a candidate must have access to the resources in its environment', () => {
   expect(found(stack(resources(read('e'))))).toEqual(['GrantTookEffect F']);
   expect(found(stack(resources(read('other'), send)))).toEqual(['GrantTookEffect F']);
   expect(found(stack(resources(read('e'), send, { ...send, Effect: 'Deny' })))).toEqual(['GrantTookEffect F']);
+});
+
+describe('a function whose environment names only the table and a queue', () => {
+  const send = { Effect: 'Allow', Action: 'sqs:SendMessage', Resource: arn('Notices') };
+  const on = (Action: string, key: string) => ({
+    ...{ Effect: 'Allow', Action, Resource: arn('Table') },
+    Condition: { 'ForAllValues:StringEquals': { 'dynamodb:LeadingKeys': [key] } },
+  });
+  const managed = (...ManagedPolicyArns: string[]) => ({ Role: { ...ROLE, Properties: { ManagedPolicyArns } } });
+  const aws = (name: string) => `arn:aws:iam::aws:policy/${name}`;
+  const attached = { Type: 'AWS::IAM::ManagedPolicy', Properties: { Roles: [ref('Role')] } };
+  const Variables = { TENURE_TABLE: ref('Table'), TENURE_NOTICE_QUEUE_URL: ref('Notices') };
+
+  test.each<[string, Resources, boolean]>([
+    [
+      'any election',
+      { P: may(send, on('dynamodb:PutItem', 'election#a'), on('dynamodb:GetItem', 'election#b')) },
+      true,
+    ],
+    ['no election', { P: may(send, on('dynamodb:GetItem', 'cell#a')) }, false],
+    ['a managed policy of the account', managed('arn:aws:iam::123456789012:policy/Leases'), true],
+    ['one that names the role', { P: attached }, true],
+    [
+      "AWS's policies for tables and queues",
+      managed(aws('AmazonDynamoDBFullAccess'), aws('AmazonSQSFullAccess')),
+      true,
+    ],
+    ["AWS's policy for traces", { P: may(send), ...managed(aws('AWSXRayDaemonWriteAccess')) }, false],
+    ["AWS's policy for queues", managed(aws('AmazonSQSFullAccess')), false],
+  ])('with %s', (_, grants, isAccepted) => {
+    const resources = {
+      Role: ROLE,
+      Table: { Type: 'AWS::DynamoDB::GlobalTable' },
+      Notices: { Type: 'AWS::SQS::Queue' },
+      F: { Type: 'AWS::Lambda::Function', Properties: { Role: arn('Role'), Environment: { Variables } } },
+    };
+    expect(found(stack({ ...resources, ...grants }))).toEqual(isAccepted ? [] : ['GrantTookEffect F']);
+  });
 });
 
 test('a schedule must have access to its function and its queue', () => {
