@@ -1,5 +1,5 @@
 /** The server commands print their address, serve requests there, and exit on a signal. */
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect } from 'vitest';
@@ -108,6 +108,24 @@ describe.concurrent('server commands', () => {
     after.serving.kill('SIGTERM');
     await after.serving.ended;
     rmSync(folder, { recursive: true });
+  });
+
+  test('serve: beyond loopback, or with a dataDir, it needs a store; beyond loopback also authentication', async ({
+    cli,
+  }) => {
+    writeFileSync(cli.file('zoo.cfg'), 'dataDir=/var/lib/zookeeper\nclientPort=0\n');
+    const network = ['serve', '--zookeeper', '0', '--lease', '20s', '--host', '0.0.0.0'];
+    const refusal = (words: string) => ({ code: 2, err: expect.stringContaining(words) });
+    for (const args of [network, ['serve', '--config', cli.file('zoo.cfg')]])
+      expect(await cli.run(args)).toMatchObject(refusal('--file <path>, or --memory'));
+    const open = [...network, '--memory'];
+    expect(await cli.run([...open, '--file', 'b'])).toMatchObject(refusal('choose one place'));
+    expect(await cli.run(open, { env: { TENURE_NO_AUTH: '0' } })).toMatchObject(refusal('--no-auth'));
+    for (const serving of [cli.start([...open, '--no-auth']), cli.start(open, { env: { TENURE_NO_AUTH: '1' } })]) {
+      await serving.waitForOutput('the data is in memory', 'out');
+      serving.kill('SIGTERM');
+      expect((await serving.ended).code).toBe(0);
+    }
   });
 
   test('start-up errors include advice', async ({ cli }) => {

@@ -28,5 +28,11 @@ test('`serve --help` groups its flags, and leaves only those of every gateway wi
     'Global',
   ]);
   const ungrouped = serve.options.filter(({ helpGroupHeading }) => helpGroupHeading === undefined);
-  expect(ungrouped.map(({ long }) => long)).toEqual(['--protocol', '--host', '--advertise', '--shutdown-delay']);
+  expect(ungrouped.map(({ long }) => long)).toEqual([
+    '--protocol',
+    '--host',
+    '--no-auth',
+    '--advertise',
+    '--shutdown-delay',
+  ]);
 });

@@ -2,7 +2,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, afterEach, expect, test, vi } from 'vitest';
+import { afterAll, afterEach, describe, expect, test, vi } from 'vitest';
 import { type ZooKeeperFlags, zookeeperOptions } from '../../../lib/cli/commands/cell/zookeeper-options.js';
 
 const folder = mkdtempSync(join(tmpdir(), 'tenure-config-'));
@@ -51,6 +51,7 @@ test.each([String, fromPowerShell])('zoo.cfg is read in the syntax of Java, and 
   expect(read(encode(ZOO_CFG))).toEqual({
     host: '0.0.0.0',
     admin: { port: 9090 },
+    needsStore: true,
     zookeeper: { port: 2182, tickTimeMs: 3_000, maxSessionTimeoutMs: 60_000, maxPacketBytes: 4 << 20 },
     warnings: [expect.stringMatching(/ are ignored: dataDir, ssl\.keyStore\.password, server\.1\.$/)],
   });
@@ -74,16 +75,50 @@ test('the client port of the server lines counts if all agree', () => {
   expect(read('dynamicConfigFile=/elsewhere/zoo.cfg.dynamic.1').zookeeper).toMatchObject({ port: 2183 });
 });
 
-test('secureClientPort needs PEM files', () => {
+describe('a TLS port', () => {
   const pem = fileOf('pem', '-----BEGIN CERTIFICATE-----\n');
-  const files = { tlsKey: pem, tlsCert: pem };
-  expect(read('secureClientPort=2281', files)).toMatchObject({
-    zookeeper: { port: undefined, tls: { port: 2281 } },
-    warnings: [expect.stringContaining('--tls-ca')],
+  const withoutCa = { tlsKey: pem, tlsCert: pem };
+  const files = { ...withoutCa, tlsCa: pem };
+  const SECURE = 'secureClientPort=2281\n';
+  const servers = (suffix: string) => `server.1=a:2888:3888${suffix}\nserver.2=b:2888:3888${suffix}\n`;
+
+  test.each([SECURE, SECURE + servers(';2281'), servers(';;2281')])('serves only TLS, or nobody: %j', (config) => {
+    expect(read(config, files)).toMatchObject({ zookeeper: { port: undefined, tls: { port: 2281 } }, warnings: [] });
+    expect(() => read(config)).toThrow('needs --tls-key and --tls-cert');
   });
-  expect(() => read('secureClientPort=2281')).toThrow('needs --tls-key and --tls-cert');
-  expect(read('secureClientPort=2281\nclientPort=2181').warnings[0]).toContain('Only the unencrypted port');
-  expect(() => read('clientPort=2181', files)).toThrow('clients would connect unencrypted');
+
+  test('stays closed without its files, beside a plain port that is served', () => {
+    for (const config of [`${SECURE}clientPort=2181`, servers(';2181;2281')]) {
+      const { zookeeper, warnings } = read(config);
+      expect([zookeeper, warnings]).toEqual([{ port: 2181 }, [expect.stringContaining('Only the unencrypted port')]]);
+    }
+    expect(() => read('clientPort=2181', files)).toThrow('clients would connect unencrypted');
+  });
+
+  test('needs a CA, unless the file admits clients without a certificate', () => {
+    for (const config of [SECURE, `${SECURE}ssl.clientAuth=need`, servers(';;2281')])
+      for (const port of [{}, { tls: 1 }])
+        expect(() => read(config, { ...withoutCa, ...port })).toThrow('Add --tls-ca, or set ssl.clientAuth=none');
+    for (const value of ['none', 'WANT'])
+      expect(read(`${SECURE}ssl.clientAuth=${value}`, withoutCa).zookeeper?.tls?.port).toBe(2281);
+  });
+
+  test.each(['ssl.crl', 'ssl.ocsp'])('cannot check revocations with %s', (key) => {
+    expect(() => read(`${SECURE}${key}=true`, files)).toThrow('admits revoked certificates');
+    expect(read(`${SECURE}${key}=false`, files).warnings).toEqual([]);
+  });
+
+  test('has its own address, and leaves a local plain port on loopback', () => {
+    const config = (plain: string) =>
+      `${SECURE}secureClientPortAddress=192.0.2.1\nclientPort=2181\nclientPortAddress=${plain}`;
+    const hostsOf = (plain: string) => read(config(plain), { ...files, host: '0.0.0.0' }).zookeeper?.hosts;
+    expect(read(config('127.0.0.1'), files)).toMatchObject({
+      host: '127.0.0.1', // which the admin port shares
+      needsStore: true,
+      zookeeper: { hosts: { tls: '192.0.2.1' } },
+    });
+    expect([hostsOf('127.0.0.1'), hostsOf('192.0.2.2')]).toEqual([{ plain: '127.0.0.1' }, {}]);
+  });
 });
 
 test('on ECS, gateways report `standalone` unless told otherwise', () => {

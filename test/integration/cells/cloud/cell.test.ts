@@ -155,6 +155,10 @@ test('etcd gateways advertise the address that their clients may reach: the load
   expect(template.text(stack.resolve(cell.endpoint))).toBe(endpoint);
   expect(commandIn('Etcd/Gateways/Task')).toContain(`--host 0.0.0.0 --etcd 2379 --advertise ${endpoint} `);
   expect(commandIn('Task')).toContain('--host 127.0.0.1 --etcd 12379 --advertise http://127.0.0.1:12379 ');
+  // The security group takes the place of authentication. A sidecar is on loopback, and needs no waiver.
+  const isWaived = (task: string) =>
+    JSON.stringify(template.resources[task]).includes('{"Name":"TENURE_NO_AUTH","Value":"1"}');
+  expect([isWaived('Etcd/Gateways/Task'), isWaived('Task')]).toEqual([true, false]);
   // An application load balancer would need TLS for gRPC, and could not pass client certificates on.
   for (const type of ['Listener', 'TargetGroup'])
     expect(template.only(`AWS::ElasticLoadBalancingV2::${type}`)).toMatchObject({ Protocol: 'TCP', Port: 2379 });

@@ -8,7 +8,9 @@ import { join } from 'node:path';
 import { type ConnectionOptions, connect, type TLSSocket } from 'node:tls';
 import { describe, expect, onTestFinished } from 'vitest';
 import type { Certificates } from '../../../../lib/cells/gateway/certificates.js';
+import { startGateway } from '../../../../lib/cells/gateway/gateway.js';
 import { listenTls } from '../../../../lib/cells/gateway/listeners.js';
+import { zookeeperProtocol } from '../../../../lib/cells/zookeeper/protocol.js';
 import { certificate } from '../../../support/certificate.js';
 import { test } from '../../cli/cli.js';
 
@@ -104,6 +106,14 @@ test('files that are mismatched, or cut off at any byte, keep the old certificat
   expect(await nameAt(address, root)).toBe('CN=old');
   renew({ key: NEW.cert + NEW.key, cert: `Bag Attributes\n-----\n${NEW.key}${NEW.cert}\n`, ca: `# Root\n${ca}` });
   expect(await nameAt(address, root)).toBe('CN=new');
+});
+
+test("each of ZooKeeper's ports binds to its own address", async () => {
+  const tls = { port: 0, key: Buffer.from(OLD.key), cert: Buffer.from(OLD.cert) };
+  const zookeeper = { port: 0, tls, hosts: { plain: 'localhost', tls: '127.0.0.1' } };
+  const gateway = await startGateway(zookeeperProtocol, { host: '127.1', leaseMs: 20_000, zookeeper });
+  await gateway.close();
+  expect(Object.values(gateway.addresses).map((address) => address.split(':')[0])).toEqual(['localhost', '127.0.0.1']);
 });
 
 describe.concurrent('tenure serve', () => {

@@ -83,7 +83,7 @@ describe.concurrent('tenure serve --consul --eureka', () => {
   });
 
   test.for([
-    ['--consul 0 --host 0.0.0.0', 'A gateway on 0.0.0.0 needs a token'],
+    ['--consul 0 --memory --host 0.0.0.0', 'A gateway on 0.0.0.0 needs a token'],
     ['--consul 0 --datacenter Europe', 'The datacenter must be 1 to 64 lower-case'],
     ['--consul 0 --node a/b', 'The node name must be'],
     ['--consul 0 --node-meta zone', '--node-meta must be a key and a value'],
