@@ -38,6 +38,9 @@ test.each([
   ['agent --token-file t --no-token', '--token-file has no effect with --no-token'],
   ['TENURE_AGENT_TOKEN_FILE=t agent --no-token', 'TENURE_AGENT_TOKEN_FILE has no effect with --no-token'],
   ['TENURE_ELECTIONS=billing agent', 'TENURE_ELECTIONS has no effect on this command: the agent would serve every'],
+  ['run e --apart 300 -- x', '--apart needs a unit, as in 300ms, 300s or 300m'],
+  ['submit c/p 1 --delay 3600', '--delay needs a unit'],
+  ['TENURE_SHUTDOWN_DELAY=1.5 serve', 'TENURE_SHUTDOWN_DELAY needs a unit'],
 ])('refused: %s', async (line, message) => {
   await expect(warningsOf(line)).rejects.toMatchObject({ exitCode: 2, message: expect.stringContaining(message) });
 });
@@ -77,9 +80,6 @@ test.each([
   ['TENURE_CLUSTER_LEASE_MS=1 work c/p -- x', 'TENURE_CLUSTER_LEASE_MS has no effect on this command: use --lease'],
   ['TENURE_CONCURRENCY=2 work c/p -- x', 'TENURE_CONCURRENCY has no effect on this command: use --concurrency'],
   ['TENURE_CLUSTER_RENEW_MS=1 work c/p -- x', 'TENURE_CLUSTER_RENEW_MS has no effect'],
-  ['run e --lease 20000 -- x', '--lease 20000 is read as milliseconds. A duration without a unit is deprecated'],
-  ['task wait c/p k --timeout 10', '--timeout 10 is read as milliseconds'],
-  ['cell import zk:2181 --cell c --lease 3000', '--lease 3000 is read as milliseconds'],
 ])('a warning: %s', async (line, message) => {
   expect(await warningsOf(line)).toEqual([expect.stringContaining(`tenure: warning: ${message}`)]);
 });
@@ -93,6 +93,7 @@ test.each([
   'submit c/p --file f --replace --key-field id',
   'work c/p --postpone-code 75 --postpone-delay 5s -- x',
   'run e --try -- x',
+  'submit c/p 1 --delay 0',
   'run e --try --on-lost exit -- x',
   'run e --on-lost restart -- x --lease 5',
   `serve ${TLS} --tls-ca a`,
@@ -113,6 +114,6 @@ test.each([
 });
 
 test.each(['run e', 'work c/p'])('%s --json prints a warning as a JSON event', async (command) => {
-  const [line] = await warningsOf(`${command} --json --lease 20000 -- x`);
-  expect(JSON.parse(line!)).toMatchObject({ event: 'warning', message: expect.stringContaining('--lease 20000') });
+  const [line] = await warningsOf(`TENURE_DRIFT=0.1 ${command} --json -- x`);
+  expect(JSON.parse(line!)).toMatchObject({ event: 'warning', message: expect.stringContaining('TENURE_DRIFT') });
 });
