@@ -390,7 +390,7 @@ describe.concurrent('commands', () => {
     await client.send(new UpdateTableCommand({ TableName: tableName, StreamSpecification }));
     const blind = await cli.runInProcess(['history', 'billing'], tableName);
     expect(blind.code).toBe(1);
-    expect(blind.err).toContain(`tenure table create --table ${tableName} --stream`);
+    expect(blind.err).toContain(`tenure table create --stream --table ${tableName}`);
     expect(json((await cli.runInProcess(['table', 'create', '--json'], tableName)).out).stream).toBeNull();
     expect(json((await cli.runInProcess(['table', 'create', '--stream', '--json'], tableName)).out).stream).toBe(
       'NEW_AND_OLD_IMAGES',
@@ -470,7 +470,7 @@ describe.concurrent('commands', () => {
       ['ls --table a/b', /--table must be the name of a table .* but is "a\/b"/],
       ['run billing node worker.js --port 80', /Put the command and its flags after --/],
       ['run billing node worker.js --quiet', /--quiet follows the command.*flags after --/],
-      ['resign billing --timeout 1.5', /--timeout must be a duration such as 10s/],
+      ['resign billing --timeout 1.5', /--timeout needs a unit/],
     ];
     const runs = lines.map(async ([line, output]) => {
       const { code, err } = await cli.run(line.split(' '));

@@ -1,7 +1,7 @@
 /** The commands that are printed for pasting keep the flags that have chosen the table. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { describe, expect, test } from 'vitest';
+import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { TenureError } from '../../../lib/base/errors.js';
 import { packageRoot } from '../../../lib/base/package-root.js';
 import { commandLine, withTableFlags } from '../../../lib/cli/output/command-lines.js';
@@ -10,6 +10,35 @@ import { explainError } from '../../../lib/cli/output/explain-error.js';
 const FLAGS = { table: 'prod', profile: 'on call', region: 'eu-west-1', endpoint: 'http://127.0.0.1:1' };
 const REST = "--profile 'on call' --region eu-west-1 --endpoint http://127.0.0.1:1";
 const ALL = `--table prod ${REST}`;
+
+const VARIABLES = {
+  TENURE_TABLE: FLAGS.table,
+  AWS_PROFILE: FLAGS.profile,
+  AWS_REGION: FLAGS.region,
+  AWS_ENDPOINT_URL_DYNAMODB: FLAGS.endpoint,
+};
+
+beforeEach(() => {
+  for (const name of [...Object.keys(VARIABLES), 'AWS_ENDPOINT_URL']) vi.stubEnv(name, undefined);
+});
+afterEach(() => vi.unstubAllEnvs());
+
+describe('what variables have chosen', () => {
+  beforeEach(() => {
+    for (const [name, value] of Object.entries(VARIABLES)) vi.stubEnv(name, value);
+  });
+
+  test('is repeated as flags, unless a flag has overridden it', () => {
+    expect(commandLine({}, 'job resume', ['nightly'])).toBe(`tenure job resume nightly ${ALL}`);
+    expect(withTableFlags('`tenure ls`', { table: 'other' })).toBe(`\`tenure ls --table other ${REST}\``);
+  });
+
+  test('names the table of the printed command, which for a cell is the cells table', () => {
+    expect(commandLine({ cell: 'shop' }, 'cell ls', [])).toBe(`tenure cell ls --table prod-cells ${REST}`);
+    expect(withTableFlags('`tenure cell ls`', {})).toBe(`\`tenure cell ls --table prod-cells ${REST}\``);
+    expect(withTableFlags('`tenure ls`', { cell: 'shop' })).toBe(`\`tenure ls ${ALL}\``);
+  });
+});
 
 describe('a whole command', () => {
   test('has the flags, and quotes its arguments', () => {

@@ -6,7 +6,7 @@ import { plainTableName } from '../../../dynamo/table-name.js';
 import type { CommandCall, ToAction } from '../../command.js';
 import type { Connection } from '../../connection.js';
 import { EXIT } from '../../failure.js';
-import { type RepeatedFlags, withTableFlags } from '../../output/command-lines.js';
+import { type RepeatedFlags, withTableFlags, withVariables } from '../../output/command-lines.js';
 import { onFirstSignal } from '../../process/termination.js';
 import type { Finding } from './findings.js';
 import { closingLines, findingLine, headLine, type Report, withoutAccount } from './report.js';
@@ -85,12 +85,17 @@ async function doctor(call: CommandCall<DoctorOptions>, tenure: string): Promise
   return signal.aborted ? EXIT.timedOut : EXIT.done;
 }
 
-/** The report names no account and no address, so its commands have placeholders for an ARN and a remote endpoint. */
-function shareableFlags(flags: RepeatedFlags): RepeatedFlags {
-  const { table, endpoint } = flags;
+/**
+ * The report names no account and no address, so its commands have placeholders for an ARN, a remote endpoint and a
+ * profile, whose name often has the account in it.
+ */
+function shareableFlags(options: RepeatedFlags): RepeatedFlags {
+  const flags = withVariables(options);
+  const { table, profile, endpoint } = flags;
   return {
     ...flags,
     ...(table !== undefined && table !== plainTableName(table) && { table: '<ARN>' }),
+    ...(profile !== undefined && { profile: '<PROFILE>' }),
     ...(endpoint !== undefined && !isLoopback(endpoint) && { endpoint: '<URL>' }),
   };
 }

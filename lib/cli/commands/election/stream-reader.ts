@@ -100,7 +100,7 @@ async function streamArn({ client, tableName, place, flags }: Connection): Promi
   if (stream?.StreamEnabled && stream.StreamViewType === 'NEW_AND_OLD_IMAGES' && LatestStreamArn)
     return LatestStreamArn;
   const found = stream?.StreamEnabled ? `a stream of ${stream.StreamViewType} only` : 'no stream';
-  const command = `tenure table create --table ${tableName} --stream${tableFlags({ ...flags, table: undefined })}`;
+  const command = `tenure table create --stream${tableFlags({ ...flags, table: tableName })}`;
   const remedy = stream?.StreamEnabled
     ? `If nothing reads that stream, disable it, then run: ${command}`
     : `Enable it: ${command}`;
