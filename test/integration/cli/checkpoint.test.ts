@@ -29,22 +29,27 @@ describe.concurrent('tenure checkpoint', () => {
     expect((await cli.runInProcess(['checkpoint', 'reset', 'mutex.orders', '--yes'])).code).toBe(2);
   });
 
-  test.for(['-5', '{"id":"it\'s $HOME `x` \\u001b","n":[-0.25,null]}', undefined])(
-    'prints a command that restores %s in the same table',
-    async (text, { cli, scene }) => {
-      const set = (value: string) => cli.runInProcess(['checkpoint', 'set', scene.name, value, '--create', '--yes']);
-      if (text !== undefined) await set(text);
-      const [, undo] = /^To undo that: (.*)$/m.exec((await set('42')).out)!;
-      expect(undo).toContain(`--table ${scene.table.tableName} --endpoint ${scene.table.endpoint}`);
-      await runCommands(cli, `${undo} --yes`);
-      expect(await stored(scene)).toBe(text);
-    },
-  );
-
-  test('warns of a value of another type', async ({ cli, scene }) => {
+  test.for([
+    ['-5', '42'],
+    ['{"id":"it\'s $HOME `x` \\u001b","n":[-0.25,null]}', '{}'],
+    [undefined, '42'],
+  ])('prints a command that restores %s in the same table', async ([text, next], { cli, scene }) => {
     const set = (value: string) => cli.runInProcess(['checkpoint', 'set', scene.name, value, '--create', '--yes']);
-    expect([(await set('{"cursor":1}')).err, (await set('{"cursor":2}')).err].join()).not.toContain('warning');
-    expect((await set('3')).err).toContain('is an object, but the new value is a number');
+    if (text !== undefined) await set(text);
+    const [, undo] = /^To undo that: (.*)$/m.exec((await set(next!)).out)!;
+    expect(undo).toContain(`--table ${scene.table.tableName} --endpoint ${scene.table.endpoint}`);
+    await runCommands(cli, `${undo} --yes`);
+    expect(await stored(scene)).toBe(text);
+  });
+
+  test('refuses a value of another type, unless --expect has the old one', async ({ cli, scene }) => {
+    const set = (...args: string[]) =>
+      cli.runInProcess(['checkpoint', 'set', scene.name, ...args, '--create', '--yes']);
+    expect([(await set('{"cursor":1}')).code, (await set('{"cursor":2}')).code]).toEqual([0, 0]);
+    const advice = /is an object, but the new value is a number.* --expect '{"cursor":2}'/;
+    expect(await set('3')).toMatchObject({ code: 2, err: expect.stringMatching(advice) });
+    expect(await stored(scene)).toBe('{"cursor":2}');
+    expect((await set('3', '--expect', '{"cursor":2}')).code).toBe(0);
   });
 
   test.skipIf(process.platform !== 'linux').for([
@@ -55,7 +60,7 @@ describe.concurrent('tenure checkpoint', () => {
     const line = `"${process.execPath}" "${PROGRAM}" checkpoint set ${scene.name} 1 --create`;
     const env = { ...cli.env, ...stallFreeEnv(scene.table.endpoint) };
     const terminal = new Subprocess('script', ['-qec', line, '/dev/null'], { env, stdin: 'pipe' });
-    await terminal.waitFor('loses its event');
+    await terminal.waitFor('is cut short');
     terminal.child.stdin!.write(answer);
     expect([(await terminal.closed).code, await stored(scene)]).toEqual([code, code === 0 ? '1' : undefined]);
     expect(terminal.output).toContain(code === 0 ? 'is now 1' : 'Cancelled.');
