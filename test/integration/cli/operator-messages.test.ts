@@ -75,13 +75,13 @@ describe.concurrent('a pasted command', () => {
     expect((await cli.runInProcess(['ls'])).out).not.toContain(scene.name);
   });
 
-  test('runs the failed firing again, after a plain run has warned of its new key', async ({ cli, scene }) => {
+  test('runs the failed firing again, after a plain run was refused for its new key', async ({ cli, scene }) => {
     const host = hostOf(scene);
     await expect(host.runOnce(fail, LEAP_DAYS)).rejects.toThrow();
     const { periodAt } = (await host.jobStatus())!.runs[0]!;
-    const plain = await cli.runInProcess(['job', 'run', scene.name, '--timeout', '1ms']);
-    expect(plain).toMatchObject({ code: 4, err: expect.stringContaining('new idempotency key') });
-    expect((await host.jobStatus())?.requestedAt).toBeDefined();
+    const plain = await cli.runInProcess(['job', 'run', scene.name]);
+    expect(plain).toMatchObject({ code: 2, err: expect.stringMatching(/new idempotency key.*--new-key/) });
+    expect((await host.jobStatus())?.requestedAt).toBeUndefined();
     const err = plain.err.replace(/(--firing \S+)`/, '$1 --timeout 1ms`');
     expect((await paste({ ...plain, err }, 'use `')).err).not.toContain('idempotency');
     expect((await host.jobStatus())?.reruns).toEqual([periodAt]);
@@ -93,9 +93,9 @@ describe.concurrent('a pasted command', () => {
     const source = tableSource({ tableName, client, elections: [scene.name], tableFlags: ' --table t --region r' });
     scene.afterwards(() => source.close());
     source.start(() => {});
-    const said = await source.act({ action: 'runJob', election: scene.name });
-    expect(said).toContain('new idempotency key');
-    expect(said).toMatch(new RegExp(`\`tenure job run ${scene.name} --table t --region r --firing \\d{4}-02-29T`));
+    const command = new RegExp(`\`tenure job run ${scene.name} --table t --region r --firing \\d{4}-02-29T`);
+    await expect(source.act({ action: 'runJob', election: scene.name })).rejects.toThrow(command);
+    expect((await hostOf(scene).jobStatus())?.requestedAt).toBeUndefined();
   });
 
   test('resumes a pool, waits for a task again, and clears an override', async ({ cli, scene }) => {

@@ -1,17 +1,21 @@
 /** A job that shares its election's name with other work says so, and no other job does. */
 import { describe, expect, test, vi } from 'vitest';
+import { realClock, sleep } from '../../../lib/base/clock.js';
 import type { TenureError } from '../../../lib/base/errors.js';
+import { createTable } from '../../../lib/index.js';
 import { TestWorld } from '../../../lib/testing/index.js';
-import { untilAborted } from '../../support/scene.js';
+import { LONG_TIMINGS, type Scene, untilAborted } from '../../support/scene.js';
+import { VirtualEngine } from '../../support/virtual-engine.js';
+import { test as onScene } from '../../support/virtual-scene.js';
 
 const MINUTE = 60_000;
 
-function keep(world: TestWorld, id: string, periodMs = MINUTE, name?: string) {
-  const { election } = world.candidate(id, name === undefined ? {} : { name });
+function keep(world: TestWorld, id: string, periodMs = MINUTE) {
+  const { election } = world.candidate(id);
   const busy: TenureError[] = [];
   const job = vi.fn();
   election.on('error', (error) => error.code === 'Busy' && busy.push(error));
-  void election.schedule(job, { periodMs });
+  election.schedule(job, { periodMs }).catch((error) => busy.push(error));
   return { election, busy, job };
 }
 
@@ -52,41 +56,74 @@ describe('a job beside a leader', () => {
   });
 });
 
-describe('two calls of schedule() in one process', () => {
-  async function warningsOf(start: (world: TestWorld) => unknown): Promise<unknown[]> {
-    using warn = vi.spyOn(process, 'emitWarning').mockReturnValue();
-    const world = new TestWorld();
-    await start(world);
-    await world.pass(5 * MINUTE);
-    return warn.mock.calls.map(([, options]) => options);
+describe('two jobs of one process', () => {
+  const EACH_MINUTE = { periodMs: MINUTE };
+  const work = () => {};
+
+  /** Starts each job, and returns the errors with which the calls have ended after some firings. */
+  async function refusalsOf(...jobs: (() => Promise<unknown>)[]): Promise<unknown[]> {
+    const errors: unknown[] = [];
+    for (const start of jobs) start().catch((error) => errors.push(error));
+    await sleep(realClock, 3.5 * MINUTE);
+    return errors;
   }
 
-  test('warn once if their schedules differ', async () => {
-    const start = (world: TestWorld) => [keep(world, 'ada', MINUTE, 'two'), keep(world, 'ben', 2 * MINUTE, 'two')];
-    expect(await warningsOf(start)).toEqual([{ type: 'TenureWarning', code: 'SharedElection' }]);
+  const host = (scene: Scene, id?: string) => scene.candidate({ id, ...LONG_TIMINGS }).election;
+  const BUSY = [{ code: 'Busy', message: expect.stringMatching(/name of its own.*close the old election/) }];
+
+  onScene('are refused if their schedules differ, whatever their ids', async ({ scene }) => {
+    const refusals = await refusalsOf(
+      () => host(scene, 'ada').schedule(work, EACH_MINUTE),
+      () => host(scene, 'ben').schedule(work, { periodMs: 2 * MINUTE }),
+    );
+    expect(refusals).toMatchObject(BUSY);
   });
 
-  test('do not warn if they keep the same schedule', async () => {
-    expect(await warningsOf((world) => ['ada', 'ben'].map((id) => keep(world, id, MINUTE, 'same')))).toEqual([]);
+  onScene('are refused with equal schedules, and the other one keeps all firings', async ({ scene }) => {
+    const jobs = [vi.fn(), vi.fn()];
+    expect(await refusalsOf(...jobs.map((job) => () => host(scene).schedule(job, EACH_MINUTE)))).toMatchObject(BUSY);
+    expect(jobs.map(({ mock }) => mock.calls.length).sort()).toEqual([0, 3]);
   });
 
-  test('do not warn if one replaces the other', async () => {
-    const start = async (world: TestWorld) => {
-      const { election } = keep(world, 'ada', MINUTE, 'replaced');
-      await world.pass(MINUTE);
-      await world.settle(election.close());
-      keep(world, 'ben', 2 * MINUTE, 'replaced');
-    };
-    expect(await warningsOf(start)).toEqual([]);
+  onScene('are refused in overlapping calls of one election, but not in calls that take turns', async ({ scene }) => {
+    const election = host(scene);
+    const calls = [MINUTE, 2 * MINUTE].map((periodMs) => () => election.runOnce(work, { periodMs }));
+    expect(await refusalsOf(...calls)).toMatchObject(BUSY);
+    for (const call of calls) expect(await refusalsOf(call)).toEqual([]);
   });
 
-  test('do not warn if they use different tables of one name', async () => {
-    const start = async (world: TestWorld) => {
-      const otherRegion = new TestWorld();
-      keep(otherRegion, 'ada', MINUTE, 'regional');
-      await otherRegion.pass(MINUTE);
-      keep(world, 'ben', 2 * MINUTE, 'regional');
-    };
-    expect(await warningsOf(start)).toEqual([]);
+  onScene('are hosts of one job if they have one function', async ({ scene }) => {
+    const start = () => host(scene).schedule(work, EACH_MINUTE);
+    expect(await refusalsOf(start, start)).toEqual([]);
+  });
+
+  onScene('are hosts of one job if each has been given an id', async ({ scene }) => {
+    const hosts = ['ada', 'ben'].map((id) => () => host(scene, id).schedule(() => {}, EACH_MINUTE));
+    expect(await refusalsOf(...hosts)).toEqual([]);
+  });
+
+  onScene('may follow each other, also while the last run is stopping', async ({ scene }) => {
+    const stop = new AbortController();
+    const slow = () => sleep(realClock, 10 * MINUTE);
+    await refusalsOf(() => host(scene).schedule(slow, { ...EACH_MINUTE, signal: stop.signal }));
+    stop.abort();
+    expect(await refusalsOf(() => host(scene).schedule(work, { periodMs: 2 * MINUTE }))).toEqual([]);
+  });
+
+  onScene('may use two tables of one name', async ({ scene }) => {
+    const { client } = await new VirtualEngine().freshTable();
+    await createTable({ client, tableName: scene.table.tableName, stream: false });
+    const refusals = await refusalsOf(
+      () => host(scene).schedule(() => {}, EACH_MINUTE),
+      () => scene.candidate({ client, ...LONG_TIMINGS }).election.schedule(() => {}, { periodMs: 2 * MINUTE }),
+    );
+    expect(refusals).toEqual([]);
+  });
+
+  test('may be a deployment in a `TestWorld`', async () => {
+    const world = new TestWorld();
+    const hosts = [keep(world, 'old'), keep(world, 'new', 2 * MINUTE)];
+    await world.pass(5 * MINUTE);
+    expect(hosts.flatMap(({ busy }) => busy)).toEqual([]);
   });
 });
