@@ -3,16 +3,20 @@ import { byId, setText } from './format.js';
 
 const KEY = 'tenure-token';
 
-/** Moves the token from the URL to session storage, so that it does not end up in a copied link or a screenshot. */
+/**
+ * Moves the token from the URL to the browser's storage, so that it does not end up in a copied link or a screenshot.
+ * A tab keeps its own token. One that a link has opened has none, and takes the latest.
+ */
 export function takeToken() {
   const url = new URL(location.href);
   const given = url.searchParams.get('token');
   if (given !== null) {
     sessionStorage.setItem(KEY, given);
+    localStorage.setItem(KEY, given);
     url.searchParams.delete('token');
     history.replaceState(null, '', url);
   }
-  return sessionStorage.getItem(KEY) ?? '';
+  return sessionStorage.getItem(KEY) ?? localStorage.getItem(KEY) ?? '';
 }
 
 export function showResult(text, bad = false) {

@@ -20,6 +20,7 @@ const LINKS = {
   live: { pill: 'Live' },
   silent: { pill: 'No response', why: 'The console does not answer.' },
   ended: { pill: 'Stopped, retrying', why: 'The console has stopped. Reconnecting.' },
+  refused: { pill: 'No access', why: 'Open the address with the token that the console printed when it was started.' },
   cut: { pill: 'Disconnected, retrying', why: 'The console is unreachable. Reconnecting.' },
 };
 

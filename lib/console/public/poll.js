@@ -15,6 +15,8 @@ export function startPolling({ address, everyMs, render, warningOf = () => undef
   const freshMs = 3 * everyMs;
   let last;
   let trouble;
+  /** Whether the page lacks this console's token. */
+  let isRefused = false;
   /** How far the browser's clock is ahead of the console's. */
   let skew = 0;
   let timer;
@@ -24,11 +26,10 @@ export function startPolling({ address, everyMs, render, warningOf = () => undef
   async function fetchOnce() {
     const [path, given] = address();
     const query = new URLSearchParams({ ...(token && { token }), ...given });
-    const found = await fetch(`${path}?${query}`, { signal: AbortSignal.timeout(freshMs) })
-      .then((answer) => answer.json())
-      .catch(() => undefined);
+    const answer = await fetch(`${path}?${query}`, { signal: AbortSignal.timeout(freshMs) }).catch(() => undefined);
+    const found = await answer?.json().catch(() => undefined);
     if (found === undefined) return { trouble: 'The console does not answer.' };
-    if (found.error !== undefined) return { trouble: found.error };
+    if (found.error !== undefined) return { trouble: found.error, isRefused: answer.status === 401 };
     if (found.trouble === undefined) return { found };
     // An error about the stored data comes as whole sentences.
     return {
@@ -44,6 +45,7 @@ export function startPolling({ address, everyMs, render, warningOf = () => undef
     const answer = await fetchOnce();
     if (request !== requests) return; // A newer request has superseded this one.
     trouble = answer.trouble;
+    isRefused = answer.isRefused === true;
     if (answer.found !== undefined) {
       last = answer.found;
       skew = Date.now() - last.now;
@@ -56,7 +58,8 @@ export function startPolling({ address, everyMs, render, warningOf = () => undef
     const now = Date.now() - skew;
     const isOld = last !== undefined && now - last.now > freshMs;
     const why = trouble ?? (isOld ? 'The console has not answered yet.' : undefined);
-    const warning = why === undefined ? warningOf(last) : 'No response, retrying';
+    const failure = isRefused ? 'No access' : 'No response, retrying';
+    const warning = why === undefined ? warningOf(last) : failure;
     document.body.toggleAttribute('data-outage', warning !== undefined);
     byId('link').dataset.state = warning === undefined ? 'live' : 'cut';
     setText(byId('link'), warning ?? 'Live');

@@ -11,7 +11,7 @@ const FIRST_TICK_MS = 1_000;
 
 /**
  * @param onLink receives the connection state: `live`, `silent` (no message for two ticks), `ended` (the console has
- * shut down) or `cut` (no connection)
+ * shut down), `refused` (the page lacks this console's token) or `cut` (no connection)
  */
 export function follow({ token, onHello, onFact, onTick, onLink }) {
   let source;
@@ -56,7 +56,18 @@ export function follow({ token, onHello, onFact, onTick, onLink }) {
     });
     source.addEventListener('tick', (event) => onTick(heard(event)));
     source.addEventListener('end', () => reconnect('ended'));
-    source.addEventListener('error', () => reconnect(link === 'ended' ? 'ended' : 'cut'));
+    source.addEventListener('error', async () => {
+      const wasAnswered = source.readyState === EventSource.CLOSED;
+      source.close();
+      if (wasAnswered && (await isRefused(source.url))) reconnect('refused');
+      else reconnect(link === 'ended' ? 'ended' : 'cut');
+    });
+  }
+
+  /** EventSource does not tell the status of a response. */
+  async function isRefused(url) {
+    const answer = await fetch(url, { signal: AbortSignal.timeout(2 * tickMs) }).catch(() => undefined);
+    return answer?.status === 401;
   }
 
   /** Reconnects manually, because EventSource gives up after the first HTTP error. */

@@ -37,11 +37,9 @@ export interface GuardOptions {
 
 export class RequestGuard {
   readonly #names: ReadonlySet<string>;
-  readonly #token: Buffer | undefined;
 
   constructor(private readonly options: GuardOptions) {
     this.#names = new Set([...options.names].map(asInUrls));
-    this.#token = options.token === undefined ? undefined : digest(options.token);
   }
 
   /** Rejects requests for another host, and requests from pages of another origin, including other local ports. */
@@ -79,7 +77,7 @@ export class RequestGuard {
   }
 
   accepts(token: string | undefined): boolean {
-    return this.#token === undefined || (token !== undefined && timingSafeEqual(digest(token), this.#token));
+    return this.options.token === undefined || isToken(token, this.options.token);
   }
 
   #trustsHost(host: string | undefined): boolean {
@@ -94,6 +92,10 @@ export class RequestGuard {
     return isWindow && req.method === 'GET' && req.path === this.options.page;
   }
 }
+
+/** Compares in constant time. */
+export const isToken = (given: string | undefined, token: string): boolean =>
+  given !== undefined && timingSafeEqual(digest(given), digest(token));
 
 const digest = (text: string): Buffer => hash('sha256', text, 'buffer');
 

@@ -1,4 +1,5 @@
 /** The page of a cell for Consul and Eureka in a real browser. */
+
 import type { Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 import { registryProtocol } from '../../../lib/cells/registry/protocol.js';
@@ -10,6 +11,7 @@ import { freshTable } from '../../support/table.js';
 import { until } from '../../support/until.js';
 import { axeViolations } from './axe.js';
 import { findChromium } from './browser.js';
+import { addressAt } from './console-client.js';
 import { badContrasts } from './contrast.js';
 import { Pages } from './pages.js';
 import { HOSTILE } from './sample-cluster.js';
@@ -31,7 +33,7 @@ async function rows(page: Page, table: string): Promise<string[][]> {
 }
 
 async function open(query = '', settings = {}): Promise<Page> {
-  const page = await pages.open(shown.url + query, settings);
+  const page = await pages.open(addressAt(shown.url, `cell.html${query}`), settings);
   await until('the data', async () => (await page.locator('#peers tbody tr').count()) === 1);
   return page;
 }

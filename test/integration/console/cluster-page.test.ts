@@ -1,4 +1,5 @@
 /** The cluster page in a real browser: content, accessibility and stale data. */
+
 import type { Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 import type { ClusterView } from '../../../lib/console/cluster-view.js';
@@ -7,6 +8,7 @@ import { TenureError } from '../../../lib/index.js';
 import { until } from '../../support/until.js';
 import { axeViolations } from './axe.js';
 import { findChromium } from './browser.js';
+import { addressAt } from './console-client.js';
 import { badContrasts } from './contrast.js';
 import { type PageSettings, Pages } from './pages.js';
 import { HOSTILE, sampleCluster } from './sample-cluster.js';
@@ -20,7 +22,7 @@ let asked = 0;
 /** The result of the console's next read. */
 let read: () => ClusterView = sampleCluster;
 
-const open = (settings?: PageSettings): Promise<Page> => pages.open(`${shown.viewUrl}cluster.html`, settings);
+const open = (settings?: PageSettings): Promise<Page> => pages.open(addressAt(shown.viewUrl, 'cluster.html'), settings);
 
 describe.skipIf(chromium === undefined)('the page of a cluster', () => {
   beforeAll(async () => {

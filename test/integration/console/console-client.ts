@@ -10,6 +10,13 @@ export interface Message {
   id?: string;
 }
 
+/** The address of a page or a route, with the token of `url` unless `path` has one. */
+export function addressAt(url: string, path: string): string {
+  const address = new URL(path, url);
+  if (!address.searchParams.has('token')) address.searchParams.set('token', new URL(url).searchParams.get('token')!);
+  return address.href;
+}
+
 /** Reads a stream until `enough` returns true. */
 export async function readFrom(
   shown: Console,
@@ -19,7 +26,7 @@ export async function readFrom(
 ): Promise<Message[]> {
   const stop = new AbortController();
   const limit = AbortSignal.timeout(30_000);
-  const answer = await fetch(new URL(path, shown.viewUrl), { headers, signal: anySignal(stop.signal, limit).signal });
+  const answer = await fetch(addressAt(shown.viewUrl, path), { headers, signal: anySignal(stop.signal, limit).signal });
   expect(answer.status).toBe(200);
   const seen: Message[] = [];
   let text = '';

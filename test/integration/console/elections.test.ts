@@ -1,4 +1,5 @@
 /** Selecting one of several elections, by button and by URL, in a real browser. */
+
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 import { type Console, startConsole, tableSource } from '../../../lib/console/console.js';
 import { Election, type Leadership } from '../../../lib/index.js';
@@ -6,6 +7,7 @@ import { ignoreStalls } from '../../support/ignore-stalls.js';
 import { freshTable, type TestTable } from '../../support/table.js';
 import { until } from '../../support/until.js';
 import { findChromium } from './browser.js';
+import { addressAt } from './console-client.js';
 import { leader, Pages, pressEnter } from './pages.js';
 import { TOKEN } from './test-group.js';
 
@@ -95,7 +97,7 @@ describe.skipIf(chromium === undefined)('a page of several elections', () => {
   });
 
   test('reports an unknown name, instead of showing another election', async () => {
-    const page = await pages.open(`${shown.viewUrl}?election=none`);
+    const page = await pages.open(addressAt(shown.viewUrl, '?election=none'));
     await until(
       'the headline',
       async () => (await page.textContent('#headline')) === 'There is no election "none" here',

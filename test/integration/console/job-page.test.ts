@@ -1,4 +1,5 @@
 /** Scheduled jobs in the console, in a real browser. */
+
 import type { Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { realClock } from '../../../lib/base/clock.js';
@@ -9,6 +10,7 @@ import { freshTable, type TestTable } from '../../support/table.js';
 import { until } from '../../support/until.js';
 import { axeViolations } from './axe.js';
 import { findChromium } from './browser.js';
+import { addressAt } from './console-client.js';
 import { log, Pages } from './pages.js';
 
 const chromium = findChromium();
@@ -117,7 +119,7 @@ describe.skipIf(chromium === undefined)('a job in the console', () => {
 
   test('an action needs the token, and creates no job', async () => {
     const post = (election: string, token: string | null) =>
-      fetch(`${served.viewUrl}actions`, {
+      fetch(addressAt(served.viewUrl, 'actions'), {
         method: 'POST',
         headers: { 'content-type': 'application/json', ...(token !== null && { authorization: `Bearer ${token}` }) },
         body: JSON.stringify({ action: 'pauseJob', election }),

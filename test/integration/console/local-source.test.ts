@@ -6,7 +6,7 @@ import { CandidateGroup } from '../../../demo/election/candidate-group.js';
 import { type Console, startConsole } from '../../../lib/console/console.js';
 import { Election } from '../../../lib/index.js';
 import { until } from '../../support/until.js';
-import { askOf, facts, type Message, readFrom } from './console-client.js';
+import { addressAt, askOf, facts, type Message, readFrom } from './console-client.js';
 import { startTestGroup, type TestGroup, TOKEN } from './test-group.js';
 
 const TITLE = 'an engine of the tests';
@@ -63,8 +63,7 @@ describe('the console of local candidates', () => {
     onTestFinished(() => group.close());
     const other = await openLocalConsole({ group, client, title: TITLE });
     onTestFinished(() => other.close());
-    const ask = async (name: string) =>
-      (await fetch(`http://127.0.0.1:${other.port}/checkpoint?election=${name}`)).json();
+    const ask = async (name: string) => (await fetch(addressAt(other.viewUrl, `/checkpoint?election=${name}`))).json();
     await until('the checkpoint', async () => isDeepStrictEqual(await ask(operator.name), { value: '7' }));
     expect(await ask('unwatched')).toEqual({ value: null });
   });

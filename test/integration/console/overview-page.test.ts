@@ -1,4 +1,5 @@
 /** One `tenure console` process in a real browser: its overview leads to elections, jobs, pools and cells. */
+
 import { DeleteTableCommand, UpdateItemCommand } from '@aws-sdk/client-dynamodb';
 import type { Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
@@ -20,6 +21,7 @@ import { until } from '../../support/until.js';
 import { Tenure } from '../cli/cli.js';
 import { axeViolations } from './axe.js';
 import { findChromium } from './browser.js';
+import { addressAt } from './console-client.js';
 import { badContrasts } from './contrast.js';
 import { Pages } from './pages.js';
 import { HOSTILE } from './sample-cluster.js';
@@ -178,7 +180,7 @@ describe.skipIf(chromium === undefined)('the overview', () => {
     ['cell=config&table=other', 'The console does not read table "other".'],
     ['', 'No cell is selected.'],
   ])('says why it shows no cell for "%s"', async (query, why) => {
-    const response = await fetch(new URL(`/cell?${query}`, overviewUrl));
+    const response = await fetch(addressAt(overviewUrl, `/cell?${query}`));
     expect(await response.json()).toMatchObject({ trouble: expect.stringContaining(why) });
   });
 

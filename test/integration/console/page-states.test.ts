@@ -21,6 +21,20 @@ describe.skipIf(chromium === undefined)('the states of the page', () => {
 
   afterAll(() => pages?.close());
 
+  test.for(['/', '/overview.html'])('%s without a token says which address to open', async (path) => {
+    const { url } = await scriptedConsole(...THREE, ledBy('ada', 1));
+    const page = await pages.open(new URL(path, url).href, { isRefused: true });
+    await page.waitForSelector(':text("Open the address with the token")');
+    expect(await page.textContent('body')).not.toContain('ada');
+  });
+
+  test('a new tab uses the token of the page that is open', async () => {
+    const { url } = await scriptedConsole(...THREE, ledBy('ada', 1));
+    await pages.open(url);
+    const page = await pages.open(new URL('/', url).href);
+    await until('the buttons', () => page.isEnabled('#challenge'));
+  });
+
   test('shows a dead leader with its remaining lease, and no leader only after the expiry', async () => {
     const { url, emit } = await scriptedConsole(...THREE, ledBy('ada', 1));
     const page = await pages.open(url);

@@ -156,7 +156,7 @@ describe.skipIf(chromium === undefined)('the page', CONCURRENT, () => {
   test.sequential('resumes an interrupted stream, without duplicate events', async () => {
     const line = await openTcpProxy(stage.shown.viewUrl);
     try {
-      const page = await stage.pages.open(stage.shown.url.replace(stage.shown.viewUrl, `${line.endpoint}/`));
+      const page = await stage.pages.open(`${line.endpoint}/${new URL(stage.shown.url).search}`);
       await stage.active(page);
       const before = await log(page);
       line.cut();
@@ -173,7 +173,7 @@ describe.skipIf(chromium === undefined)('the page', CONCURRENT, () => {
     }
   });
 
-  test.sequential('disables the buttons without the token', async () => {
+  test.sequential('disables the buttons at the read-only address', async () => {
     const page = await stage.pages.open(stage.shown.viewUrl);
     await leader(page);
     expect(await page.isVisible('#readonly')).toBe(true);

@@ -8,6 +8,8 @@ import { openBrowser } from './browser.js';
 const BROKEN = /ERR_CONNECTION_REFUSED|ERR_INCOMPLETE_CHUNKED|ERR_CONNECTION_RESET|ERR_EMPTY_RESPONSE/;
 /** A page that reconnects on a kept connection, while the console drains, is refused in this way instead. */
 const CLOSING = /status of 503 .* at \S+\/events\b/;
+/** The answer to a page that lacks the token. */
+const REFUSED = /status of 401 /;
 
 /** Pages share one renderer process, because a process for each would double their cost. */
 const SHARED_PROCESS_FLAGS = ['--disable-site-isolation-trials', '--renderer-process-limit=1'];
@@ -20,6 +22,8 @@ export interface PageSettings {
   readonly viewport?: { readonly width: number; readonly height: number };
   readonly colorScheme?: 'light' | 'dark';
   readonly reducedMotion?: 'reduce';
+  /** Whether the console is expected to refuse the page. */
+  readonly isRefused?: boolean;
 }
 
 export class Pages {
@@ -41,17 +45,21 @@ export class Pages {
   }
 
   /** Opens a page, and waits until it is connected. */
-  async open(address: string, { viewport, ...media }: PageSettings = {}): Promise<Page> {
+  async open(address: string, { viewport, isRefused, ...media }: PageSettings = {}): Promise<Page> {
     const page = await this.context.newPage();
     await page.setViewportSize(viewport ?? { width: 1280, height: 1000 });
     await page.emulateMedia(media);
     page.on('console', (message) => {
       const text = `${message.text()} at ${message.location().url}`;
-      if (message.type() === 'error' && !BROKEN.test(text) && !CLOSING.test(text)) this.#errors.push(text);
+      if (
+        message.type() === 'error' &&
+        ![BROKEN, CLOSING, ...(isRefused ? [REFUSED] : [])].some((one) => one.test(text))
+      )
+        this.#errors.push(text);
     });
     page.on('pageerror', (error) => this.#errors.push(error.message));
     await page.goto(address);
-    await page.waitForSelector('#link[data-state="live"]');
+    await page.waitForSelector(isRefused ? '#link:text("No access")' : '#link[data-state="live"]');
     return page;
   }
 

@@ -165,8 +165,16 @@ describe.concurrent('request authorisation', () => {
     expect((await raw({ host, origin: `http://${host}` })).status).toBe(200);
   });
 
-  test('nothing changes without the token', async () => {
-    for (const token of ['', 'wrong-token-of-another']) {
+  test.for(['events', 'overview', 'checkpoint', 'cell', 'cluster', 'tasks'])(
+    '/%s shows nothing without a token',
+    async (route) => {
+      for (const query of ['', '?token=', '?token=wrong-token-of-another'])
+        expect((await fetch(new URL(`/${route}${query}`, shown.url))).status).toBe(401);
+    },
+  );
+
+  test('nothing changes without the token, or with the read-only one', async () => {
+    for (const token of ['', 'wrong-token-of-another', new URL(shown.viewUrl).searchParams.get('token')!]) {
       const { status, error } = await act({ action: 'challenge', election: name }, { token });
       expect(status).toBe(401);
       expect(error).toContain('token that the console printed');

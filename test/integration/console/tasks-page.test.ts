@@ -1,4 +1,5 @@
 /** The tasks page in a real browser, on a real table: an operator finds tasks, reads them and operates them. */
+
 import { randomBytes } from 'node:crypto';
 import type { Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
@@ -18,6 +19,7 @@ import { freshTable } from '../../support/table.js';
 import { until } from '../../support/until.js';
 import { axeViolations } from './axe.js';
 import { findChromium } from './browser.js';
+import { addressAt } from './console-client.js';
 import { badContrasts } from './contrast.js';
 import { type PageSettings, Pages } from './pages.js';
 import { HOSTILE } from './sample-cluster.js';
@@ -42,7 +44,7 @@ let paused: PauseView;
 
 const open = (query: Record<string, string>, settings?: PageSettings): Promise<Page> =>
   pages.open(
-    `${shown.viewUrl}tasks.html?${new URLSearchParams({ cluster: 'shop', pool: 'mail', ...query })}`,
+    addressAt(shown.viewUrl, `tasks.html?${new URLSearchParams({ cluster: 'shop', pool: 'mail', ...query })}`),
     settings,
   );
 
@@ -107,7 +109,7 @@ describe.skipIf(chromium === undefined)('the page of tasks', () => {
   });
 
   test("the cluster's page names the failures and leads to them, and users' text stays text", async () => {
-    const page = await pages.open(`${shown.viewUrl}cluster.html?token=${TOKEN}`);
+    const page = await pages.open(addressAt(shown.viewUrl, `cluster.html?token=${TOKEN}`));
     await waitForText(page, '#why', '2 up. Pool mail has 27 failed tasks.');
     await page.getByRole('link', { name: '27 failed tasks' }).click();
     await waitForText(page, '#headline', '27 failed tasks');
@@ -133,7 +135,7 @@ describe.skipIf(chromium === undefined)('the page of tasks', () => {
   });
 
   test('lists running, waiting and delayed tasks, with their worker, due time, tries and progress', async () => {
-    const page = await pages.open(`${shown.viewUrl}cluster.html?token=${TOKEN}`);
+    const page = await pages.open(addressAt(shown.viewUrl, `cluster.html?token=${TOKEN}`));
     await page.click('[data-pool="print"] a');
     await until('three rows', async () => (await page.locator('#list tbody tr').count()) === 3);
     const rows = await Promise.all(
@@ -156,7 +158,7 @@ describe.skipIf(chromium === undefined)('the page of tasks', () => {
     await page.click('#states [value="failed"]');
     await waitForText(page, '#note', 'No failed tasks.');
     expect(await page.locator('#list thead th').allTextContents()).toEqual(['Task', 'Ended', 'Error', 'Action']);
-    const readOnly = await (await fetch(`${shown.viewUrl}tasks?cluster=shop&pool=print&state=open`)).text();
+    const readOnly = await (await fetch(addressAt(shown.viewUrl, 'tasks?cluster=shop&pool=print&state=open'))).text();
     expect(readOnly).toContain('"progress":"Hidden"');
     expect(readOnly).not.toContain('page 7');
   });
@@ -168,7 +170,7 @@ describe.skipIf(chromium === undefined)('the page of tasks', () => {
     expect(await busy.paused()).toBeDefined();
     expect(await refusalOf({ action: 'pausePool', pool: 'print' })).toBe('The pool is already paused.');
     expect(await refusalOf({ action: 'runNow', pool: 'print', key: 'next' })).toContain('the pool is paused');
-    const page = await pages.open(`${shown.viewUrl}cluster.html`);
+    const page = await pages.open(addressAt(shown.viewUrl, 'cluster.html'));
     await waitForText(page, '#why', 'Pool print is paused.');
     await waitForText(page, '[data-pool="print"] .tasks', 'The pool has been paused since');
     expect(await page.textContent('[data-pool="mail"] .tasks')).not.toContain('paused');
@@ -212,7 +214,7 @@ describe.skipIf(chromium === undefined)('the page of tasks', () => {
     expect(await page.isVisible('#readonly')).toBe(true);
     expect(await page.locator(':is(#retry, #dismiss, #bulk button, #list button):enabled').count()).toBe(0);
     const query = new URLSearchParams({ cluster: 'shop', pool: 'mail', key: KEY });
-    expect(await (await fetch(`${shown.viewUrl}tasks?${query}`)).text()).not.toContain('1234567890');
+    expect(await (await fetch(addressAt(shown.viewUrl, `tasks?${query}`))).text()).not.toContain('1234567890');
     expect((await post({ action: 'retryAll', state: 'failed' }, 'a-wrong-token-0123456789')).status).toBe(401);
     expect((await pool.counts()).failed).toBe(FAILED);
 
@@ -225,7 +227,7 @@ describe.skipIf(chromium === undefined)('the page of tasks', () => {
   });
 
   test('refuses an unknown pool or state, and a retry from a stale page', async () => {
-    const statusOf = async (query: string) => (await fetch(`${shown.viewUrl}tasks?${query}`)).status;
+    const statusOf = async (query: string) => (await fetch(addressAt(shown.viewUrl, `tasks?${query}`))).status;
     expect(await statusOf('cluster=shop&pool=none')).toBe(404);
     expect(await statusOf('cluster=bank&pool=mail')).toBe(404);
     expect(await statusOf('cluster=shop&pool=mail&state=done')).toBe(400);
@@ -352,7 +354,7 @@ async function refusalOf(action: object): Promise<string> {
 }
 
 function post(action: object, token = TOKEN): Promise<Response> {
-  return fetch(`${shown.viewUrl}actions`, {
+  return fetch(addressAt(shown.viewUrl, 'actions'), {
     method: 'POST',
     headers: { authorization: `Bearer ${token}`, 'content-type': 'application/json' },
     body: JSON.stringify({ cluster: 'shop', pool: 'mail', ...action }),

@@ -66,7 +66,7 @@ test('without --table, serve and console open the cell that was imported', async
   const reader = await WireClient.connect(Number(JSON.parse(gateway.out).zookeeper.split(':')[1]));
   const { body } = await reader.request(OPERATION.getData, (request) => request.text('/a\u2028b').boolean(false));
   expect(body.text()).toBe('kept');
-  const view = await fetch(new URL('cell', JSON.parse(page.out).url));
+  const view = await fetch(JSON.parse(page.out).url.replace('cell.html', 'cell'));
   expect(await view.text()).toContain('a\u2028b');
   expect(gateway.err + page.err).toBe('');
 });
