@@ -154,6 +154,7 @@ ${optionsOf('TryOptions')}
 
 \`tryRun()\` resolves to \`{ led: true, term, reason }\` when its term is over. If the candidate has not led, it resolves to
 \`{ led: false, why, status }\`, where \`why\` is an explanation for your log and \`status\` is the last known [leader status](#leader-status).
+If the work throws, \`tryRun()\` rejects with that error, unless the abort of its signal has caused it.
 
 ### Options of \`campaign()\`
 
