@@ -120,7 +120,7 @@ function render(lanes) {
   jobs?.showJob(known?.job, canAct, act);
   showElections([...state.elections.values()].slice(0, electionCount), known?.name, outage, choose);
   if (known === undefined) {
-    if (isComplete) showNoElection(chosen, state, hello.toBegin, outage);
+    if (isComplete || link === 'refused') showNoElection(chosen, state, hello.toBegin, outage);
     return;
   }
   const now = outage?.heardAt ?? consoleNow();

@@ -1,5 +1,6 @@
 /** `tenure table create` gives a new table point-in-time recovery. No local engine has that, so the requests are checked. */
-import { describe, expect } from 'vitest';
+import { describe, expect, inject } from 'vitest';
+import { startProxy } from '../../support/fault-proxy.js';
 import { ignoreStalls } from '../../support/ignore-stalls.js';
 import type { Scene } from '../../support/scene.js';
 import { type Cli, test } from './cli.js';
@@ -9,7 +10,9 @@ ignoreStalls();
 const isForBackups = ({ op }: { op: string }) => op === 'UpdateContinuousBackups';
 
 async function stage(cli: Cli, scene: Scene) {
-  const proxy = await scene.proxy();
+  // DynamoDB Local refuses the Host header of the address below.
+  const proxy = await startProxy({ target: inject('engines').dynoxide.endpoint! });
+  scene.afterwards(() => proxy.stop());
   const TableName = `${scene.table.tableName}-${scene.name}`;
   // The same loopback address, in a form that the command does not take for a local engine.
   const remote = proxy.endpoint.replace('127.0.0.1', '[::ffff:127.0.0.1]');

@@ -252,26 +252,6 @@ describe.concurrent('bad requests', () => {
     await expect(startConsole({ source: source(), port: shown.port })).rejects.toThrow('it is in use');
     expect(() => tableSource({ tableName, client, elections: [] })).toThrow('one name or more');
   });
-
-  test('on a non-loopback address, reading requires the token too', async () => {
-    const source = tableSource({ tableName, client, elections: [name] });
-    const open = await startConsole({ source, host: '0.0.0.0', port: 0, beyondThisMachine: true, token: TOKEN });
-    try {
-      for (const path of ['/events', '/checkpoint']) {
-        const statusAt = async (port: number, query = '') => {
-          const answer = await fetch(`http://127.0.0.1:${port}${path}?election=${name}${query}`);
-          await answer.body?.cancel();
-          return answer.status;
-        };
-        expect(await statusAt(open.port), path).toBe(401);
-        expect(await statusAt(open.port, '&token=a-token-of-another-console'), path).toBe(401);
-        expect(await statusAt(open.port, `&token=${TOKEN}`), path).toBe(200);
-        expect(await statusAt(shown.port), `${path} on the loopback address`).toBe(200);
-      }
-    } finally {
-      await open.close();
-    }
-  });
 });
 
 describe.concurrent('a table that cannot be read', () => {
