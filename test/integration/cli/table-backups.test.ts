@@ -1,48 +1,57 @@
-/** `tenure table create` gives a new table point-in-time recovery. No local engine has that, so the requests are checked. */
-import { describe, expect, inject } from 'vitest';
-import { startProxy } from '../../support/fault-proxy.js';
+/** `tenure table create` gives a new table point-in-time recovery. No local engine has that, so a proxy answers for it. */
+import { once } from 'node:events';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { text } from 'node:stream/consumers';
+import { describe, expect } from 'vitest';
 import { ignoreStalls } from '../../support/ignore-stalls.js';
 import type { Scene } from '../../support/scene.js';
 import { type Cli, test } from './cli.js';
 
 ignoreStalls();
 
-const isForBackups = ({ op }: { op: string }) => op === 'UpdateContinuousBackups';
+/** Loopback, in a form that the command does not take for a local engine. */
+const REMOTE = '[::ffff:127.0.0.1]';
 
-async function stage(cli: Cli, scene: Scene) {
-  // DynamoDB Local refuses the Host header of the address below.
-  const proxy = await startProxy({ target: inject('engines').dynoxide.endpoint! });
-  scene.afterwards(() => proxy.stop());
+/** @param refusals the errors with which the first requests for backups are answered */
+async function stage(cli: Cli, scene: Scene, ...refusals: string[]) {
+  const requests: unknown[] = [];
+  const server = createServer(async (request, response) => {
+    const body = await text(request);
+    if (request.headers['x-amz-target']!.endsWith('.UpdateContinuousBackups')) {
+      requests.push(JSON.parse(body));
+      const __type = refusals.shift();
+      return response.writeHead(__type ? 400 : 200).end(JSON.stringify({ __type }));
+    }
+    const reply = await fetch(scene.table.endpoint, { method: 'POST', headers: request.headers as never, body });
+    return response.writeHead(reply.status).end(await reply.text());
+  }).listen(0, '127.0.0.1');
+  await once(server, 'listening');
+  scene.afterwards(() => server.close());
+  const { port } = server.address() as AddressInfo;
   const TableName = `${scene.table.tableName}-${scene.name}`;
-  // The same loopback address, in a form that the command does not take for a local engine.
-  const remote = proxy.endpoint.replace('127.0.0.1', '[::ffff:127.0.0.1]');
-  const create = (endpoint = remote) =>
-    cli.run(['table', 'create', '--cells', '--table', TableName, '--endpoint', endpoint]);
-  return { proxy, TableName, create, requests: () => proxy.log.filter(isForBackups).map(({ body }) => body) };
+  const create = (host: string) =>
+    cli.run(['table', 'create', '--cells', '--table', TableName, '--endpoint', `http://${host}:${port}`]);
+  return { TableName, create, requests };
 }
 
 describe.concurrent('table create', () => {
-  test('asks for backups until the new table is ready for them, and only warns of a refusal', async ({
-    cli,
-    scene,
-  }) => {
-    const { proxy, TableName, create, requests } = await stage(cli, scene);
-    proxy.next(isForBackups, { kind: 'refuse', name: 'ContinuousBackupsUnavailableException' });
-    proxy.on((request) => (isForBackups(request) ? { kind: 'refuse', name: 'AccessDeniedException' } : undefined));
-    expect(await create()).toMatchObject({
-      code: 0,
-      err: expect.stringMatching(/no backups.*dynamodb:UpdateContinuousBackups/),
-    });
+  test('asks for backups until the new table is ready for them', async ({ cli, scene }) => {
+    const { TableName, create, requests } = await stage(cli, scene, 'ContinuousBackupsUnavailableException');
+    expect(await create(REMOTE)).toMatchObject({ code: 0, err: '' });
     const request = { TableName, PointInTimeRecoverySpecification: { PointInTimeRecoveryEnabled: true } };
-    expect(requests()).toEqual([request, request]);
+    expect(requests).toEqual([request, request]);
+  });
+
+  test('only warns if the role may not enable them', async ({ cli, scene }) => {
+    const { create } = await stage(cli, scene, 'AccessDeniedException');
+    const err = expect.stringMatching(/no backups.*dynamodb:UpdateContinuousBackups/);
+    expect(await create(REMOTE)).toMatchObject({ code: 0, err });
   });
 
   test('leaves a local table and an existing one as they are', async ({ cli, scene }) => {
-    const { proxy, create, requests } = await stage(cli, scene);
-    expect([await create(proxy.endpoint), await create()]).toMatchObject([
-      { code: 0, err: '' },
-      { code: 0, err: '' },
-    ]);
-    expect(requests()).toEqual([]);
+    const { create, requests } = await stage(cli, scene);
+    for (const host of ['127.0.0.1', REMOTE]) expect(await create(host)).toMatchObject({ code: 0, err: '' });
+    expect(requests).toEqual([]);
   });
 });
