@@ -9,6 +9,7 @@ import type { Handler } from '../tasks/workforce/tasks/claim.js';
 import type { Workforce } from '../tasks/workforce/workforce.js';
 import { logCrashes } from './crashes.js';
 import { createClientsNow, type LambdaContext } from './lambda.js';
+import { checkExitOnOverrun, OverrunWatch } from './overrun.js';
 import { withRetries } from './retries.js';
 
 /** The interval between checks for due tasks. */
@@ -24,6 +25,12 @@ export interface TaskWorkerOptions {
   readonly concurrency?: number | undefined;
   /** Called for errors that the worker recovers from. Default: the message is logged. */
   readonly onError?: ((error: TenureError) => void) | undefined;
+  /**
+   * Ends the process, which fails the invocation, if a handler is still running when the invocation is over. With `false`,
+   * Lambda freezes that handler and thaws it in a later invocation, beside the task's next try. Default: as for
+   * `leaderOnly()`.
+   */
+  readonly exitOnOverrun?: boolean | undefined;
 }
 
 /**
@@ -34,8 +41,8 @@ export interface TaskWorkerOptions {
  * it ignores the signal. Its settings come from the environment that `WorkPool.addLambdaWorker()` sets.
  *
  * @param work handles one task, as in `Workforce.work`. It should stop when its `signal` aborts; whether it then returns
- * or throws, the task is handed back. After a second, the invocation ends without it, and Lambda may let it continue in
- * a later invocation, beside the task's next try
+ * or throws, the task is handed back. If it is still running a second later, the task is handed back too, and the
+ * process ends
  * @param options see {@link TaskWorkerOptions}
  * @returns a handler that resolves to the number of tasks that it started
  * @throws TenureError `BadOption` for invalid arguments. An invocation rejects with `BadOption` for an invalid
@@ -48,7 +55,8 @@ export function taskWorker(
   options: TaskWorkerOptions = {},
 ): (event: unknown, context: LambdaContext) => Promise<{ begun: number }> {
   if (typeof work !== 'function') throw badOption('The work of taskWorker()', 'a function that receives a task', work);
-  checkKeys('taskWorker()', options, ['concurrency', 'onError']);
+  checkKeys('taskWorker()', options, ['concurrency', 'onError', 'exitOnOverrun']);
+  checkExitOnOverrun(options.exitOnOverrun);
   const { onError = ({ message }) => console.error(message) } = options;
   if (typeof onError !== 'function') throw badOption('`onError`', 'a function', onError);
   logCrashes('worker');
@@ -62,10 +70,11 @@ export function taskWorker(
     const draining = new AbortController();
     const cancel = realClock.after(leftMs * (1 - DRAIN_FRACTION), () => draining.abort());
     let begun = 0;
-    const counted: Handler = (task) => {
+    const overrun = new OverrunWatch('worker', options.exitOnOverrun);
+    const counted: Handler = overrun.watch((task) => {
       begun += 1;
       return work(task);
-    };
+    });
     try {
       if (!(await withRetries(() => hasWork(pool)))) return { begun };
       const worker = pool.work(await cluster.join({ signal: draining.signal }), counted, { concurrency });
@@ -80,6 +89,7 @@ export function taskWorker(
       cancel();
       await pool.close(); // Lambda freezes the process once the handler returns
       await cluster.close();
+      await overrun.end({ pool: variablesOf(process.env).required('pool') });
     }
   };
 }

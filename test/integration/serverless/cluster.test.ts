@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import { GetItemCommand } from '@aws-sdk/client-dynamodb';
 import { Ajv2020 as Ajv } from 'ajv/dist/2020.js';
-import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 import * as z from 'zod/mini';
 import { work } from '../../../examples/workforce/lambda.js';
 import { anySet } from '../../../lib/base/latch.js';
@@ -174,7 +174,7 @@ describe.concurrent('a Lambda worker', () => {
     const handler = taskWorker(work);
     expect(await handler({}, invocation(60_000))).toEqual({ begun: 0 });
     const keys = await pool.scatter([[1, 2], [3, 4], []].map((payload) => ({ payload })));
-    const two = taskWorker(work, { concurrency: 2, onError: () => {} });
+    const two = taskWorker(work, { concurrency: 2, onError: () => {}, exitOnOverrun: true });
     expect(await two({}, invocation(1_800_000))).toEqual({ begun: 3 });
     const values: unknown[] = [];
     for await (const { value } of pool.gather(keys)) values.push(value);
@@ -204,7 +204,7 @@ describe.concurrent('a Lambda worker', () => {
     expect(join).toHaveBeenCalledOnce();
   });
 
-  test('stops when its pool is paused, and at its end hands back tasks whose handlers return or hang', {
+  test('stops when its pool is paused, and at its end hands back tasks whose handlers return or hang, and exits', {
     concurrent: false,
   }, async () => {
     const pool = poolOf('ending');
@@ -215,12 +215,16 @@ describe.concurrent('a Lambda worker', () => {
       started += 1;
       return key === 'returns' ? anySet(signal) : new Promise(() => {});
     });
+    using exit = vi.spyOn(process, 'exit').mockImplementation((() => {}) as never);
+    vi.stubEnv('AWS_LAMBDA_RUNTIME_API', '127.0.0.1:9001');
+    onTestFinished(() => void vi.stubEnv('AWS_LAMBDA_RUNTIME_API', undefined));
     using expire = vi.spyOn(Worker.prototype, 'expire');
-    const invoked = handler({}, { getRemainingTimeInMillis: () => leftMs });
+    void handler({}, { getRemainingTimeInMillis: () => leftMs });
     await until('both tasks to start', () => started === 2);
     leftMs = 15_000;
     await pool.pause();
-    expect(await invoked).toEqual({ begun: 2 });
+    await until('the exit', () => exit.mock.calls.length > 0);
+    expect([started, exit.mock.calls]).toEqual([2, [[1]]]);
     expect(expire).toHaveBeenCalledWith(600_000); // these starts were shorter, and do not count
     for (const key of keys)
       expect(await pool.get(key)).toMatchObject({ state: 'open', worker: undefined, tries: 0, deaths: 0 });
