@@ -14,6 +14,12 @@ export interface Accepted {
 }
 
 export const ACCEPTED: readonly Accepted[] = [
+  ...['0.11', '0.12', '0.13'].map((version) => ({
+    release: commitOf(version),
+    heading: 'Upgrading from 0.13',
+    reason: 'A value that can be undefined erased the checkpoint after an empty batch.',
+    changes: { types: [/^tenure: Checkpoint\.save\(1\) no longer accepts unknown$/] },
+  })),
   {
     release: commitOf('0.1'),
     heading: 'The exit code of status',
