@@ -1,4 +1,5 @@
 /** Each way to run a fenced transaction, as the manual shows it. */
+import assert from 'node:assert';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { drizzle } from 'drizzle-orm/node-postgres';
@@ -61,7 +62,7 @@ const ROWS = {
       transact: (fence, work, isolation) =>
         fence.transaction(
           (sql) => {
-            const tx = drizzle(sql);
+            const tx = Object.assign(drizzle(sql), { transaction: () => assert.fail('nested') });
             return work((text) => tx.execute(text));
           },
           { isolation },
