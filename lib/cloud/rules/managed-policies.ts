@@ -1,5 +1,6 @@
-/** The rules do not read managed policies, so they cannot deny what one of them may allow. */
+/** The rules do not evaluate managed policies, so they cannot deny what one of them may allow. */
 import type { Deployment, StackResource } from './deployment.js';
+import { mentionsAction } from './policies.js';
 
 const AWS_POLICY = /:iam::aws:policy\/(.+)/;
 const FOR_ALL_SERVICES = /Administrator|PowerUser/;
@@ -15,12 +16,15 @@ const FOR_SERVICE: Readonly<Record<string, RegExp>> = {
 /** Whether the role has a managed policy that may allow the action. Most of AWS's own, as for logs or traces, do not. */
 export function mayHaveManagedGrant(deployment: Deployment, role: StackResource, action: string): boolean {
   const [service = ''] = action.split(':');
+  const hasAction = ({ properties }: StackResource) => mentionsAction(properties.PolicyDocument, action);
   const mayAllow = (arn: unknown) => {
+    const own = deployment.resolveResource(role.stack, arn);
+    if (own?.type === 'AWS::IAM::ManagedPolicy') return hasAction(own);
     const [, name] = AWS_POLICY.exec(deployment.text(role.stack, arn)) ?? [];
     return name === undefined || FOR_ALL_SERVICES.test(name) || FOR_SERVICE[service]?.test(name);
   };
   const isAttached = ({ stack, properties }: StackResource) =>
     [properties.Roles ?? []].flat().some((one) => deployment.resolveResource(stack, one) === role);
   const arns = [role.properties.ManagedPolicyArns ?? []].flat();
-  return arns.some(mayAllow) || deployment.of('AWS::IAM::ManagedPolicy').some(isAttached);
+  return arns.some(mayAllow) || deployment.of('AWS::IAM::ManagedPolicy').filter(isAttached).some(hasAction);
 }

@@ -184,9 +184,12 @@ describe('a function whose environment names only the table and a queue', () => 
     ...{ Effect: 'Allow', Action, Resource: arn('Table') },
     Condition: { 'ForAllValues:StringEquals': { 'dynamodb:LeadingKeys': [key] } },
   });
-  const managed = (...ManagedPolicyArns: string[]) => ({ Role: { ...ROLE, Properties: { ManagedPolicyArns } } });
+  const managed = (...ManagedPolicyArns: unknown[]) => ({ Role: { ...ROLE, Properties: { ManagedPolicyArns } } });
   const aws = (name: string) => `arn:aws:iam::aws:policy/${name}`;
-  const attached = { Type: 'AWS::IAM::ManagedPolicy', Properties: { Roles: [ref('Role')] } };
+  const own = (Action: string[], ...Roles: unknown[]) => ({
+    Type: 'AWS::IAM::ManagedPolicy',
+    Properties: { Roles, PolicyDocument: { Statement: [{ Effect: 'Allow', Action, Resource: 'arn:aws:*' }] } },
+  });
   const Variables = { TENURE_TABLE: ref('Table'), TENURE_NOTICE_QUEUE_URL: ref('Notices') };
 
   test.each<[string, Resources, boolean]>([
@@ -197,7 +200,9 @@ describe('a function whose environment names only the table and a queue', () => 
     ],
     ['no election', { P: may(send, on('dynamodb:GetItem', 'cell#a')) }, false],
     ['a managed policy of the account', managed('arn:aws:iam::123456789012:policy/Leases'), true],
-    ['one that names the role', { P: attached }, true],
+    ['one that names the role', { P: own(['dynamodb:*', 'sqs:Send*'], ref('Role')) }, true],
+    ['one for buckets that names the role', { P: own(['s3:GetObject'], ref('Role')) }, false],
+    ['one for buckets that the role names', { P: own(['s3:GetObject']), ...managed(ref('P')) }, false],
     [
       "AWS's policies for tables and queues",
       managed(aws('AmazonDynamoDBFullAccess'), aws('AmazonSQSFullAccess')),
