@@ -64,6 +64,10 @@ test.for(Object.entries(WITH_SIGNAL))('%s takes a signal only in braces', async 
   });
 });
 
+test("a pool's close() can be the listener of a process's signal", async ({ scene }) => {
+  await expect(OTHERS['close()']!(scene, 'SIGTERM' as never)).resolves.toBeUndefined();
+});
+
 test('an election refuses a listener of an unknown event', ({ scene }) => {
   expect(() => electionIn(scene).on('electd' as 'elected', nothing)).toThrow(/no event "electd".*elected/);
 });

@@ -33,6 +33,11 @@ describe('what variables have chosen', () => {
     expect(withTableFlags('`tenure ls`', { table: 'other' })).toBe(`\`tenure ls --table other ${REST}\``);
   });
 
+  test("leaves out an endpoint's password", () => {
+    vi.stubEnv('AWS_ENDPOINT_URL_DYNAMODB', 'http://ada:secret@127.0.0.1:1');
+    expect(commandLine({}, 'ls', [])).toBe(`tenure ls ${ALL}`);
+  });
+
   test('names the table of the printed command, which for a cell is the cells table', () => {
     expect(commandLine({ cell: 'shop' }, 'cell ls', [])).toBe(`tenure cell ls --table prod-cells ${REST}`);
     expect(withTableFlags('`tenure cell ls`', {})).toBe(`\`tenure cell ls --table prod-cells ${REST}\``);
