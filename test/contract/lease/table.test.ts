@@ -118,11 +118,7 @@ test('a description without a key is not a lease table', async () => {
 
 const standIn = { send: () => Promise.reject(new Error('it was sent')) };
 test.each<[string, unknown, RegExp]>([
-  [
-    'no options',
-    undefined,
-    /The options of createTable\(\) must be an object \{ client, tableName \}, but is undefined/,
-  ],
+  ['no options', undefined, /The options of createTable\(\) must be an object, but is undefined/],
   ['no client', { tableName: 'odd' }, /`client` of createTable\(\) must be a DynamoDBClient, but is undefined/],
   [
     'no name',

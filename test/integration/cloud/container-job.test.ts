@@ -66,9 +66,9 @@ test('a task on EC2 needs no network, and an essential sidecar gets a warning', 
   Annotations.fromStack(stack).hasWarning('*', Match.stringLikeRegexp('essential: false'));
 });
 
-test('a misspelt property gets a warning', () => {
+test('a misspelt property fails the synthesis', () => {
   const { stack } = jobWith({ comand: ['export'] } as object);
-  Annotations.fromStack(stack).hasWarning('*', Match.stringLikeRegexp('Did you mean `work.command`'));
+  expect(() => Annotations.fromStack(stack)).toThrow('Did you mean `work.command`?');
 });
 
 test.each<[object, Partial<ScheduledJobProps>, RegExp]>([

@@ -28,7 +28,8 @@ test.for([
     stopTime();
     vi.restoreAllMocks();
   });
-  for (const election of [hosts.election(), hosts.election()]) void election.schedule(() => sleep(RUN_MS), { cron });
+  const job = () => sleep(RUN_MS);
+  for (const election of [hosts.election(), hosts.election()]) void election.schedule(job, { cron });
   await sleep(WARM_UP_S * 1_000);
   const units = meter(hosts.table);
   await sleep(COUNTED_S * 1_000);
