@@ -85,12 +85,13 @@ function policiesOfRole(deployment: Deployment, role: string): Applied[] {
   });
 }
 
-/** Whether a statement of the document may allow the action, on whatever resource. */
-export const mentionsAction = (document: unknown, action: string): boolean =>
-  statementsOf(document).some(
-    ({ Effect, Action = '*' }) =>
-      Effect !== 'Deny' && [Action].flat().some((one) => typeof one !== 'string' || matches(one, action, 'i')),
-  );
+/** Whether the document may allow the action, on whatever resource. One that is an intrinsic function may. */
+export function mentionsAction(document: unknown, action: string): boolean {
+  const statements = statementsOf(document);
+  const mayAllow = ({ Effect, Action = '*' }: Statement) =>
+    Effect !== 'Deny' && [Action].flat().some((one) => typeof one !== 'string' || matches(one, action, 'i'));
+  return statements.length === 0 || statements.some(mayAllow);
+}
 
 const statementsOf = (document: unknown): Statement[] =>
   [(document as { Statement?: Statement | Statement[] } | undefined)?.Statement ?? []].flat();

@@ -10,6 +10,7 @@ import { engineClient, engineEnv, startEngine } from '../../../lib/local/engine/
 import { ignoreStalls } from '../../support/ignore-stalls.js';
 import { LONG_TIMINGS, type Scene } from '../../support/scene.js';
 import { until } from '../../support/until.js';
+import { addressAt } from '../console/console-client.js';
 import { type Cli, type Tenure, test } from './cli.js';
 
 ignoreStalls();
@@ -151,7 +152,7 @@ describe.concurrent('agent', () => {
 describe.concurrent('console', () => {
   test('sends an end event and exits, despite a kept-alive connection', async ({ cli, scene }) => {
     const { server, url } = await serve(cli, ['console', scene.name]);
-    const stream = await openStream(new URL('/events', url).href);
+    const stream = await openStream(addressAt(url, '/events'));
     await keepConnection(scene, url);
     server.kill('SIGTERM');
     expect(await stream.ended).toContain('event: end');
@@ -168,7 +169,7 @@ describe.concurrent('console', () => {
       env: { ...engineEnv(engine.endpoint), TENURE_TABLE: 'tenure' },
     });
     await server.waitForOutput('url', 'out');
-    const stream = await openStream(new URL('/events', JSON.parse(server.out).url).href);
+    const stream = await openStream(addressAt(JSON.parse(server.out).url, '/events'));
     process.kill(engine.pid!, 'SIGSTOP');
     server.kill('SIGTERM');
     expect(await stream.ended).toContain('event: end');
