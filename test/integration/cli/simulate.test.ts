@@ -99,7 +99,7 @@ test.each([
     /--heartbeat 9s\) take 18s.* 9\.9s of the lease can be used\. Use --lease 25\.5s, or a shorter --heartbeat/,
   ],
   ['--lease 20m', /--lease must be from 100ms to 15m, but is 20m/],
-  ['--lease 10', /--lease must be from 100ms to 15m, but is 10ms/],
+  ['--lease 10ms', /--lease must be from 100ms to 15m, but is 10ms/],
   ['--drift lots', /'lots' is invalid. It must be a fraction of the lease, such as 0.01/],
   ['--drift 0.9', /from 0\.0001 to 0\.25 .* but is 0\.9/],
   ['--candidates 99', /'99' is invalid. It must be a whole number from 1 to 20/],

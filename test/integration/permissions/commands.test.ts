@@ -340,7 +340,7 @@ const SCENARIOS: Readonly<Record<string, Scenario>> = {
       const tablesRead = account.requests.flatMap(({ accesses }) => accesses.map(({ tableName }) => tableName));
       expect(tablesRead.filter((name) => name === TABLES.cells || name === TABLES.tasks)).toEqual([]); // no page shows them yet
       await until('the cell and the pool', async () => {
-        const overview = JSON.stringify(await request(`${url.origin}/overview`));
+        const overview = JSON.stringify(await request(`${url.origin}/overview${url.search}`));
         return overview.includes('"etcd"') && overview.includes('"sums"');
       });
       await request(`${url.origin}/cell?cell=shop`);
@@ -409,7 +409,7 @@ test('the console says which permission it lacks for a pool, for the cells and f
   await using account = await Account.open([scan, ...['cluster-observer', 'observer'].flatMap(policyOfGrant)]);
   await serving(pool, 'console', async ({ origin, searchParams }) => {
     await until('both explanations', async () => {
-      const overview = await (await fetch(`${origin}/overview`)).text();
+      const overview = await (await fetch(`${origin}/overview?${searchParams}`)).text();
       return /tenure-work[^}]*pool-operator/.test(overview) && /tenure-cells[^}]*dynamodb:Scan/.test(overview);
     });
     const response = await fetch(`${origin}/actions`, {
