@@ -152,7 +152,7 @@ describe.skipIf(chromium === undefined)('the console on a table in use', () => {
     await lead(candidate(table, { name: 'billing', id: 'ada' }));
     const page = await pages.open(await startConsole(table));
     expect((await leader(page)).id).toBe('ada');
-    const command = `tenure table create --table ${table.tableName} --stream`;
+    const command = `tenure table create --stream --table ${table.tableName}`;
     await until('the advice', async () => (await page.textContent('#history'))?.includes(command));
   });
 });
