@@ -5,6 +5,7 @@ import { expect, test } from 'vitest';
 import { ensureProgram, missingProgram } from '../../robustness/cells/registry/install.js';
 import { hasEtcdctl } from '../../support/etcdctl.js';
 import { until } from '../../support/until.js';
+import { addressAt } from '../console/console-client.js';
 import { type Terminal, TutorialReader } from './tutorial-reader.js';
 
 /** The process id inside the first candidate's or member's id in this output. */
@@ -134,7 +135,7 @@ test.concurrent('docs/cells/zookeeper-tutorial.md', () =>
     await until('both sessions to move', async () => (await sessionsAt(2182)).join() === sessions.join());
 
     const page = await reader.startNext('tenure console').prints('\n');
-    const cell = await text((await fetch(new URL('cell', page.output.trim()))).body!);
+    const cell = await text((await fetch(addressAt(page.output.trim(), 'cell'))).body!);
     expect(new Set(cell.match(/candidate-\d{10}/g)).size).toBe(2);
     expect(ben.output).not.toContain('leads');
   }));
@@ -160,7 +161,7 @@ test.skipIf(!hasEtcdctl).concurrent('docs/cells/etcd-tutorial.md', () =>
     expect(ben.out).toBe('');
 
     const page = await reader.startNext('tenure console').prints('\n');
-    const url = new URL('cell', page.output.trim());
+    const url = addressAt(page.output.trim(), 'cell');
     await until('the console to show the keys', async () => (await (await fetch(url)).text()).includes('scheduler/'));
     await ada.stop();
     await ben.prints('\nben\n');
@@ -185,7 +186,7 @@ test.skipIf(missingProgram('consul') !== undefined).concurrent('docs/cells/consu
     await until('the standby to have a session', async () => JSON.parse(await sessions()).length === 2);
 
     const page = await reader.startNext('tenure console').prints('\n');
-    const url = new URL('cell', page.output.trim());
+    const url = addressAt(page.output.trim(), 'cell');
     await until('the console to show the lock', async () => (await (await fetch(url)).text()).includes('scheduler/'));
     expect(standby.out).toBe('');
     await leader.stop();
@@ -209,6 +210,6 @@ test.concurrent('docs/cells/eureka-tutorial.md', () =>
     expect(await status()).toBe('OUT_OF_SERVICE');
 
     const page = await reader.startNext('tenure console').prints('\n');
-    const url = new URL('cell', page.output.trim());
+    const url = addressAt(page.output.trim(), 'cell');
     await until('the console to show the service', async () => /shop/i.test(await (await fetch(url)).text()));
   }));
