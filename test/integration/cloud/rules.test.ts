@@ -201,8 +201,8 @@ describe('a function whose environment names only the table and a queue', () => 
     ['no election', { P: may(send, on('dynamodb:GetItem', 'cell#a')) }, false],
     ['a managed policy of the account', managed('arn:aws:iam::123456789012:policy/Leases'), true],
     ['one that names the role', { P: own(['dynamodb:*', 'sqs:Send*'], ref('Role')) }, true],
-    ['one for buckets that names the role', { P: own(['s3:GetObject'], ref('Role')) }, false],
-    ['one for buckets that the role names', { P: own(['s3:GetObject']), ...managed(ref('P')) }, false],
+    ['one for buckets that names the role', { Q: may(send), P: own(['s3:GetObject'], ref('Role')) }, false],
+    ['one for buckets that the role names', { Q: may(send), P: own(['s3:GetObject']), ...managed(ref('P')) }, false],
     [
       "AWS's policies for tables and queues",
       managed(aws('AmazonDynamoDBFullAccess'), aws('AmazonSQSFullAccess')),

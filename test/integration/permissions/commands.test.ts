@@ -343,7 +343,7 @@ const SCENARIOS: Readonly<Record<string, Scenario>> = {
         const overview = JSON.stringify(await request(`${url.origin}/overview${url.search}`));
         return overview.includes('"etcd"') && overview.includes('"sums"');
       });
-      await request(`${url.origin}/cell?cell=shop`);
+      await request(`${url.origin}/cell${url.search}&cell=shop`);
       await request(`${url.origin}/cluster${url.search}`);
       await request(`${url.origin}/tasks${url.search}&cluster=shop&pool=sums&state=failed`);
       const headers = { authorization: `Bearer ${url.searchParams.get('token')}` };
