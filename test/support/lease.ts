@@ -46,10 +46,10 @@ export const ownershipOf = (holder: string, term = 1, attempt = `${holder}-${ter
 export const noncesOf = ({ attempt }: TermOwnership): WriteNonces => ({ known: [attempt], next: attempt });
 
 /** The fields that identify a holder in its own writes. */
-export const by = (office: TermOwnership) => ({ office, marks: noncesOf(office) });
+export const by = (ownership: TermOwnership) => ({ ownership, marks: noncesOf(ownership) });
 
 /** The holder's fields in the record after an acquisition. */
-export const shown = (office: TermOwnership) => ({ ...office, mark: office.attempt });
+export const shown = (ownership: TermOwnership) => ({ ...ownership, mark: ownership.attempt });
 
 export const challengerOf = (id: string, rank = 10): Challenger => ({
   id,
@@ -85,7 +85,7 @@ export class LeaseFixture {
 
   /** The first term, held by `a`. */
   async held(declare: Partial<TermSettings> = {}): Promise<LeaseRecord> {
-    const write = { office: ownershipOf('a'), declare: { ...TERM_SETTINGS, ...declare }, at: AT };
+    const write = { ownership: ownershipOf('a'), declare: { ...TERM_SETTINGS, ...declare }, at: AT };
     return (await this.store.create(write)).record!;
   }
 

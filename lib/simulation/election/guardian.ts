@@ -62,7 +62,7 @@ export class SimulatedGuardian implements Guardian {
     const until = world.now + GIVE_UP_MS;
     for (let pauseMs = FIRST_PAUSE_MS; world.now < until; pauseMs *= 2) {
       try {
-        const { applied, record } = await store.bury(release);
+        const { applied, record } = await store.releaseCrashed(release);
         if (applied) datagrams.send({ election: 'sim', ...record! }, this.#standbys);
         return;
       } catch {

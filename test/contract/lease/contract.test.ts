@@ -45,7 +45,7 @@ const contract =
         const store = fresh();
         expect(await store.read()).toBeUndefined();
         const declare = { ...TERM_SETTINGS, value: { at: 'http://a', parts: [1, null, true] } };
-        const { applied, record } = await store.create({ office: a, declare, at: AT });
+        const { applied, record } = await store.create({ ownership: a, declare, at: AT });
         const expected = { ...shown(a), beat: 0, ...declare, acquiredAt: AT, renewedAt: AT, transition: 'elected' };
         expect({ applied, record }).toEqual({ applied: true, record: expected });
         expect(await store.read()).toEqual(expected);
@@ -55,7 +55,7 @@ const contract =
 
       test('is rejected by any existing record, held or released, and returns it', async () => {
         const store = fresh();
-        const create = () => store.create({ office: ownershipOf('b', 9), declare: TERM_SETTINGS, at: AT });
+        const create = () => store.create({ ownership: ownershipOf('b', 9), declare: TERM_SETTINGS, at: AT });
         const vacancy = await stage.resigned();
         expect(await create()).toEqual({ applied: false, record: vacancy });
         const { record } = await takeOver('x', vacancy);
@@ -67,7 +67,7 @@ const contract =
       const from = seen ?? (await stage.store.read())!;
       return stage.store.acquire({
         seen: from,
-        office: ownershipOf(holder, from.term + 1),
+        ownership: ownershipOf(holder, from.term + 1),
         declare: TERM_SETTINGS,
         at: AT + 5,
       });
@@ -142,7 +142,12 @@ const contract =
       test('may skip terms, to get past a surviving fence', async () => {
         const store = fresh();
         const seen = await stage.resigned();
-        const { record } = await store.acquire({ seen, office: ownershipOf('b', 40), declare: TERM_SETTINGS, at: AT });
+        const { record } = await store.acquire({
+          seen,
+          ownership: ownershipOf('b', 40),
+          declare: TERM_SETTINGS,
+          at: AT,
+        });
         expect(record).toMatchObject({ term: 40, beat: 0 });
       });
     });
@@ -158,12 +163,12 @@ const contract =
       });
 
       test.each([
-        ['a lower beat', { office: a, beat: 4 }],
-        ['the same beat', { office: a, beat: 5 }],
-        ['another owner token', { office: { ...a, attempt: 'other' }, beat: 6 }],
-        ['another holder', { office: { ...a, holder: 'b' }, beat: 6 }],
-        ['an earlier term', { office: { ...a, term: 0 }, beat: 6 }],
-        ['a later term', { office: { ...a, term: 2 }, beat: 6 }],
+        ['a lower beat', { ownership: a, beat: 4 }],
+        ['the same beat', { ownership: a, beat: 5 }],
+        ['another owner token', { ownership: { ...a, attempt: 'other' }, beat: 6 }],
+        ['another holder', { ownership: { ...a, holder: 'b' }, beat: 6 }],
+        ['an earlier term', { ownership: { ...a, term: 0 }, beat: 6 }],
+        ['a later term', { ownership: { ...a, term: 2 }, beat: 6 }],
       ])('are rejected with %s', async (_, write) => {
         const store = fresh();
         await stage.held();
@@ -191,21 +196,24 @@ const contract =
         await stage.challenged();
         await store.handOver({ ...by(a), challenger: challengerOf('c'), at: AT });
         await store.challenge({ term: 2, holder: 'c', challenger: challengerOf('d', 20) });
-        const office = ownershipOf('c', 2, 'challenge-c');
+        const ownership = ownershipOf('c', 2, 'challenge-c');
         const declare = { leaseMs: 4_000, renewMs: 1_000, priority: 9, value: 'new' };
-        const { record } = await store.renew({ office, marks, beat: 1, at: AT + 3, declare });
-        expect(record).toMatchObject({ ...office, beat: 1, ...declare, challenger: challengerOf('d', 20) });
+        const { record } = await store.renew({ ownership, marks, beat: 1, at: AT + 3, declare });
+        expect(record).toMatchObject({ ...ownership, beat: 1, ...declare, challenger: challengerOf('d', 20) });
       });
 
       test('need no nonce for a lease that was handed over, until it has been renewed', async () => {
         const store = fresh();
         await stage.challenged();
-        const office = ownershipOf('c', 2, 'challenge-c');
+        const ownership = ownershipOf('c', 2, 'challenge-c');
         const take = (next: string) =>
-          store.renew({ office, marks: { known: [], next }, unread: true, beat: 1, at: AT, declare: TERM_SETTINGS });
+          store.renew({ ownership, marks: { known: [], next }, unread: true, beat: 1, at: AT, declare: TERM_SETTINGS });
         expect(await take('too early')).toMatchObject({ applied: false, record: { term: 1, holder: 'a' } });
         await store.handOver({ ...by(a), challenger: challengerOf('c'), at: AT });
-        expect(await take('in time')).toMatchObject({ applied: true, record: { ...office, beat: 1, mark: 'in time' } });
+        expect(await take('in time')).toMatchObject({
+          applied: true,
+          record: { ...ownership, beat: 1, mark: 'in time' },
+        });
         expect(await take('again')).toMatchObject({ applied: false, record: { mark: 'in time' } });
       });
     });
@@ -233,10 +241,10 @@ const contract =
       });
 
       test.each([
-        ['an old beat', { office: a, beat: 1 }],
-        ['another owner token', { office: { ...a, attempt: 'other' }, beat: 2 }],
-        ['another term', { office: { ...a, term: 2 }, beat: 2 }],
-        ["another candidate's id", { office: { ...a, holder: 'b' }, beat: 2 }],
+        ['an old beat', { ownership: a, beat: 1 }],
+        ['another owner token', { ownership: { ...a, attempt: 'other' }, beat: 2 }],
+        ['another term', { ownership: { ...a, term: 2 }, beat: 2 }],
+        ["another candidate's id", { ownership: { ...a, holder: 'b' }, beat: 2 }],
       ])('is rejected with %s', async (_, write) => {
         const store = fresh();
         await stage.held();
@@ -274,7 +282,7 @@ const contract =
         expect(await store.handOver(write)).toEqual({ applied: false, record: held });
         const { record } = await store.challenge({ term: 1, holder: 'a', challenger: challengerOf('d') });
         expect(await store.handOver(write)).toEqual({ applied: false, record });
-        const other = { ...write, challenger: challengerOf('d'), office: { ...a, attempt: 'other' } };
+        const other = { ...write, challenger: challengerOf('d'), ownership: { ...a, attempt: 'other' } };
         expect(await store.handOver(other)).toEqual({ applied: false, record });
       });
     });
@@ -365,7 +373,7 @@ const contract =
         const store = fresh();
         const seen = await stage.held();
         await store.extend(a, AT);
-        const takeover = { seen, office: ownershipOf('b', 2), declare: TERM_SETTINGS, at: AT };
+        const takeover = { seen, ownership: ownershipOf('b', 2), declare: TERM_SETTINGS, at: AT };
         expect(await store.acquire(takeover)).toMatchObject({ applied: false });
         expect(await store.expire({ seen, at: AT })).toMatchObject({ applied: false });
         expect(await store.renew({ ...by(a), beat: 1, at: AT })).toMatchObject({ applied: false });
@@ -393,24 +401,27 @@ const contract =
       });
     });
 
-    describe('bury', () => {
+    describe('releaseCrashed', () => {
       test('releases immediately, whatever the beat', async () => {
         const store = fresh();
         const { holder: _, challenger: __, ...rest } = await stage.challenged();
         const vacancy = { beat: 1, vacatedAt: AT, reason: 'crashed', dead: true, previous: 'a', transition: 'revoked' };
-        expect(await store.bury({ ...by(a), at: AT })).toEqual({ applied: true, record: { ...rest, ...vacancy } });
-        expect(await store.bury({ ...by(a), at: AT })).toMatchObject({ applied: false });
+        expect(await store.releaseCrashed({ ...by(a), at: AT })).toEqual({
+          applied: true,
+          record: { ...rest, ...vacancy },
+        });
+        expect(await store.releaseCrashed({ ...by(a), at: AT })).toMatchObject({ applied: false });
       });
 
       test.each([
-        ['another term', { ...by(a), office: { ...a, term: 2 } }],
-        ['another holder', { ...by(a), office: { ...a, holder: 'b' } }],
-        ['another owner token', { ...by(a), office: { ...a, attempt: 'b-1' } }],
+        ['another term', { ...by(a), ownership: { ...a, term: 2 } }],
+        ['another holder', { ...by(a), ownership: { ...a, holder: 'b' } }],
+        ['another owner token', { ...by(a), ownership: { ...a, attempt: 'b-1' } }],
         ['a foreign nonce', { ...by(a), marks: { known: ['of a copy'], next: 'x' } }],
       ])('is rejected for %s', async (_, write) => {
         const store = fresh();
         const seen = await stage.held();
-        expect(await store.bury({ ...write, at: AT })).toEqual({ applied: false, record: seen });
+        expect(await store.releaseCrashed({ ...write, at: AT })).toEqual({ applied: false, record: seen });
       });
     });
 

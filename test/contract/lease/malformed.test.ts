@@ -93,35 +93,36 @@ const VACANT = only({ ...HELD, holder: undefined, reason: S('revoked'), previous
 
 const seenHeld = parseRecord(electionKeys('x'), HELD);
 const seenVacant = parseRecord(electionKeys('x'), VACANT);
-const office = ownershipOf('a');
+const ownership = ownershipOf('a');
 
 /** Every write, as sent by a process that read the record before it was corrupted. */
 const WRITES: [string, Item, (store: LeaseStore) => Promise<unknown>][] = [
-  ['create', HELD, (store) => store.create({ office, declare: TERM_SETTINGS, at: AT })],
+  ['create', HELD, (store) => store.create({ ownership, declare: TERM_SETTINGS, at: AT })],
   [
     'acquire of a held lease',
     HELD,
-    (store) => store.acquire({ seen: seenHeld, office: ownershipOf('b', 2), declare: TERM_SETTINGS, at: AT }),
+    (store) => store.acquire({ seen: seenHeld, ownership: ownershipOf('b', 2), declare: TERM_SETTINGS, at: AT }),
   ],
   [
     'acquire of a released lease',
     VACANT,
-    (store) => store.acquire({ seen: seenVacant, office: ownershipOf('b', 2), declare: TERM_SETTINGS, at: AT }),
+    (store) => store.acquire({ seen: seenVacant, ownership: ownershipOf('b', 2), declare: TERM_SETTINGS, at: AT }),
   ],
-  ['renew', HELD, (store) => store.renew({ ...by(office), beat: 1, at: AT })],
-  ['declare', HELD, (store) => store.renew({ ...by(office), beat: 1, at: AT, declare: TERM_SETTINGS })],
-  ['proclaim', HELD, (store) => store.renew({ ...by(office), beat: 1, at: AT, proclaim: { value: 1 } })],
-  ['extend', HELD, (store) => store.extend(office, AT)],
-  ['resign', HELD, (store) => store.resign({ ...by(office), beat: 1, at: AT })],
-  ['pause', HELD, (store) => store.resign({ ...by(office), beat: 1, at: AT, paused: true })],
+  ['renew', HELD, (store) => store.renew({ ...by(ownership), beat: 1, at: AT })],
+  ['declare', HELD, (store) => store.renew({ ...by(ownership), beat: 1, at: AT, declare: TERM_SETTINGS })],
+  ['proclaim', HELD, (store) => store.renew({ ...by(ownership), beat: 1, at: AT, proclaim: { value: 1 } })],
+  ['extend', HELD, (store) => store.extend(ownership, AT)],
+  ['resign', HELD, (store) => store.resign({ ...by(ownership), beat: 1, at: AT })],
+  ['pause', HELD, (store) => store.resign({ ...by(ownership), beat: 1, at: AT, paused: true })],
   [
     'handOver',
     { ...HELD, ...only(challenger({})) },
-    (store) => store.handOver({ ...by(office), challenger: { ...challengerOf('c'), attempt: 'challenge-c' }, at: AT }),
+    (store) =>
+      store.handOver({ ...by(ownership), challenger: { ...challengerOf('c'), attempt: 'challenge-c' }, at: AT }),
   ],
   ['expire', HELD, (store) => store.expire({ seen: seenHeld, at: AT })],
   ['revoke', HELD, (store) => store.revoke({ seen: seenHeld, dead: true, at: AT })],
-  ['bury', HELD, (store) => store.bury({ ...by(office), at: AT })],
+  ['releaseCrashed', HELD, (store) => store.releaseCrashed({ ...by(ownership), at: AT })],
   ['revoke of a dead holder', VACANT, (store) => store.revoke({ seen: seenVacant, dead: true, at: AT })],
   ['withdraw', { ...HELD, ...only(challenger({})) }, (store) => store.withdraw({ attempt: 'challenge-c' })],
   ['challenge', HELD, (store) => store.challenge({ term: 1, holder: 'a', challenger: challengerOf('d', 50) })],
@@ -183,7 +184,7 @@ onEachEngine('malformed items', (endpoint) => {
   ])('%s is accepted', async (_, change) => {
     const stage = new LeaseFixture(table);
     await table.put(stage.name, only({ ...HELD, ...change }));
-    expect((await stage.store.renew({ ...by(office), beat: 1, at: AT })).applied).toBe(true);
+    expect((await stage.store.renew({ ...by(ownership), beat: 1, at: AT })).applied).toBe(true);
     expect(await stage.item()).toMatchObject(only(change));
   });
 
@@ -191,12 +192,12 @@ onEachEngine('malformed items', (endpoint) => {
     const stage = new LeaseFixture(table);
     const seen = await stage.held();
     await table.set(stage.name, 'leaseMs', S('long'));
-    await expect(stage.store.renew({ ...by(office), beat: 1, at: AT })).rejects.toMatchObject({
+    await expect(stage.store.renew({ ...by(ownership), beat: 1, at: AT })).rejects.toMatchObject({
       code: 'MalformedRecord',
     });
     await table.set(stage.name, 'leaseMs', N(10_000));
     expect(await stage.store.read()).toEqual(seen);
-    expect((await stage.store.renew({ ...by(office), beat: 1, at: AT })).applied).toBe(true);
+    expect((await stage.store.renew({ ...by(ownership), beat: 1, at: AT })).applied).toBe(true);
   });
 
   test.each<[string, Item, string]>([

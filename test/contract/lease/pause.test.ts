@@ -12,7 +12,7 @@ const a = ownershipOf('a');
 const b = ownershipOf('b', 2);
 const PAUSE = { ...by(a), beat: 2, at: AT + 1, paused: true };
 const RESUME = { term: 1, at: AT + 2 };
-const NEXT = { office: b, declare: TERM_SETTINGS, at: AT + 3 };
+const NEXT = { ownership: b, declare: TERM_SETTINGS, at: AT + 3 };
 
 /** Every other write of an election's record, as sent by the last holder or by a process that has read the paused record. */
 const OTHER_WRITES: [string, (store: DynamoLeaseStore, seen: LeaseRecord) => Promise<Reply>][] = [
@@ -28,7 +28,7 @@ const OTHER_WRITES: [string, (store: DynamoLeaseStore, seen: LeaseRecord) => Pro
   ['expire', (store, seen) => store.expire({ seen, at: AT })],
   ['revoke', (store, seen) => store.revoke({ seen: { ...seen, holder: 'a' }, dead: false, at: AT })],
   ['revoke of a dead holder', (store, seen) => store.revoke({ seen, dead: true, at: AT })],
-  ['bury', (store) => store.bury({ ...by(a), at: AT })],
+  ['releaseCrashed', (store) => store.releaseCrashed({ ...by(a), at: AT })],
   ['challenge', (store) => store.challenge({ term: 1, holder: 'a', challenger: challengerOf('d', 50) })],
   ['withdraw', (store) => store.withdraw({ attempt: 'challenge-c' })],
 ];
@@ -56,9 +56,9 @@ function contract(engine: string | VirtualEngine): void {
     });
 
     test.each([
-      ['another term', { office: { ...a, term: 2 } }],
-      ["another candidate's id", { office: { ...a, holder: 'b' } }],
-      ['another owner token', { office: { ...a, attempt: 'other' } }],
+      ['another term', { ownership: { ...a, term: 2 } }],
+      ["another candidate's id", { ownership: { ...a, holder: 'b' } }],
+      ['another owner token', { ownership: { ...a, attempt: 'other' } }],
       ['an unknown nonce', { marks: { known: ['of a clone'], next: 'm' } }],
       ['an old beat', { beat: 0 }],
       ['an answer to a replaced challenge', { answers: 'challenge-d' }],

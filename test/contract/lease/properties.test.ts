@@ -17,7 +17,7 @@ const seed = Number(process.env.LEASE_SEED ?? 20_261_101);
 /** An actor remembers its last read, and the term and beat that it believes it holds. Any of these may be stale. */
 class Actor {
   seen: LeaseRecord | undefined;
-  office: TermOwnership | undefined;
+  ownership: TermOwnership | undefined;
   beat = 0;
   #bids = 0;
 
@@ -37,7 +37,7 @@ type Step = { actor: number; kind: string; number: number };
 
 /** Performs a step based on the actor's state; undefined if it has read nothing yet. */
 async function act(store: DynamoLeaseStore, actor: Actor, { kind, number }: Step): Promise<Reply | undefined> {
-  const { id, seen, office } = actor;
+  const { id, seen, ownership } = actor;
   const at = AT;
   switch (kind) {
     case 'look':
@@ -51,22 +51,22 @@ async function act(store: DynamoLeaseStore, actor: Actor, { kind, number }: Step
         attempt: actor.attempt(),
         holder: id,
       };
-      const write = { office: next, declare: { ...TERM_SETTINGS, value: number || undefined }, at };
+      const write = { ownership: next, declare: { ...TERM_SETTINGS, value: number || undefined }, at };
       const reply = await (kind === 'create' ? store.create(write) : store.acquire({ ...write, seen: seen! }));
-      if (reply.applied) Object.assign(actor, { office: next, beat: 0 });
+      if (reply.applied) Object.assign(actor, { ownership: next, beat: 0 });
       return reply;
     }
     case 'renew':
     case 'repeat': // a delayed duplicate of an earlier heartbeat
-      if (office === undefined) return undefined;
+      if (ownership === undefined) return undefined;
       if (kind === 'renew') actor.beat += 1 + number;
-      return store.renew({ ...by(office), beat: Math.max(0, actor.beat - (kind === 'repeat' ? number : 0)), at });
+      return store.renew({ ...by(ownership), beat: Math.max(0, actor.beat - (kind === 'repeat' ? number : 0)), at });
     case 'extend':
-      return office && store.extend(office, at);
+      return ownership && store.extend(ownership, at);
     case 'resign':
-      if (office === undefined) return undefined;
+      if (ownership === undefined) return undefined;
       actor.beat += 1;
-      return store.resign({ ...by(office), beat: actor.beat, at, successor: number === 1 ? 'actor-0' : undefined });
+      return store.resign({ ...by(ownership), beat: actor.beat, at, successor: number === 1 ? 'actor-0' : undefined });
     case 'expire':
       return seen && store.expire({ seen, at });
     case 'revoke':
@@ -80,8 +80,8 @@ async function act(store: DynamoLeaseStore, actor: Actor, { kind, number }: Step
     case 'withdraw':
       return seen?.challenger && store.withdraw({ attempt: seen.challenger.attempt });
     case 'handOver':
-      if (office === undefined || seen?.challenger === undefined) return undefined;
-      return store.handOver({ ...by(office), challenger: seen.challenger, at });
+      if (ownership === undefined || seen?.challenger === undefined) return undefined;
+      return store.handOver({ ...by(ownership), challenger: seen.challenger, at });
   }
 }
 

@@ -16,7 +16,7 @@ interface Sent {
 
 /** A record's life cycle, with each kind of write. */
 const LIFE_CYCLE: [string, (store: LeaseStore) => Promise<unknown>][] = [
-  ['create', (store) => store.create({ office: ownershipOf('a'), declare: { ...TERM_SETTINGS, value: 1 }, at: AT })],
+  ['create', (store) => store.create({ ownership: ownershipOf('a'), declare: { ...TERM_SETTINGS, value: 1 }, at: AT })],
   ['raise', (store) => store.raise({ term: 1, attempt: 'a-1', mark: 'm' })],
   ['renew', (store) => store.renew({ ...by(ownershipOf('a')), beat: 1, at: AT })],
   ['proclaim', (store) => store.renew({ ...by(ownershipOf('a')), beat: 2, at: AT, proclaim: { value: 2 } })],
@@ -30,25 +30,25 @@ const LIFE_CYCLE: [string, (store: LeaseStore) => Promise<unknown>][] = [
   [
     'acquire',
     async (store) =>
-      store.acquire({ seen: (await store.read())!, office: ownershipOf('b', 3), declare: TERM_SETTINGS, at: AT }),
+      store.acquire({ seen: (await store.read())!, ownership: ownershipOf('b', 3), declare: TERM_SETTINGS, at: AT }),
   ],
   ['expire', async (store) => store.expire({ seen: (await store.read())!, at: AT })],
   [
     'acquire again',
     async (store) =>
-      store.acquire({ seen: (await store.read())!, office: ownershipOf('b', 4), declare: TERM_SETTINGS, at: AT }),
+      store.acquire({ seen: (await store.read())!, ownership: ownershipOf('b', 4), declare: TERM_SETTINGS, at: AT }),
   ],
-  ['bury', (store) => store.bury({ ...by(ownershipOf('b', 4)), at: AT })],
+  ['releaseCrashed', (store) => store.releaseCrashed({ ...by(ownershipOf('b', 4)), at: AT })],
   [
     'acquire after that',
     async (store) =>
-      store.acquire({ seen: (await store.read())!, office: ownershipOf('b', 5), declare: TERM_SETTINGS, at: AT }),
+      store.acquire({ seen: (await store.read())!, ownership: ownershipOf('b', 5), declare: TERM_SETTINGS, at: AT }),
   ],
   ['resign', (store) => store.resign({ ...by(ownershipOf('b', 5)), beat: 1, at: AT })],
   [
     'acquire for a pause',
     async (store) =>
-      store.acquire({ seen: (await store.read())!, office: ownershipOf('b', 6), declare: TERM_SETTINGS, at: AT }),
+      store.acquire({ seen: (await store.read())!, ownership: ownershipOf('b', 6), declare: TERM_SETTINGS, at: AT }),
   ],
   ['pause', (store) => store.resign({ ...by(ownershipOf('b', 6)), beat: 1, at: AT, paused: true })],
   ['resume', (store) => store.resume!({ term: 6, at: AT })],
@@ -113,23 +113,23 @@ onEachEngine('the size of the record', (endpoint) => {
       expect((await reply).applied, write).toBe(true);
       sizes[write] = itemBytes((await stage.item()) as Item);
     };
-    const office = (holder: string, n: number) => ({ holder, term: term + n, attempt: attempt(`${n}`) });
+    const ownership = (holder: string, n: number) => ({ holder, term: term + n, attempt: attempt(`${n}`) });
     const challenger = { ...challengerOf(b, 1_000_000_000), attempt: attempt('1'), why: 'w' };
     const beat = 9_007_199_254_740_990;
-    await weigh('create', store.create({ office: office(a, 0), declare, at }));
-    await weigh('renew', store.renew({ ...by(office(a, 0)), beat: beat - 1, at }));
+    await weigh('create', store.create({ ownership: ownership(a, 0), declare, at }));
+    await weigh('renew', store.renew({ ...by(ownership(a, 0)), beat: beat - 1, at }));
     await store.challenge({ term, holder: a, challenger });
-    await weigh('hand over', store.handOver({ ...by(office(a, 0)), challenger, at }));
-    const newcomer = { office: office(b, 1), marks: by(office(a, 0)).marks }; // it knows the nonce of the hand-over
+    await weigh('hand over', store.handOver({ ...by(ownership(a, 0)), challenger, at }));
+    const newcomer = { ownership: ownership(b, 1), marks: by(ownership(a, 0)).marks }; // it knows the nonce of the hand-over
     await weigh('declare', store.renew({ ...newcomer, beat: 1, at, declare }));
     await weigh('proclaim', store.renew({ ...newcomer, beat, at, proclaim: { value: 'w'.repeat(400) } }));
-    await weigh('take over', store.acquire({ seen: (await store.read())!, office: office(a, 2), declare, at }));
+    await weigh('take over', store.acquire({ seen: (await store.read())!, ownership: ownership(a, 2), declare, at }));
     await weigh('expire', store.expire({ seen: (await store.read())!, at }));
-    await weigh('acquire', store.acquire({ seen: (await store.read())!, office: office(b, 3), declare, at }));
-    await weigh('resign', store.resign({ ...by(office(b, 3)), beat, at, successor: a }));
+    await weigh('acquire', store.acquire({ seen: (await store.read())!, ownership: ownership(b, 3), declare, at }));
+    await weigh('resign', store.resign({ ...by(ownership(b, 3)), beat, at, successor: a }));
     await weigh(
       'acquire as successor',
-      store.acquire({ seen: (await store.read())!, office: office(a, 4), declare, at }),
+      store.acquire({ seen: (await store.read())!, ownership: ownership(a, 4), declare, at }),
     );
     await weigh('revoke', store.revoke({ seen: (await store.read())!, dead: true, at }));
     expect(Math.max(...Object.values(sizes)), JSON.stringify(sizes)).toBeLessThan(MAX_RECORD_BYTES);

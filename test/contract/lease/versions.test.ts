@@ -14,7 +14,7 @@ onEachEngine('versions', (endpoint) => {
     const stage = new LeaseFixture(table);
     const seen = { ...(await stage.held()), attempt: 'of a record that was deleted' };
     const record = await stage.store.read();
-    const acquire = { seen, office: ownershipOf('b', 2), declare: TERM_SETTINGS, at: AT + 5 };
+    const acquire = { seen, ownership: ownershipOf('b', 2), declare: TERM_SETTINGS, at: AT + 5 };
     expect(await stage.store.acquire(acquire)).toEqual({ applied: false, record });
     expect(await stage.store.expire({ seen, at: AT + 5 })).toEqual({ applied: false, record });
   });

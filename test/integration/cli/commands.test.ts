@@ -356,12 +356,12 @@ describe.concurrent('commands', () => {
     const declare = { leaseMs: 3_600_000, renewMs: 60_000, priority: 0 };
     const print = async (...args: string[]) => (await cli.runInProcess(args, table.tableName)).out;
     const lastHeartbeatAt = Date.now() - 3 * 86_400_000 - 60_000;
-    await store.create({ office: ownershipOf('ada'), declare, at: lastHeartbeatAt });
+    await store.create({ ownership: ownershipOf('ada'), declare, at: lastHeartbeatAt });
     expect(await print('ls')).toMatch(/billing +expired +1 +ada +3 d +none/);
     await store.expire({ seen: (await store.read())!, at: Date.now() });
     expect(await print('ls')).toMatch(/billing +no leader +1 +- +3 d +-/);
     expect(await print('status', 'billing')).toContain('no leader after term 1, 3 d ago');
-    await store.acquire({ seen: (await store.read())!, office: ownershipOf('ben', 2), declare, at: Date.now() });
+    await store.acquire({ seen: (await store.read())!, ownership: ownershipOf('ben', 2), declare, at: Date.now() });
     expect(await print('history', 'billing')).toContain('(after ada: expired, up to 3 d without a leader)');
   });
 

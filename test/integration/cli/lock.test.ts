@@ -48,9 +48,9 @@ async function plant(
   holder: string,
   at = Date.now(),
 ): Promise<void> {
-  const office = { term: TOKEN, attempt: `attempt-${place.sk}`, holder };
+  const ownership = { term: TOKEN, attempt: `attempt-${place.sk}`, holder };
   const declare = { leaseMs: 600_000, renewMs: 200_000, priority: 0 };
-  await new DynamoLeaseStore(table.client, table.tableName, place).create({ office, declare, at });
+  await new DynamoLeaseStore(table.client, table.tableName, place).create({ ownership, declare, at });
 }
 
 const lock = ({ table, name }: Scene, command: string, ...args: string[]): Promise<CliResult> =>

@@ -202,7 +202,7 @@ describe('a function does its job although its first request of each kind is res
     const table = await freshTable();
     const { client, tableName } = table;
     await new DynamoLeaseStore(client, tableName, electionKeys('reset')).create({
-      ...{ office: ownershipOf(TASK), mark: sealOf('key', { term: 1, beat: 0 }) },
+      ...{ ownership: ownershipOf(TASK), mark: sealOf('key', { term: 1, beat: 0 }) },
       ...{ declare: TERM_SETTINGS, at: Date.now() },
     });
     const workTable = `${tableName}-work`;

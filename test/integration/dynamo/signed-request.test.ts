@@ -16,7 +16,7 @@ const CREDENTIALS = { accessKeyId: 'id', secretAccessKey: 'secret' };
 
 const burial = (client: DynamoDBClient, tableName = 't', election = 'billing'): Promise<SignedRequest> =>
   signedRequest(client, (sender) =>
-    new DynamoLeaseStore(sender, tableName, electionKeys(election)).bury({ ...by(ownershipOf('a')), at: AT }),
+    new DynamoLeaseStore(sender, tableName, electionKeys(election)).releaseCrashed({ ...by(ownershipOf('a')), at: AT }),
   );
 
 /** Sends it without the SDK or credentials. @returns the HTTP status */

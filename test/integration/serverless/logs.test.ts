@@ -61,9 +61,9 @@ test('neither a timer key nor an owner token is logged, whatever the input', asy
   try {
     const watchdog = await import('../../../lambda/watchdog.js');
     const publisher = await import('../../../lambda/publisher.js');
-    const office = ownershipOf('a', 1, 'secret-attempt');
+    const ownership = ownershipOf('a', 1, 'secret-attempt');
     const mark = sealOf('secret-key', { term: 1, beat: 0 });
-    await stage.store.create({ office, mark, declare: TERM_SETTINGS, at: AT });
+    await stage.store.create({ ownership, mark, declare: TERM_SETTINGS, at: AT });
     const leader = await stage.item();
 
     const notice = { election: stage.name, key: 'secret-key' };

@@ -24,12 +24,12 @@ beforeAll(async () => {
 /** An election that `a` leads in term 1, with helpers to renew it and to handle its timers. */
 async function led(leaseMs = TERM_SETTINGS.leaseMs) {
   const stage = new LeaseFixture(table);
-  const office = ownershipOf('a');
+  const ownership = ownershipOf('a');
   const mark = sealOf('key 0', { term: 1, beat: 0 });
-  await stage.store.create({ office, mark, declare: { ...TERM_SETTINGS, leaseMs }, at: AT });
+  await stage.store.create({ ownership, mark, declare: { ...TERM_SETTINGS, leaseMs }, at: AT });
   const renew = (beat = 1, key = `key ${beat}`) => {
     const marks = { known: [mark], next: sealOf(key, { term: 1, beat }) };
-    return stage.store.renew({ office, marks, beat, at: AT });
+    return stage.store.renew({ ownership, marks, beat, at: AT });
   };
   const due = (waitedMs = WHOLE_MS, key: string | undefined = 'key 0'): DueTimer => ({
     notice: { election: stage.name, key },
@@ -37,7 +37,7 @@ async function led(leaseMs = TERM_SETTINGS.leaseMs) {
   });
   const handle = (notice: DueTimer, clock = realClock) =>
     handleTimer(notice, { store: stage.store, clock, drift: DRIFT });
-  return { stage, office, mark, renew, due, judge: handle };
+  return { stage, ownership, mark, renew, due, judge: handle };
 }
 
 /** A clock that records each requested wait and completes it at once. */
@@ -86,8 +86,8 @@ describe('a due expiry timer', () => {
   });
 
   test('is void without a record, and after a resignation', async () => {
-    const { stage, office, mark, due, judge: handle } = await led();
-    await stage.store.resign({ office, marks: { known: [mark], next: mark }, beat: 1, at: AT });
+    const { stage, ownership, mark, due, judge: handle } = await led();
+    await stage.store.resign({ ownership, marks: { known: [mark], next: mark }, beat: 1, at: AT });
     expect(await handle(due())).toBe('void');
     const empty = new LeaseFixture(table);
     expect(await handleTimer(due(), { store: empty.store, clock: realClock, drift: DRIFT })).toBe('void');

@@ -32,11 +32,11 @@ const memberOf = (id: string, more: Partial<Member> = {}): Member => ({
 /** A member's lease, as its process writes it. */
 const leaseOf = ({ cluster, leaseAt }: Stores, id: string) => {
   const lease = leaseAt(memberKeys(cluster, id, incarnationOf(id)));
-  const office = ownershipOf(id);
+  const ownership = ownershipOf(id);
   return {
-    create: () => lease.create({ office, declare: { ...TERM_SETTINGS, value: DETAILS }, at: AT }),
-    renew: (beat = 1) => lease.renew({ ...by(office), beat, at: AT }),
-    resign: (beat = 2) => lease.resign({ ...by(office), beat, at: AT }),
+    create: () => lease.create({ ownership, declare: { ...TERM_SETTINGS, value: DETAILS }, at: AT }),
+    renew: (beat = 1) => lease.renew({ ...by(ownership), beat, at: AT }),
+    resign: (beat = 2) => lease.resign({ ...by(ownership), beat, at: AT }),
   };
 };
 

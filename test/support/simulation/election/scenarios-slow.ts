@@ -106,7 +106,7 @@ export const SLOW = [
     const holders: string[] = [];
     const { create } = a.store;
     a.store.create = (write, options) => {
-      holders.push(write.office.holder);
+      holders.push(write.ownership.holder);
       return create.call(a.store, write, options);
     };
     a.store.script = (kind) => (kind === 'acquire' && holders.length === 1 ? { answers: false } : undefined);
