@@ -26,7 +26,7 @@ const IN_REAL_TIME = new Set(['run', 'work', 'serve', 'console', 'dev']);
 export class Tenure extends Subprocess {
   readonly ended: Promise<Ended> = this.closed.then((exit) => ({ ...exit, out: this.out, err: this.err }));
 
-  constructor(args: readonly string[], env: NodeJS.ProcessEnv, input?: string, program = PROGRAM) {
+  constructor(args: readonly string[], env: NodeJS.ProcessEnv, input?: string | Buffer, program = PROGRAM) {
     super(process.execPath, [program, ...args], { env, stdin: 'pipe', detached: false });
     if (input !== undefined) this.child.stdin!.end(input);
   }
@@ -57,7 +57,10 @@ export class Cli {
     return { ...env, ...engineEnv(endpoint), TENURE_TABLE: tableName };
   }
 
-  start(args: readonly string[], { env = {}, input }: { env?: NodeJS.ProcessEnv; input?: string } = {}): Tenure {
+  start(
+    args: readonly string[],
+    { env = {}, input }: { env?: NodeJS.ProcessEnv; input?: string | Buffer } = {},
+  ): Tenure {
     const clock = args.some((arg) => IN_REAL_TIME.has(arg)) ? {} : stallFreeEnv(this.scene.table.endpoint);
     const tenure = new Tenure(args, { ...this.env, ...clock, ...env }, input);
     this.scene.afterwards(async () => {
@@ -66,7 +69,10 @@ export class Cli {
     return tenure;
   }
 
-  async run(args: readonly string[], options: { env?: NodeJS.ProcessEnv; input?: string } = {}): Promise<Ended> {
+  async run(
+    args: readonly string[],
+    options: { env?: NodeJS.ProcessEnv; input?: string | Buffer } = {},
+  ): Promise<Ended> {
     return this.start(args, { input: '', ...options }).ended;
   }
 

@@ -57,6 +57,12 @@ test.each([String, fromPowerShell])('zoo.cfg is read in the syntax of Java, and 
   });
 });
 
+test('only a comment of zoo.cfg may have bytes that are not UTF-8', () => {
+  const latin1 = (text: string) => Buffer.from(text, 'latin1');
+  expect(read(latin1('# Müller\n  ! café\nclientPort=2182\n#é')).zookeeper).toMatchObject({ port: 2182 });
+  expect(() => read(latin1('clientPort=2182\nsuperUser=jürgen\n'))).toThrow('is not valid UTF-8 in line 2');
+});
+
 test('flags take precedence', () => {
   const flags = { zookeeper: 0, tickTime: '1s', minSessionTimeout: '5s', maxSessionTimeout: '2m', maxBuffer: 2_000 };
   expect(read(ZOO_CFG, flags).zookeeper).toEqual({

@@ -33,7 +33,7 @@ export function fromXml(body: Buffer): object {
   parser.on('closetag', () => open.pop());
   parser.on('text', addText);
   parser.on('cdata', addText);
-  parser.write(decodeText(body, 'The body', isLatin1 ? 'latin1' : undefined).trimStart()).close();
+  parser.write(decodeText(body, 'The body', { encoding: isLatin1 ? 'latin1' : undefined }).trimStart()).close();
   return fieldsOf(document, jsonOf);
 }
 

@@ -139,10 +139,12 @@ test('--no-auth leaves the cell open, and `cell passwd` sets a password through 
   const cell = await serveEtcd(scene.name, scene.table);
   expect(await cell.all()).toHaveLength(1);
   await cell.post('auth/enable');
-  const passwd = (user: string, input: string) =>
+  const passwd = (user: string, input: string | Buffer) =>
     cli.run(['cell', 'passwd', user, '--cell', scene.name, '--table', cli.env.TENURE_TABLE!], { input });
   expect(await passwd('eve', 'new')).toMatchObject({ code: 2, err: expect.stringContaining('no user "eve"') });
   expect(await passwd('ada', '')).toMatchObject({ code: 2, err: expect.stringContaining('one line') });
+  const latin1 = Buffer.from('süß', 'latin1');
+  expect(await passwd('ada', latin1)).toMatchObject({ code: 2, err: expect.stringContaining('not valid UTF-8') });
   expect(await passwd('ada', '\uFEFFnew one\r\n')).toMatchObject({ code: 0 });
   await (await cell.as('ada', 'new one')).put('app/b');
 });
