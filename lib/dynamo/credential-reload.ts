@@ -8,7 +8,6 @@ import { isBug } from '../base/errors.js';
 import { Latch } from '../base/latch.js';
 import { processWide } from '../base/process-wide.js';
 import { CredentialHistory, followsSuccess } from './credential-history.js';
-import { areSameKeys, type Credentials } from './credentials.js';
 import { classifyError } from './failure.js';
 import { refusesCredentials } from './refusals.js';
 import type { CredentialObserver } from './send.js';
@@ -28,6 +27,7 @@ const MAX_REPEATS = 10;
 const cachedFile = processWide('credentials-file', () => ({ isIncomplete: false }));
 
 type Provider = DynamoDBClient['config']['credentials'];
+type Credentials = Awaited<ReturnType<Provider>>;
 
 interface SdkClient {
   readonly config: { credentials: Provider; profile?: string | undefined };
@@ -138,6 +138,11 @@ const lacksConfiguration = (error: unknown): boolean =>
 const needsReload = (error: unknown): boolean =>
   error instanceof Error &&
   (refusesCredentials(error) || (error.name === 'CredentialsProviderError' && followsSuccess(error)));
+
+const areSameKeys = (one: Credentials, other: Credentials): boolean =>
+  one.accessKeyId === other.accessKeyId &&
+  one.secretAccessKey === other.secretAccessKey &&
+  one.sessionToken === other.sessionToken;
 
 const isFromProfile = (keys: (Credentials & { $source?: object }) | undefined): boolean =>
   Object.keys(keys?.$source ?? {}).some((feature) => feature.startsWith('CREDENTIALS_PROFILE'));

@@ -7,13 +7,6 @@ import type { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 const REFRESH_BEFORE_MS = 10 * 60_000;
 const CHECK_EVERY_MS = 60_000;
 
-export type Credentials = Awaited<ReturnType<DynamoDBClient['config']['credentials']>>;
-
-export const areSameKeys = (one: Credentials, other: Credentials): boolean =>
-  one.accessKeyId === other.accessKeyId &&
-  one.secretAccessKey === other.secretAccessKey &&
-  one.sessionToken === other.sessionToken;
-
 /** Returns a function to call while the client is in use. It never waits, and a refresh that fails is tried again later. */
 export function credentialRefresher(config: Pick<DynamoDBClient['config'], 'credentials'>): () => void {
   let checkedAt = Number.NEGATIVE_INFINITY;

@@ -26,7 +26,7 @@ async function working(scene: Scene, ownClient?: () => DynamoDBClient, env: Node
   return { keys, sdk: handle.sdk!, get, read };
 }
 
-test('the default client takes each new token, also for direct and pre-signed requests', async ({ scene }) => {
+test('the default client takes each new token, also for pre-signed requests', async ({ scene }) => {
   const { keys, sdk, get, read } = await working(scene);
   for (const token of ['second', 'third']) {
     keys.rotate(token);

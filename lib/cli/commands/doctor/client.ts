@@ -39,7 +39,7 @@ export function doctorClient(connection: Connection): DoctorClient {
 }
 
 /** A view of `sender` that repeats a request after a transient failure, within the deadline of a command. */
-export function retrying(sender: Sender): Sender {
+function retrying(sender: Sender): Sender {
   function send(command: never, options: { abortSignal?: AbortSignal }): Promise<unknown> {
     const shouldRetry = (error: unknown, failures: number) => {
       if (failures === ATTEMPTS || options.abortSignal?.aborted || !isTransient(error)) throw error;
