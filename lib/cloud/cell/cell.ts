@@ -234,9 +234,7 @@ export class Cell extends Construct implements IConnectable {
       table: this.table,
       gateways: this.gateways,
       emitted: () => this.#series(),
-      hasOtherGateways: () => this.#hasOtherGateways,
     });
-    if (this.gateways && props.image) this.monitoring.readLog(this.#logGroup());
   }
 
   /** The address of the load balancer or the Cloud Map name, such as `name.elb.eu-west-1.amazonaws.com:2181`. `undefined` without `vpc`. */
@@ -340,11 +338,11 @@ export class Cell extends Construct implements IConnectable {
     return grantCell(this, this.table, this.cell, grantee);
   }
 
-  /** By default, gateways emit the series by table only if all of them are known to be of this release. */
+  /** By default, gateways emit the series by table only if the cell has created all of them, and so can tell them to. */
   #series(): MetricSeries {
-    const { monitoring, image } = this.#props;
+    const { monitoring } = this.#props;
     if (monitoring === false) return 'name';
-    const areAllOwn = this.#hasGateways && !this.#hasOtherGateways && image === undefined;
+    const areAllOwn = this.#hasGateways && !this.#hasOtherGateways;
     return monitoring?.series ?? (areAllOwn ? 'both' : 'name');
   }
 
@@ -372,7 +370,6 @@ export class Cell extends Construct implements IConnectable {
     grantCell(this, this.table, this.cell, task.taskRole);
     if (encryptionKey) grantKeyToLogWriter(this, encryptionKey, task.obtainExecutionRole());
     this.#hasGateways = true;
-    if (own) this.monitoring?.readLog(this.#logGroup());
     const series = Lazy.string({ produce: () => this.#series() });
     const common = { image, isOwnImage: own !== undefined, logGroup: this.#logGroup(), writeBudget, series };
     return addGatewayContainer(task, placement, { ...this.#settings, ...common });

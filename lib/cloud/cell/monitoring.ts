@@ -3,7 +3,6 @@
 import { type Alarm, type Metric, type MetricOptions, type Row, Stats } from 'aws-cdk-lib/aws-cloudwatch';
 import type { ITable, ITableV2 } from 'aws-cdk-lib/aws-dynamodb';
 import type { CfnService, FargateService } from 'aws-cdk-lib/aws-ecs';
-import type { ILogGroup } from 'aws-cdk-lib/aws-logs';
 import { Duration, Stack } from 'aws-cdk-lib/core';
 import type { Construct } from 'constructs';
 import { ALL_CELL_METRICS, CELL_METRICS, type CellMetricName } from '../../names/cell-metrics.js';
@@ -15,7 +14,6 @@ import { type DashboardContent, Monitor, type MonitorOptions } from '../monitori
 import { SHARED_NOTE, tableDimension } from '../monitoring/series.js';
 import { graph, row } from '../monitoring/widgets.js';
 import { afterAspects } from '../shared/after-aspects.js';
-import { AlarmFilters } from './alarm-filters.js';
 import {
   CELL_ALARMS,
   type CellAlarmName,
@@ -44,15 +42,11 @@ interface CellMonitoringProps extends CellMonitoringOptions {
   readonly gateways?: MonitoredGateways;
   /** The series that all gateways emit. Called at synthesis. */
   readonly emitted: () => MetricSeries;
-  /** Whether there are gateways that the cell did not create. Called at synthesis. */
-  readonly hasOtherGateways: () => boolean;
 }
 
 /** Metrics, alarms and a dashboard for a cell. Created by `Cell`. */
 export class CellMonitoring extends Monitor<CellAlarmName> {
   readonly #props: CellMonitoringProps;
-  readonly #watched = new Set<CellMetricName>();
-  #filters: AlarmFilters | undefined;
 
   /** @internal */
   constructor(scope: Construct, id: string, props: CellMonitoringProps) {
@@ -90,12 +84,6 @@ export class CellMonitoring extends Monitor<CellAlarmName> {
     return this.#metric(name, this.isByTable, options);
   }
 
-  /** @internal Called when gateways of the user's own image log to this group. */
-  readLog(logGroup: ILogGroup): void {
-    if (this.#props.series !== undefined) return;
-    this.#filters ??= new AlarmFilters(this, logGroup, this.#props.table.tableName, [...this.#watched]);
-  }
-
   #metric(name: CellMetricName, byTable: boolean, options: MetricOptions = {}): Metric {
     const dimensions = { Cell: this.#props.cell, ...tableDimension(byTable && this.#props.table) };
     return tenureMetric(name, dimensions, { statistic: ALL_CELL_METRICS[name].statistic, ...options });
@@ -107,14 +95,10 @@ export class CellMonitoring extends Monitor<CellAlarmName> {
 
   /** Creates an alarm on a metric of the gateways. Its series depends on gateways that may be added later. */
   #watch(alarmName: CellAlarmName, spec: AlarmSpec): void {
-    const { cell, gateways, hasOtherGateways } = this.#props;
-    const name = spec.metric.metricName as CellMetricName;
-    const finalMetric = () =>
-      this.#filters && !hasOtherGateways() ? this.#filters.filtered(spec.metric) : this.#shown(name);
+    const { cell, gateways } = this.#props;
+    const finalMetric = () => this.#shown(spec.metric.metricName as CellMetricName);
     const alarm = this.ensureAlarm(alarmName, `Cell ${cell}`, { ...spec, finalMetric });
-    if (alarm === undefined) return;
-    this.#watched.add(name);
-    if (gateways) updateAfter(alarm, gateways.service);
+    if (alarm && gateways) updateAfter(alarm, gateways.service);
   }
 
   protected dashboardContent(): DashboardContent {

@@ -7,8 +7,6 @@
  *     RANDOM.KEY                  a scheduled run of the function with this key
  *     RANDOM.retry.KEY            the same, after a failed run
  *     RANDOM.delayed.retry.KEY    the same, after a wait for another function
- *
- * The key comes last, because release 0.5 looks for it after the last dot.
  */
 import { hash } from 'node:crypto';
 import type { Context } from '../context.js';

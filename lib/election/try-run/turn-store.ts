@@ -1,6 +1,6 @@
 /**
- * The turn record in DynamoDB. It is one item in the election's partition, so a candidate's permissions cover it, and
- * earlier releases never see it. Release 0.6 has an item `turn` instead, for which its functions drop triggers.
+ * The turn record in DynamoDB. It is one item in the election's partition, so a candidate's permissions cover it. An
+ * item `turn`, which release 0.6 may have left there, is ignored.
  */
 import { GetItemCommand } from '@aws-sdk/client-dynamodb';
 import type { CallOptions } from '../../base/call-options.js';

@@ -25,7 +25,6 @@ export interface Hint extends Announcement {
   readonly turn: number;
 }
 
-/** Release 0.2 ignores a datagram with a proof, and acts on the one that follows the write. */
 const FORM = new RegExp(
   String.raw`^tenure-wake (${NAME_PATTERN}) (\d{1,15}) (\d{1,15}) (\d{1,4})(?: ([\w-]{1,64}) (\d{1,15}))?$`,
 );

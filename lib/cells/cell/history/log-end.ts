@@ -18,7 +18,7 @@ export async function lastSlot<M extends MachineTypes>({ log, snapshots }: Store
   return last;
 }
 
-/** The lowest write budget in the recent slots. Gateways before release 0.5 do not announce theirs. */
+/** The lowest write budget in the recent slots. Undefined if none of them has one. */
 export async function announcedBudget<M extends MachineTypes>(stored: Stored<M>): Promise<number | undefined> {
   const last = await lastSlot(stored);
   const budgets: number[] = [];

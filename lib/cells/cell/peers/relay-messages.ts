@@ -1,4 +1,4 @@
-/** The requests that a gateway sends to the table for another, and their answers. Release 0.4 ignores both. */
+/** The requests that a gateway sends to the table for another, and their answers. */
 import * as z from 'zod/mini';
 import { isThrottled } from '../../../dynamo/failure.js';
 import type { SlotRange } from '../../../log/store.js';

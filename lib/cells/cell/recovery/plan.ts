@@ -107,7 +107,7 @@ export function evidenceFor(state: Rescue, states: readonly Rescue[], tableId: s
   const doubts: [boolean, string][] = [
     [latest.incarnation !== state.incarnation || latest.slot !== state.slot, 'a gateway has saved a later state'],
     [absent > 0, `${absent} of its ${gateways} gateways saved nothing`],
-    [unproven > 0, 'gateways of release 0.5 do not record when they lost their table'],
+    [unproven > 0, 'a state that release 0.5 saved does not say when its table was lost'],
     [
       !ofMembers.some((one) => one.isWitness && isHere(one.tableId)),
       'none of its gateways was in touch with the table from then until this one replaced it',

@@ -169,5 +169,5 @@ const notRepaired = (damage: readonly string[]): TenureError =>
   new TenureError(
     'MalformedRecord',
     `${damage.join(' ')} A gateway is running, but has written no new snapshot. Keep it running, because it has the data. ` +
-      'Look at its log: releases 0.2 and 0.3 cannot repair, so copy their data through a client.',
+      'Look at its log for the cause. If it cannot write a snapshot, copy the data through a client.',
   );

@@ -22,7 +22,6 @@ const CONCURRENT_DELETES = 16;
 export async function deleteCell(place: CellPlace, strays: () => AsyncIterable<Item>, pace: Pace): Promise<void> {
   const { items, stored, head = stored?.head } = await pace.run(() => readOwnItems(place));
   if (head !== undefined) {
-    // Release 0.4 knows only `isRestoring`.
     const marked = { head, table: place.tableName, ...stored, isRestoring: true, isDeleting: true };
     await pace.run(() => writeIdentity(place, marked), 1);
   }

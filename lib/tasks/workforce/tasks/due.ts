@@ -12,7 +12,7 @@ const KIND_INDEX = 2 + AT_DIGITS;
 /** A worker whose clock is this far behind still waits for a retry. */
 const MAX_SKEW_MS = 10_000;
 
-/** The upper bound of a retry's delay. Release 0.2 reads the digit in the same way. */
+/** The upper bound of a retry's delay. */
 const maxBackoffMs = (digit: number): number => 1.25 * Math.min(300_000, 1000 * 2 ** digit);
 
 /** The kind of a retry's delay: the tightest bound that holds. */

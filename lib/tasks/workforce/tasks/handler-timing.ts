@@ -30,7 +30,7 @@ function enable(): () => void {
     stopTiming = undefined;
   };
   const before = () => {
-    stopTiming = parents.getStore()?.startTiming?.();
+    stopTiming = parents.getStore()?.startTiming();
   };
   const unhook = v8.promiseHooks.createHook({ before, after });
   return () => {

@@ -21,7 +21,7 @@ export async function transact<T>(
   const writes = placed.map((submission) => taskWrite(scope, submission.due.key, submitIfFree(scope, submission)));
   const lanes = placed.map(({ lane }) => lane);
   const immediate = placed.filter(({ due }) => due.isImmediate);
-  if (immediate.length > 0) void waker.recentPlan();
+  if (immediate.length > 0) waker.readPlanAhead();
   // The doorbell stays out of the transaction, or all submitters would conflict. The first ring covers a crash after
   // the commit. The second covers a slow commit, and sends nothing after a quick one.
   const result = await ringing(context, lanes, async () => commit(writes, [...byKey.keys()]));
