@@ -180,7 +180,7 @@ describe('the warning of a missing TTL', () => {
   });
 });
 
-// functions.test.ts pins these filters, which are those of release 0.6. A filter for one election is narrower.
+// functions.test.ts pins these filters. A filter for one election is narrower.
 test("a keyed lock's writes match no filter of the stream, unlike those of a lock without a key", async () => {
   const mappings = Object.values(new Synthesised(makeDemo()).of('AWS::Lambda::EventSourceMapping'));
   const patterns = mappings

@@ -277,7 +277,7 @@ describe('alarms', () => {
     ]);
   });
 
-  test('with coreAlarmsOnly, are those of release 0.4 and those that are configured', () => {
+  test('with coreAlarmsOnly, are the core alarms and those that are configured', () => {
     const { stack } = monitor({ coreAlarmsOnly: true, alarms: { workFailed: {} } });
     const { CandidateErrors, NotInvoked, ...rest } = DEFAULT;
     expect(limits(stack)).toEqual(rest);

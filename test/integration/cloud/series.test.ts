@@ -189,8 +189,11 @@ describe('a cell', () => {
   const cellIn = (stack: Stack, props: Partial<CellProps> = {}) =>
     new Cell(stack, 'Shop', { cell: 'shop', vpc: new Vpc(stack, 'Vpc'), loadBalancer: false, ...props });
 
-  test('with the default image reads the series by table, once its gateways are replaced', () => {
-    const template = synthesised(cellIn);
+  test.each([
+    ['the default image', {}],
+    ["the user's image", { image }],
+  ])('with %s reads the series by table, once its gateways are replaced', (_, props) => {
+    const template = synthesised((stack) => cellIn(stack, props));
     expect([sharedAlarms(template), emitted(template)]).toEqual([[], ['both']]);
     expect(template.resources['Shop/Monitoring/NotServing']).toMatchObject({
       DependsOn: [expect.stringContaining('Service')],
@@ -205,16 +208,6 @@ describe('a cell', () => {
     });
     expect(template.only('AWS::ECS::Service').DeploymentConfiguration).toHaveProperty('Alarms.AlarmNames', ['errors']);
     expect(template.resources['Shop/Monitoring/NotServing']).not.toHaveProperty('DependsOn');
-  });
-
-  test("with the user's image, which may be of any release, reads filters on its own log", () => {
-    const template = synthesised((stack) => cellIn(stack, { image }));
-    expect([sharedAlarms(template), emitted(template)]).toEqual([[], ['name']]);
-    const { Namespace, MetricName } = alarmNamed(template, 'Quota')!;
-    expect(template.resources['Shop/Monitoring/Filters/QuotaUsage']!.Properties).toMatchObject({
-      FilterPattern: '{ $.Cell = * && $.QuotaUsage = * }',
-      MetricTransformations: [{ MetricNamespace: Namespace, MetricName, Dimensions: [{ Key: 'Cell' }] }],
-    });
   });
 
   test('with gateways elsewhere reads by name', () => {

@@ -184,11 +184,7 @@ describe.skipIf(chromium === undefined)('the page of tasks', () => {
   });
 
   test.each([
-    [
-      { pausedAt: 1, olderWorkers: 2 },
-      'Paused, with 27 failed tasks',
-      'but 2 workers of release 0.2 or 0.3 still start',
-    ],
+    [{ pausedAt: 1 }, 'Paused, with 27 failed tasks', 'so no task starts'],
     ['unknown', '27 failed tasks', 'may not read whether the pool is paused'],
   ] as const)('explains a pause that is %j', async (pause, headline, why) => {
     paused = pause;

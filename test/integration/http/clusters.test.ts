@@ -289,7 +289,7 @@ describe.concurrent('a cluster', () => {
     await pool.submit(1, { key: 'a', maxTries: 1 });
     expect(await ask('pause')).toEqual({ paused: false });
     const paused = await ask('pause', {});
-    expect(paused).toEqual({ paused: true, pausedAt: (await pool.paused())!.pausedAt, olderWorkers: 0 });
+    expect(paused).toEqual({ paused: true, pausedAt: (await pool.paused())!.pausedAt });
     expect(await ask('pause')).toEqual(paused);
     expect(await ask('resume', {})).toEqual({ paused: false });
     expect(await pool.paused()).toBeUndefined();

@@ -104,7 +104,7 @@ const SCENARIOS: Readonly<Record<string, Scenario>> = {
 /** The examples that are not run here, by the reason. */
 const WITHOUT_POLICY: Readonly<Record<string, RegExp>> = {
   'a CDK app':
-    /(^|\/)stack\.ts$|^(cdk-app|upgrade-stacks|(scheduled-job|container-job|function-job|ecs-service|order-locks|serverless-election)\/app)\.ts$|^python-stack\//,
+    /(^|\/)stack\.ts$|^(cdk-app|(scheduled-job|container-job|function-job|ecs-service|order-locks|serverless-election)\/app)\.ts$|^python-stack\//,
   'a part of another example':
     /^(heartbeater-work|metrics|billing\/charge|nestjs\/(billing|tenure\.module)|scheduled-job\/report|schedulers\/on-one-host|workforce\/lambda)\.ts$/,
   'runs on a local engine or in memory': /^billing\/(run|story|thousand)\.ts$|^(testing|local-loop)\//,

@@ -109,19 +109,7 @@ describe('a forged notice', () => {
     expect(await stage.store.read()).toEqual(record);
   });
 
-  test('without a key, as older releases send it, is discarded without a read', async () => {
-    const { stage, due, judge: handle } = await led();
-    const store = { read: vi.fn(), expire: vi.fn() };
-    const { notice } = due();
-    const unproved = { notice: { election: notice.election }, waitedMs: 1e9 };
-    expect(await handleTimer(unproved, { store, clock: realClock, drift: DRIFT })).toBe('void');
-    expect(store.read).not.toHaveBeenCalled();
-    expect(await handle(unproved)).toBe('void');
-    expect((await stage.store.read())?.holder).toBe('a');
-  });
-
-  // Such a release leaves the previous leader's write nonce in the record.
-  test('or a stale one, does not affect a leader that runs an older release', async () => {
+  test('does not affect a later term that has the same write nonce', async () => {
     const { stage, due, judge: handle } = await led();
     await table.set(stage.name, 'term', { N: '2' });
     expect(await handle(due())).toBe('void');
@@ -176,7 +164,6 @@ test('an unreadable record is reported as an error', async () => {
 describe('parsing a message', () => {
   const TIMES = { SentTimestamp: '1000', ApproximateFirstReceiveTimestamp: '11000' };
   const NOTICE = { election: 'billing', key: 'x' };
-  const OLDER = { election: 'billing', term: 3, beat: 0, attempt: 'x' };
   const message = (body: unknown, attributes: object = TIMES) => ({
     messageId: 'm',
     body: typeof body === 'string' ? body : JSON.stringify(body),
@@ -187,17 +174,13 @@ describe('parsing a message', () => {
     expect(parseTimer(message(NOTICE))).toEqual({ notice: NOTICE, waitedMs: 10_000 });
   });
 
-  test('a message of an older release is a timer without a key', () => {
-    expect(parseTimer(message(OLDER))).toEqual({ notice: { election: 'billing' }, waitedMs: 10_000 });
-  });
-
   test.each<[string, unknown, RegExp]>([
     ['no JSON', 'hello', /an expiry timer.*as JSON.*"hello"/],
     ['no object', 'null', /the body is wrong/],
     ['a missing field', { ...NOTICE, election: undefined }, /election is wrong/],
     ['a key that is not a string', { ...NOTICE, key: 3 }, /key is wrong/],
     ['an oversized key', { ...NOTICE, key: 'x'.repeat(1_000) }, /key is wrong/],
-    ['a term that is not a number', { ...OLDER, term: '3' }, /term is wrong/],
+    ['no key', { election: 'billing' }, /key is wrong/],
     ['an invalid name', { ...NOTICE, election: 'a#b' }, /election is wrong/],
     ['an unknown field', { ...NOTICE, leaseMs: 1 }, /the body is wrong/],
   ])('%s is refused and quoted', (_title, body, expected) => {

@@ -27,7 +27,6 @@ function cellOf(name: string, gateways: number, image?: () => ContainerImage): S
 const PAIR = cellOf('Pair', 2);
 /** Takes half the time, for the faults that one gateway shows. */
 const SINGLE = cellOf('Single', 1);
-/** Its alarms read metric filters, because the image may be of an earlier release. */
 const OWN_IMAGE: SetUp = { ...cellOf('OwnImage', 1, ownImage), name: 'cell with its own image' };
 
 /** As `tenure cell image` writes it. */

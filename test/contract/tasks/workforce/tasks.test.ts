@@ -74,8 +74,8 @@ function contract(given: () => { client: Sender; tableName: string }): void {
     await tasks.submit('a', submission('a'));
     await claimOf('a', 5);
     const write = { due: submission('a').due, token: 7, attempt: 'a-7', worker: 'w.2', maxClaims: 1, replaces: 'a-5' };
-    const task = (await tasks.claim('a', { ...write, losses: 'a-5', claimedAt: NOW })).task!;
-    expect(await tasks.excuse(task, undefined)).toMatchObject({ applied: true, task: { claims: 1, claimedAt: NOW } });
+    const task = (await tasks.claim('a', { ...write, losses: 'a-5' })).task!;
+    expect(await tasks.excuse(task, undefined)).toMatchObject({ applied: true, task: { claims: 1 } });
     expect(await tasks.excuse(task, undefined)).toMatchObject({ applied: false, task: { claims: 1 } });
     expect(await tasks.markAlone(task, true)).toMatchObject({ task: { alone: 'a-7' } });
     await tasks.markAlone(task, false);

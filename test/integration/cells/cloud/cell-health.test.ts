@@ -108,12 +108,12 @@ test('health checks fail until a gateway has joined its cell, and then pass duri
   expect(await check()).toEqual([true]);
 });
 
-test('an image of an earlier release, which lacks the route, passes the health checks', async () => {
+test('a server that lacks the route fails the health checks', async () => {
   const server = createServer((_, response) => response.writeHead(404).end());
   const port = await freePort('127.0.0.1');
   await new Promise<void>((resolve) => server.listen(port, '127.0.0.1', resolve));
   onTestFinished(() => void server.close());
-  expect(await healthChecks(port)()).toEqual([true]);
+  expect(await healthChecks(port)()).toEqual([false]);
 });
 
 test("the default image's check starts no Node, and that of the user's image needs no shell", () => {

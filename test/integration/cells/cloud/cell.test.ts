@@ -130,7 +130,6 @@ test('the example: only allowed clients reach the gateways, through the load bal
       `${clients} -> ${balancer} tcp 2181`,
       `${balancer} -> ${gateways} tcp 2181`,
       `${balancer} -> ${gateways} tcp 8080`,
-      `${gateways} -> ${gateways} udp 65535`,
       `${gateways} -> ${gateways} tcp 21829`,
       `${gateways} -> ${gateways} udp 21829`,
     ].sort(),

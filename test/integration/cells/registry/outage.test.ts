@@ -38,7 +38,7 @@ async function serve({ endpoint, tableName, clientAt }: TestTable) {
 }
 
 test('a gateway that is cut off alone refuses, and answers stale reads once all are cut off', async () => {
-  // As in release 0.4, no gateway relays for another.
+  // No gateway relays for another.
   const ignoring = vi.spyOn(RelayLinks.prototype, 'receive').mockImplementation(() => {});
   onTestFinished(() => ignoring.mockRestore());
   const table = await freshTable();

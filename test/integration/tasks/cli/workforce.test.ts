@@ -93,11 +93,9 @@ describe('without a worker', () => {
     expect(rest.at(-1)).toMatch(/^made +delayed +.* more/);
     const listed = JSON.parse((await tenure(scene, ['tasks', title, '--json'])).out);
     expect(listed[0]).toMatchObject({ key: 'order-17', state: 'open', priority: 1, payload: [1, 2], tries: 0 });
-    for (const flag of ['--limit', '--most']) {
-      const limited = await tenure(scene, ['tasks', title, '--json', flag, '1']);
-      expect(JSON.parse(limited.out)).toHaveLength(1);
-      expect(limited.err).toContain('more than 1: --limit');
-    }
+    const limited = await tenure(scene, ['tasks', title, '--json', '--limit', '1']);
+    expect(JSON.parse(limited.out)).toHaveLength(1);
+    expect(limited.err).toContain('more than 1: --limit');
 
     const [counted] = JSON.parse((await tenure(scene, ['pools', scene.name, '--json'])).out);
     expect(counted).toMatchObject({ name: 'sums', tableName: tasksTable, lanes: 2, workers: 0, unowned: 2, open: 4 });
@@ -341,7 +339,7 @@ describe('operations', () => {
       out: expect.stringContaining(`tenure pool resume ${title}`),
       err: '',
     });
-    const paused = { paused: true, pausedAt: (await pool.paused())!.pausedAt, olderWorkers: 0 };
+    const paused = { paused: true, pausedAt: (await pool.paused())!.pausedAt };
     expect(JSON.parse((await tenure(scene, ['pool', 'pause', title, '--json'])).out)).toEqual({
       pool: title,
       ...paused,
@@ -367,18 +365,6 @@ describe('operations', () => {
       paused: false,
     });
     expect(await tenure(scene, ['pool', 'pause', `${scene.name}/smus`])).toMatchObject({ code: 2, out: '' });
-  });
-
-  test.for([
-    [2, '2 workers of release 0.2 or 0.3 ignore the pause'],
-    [undefined, 'this role may not check'],
-  ] as const)('pause warns if the number of older workers is %s', async ([olderWorkers, warning], { scene }) => {
-    const { title } = await poolOf(scene);
-    using _ = vi.spyOn(Workforce.prototype, 'pause').mockResolvedValue({ pausedAt: 1, olderWorkers });
-    expect(await tenure(scene, ['pool', 'pause', title])).toMatchObject({
-      code: 0,
-      err: expect.stringContaining(warning),
-    });
   });
 
   test('a waiting task is rescheduled, and any other is refused with the reason', async ({ scene }) => {

@@ -1,4 +1,4 @@
-/** Workers do not race for the oldest tasks. The comparison with earlier releases has more shapes, and larger pools. */
+/** Workers do not race for the oldest tasks. The comparison with the last release has more shapes, and larger pools. */
 import { expect, test } from 'vitest';
 import { LEASE_MS } from '../../../support/simulation/tasks/cluster/table.js';
 import { WorkforceSimulation } from '../../../support/simulation/tasks/workforce/simulation.js';

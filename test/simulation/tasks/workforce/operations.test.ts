@@ -94,7 +94,7 @@ describe('pause', () => {
     expect(await sim.answer(pool.paused())).toBeUndefined();
     await submit('delayed', {}, { delayMs: LEASE_MS });
     const paused = await sim.answer(pool.pause());
-    expect(paused).toEqual({ pausedAt: expect.any(Number), olderWorkers: 0 });
+    expect(paused).toEqual({ pausedAt: expect.any(Number) });
     await sim.pass(2 * POLL_MS);
     await submit('plain');
     await submit('ordered', {}, ORDERED);

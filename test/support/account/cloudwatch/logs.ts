@@ -1,4 +1,4 @@
-/** CloudWatch Logs, and the metrics that it extracts: by Embedded Metric Format (EMF), and by metric filters. */
+/** CloudWatch Logs, and the metrics that it extracts from lines in the Embedded Metric Format (EMF). */
 import type { Account } from '../account.js';
 
 export interface LogEvent {
@@ -14,18 +14,6 @@ interface Emf {
   readonly CloudWatchMetrics: readonly { Namespace: string; Dimensions: string[][]; Metrics: { Name: string }[] }[];
 }
 
-interface FilterProperties {
-  readonly LogGroupName: string;
-  readonly FilterPattern: string;
-  readonly MetricTransformations: readonly {
-    readonly MetricNamespace: string;
-    readonly MetricName: string;
-    readonly MetricValue: string;
-    readonly DefaultValue?: number;
-    readonly Dimensions?: readonly { Key: string; Value: string }[];
-  }[];
-}
-
 export class Logs {
   readonly events: LogEvent[] = [];
 
@@ -35,8 +23,6 @@ export class Logs {
     this.events.push({ group, at: this.account.now, text });
     const json = parse(text);
     if (json?._aws !== undefined) this.#extract(json, json._aws as Emf);
-    for (const { properties } of this.account.resources<FilterProperties>('Logs::MetricFilter'))
-      if (properties.LogGroupName === group) this.#filter(properties, text, json);
   }
 
   /** As in CloudWatch, a metric is dropped if one of its dimensions is not a text. */
@@ -50,15 +36,6 @@ export class Logs {
       }
     }
   }
-
-  #filter({ FilterPattern, MetricTransformations }: FilterProperties, text: string, json: Fields | undefined): void {
-    const isMatch = matchesFilter(FilterPattern, text, json);
-    for (const { MetricNamespace, MetricName, MetricValue, DefaultValue, Dimensions = [] } of MetricTransformations) {
-      const value = isMatch ? Number(select(MetricValue, json)) : DefaultValue;
-      const dimensions = Object.fromEntries(Dimensions.map(({ Key, Value }) => [Key, String(select(Value, json))]));
-      if (value !== undefined) this.account.metrics.put(MetricNamespace, MetricName, dimensions, value);
-    }
-  }
 }
 
 function parse(text: string): Fields | undefined {
@@ -67,32 +44,4 @@ function parse(text: string): Fields | undefined {
   } catch {
     return undefined;
   }
-}
-
-/** The value of a selector such as `$.a.b`. Anything else stands for itself. */
-function select(selector: string, json: Fields | undefined): unknown {
-  if (!selector.startsWith('$.')) return selector;
-  const [, ...keys] = selector.split('.');
-  return keys.reduce<unknown>((value, key) => (value as Fields | undefined)?.[key], json);
-}
-
-const unquote = (term: string) => term.replace(/^"(.*)"$/, '$1');
-
-/** Knows terms (`a "b c"`, `?a ?b`), and equalities in JSON that are joined by `&&` or `||`. */
-function matchesFilter(pattern: string, text: string, json: Fields | undefined): boolean {
-  if (!pattern.startsWith('{')) {
-    const terms = pattern.match(/\??(?:"[^"]*"|\S+)/g) ?? [];
-    const isPresent = (term: string) => text.includes(unquote(term.replace(/^\?/, '')));
-    return terms[0]?.startsWith('?') ? terms.some(isPresent) : terms.every(isPresent);
-  }
-  const holds = (comparison: string) => {
-    const [, selector, expected] = /^[\s(]*(\$[\w.]+) *= *("[^"]*"|[\w.*-]+)[\s)]*$/.exec(comparison) ?? [];
-    if (selector === undefined) throw new Error(`The model does not know the filter pattern ${pattern}.`);
-    const value = select(selector, json);
-    return value !== undefined && ['*', String(value)].includes(unquote(expected!));
-  };
-  return pattern
-    .slice(1, -1)
-    .split('||')
-    .some((alternative) => alternative.split('&&').every(holds));
 }

@@ -31,12 +31,11 @@ export const TIMERS = [
     }
   }),
 
-  scenario("the previous leader's timer, with a leader of an older release", async (on) => {
+  scenario("the previous leader's timer, with a leader that has kept its write nonce", async (on) => {
     const a = on.candidate('a');
     await on.until('a leads', on.leads(a));
     await on.pass(LEASE_MS);
     a.machine.freeze(false);
-    // An older release writes no nonce, so the previous one stays in the record.
     on.table.update((record) => ({ ...record!, term: 2, beat: 0, holder: 'old', attempt: 'of old' }));
     await on.pass(LEASE_MS);
     await on.watchdog(...held(on));

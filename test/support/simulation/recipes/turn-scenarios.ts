@@ -10,7 +10,7 @@ type Recipes = typeof recipes;
 
 const isHint = (command): boolean => /waiter/.test(command.input.ConditionExpression ?? '');
 
-/** Makes a process wait unseen, as those of releases before 0.9 do. */
+/** Makes a process wait unseen, as one does whose hints are not written. */
 export function waitUnseen({ effects: { client } }: Process): void {
   const { send } = client;
   client.send = (command) => (isHint(command) ? Promise.reject(new Error('not sent')) : send(command));

@@ -44,7 +44,7 @@ test('one address gets 20 lines a minute, and all together 60', () => {
   expect(lines).toHaveLength(60);
 });
 
-test("a client's text cannot forge a line, or the JSON that the alarms' filters read", () => {
+test("a client's text cannot forge a line, or the JSON that becomes metrics", () => {
   deny('10.0.0.1:1', '\n{"Cell":"main","Gateways":0}', `a write of \u001b[2J\r\n${'k'.repeat(10_000)}`);
   expect(lines[0]).toMatch(/^Refused [ -~]{1,500}$/);
   expect(lines[0]).not.toContain('"Cell"');

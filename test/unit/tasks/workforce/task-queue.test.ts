@@ -17,7 +17,6 @@ function queueOf(me: number, workers: number, lanes: number) {
   const claimants = {
     rev: 1,
     token: 1,
-    isMixed: false,
     workers: new Map(names.map((name) => [name, { isReady: true }])),
   };
   const owned = Array.from({ length: lanes }, (_, n) => ({ owner: names[n % workers], token: 1 }));

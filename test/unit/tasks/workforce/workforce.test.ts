@@ -90,8 +90,7 @@ test('lanes() shows the owner and backlog of each lane', async () => {
   expect(others.map(({ open, oldestMs }) => [open, oldestMs])).toEqual(Array(LANES - 1).fill([0, 0]));
   const counted = (await within(hand.pool.lanes({ max: 5 }))).find(({ number }) => number === busy!.number)!;
   expect(counted).toMatchObject({ open: 6, isMore: true }); // five, and the first of the lower priority
-  const deprecated = await within(hand.pool.lanes({ most: 5 }));
-  expect(deprecated[busy!.number]).toMatchObject({ open: 6, isMore: true });
+  await expect(hand.pool.lanes({ most: 5 })).rejects.toMatchObject({ code: 'BadOption' });
 });
 
 test('an attempt fails at its time limit whatever its handler does, and its group continues', async () => {

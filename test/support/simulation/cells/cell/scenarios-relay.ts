@@ -107,7 +107,7 @@ export const RELAY_SCENARIOS = [
   scenario('a gateway relays through another member when the first stops or does not relay', async () => {
     const { on, scripts, gateways } = await cellOf(6);
     const [cut, ...others] = gateways;
-    // As in release 0.4, these take a request to relay and ignore it.
+    // These take a request to relay and ignore it.
     for (const { cell } of others.slice(0, 3)) ignoreRelays(cell!);
     scripts.set(0, HANGS);
     await on.pass(2 * LEASE_MS);
