@@ -43,7 +43,7 @@ export async function python(options: Options): Promise<Parts['python']> {
       AWS_ENDPOINT_URL: api.url,
       AWS_CA_BUNDLE: roots,
       SSL_CERT_FILE: roots,
-      PYTHONPATH: join(ROOT, 'examples', 'http'),
+      PYTHONPATH: join(ROOT, 'clients/python/src'),
     };
     const args = ['-B', join(HERE, 'lock_cpu.py'), api.url, FUNCTION, options.quick ? '1' : '11'];
     const running = promisify(execFile)(interpreter, args, { env });

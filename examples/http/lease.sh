@@ -18,7 +18,7 @@ set -u
 base=${1%/}/elections/$2 id=$3
 shift 3
 case $id in *[!A-Za-z0-9._-]*) echo "lease.sh: the id must be letters, digits, '.', '_', '-', but is '$id'" >&2; exit 64 ;; esac
-[ -r /proc/uptime ] || { echo "lease.sh: it needs Linux, for /proc/uptime. Elsewhere, use tenure.py" >&2; exit 69; }
+[ -r /proc/uptime ] || { echo "lease.sh: it needs Linux, for /proc/uptime. Elsewhere, use the Python client" >&2; exit 69; }
 # The lines of a curl configuration that signs requests. Call it in a subshell, which keeps the keys from the command.
 aws_signing() {
   [ -n "${AWS_REGION:-}" ] || { echo "lease.sh: SIGN=aws needs AWS_REGION, the Region of the function URL" >&2; exit 1; }

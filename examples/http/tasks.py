@@ -1,11 +1,13 @@
-"""Runs and submits a pool's tasks in Python, with `tenure.py` and an agent beside this program.
+"""Runs and submits a pool's tasks in Python, with an agent beside this program.
 
     python3 tasks.py http://127.0.0.1:7654 shop/sums                    # runs tasks until Ctrl-C
     python3 tasks.py http://127.0.0.1:7654 shop/sums order-17 1 2 3     # submits one, and prints its result
 """
 
+import os
 import sys
 
+sys.path.append(os.path.join(sys.path[0], "../../clients/python/src"))  # not needed after pip install
 from tenure import Pool, Postpone  # a handler raises Postpone to run its task later
 
 if __name__ == "__main__":

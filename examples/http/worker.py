@@ -13,6 +13,7 @@ import sys
 import threading
 import time
 
+sys.path.append(os.path.join(sys.path[0], "../../clients/python/src"))  # not needed after pip install
 from tenure import Lease, aws_signer
 
 STEP_S = float(os.environ.get("STEP_S", "0.5"))

@@ -3,7 +3,7 @@ import signal
 import sys
 import threading
 
-sys.path.append(os.path.join(sys.path[0], "../http"))  # not needed after pip install
+sys.path.append(os.path.join(sys.path[0], "../../clients/python/src"))  # not needed after pip install
 from tenure import Candidate
 
 stop = threading.Event()

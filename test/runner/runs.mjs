@@ -158,7 +158,6 @@ export const SUITES = {
   python: {
     subject: ['clients/python/', 'examples/http/', 'lib/http/', 'test/runner/python/'],
     steps: [
-      pytest('the Python client as a single file', 'system', '-o', 'pythonpath=../../examples/http'),
       ...['3.8', '3.15'].map((version) => pytest(`the Python client on Python ${version}`, version)),
       pytest('the Python client, installed in each way', 'system', '-n', '2', 'tests/installs.py'),
     ],
@@ -176,7 +175,7 @@ export const SUITES = {
       ],
       ...['test/e2e/aws/', 'test/e2e/contract/', 'test/robustness/alarms/', 'test/support/account'],
       'test/support/lambda-runtime/',
-      ...['test/e2e/cdk-versions/', 'examples/order-locks/', 'lib/recipes/', 'examples/http/', 'lib/http/api/'],
+      ...['test/e2e/cdk-versions/', 'examples/order-locks/', 'lib/recipes/', 'clients/python/src/', 'lib/http/api/'],
     ],
     steps: [
       within('mutants', mutants('the mutants of the guardians', '--in', 'lib/election/guardian/')),
@@ -202,7 +201,7 @@ export const SUITES = {
         'lib/cli/commands/local/template/',
         'lib/cli/commands/local/print/hcl',
       ],
-      ...['lib/cloud/', 'lambda/', 'examples/http/tenure.py'],
+      ...['lib/cloud/', 'lambda/', 'clients/python/src/'],
       ...['docs/elections/terraform-tutorial.md', 'docs/elections/templates.md'],
       ...TESTS_OF_TEMPLATES,
     ],

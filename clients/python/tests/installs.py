@@ -9,14 +9,14 @@ import pytest
 from support import ROOT, manual_program, python
 
 
-@pytest.mark.parametrize("folder", ["clients/python", "examples/http"])
 @pytest.mark.parametrize("origin", ["folder", "git"])
-def test_a_wheel_takes_a_fenced_lock_outside_the_checkout(folder: str, origin: str, tmp_path: Path) -> None:
+def test_a_wheel_takes_a_fenced_lock_outside_the_checkout(origin: str, tmp_path: Path) -> None:
     def run(*args: object) -> str:
         ended = python(*args, cwd=tmp_path)
         assert ended.returncode == 0, ended.stderr
         return ended.stdout
 
+    folder = "clients/python"
     del os.environ["PYTHONPATH"]
     run("-m", "pip", "wheel", ROOT / folder if origin == "folder" else f"git+{ROOT.as_uri()}#subdirectory={folder}")
     (wheel,) = tmp_path.glob("*.whl")  # a dependency would be a second one

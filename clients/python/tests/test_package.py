@@ -1,19 +1,22 @@
-"""The names, the version and the generated file."""
+"""The names, the version, and the package as a zip file."""
 
 from __future__ import annotations
 
 import json
 import pickle
 import runpy
+import shutil
+from pathlib import Path
 
 import tenure
 from support import ROOT, python
 from tenure import LockLost, LockTimeout, LockUnavailable, Pool, Postpone, Problem, Unavailable
 
 
-def test_the_single_file_is_current() -> None:
-    checked = python(ROOT / "clients/python/scripts/single_file.py", "--check")
-    assert checked.returncode == 0, checked.stderr
+def test_imports_from_a_zip_file(tmp_path: Path) -> None:
+    archive = shutil.make_archive(str(tmp_path / "function"), "zip", ROOT / "clients/python/src", "tenure")
+    imported = python("-c", f"import sys; sys.path.insert(0, {archive!r}); import tenure; print(tenure.__file__)")
+    assert imported.stdout.startswith(archive), imported.stderr
 
 
 def test_has_the_version_of_the_npm_package() -> None:

@@ -21,7 +21,7 @@ export async function secondDay(project: Project): Promise<void> {
   cpSync(join(import.meta.dirname, 'second-day'), project.folder, { recursive: true });
   cpSync(join(import.meta.dirname, 'project/candidate.py'), join(project.folder, 'candidate.py'));
   await follow(project, 'Write the modules');
-  await project.run('cp node_modules/tenure/examples/http/tenure.py .');
+  await project.run('cp -r node_modules/tenure/clients/python/src/tenure .');
   await writeModules(project, (await buildRelease(commitOf('0.8'))).cli);
   await project.run('terraform init && terraform apply');
   for (const step of [upgrade, restoredTable, laterKey, replacedParents, stoppedDestroy])

@@ -136,8 +136,9 @@ test.concurrent('held() explains a step that is too long, and the term goes on',
   const { agent, start } = await (await deployment(context)).pod();
   agent();
   const program = `
-import os, threading
-from tenure_agent import Candidate
+import os, sys, threading
+sys.path.append("../../clients/python/src")
+from tenure import Candidate
 stop = threading.Event()
 def work(term):
     print(term.held(10), term.held(), flush=True)
@@ -151,11 +152,11 @@ Candidate("reports", port=int(os.environ["AGENT_PORT"])).run(work, stop)`;
   expect(python.output).toMatch(/held\(10\) is False, .* leaseMs .* of at least 20000/);
 });
 
-test.concurrent.for(['tenure.py', 'lease.sh'])('%s starts before the agent and its token', async (client, context) => {
+test.concurrent.for(['Python', 'lease.sh'])('%s starts before the agent and its token', async (client, context) => {
   const { agent, start, url } = await (await deployment(context)).pod();
   const program = `
 import sys
-sys.path.append("../http")
+sys.path.append("../../clients/python/src")
 from tenure import Lease
 lease = Lease("${url}", "reports", "a")
 print("waiting", flush=True)

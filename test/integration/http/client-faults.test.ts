@@ -4,7 +4,7 @@ import { describe, expect } from 'vitest';
 import { ignoreStalls } from '../../support/ignore-stalls.js';
 import { type Scene, test } from '../../support/scene.js';
 import { until } from '../../support/until.js';
-import { file, run } from './client-processes.js';
+import { file, PYTHONPATH, run } from './client-processes.js';
 import { answer, type Fault, faultyFront, throttled } from './faulty-front.js';
 import { agentHost, Client } from './hosts.js';
 
@@ -24,13 +24,13 @@ const cutOff =
   (response) =>
     response.writeHead(status, { 'content-length': 99 }).write('{"term":1', () => response.destroy());
 
-describe.concurrent.for(['tenure.py', 'lease.sh'])('%s', (client) => {
+describe.concurrent.for(['Python', 'lease.sh'])('%s', (client) => {
   /** It prints its fence, and then resigns unless it `stays`. */
   function start(scene: Scene, url: string, stays = false) {
     const args = [url, scene.name, 'a'];
     return client === 'lease.sh'
       ? run(scene, file(client), [...args, 'sh', '-c', SHELL, `${stays}`])
-      : run(scene, 'python3', ['-c', PYTHON, ...args, `${stays}`], { PYTHONPATH: file('.') });
+      : run(scene, 'python3', ['-c', PYTHON, ...args, `${stays}`], { PYTHONPATH });
   }
 
   test.for<[string, Fault]>([

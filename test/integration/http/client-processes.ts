@@ -9,6 +9,8 @@ import type { Scene } from '../../support/scene.js';
 
 /** The path of a client. */
 export const file = (name: string) => fileURLToPath(new URL(`../../../examples/http/${name}`, import.meta.url));
+/** The folder from which Python imports the client. */
+export const PYTHONPATH = file('../../clients/python/src');
 /** The clients run in real time, and their leases must outlast a stall. */
 const LEASE_MS = '10000';
 

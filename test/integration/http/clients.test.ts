@@ -5,7 +5,7 @@ import { describe, expect } from 'vitest';
 import { ignoreStalls } from '../../support/ignore-stalls.js';
 import { LONG_TIMINGS, type Scene, test } from '../../support/scene.js';
 import { until } from '../../support/until.js';
-import { file, folder, run } from './client-processes.js';
+import { file, folder, PYTHONPATH, run } from './client-processes.js';
 import { agentHost } from './hosts.js';
 
 ignoreStalls();
@@ -84,11 +84,11 @@ with Lease(*sys.argv[1:]).acquire() as term:
   const FINISHING_SH = 'trap "echo finishing" TERM; echo working; while :; do sleep 0.1; done';
 
   test.for<[string, (args: string[]) => [string, string[]]]>([
-    ['tenure.py', (args) => ['python3', ['-c', FINISHING_PY, ...args]]],
+    ['Python', (args) => ['python3', ['-c', FINISHING_PY, ...args]]],
     ['lease.sh', (args) => [file('lease.sh'), [...args, 'sh', '-c', FINISHING_SH]]],
   ])('%s keeps renewing while its work finishes', async ([, command], { scene }) => {
     const { url } = await agentHost(scene);
-    const a = run(scene, ...command([url, scene.name, 'a']), { PYTHONPATH: file('.') });
+    const a = run(scene, ...command([url, scene.name, 'a']), { PYTHONPATH });
     const beat = async () => Number((await scene.item())?.beat?.N);
     await a.waitFor('working');
     await scene.candidate(LONG_TIMINGS).election.challenge();
@@ -162,7 +162,7 @@ test('the ledger of worker.py rejects lower terms atomically', async ({ scene })
     'ledger.execute("INSERT INTO ledger VALUES (0, 0)")',
     'print([charge(ledger, term) for term in (1, 3, 2, 3, 4)])',
   ];
-  writeFileSync(path, `import sys\nsys.path.insert(0, ${JSON.stringify(file(''))})\n${code}\n${check.join('\n')}\n`);
+  writeFileSync(path, `import sys\nsys.path.insert(0, ${JSON.stringify(PYTHONPATH)})\n${code}\n${check.join('\n')}\n`);
   const checking = run(scene, 'python3', [path]);
   expect(await checking.ended).toBe(0);
   expect(checking.output.trim()).toBe('[True, True, False, True, True]');

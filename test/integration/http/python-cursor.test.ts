@@ -5,7 +5,7 @@ import { engineEnv } from '../../../lib/local/engine/engine.js';
 import { read } from '../../support/markdown.js';
 import { ensurePython } from '../../support/python.js';
 import { test } from '../../support/scene.js';
-import { file, run } from './client-processes.js';
+import { file, PYTHONPATH, run } from './client-processes.js';
 import { agentHost } from './hosts.js';
 
 const requirements = join(packageRoot(), 'clients/python/tests/requirements.txt');
@@ -43,7 +43,7 @@ print(dynamodb.get_item(**total, ConsistentRead=True)["Item"]["n"]["N"])
 test("the manual's cursor over HTTP refuses an earlier term and an overtaken step", async ({ scene }) => {
   const { url } = await agentHost(scene);
   const { endpoint, tableName } = scene.table;
-  const env = { ...engineEnv(endpoint), AWS_PROFILE: undefined, PYTHONPATH: file('.') };
+  const env = { ...engineEnv(endpoint), AWS_PROFILE: undefined, PYTHONPATH };
   const program = run(scene, python, ['-c', PROGRAM, url, scene.name, tableName], env);
   await program.ended;
   expect(program.output).toBe('0 1 None\n3\n');

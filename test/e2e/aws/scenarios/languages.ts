@@ -32,7 +32,7 @@ export async function languages(world: Environment): Promise<void> {
 }
 
 async function installClient({ cloud, report }: Environment, project: string): Promise<void> {
-  const args = ['-m', 'pip', 'install', '--target', 'python', './node_modules/tenure/examples/http'];
+  const args = ['-m', 'pip', 'install', '--target', 'python', './node_modules/tenure/clients/python'];
   await must('pip install', run(cloud.emulator.python, args, project));
   const metadata = join(project, 'python', `tenure_client-${MANIFEST.version}.dist-info`);
   report.check("pip installs the client, at the package's version", existsSync(metadata), metadata);
