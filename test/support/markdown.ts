@@ -21,9 +21,6 @@ export const PAGES = [
   'clients/python/README.md',
 ].filter((path) => path.endsWith('.md') && !path.startsWith('docs/site/'));
 
-/** Whether a page only keeps an address alive to which a deployed alarm can link. */
-export const isPointer = (page: string): boolean => /^# .*\n\nThis page has moved /.test(read(page));
-
 const withoutCodeBlocks = (markdown: string) => markdown.replace(/^ *```[\s\S]*?^ *```$/gm, '');
 
 /** A page's relative links and images. `target` is a path from the repository's root. */

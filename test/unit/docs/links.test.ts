@@ -2,12 +2,12 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { anchorsOf, filesIn, isPointer, linksOf, PAGES, ROOT, read } from '../../support/markdown.js';
+import { anchorsOf, filesIn, linksOf, PAGES, ROOT, read } from '../../support/markdown.js';
 
 function resolves(target: string, anchor?: string): boolean {
   if (!existsSync(join(ROOT, target))) return false;
   if (!target.endsWith('.md')) return true;
-  return !isPointer(target) && (anchor === undefined || anchorsOf(target).includes(anchor));
+  return anchor === undefined || anchorsOf(target).includes(anchor);
 }
 
 test('relative links in Markdown files resolve', () => {
@@ -36,6 +36,6 @@ test("the index links to every page of the manual, itself or through a folder's 
   const direct = targetsOf('docs/README.md');
   const indexes = direct.filter((page) => page.endsWith('/README.md'));
   const listed = ['docs/README.md', ...direct, ...indexes.flatMap(targetsOf)];
-  const manual = PAGES.filter((page) => page.startsWith('docs/') && !page.startsWith('docs/reference/api/'));
-  expect(manual.filter((page) => !listed.includes(page) && !isPointer(page))).toEqual([]);
+  const manual = PAGES.filter((page) => page.startsWith('docs/'));
+  expect(manual.filter((page) => !listed.includes(page))).toEqual([]);
 });
