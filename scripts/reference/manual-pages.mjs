@@ -1,6 +1,6 @@
 /**
- * The generated pages that ship in the package: the options of elections, locks, jobs and constructs. The package has no
- * API reference, so these pages must not link to it.
+ * The generated pages that ship in the package: the options of elections, locks, jobs, pools and constructs. The package
+ * has no API reference, so these pages must not link to it.
  */
 import {
   fieldsOf,
@@ -27,6 +27,7 @@ export function manualPages(exportsOf) {
     'election.md': electionPage(exportsOf('tenure')),
     'locks.md': locksPage(exportsOf('tenure/recipes')),
     'jobs.md': jobsPage(exportsOf('tenure'), exportsOf('tenure/lambda')),
+    'pools.md': poolsPage(exportsOf('tenure/workforce'), exportsOf('tenure/cluster')),
     'constructs.md': constructsPage(exportsOf('tenure/cloud')),
   };
   return Object.entries(pages).map(([file, text]) => [file, `${text.replace('\n', `\n\n${NOTICE}\n`)}\n`]);
@@ -392,6 +393,64 @@ ${fields(fieldsOf(get('JobStatus')))}
 Each element of \`runs\` describes one try, or a series of missed firings.
 
 ${fields(fieldsOf(get('JobRun')))}`;
+}
+
+const NONE = { value: 'none' };
+
+function poolsPage(get, getFromCluster) {
+  const { options, fields, methods } = tablesWith({ BackoffOptions: 'backoff', TaskResult: 'a-result' });
+  return `# Pool reference
+
+This page lists the options and methods of a \`Workforce\`, which you import from \`tenure/workforce\`, and of its [\`Cluster\`](#the-cluster).
+To learn how to use them, read [the guide to tasks](../tasks/guide.md).
+
+${CONVENTIONS}
+
+## Options
+
+Pass these to \`new Workforce(options)\`.
+
+${options(fieldsOf(get('WorkforceOptions')))}
+
+## Methods
+
+${methods(methodsOf(get('Workforce')))}
+
+### Options of \`submit()\`
+
+${options(fieldsOf(get('SubmitOptions')), { traceparent: NONE, tracestate: NONE })}
+
+### Backoff
+
+${options(fieldsOf(get('BackoffOptions')))}
+
+### Options of \`work()\`
+
+${options(fieldsOf(get('WorkOptions')))}
+
+## A task
+
+A handler receives this object.
+
+${fields(fieldsOf(get('Task')))}
+
+## A result
+
+${fields(fieldsOf(get('TaskResult')))}
+
+## The cluster
+
+Import \`Cluster\` from \`tenure/cluster\`, and pass these to \`new Cluster(options)\`.
+
+${options(fieldsOf(getFromCluster('ClusterOptions')))}
+
+### Methods of a \`Cluster\`
+
+${methods(methodsOf(getFromCluster('Cluster')))}
+
+### Options of \`join()\`
+
+${options(fieldsOf(getFromCluster('JoinOptions')), { address: NONE, zone: NONE, metadata: NONE })}`;
 }
 
 function constructsPage(get) {

@@ -2,8 +2,7 @@
 import { ReflectionKind } from 'typedoc';
 import { commentOf, prose, table, typeText, wordsNamed } from './text.mjs';
 
-/** A doc comment as Markdown, with links that work from `docs/reference`. */
-export const textOf = (it) => prose(commentOf(it)?.summary).replaceAll('](../../../docs/', '](../');
+export const textOf = (it) => prose(commentOf(it)?.summary);
 
 export const paragraphsOf = (text) => text.trim().split(/\s*\n\s*\n/);
 const code = (text) => `\`${text}\``;
@@ -11,12 +10,10 @@ const code = (text) => `\`${text}\``;
 /** The names as code in a sentence: `a`, `b` and `c`. */
 export const namesOf = (fields) => new Intl.ListFormat('en-GB').format(fields.map(({ name }) => code(name)));
 
-/** The properties of an interface, a class or a type alias, without the deprecated ones. The required ones come first. */
+/** The properties of an interface, a class or a type alias. The required ones come first. */
 export function fieldsOf(it) {
   const all = it.type ? propertiesOf(it.type) : it.children;
-  const fields = all.filter(
-    (child) => child.kindOf(ReflectionKind.Property | ReflectionKind.Accessor) && !child.isDeprecated(),
-  );
+  const fields = all.filter((child) => child.kindOf(ReflectionKind.Property | ReflectionKind.Accessor));
   return [...fields.filter(({ flags }) => !flags.isOptional), ...fields.filter(({ flags }) => flags.isOptional)];
 }
 
@@ -115,11 +112,9 @@ export function tablesWith(anchors) {
   };
 }
 
-/** The methods of a class or an interface, without the deprecated ones and `Symbol.asyncDispose`. */
+/** The methods of a class or an interface, without `Symbol.asyncDispose`. */
 export const methodsOf = (it) =>
-  it.children.filter(
-    (child) => child.kindOf(ReflectionKind.Method) && !child.isDeprecated() && !child.name.startsWith('['),
-  );
+  it.children.filter((child) => child.kindOf(ReflectionKind.Method) && !child.name.startsWith('['));
 
 /**
  * Renders the list in a doc comment, whose items have the form "- `name`: meaning", as a table.

@@ -1,5 +1,4 @@
 /** Renders doc comments and tables as Markdown, and types as TypeScript. */
-import { ReflectionKind } from 'typedoc';
 
 export function table(head, rows) {
   const cells = [head, ...rows].map((row) =>
@@ -11,28 +10,17 @@ export function table(head, rows) {
 /** A reflection's doc comment. For a function or accessor, TypeDoc puts it on the signature. */
 export const commentOf = (it) => it?.comment ?? it?.signatures?.[0]?.comment ?? it?.getSignature?.comment;
 
-/** A doc comment as Markdown. `link(reflection)` returns the URL of an export. */
-export function prose(parts = [], link = () => undefined) {
+/** A doc comment as Markdown, with links that work from `docs/reference`. */
+export function prose(parts = []) {
   return parts
     .map((part) => {
       if (part.kind === 'text' || part.kind === 'code') return part.text;
-      // Links in doc comments go through the repository's root, which is three folders above the pages.
-      if (part.kind === 'relative-link') return part.text.replace(/^(\.\.\/)+/, '../../../');
-      const label = `\`${part.text}\``;
-      const to = typeof part.target === 'object' ? link(part.target) : undefined;
-      return to === undefined ? label : `[${label}](${to})`;
+      // Links in doc comments go through the repository's root.
+      if (part.kind === 'relative-link') return part.text.replace(/^(\.\.\/)+/, '../../').replace('../../docs/', '../');
+      return `\`${part.text}\``;
     })
     .join('')
     .trim();
-}
-
-/** The blocks of one tag: `@throws`, `@returns`, `@example`. */
-export const blocks = (it, tag, link) =>
-  (commentOf(it)?.blockTags ?? []).filter((block) => block.tag === tag).map((block) => prose(block.content, link));
-
-export function firstSentence(it) {
-  const text = prose(commentOf(it)?.summary).replace(/\s+/g, ' ');
-  return /^.*?[.:](?= [A-Z`[]|$)/.exec(text)?.[0].replace(/:$/, '.') ?? text;
 }
 
 const parameters = (signature) =>
@@ -51,15 +39,11 @@ const generics = (signature) => {
   return list.length === 0 ? '' : `<${list.join(', ')}>`;
 };
 
-/** A function or method declaration. */
-export function signatureText(signature, name, arrow = ':') {
-  const result = signature.kind === ReflectionKind.ConstructorSignature ? '' : `${arrow} ${typeText(signature.type)}`;
-  return `${name}${generics(signature)}(${parameters(signature)})${result}`;
-}
-
 const member = (it) => {
   const optional = it.flags.isOptional ? '?' : '';
-  if (it.signatures?.length > 0) return `${it.name}${optional}${signatureText(it.signatures[0], '')}`;
+  const [signature] = it.signatures ?? [];
+  if (signature)
+    return `${it.name}${optional}${generics(signature)}(${parameters(signature)}): ${typeText(signature.type)}`;
   return `${it.flags.isReadonly ? 'readonly ' : ''}${it.name}${optional}: ${typeText(it.type)}`;
 };
 
@@ -109,22 +93,4 @@ function operand(type) {
   const text = typeText(type);
   const isFunction = type.type === 'reflection' && type.declaration.signatures?.length > 0;
   return isFunction || (type.type === 'union' && type.types.length > 1) ? `(${text})` : text;
-}
-
-/** The exported types that a type refers to. */
-export function mentioned(type, found = new Set()) {
-  if (type === undefined) return found;
-  if (type.type === 'reference' && type.reflection) found.add(type.reflection);
-  for (const part of [...(type.types ?? []), ...(type.typeArguments ?? [])]) mentioned(part, found);
-  for (const part of [type.elementType, type.target]) if (part?.type) mentioned(part, found);
-  const inner = type.type === 'reflection' ? type.declaration : undefined;
-  for (const child of inner?.children ?? []) mentioned(child.type, found);
-  for (const signature of inner?.signatures ?? []) mentionedBy(signature, found);
-  return found;
-}
-
-/** The exported types that a signature refers to. */
-export function mentionedBy(signature, found = new Set()) {
-  for (const it of signature.parameters ?? []) mentioned(it.type, found);
-  return mentioned(signature.type, found);
 }

@@ -40,7 +40,7 @@ export default defineConfig({
   srcExclude: ['dist/**', 'test/**', 'spec/**', 'bench/**', 'lib/**', 'coverage/**', '.engines/**'],
   outDir: join(ROOT, 'docs/site/dist'),
   cacheDir: join(ROOT, 'node_modules/.cache/vitepress'),
-  rewrites: (page) => page.replace(/README\.md$/, 'index.md').replace('docs/site/try/', ''),
+  rewrites: (page) => page.replace(/README\.md$/, 'index.md').replace(/^docs\/site\/(try\/)?/, ''),
   markdown: {
     anchor: { slugify },
     config(md) {
@@ -98,7 +98,7 @@ export default defineConfig({
     nav: [
       { text: 'Tutorial', link: '/docs/elections/tutorial' },
       { text: 'Try it', link: '/try' },
-      { text: 'API', link: '/docs/reference/api/' },
+      { text: 'API', link: '/api/' },
     ],
     sidebar,
   },

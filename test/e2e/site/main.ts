@@ -76,6 +76,7 @@ if (program === undefined) {
   console.log(`The site is built, but not opened: that ${NO_CHROMIUM}`);
 }
 if (!process.argv.includes('--built')) {
+  await must('the API reference', run(process.execPath, ['scripts/reference/api.mjs'], ROOT));
   await must('vitepress build', run(VITEPRESS, ['build', 'docs/site'], ROOT));
   checks.that('the site builds, and no link is dead', undefined);
 }
@@ -99,6 +100,11 @@ if (program !== undefined) {
       await page.fill('.VPLocalSearchBox input', 'fencing token');
       await page.locator('.VPLocalSearchBox .result').first().waitFor();
       await page.keyboard.press('Escape');
+    });
+    await check('the API reference has the methods of an election', async () => {
+      await page.goto(`${site.url}/api/`);
+      await page.locator('main a', { hasText: /^tenure$/ }).click();
+      await page.locator('h5', { hasText: 'tryRun()' }).waitFor();
     });
     await check('diagrams are drawn', async () => {
       await page.goto(`${site.url}/docs/elections/concepts.html`);

@@ -2,16 +2,15 @@
 import { execFile } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 
 const run = promisify(execFile);
 const root = fileURLToPath(new URL('../../../', import.meta.url));
-const reference = join(root, 'docs/reference/api');
-const pages = readdirSync(reference).filter((file) => file.endsWith('.md'));
-const SHIPPED_PAGES = ['constructs.md', 'election.md', 'jobs.md', 'locks.md'];
+const reference = join(root, 'docs/reference');
+const SHIPPED_PAGES = ['constructs.md', 'election.md', 'jobs.md', 'locks.md', 'pools.md'];
 const read = (folder: string, file: string) => readFileSync(join(folder, file), 'utf8');
 
 let scratch: string;
@@ -23,11 +22,8 @@ afterAll(() => rmSync(scratch, { recursive: true }));
 test('matches the doc comments (if not, run `npm run reference`)', async () => {
   const made = join(scratch, 'made');
   await run(process.execPath, [join(root, 'scripts/reference/make.mjs'), made]);
-  expect(readdirSync(made).sort()).toEqual(['api', ...SHIPPED_PAGES]);
-  expect(readdirSync(join(made, 'api')).sort()).toEqual([...pages].sort());
-  for (const page of [...SHIPPED_PAGES, ...pages.map((file) => `api/${file}`)]) {
-    expect(read(made, page), `docs/reference/${page}`).toBe(read(join(reference, '..'), page));
-  }
+  expect(readdirSync(made).sort()).toEqual(SHIPPED_PAGES);
+  for (const page of SHIPPED_PAGES) expect(read(made, page), `docs/reference/${page}`).toBe(read(reference, page));
 });
 
 /** Variables that the examples use without declaring them. */
@@ -50,37 +46,37 @@ const IMPORTS: Record<string, string> = {
     "import { createTable, Election, isTenureError, leaseClientConfig } from 'tenure';\n" +
     "import { DynamoDBClient } from '@aws-sdk/client-dynamodb';\n" +
     "import { PutCommand, TransactWriteCommand, UpdateCommand } from '@aws-sdk/lib-dynamodb';\n",
-  'lambda.md':
+  'tenure/lambda.md':
     "import { Election } from 'tenure';\nimport { heartbeater, leaderOnly, METRICS, meter, scheduledJob, taskWorker } from 'tenure/lambda';\n" +
     "import { UpdateCommand } from '@aws-sdk/lib-dynamodb';\n",
-  'cloud.md':
+  'tenure/cloud.md':
     "import * as constructs from 'tenure/cloud';\nimport { Duration, Validations } from 'aws-cdk-lib/core';\n" +
     "import { Rule } from 'aws-cdk-lib/aws-events';\n" +
     'const { Cell, Heartbeater, LeaseApi, LeaseTable, MinuteTick, Monitoring, LeadershipEvents, CrashRelease, ReElection, StandbyCounter, ScheduledJob, ServerlessElection, SharedParts, TenureCluster, TenureRules, Watchdog } = constructs;\n',
-  'cluster.md':
+  'tenure/cluster.md':
     "import { Cluster, type ClusterOptions, type Membership } from 'tenure/cluster';\n" +
     'declare const cluster: Cluster, me: Membership, saved: number | undefined;\n',
-  'recipes.md':
+  'tenure/recipes.md':
     "import { Agreement, Barrier, Configuration, MultiMutex, Mutex, ReadWriteLock, Semaphore } from 'tenure/recipes';\n" +
     "import { TransactWriteCommand, UpdateCommand } from '@aws-sdk/lib-dynamodb';\n" +
     'declare const mutex: Mutex, lock: ReadWriteLock, limits: Configuration<{ perSecond: number }>;\n' +
     'declare const readPrices: any, replacePrices: any, addUp: any, limiter: any, query: any;\n',
-  'opentelemetry.md':
+  'tenure/opentelemetry.md':
     "import { instrumentElections, instrumentLocks, instrumentTasks, suppressBackgroundSpans } from 'tenure/opentelemetry';\n" +
     'declare const me: any, handler: any;\n',
-  'postgres.md': "import { raiseFence } from 'tenure/postgres';\ndeclare const pool: import('pg').Pool;\n",
-  'forward.md':
+  'tenure/postgres.md': "import { raiseFence } from 'tenure/postgres';\ndeclare const pool: import('pg').Pool;\n",
+  'tenure/forward.md':
     "import { createServer } from 'node:http';\nimport { Election } from 'tenure';\n" +
     "import { type Forwarder, forwardToLeader, ownAddress } from 'tenure/forward';\n" +
     "declare const leader: Forwarder, req: import('node:http').IncomingMessage, loadState: any;\n",
-  'testing.md':
+  'tenure/testing.md':
     "import { type TestCandidate, TestWorld } from 'tenure/testing';\n" +
     "declare const world: TestWorld, ada: TestCandidate, mutex: import('tenure/recipes').Mutex;\n" +
     "declare const timeout: TestCandidate['timeout'];\n",
-  'http.md': "import { leaseApi, openApiDocument, startAgent } from 'tenure/http';\n",
+  'tenure/http.md': "import { leaseApi, startAgent } from 'tenure/http';\n",
 };
 
-/** Stubs of a checkpoint as users wrote them before `save()` had overloads. */
+/** Stubs of a checkpoint as users write them. */
 const STUBS = `
 import type { Checkpoint, Leadership } from 'tenure';
 export const inferred: Checkpoint = { value: 1, save: async (value, effects) => void [value, effects?.items] };
@@ -109,15 +105,17 @@ test('has examples that compile, and so do the stubs of users', async () => {
     join(folder, 'tsconfig.json'),
     JSON.stringify({ extends: join(root, 'tsconfig.json'), compilerOptions, include: ['*.ts'] }),
   );
+  const api = join(scratch, 'api');
+  await run(process.execPath, [join(root, 'scripts/reference/api.mjs'), api]);
   let count = 0;
   for (const [page, imports] of Object.entries(IMPORTS)) {
-    for (const [, example = ''] of read(reference, page).matchAll(/```ts\n([\s\S]*?)```/g)) {
+    for (const [, example = ''] of read(api, page).matchAll(/```ts\n([\s\S]*?)```/g)) {
       count += 1;
       const body =
         example.startsWith('export') || example.includes('\nexport')
           ? example
           : `export async function example(this: typeof scope) {\n${example}}\n`;
-      writeFileSync(join(folder, `${page.replace('.md', '')}-${count}.ts`), imports + body);
+      writeFileSync(join(folder, `${basename(page, '.md')}-${count}.ts`), imports + body);
     }
   }
   expect(count).toBeGreaterThan(20);

@@ -15,6 +15,6 @@ const regions = filesIn('examples')
   .flatMap((path) => blocksIn(path, /\/\/ #region \S+\n([\s\S]*?)\n\s*\/\/ #endregion/g));
 
 // The API pages show code from docstrings, which reference.test.ts compiles.
-test.each(PAGES.filter((page) => !page.startsWith('docs/reference/api/')))('%s', (page) => {
+test.each(PAGES)('%s', (page) => {
   expect(blocksIn(page, /```[jt]s\n([\s\S]*?)```/g).filter((block) => !regions.includes(block))).toEqual([]);
 });

@@ -3,7 +3,7 @@ import { badOption } from '../../../base/option-checks.js';
 
 /** The two headers of [W3C Trace Context](https://www.w3.org/TR/trace-context/). */
 export interface TraceContext {
-  /** Such as `00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01`. */
+  /** The W3C trace context of the submitter, such as `00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01`. */
   readonly traceparent?: string | undefined;
   /** Vendors' data: up to 512 ASCII characters. It counts only with `traceparent`. */
   readonly tracestate?: string | undefined;
