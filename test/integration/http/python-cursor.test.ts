@@ -5,7 +5,7 @@ import { engineEnv } from '../../../lib/local/engine/engine.js';
 import { read } from '../../support/markdown.js';
 import { ensurePython } from '../../support/python.js';
 import { test } from '../../support/scene.js';
-import { file, PYTHONPATH, run } from './client-processes.js';
+import { PYTHONPATH, run } from './client-processes.js';
 import { agentHost } from './hosts.js';
 
 const requirements = join(packageRoot(), 'clients/python/tests/requirements.txt');
