@@ -5,4 +5,3 @@
 export { type Agent, type AgentOptions, startAgent } from './agent/agent.js';
 export { type LeaseApi, leaseApi } from './api/app.js';
 export type { LeaseApiOptions } from './api/table.js';
-export { openApiDocument } from './openapi-document.js';

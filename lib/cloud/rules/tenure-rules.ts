@@ -14,7 +14,7 @@ import { RULES, type Rule } from './rules.js';
 export type RuleId = keyof typeof RULES;
 
 /** A violation of a rule, and its fix. */
-export interface Violation {
+interface Violation {
   readonly rule: RuleId;
   readonly stack: string;
   readonly logicalId: string;

@@ -1,7 +1,7 @@
 /** The OpenAPI document and the schemas of the events. Snapshots hold them as published, without their descriptions. */
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { type Build, load, readJson } from '../builds.js';
+import { type Build, readJson } from '../builds.js';
 import { type Model, mapValues, type Shape } from '../shapes.js';
 
 export interface Schema {
@@ -40,8 +40,8 @@ export interface OpenApi {
 
 const LIMIT = /^((min|max)(imum|Length|Items|Properties)|exclusiveM..imum|multipleOf|pattern)$/;
 
-export async function describeOpenApi(build: Build): Promise<OpenApi> {
-  return withoutProse((await load(build, 'tenure/http')).openApiDocument({ agent: true }));
+export function describeOpenApi({ root }: Build): OpenApi {
+  return withoutProse(readJson(root, 'docs/openapi.json'));
 }
 
 export function describeEvents({ root }: Build): Record<string, Schema> {

@@ -6,9 +6,11 @@ import { AttributeType, CfnGlobalTable, Table, TableV2 } from 'aws-cdk-lib/aws-d
 import { Role, ServicePrincipal } from 'aws-cdk-lib/aws-iam';
 import { Code, Function as LambdaFunction, Runtime } from 'aws-cdk-lib/aws-lambda';
 import { afterAll, beforeAll, describe, expect, inject, test } from 'vitest';
-import { checkTemplates, type ILockTable, LeaseTable, type StackTemplate } from '../../../lib/cloud/index.js';
+import { type ILockTable, LeaseTable } from '../../../lib/cloud/index.js';
+import type { StackTemplate } from '../../../lib/cloud/rules/deployment.js';
 import { Deployment } from '../../../lib/cloud/rules/deployment.js';
 import { isAllowed } from '../../../lib/cloud/rules/policies.js';
+import { checkTemplates } from '../../../lib/cloud/rules/tenure-rules.js';
 import { type Item, toItem } from '../../../lib/dynamo/item.js';
 import { createTable } from '../../../lib/index.js';
 import { engineClient } from '../../../lib/local/engine/engine.js';

@@ -5,7 +5,9 @@
 import { Stack, Validations } from 'aws-cdk-lib';
 import { EventBus } from 'aws-cdk-lib/aws-events';
 import { describe, expect, test } from 'vitest';
-import { checkTemplates, type RuleId, type StackTemplate, TenureRules } from '../../../lib/cloud/index.js';
+import { type RuleId, TenureRules } from '../../../lib/cloud/index.js';
+import type { StackTemplate } from '../../../lib/cloud/rules/deployment.js';
+import { checkTemplates } from '../../../lib/cloud/rules/tenure-rules.js';
 import { makeApp } from './template.js';
 
 type Resources = Record<string, { Type: string; Properties?: object; Metadata?: object }>;

@@ -5,7 +5,7 @@ import { AwsSolutionsChecks } from 'cdk-nag';
 import { expect } from 'vitest';
 import { readConfig } from '../../../bin/config.js';
 import { TenureStack } from '../../../bin/stack.js';
-import { checkTemplates } from '../../../lib/cloud/index.js';
+import { checkTemplates } from '../../../lib/cloud/rules/tenure-rules.js';
 
 /** The properties that tests access by name. Others are compared as a whole. */
 export interface Properties {
