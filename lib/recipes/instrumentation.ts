@@ -1,7 +1,7 @@
 /** The hooks through which metrics observe the locks of a process. */
 import { onceSet } from '../base/latch.js';
 import { processWide } from '../base/process-wide.js';
-import type { LockContext } from './context.js';
+import type { RecipeContext } from './context.js';
 import { type Grant, lossOf } from './grant.js';
 
 export type LockKind = 'mutex' | 'multi_mutex' | 'semaphore' | 'read' | 'write';
@@ -26,16 +26,9 @@ export interface LockInstrumentation {
 const lockInstrumentations = (): Map<object, LockInstrumentation> =>
   processWide('lockInstrumentations', () => new Map());
 
-const parts = new WeakSet<object>();
-
-/** Leaves a lock out of the metrics, because the lock that it is a part of is measured. */
-export function markAsPart(lock: object): void {
-  parts.add(lock);
-}
-
-/** Starts to measure a call of `lock`. Returns undefined if nothing records it. */
-export function measureCall(lock: object, context: LockContext, kind: LockKind | undefined): MeasuredCall | undefined {
-  if (lockInstrumentations().size === 0 || kind === undefined || parts.has(lock)) return undefined;
+/** Starts to measure a call of a lock. Returns undefined if nothing records it. */
+export function measureCall(context: RecipeContext, kind: LockKind | undefined): MeasuredCall | undefined {
+  if (lockInstrumentations().size === 0 || kind === undefined) return undefined;
   return new MeasuredCall(context.clock, { name: context.name, kind });
 }
 
@@ -45,7 +38,7 @@ class MeasuredCall {
   #isWaiting = true;
 
   constructor(
-    private readonly clock: LockContext['clock'],
+    private readonly clock: RecipeContext['clock'],
     private readonly lock: MeasuredLock,
   ) {
     this.#startedAt = clock.now().mono;

@@ -3,7 +3,7 @@ import { sleep } from '../../../../lib/base/clock.js';
 import { ExpiringLeaseStore } from '../../../../lib/recipes/expiry.js';
 import { type Lease, type Lock, Mutex, ReadWriteLock, Semaphore } from '../../../../lib/recipes/index.js';
 import { mutexKeys, readerKeys, writerKeys } from '../../../../lib/recipes/lock-keys.js';
-import { EFFECTS, MultiMutex } from '../../../../lib/recipes/multi-mutex.js';
+import { MultiMutex } from '../../../../lib/recipes/multi-mutex.js';
 import { must, scenario } from '../tasks/cluster/scenarios.js';
 import { LEASE_MS } from '../tasks/cluster/table.js';
 import { onSeeds, underFaults } from './random-runs.js';
@@ -94,7 +94,7 @@ export const KEYED_SCENARIOS = [
       await underFaults(sim, async (process) => {
         for (;;) {
           const keys = Array.from({ length: 3 }, () => sim.random.pick(['a', 'b', 'c', 'd']));
-          const lease = await new MultiMutex({ ...OPTIONS, keys, [EFFECTS]: process.effects }).acquire();
+          const lease = await new MultiMutex({ ...OPTIONS, keys }, process.effects).acquire();
           served.add(process);
           await sim.hold(process, lease, sim.random.pick([10, 1_000, 5_000]));
           await sleep(process.machine.clock, 2_000);
