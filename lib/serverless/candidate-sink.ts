@@ -1,7 +1,6 @@
 /** Decides whether a candidate's metrics go to the log, and under which table. Each series that it writes is billed. */
 import type { Election } from '../election/election.js';
 import { variablesOf } from '../election/environment.js';
-import { electionInternals } from '../election/internals.js';
 import { seriesOf } from './metric-line.js';
 import { makeSink, type OwnSink } from './telemetry.js';
 
@@ -11,7 +10,7 @@ const NO_SINK: OwnSink = { add: () => {}, flush: () => {} };
 export function logSinkOf(election: Election): OwnSink {
   const { text } = variablesOf(process.env);
   const declared = election.name === text('election') ? text('table') : undefined;
-  return makeSink(election.name, seriesOf(declared ?? electionInternals().get(election)?.tableName));
+  return makeSink(election.name, seriesOf(declared ?? election.internals?.tableName));
 }
 
 /** Writes to the log only if the environment names the election: no alarm reads one that the code makes up, as for a tenant. */

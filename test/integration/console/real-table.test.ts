@@ -1,7 +1,6 @@
 /** `tenure console` on a table that was in use before it started, in a real browser. */
 import type { Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
-import { electionInternals } from '../../../lib/election/internals.js';
 import { Election, type ElectionOptions, type Leadership } from '../../../lib/index.js';
 import { engineEnv } from '../../../lib/local/engine/engine.js';
 import { Cluster } from '../../../lib/tasks/cluster/index.js';
@@ -104,7 +103,7 @@ describe.skipIf(chromium === undefined)('the console on a table in use', () => {
 
   test('shows who has paused an election and why, as text, until it is resumed', async () => {
     const table = await tableOf(false);
-    const operator = electionInternals().get(candidate(table, { name: 'billing', id: `operator (${MARKUP})` }))!;
+    const operator = candidate(table, { name: 'billing', id: `operator (${MARKUP})` }).internals;
     await operator.pause(true, new AbortController().signal);
     const address = await startConsole(table);
     const overview = await pages.open(address.replace('/?', '/overview.html?'));

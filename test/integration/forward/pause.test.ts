@@ -1,12 +1,11 @@
 /** A forwarding server during an operator's pause. */
 import { expect } from 'vitest';
-import { electionInternals } from '../../../lib/election/internals.js';
 import { call, ignoreOwnStalls, NOT_EXECUTED, ok, test } from './servers.js';
 
 ignoreOwnStalls();
 
 test('held requests cause one read for each heartbeat period, and go on after the resume', async ({ servers }) => {
-  const operator = electionInternals().get(servers.election({ id: 'operator', renewMs: 1_000 }))!;
+  const operator = servers.election({ id: 'operator', renewMs: 1_000 }).internals;
   const { port, election, errors } = await servers.start(ok, { holdMs: 2_500 });
   const { term } = (await operator.pause(true, new AbortController().signal))!;
   await election.leader();

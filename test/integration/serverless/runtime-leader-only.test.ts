@@ -1,7 +1,6 @@
 /** `leaderOnly()` without options on AWS's runtime client: what Lambda is told about each event. */
 import { beforeAll, describe, expect, inject, test } from 'vitest';
 import { ServerlessElection } from '../../../lib/cloud/index.js';
-import { electionInternals } from '../../../lib/election/internals.js';
 import { Election } from '../../../lib/index.js';
 import { engineClient } from '../../../lib/local/engine/client.js';
 import { synthesise } from '../../support/account/synthesis.js';
@@ -60,7 +59,7 @@ describe.skipIf(missingRuntime() !== undefined).concurrent("leaderOnly() on Lamb
     await using deployment = await deploy();
     const consumer = deployment.functionAt('/Consumer');
     await using operator = operatorOf(consumer);
-    const { pause, resume } = electionInternals().get(operator)!;
+    const { pause, resume } = operator.internals;
     const eventOf = EVENTS[row.source];
 
     const first = consumer.invoke(eventOf('1', '2'));

@@ -1,6 +1,5 @@
 /** An operator's pause: what it claims, how candidates and functions wait, and what happens when requests fail. */
 import { beforeEach, describe, expect, test as plain, vi } from 'vitest';
-import { electionInternals } from '../../../lib/election/internals.js';
 import { UnconfirmedStops } from '../../../lib/election/operator/unconfirmed-stops.js';
 import { type Leadership, wait } from '../../../lib/index.js';
 import { PAUSE_BUILD } from '../../../lib/names/reasons.js';
@@ -16,7 +15,7 @@ const isResume = (request) => hasValue('"paused"')(request) && hasValue('"resign
 
 function operator(scene: Scene, options: CandidateOptions = {}) {
   const { election } = scene.candidate({ id: 'operator', build: PAUSE_BUILD, ...options });
-  const { pause, resume, retire } = electionInternals().get(election)!;
+  const { pause, resume, retire } = election.internals;
   return {
     election,
     resume,

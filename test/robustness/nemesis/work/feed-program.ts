@@ -2,7 +2,6 @@
 import { isTenureError } from '../../../../lib/base/errors.js';
 import { SeededRandom } from '../../../../lib/base/seeded-random.js';
 import { Election } from '../../../../lib/election/election.js';
-import { electionInternals } from '../../../../lib/election/internals.js';
 import { givenTask, SupervisorChannel } from '../../../../lib/local/process/supervisor-channel.js';
 import { timingsOf } from '../timings.js';
 import { FeedConsumer } from './feed-consumer.js';
@@ -45,7 +44,7 @@ async function change(order: Change): Promise<ChangeResult> {
 async function pause(order: Pause): Promise<void> {
   const election = operatorOf(order);
   try {
-    const paused = await electionInternals().get(election)!.pause(true, AbortSignal.timeout(order.timeoutMs));
+    const paused = await election.internals.pause(true, AbortSignal.timeout(order.timeoutMs));
     if (paused !== undefined) channel.report({ paused: { feed: order.feed, term: paused.term } });
   } catch (error) {
     if (!isRefusal(error) && !isTenureError(error, 'LeadershipLost')) throw error;
@@ -58,7 +57,7 @@ async function pause(order: Pause): Promise<void> {
 async function resume({ feed, term }: PausedTerm): Promise<void> {
   const election = new Election({ ...options, name: feed });
   try {
-    await electionInternals().get(election)!.resume(term);
+    await election.internals.resume(term);
   } catch (error) {
     if (!isRefusal(error)) throw error;
   } finally {

@@ -1,6 +1,5 @@
 /** Scenarios of a leader whose event loop is blocked while its backup thread extends the lease. */
 import { SeededRandom } from '../../../../lib/base/seeded-random.js';
-import { backUp } from '../../../../lib/election/term/leadership.js';
 import type { CandidateNode } from '../../../../lib/simulation/election/node.js';
 import type { ScriptedFault } from '../../../../lib/simulation/kernel/network.js';
 import { SimulatedBackup } from './backup.js';
@@ -18,7 +17,7 @@ async function backedUp(on: DirectedWorld, ...nodes: CandidateNode[]) {
   const ownership = { term, attempt, holder: leader.id };
   const leadership = on.checker.leading(term)!;
   const backup = new SimulatedBackup(on.simulation, leader);
-  await backUp(leadership, async ({ timings }) => {
+  await leadership.internals.backUp(async ({ timings }) => {
     void backup.run(ownership, timings);
     return backup;
   });
