@@ -64,6 +64,11 @@ test.for(Object.entries(WITH_SIGNAL))('%s takes a signal only in braces', async 
   });
 });
 
+// Ignoring it would leave the API open.
+test('a lease API refuses `guard` in place of `guards`', ({ scene }) => {
+  expect(() => leaseApi(onTable(scene), { guard: nothing } as never)).toThrow(/Unknown option `guard`.*guards/);
+});
+
 test("a pool's close() can be the listener of a process's signal", async ({ scene }) => {
   await expect(OTHERS['close()']!(scene, 'SIGTERM' as never)).resolves.toBeUndefined();
 });

@@ -144,7 +144,7 @@ describe('the table of metrics', () => {
     publisher: /publisher|leadership-event/,
     'candidate or publisher': /meter|leadership-event/,
     watchdog: /watchdog/,
-    'roll call': /standby-counter/,
+    'standby counter': /standby-counter/,
     'any function': /^lambda\/shared\//,
   } as const;
 

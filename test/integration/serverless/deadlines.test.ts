@@ -57,7 +57,7 @@ async function stall(request: Promise<ServerResponse>): Promise<void> {
 describe.each<[string, () => Promise<void>]>([
   ['an event', () => busOf('bus', logger)({ type: 'Leader Elected', detail: { at: 0 } })],
   ['a dead letter', () => deadLettersOf('test', logger)('input', 'a reason')],
-  ['an expiry timer', () => sqsTimerSender(`${url}/1/timers`)({ election: 'e', key: 'k', term: 1, beat: 0 }, 10)],
+  ['an expiry timer', () => sqsTimerSender(`${url}/1/timers`)({ election: 'e', key: 'k' }, 10)],
 ])('%s whose response stalls after its headers', (_, send) => {
   /** Starts sending, stalls the first request, and returns the second. */
   async function start(): Promise<{ outcome: Promise<unknown>; second: Promise<ServerResponse> }> {

@@ -31,7 +31,7 @@ async function led(leaseMs = TERM_SETTINGS.leaseMs) {
     const marks = { known: [mark], next: sealOf(key, { term: 1, beat }) };
     return stage.store.renew({ ownership, marks, beat, at: AT });
   };
-  const due = (waitedMs = WHOLE_MS, key: string | undefined = 'key 0'): DueTimer => ({
+  const due = (waitedMs = WHOLE_MS, key = 'key 0'): DueTimer => ({
     notice: { election: stage.name, key },
     waitedMs,
   });

@@ -70,7 +70,7 @@ describe('an operator names the successor', () => {
     const standbys = [first, startCampaign(b), startCampaign(c)];
     await Promise.all([watches(b), watches(c)]);
     const asked = await operator.election.challenge({ to: 'c', why: 'a is drained' });
-    expect(asked).toMatchObject({ challenged: true, office: { challenger: { to: 'c', stands: false } } });
+    expect(asked).toMatchObject({ challenged: true, status: { challenger: { to: 'c', stands: false } } });
     await until('c leads', () => c.seen('elected').length === 1);
     expect(b.seen('elected')).toEqual([]);
     expect(a.seen('lost')[0]).toMatchObject({ term: 1, reason: 'yielded' });
@@ -292,9 +292,9 @@ describe('operators', () => {
     const leadership = await a.lead();
     const next = b.lead();
     await watches(b);
-    const { challenged, office } = await b.election.challenge({ why: 'moving house' });
+    const { challenged, status } = await b.election.challenge({ why: 'moving house' });
     expect(challenged).toBe(true);
-    expect(office.challenger).toMatchObject({ id: 'b', why: 'moving house', stands: true });
+    expect(status.challenger).toMatchObject({ id: 'b', why: 'moving house', stands: true });
     await until('a has to stop', () => leadership.signal.aborted);
     expect(a.seen('challenged')).toMatchObject([{ yields: true, challenger: { why: 'moving house' } }]);
     await leadership.resign();
@@ -307,19 +307,19 @@ describe('operators', () => {
     const operator = scene.candidate(LONG_TIMINGS);
     const standbys = startCampaign(a);
     await until('a leads', () => a.seen('elected').length === 1);
-    expect(await operator.election.challenge()).toMatchObject({ challenged: true, office: { holder: 'a' } });
+    expect(await operator.election.challenge()).toMatchObject({ challenged: true, status: { holder: 'a' } });
     await until('the release', () => a.seen('released').length === 1);
     const vacantAt = performance.now();
     expect(a.seen('released')).toEqual([{ term: 1, released: true }]);
     expect(a.seen('lost')[0]?.reason).toBe('yielded');
-    expect(await operator.election.challenge()).toMatchObject({ challenged: false, office: { holder: undefined } });
+    expect(await operator.election.challenge()).toMatchObject({ challenged: false, status: { holder: undefined } });
     await until('a leads again, because there is no other candidate', () => a.seen('elected').length === 2);
     expect(elected(a)).toBeLessThan(vacantAt);
     expect(a.times('elected')[1]! - vacantAt).toBeGreaterThan(TIMINGS.leaseMs - 300);
     await standbys.stop();
     expect(await scene.candidate({ name: `${scene.name}-none`, ...LONG_TIMINGS }).election.challenge()).toMatchObject({
       challenged: false,
-      office: { term: 0 },
+      status: { term: 0 },
     });
   });
 
@@ -336,7 +336,7 @@ describe('operators', () => {
     proxy.partition(true); // it cannot learn that it was revoked
     expect(await scene.candidate(LONG_TIMINGS).election.revoke({ term: 1, holder: 'a' })).toMatchObject({
       revoked: true,
-      office: { holder: undefined, reason: 'revoked', dead: false, previous: 'a' },
+      status: { holder: undefined, reason: 'revoked', dead: false, previous: 'a' },
     });
     const revokedAt = performance.now();
     b.election.wake();
@@ -366,14 +366,14 @@ describe('operators', () => {
     expect(await election.revoke({ term: 2, holder: 'ghost' })).toMatchObject({ revoked: false });
     expect(await election.revoke({ term: 1, holder: 'ghost' })).toMatchObject({
       revoked: true,
-      office: { dead: false },
+      status: { dead: false },
     });
     expect(await election.revoke({ term: 1, holder: 'ghost' })).toMatchObject({ revoked: true }); // idempotent
     const leading = a.lead();
     await until('it waits', () => a.election.state === 'standby' && a.seen('office').length > 0);
     expect(await election.revoke({ term: 1, holder: 'ghost', dead: true })).toMatchObject({
       revoked: true,
-      office: { dead: true, holder: undefined },
+      status: { dead: true, holder: undefined },
     });
     a.election.wake();
     expect((await leading).term).toBe(2); // not after a minute

@@ -71,14 +71,13 @@ test('every invalid setting is reported, and unknown ones with the list of valid
   }
 });
 
-test('the deprecated names `proofOfDeath` and `duty` work, in the file and on the command line', () => {
-  const current = readConfig({ crashRelease: 'false', mode: 'scheduled' });
-  const warnings: string[] = [];
-  expect(readConfig({ proofOfDeath: 'false', mode: 'duty' }, (message) => warnings.push(message))).toEqual(current);
-  expect(warnings).toEqual([]);
-  expect(readConfig({ tenure: { proofOfDeath: false, mode: 'duty' } })).toEqual(current);
-  expect(readConfig({ tenure: { crashRelease: true }, proofOfDeath: 'false' }).crashRelease).toBe(false);
-  expect(() => readConfig({ crashRelease: 'true', proofOfDeath: 'false' })).toThrow('they have different values');
+test.each([
+  [{ proofOfDeath: 'false' }, 'unknown: proofOfDeath'],
+  [{ tenure: { proofOfDeath: false } }, 'unknown: proofOfDeath'],
+  [{ mode: 'duty' }, '- mode: '],
+  [{ multiRegion: '{"replicas":["eu-west-2"],"allowOtherRegions":true}' }, 'unknown: multiRegion.allowOtherRegions'],
+])('the removed setting in %j is refused', (context, message) => {
+  expect(() => readConfig(context)).toThrow(message);
 });
 
 test.each([
@@ -128,7 +127,6 @@ test.each<[Record<string, unknown>, string[]]>([
   [{ ...NO_FUNCTIONS, leaseMs: '8000' }, ['leaseMs']],
   [{ ...NO_FUNCTIONS, ecs: 'true', leaseMs: '8000' }, []],
   [{ ...NO_FUNCTIONS, leaseApi: 'true', leaseMs: '8000', drift: '0.02' }, []],
-  [{ multiRegion: '{"replicas":["eu-west-2"],"allowOtherRegions":true}' }, ['multiRegion.allowOtherRegions']],
 ])('with cdk.json and %j, these settings are reported to have no effect: %j', (given, names) => {
   const warnings: string[] = [];
   readConfig({ ...cdkJson.context, ...given }, (message) => warnings.push(message));

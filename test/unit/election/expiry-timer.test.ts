@@ -1,7 +1,11 @@
 /** Expiry timers: which writes send one, when, and that no write waits for one. */
 import { describe, expect } from 'vitest';
-import { sealOf, timerDelayS } from '../../../lib/election/timers/expiry-timer.js';
-import type { ExpiryTimer, ExpiryTimerSender } from '../../../lib/index.js';
+import {
+  type ExpiryTimer,
+  type ExpiryTimerSender,
+  sealOf,
+  timerDelayS,
+} from '../../../lib/election/timers/expiry-timer.js';
 import { isCreate, isHeartbeat } from '../../support/requests.js';
 import { latch, type Scene, untilAborted } from '../../support/scene.js';
 import { until } from '../../support/until.js';

@@ -83,9 +83,7 @@ describe('the trigger of a heartbeater', () => {
     expect(await handler({}, invocation())).toMatchObject({ led: true }); // the next valid event is handled
   });
 
-  test('the mode and the election default to the environment, which may use the deprecated mode `duty`', async ({
-    scene,
-  }) => {
+  test('the mode and the election default to the environment, where `duty` means `scheduled`', async ({ scene }) => {
     const a = scene.candidate();
     vi.stubEnv('TENURE_MODE', 'duty');
     const scheduled = heartbeater(() => {}, { election: a.election });
@@ -95,6 +93,10 @@ describe('the trigger of a heartbeater', () => {
     expect(await always(vacancy(scene.name, 'Leader Resigned'), invocation())).toMatchObject({ led: true });
     await expect(heartbeater(() => {})({}, invocation())).rejects.toThrow(/TENURE_ELECTION must be set/);
     vi.unstubAllEnvs();
+  });
+
+  test('the option `mode` refuses `duty`', () => {
+    expect(() => heartbeater(() => {}, { mode: 'duty' as never })).toThrow('must be `always` or `scheduled`');
   });
 
   test('an unknown mode is refused when the function is loaded', async ({ scene }) => {

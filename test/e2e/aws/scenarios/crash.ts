@@ -98,8 +98,7 @@ async function forgedNotices({ report }: Environment, { watch, stack, hearing }:
   const { term, beat, attempt, mark } = record;
   const { election } = stack;
   const since = watch.sightings.length;
-  const withoutKey = [beat, beat + 1_000].map((claimed) => ({ election, term, beat: claimed, attempt }));
-  for (const forged of [{ election, key: mark }, ...withoutKey]) await stack.mail(JSON.stringify(forged));
+  for (const key of [mark, attempt, `${term}.${beat}`]) await stack.mail(JSON.stringify({ election, key }));
   const isDone = async () => (await stack.noticesDue()) === 0;
   const done = await until('the watchdog to take them', isDone).catch(({ message }: Error) => message);
   report.check('forged timers are consumed', done === true, done);

@@ -158,10 +158,10 @@ describe('lost acknowledgement', () => {
     const operator = scene.candidate({ via: proxy, ...LONG_TIMINGS });
     const leadership = await a.lead();
     const lost = proxy.next(isRevoke, { kind: 'lose-reply', by: 'reset' });
-    const { revoked, office } = await operator.election.revoke({ term: leadership.term, holder: leadership.id });
+    const { revoked, status } = await operator.election.revoke({ term: leadership.term, holder: leadership.id });
     await lost.happened;
     expect(revoked).toBe(true);
-    expect(office).toMatchObject<Partial<LeaderStatus>>({
+    expect(status).toMatchObject<Partial<LeaderStatus>>({
       term: 1,
       holder: undefined,
       reason: 'revoked',
