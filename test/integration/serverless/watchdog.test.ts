@@ -2,7 +2,7 @@
  * The watchdog on a real engine. An expiry timer may be early, late, duplicated, forged or stale, and can only trigger
  * a check (hints are harmless).
  */
-import { beforeAll, describe, expect, test, vi } from 'vitest';
+import { beforeAll, describe, expect, test } from 'vitest';
 import { realClock } from '../../../lib/base/clock.js';
 import { sealOf } from '../../../lib/election/timers/expiry-timer.js';
 import type { LeaseRecord } from '../../../lib/lease/record.js';
