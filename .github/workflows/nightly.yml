@@ -61,7 +61,7 @@ jobs:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
           persist-credentials: false
-          fetch-depth: 0 # earlier releases are built from their commits
+          fetch-depth: 0 # the last release is built from its commit
       - uses: ./.github/actions/setup
         with:
           cache: long-${{ matrix.part }}

@@ -9,53 +9,22 @@ export interface Accepted {
   /** Each pattern must match a change that is reported for its part. */
   readonly changes: Partial<Record<Part, readonly RegExp[]>>;
   readonly reason: string;
-  /** The heading in docs/reference/compatibility.md or the changelog. */
+  /** The heading in the changelog. */
   readonly heading: string;
 }
 
 export const ACCEPTED: readonly Accepted[] = [
-  ...['0.11', '0.12', '0.13'].map((version) => ({
-    release: commitOf(version),
+  {
+    release: commitOf('0.13'),
     heading: 'Upgrading from 0.13',
     reason: 'A value that can be undefined erased the checkpoint after an empty batch.',
     changes: { types: [/^tenure: Checkpoint\.save\(1\) no longer accepts unknown$/] },
-  })),
-  {
-    release: commitOf('0.1'),
-    heading: 'The exit code of status',
-    reason: 'Nobody leads once the lease has run out, so 0 was a wrong result.',
-    changes: { outputs: [/^tenure status (held|handed-over): exit code no longer has 0$/] },
   },
   {
     release: commitOf('0.1'),
     heading: "A challenger's attempt",
     reason: 'The token let a reader act as the next leader. It is still stored, but no longer shown.',
-    changes: {
-      types: [/^tenure: Challenger\.attempt was removed$/],
-      data: [/^elections\.held\.challenger\.attempt was removed$/],
-    },
-  },
-  {
-    release: commitOf('0.1'),
-    heading: 'Death notices',
-    reason: 'Without a key, anyone who could read the record could forge a notice.',
-    changes: {
-      types: [/^tenure: Notice\.key is now required$/, /^tenure: Notice\.(term|beat|attempt) may now be missing$/],
-    },
-  },
-  {
-    release: commitOf('0.1'),
-    heading: 'Effects and roster members',
-    reason: 'Programs written against 0.2 rely on the later types.',
-    changes: {
-      types: [/^tenure: Effects\.store\..*\.marks? is now required$/, /^tenure: Member\.order may now be missing$/],
-    },
-  },
-  {
-    release: commitOf('0.1'),
-    heading: 'A lease table of your own',
-    reason: 'Programs written against 0.2 may use these members of any lease table.',
-    changes: { types: [/^tenure\/cloud: ILeaseTable\.(grantItems|isNew|shared) is now required$/] },
+    changes: { data: [/^elections\.held\.challenger\.attempt was removed$/] },
   },
   {
     release: commitOf('0.1'),

@@ -1,14 +1,14 @@
-/** The checkpoint's format, and the last release, which may not know it. */
+/** The checkpoint's format, beside the last release. */
 import { expect } from 'vitest';
 import type { Election } from '../../lib/index.js';
 import { ignoreStalls } from '../support/ignore-stalls.js';
 import { LONG_TIMINGS, test } from '../support/scene.js';
-import { buildRelease, load } from './builds.js';
-import { commitOf, LAST_RELEASE } from './release-table.js';
+import { load } from './builds.js';
+import { buildLastRelease } from './release-table.js';
 
 ignoreStalls();
 
-const released: { Election: typeof Election } = await load(await buildRelease(commitOf(LAST_RELEASE)), 'tenure');
+const released: { Election: typeof Election } = await load(await buildLastRelease(), 'tenure');
 
 test('a term of the last release keeps the checkpoint', async ({ scene }) => {
   const first = await scene.candidate(LONG_TIMINGS).lead();

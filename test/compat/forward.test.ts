@@ -2,8 +2,8 @@
 import { createServer } from 'node:http';
 import { describe, expect } from 'vitest';
 import { call, ignoreOwnStalls, ok, test } from '../integration/forward/servers.js';
-import { buildRelease, load } from './builds.js';
-import { commitOf, releasesFrom } from './release-table.js';
+import { load } from './builds.js';
+import { buildLastRelease } from './release-table.js';
 
 ignoreOwnStalls();
 
@@ -35,12 +35,9 @@ test('a leader answers the messages of the manual, also with further words', asy
   expect(await call(port, { headers: { [HEADER]: 'run 1/web%201 t-1 later' } })).toMatchObject({ body: 'ok' });
 });
 
-/** 0.11 is the last release without `tenure/forward`. The first and the last of the later ones stand for all. */
-const LATER = releasesFrom('0.11').slice(1);
-
-describe.for([...new Set(['the working tree', ...LATER.slice(0, 1), ...LATER.slice(-1)])])('beside %s', (release) => {
+describe.for(['the working tree', 'the last release'])('beside %s', (other) => {
   test.for(['leads', 'follows'])('which %s first, requests get through a hand-over', async (role, { servers }) => {
-    const built = LATER.includes(release) ? await buildRelease(commitOf(release)) : undefined;
+    const built = other === 'the last release' ? await buildLastRelease() : undefined;
     const build = built && { core: await load(built, 'tenure'), forward: await load(built, 'tenure/forward') };
     const first = await servers.start(ok, { build: role === 'leads' ? build : undefined });
     const second = await servers.start(ok, { build: role === 'leads' ? undefined : build });

@@ -1,4 +1,4 @@
-/** A client that was generated from a release's OpenAPI document, and rejects anything unknown, can read the responses. */
+/** A client that was generated from the last release's OpenAPI document, and rejects anything unknown, can read the responses. */
 import { randomUUID } from 'node:crypto';
 import { describe, expect } from 'vitest';
 import { openApiDocument } from '../../lib/http/openapi-document.js';
@@ -11,16 +11,13 @@ import { type Scene, test } from '../support/scene.js';
 import { until } from '../support/until.js';
 import { responseAdditions } from './interfaces/response-additions.js';
 import type { OpenApi } from './interfaces/schemas.js';
-import { commitOf } from './release-table.js';
-import { readSnapshot, releases } from './snapshots.js';
+import { LAST_COMMIT } from './release-table.js';
+import { readSnapshot } from './snapshots.js';
 
 ignoreStalls();
 
 /** The additions that only a request which asks for them gets, written as `Office.zone` or `Problem.code = Moved`. */
 const ON_REQUEST: readonly string[] = [];
-
-/** The promise starts with 0.8, which added `fence` to released responses. */
-const PROMISED = releases().filter((release) => 'Fence' in readSnapshot(release, 'openapi').components.schemas);
 
 const leaseMs = 60_000;
 const waitMs = 25_000;
@@ -116,8 +113,8 @@ async function createPool({ name, table: { client, tableName } }: Scene): Promis
 
 const current = openApiDocument({ agent: true }) as unknown as OpenApi;
 
-describe.each(PROMISED)('the document of release %s', (release) => {
-  const released: OpenApi = readSnapshot(release, 'openapi');
+describe('the document of the last release', () => {
+  const released: OpenApi = readSnapshot(LAST_COMMIT, 'openapi');
 
   test('has each field and enum value of the responses, except those that a request must ask for', () => {
     expect(responseAdditions(released, current).filter((addition) => !ON_REQUEST.includes(addition))).toEqual([]);
@@ -147,9 +144,11 @@ describe.each(PROMISED)('the document of release %s', (release) => {
 });
 
 describe('the checks themselves', () => {
-  test('report the field with which 0.8 broke the clients of 0.7, and not its new routes', () => {
-    const added = responseAdditions(readSnapshot(commitOf('0.7'), 'openapi'), readSnapshot(commitOf('0.8'), 'openapi'));
-    expect(added).toEqual(['InOffice.fence', 'Leadership.fence']);
+  test('report a new field of a response, and not the schema of a new route', () => {
+    const earlier = structuredClone(current);
+    delete earlier.components!.schemas!.InOffice!.properties!.fence;
+    delete earlier.components!.schemas!.PauseState;
+    expect(responseAdditions(earlier, current)).toEqual(['InOffice.fence']);
   });
 
   test.each([

@@ -1,12 +1,12 @@
-/** Programs written against a release keep working: its types, commands, routes, events and stacks are still there. */
+/** The last release's types, commands, routes and events are still there, and so are the resources of every release. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, test } from 'vitest';
 import { ACCEPTED, type Part, unexplained } from './accepted.js';
 import { ROOT, workingTree } from './builds.js';
 import { INTERFACES } from './interfaces/index.js';
-import { commitOf } from './release-table.js';
-import { hasSnapshot, readSnapshot, releases } from './snapshots.js';
+import { commitOf, LAST_COMMIT, releasesFrom } from './release-table.js';
+import { hasSnapshot, OF_LAST_RELEASE, readSnapshot, releases } from './snapshots.js';
 
 describe.each(Object.entries(INTERFACES))('%s', (part, { describe: describeBuild, compare }) => {
   let current: unknown;
@@ -14,11 +14,17 @@ describe.each(Object.entries(INTERFACES))('%s', (part, { describe: describeBuild
     current = await describeBuild(workingTree());
   });
 
-  // The templates came with 0.8.
-  const recorded = releases().filter((release) => part !== 'templates' || hasSnapshot(release, part));
+  const recorded = releases().filter((release) => hasSnapshot(release, part));
   test.each(recorded)('nothing of release %s is broken', (release) => {
     expect(unexplained(release, part as Part, compare(readSnapshot(release, part), current))).toEqual([]);
   });
+});
+
+test('each release has its stacks, and only the last one also has the interfaces of programs', () => {
+  const having = (part: string): string[] => releases().filter((release) => hasSnapshot(release, part));
+  for (const part of OF_LAST_RELEASE) expect(having(part), part).toEqual([LAST_COMMIT]);
+  expect(having('stacks')).toEqual(releases());
+  expect(having('templates')).toEqual(releasesFrom('0.8').map(commitOf).sort());
 });
 
 test.each([
@@ -37,9 +43,7 @@ test.each([
 });
 
 test.each(ACCEPTED)('the accepted difference "$heading" has a release and an upgrade step', ({ release, heading }) => {
-  const page = ['docs/reference/compatibility.md', 'CHANGELOG.md']
-    .map((file) => readFileSync(join(ROOT, file), 'utf8'))
-    .join('');
+  const page = readFileSync(join(ROOT, 'CHANGELOG.md'), 'utf8');
   expect(releases()).toContain(release);
   expect([...page.matchAll(/^#+ (.+)$/gm)].map(([, text]) => text)).toContain(heading);
 });

@@ -1,18 +1,16 @@
-/** Candidates of every release obey a pause that the working tree has made, and go on by themselves after the resume. */
+/** Candidates of the last release obey a pause that the working tree has made, and go on by themselves after the resume. */
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { engineEnv } from '../../lib/local/engine/engine.js';
 import { Subprocess } from '../../lib/local/process/subprocess.js';
 import { tenure } from '../integration/cli/in-process.js';
 import { freshTable, type TestTable } from '../support/table.js';
 import { sleep, until } from '../support/until.js';
-import { type Build, buildRelease, programArgs } from './builds.js';
+import { type Build, programArgs } from './builds.js';
 import type { CandidateCommand, Report } from './programs/candidate.js';
-import { commitOf, liveReleasesFrom, releasesFrom } from './release-table.js';
+import { buildLastRelease } from './release-table.js';
 
 const ELECTION = 'billing';
 const LEASE_MS = 8_000;
-/** Earlier releases take a paused record for one of a newer format. */
-const UNAWARE = releasesFrom('0.1').slice(0, releasesFrom('0.1').indexOf('0.12') + 1);
 
 const envOf = ({ endpoint }: TestTable) => ({ ...process.env, ...engineEnv(endpoint) });
 
@@ -44,24 +42,19 @@ function startCandidate(build: Build, table: TestTable, id: string) {
   };
 }
 
-describe.each(liveReleasesFrom('0.1'))('release %s', (release) => {
+describe('the last release', () => {
   test('its leader, a standby, a newcomer and `tenure run` wait for the resume, and then lead in turn', async () => {
-    const build = await buildRelease(commitOf(release));
+    const build = await buildLastRelease();
     const table = await freshTable();
     const { tableName, endpoint } = table;
     const operator = (...args: string[]) => tenure(...args, ELECTION, '--table', tableName, '--endpoint', endpoint);
-    const released = (...[command, ...flags]: string[]) =>
-      new Subprocess(process.execPath, [build.cli, command!, ELECTION, '--table', tableName, ...flags], {
-        env: envOf(table),
-      });
-    const isUnaware = UNAWARE.includes(release);
 
     const leader = startCandidate(build, table, 'leader');
     await until('a leader', () => leader.terms().length > 0);
     const standby = startCandidate(build, table, 'standby');
     await until('a standby', () => standby.all('state').includes('standby'));
-    const run = ['run', '--lease', `${LEASE_MS}ms`, '--', 'echo', 'working'];
-    const running = released(...run);
+    const run = ['run', ELECTION, '--table', tableName, '--lease', `${LEASE_MS}ms`, '--', 'echo', 'working'];
+    const running = new Subprocess(process.execPath, [build.cli, ...run], { env: envOf(table) });
     onTestFinished(() => void running.kill('SIGKILL'));
     await running.waitFor('leader', 'err');
 
@@ -74,21 +67,11 @@ describe.each(liveReleasesFrom('0.1'))('release %s', (release) => {
     const [checked] = await leader.write();
     expect(checked).toBe('refused');
     await until('the newcomer', () => candidates[2]!.all('state').length > 0);
-    const waited = sleep(2 * LEASE_MS);
-    // A command that starts now fails, even `run`.
-    const commands = [['status'], ['challenge'], ['revoke', '--term', `${term}`, '--yes'], run];
-    for (const args of isUnaware ? commands : []) {
-      const command = released(...args);
-      expect([(await command.closed).code, command.err]).toEqual([1, expect.stringContaining('has format 2')]);
-    }
-    await waited;
+    await sleep(2 * LEASE_MS);
     expect(running.out).toBe('');
     expect(led()).toEqual([]);
     expect(await table.item(ELECTION)).toEqual(record);
-    for (const one of candidates) {
-      const codes = new Set(one.all('error').map((error) => error.split(':')[0]));
-      expect([...codes]).toEqual(isUnaware ? ['NewerFormat'] : []);
-    }
+    expect(candidates.flatMap((one) => one.all('error'))).toEqual([]);
 
     expect(await operator('resume')).toMatchObject({ code: 0 });
     // Each closes after its term. The command takes a term of its own among theirs.

@@ -1,5 +1,5 @@
 /**
- * Records the snapshots of a release: `npm run compat:record -- <commit> [<folder in which it is already built>]`.
+ * Records the snapshots of a new release: `npm run compat:record -- <commit> [<folder in which it is already built>]`.
  * Everything in them comes from running that build.
  */
 import '../support/no-aws.js';
@@ -7,7 +7,7 @@ import { mkdirSync, rmSync } from 'node:fs';
 import { engineEnv, startEngine } from '../../lib/local/engine/engine.js';
 import { buildRelease, builtIn, fullCommit, ROOT } from './builds.js';
 import { INTERFACES } from './interfaces/index.js';
-import { hideFolders, snapshotPath, writeSnapshot } from './snapshots.js';
+import { deleteSnapshot, hideFolders, OF_LAST_RELEASE, releases, snapshotPath, writeSnapshot } from './snapshots.js';
 import { recordStoredData } from './stored/record.js';
 
 const [revision, folder, ...rest] = process.argv.slice(2);
@@ -28,13 +28,14 @@ try {
   mkdirSync(snapshotPath(release), { recursive: true });
   for (const [name, { describe }] of Object.entries(INTERFACES)) {
     console.log(`Recording ${name}`);
-    const described = await describe(build);
-    if (Object.keys(described).length > 0) writeSnapshot(release, name, described);
+    writeSnapshot(release, name, await describe(build));
   }
   console.log('Recording stored data');
   await recordStoredData(build, release);
   hideFolders(release, [build.root, ROOT]);
+  for (const earlier of releases().filter((other) => other !== release))
+    for (const name of OF_LAST_RELEASE) deleteSnapshot(earlier, name);
 } finally {
   await engine.stop();
 }
-console.log(`Commit ${snapshotPath(release)}`);
+console.log(`Commit the changes in ${snapshotPath('')}`);

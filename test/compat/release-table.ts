@@ -1,9 +1,9 @@
 /** The releases, read from the table in the manual, which is their only list. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { ROOT } from './builds.js';
+import { type Build, buildRelease, ROOT } from './builds.js';
 
-export const RELEASES_PAGE = 'docs/reference/compatibility.md';
+export const RELEASES_PAGE = 'docs/internals/releasing.md';
 export const RELEASE_ROW = /^\| (\d+\.\d+(?:\.\d+)?) \| `([0-9a-f]{7,})` \|$/gm;
 
 const rows = readFileSync(join(ROOT, RELEASES_PAGE), 'utf8').matchAll(RELEASE_ROW);
@@ -21,11 +21,7 @@ function listed(release: string): string {
 export const commitOf = (release: string): string => COMMITS.get(listed(release))!;
 export const releasesFrom = (first: string): string[] => RELEASES.slice(RELEASES.indexOf(listed(first)));
 
-/** The first release with `tenure/postgres`, and the last one. */
-export const FENCING_RELEASES: readonly string[] = [...new Set(['0.11', LAST_RELEASE])];
+export const LAST_COMMIT = commitOf(LAST_RELEASE);
 
-/** The releases whose programs a test runs: all, or with `TENURE_FEW_RELEASES` the first and the last two. */
-export const liveReleasesFrom = (first: string): string[] =>
-  releasesFrom(first).filter(
-    (_, index, all) => !process.env.TENURE_FEW_RELEASES || index === 0 || index >= all.length - 2,
-  );
+/** The only release that the tests build and run. Of the earlier ones, they open the recorded data. */
+export const buildLastRelease = (): Promise<Build> => buildRelease(LAST_COMMIT);

@@ -1,5 +1,5 @@
 /** The committed snapshots: a folder for each release, written by `npm run compat:record`. `zless` shows one. */
-import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { ROOT } from './builds.js';
@@ -20,6 +20,13 @@ export const readSnapshot = (release: string, name: string) =>
 
 export function writeSnapshot(release: string, name: string, value: unknown): void {
   writeText(snapshotPath(release, name + EXTENSION), `${format(JSON.parse(JSON.stringify(value)), '')}\n`);
+}
+
+/** The snapshots of what programs use. Only the last release keeps them, and every release keeps all others. */
+export const OF_LAST_RELEASE: readonly string[] = ['types', 'commands', 'openapi', 'events', 'outputs'];
+
+export function deleteSnapshot(release: string, name: string): void {
+  rmSync(snapshotPath(release, name + EXTENSION), { force: true });
 }
 
 /** Stored stack traces name the folders in which a release was recorded. This renames them to `/app`. */

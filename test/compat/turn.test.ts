@@ -1,4 +1,4 @@
-/** The item `wait` of `leaderOnly()` beside releases 0.5 and 0.6, which do not know it. Release 0.6 has the item `turn`. */
+/** The item `wait` of `leaderOnly()` beside the last release, and the item `turn` that release 0.6 has stored. */
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { DeleteItemCommand } from '@aws-sdk/client-dynamodb';
@@ -10,17 +10,15 @@ import { leaderOnly } from '../../lib/serverless/index.js';
 import { ignoreStalls } from '../support/ignore-stalls.js';
 import { latch } from '../support/scene.js';
 import { freshTable, type TestTable } from '../support/table.js';
-import { buildRelease, load } from './builds.js';
-import { commitOf } from './release-table.js';
+import { load } from './builds.js';
+import { buildLastRelease } from './release-table.js';
 
 ignoreStalls();
 
 const NAME = 'remind';
 const CURRENT = { Election, leaderOnly };
-const release = await buildRelease(commitOf('0.5'));
+const release = await buildLastRelease();
 const RELEASED: typeof CURRENT = { ...(await load(release, 'tenure')), ...(await load(release, 'tenure/lambda')) };
-const skipping = await buildRelease(commitOf('0.6'));
-const SKIPPING: typeof CURRENT = { ...(await load(skipping, 'tenure')), ...(await load(skipping, 'tenure/lambda')) };
 
 beforeEach(() => void vi.spyOn(process.stdout, 'write').mockReturnValue(true)); // the functions' log
 afterEach(() => {
@@ -57,32 +55,34 @@ async function tableWithTurn(build = CURRENT): Promise<TestTable> {
   const failFirstRun = await hang(table, build, 'a');
   await failFirstRun();
   const failRetry = await hang(table, build, 'a');
-  expect(await invoke(table, RELEASED, 'b')).toBe('skipped');
-  expect(await table.item(NAME, 'wait')).toBeUndefined();
   expect(await invoke(table, build, 'b')).toBe('skipped');
   await failRetry();
   return table;
 }
 
-test('after a rollback to 0.5, a function ignores the turn, and neither release runs beside the other', async () => {
-  const table = await tableWithTurn();
-  const turn = await table.item(NAME, 'wait');
-  expect(turn).toMatchObject({ term: { N: '2' }, waits: { N: '0' } });
+test('both releases record a turn in the same way', async () => {
+  const turns = [await tableWithTurn(CURRENT), await tableWithTurn(RELEASED)].map((table) => table.item(NAME, 'wait'));
+  const [ours, theirs] = await Promise.all(turns);
+  expect(ours).toMatchObject({ term: { N: '2' }, waits: { N: '0' }, failing: theirs!.failing });
+  expect(Object.keys(ours!).sort()).toEqual(Object.keys(theirs!).sort());
+});
 
-  const fail = await hang(table, RELEASED, 'a');
-  expect(await invoke(table, CURRENT, 'b')).toBe('skipped');
+test.each([
+  ['released', RELEASED, CURRENT],
+  ['current', CURRENT, RELEASED],
+])('while a function of the %s build runs, one of the other does not', async (_, running, other) => {
+  const table = await freshTable();
+  const fail = await hang(table, running, 'a');
+  expect(await invoke(table, other, 'b')).toBe('skipped');
   await fail();
-  expect(await invoke(table, CURRENT, 'b')).toBe('ran');
-  expect(await table.item(NAME, 'wait')).toEqual(turn);
+  expect(await invoke(table, other, 'b')).toBe('ran');
 });
 
-test('a function of 0.6 drops no trigger for a turn that this release has recorded', async () => {
-  expect(await invoke(await tableWithTurn(), SKIPPING, 'a')).toBe('ran');
-});
-
-test('a turn that 0.6 has recorded stops no run', async () => {
-  const table = await tableWithTurn(SKIPPING);
-  expect(await table.item(NAME, 'turn')).toMatchObject({ term: { N: '2' } });
+test('an item `turn` stops no run', async () => {
+  const table = await tableWithTurn();
+  const { pk, sk, ...turn } = (await table.item(NAME, 'wait'))!;
+  await table.put(NAME, turn, 'turn');
+  await table.client.send(new DeleteItemCommand({ TableName: table.tableName, Key: { pk: pk!, sk: sk! } }));
   expect(await invoke(table, CURRENT, 'a')).toBe('ran');
 });
 

@@ -1,7 +1,7 @@
 /**
- * A rolling update or a rollback puts a released build and the current one into the same election. Leadership must pass between
- * them in every way, in both directions. Each release is built from its commit, which needs the full git history;
- * `TENURE_RELEASES` can name a folder that already holds a built checkout for each.
+ * A rolling update or a rollback puts the last release and the current one into the same election. Leadership must pass between
+ * them in every way, in both directions. The release is built from its commit, which needs the full git history;
+ * `TENURE_RELEASES` can name a folder that already holds its built checkout.
  */
 
 import { execFile } from 'node:child_process';
@@ -9,9 +9,9 @@ import { promisify } from 'node:util';
 import { beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { engineEnv } from '../../lib/local/engine/engine.js';
 import { Subprocess } from '../../lib/local/process/subprocess.js';
-import { type Build, buildRelease, programArgs, TSX, workingTree } from '../compat/builds.js';
+import { type Build, programArgs, TSX, workingTree } from '../compat/builds.js';
 import type { CandidateCommand, Report } from '../compat/programs/candidate.js';
-import { commitOf, liveReleasesFrom } from '../compat/release-table.js';
+import { buildLastRelease } from '../compat/release-table.js';
 import { freshTable, type TestTable } from '../support/table.js';
 import { until } from '../support/until.js';
 
@@ -63,10 +63,10 @@ class Candidate {
   }
 }
 
-describe.each(liveReleasesFrom('0.1'))('release %s and the current build in one election', (release) => {
+describe('the last release and the current build in one election', () => {
   const builds = { current: workingTree() } as Record<'released' | 'current', Build>;
   beforeAll(async () => {
-    builds.released = await buildRelease(commitOf(release));
+    builds.released = await buildLastRelease();
   });
 
   test.each([
@@ -80,12 +80,11 @@ describe.each(liveReleasesFrom('0.1'))('release %s and the current build in one 
       return all.at(-1)!;
     };
 
-    // The first two exchange datagrams. The first release rejects the option.
-    const waking = (build: keyof typeof builds) => (build === 'released' && release === '0.1' ? {} : { wake: {} });
-    const ada = start(first, waking(first));
+    // The first two exchange datagrams.
+    const ada = start(first, { wake: {} });
     await ada.expectToLead(1);
 
-    const ben = await start(second, waking(second)).untilStandby();
+    const ben = await start(second, { wake: {} }).untilStandby();
     ben.send('challenge');
     await ben.expectToLead(2);
     await ada.expectWrites('refused');

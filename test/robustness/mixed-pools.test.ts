@@ -1,15 +1,15 @@
 /**
- * A rolling update and a rollback of a pool, with workers and submitters of an earlier release and of the current build.
- * `mixed-builds.test.ts` says how a release is built.
+ * A rolling update and a rollback of a pool, with workers and submitters of the last release and of the current build.
+ * `mixed-builds.test.ts` says how the release is built.
  */
 import { GetItemCommand } from '@aws-sdk/client-dynamodb';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { engineEnv } from '../../lib/local/engine/engine.js';
 import { Subprocess } from '../../lib/local/process/subprocess.js';
 import { createWorkTable } from '../../lib/tasks/workforce/index.js';
-import { type Build, buildRelease, programArgs, workingTree } from '../compat/builds.js';
+import { type Build, load, programArgs, workingTree } from '../compat/builds.js';
 import type { WorkerCommand, WorkerReport } from '../compat/programs/worker.js';
-import { commitOf, liveReleasesFrom } from '../compat/release-table.js';
+import { buildLastRelease } from '../compat/release-table.js';
 import { freshTable } from '../support/table.js';
 import { until } from '../support/until.js';
 
@@ -18,7 +18,8 @@ const HOUR_MS = 3_600_000;
 
 /** An empty pool, and functions that start, command and observe its workers. */
 async function freshPool() {
-  const { tableName, endpoint, client } = await freshTable();
+  const table = await freshTable();
+  const { tableName, endpoint, client } = table;
   const workTable = `${tableName}-work`;
   await createWorkTable({ client, tableName: workTable });
   const reports: (WorkerReport & { id: string })[] = [];
@@ -51,14 +52,12 @@ async function freshPool() {
     by.send({ stamp: key });
     return until('the write is answered', () => reports.slice(before).find(({ write }) => write)?.write);
   };
-  return { reports, start, runnersOf, submit, finish, stamp };
+  return { reports, start, runnersOf, submit, finish, stamp, table, workTable };
 }
 
-describe.each(liveReleasesFrom('0.2'))('with release %s', (release) => {
-  const commit = commitOf(release);
-
+describe('with the last release', () => {
   test('old and new workers share a pool through an update and a rollback, and each task has one effect', async () => {
-    const [old, current] = [await buildRelease(commit), workingTree()];
+    const [old, current] = [await buildLastRelease(), workingTree()];
     const { reports, start, runnersOf, submit, finish } = await freshPool();
 
     // The old release creates the pool and leads it. Both builds run the tasks of both builds' submitters.
@@ -74,7 +73,7 @@ describe.each(liveReleasesFrom('0.2'))('with release %s', (release) => {
     ada.kill('SIGKILL');
     await finish(interrupted);
 
-    // An old worker joins the new one's pool, which aborts no task that ends within `drainMs`.
+    // An old worker joins the new one's pool, which aborts no task.
     const running = submit(ben, 'running', 8, LEASE_MS / 2);
     await until('all run', () => runnersOf(running).length === 8);
     const cleo = await start(old, 'old-cleo');
@@ -89,13 +88,36 @@ describe.each(liveReleasesFrom('0.2'))('with release %s', (release) => {
     expect(reports.filter(({ error, aborted }) => error ?? aborted)).toEqual([]);
   });
 
+  test('an old worker leaves a new assigner in office, and finds nothing of a still older release in the pool', async () => {
+    const old = await buildLastRelease();
+    const { reports, start, runnersOf, submit, finish, table, workTable } = await freshPool();
+    const { tableName, client } = table;
+    const ada = await start(workingTree(), 'new-ada');
+    await start(old, 'old-ben');
+    const keys = submit(ada, 'by-new', 40, 200);
+    await finish(keys);
+    expect(runnersOf(keys)).toContain('old-ben');
+    const assigner = await table.item('work.shop.mail');
+    expect([assigner!.holder, assigner!.term, assigner!.challenger]).toEqual([{ S: 'new-ada' }, { N: '1' }, undefined]);
+
+    const cluster = new (await load(old, 'tenure/cluster')).Cluster({ name: 'shop', tableName, client });
+    onTestFinished(() => cluster.close());
+    const pool = new (await load(old, 'tenure/workforce')).Workforce({ cluster, name: 'mail', tableName: workTable });
+    expect(await pool.pause()).toMatchObject({ olderWorkers: 0 });
+    expect(await pool.context.doorbell.read({ consistent: true })).toMatchObject({ hasSilentSubmitters: false });
+    await pool.scatter(Array(50).fill({ payload: 0, group: 'g' }));
+    expect((await pool.lanes()).filter(({ open }) => open > 0).length, 'the lanes of one group').toBeGreaterThan(1);
+    await pool.close();
+    expect(reports.filter(({ error }) => error)).toEqual([]);
+  });
+
   test.each([
     ['old', 'new'],
     ['new', 'old'],
   ] as const)(
     "the %s worker's late write is refused after the %s worker has stamped the item",
     async (first, second) => {
-      const builds = { old: await buildRelease(commit), new: workingTree() };
+      const builds = { old: await buildLastRelease(), new: workingTree() };
       const { start, runnersOf, submit, stamp } = await freshPool();
       const lost = await start(builds[first], first);
       const keys = submit(lost, 'long', 1, HOUR_MS);

@@ -55,19 +55,11 @@ export const TESTS = {
   docs: ['simulation/docs/', 'integration/docs/', 'integration/examples/'],
   harness: ['integration/support/', 'unit/nemesis/', 'unit/account/'],
   robustness: ['robustness/'],
-  // These build releases before the last one.
+  // These run the last release beside the working tree.
   releases: [
     'robustness/mixed-',
-    ...under(
-      'compat',
-      'checkpoint',
-      'container-run',
-      'held-run',
-      'lock-scoreboard',
-      'mixed-pause',
-      'turn',
-      'waiter-hint',
-    ),
+    'robustness/outcomes/mixed-',
+    ...under('compat', 'checkpoint', 'container-run', 'held-run', 'mixed-pause', 'turn', 'waiter-hint'),
   ],
   outcomes: ['robustness/outcomes/'],
 };
@@ -88,7 +80,7 @@ const COMPUTING = [
   /^test\/(unit|simulation)\//,
   /^test\/integration\/(\w+\/)?cloud\//,
   /^test\/integration\/languages\/generated\//,
-  /^test\/compat\/(comparison|interfaces|internal-members|lock-scoreboard|waiter-hint)/,
+  /^test\/compat\/(comparison|interfaces|waiter-hint)/,
   /^test\/smoke\/synthesis/,
   /^test\/robustness\/outcomes\/generated/,
 ];
@@ -110,6 +102,6 @@ export function changedSince(commit) {
 
 /** The commit in the last row of the table of releases. @returns {string} */
 export function lastRelease() {
-  const page = readFileSync(join(ROOT, 'docs/reference/compatibility.md'), 'utf8');
+  const page = readFileSync(join(ROOT, 'docs/internals/releasing.md'), 'utf8');
   return [...page.matchAll(/^\| \d[\d.]* \| `([0-9a-f]{7,})` \|$/gm)].at(-1)[1];
 }

@@ -51,9 +51,7 @@ function suites(names, changed) {
 
 /** @param {Step[]} steps @param {string[]} changed since the last release @returns {Step[]} */
 const forRelease = (steps, changed) =>
-  steps
-    .filter(({ onlyAfter }) => onlyAfter?.some((prefix) => changed.some((file) => file.startsWith(prefix))) ?? true)
-    .map((step) => ({ ...step, env: { ...step.env, TENURE_FEW_RELEASES: '1' } }));
+  steps.filter(({ onlyAfter }) => onlyAfter?.some((prefix) => changed.some((file) => file.startsWith(prefix))) ?? true);
 
 /** The templates take time to build, so they are compared only for a step that depends on them. */
 function changesOfRelease(parts, changes, templatesDiffer) {

@@ -53,7 +53,7 @@ const tests = (title, files = filesOf(title), options = {}) => [
 
 export const FETCH_ENGINE = script('DynamoDB Local', PREPARE, 'engine');
 export const BUILD = script('the build for the tests', PREPARE, 'package');
-const BUILD_RELEASES = script('the builds of all releases', PREPARE, 'releases');
+const BUILD_LAST_RELEASE = script('the build of the last release', PREPARE, 'last-release');
 const FETCH_CONSUL = script('Consul, from conda-forge', 'test/robustness/cells/registry/prepare.ts');
 const LINT_AND_TYPES = [
   tool('lint and format', 'biome', 'check', '--error-on-warnings', '.'),
@@ -76,7 +76,7 @@ export const GATE = {
     tool('unused files, exports and dependencies', 'knip'),
     script('ruff and mypy', 'test/runner/python/main.ts'),
     BUILD,
-    script('the build of the last release', PREPARE, 'last-release'),
+    BUILD_LAST_RELEASE,
   ],
   steps: [
     ...computing('gate', GATE_FILES),
@@ -129,7 +129,7 @@ export const SUITES = {
       'examples/local-loop/',
     ],
     steps: [
-      script('the ORMs, and the releases with the fence', 'test/integration/postgres/prepare.ts'),
+      script('the ORMs, and the last release', 'test/integration/postgres/prepare.ts'),
       within('mutants', mutants('the mutants of the fence in PostgreSQL', '--in', 'lib/postgres/')),
       ...tests('postgres'),
     ],
@@ -283,15 +283,15 @@ export const LONG_PARTS = {
     steps: onlyForCells(...tests('robustness')),
   },
   releases: {
-    steps: [BUILD_RELEASES, ...tests('releases')],
+    steps: [BUILD_LAST_RELEASE, ...tests('releases')],
   },
   outcomes: {
     steps: [
+      BUILD_LAST_RELEASE,
       vitest('generated inputs, beside the last release', ['test/robustness/outcomes/generated'], {
         env: { TENURE_FORM: 'full', TENURE_SEED: `${TONIGHT}` },
       }),
-      // One file at a time, because both would build the same release.
-      vitest('ordinary programs on each release', [...filesOf('outcomes'), '--no-file-parallelism']),
+      vitest('ordinary programs, beside the last release', filesOf('outcomes')),
     ],
   },
   package: {

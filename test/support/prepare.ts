@@ -1,5 +1,5 @@
 /**
- * `tsx test/support/prepare.ts engine|package|last-release|releases`: downloads or builds it before the tests, so that
+ * `tsx test/support/prepare.ts engine|package|last-release`: downloads or builds it before the tests, so that
  * this happens once, and never beside their leases.
  */
 import './no-aws.js';
@@ -8,11 +8,9 @@ import { findDynamoDbLocal } from '../../lib/local/engine/dynamodb-local.js';
 if (process.argv[2] === 'package') {
   const { cachedDist } = await import('./dist.js');
   await cachedDist();
-} else if (process.argv[2] === 'last-release' || process.argv[2] === 'releases') {
-  const { buildRelease } = await import('../compat/builds.js');
-  const { commitOf, LAST_RELEASE, RELEASES } = await import('../compat/release-table.js');
-  const wanted = process.argv[2] === 'releases' ? RELEASES : [LAST_RELEASE];
-  for (const release of wanted) await buildRelease(commitOf(release));
+} else if (process.argv[2] === 'last-release') {
+  const { buildLastRelease } = await import('../compat/release-table.js');
+  await buildLastRelease();
 } else if (!process.env.AWS_ENDPOINT_URL_DYNAMODB) {
   const engine = await findDynamoDbLocal();
   if ('prepare' in engine) await engine.prepare(console.log);

@@ -1,5 +1,5 @@
 /** The names in the folders of `tenure template`: addresses, logical ids, physical names, inputs and outputs. */
-import { existsSync, mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parse } from '@cdktf/hcl2json';
@@ -76,7 +76,7 @@ export async function describeTemplates({ root }: Build) {
     for (const one of synthesise(assembly, { bundles: false }))
       names[one.kind] = await namesOf((format) => folderOf(one, format).files);
     rmSync(assembly, { recursive: true });
-  } else if (existsSync(join(root, 'dist/templates'))) {
+  } else {
     for (const kind of TEMPLATE_KINDS)
       names[kind] = await namesOf((format) => readJson(root, `dist/templates/${kind}.${format}.json`).files);
   }

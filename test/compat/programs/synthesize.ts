@@ -34,7 +34,7 @@ function electionForOtherStacks(): void {
     eventBus: election.bus,
     eventPattern: { source: ['tenure'] },
   });
-  election.shareAt?.('/tenure/billing');
+  election.shareAt('/tenure/billing');
 }
 
 function electionsOnOneTable(): void {
@@ -46,7 +46,7 @@ function electionsOnOneTable(): void {
     candidates: [{ id: 'ada' }],
     succession: 'seniority',
   });
-  new cloud.ServerlessElection(scope, 'B', { election: 'b', table, candidates: 1, mode: 'duty', leaseMs: 30_000 });
+  new cloud.ServerlessElection(scope, 'B', { election: 'b', table, candidates: 1, mode: 'scheduled', leaseMs: 30_000 });
   const api = new cloud.LeaseApi(scope, 'Api', { table, elections: ['a'] });
   api.grantInvoke(taskIn('Caller').taskRole);
 }
@@ -62,11 +62,11 @@ function separateConstructs(): void {
   const own = { election: 'billing', table };
   const deadLetterQueue = new cdk.aws_sqs.Queue(scope, 'DeadLetters');
   const watchdog = new cloud.Watchdog(scope, 'Watchdog', own);
-  const { bus } = new cloud.OfficeEvents(scope, 'Events', own);
+  const { bus } = new cloud.LeadershipEvents(scope, 'Events', own);
   const heartbeater = new cloud.Heartbeater(scope, 'Ada', { ...own, candidate: 'ada', watchdog, deadLetterQueue });
   new cloud.ReElection(scope, 'ReElection', { election: 'billing', bus, heartbeaters: [heartbeater], deadLetterQueue });
-  new cloud.ProofOfDeath(scope, 'ProofOfDeath', own);
-  new cloud.RollCall(scope, 'RollCall', own);
+  new cloud.CrashRelease(scope, 'ProofOfDeath', own);
+  new cloud.StandbyCounter(scope, 'RollCall', own);
   new cloud.Monitoring(scope, 'Monitoring', own);
 }
 
@@ -115,9 +115,9 @@ electionForOtherStacks();
 electionsOnOneTable();
 multiRegionElection();
 separateConstructs();
-if ('TenureCluster' in cloud) cluster();
-if ('Cell' in cloud) cell();
-if ('Cell' in cloud && 'eurekaAddress' in cloud.Cell.prototype) cellsOfEachProtocol();
+cluster();
+cell();
+cellsOfEachProtocol();
 app.synth();
 
 // As under the CDK CLI, the build's own app synthesizes itself when the process ends.

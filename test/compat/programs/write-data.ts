@@ -118,7 +118,7 @@ async function writeClusterAndPools(): Promise<void> {
   const started = new Set<string>();
   sums.work(member, async (task) => {
     const { key, payload } = task;
-    if (key === 'running' && 'progress' in task) await task.progress(VALUE);
+    if (key === 'running') await task.progress(VALUE);
     started.add(key);
     if (['failed', 'dismissed'].includes(key)) throw new Error('no such customer');
     return ['running', 'ordered-2'].includes(key) ? new Promise(() => {}) : { echo: payload };
@@ -133,23 +133,17 @@ async function writeClusterAndPools(): Promise<void> {
 
   // In a pool without workers, the task stays open however old the dump is.
   await make.pool(cluster, 'idle', 1).submit(VALUE, { key: 'delayed', delayMs: 86_400_000, priority: 3, group: 'g' });
-  if ('list' in sums) {
-    const traceparent = '00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01';
-    const tuned = { backoff: { initialMs: 2_000 }, retentionMs: 3_600_000, traceparent };
-    await make.pool(cluster, 'idle', 1).submit(VALUE, { key: 'tuned', ...tuned });
-  }
+  const traceparent = '00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01';
+  const tuned = { backoff: { initialMs: 2_000 }, retentionMs: 3_600_000, traceparent };
+  await make.pool(cluster, 'idle', 1).submit(VALUE, { key: 'tuned', ...tuned });
 
-  if ('pause' in sums) {
-    const paused = make.pool(cluster, 'paused', 1);
-    await paused.submit(VALUE, { key: 'held-back' });
-    await paused.pause();
-  }
+  const paused = make.pool(cluster, 'paused', 1);
+  await paused.submit(VALUE, { key: 'held-back' });
+  await paused.pause();
 
-  if ('dismiss' in sums) {
-    await sums.submit(VALUE, { key: 'dismissed', maxTries: 1 });
-    await sums.result('dismissed');
-    await sums.dismiss('dismissed');
-  }
+  await sums.submit(VALUE, { key: 'dismissed', maxTries: 1 });
+  await sums.result('dismissed');
+  await sums.dismiss('dismissed');
 
   const fatal = make.pool(cluster, 'fatal', 1);
   await fatal.submit(0, { key: 'dead', maxDeaths: 2 });
@@ -176,13 +170,12 @@ if (input.victim === 'leader') {
   for (const tableName of [tables.leases, tables.own]) await core.createTable({ client, tableName, stream: false });
   await Promise.all([
     writeElections(),
-    'runOnce' in core.Election.prototype && writeJobs(),
-    'jobStatus' in core.Election.prototype && writeCronJob(),
-    recipes && writeRecipes(),
-    // Keyed locks were released together with dismissed tasks.
-    pools && 'dismiss' in pools.Workforce.prototype && writeKeyedLocks(),
-    pools && writeClusterAndPools(),
-    pools && writeGuardedElection(),
+    writeJobs(),
+    writeCronJob(),
+    writeRecipes(),
+    writeKeyedLocks(),
+    writeClusterAndPools(),
+    writeGuardedElection(),
   ]);
   die();
 }

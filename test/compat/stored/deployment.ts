@@ -23,13 +23,12 @@ export const KEYS = { free: 'user:42', taken: 'a#b %/Grüße 🙂' };
 
 export type Deployment = Awaited<ReturnType<typeof deploymentOf>>;
 
-/** The endpoint and the credentials come from the environment. Entries that the build lacks are undefined. */
+/** The endpoint and the credentials come from the environment. */
 export async function deploymentOf(build: Build, release: string) {
-  const entry = (name: string) => build.entries[name] && load(build, name);
-  const core: typeof Core = await entry('tenure');
-  const clusters: typeof Clusters = await entry('tenure/cluster');
-  const pools: typeof Pools = await entry('tenure/workforce');
-  const recipes: typeof Recipes = await entry('tenure/recipes');
+  const core: typeof Core = await load(build, 'tenure');
+  const clusters: typeof Clusters = await load(build, 'tenure/cluster');
+  const pools: typeof Pools = await load(build, 'tenure/workforce');
+  const recipes: typeof Recipes = await load(build, 'tenure/recipes');
   const tables = {
     leases: `${release}-leases`,
     tasks: `${release}-tasks`,

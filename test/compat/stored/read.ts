@@ -103,30 +103,30 @@ async function byKey<T>(keys: string[], read: (key: string) => Promise<T>): Prom
 export type Outputs = Record<string, { exitCode: number; json: unknown }>;
 
 /** Command lines that end by themselves. They change only the election `operated`. */
-export const COMMAND_LINES = {
-  elections: [
-    'status held',
-    'status resigned',
-    'status handed-over',
-    'status unknown',
-    'ls',
-    'challenge operated',
-    'revoke operated --term 1 --yes',
-    'simulate --seed 1',
-  ],
-  pools: [
-    'members shop',
-    'pools shop',
-    'lanes shop/sums',
-    'tasks shop/sums',
-    'task show shop/idle delayed',
-    'task show shop/sums done',
-  ],
-  failedTasks: ['tasks shop/sums --failed', 'task show shop/sums running', 'task show shop/idle tuned'],
-  cells: ['cell quota --cell shop'],
-  httpCells: ['cell ls', 'cell quota --cell etcd', 'cell quota --cell registry'],
-  limits: ['cell limits --cell etcd-2'],
-};
+export const COMMAND_LINES = [
+  'status held',
+  'status resigned',
+  'status handed-over',
+  'status unknown',
+  'ls',
+  'challenge operated',
+  'revoke operated --term 1 --yes',
+  'simulate --seed 1',
+  'members shop',
+  'pools shop',
+  'lanes shop/sums',
+  'tasks shop/sums',
+  'task show shop/idle delayed',
+  'task show shop/sums done',
+  'tasks shop/sums --failed',
+  'task show shop/sums running',
+  'task show shop/idle tuned',
+  'cell quota --cell shop',
+  'cell ls',
+  'cell quota --cell etcd',
+  'cell quota --cell registry',
+  'cell limits --cell etcd-2',
+];
 
 export async function runCommands({ build, tables }: Deployment, lines: string[]): Promise<Outputs> {
   const complete = lines.map((line) => `${line} --json${line.startsWith('cell ') ? ` --table ${tables.cells}` : ''}`);

@@ -7,7 +7,7 @@ import { gzipSync } from 'node:zlib';
 import { ListTablesCommand } from '@aws-sdk/client-dynamodb';
 import { until } from '../../support/until.js';
 import { type Build, runProgram } from '../builds.js';
-import { readSnapshot, snapshotPath, writeSnapshot } from '../snapshots.js';
+import { snapshotPath, writeSnapshot } from '../snapshots.js';
 import { recordContainerJob } from './container-job.js';
 import { type Deployment, deploymentOf, LEASE_MS } from './deployment.js';
 import { recordFunctionJob } from './function-job.js';
@@ -24,64 +24,35 @@ import { writeCell } from './write-cell.js';
 /** Needs an empty engine, named by the environment. */
 export async function recordStoredData(build: Build, release: string): Promise<void> {
   const deployment = await deploymentOf(build, release);
-  const { client, pools } = deployment;
-  const hasCells = 'tenure serve' in readSnapshot(release, 'commands').values;
-  const hasHttpCells = hasFlag(release, '--etcd');
-  const hasVersion2 = 'tenure cell limits' in readSnapshot(release, 'commands').values;
-  // Deltas and saved states were released together with the history of jobs.
-  const hasJobHistory = 'jobStatus' in deployment.core.Election.prototype;
-  // Fallback snapshots were released together with container jobs.
-  const hasContainers = 'abandonContainer' in deployment.core.Election.prototype;
   await runProgram('write-data.ts', build, { release }).catch((error) => {
     if (error.signal !== 'SIGKILL') throw error;
   });
-  // Function jobs and locks over HTTP were released together with the templates.
-  if ('tenure template' in readSnapshot(release, 'commands').values) {
-    await recordHttpLocks(deployment, release);
-    await recordFunctionJob(deployment, release);
-  }
-  if (hasJobHistory) await recordRescue(deployment, release);
-  if (hasCells) {
-    await recordCell(deployment, release);
-    await recordFile(build, release);
-  }
-  if (hasHttpCells) for (const name of ['etcd', 'registry'] as const) await recordHttpCell(deployment, release, name);
-  if (hasVersion2) {
-    for (const name of ['etcd-2', 'registry-2'] as const) await recordHttpCell(deployment, release, name);
-    await runCommands(deployment, ['cell limits --cell etcd-2 --max-txn-ops 256 --max-request-bytes 2000000']);
-  }
-  if (hasJobHistory) await recordDelta(deployment, release, 'delta');
-  if (hasContainers) {
-    await recordDelta(deployment, release, 'fallback');
-    await recordContainerJob(deployment, release);
-  }
-  if ('tenure cell export' in readSnapshot(release, 'commands').values) await recordExports(deployment, release);
+  await recordHttpLocks(deployment, release);
+  await recordFunctionJob(deployment, release);
+  await recordRescue(deployment, release);
+  await recordCell(deployment, release);
+  await recordFile(build, release);
+  for (const name of ['etcd', 'registry', 'etcd-2', 'registry-2'] as const)
+    await recordHttpCell(deployment, release, name);
+  await runCommands(deployment, ['cell limits --cell etcd-2 --max-txn-ops 256 --max-request-bytes 2000000']);
+  await recordDelta(deployment, release, 'delta');
+  await recordDelta(deployment, release, 'fallback');
+  await recordContainerJob(deployment, release);
+  await recordExports(deployment, release);
   await sleep(2 * LEASE_MS); // the release must see the holders as dead, like every later reader
 
+  const { client } = deployment;
   const tableNames = (await client.send(new ListTablesCommand())).TableNames!;
   writeSnapshot(release, 'tables', await Promise.all(tableNames.map((name) => dumpTable(client, name))));
   writeSnapshot(release, 'data', await readData(deployment, tableNames));
-  if ('runOnce' in deployment.core.Election.prototype) writeSnapshot(release, 'jobs', await readJobs(deployment));
-  if (hasJobHistory) writeSnapshot(release, 'cron-job', await readCronJob(deployment));
-  if (pools && 'pause' in pools.Workforce.prototype) writeSnapshot(release, 'pause', await readPause(deployment));
-  if (pools && 'dismiss' in pools.Workforce.prototype)
-    writeSnapshot(release, 'dismissed', await readDismissed(deployment));
-  const lines = [
-    ...COMMAND_LINES.elections,
-    ...(pools ? COMMAND_LINES.pools : []),
-    ...(hasCells ? COMMAND_LINES.cells : []),
-    ...(hasHttpCells ? COMMAND_LINES.httpCells : []),
-    ...(hasVersion2 ? COMMAND_LINES.limits : []),
-    ...(pools && 'list' in pools.Workforce.prototype ? COMMAND_LINES.failedTasks : []),
-  ];
-  writeSnapshot(release, 'outputs', await runCommands(deployment, lines));
+  writeSnapshot(release, 'jobs', await readJobs(deployment));
+  writeSnapshot(release, 'cron-job', await readCronJob(deployment));
+  writeSnapshot(release, 'pause', await readPause(deployment));
+  writeSnapshot(release, 'dismissed', await readDismissed(deployment));
+  writeSnapshot(release, 'outputs', await runCommands(deployment, COMMAND_LINES));
   // Its table is created last, so that it is not among those above.
-  if ('tenure pause' in readSnapshot(release, 'commands').values)
-    writeSnapshot(release, 'paused-table', await recordPausedTable(build, release));
+  writeSnapshot(release, 'paused-table', await recordPausedTable(build, release));
 }
-
-const hasFlag = (release: string, flag: string): boolean =>
-  JSON.stringify(readSnapshot(release, 'commands')).includes(flag);
 
 async function snapshotOf({ client, tables }: Deployment, cell: string): Promise<void> {
   await until('a snapshot', () => findCellItem(client, tables.cells, cell, 'snapshot'));
@@ -92,7 +63,7 @@ async function recordCell(deployment: Deployment, release: string): Promise<void
   await core.createTable({ client, tableName: tables.cells, stream: false });
   const gateway = await startGateway(build, ['--cell', 'shop', '--table', tables.cells]);
   try {
-    const stored = await writeCell(gateway, hasFlag(release, '--jaas'), () => snapshotOf(deployment, 'shop'));
+    const stored = await writeCell(gateway, () => snapshotOf(deployment, 'shop'));
     writeSnapshot(release, 'cell', stored);
     await runCommands(deployment, ['cell quota --cell shop --mb 77']);
   } finally {
@@ -134,7 +105,7 @@ async function recordFile(build: Build, release: string): Promise<void> {
   try {
     // Only the pointer to a complete snapshot has this attribute.
     const hasSnapshot = () => contents().some(([, bytes]) => bytes.includes('logBytes'));
-    const stored = await writeCell(gateway, hasFlag(release, '--jaas'), () => until('a snapshot', hasSnapshot));
+    const stored = await writeCell(gateway, () => until('a snapshot', hasSnapshot));
     writeSnapshot(release, 'file', stored);
   } finally {
     await gateway.stop('SIGTERM');

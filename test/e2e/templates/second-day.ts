@@ -1,9 +1,8 @@
-/** An upgrade from 0.8, and the recoveries of the manual. Each step starts from the state that the last one has left. */
+/** An upgrade from the last release, and the recoveries of the manual. Each step starts from the state that the last one has left. */
 import { cpSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { TEMPLATE_KINDS } from '../../../lib/names/templates.js';
-import { buildRelease } from '../../compat/builds.js';
-import { commitOf } from '../../compat/release-table.js';
+import { buildLastRelease } from '../../compat/release-table.js';
 import { commandsIn, sectionOf } from '../../support/markdown.js';
 import { until } from '../../support/until.js';
 import { NAME, startCandidate } from './election.js';
@@ -22,7 +21,7 @@ export async function secondDay(project: Project): Promise<void> {
   cpSync(join(import.meta.dirname, 'project/candidate.py'), join(project.folder, 'candidate.py'));
   await follow(project, 'Write the modules');
   await project.run('cp -r node_modules/tenure/clients/python/src/tenure .');
-  await writeModules(project, (await buildRelease(commitOf('0.8'))).cli);
+  await writeModules(project, (await buildLastRelease()).cli);
   await project.run('terraform init && terraform apply');
   for (const step of [upgrade, restoredTable, laterKey, replacedParents, stoppedDestroy])
     await project.report.scenario(step.name, () => step(project));
@@ -33,16 +32,15 @@ async function writeModules(project: Project, cli: string): Promise<void> {
     await project.run('node "$1" template "$2" --format terraform --out "modules/$2"', cli, kind);
 }
 
-/** A stopped destroy has left the instance `other` without its log groups. The other four are healthy. */
+/** The state of the instance `other` has lost its log groups, which still exist. The other four are healthy. */
 async function upgrade(project: Project): Promise<void> {
   const { report } = project;
   const before = project.state();
-  // This spares the queues, whose deletion takes the provider minutes.
-  const kept = resourcesOf(before, 'other').filter(({ type }) => /_(table|log_group)$/.test(type));
-  await project.run('! terraform destroy "$@"', ...kept.map((one) => `-target=${addressOf(one)}`));
+  const lost = resourcesOf(before, 'other', 'aws_cloudwatch_log_group');
+  await project.run('terraform state rm "$@"', ...lost.map(addressOf));
   const errors = await project.run('! terraform apply -target module.other');
   const groups = [...errors.matchAll(/creating CloudWatch Logs Log Group \((\S+)\)[\s\S]*?with (\S+),/g)];
-  report.equal('with 0.8, the apply after a stopped destroy fails for each log group', groups.length, 4);
+  report.equal('an apply fails for each log group that the state has lost', groups.length, 4);
   const [importGroup] = commandsIn(sectionOf(PAGE, 'Recover from a stopped destroy'));
   for (const [, name, address] of groups) await project.run(`GROUP=$1 ADDRESS=$2\n${importGroup}`, name!, address!);
 
@@ -55,8 +53,7 @@ async function upgrade(project: Project): Promise<void> {
   const after = project.state();
   report.equal('the upgrade replaces nothing', reported(output, 'Destroying'), []);
   report.equal('every output stays, with both URLs', after.outputs, before.outputs);
-  const known = after.resources.filter(({ name }) => name !== 'key_check'); // which 0.8 lacks
-  report.equal('the imports bring back all resources', known.map(addressOf), before.resources.map(addressOf));
+  report.equal('the imports bring back all resources', after.resources.map(addressOf), before.resources.map(addressOf));
   const codeOf = ({ resources }) => resources.flatMap(({ attributes }) => attributes.code_sha256 ?? []);
   const unchanged = codeOf(after).filter((hash) => codeOf(before).includes(hash));
   report.equal('all functions have the new code', [codeOf(after).length, unchanged], [11, []]);
@@ -93,7 +90,7 @@ async function laterKey(project: Project): Promise<void> {
   const refusal = await project.run('! terraform plan -target module.locks');
   report.check('a key of another Region is refused', refusal.includes('It must be in this Region'), refusal);
 
-  // The emulator cannot add a key to a log group. This also shows that an override can use the data sources of 0.8.
+  // The emulator cannot add a key to a log group. This also shows that an override can use the module's data sources.
   const group = { kms_key_id: null, tags: { region: `\${data.aws_region.this.region}` } };
   write('modules/locks/override', { resource: { aws_cloudwatch_log_group: { lease_api: group } } });
   write('key', { resource: { aws_kms_key: { later: {} } } });

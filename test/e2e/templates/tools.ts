@@ -10,7 +10,7 @@ import { REGION } from '../aws/signed.js';
 
 const OPENTOFU = '1.11.5';
 const TFLINT = '0.62.1';
-/** The oldest AWS provider that the modules allow, and the oldest that those of 0.8 do. */
+/** The oldest AWS provider that the modules allow, and a recent one. */
 export const PROVIDERS = { oldest: '6.19.0', recent: '6.46.0' };
 
 /** The path of each program. `python` has the emulator and boto3. */

@@ -1,10 +1,10 @@
-/** Users copy the clients, so those of release 0.7 must understand today's responses. */
+/** Users copy the clients, so those of the last release must understand today's responses. */
 import { execFileSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'vitest';
 import { fullCommit, ROOT } from '../../compat/builds.js';
-import { commitOf } from '../../compat/release-table.js';
+import { LAST_COMMIT } from '../../compat/release-table.js';
 import { ignoreStalls } from '../../support/ignore-stalls.js';
 import { test } from '../../support/scene.js';
 import { folder, run } from './client-processes.js';
@@ -30,7 +30,7 @@ test.concurrent.for([
 ] as const)('%s leads and resigns', async ([, command, script], { scene }) => {
   const copies = folder(scene);
   for (const name of ['lease.sh', 'tenure.py']) {
-    const source = `${fullCommit(commitOf('0.7'))}:examples/http/${name}`;
+    const source = `${fullCommit(LAST_COMMIT)}:examples/http/${name}`;
     writeFileSync(join(copies, name), execFileSync('git', ['show', source], { cwd: ROOT }));
   }
   const { url } = await agentHost(scene);

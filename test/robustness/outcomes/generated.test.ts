@@ -1,7 +1,6 @@
-/** Gives two builds the same generated inputs. A worse result of the newer one fails, unless it is the price of a listed correction. */
+/** Gives the last release and the working tree the same generated inputs. A worse result fails, unless it is the price of a listed correction. */
 import { beforeAll, test } from 'vitest';
-import { buildRelease } from '../../compat/builds.js';
-import { commitOf, LAST_RELEASE, RELEASES } from '../../compat/release-table.js';
+import { buildLastRelease, LAST_RELEASE } from '../../compat/release-table.js';
 import { PRICES } from './prices.js';
 import type { Result } from './programs/generated.js';
 import { outcomesOf, type Version } from './project.js';
@@ -16,15 +15,11 @@ function setting<T extends string>(name: string, choices: readonly T[], fallback
   throw new Error(`${name} must be one of ${choices.join(', ')}, but is ${value}.`);
 }
 
-const OLD = setting('TENURE_OLD', RELEASES, LAST_RELEASE);
-const NEW = setting<Version>('TENURE_NEW', [...RELEASES, 'working tree'], 'working tree');
+const VERSIONS: readonly Version[] = ['the last release', 'the working tree'];
 const FORM = setting('TENURE_FORM', ['one', 'short', 'full'], 'short');
-/** The prices are those of the working tree against the last release. */
-const PRICED = OLD === LAST_RELEASE && NEW === 'working tree' ? PRICES : [];
 const EXEMPLIFIED =
-  FORM === 'one' ? [] : PRICED.filter(({ family }) => family.includes(process.env.TENURE_FAMILY ?? ''));
+  FORM === 'one' ? [] : PRICES.filter(({ family }) => family.includes(process.env.TENURE_FAMILY ?? ''));
 const INPUTS = {
-  TENURE_OLD: OLD,
   TENURE_FORM: FORM,
   TENURE_EXAMPLES: JSON.stringify(EXEMPLIFIED.map(({ family, example }) => [family, example])),
   TENURE_SEED: process.env.TENURE_SEED || '1',
@@ -37,13 +32,13 @@ const reportOf = (heading: string, lines: readonly string[]) =>
   lines.length === 0 ? [] : [[heading, ...lines].join('\n    ')];
 
 beforeAll(async () => {
-  console.log(`Comparing ${NEW} with ${OLD}: the ${INPUTS.TENURE_FORM} form, from seed ${INPUTS.TENURE_SEED}`);
-  for (const version of [OLD, NEW]) if (version !== 'working tree') await buildRelease(commitOf(version));
+  console.log(`Comparing with ${LAST_RELEASE}: the ${INPUTS.TENURE_FORM} form, from seed ${INPUTS.TENURE_SEED}`);
+  await buildLastRelease();
 }, 600_000);
 
-test.for(FILES)('%s: nothing is worse than in the old build', async (file, context) => {
+test.for(FILES)('%s: nothing is worse than in the last release', async (file, context) => {
   const { expect } = context;
-  const [older, newer] = await Promise.all([OLD, NEW].map((one) => outcomesOf<Result>(context, file, one, INPUTS)));
+  const [older, newer] = await Promise.all(VERSIONS.map((one) => outcomesOf<Result>(context, file, one, INPUTS)));
   expect([...newer!.keys()]).toEqual([...older!.keys()]);
   if (!process.env.TENURE_FAMILY) expect(newer!.size).toBeGreaterThan(0);
   const pairs = [...newer!].map(([title, now]): Pair => {
@@ -52,11 +47,11 @@ test.for(FILES)('%s: nothing is worse than in the old build', async (file, conte
   });
   compared.push(...pairs);
   const ofInputs = pairs.flatMap((pair) =>
-    reportOf(`${pair.family}, seed ${pair.seed}: ${pair.now.input}`, regressionsOf(pair, PRICED)),
+    reportOf(`${pair.family}, seed ${pair.seed}: ${pair.now.input}`, regressionsOf(pair, PRICES)),
   );
   const ofSums = [...new Set(pairs.map(({ family }) => family))].flatMap((name) => {
     const ofFamily = pairs.filter(({ family }) => family === name);
-    return reportOf(`${name}, the sum of ${ofFamily.length} seeds`, regressionsOfSums(ofFamily, PRICED));
+    return reportOf(`${name}, the sum of ${ofFamily.length} seeds`, regressionsOfSums(ofFamily, PRICES));
   });
   const reports = [...ofInputs, ...ofSums];
   if (reports.length > 0)

@@ -9,7 +9,7 @@ export interface Price {
   /** By how much each may exceed the old build's, given the description of an input. It is 0 for other kinds of input. */
   allowance(input: string): number;
   readonly reason: string;
-  /** The heading in docs/reference/compatibility.md or the changelog, under which the figure is stated or allowed. */
+  /** The heading in the changelog, under which the figure is stated or allowed. */
   readonly heading: string;
 }
 

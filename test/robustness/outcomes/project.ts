@@ -1,4 +1,4 @@
-/** A user's project: a folder with the programs, in which one release is installed as `tenure`. */
+/** A user's project: a folder with the programs, in which one build is installed as `tenure`. */
 import { randomUUID } from 'node:crypto';
 import { cpSync, mkdirSync, mkdtempSync, readdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -6,17 +6,15 @@ import { join } from 'node:path';
 import { inject, type TestContext } from 'vitest';
 import { engineEnv } from '../../../lib/local/engine/engine.js';
 import { Subprocess } from '../../../lib/local/process/subprocess.js';
-import { buildRelease, ROOT } from '../../compat/builds.js';
-import { commitOf } from '../../compat/release-table.js';
+import { ROOT } from '../../compat/builds.js';
+import { buildLastRelease } from '../../compat/release-table.js';
 import { built, stallFreeEnv } from '../../support/built.js';
 import type { Outcome, Report } from './programs/report.js';
 
-/** A release's number, such as `0.9`. */
-export type Release = string;
-export type Version = Release | 'working tree';
+export type Version = 'the last release' | 'the working tree';
 
 const PROGRAMS = 'test/robustness/outcomes/programs';
-/** The programs and their harness, which is the working tree's for every release. Only `tenure` is the release. */
+/** The programs and their harness, which is the working tree's for both builds. Only `tenure` differs. */
 const COPIED = [PROGRAMS, 'test/support', 'lib'];
 
 /** Starts a file of `programs` in a new project. The process ends with the test. */
@@ -28,9 +26,9 @@ export async function startProgram<Message, Command = never>(
   extraEnv: Record<string, string> = {},
 ): Promise<Subprocess<Message, Command>> {
   const { root, cli } =
-    version === 'working tree'
+    version === 'the working tree'
       ? { root: inject('builtPackage'), cli: built('bin/tenure.ts') }
-      : await buildRelease(commitOf(version));
+      : await buildLastRelease();
   const project = mkdtempSync(join(tmpdir(), 'project-'));
   writeFileSync(join(project, 'package.json'), JSON.stringify({ type: 'module' }));
   for (const path of COPIED)
@@ -46,8 +44,7 @@ export async function startProgram<Message, Command = never>(
     ...engineEnv(endpoint),
     TENURE_TABLE: `tenure-${randomUUID()}`,
     TENURE_COMMAND: cli,
-    TENURE_CHECKOUT: version === 'working tree' ? ROOT : root,
-    VERSION_UNDER_TEST: version,
+    TENURE_CHECKOUT: version === 'the working tree' ? ROOT : root,
     STALL_FREE_NODE_OPTIONS: stallFreeEnv(endpoint).NODE_OPTIONS,
     ...extraEnv,
   };

@@ -1,5 +1,5 @@
 /**
- * Who gets a lock, and when? Judge a change by all rows of this folder and of test/compat/lock-scoreboard.test.ts.
+ * Who gets a lock, and when? Judge a change by all rows of this folder.
  * A row has its name, its duration in seconds, its loads and its bounds. A busy worker never pauses by itself.
  */
 import { describe } from 'vitest';

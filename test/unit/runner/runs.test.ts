@@ -5,7 +5,7 @@ import { dirname, join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { parse } from 'yaml';
-import { commitOf, LAST_RELEASE, liveReleasesFrom, RELEASES } from '../../compat/release-table.js';
+import { LAST_COMMIT } from '../../compat/release-table.js';
 import { CLIENTS } from '../../robustness/clients/clients.js';
 import { KINDS } from '../../robustness/simulation/kinds.js';
 import { runOf, TEST_FILES, TESTS } from '../../runner/files.mjs';
@@ -97,7 +97,7 @@ describe('a release', () => {
   const planAfter = (file: string, ...args: string[]) =>
     planOf(
       ['--long', ...args],
-      (commit) => (commit === commitOf(LAST_RELEASE) ? [file] : []),
+      (commit) => (commit === LAST_COMMIT ? [file] : []),
       () => false,
     );
   const leftOut = (file: string, ...args: string[]) => planAfter(file, ...args).unchanged;
@@ -123,7 +123,7 @@ describe('a release', () => {
     planOf(['--long', 'suite:templates'], () => [], differ);
     expect(differ).not.toHaveBeenCalled();
     const { unchanged } = planOf(['--long'], () => [], differ);
-    expect(differ.mock.calls).toEqual([[commitOf(LAST_RELEASE)]]);
+    expect(differ.mock.calls).toEqual([[LAST_COMMIT]]);
     expect(OPTIONAL.filter((name) => !unchanged.includes(name))).toEqual(['suite:templates']);
   });
 
@@ -166,16 +166,6 @@ describe('a release', () => {
     expect([runAfter('LICENSE'), runAfter('lib/log/log.ts')]).toEqual([others, [...ofCells, ...others]]);
   });
 
-  test('runs the programs of the oldest release and the last two, and the night those of all', () => {
-    onTestFinished(() => void vi.unstubAllEnvs());
-    const releasesIn = (...args: string[]) => {
-      vi.stubEnv('TENURE_FEW_RELEASES', planAfter('LICENSE', ...args).runs[0].steps.at(-1).env.TENURE_FEW_RELEASES);
-      return liveReleasesFrom('0.2');
-    };
-    expect(releasesIn('--release', 'releases')).toEqual(['0.2', ...RELEASES.slice(-2)]);
-    expect(releasesIn('releases')).toEqual(RELEASES.slice(1));
-  });
-
   test.each(['etcd', 'models', 'suite:templates'])('runs %s if it is named without --release', (part) => {
     expect([leftOut('LICENSE', part), leftOut('LICENSE', '--release', part)]).toEqual([[], [part]]);
   });
@@ -196,8 +186,18 @@ describe('a release', () => {
 });
 
 test('of the tests in the gate, only the comparison with the last release builds a release', () => {
-  const building = TEST_FILES.filter((file) => runOf(file) === 'gate' && read(file).includes('buildRelease('));
+  const building = TEST_FILES.filter((file) => runOf(file) === 'gate' && read(file).includes('buildLastRelease('));
   expect(building).toEqual(['test/robustness/outcomes/generated.test.ts']);
+});
+
+test('no test builds another release than the last', () => {
+  const building = filesIn('test').filter((file) => /\.(ts|mjs)$/.test(file) && /buildRelease\(/.test(read(file)));
+  expect(building.toSorted()).toEqual([
+    'test/compat/builds.ts',
+    'test/compat/record.ts',
+    'test/compat/release-table.ts',
+    'test/runner/compare-templates.mjs',
+  ]);
 });
 
 test.each([

@@ -1,4 +1,4 @@
-# Every kind, with only the inputs of 0.8. The jobs are suspended, so their work need not exist.
+# Every kind, with few inputs. The jobs are suspended, so their work need not exist.
 
 data "aws_caller_identity" "this" {}
 

@@ -1,10 +1,8 @@
 /** Services that elect a leader, and Lambda functions with `leaderOnly()`. */
 import { Election, type Leadership } from 'tenure';
+import { leaderOnly } from 'tenure/lambda';
 import { sleep, until } from '../../../support/until.js';
 import { aborted, blockPastLease, fencedWrite, LEASE_MS, nameOf, runAll, tableName } from './stage.js';
-
-// Release 0.1 has it only in `tenure`, and 0.2 only in `tenure/lambda`.
-const { leaderOnly } = await import('tenure/lambda').catch(() => import('tenure'));
 
 const candidate = (name: string, id: string) => new Election({ name, id, tableName, leaseMs: LEASE_MS });
 

@@ -1,5 +1,5 @@
 /** One host of an hourly job. Its parent process is the scheduler and the operator, and gets one reply to each command. */
-import { Election, type PeriodicJob } from 'tenure';
+import { Election, type JobHandler } from 'tenure';
 import { aborted, nameOf, tableName } from './stage.js';
 
 /** A job that `lingers` runs until `finish`. */
@@ -21,7 +21,7 @@ election.on('error', (error) => report({ error: nameOf(error) }));
 const finished = new AbortController();
 
 async function fire(at: Date, lingers: boolean): Promise<string> {
-  const job: PeriodicJob = async (_, { period }) => {
+  const job: JobHandler = async (_, { period }) => {
     report({ started: period.getTime() });
     if (lingers) await aborted(finished.signal);
   };

@@ -1,12 +1,11 @@
 /** Hosts whose own scheduler calls `runOnce()`. */
-import { Election, type PeriodicJob, type RunOnceOptions } from 'tenure';
+import { Election, type JobHandler, type RunOnceOptions } from 'tenure';
 import { sleep } from '../../../support/until.js';
 import { aborted, blockPastLease, LEASE_MS, nameOf, runAll, tableName } from './stage.js';
 
 const HOUR_MS = 3_600_000;
-const IS_RELEASE = process.env.VERSION_UNDER_TEST !== 'working tree';
 
-type Job = (...args: [...Parameters<PeriodicJob>, shutDown: () => void]) => unknown;
+type Job = (...args: [...Parameters<JobHandler>, shutDown: () => void]) => unknown;
 
 /** A job, and the starts and reported errors of all its hosts. */
 function periodicJob(name: string, options: Partial<RunOnceOptions> = {}) {
@@ -15,12 +14,8 @@ function periodicJob(name: string, options: Partial<RunOnceOptions> = {}) {
   /** A new host calls `runOnce()` for that hour of 1 January 2026, and ends. */
   const fire = async (hour: number, job: Job = () => {}) => {
     const election = new Election({ name, tableName, leaseMs: LEASE_MS });
-    election.on('error', (error) => {
-      // Up to 0.9, a read that `close()` cuts off is reported afterwards, which depends on real time.
-      const wasCutOff = IS_RELEASE && election.state === 'closed' && nameOf(error) === 'RequestFailed';
-      if (!wasCutOff) errors.push(nameOf(error));
-    });
-    const recorded: PeriodicJob = (leadership, run) => {
+    election.on('error', (error) => errors.push(nameOf(error)));
+    const recorded: JobHandler = (leadership, run) => {
       starts.push(`hour ${run.period.getUTCHours()}, try ${run.tries + 1}`);
       return job(leadership, run, () => void election.close());
     };

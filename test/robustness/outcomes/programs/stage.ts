@@ -1,6 +1,6 @@
 /**
  * What the programs share: a table, a clock that ignores the stalls of a busy machine, and the loop that runs them. Like the
- * programs, it imports `tenure` by its name, and so gets the release that is installed in its project.
+ * programs, it imports `tenure` by its name, and so gets the build that is installed in its project.
  */
 import { randomUUID } from 'node:crypto';
 import { DynamoDBClient } from '@aws-sdk/client-dynamodb';

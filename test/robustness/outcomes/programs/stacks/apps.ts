@@ -1,6 +1,6 @@
 /** Draws apps from a seed. An app is plain data, and does not depend on the build. */
 import type { SeededRandom } from '../../../../../lib/base/seeded-random.js';
-import { drawSettings, isAtLeast, optionsIn, type Settings } from './options.js';
+import { drawSettings, type Settings } from './options.js';
 import * as tenure from './parts/tenure.js';
 import * as users from './parts/users.js';
 import { SURROUNDINGS, type Surroundings } from './surroundings.js';
@@ -44,16 +44,14 @@ const WORKLOADS = [
   'connectedRole',
 ] as const;
 
-/** The parts of an app so far, which use only what `release` has. */
+/** The parts of an app so far. */
 class Draft {
   readonly stacks: readonly string[];
   readonly #parts: Part[] = [];
   readonly #random: SeededRandom;
-  readonly #release: string;
 
-  constructor(random: SeededRandom, release: string, stackCount: number) {
+  constructor(random: SeededRandom, stackCount: number) {
     this.#random = random;
-    this.#release = release;
     this.stacks = STACKS.slice(0, stackCount);
   }
 
@@ -65,13 +63,13 @@ class Draft {
       stack,
       otherStack: this.#random.pick([stack, ...this.stacks.slice(0, this.stacks.indexOf(stack) + 1)]),
       uses: uses.map(({ id }) => id),
-      settings: drawSettings(this.#random, this.#release, KINDS[kind].options),
+      settings: drawSettings(this.#random, KINDS[kind].options),
     });
   }
 
   /** Adds equal parts, which keep more of their defaults than a single one does. */
   addMany(count: number, kind: KindName, used: Part): void {
-    const drawn = Object.entries(drawSettings(this.#random, this.#release, KINDS[kind].options));
+    const drawn = Object.entries(drawSettings(this.#random, KINDS[kind].options));
     const settings = Object.fromEntries(drawn.filter(() => this.#random.withProbability(0.3)));
     const part = { kind, stack: used.stack, otherStack: used.stack, uses: [used.id], settings };
     for (let made = 0; made < count; made++) this.#append(part);
@@ -93,16 +91,14 @@ class Draft {
   }
 }
 
-const hasJobs = (release: string) => isAtLeast(release, '0.5');
-
 /** A few constructs in up to three stacks, with the user's workloads and alarms around them. */
-export function drawApp(random: SeededRandom, release: string): GeneratedApp {
-  const draft = new Draft(random, release, random.pick([1, 2, 2, 3, 3]));
+export function drawApp(random: SeededRandom): GeneratedApp {
+  const draft = new Draft(random, random.pick([1, 2, 2, 3, 3]));
   const some = (counts: readonly number[], add: () => Part) => Array.from({ length: random.pick(counts) }, add);
   const tables = some([0, 1, 1, 1], () => draft.add(random.pick(TABLES), [], STACKS.slice(0, 1)));
   const onTable = (kind: KindName) => () => draft.add(kind, random.withProbability(0.85) ? tables : []);
 
-  const jobs = hasJobs(release) ? some([1, 1, 2], onTable('job')) : [];
+  const jobs = some([0, 0, 0, 1, 1, 2], onTable('job'));
   const elections = some(jobs.length > 0 ? [0, 1, 1] : [1, 1, 2, 3], onTable('election'));
   const clusters = some([0, 0, 0, 1], onTable('cluster'));
   const cells = some([0, 0, 0, 0, 0, 1], () => draft.add('cell'));
@@ -118,8 +114,8 @@ export function drawApp(random: SeededRandom, release: string): GeneratedApp {
 }
 
 /** An app among the user's aspects and other resources. One function is connected from another stack than its election's. */
-export function drawSurroundedApp(random: SeededRandom, release: string): GeneratedApp {
-  const draft = new Draft(random, release, STACKS.length);
+export function drawSurroundedApp(random: SeededRandom): GeneratedApp {
+  const draft = new Draft(random, STACKS.length);
   const table = draft.add(random.pick(TABLES), [], STACKS.slice(0, 1));
   const election = draft.add('election', [table]);
   const otherStacks = STACKS.filter((stack) => stack !== election.stack);
@@ -127,22 +123,22 @@ export function drawSurroundedApp(random: SeededRandom, release: string): Genera
   draft.add(random.pick(WORKLOADS), [election]);
   draft.add(random.pick(['job', 'cluster'] as const), [table]);
   if (random.withProbability(0.4)) draft.add('compositeAlarm', [election]);
-  return { ...draft.finish(), surroundings: drawSettings(random, release, SURROUNDINGS) as Surroundings };
+  return { ...draft.finish(), surroundings: drawSettings(random, SURROUNDINGS) as Surroundings };
 }
 
 /** One stack with an election or a job for each of many tenants, which comes close to CloudFormation's quota of resources. */
-export function drawLargeApp(random: SeededRandom, release: string): GeneratedApp {
-  const draft = new Draft(random, release, 1);
+export function drawLargeApp(random: SeededRandom, kind: 'election' | 'job'): GeneratedApp {
+  const draft = new Draft(random, 1);
   const table = draft.add(random.pick(TABLES));
-  if (hasJobs(release)) draft.addMany(Math.floor(random.between(30, 50)), 'job', table);
+  if (kind === 'job') draft.addMany(Math.floor(random.between(30, 50)), 'job', table);
   else draft.addMany(Math.floor(random.between(12, 18)), 'election', table);
   return draft.finish();
 }
 
 /** The app with one property set, unset or given another value. */
-export function drawChange(random: SeededRandom, release: string, app: GeneratedApp) {
+export function drawChange(random: SeededRandom, app: GeneratedApp) {
   const properties = app.parts.flatMap((part) =>
-    optionsIn(release, KINDS[part.kind].options).map(([name, { values }]) => ({ part, name, values })),
+    Object.entries(KINDS[part.kind].options).map(([name, { values }]) => ({ part, name, values })),
   );
   const { part, name, values } = random.pick(properties);
   const was = part.settings[name];

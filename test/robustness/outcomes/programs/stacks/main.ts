@@ -1,5 +1,5 @@
 /** Generated CDK apps: what they synthesise to, and whether CloudFormation can update them when one property changes. */
-import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, writeFileSync } from 'node:fs';
 import { SeededRandom } from '../../../../../lib/base/seeded-random.js';
 import { type Fact, type Family, type Result, runFamilies } from '../generated.js';
 import {
@@ -13,13 +13,11 @@ import {
 } from './apps.js';
 import { Deployment } from './deployment.js';
 import { monitoringFacts } from './monitoring.js';
-import { isAtLeast } from './options.js';
 import { resourceFacts } from './resources.js';
 import { changedBystanders } from './surroundings.js';
 import { synthesise } from './synthesis.js';
 import { faultsOfExports, faultsOfResources, lostTables } from './updates.js';
 
-const { version: INSTALLED } = JSON.parse(readFileSync('node_modules/tenure/package.json', 'utf8'));
 const MAX_ERROR_LENGTH = 300;
 
 function observe(app: GeneratedApp, changes: readonly { change: string; changed: GeneratedApp }[]): Result {
@@ -55,30 +53,15 @@ function observe(app: GeneratedApp, changes: readonly { change: string; changed:
   return { input: input.join('\n  '), facts };
 }
 
-/**
- * Apps that use only the constructs and properties of `release`. An earlier build reports no facts about them, so they
- * are compared only where both builds understand all of the app.
- */
-function family(release: string, draw: typeof drawApp, changeCount: number, seeds: Family['seeds']): Family {
+function family(draw: typeof drawApp, changeCount: number, seeds: Family['seeds']): Family {
   const run = (seed: number): Result => {
-    if (!isAtLeast(INSTALLED, release)) return { input: `an app that needs release ${release}`, facts: {} };
     const random = new SeededRandom(seed);
-    const app = draw(random, release);
-    const changes = Array.from({ length: changeCount }, () => drawChange(random, release, app));
+    const app = draw(random);
+    const changes = Array.from({ length: changeCount }, () => drawChange(random, app));
     return observe(app, changes);
   };
   return { seeds, run };
 }
-
-/** A large app follows the upgrade step from 0.4 that keeps it within a stack. Earlier builds ignore the property. */
-const drawUpgradedLargeApp: typeof drawApp = (random, release) => {
-  const app = drawLargeApp(random, release);
-  if (isAtLeast(process.env.TENURE_OLD!, '0.5')) return app;
-  const parts = app.parts.map((part) =>
-    part.kind === 'election' ? { ...part, settings: { ...part.settings, coreAlarmsOnly: true } } : part,
-  );
-  return { ...app, parts };
-};
 
 // CDK wants each entry below the nearest lock file, even if it bundles nothing, and the package is a link out of the project.
 process.chdir('node_modules/tenure');
@@ -89,10 +72,8 @@ const control = synthesise(PLAIN_APP);
 if (control instanceof Error) throw control;
 
 await runFamilies({
-  'apps of 0.4': family('0.4', drawApp, 1, { short: 4, full: 70 }),
-  'apps of 0.5': family('0.5', drawApp, 3, { short: 2, full: 15 }),
-  'apps of 0.6': family('0.6', drawApp, 3, { short: 0, full: 5 }),
-  'surrounded apps of 0.5': family('0.5', drawSurroundedApp, 0, { short: 2, full: 20 }),
-  'large apps of 0.4': family('0.4', drawUpgradedLargeApp, 0, { short: 1, full: 8 }),
-  'large apps of 0.5': family('0.5', drawLargeApp, 0, { short: 0, full: 2 }),
+  apps: family(drawApp, 2, { short: 5, full: 75 }),
+  'surrounded apps': family(drawSurroundedApp, 0, { short: 2, full: 20 }),
+  'apps of many elections': family((random) => drawLargeApp(random, 'election'), 0, { short: 1, full: 8 }),
+  'apps of many jobs': family((random) => drawLargeApp(random, 'job'), 0, { short: 0, full: 2 }),
 });

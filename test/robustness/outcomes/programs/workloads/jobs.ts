@@ -1,5 +1,5 @@
 /** Hosts whose own scheduler calls `runOnce()`, under generated workloads and faults. */
-import { Election, type PeriodicJob } from 'tenure';
+import { Election, type JobHandler } from 'tenure';
 import { wait } from '../../../../../lib/base/wait.js';
 import { runFamilies } from '../generated.js';
 import { cost, count, duration, familyOf, mean, sum, type Workload } from './harness/family.js';
@@ -69,7 +69,7 @@ async function runScheduler(start: Start, plan: JobPlan, finishes: Finishes): Pr
   election.on('error', () => {});
 
   const jobOf =
-    (period: number): PeriodicJob =>
+    (period: number): JobHandler =>
     async (leadership) => {
       const elapsedMs = () => process.nowMs - period * periodMs;
       if (elapsedMs() < plan.throwsMs) throw new Error('The database is restarting.');

@@ -43,7 +43,7 @@ export function monitoringProps<T extends object>(site: Site, settings: Settings
 
 export const DASHBOARD_OPTIONS = {
   dashboard: option(0.2, [false, 'named']),
-  series: option(0.25, ['name', 'table', 'both'], '0.5'),
+  series: option(0.25, ['name', 'table', 'both']),
 };
 
 export function dashboardProps(site: Site, { dashboard, series }: Settings<typeof DASHBOARD_OPTIONS>) {

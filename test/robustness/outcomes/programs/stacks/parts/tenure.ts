@@ -2,7 +2,6 @@
 import { AttributeType, StreamViewType, TableV2 } from 'aws-cdk-lib/aws-dynamodb';
 import { EventBus } from 'aws-cdk-lib/aws-events';
 import { Queue } from 'aws-cdk-lib/aws-sqs';
-// Named imports would fail on a release that lacks one of the constructs.
 import * as cloud from 'tenure/cloud';
 import { option } from '../options.js';
 import {
@@ -64,7 +63,7 @@ export const election = kind(
     sharedAt: option(0.1, ['/tenure', '/platform']),
     alarms: option(0.25, [false, 'named', 'tuned']),
     candidatesExpected: option(0.1, [1, 3]),
-    coreAlarmsOnly: option(0.1, [true], '0.6'),
+    coreAlarmsOnly: option(0.1, [true]),
     ...FUNCTION_OPTIONS,
     ...ALARM_OPTIONS,
     ...DASHBOARD_OPTIONS,
@@ -116,8 +115,8 @@ export const job = kind(
     schedule: option(0.7, ['0 9 * * MON-FRI', '*/5 * * * *', 'rate(1 hour)', '@monthly']),
     timeZone: option(0.3, ['Asia/Tokyo', 'Europe/London']),
     maxTries: option(0.3, [1, 5]),
-    suspended: option(0.2, [true], '0.6'),
-    container: option(0.2, [true], '0.6'),
+    suspended: option(0.2, [true]),
+    container: option(0.2, [true]),
     timeoutMinutes: option(0.3, [1, 4]),
     memorySize: option(0.2, [512, 2_048]),
     alarms: option(0.2, [false, 'named']),
@@ -195,7 +194,7 @@ export const cell = kind(
     tableOnly: option(0.2, [true]),
     gateways: option(0.3, [2, 5]),
     loadBalancer: option(0.2, [true, false]),
-    containerInsights: option(0.2, [true, false], '0.5'),
+    containerInsights: option(0.2, [true, false]),
     removalPolicy: FUNCTION_OPTIONS.removalPolicy,
     ...ALARM_OPTIONS,
     ...DASHBOARD_OPTIONS,

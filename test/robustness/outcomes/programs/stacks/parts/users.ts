@@ -15,7 +15,7 @@ function connected({ uses }: Site, target: Connectable, invokedEvery?: Duration)
 }
 
 export const connectedFunction = kind(
-  { behindQueue: option(0.2, [true]), invokedEveryMinutes: option(0.3, [5, 1_440], '0.5') },
+  { behindQueue: option(0.2, [true]), invokedEveryMinutes: option(0.3, [5, 1_440]) },
   (site, { behindQueue, invokedEveryMinutes }) => {
     const fn = usersFunction(site.stack, site.id);
     if (behindQueue) fn.addEventSource(new SqsEventSource(new Queue(site.stack, `${site.id}Queue`)));

@@ -1,5 +1,4 @@
 /** The cell code of the build under test. This is the only file that knows its modules. */
-import { existsSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
@@ -23,16 +22,14 @@ const PROTOCOL_OPTIONS: Record<ProtocolName, object> = {
 const SKIPPED_NUMBERS = 1_000_000;
 
 const LIB = join(process.env.TENURE_CHECKOUT!, 'lib');
-/** Releases up to 0.5 have no folder for cells. */
-const CELLS = existsSync(join(LIB, 'cells')) ? './cells' : '.';
 
 const ENTRY = `
-  export { startGateway } from '${CELLS}/gateway/gateway.ts';
-  export { restoreCell } from '${CELLS}/gateway/maintenance.ts';
+  export { startGateway } from './cells/gateway/gateway.ts';
+  export { restoreCell } from './cells/gateway/maintenance.ts';
   export const repair = () => import('./cli/commands/cell/repair.ts');
-  export const zookeeper = async () => (await import('${CELLS}/zookeeper/protocol.ts')).zookeeperProtocol;
-  export const etcd = async () => (await import('${CELLS}/etcd/protocol.ts')).etcdProtocol;
-  export const registry = async () => (await import('${CELLS}/registry/protocol.ts')).registryProtocol;
+  export const zookeeper = async () => (await import('./cells/zookeeper/protocol.ts')).zookeeperProtocol;
+  export const etcd = async () => (await import('./cells/etcd/protocol.ts')).etcdProtocol;
+  export const registry = async () => (await import('./cells/registry/protocol.ts')).registryProtocol;
 `;
 
 interface Entry extends Record<ProtocolName, () => Promise<{ machine: object }>> {
