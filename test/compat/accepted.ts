@@ -1,6 +1,11 @@
-/** Differences from a release that are intended. Each has an upgrade step. */
+/** Differences from a release that are intended. Each has an upgrade step. A removed name needs no entry here. */
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { ROOT } from './builds.js';
 import type { INTERFACES } from './interfaces/index.js';
 import { commitOf } from './release-table.js';
+import { isListedRemoval, removedNames } from './removed-names.js';
+import { OF_LAST_RELEASE } from './snapshots.js';
 
 export type Part = keyof typeof INTERFACES | 'data' | 'outputs';
 
@@ -19,6 +24,20 @@ export const ACCEPTED: readonly Accepted[] = [
     heading: 'Upgrading from 0.13',
     reason: 'A value that can be undefined erased the checkpoint after an empty batch.',
     changes: { types: [/^tenure: Checkpoint\.save\(1\) no longer accepts unknown$/] },
+  },
+  {
+    release: commitOf('0.13'),
+    heading: 'Upgrading from 0.13',
+    reason: "The second argument served Tenure's own simulations, and no manual showed it.",
+    changes: {
+      types: [/^tenure: Election'\.new\(2\) was removed$/, /^tenure\/workforce: Workforce'\.new\(2\) was removed$/],
+    },
+  },
+  {
+    release: commitOf('0.13'),
+    heading: 'Upgrading from 0.13',
+    reason: 'The text is a literal type, and was wrong for an expired or revoked leader.',
+    changes: { types: [/^tenure: METRICS\.TimeWithoutLeader\.description no longer has "/] },
   },
   {
     release: commitOf('0.1'),
@@ -53,12 +72,16 @@ export const ACCEPTED: readonly Accepted[] = [
   },
 ];
 
+const REMOVED = removedNames(readFileSync(join(ROOT, 'CHANGELOG.md'), 'utf8'));
+
 /** The changes that are not accepted, and the accepted ones that no longer occur. */
 export function unexplained(release: string, part: Part, changes: string[], accepted = ACCEPTED): string[] {
   const patterns = accepted.filter((one) => one.release === release).flatMap((one) => one.changes[part] ?? []);
   const stale = patterns.filter((pattern) => !changes.some((change) => pattern.test(change)));
+  // No entry of the changelog excuses the loss of stored data or of a resource.
+  const isListed = (change: string) => OF_LAST_RELEASE.includes(part) && isListedRemoval(change, REMOVED);
   return [
-    ...changes.filter((change) => !patterns.some((pattern) => pattern.test(change))),
+    ...changes.filter((change) => !isListed(change) && !patterns.some((pattern) => pattern.test(change))),
     ...stale.map((pattern) => `${pattern} matches no change: remove it from accepted.ts`),
   ];
 }

@@ -11,6 +11,7 @@ import { INTERFACES } from './interfaces/index.js';
 import type { OpenApi, Schema } from './interfaces/schemas.js';
 import { lastingParts, type Template } from './interfaces/stacks.js';
 import { describeTypes } from './interfaces/types.js';
+import { isListedRemoval, removedNames } from './removed-names.js';
 import { breakingChanges, changedValues } from './shapes.js';
 import { modelOfOutputs } from './stored/read.js';
 
@@ -201,4 +202,39 @@ test('an accepted difference covers only its release, and fails once it no longe
   expect(unexplained('a', 'stacks', ['Bus was removed', 'Table was removed'], accepted)).toEqual(['Table was removed']);
   expect(unexplained('b', 'stacks', ['Bus was removed'], accepted)).toEqual(['Bus was removed']);
   expect(unexplained('a', 'stacks', [], accepted)).toEqual(['/^Bus/ matches no change: remove it from accepted.ts']);
+});
+
+describe('a removal', () => {
+  const names = removedNames(
+    `### Upgrading from 2.0
+- Call \`step()\`.
+#### Removed names
+| removed | replacement |
+| --- | --- |
+| \`Pool.most\`, \`tasks --most\`, \`'roll call'\`, \`2\` | \`max\` |
+
+- \`hidden()\`
+### Changed
+- \`changed\`
+## 2.0.0
+### Upgrading from 1.0
+#### Removed names
+- \`earlier\``,
+    '2.0',
+  );
+
+  test.each([
+    ['tenure: Pool.most was removed', true],
+    ['tenure tasks(--most) was removed', true],
+    ['tenure: hidden was removed', true],
+    ['tenure: METRICS.emitter no longer has "roll call"', true],
+    ['tenure: Pool.most may now be missing', false],
+    ['tenure: Pool.max was removed', false],
+    ['tenure: Pool.new(2) was removed', false],
+    ['tenure: step was removed', false],
+    ['tenure: changed was removed', false],
+    ['tenure: earlier was removed', false],
+  ])('%s: is listed in the changelog: %s', (change, isListed) => {
+    expect(isListedRemoval(change, names)).toBe(isListed);
+  });
 });

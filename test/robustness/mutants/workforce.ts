@@ -371,7 +371,7 @@ export const WORKFORCE_MUTANTS: readonly Mutant[] = [
     number: 470,
     name: 'a worker polls only its own lanes',
     breaks: 'no short task waits',
-    patches: [claimants('claimants.isMixed ? owner === me', 'true ? owner === me')],
+    patches: [claimants('claimants.workers.has(plan!.lanes[lane]!.owner!)', 'plan!.lanes[lane]!.owner === me')],
     by: { scenario: 'the last worker with a free slot takes the tasks of every lane' },
   },
   {
@@ -394,7 +394,7 @@ export const WORKFORCE_MUTANTS: readonly Mutant[] = [
     number: 473,
     name: 'the token does not rise when a worker is lost',
     breaks: 'S17',
-    patches: [claimants('|| hasLostWorker ||', '||')],
+    patches: [claimants('|| hasLostWorker ?', '?')],
     by: { scenario: 'workers crash while running tasks: each task has one result' },
   },
   {
@@ -403,7 +403,7 @@ export const WORKFORCE_MUTANTS: readonly Mutant[] = [
     breaks: 'S17',
     patches: [
       claimants('ack.hasTasks === true;', '(ack.hasTasks === true && ack.ackedRevision < 1e9);'),
-      claimants('|| hasLostWorker ||', '||'),
+      claimants('|| hasLostWorker ?', '?'),
     ],
     by: { scenario: 'workers join and close beside long tasks' },
   },
@@ -451,7 +451,7 @@ export const WORKFORCE_MUTANTS: readonly Mutant[] = [
     number: 480,
     name: 'quiet lanes are queried only when the doorbell rings',
     breaks: 'it starts',
-    patches: [queue('usual: { own: 30, other: 300 }', 'usual: { own: 1e9, other: 1e9 }')],
+    patches: [queue('{ own: 30, other: 300 }', '{ own: 1e9, other: 1e9 }')],
     by: { scenario: 'a task is found although the doorbell did not ring' },
   },
   {
