@@ -10,6 +10,7 @@ import { ConnectionPool } from './connection-pool.js';
 import type { Connections } from './connections.js';
 import { DEFAULT_SOURCE } from './credential-history.js';
 import { reloadingClient } from './credential-reload.js';
+import { skipUnusedMiddleware } from './middleware.js';
 
 export interface DedicatedClient {
   readonly sdk: DynamoDBClient;
@@ -35,7 +36,9 @@ export function acquireDefaultClient(config: DynamoDBClientConfig): DedicatedCli
     const pool = ConnectionPool.acquire({ http: proxy, https: proxy, scope: randomUUID() });
     // The handler has no timeouts: each request has its own deadline.
     const create = (settings: object) => new DynamoDBClient({ ...config, requestHandler: pool.agents, ...settings });
-    latest = { environment, sdk: reloadingClient(create, DEFAULT_SOURCE), pool, users: 0 };
+    const sdk = reloadingClient(create, DEFAULT_SOURCE);
+    skipUnusedMiddleware(sdk);
+    latest = { environment, sdk, pool, users: 0 };
   }
   const client = latest;
   client.users += 1;
