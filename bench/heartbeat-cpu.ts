@@ -14,7 +14,7 @@ export async function heartbeatCpu(options: Options): Promise<HeartbeatCpu> {
   try {
     await createTable({ client: engineClient(engine.endpoint), tableName: 'cpu', stream: false });
     const env = { ...process.env, ...engineEnv(engine.endpoint) };
-    const running = promisify(execFile)(process.execPath, [program, 'cpu', options.quick ? '3' : '15'], { env });
+    const running = promisify(execFile)(process.execPath, [program, 'cpu', options.quick ? '3' : '61'], { env });
     endWithParent(running.child);
     return JSON.parse((await running).stdout) as HeartbeatCpu;
   } finally {

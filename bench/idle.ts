@@ -1,10 +1,16 @@
 /** Waits for an idle machine, because other work distorts the figures. */
 import { availableParallelism, loadavg } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { Part } from './options.js';
 
 const MAX_LOAD_PER_CORE = 0.25;
 const POLL_MS = 5_000;
 const MAX_WAIT_MINUTES = 10;
+
+/** These compare CPU times, and their two sides alternate, so other work leaves their ratios as they are. */
+const CPU_RATIOS: readonly Part[] = ['cpu', 'import'];
+
+export const needsIdleMachine = (part: Part): boolean => !CPU_RATIOS.includes(part);
 
 interface Machine {
   readonly cores: number;

@@ -7,7 +7,7 @@ import { functions } from './functions.js';
 import { groupCommit } from './group-commit/group-commit.js';
 import { guardian } from './guardian.js';
 import { heartbeatCpu } from './heartbeat-cpu.js';
-import { untilIdle } from './idle.js';
+import { needsIdleMachine, untilIdle } from './idle.js';
 import { imports } from './imports.js';
 import { locks } from './locks/locks.js';
 import { type Options, PARTS, type Part, readOptions } from './options.js';
@@ -44,7 +44,7 @@ const MEASURE: { readonly [Name in Part]: (options: Options) => Promise<Parts[Na
 
 /** Returns the parts that failed. The others are measured and saved regardless. */
 async function main(options: Options): Promise<Part[]> {
-  if (options.save) await untilIdle(console.log);
+  if (options.save && options.only.some(needsIdleMachine)) await untilIdle(console.log);
   const setting = await describeSetting();
   const addsToLastRun = options.save && options.only.length < PARTS.length;
   const lastRun = addsToLastRun ? await publishedResults() : undefined;

@@ -159,12 +159,12 @@ function lostRepliesTable(found: Parts['lost-replies']): Section {
 }
 
 function heartbeatTable({ heartbeatMs, bareMs }: Parts['cpu']): Section {
-  const [heartbeat, bare] = [median(heartbeatMs), median(bareMs)];
+  const ratio = median(heartbeatMs.map((value, round) => value / bareMs[round]!));
   return [
     'CPU time of a heartbeat',
     table(
-      ['heartbeat, ms', 'a bare SDK call with the same input, ms', 'heartbeat / bare call'],
-      [[heartbeat, bare, heartbeat / bare].map((value) => value.toFixed(2))],
+      ['heartbeat, ms', 'a bare SDK call with the same input, ms', `ratio, median of ${bareMs.length} rounds`],
+      [[median(heartbeatMs), median(bareMs), ratio].map((value) => value.toFixed(2))],
     ),
   ];
 }

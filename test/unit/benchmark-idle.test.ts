@@ -1,6 +1,7 @@
-/** The benchmark saves only what it measures on an idle machine. */
+/** The benchmark saves times and rates only if it measures them on an idle machine. */
 import { expect, test, vi } from 'vitest';
-import { untilIdle } from '../../bench/idle.js';
+import { needsIdleMachine, untilIdle } from '../../bench/idle.js';
+import { PARTS } from '../../bench/options.js';
 
 /** Its load moves to the next value with each sleep, and stays at the last. */
 function machineWith(...loads: number[]) {
@@ -18,4 +19,8 @@ test('it gives up on a machine that stays busy', async () => {
   await expect(untilIdle(() => {}, machineWith(5.5))).rejects.toThrow(
     'at most 0.5, but it is 5.50. Stop the other work',
   );
+});
+
+test('only the ratios of CPU times may be saved on a busy machine', () => {
+  expect(PARTS.filter((part) => !needsIdleMachine(part))).toEqual(['cpu', 'import']);
 });
