@@ -68,7 +68,7 @@ export function pause(ms: number): Load {
   return (board) => board.sleep(ms);
 }
 
-export function inOrder(...loads: readonly Load[]): Load {
+function inOrder(...loads: readonly Load[]): Load {
   return async (board) => {
     for (const load of loads) await load(board);
   };
