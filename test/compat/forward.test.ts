@@ -2,6 +2,7 @@
 import { createServer } from 'node:http';
 import { describe, expect } from 'vitest';
 import { call, ignoreOwnStalls, ok, test } from '../integration/forward/servers.js';
+import { freshTable } from '../support/table.js';
 import { load } from './builds.js';
 import { buildLastRelease } from './release-table.js';
 
@@ -39,8 +40,11 @@ describe.for(['the working tree', 'the last release'])('beside %s', (other) => {
   test.for(['leads', 'follows'])('which %s first, requests get through a hand-over', async (role, { servers }) => {
     const built = other === 'the last release' ? await buildLastRelease() : undefined;
     const build = built && { core: await load(built, 'tenure'), forward: await load(built, 'tenure/forward') };
-    const first = await servers.start(ok, { build: role === 'leads' ? build : undefined });
-    const second = await servers.start(ok, { build: role === 'leads' ? undefined : build });
+    // The builds share no store in memory, whose interface is not public.
+    const { tableName, client } = await freshTable();
+    const stored = { tableName, client, leaseMs: 60_000, renewMs: 2_000, requestTimeoutMs: 2_000 };
+    const first = await servers.start(ok, { election: stored, build: role === 'leads' ? build : undefined });
+    const second = await servers.start(ok, { election: stored, build: role === 'leads' ? undefined : build });
     await call(second.port, { path: '/before' });
     await first.election.close();
     await call(first.port, { path: '/after' });

@@ -70,7 +70,7 @@ export const QUICK = {
 
 /** Everything in `QUICK`, and more. */
 export const GATE = {
-  budget: 1_800,
+  budget: 700,
   first: [
     ...LINT_AND_TYPES,
     tool('unused files, exports and dependencies', 'knip'),

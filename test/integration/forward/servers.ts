@@ -49,6 +49,7 @@ export class Servers {
     return (server.address() as AddressInfo).port;
   }
 
+  /** Its record is in memory, unless the options have a `client`. */
   election(options: Partial<core.ElectionOptions> = {}, { Election } = core): core.Election {
     const { name = 'shop' } = options;
     const table = this.#tables.get(name) ?? new Table({ now: 0 } as never, () => {});
@@ -56,7 +57,10 @@ export class Servers {
     const send = (operation: string) => async (write: unknown) =>
       operation === 'readFence' ? table.fence : table[operation](operation === 'read' ? false : write);
     const store = new Proxy({}, { get: (_, operation: string) => send(operation) }) as never;
-    const election = new Election({ name, tableName: 'memory', ...TIMINGS, ...options }, { store });
+    const election = new Election(
+      { name, tableName: 'memory', ...TIMINGS, ...options },
+      options.client ? {} : { store },
+    );
     this.#cleanups.push(() => election.close());
     return election;
   }

@@ -71,14 +71,15 @@ test("each period runs once, each build obeys the other's pause, and both list t
 
   expect([await current.fire(4), await old.fire(4)]).toEqual(['paused', 'paused']);
   await old.ask('resumeJob');
-  expect(await current.fire(4)).toBe('ran');
+  // A firing that was due before the resume stays skipped, so the next ones are in the future.
+  expect([await current.fire(4), await old.fire(4), await current.fire(26)]).toEqual(['paused', 'paused', 'ran']);
   await old.ask('pauseJob');
-  expect(await current.fire(5)).toBe('paused');
+  expect(await current.fire(27)).toBe('paused');
   await current.ask('resumeJob');
-  expect([await old.fire(5), await current.fire(5)]).toEqual(['ran', 'done']);
+  expect([await old.fire(28), await current.fire(28)]).toEqual(['ran', 'done']);
 
   const hosts = ['old', 'new', winner, 'old', 'new', 'old'];
-  expect(starts).toEqual(hosts.map((host, hour) => [hour, host]));
+  expect(starts).toEqual([0, 1, 2, 3, 26, 28].map((hour, index) => [hour, hosts[index]]));
   for (const reader of [old, current]) {
     const { runs } = (await reader.ask('jobStatus')) as JobStatus;
     expect(runs.map(({ periodAt, outcome, host }) => [hourOf(periodAt), outcome, host]).reverse()).toEqual(

@@ -6,18 +6,18 @@ import type { PoolContext } from '../../../../lib/tasks/workforce/context.js';
 import { untilAnswered } from '../../../../lib/tasks/workforce/tasks/requests.js';
 import { manualClock } from '../../../support/manual-clock.js';
 
-test('the deprecated `failing` has a request from when it has failed for 5 s until it is answered', async () => {
+test('a request's failures are reported from when it has failed for 5 s, and it is repeated until it is answered', async () => {
   const { clock, pass } = manualClock();
-  const failing = new Set();
   const cluster = { clock, random: { unit: () => 1 }, emitter: { emit: vi.fn() } };
   const send = vi.fn().mockRejectedValue(new TenureError('RequestFailed', 'The table is down.'));
-  const answer = untilAnswered({ cluster, failing } as unknown as PoolContext, new Latch(), send, 100);
-  const sizeAfter = async (ms: number) => {
+  const answer = untilAnswered({ cluster } as unknown as PoolContext, new Latch(), send, 100);
+  const isReportedAfter = async (ms: number) => {
     for (let passed = 0; passed < ms; passed += 100) await pass(100);
-    return failing.size;
+    return cluster.emitter.emit.mock.calls.length > 0;
   };
 
-  expect([await sizeAfter(4_000), await sizeAfter(2_000)]).toEqual([0, 1]);
+  expect([await isReportedAfter(4_000), await isReportedAfter(2_000)]).toEqual([false, true]);
   send.mockResolvedValue('answered');
-  expect([await sizeAfter(200), await answer]).toEqual([0, 'answered']);
+  cluster.emitter.emit.mockClear();
+  expect([await isReportedAfter(200), await answer]).toEqual([false, 'answered']);
 });
