@@ -7,7 +7,7 @@ const MAX_LOAD_PER_CORE = 0.25;
 const POLL_MS = 5_000;
 const MAX_WAIT_MINUTES = 10;
 
-/** These compare CPU times, and their two sides alternate, so other work leaves their ratios as they are. */
+/** These compare CPU times, and their two sides alternate, so other work affects both alike. */
 const CPU_RATIOS: readonly Part[] = ['cpu', 'import'];
 
 export const needsIdleMachine = (part: Part): boolean => !CPU_RATIOS.includes(part);
