@@ -6,7 +6,7 @@ import type { PoolContext } from '../../../../lib/tasks/workforce/context.js';
 import { untilAnswered } from '../../../../lib/tasks/workforce/tasks/requests.js';
 import { manualClock } from '../../../support/manual-clock.js';
 
-test('a request's failures are reported from when it has failed for 5 s, and it is repeated until it is answered', async () => {
+test('a request is reported once it has failed for 5 s, and is repeated until it is answered', async () => {
   const { clock, pass } = manualClock();
   const cluster = { clock, random: { unit: () => 1 }, emitter: { emit: vi.fn() } };
   const send = vi.fn().mockRejectedValue(new TenureError('RequestFailed', 'The table is down.'));
