@@ -10,7 +10,7 @@ import { ConnectionPool } from './connection-pool.js';
 import type { Connections } from './connections.js';
 import { DEFAULT_SOURCE } from './credential-history.js';
 import { reloadingClient } from './credential-reload.js';
-import { skipUnusedMiddleware } from './middleware.js';
+import { skipLog, skipRetries } from './middleware.js';
 
 export interface DedicatedClient {
   readonly sdk: DynamoDBClient;
@@ -37,7 +37,8 @@ export function acquireDefaultClient(config: DynamoDBClientConfig): DedicatedCli
     // The handler has no timeouts: each request has its own deadline.
     const create = (settings: object) => new DynamoDBClient({ ...config, requestHandler: pool.agents, ...settings });
     const sdk = reloadingClient(create, DEFAULT_SOURCE);
-    skipUnusedMiddleware(sdk);
+    skipRetries(sdk);
+    skipLog(sdk);
     latest = { environment, sdk, pool, users: 0 };
   }
   const client = latest;

@@ -4,19 +4,17 @@
  */
 import type { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 
-/** Changes the client's stack. */
-export function skipUnusedMiddleware({ middlewareStack, config }: DynamoDBClient): void {
+/** Tenure does its own retries. */
+export function skipRetries({ middlewareStack }: DynamoDBClient): void {
   try {
-    // Tenure does its own retries.
-    middlewareStack.add((next) => next, {
-      name: 'retryMiddleware',
-      step: 'finalizeRequest',
-      priority: 'high',
-      override: true,
-    });
-    // The SDK copies each input and output for its log, even if its default logger then discards them.
-    if (config.logger.constructor.name === 'NoOpLogger') {
-      middlewareStack.add((next) => next, { name: 'loggerMiddleware', step: 'initialize', override: true });
-    }
+    const position = { name: 'retryMiddleware', step: 'finalizeRequest', priority: 'high' } as const;
+    middlewareStack.add((next) => next, { ...position, override: true });
   } catch {} // a mock, or a client with this middleware in another step, keeps what it has
+}
+
+/** The SDK copies each input and output for its log, even without a logger. A user's client may have a use for that. */
+export function skipLog({ middlewareStack }: DynamoDBClient): void {
+  try {
+    middlewareStack.add((next) => next, { name: 'loggerMiddleware', step: 'initialize', override: true });
+  } catch {} // as above
 }
