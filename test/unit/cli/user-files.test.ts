@@ -24,9 +24,10 @@ test('TLS files are decoded, and one that is not PEM is refused by its flag', as
   });
   const empty = zookeeperCli.serveOptions({ ...flags, tlsCa: fileOf('ca', '') }, () => {});
   await expect(empty).rejects.toThrow(/--tls-ca file .* is empty\. Expected PEM/);
-  const latin1 = fileOf('ca', Buffer.from(`friendlyName: Müller\n${pem}`, 'latin1'));
-  const undecodable = zookeeperCli.serveOptions({ ...flags, tlsCa: latin1 }, () => {});
-  await expect(undecodable).rejects.toThrow(/--tls-ca file .* is not valid UTF-8/);
+  const withCa = (text: string) =>
+    zookeeperCli.serveOptions({ ...flags, tlsCa: fileOf('ca', Buffer.from(text, 'latin1')) }, () => {});
+  await expect(withCa(`friendlyName: Müller\n${pem}friendlyName: Büro\n${pem}`)).resolves.toBeDefined();
+  await expect(withCa(pem.replace('AAAA', 'AAüA'))).rejects.toThrow(/--tls-ca file .* not valid UTF-8/);
 });
 
 test('an AWS configuration in UTF-16 is named as the reason for a missing profile', () => {
