@@ -8,9 +8,21 @@ export interface Price {
   readonly facts: readonly string[];
   /** By how much each may exceed the old build's, given the description of an input. It is 0 for other kinds of input. */
   allowance(input: string): number;
+  /** The entries that a list may lose, such as a resource. */
+  readonly lost?: RegExp;
   readonly reason: string;
   /** The heading in the changelog, under which the figure is stated or allowed. */
   readonly heading: string;
 }
 
-export const PRICES: readonly Price[] = [];
+export const PRICES: readonly Price[] = [
+  {
+    family: 'apps',
+    example: 14,
+    facts: [],
+    allowance: () => 0,
+    lost: /^AWS::EC2::SecurityGroupIngress \S+GatewaysServiceSecurityGroup\w+UDPALLPORTS\w{8} /,
+    reason: "A cell's gateways listen on fixed ports, so they need not open all UDP ports to each other.",
+    heading: 'Upgrading from 0.13',
+  },
+];

@@ -18,11 +18,14 @@ const growth = (was: number, now: number) => `${rounded(now)}, was ${rounded(was
 /** By how much an amount may grow by chance. */
 const toleranceOf = (was: Amount, { factor = 1, slack = 0 }: Amount) => was.amount * (factor - 1) + slack;
 
-function worsening(was: Fact | undefined, now: Fact | undefined): string[] {
+function worsening(was: Fact | undefined, now: Fact | undefined, mayLose: (entry: string) => boolean): string[] {
   if (now === undefined) return ['is no longer reported'];
   if ('forbidden' in now) return [...now.forbidden];
   if (was === undefined || 'unmeasured' in was || 'unmeasured' in now) return [];
-  if ('kept' in was && 'kept' in now) return without(was.kept, now.kept).map((entry) => `lost ${entry}`);
+  if ('kept' in was && 'kept' in now)
+    return without(was.kept, now.kept)
+      .filter((entry) => !mayLose(entry))
+      .map((entry) => `lost ${entry}`);
   if ('faults' in was && 'faults' in now) return without(now.faults, was.faults).map((entry) => `gained ${entry}`);
   if (!('amount' in was && 'amount' in now) || ![was.amount, now.amount].every(Number.isFinite))
     throw new Error(`Expected two finite amounts or two lists of one kind, but got ${JSON.stringify([was, now])}.`);
@@ -49,8 +52,9 @@ const unpricedFacts = (pair: Pair, prices: readonly Price[]) =>
 
 /** Each as `<fact>: <how>`, with one for every entry that a list has lost or gained. */
 export function regressionsOf(pair: Pair, prices: readonly Price[]): string[] {
+  const mayLose = (entry: string) => prices.some(({ family, lost }) => family === pair.family && lost?.test(entry));
   return unpricedFacts(pair, prices).flatMap((name) =>
-    worsening(pair.was.facts[name], pair.now.facts[name]).map((how) => `${name}: ${how}`),
+    worsening(pair.was.facts[name], pair.now.facts[name], mayLose).map((how) => `${name}: ${how}`),
   );
 }
 

@@ -46,6 +46,13 @@ test('a price covers its kind of input on any seed, up to its figure', () => {
   expect(regressionsOf(priced, [{ ...PRICE, facts: ['y'] }])).toEqual(['x: 35, was 5']);
 });
 
+test('a price covers the loss of only the entries that it names, in its own family', () => {
+  const pair = pairOf({ kept: ['rule', 'table'] }, { kept: [] });
+  const prices = [{ ...PRICE, lost: /^rule$/ }];
+  expect(regressionsOf(pair, prices)).toEqual(['x: lost table']);
+  expect(regressionsOf({ ...pair, family: 'jobs' }, prices)).toEqual(['x: lost rule', 'x: lost table']);
+});
+
 test('a price is not needed for growth within the tolerance', () => {
   expect(needs(pairOf(count(5), count(35), 'crashes'), PRICE)).toBe(true);
   expect(needs(pairOf(count(5), count(6), 'crashes'), PRICE)).toBe(false);

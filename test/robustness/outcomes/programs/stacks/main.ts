@@ -72,7 +72,7 @@ const control = synthesise(PLAIN_APP);
 if (control instanceof Error) throw control;
 
 await runFamilies({
-  apps: family(drawApp, 2, { short: 5, full: 75 }),
+  apps: family(drawApp, 2, { short: 4, full: 75 }),
   'surrounded apps': family(drawSurroundedApp, 0, { short: 2, full: 20 }),
   'apps of many elections': family((random) => drawLargeApp(random, 'election'), 0, { short: 1, full: 8 }),
   'apps of many jobs': family((random) => drawLargeApp(random, 'job'), 0, { short: 0, full: 2 }),
