@@ -2,17 +2,18 @@
 import { relative, sep } from 'node:path';
 
 /**
- * Two modules share a chunk if the same inputs load them and they need the same packages. Everything that `main` loads counts as
- * loaded by all inputs, because most load much of it. So no input loads a package that it does not need, and since a module's imports
- * have at least its inputs and at most its packages, chunks form no cycles. Rollup places what only `import()` reaches.
+ * Two modules share a chunk if the same inputs load them and they need the same packages. Everything that one of `mains`
+ * loads counts as loaded by all inputs except the `mains` before it, because most load much of it. So no input loads a
+ * package that it does not need, and since a module's imports have at least its inputs and at most its packages, chunks
+ * form no cycles. Rollup places what only `import()` reaches.
  *
  * @param {string} folder holds the modules
  * @param {readonly string[]} inputs the modules that are loaded by their path
- * @param {string} main the input that should load the fewest files
+ * @param {readonly string[]} mains the inputs that should load the fewest files
  * @param {(id: string) => import('rollup').ModuleInfo} infoOf
  * @returns {Map<string, string>} the name of each module's chunk
  */
-export function assignChunks(folder, inputs, main, infoOf) {
+export function assignChunks(folder, inputs, mains, infoOf) {
   const loadedBy = (id) => {
     const loaded = new Set([id]);
     for (const one of loaded) for (const next of infoOf(one).importedIds) loaded.add(next);
@@ -32,7 +33,8 @@ export function assignChunks(folder, inputs, main, infoOf) {
   for (const id of new Set([...loads.values()].flatMap((loaded) => [...loaded]))) {
     // An input that nothing imports keeps its own file. A program's top-level `await` would block a chunk's other importers.
     if (infoOf(id).isExternal || infoOf(id).importers.length === 0) continue;
-    const users = loads.get(main).has(id) ? inputs : inputs.filter((input) => loads.get(input).has(id));
+    const isUser = (input) => loads.get(input).has(id);
+    const users = mains.find(isUser) ?? inputs.filter(isUser);
     const key = JSON.stringify([users, packagesOf(id)]);
     groups.set(key, [...(groups.get(key) ?? []), id]);
   }
