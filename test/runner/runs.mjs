@@ -184,9 +184,9 @@ export const SUITES = {
       within(
         'e2e',
         endToEnd(
-          "the README's steps, the printed template, a crash, a job, locks, Python and an account run's removal on the emulator",
+          "the README's steps, the printed template, a crash, a job, locks, Python, an upgrade and an account run's removal on the emulator",
           '--only',
-          'crash,printed,contract,jobs,readme,container-job,order-locks,account-faults,languages',
+          'crash,printed,contract,jobs,readme,container-job,order-locks,account-faults,languages,upgrade',
         ),
       ),
       script('the examples across the peer range of the CDK', 'test/e2e/cdk-versions/main.ts'),

@@ -18,7 +18,7 @@ export interface Deployed {
 }
 
 /** The app's settings in this run: nothing is retained, and a relay happens every minute. */
-const SETTINGS = { removal: 'destroy', timeoutSeconds: '150' };
+export const SETTINGS = { removal: 'destroy', timeoutSeconds: '150' };
 
 export class Environment {
   readonly #deployed = new Map<string, Deployed>();

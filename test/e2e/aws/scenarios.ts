@@ -32,6 +32,7 @@ import { scheduledMode } from './scenarios/scheduled.js';
 import { deploySharedTable, sharedTable } from './scenarios/shared-table.js';
 import { standbyCounter } from './scenarios/standby-counter.js';
 import { destroy, noChange, update } from './scenarios/update.js';
+import { upgrade } from './scenarios/upgrade.js';
 
 /** Each name and title. Add new ones at the end, because `--only` also takes their positions. */
 export const SCENARIOS = {
@@ -58,6 +59,7 @@ export const SCENARIOS = {
   languages: 'Python and Node under one lock, and a Python job, from the packed package',
   pause: "an operator's pause, resume and removal",
   'leader-only': 'leaderOnly() with a queue, a stream and asynchronous events',
+  upgrade: 'an upgrade from the last release, and a rollback',
 } as const;
 export type ScenarioName = keyof typeof SCENARIOS;
 
@@ -110,6 +112,7 @@ export async function runScenarios(
     await run('a lock for each order', 'order-locks', () => transacting(orderLocks));
     await run('Python and Node under one lock, and a Python job', 'languages', () => transacting(languages));
     await run('leaderOnly() loses no event', 'leader-only', () => leaderOnly(world));
+    await run('a stack of the last release is upgraded and rolled back', 'upgrade', () => upgrade(world));
   };
   await Promise.all([
     steady && watchSteady(world, steady, run),

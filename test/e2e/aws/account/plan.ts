@@ -23,6 +23,7 @@ export const COVERED: readonly Scenario[] = [
 export const LEFT_OUT: Readonly<Partial<Record<Scenario, string>>> = {
   'leaderOnly() with a queue, a stream and asynchronous events':
     'it needs a stack of its own, with a queue, a stream and three functions',
+  'an upgrade from the last release, and a rollback': 'it needs a build of that release',
   relay: 'its limits on the time between two reads assume a table on the same machine',
   'lost timers and events': 'a leader is killed from outside, by its process in the emulator',
   'hand-over, crash release, scheduled mode': 'only the hand-over runs: the others need another stack, or an ECS task',
