@@ -109,7 +109,7 @@ test('has examples that compile, and so do the stubs of users', async () => {
   await run(process.execPath, [join(root, 'scripts/reference/api.mjs'), api]);
   let count = 0;
   for (const [page, imports] of Object.entries(IMPORTS)) {
-    for (const [, example = ''] of read(api, page).matchAll(/```ts\n([\s\S]*?)```/g)) {
+    for (const [, example = ''] of read(api, page).matchAll(/ Example\n\n```ts\n([\s\S]*?)```/g)) {
       count += 1;
       const body =
         example.startsWith('export') || example.includes('\nexport')
