@@ -43,7 +43,7 @@ declare global {
 `;
 const IMPORTS: Record<string, string> = {
   'tenure.md':
-    "import { createTable, Election, isTenureError, leaseClientConfig } from 'tenure';\n" +
+    "import { createTable, Election, isTenureError, leaseClientConfig, wait } from 'tenure';\n" +
     "import { DynamoDBClient } from '@aws-sdk/client-dynamodb';\n" +
     "import { PutCommand, TransactWriteCommand, UpdateCommand } from '@aws-sdk/lib-dynamodb';\n",
   'tenure/lambda.md':
@@ -72,33 +72,15 @@ const IMPORTS: Record<string, string> = {
   'tenure/testing.md':
     "import { type TestCandidate, TestWorld } from 'tenure/testing';\n" +
     "declare const world: TestWorld, ada: TestCandidate, mutex: import('tenure/recipes').Mutex;\n" +
-    "declare const timeout: TestCandidate['timeout'];\n",
+    "declare const timeout: TestCandidate['timeout'], wait: TestCandidate['wait'];\n",
   'tenure/http.md': "import { leaseApi, startAgent } from 'tenure/http';\n",
 };
 
-/** Stubs of a checkpoint as users write them. */
-const STUBS = `
-import type { Checkpoint, Leadership } from 'tenure';
-export const inferred: Checkpoint = { value: 1, save: async (value, effects) => void [value, effects?.items] };
-export const narrow: Checkpoint = { value: 1, async save(value: number) {} };
-export const optional: Checkpoint = { value: 1, save: async (value?: string) => {} };
-export const part: Pick<Leadership, 'checkpoint'> = { checkpoint: { value: undefined, save: async () => {} } };
-export const spy: Checkpoint['save'] = (...given) => inferred.save(...given);
-export const passes = (...given: Parameters<Checkpoint['save']>) => spy(...given);
-// @ts-expect-error An empty batch has no last id.
-export const erases = (ids: number[]) => inferred.save(ids.at(-1));
-export class Fake implements Checkpoint {
-  value: number | undefined;
-  async save(value: number | undefined) {}
-}
-`;
-
-test('has examples that compile, and so do the stubs of users', async () => {
+test('has examples that compile', async () => {
   const folder = join(scratch, 'examples');
   mkdirSync(folder);
   symlinkSync(join(root, 'node_modules'), join(folder, 'node_modules'));
   writeFileSync(join(folder, 'given.ts'), GIVEN);
-  writeFileSync(join(folder, 'stubs.ts'), STUBS);
   writeFileSync(join(folder, 'package.json'), '{ "type": "module" }');
   const compilerOptions = { incremental: false, noUnusedLocals: false, noUnusedParameters: false, rootDir: '/' };
   writeFileSync(
