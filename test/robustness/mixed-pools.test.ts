@@ -88,7 +88,7 @@ describe('with the last release', () => {
     expect(reports.filter(({ error, aborted }) => error ?? aborted)).toEqual([]);
   });
 
-  test('an old worker leaves a new assigner in office, and finds nothing of a still older release in the pool', async () => {
+  test('an old worker lets a new assigner keep leading, and finds nothing of a still older release in the pool', async () => {
     const old = await buildLastRelease();
     const { reports, start, runnersOf, submit, finish, table, workTable } = await freshPool();
     const { tableName, client } = table;

@@ -225,10 +225,15 @@ const contract =
         await store.challenge({ term: 1, holder: 'a', challenger: challengerOf('c') });
         const { holder, value, ...rest } = held;
         expect({ holder, value }).toEqual({ holder: 'a', value: 'v' });
-        const vacancy = { beat: 3, vacatedAt: AT + 1, reason: 'resigned', previous: 'a', transition: 'resigned' };
+        const released = { beat: 3, vacatedAt: AT + 1, reason: 'resigned', previous: 'a', transition: 'resigned' };
         expect(await store.resign({ ...by(a), beat: 3, at: AT + 1, successor })).toEqual({
           applied: true,
-          record: { ...rest, ...vacancy, ...(placeOf('any').keepsValue && { value }), ...(successor && { successor }) },
+          record: {
+            ...rest,
+            ...released,
+            ...(placeOf('any').keepsValue && { value }),
+            ...(successor && { successor }),
+          },
         });
       });
 
@@ -292,8 +297,8 @@ const contract =
         const store = fresh();
         const seen = await stage.challenged();
         const { holder: _, challenger: __, ...rest } = seen;
-        const vacancy = { beat: 1, vacatedAt: AT + 3, reason: 'expired', previous: 'a', transition: 'expired' };
-        const record = { ...rest, ...vacancy };
+        const released = { beat: 1, vacatedAt: AT + 3, reason: 'expired', previous: 'a', transition: 'expired' };
+        const record = { ...rest, ...released };
         expect(await store.expire({ seen, at: AT + 3 })).toEqual({ applied: true, record });
         expect(await store.expire({ seen, at: AT + 4 })).toEqual({ applied: false, record });
         expect(await store.expire({ seen: record, at: AT + 4 })).toEqual({ applied: false, record });
@@ -312,10 +317,10 @@ const contract =
         const store = fresh();
         const seen = await stage.challenged();
         const { holder: _, challenger: __, ...rest } = seen;
-        const vacancy = { beat: 1, vacatedAt: AT + 3, reason: 'revoked', previous: 'a', transition: 'revoked' };
+        const released = { beat: 1, vacatedAt: AT + 3, reason: 'revoked', previous: 'a', transition: 'revoked' };
         expect(await store.revoke({ seen, dead, at: AT + 3 })).toEqual({
           applied: true,
-          record: { ...rest, ...vacancy, ...(dead && { dead }) },
+          record: { ...rest, ...released, ...(dead && { dead }) },
         });
       });
 
@@ -405,10 +410,17 @@ const contract =
       test('releases immediately, whatever the beat', async () => {
         const store = fresh();
         const { holder: _, challenger: __, ...rest } = await stage.challenged();
-        const vacancy = { beat: 1, vacatedAt: AT, reason: 'crashed', dead: true, previous: 'a', transition: 'revoked' };
+        const released = {
+          beat: 1,
+          vacatedAt: AT,
+          reason: 'crashed',
+          dead: true,
+          previous: 'a',
+          transition: 'revoked',
+        };
         expect(await store.releaseCrashed({ ...by(a), at: AT })).toEqual({
           applied: true,
-          record: { ...rest, ...vacancy },
+          record: { ...rest, ...released },
         });
         expect(await store.releaseCrashed({ ...by(a), at: AT })).toMatchObject({ applied: false });
       });

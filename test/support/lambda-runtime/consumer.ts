@@ -11,7 +11,7 @@ type Event = { readonly Records: readonly (SQSRecord | DynamoDBRecord)[] } | { r
 
 interface Item {
   readonly name: string;
-  /** What a partial batch response calls it. */
+  /** Its identifier in a partial batch response. */
   readonly itemIdentifier: string | undefined;
 }
 
