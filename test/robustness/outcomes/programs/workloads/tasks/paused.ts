@@ -9,6 +9,11 @@ const DAY_MS = 24 * HOUR_MS;
 /** The workers start this long before the pause ends, so that the lanes have settled. */
 const SETTLE_MS = 8 * SECOND_MS;
 const DRAIN_LIMIT_MS = 10 * MINUTE_MS;
+/**
+ * Requests are counted for this long after the last task has started. Workers that run out of tasks search the other
+ * lanes, and a count that ended at once would include that search only by chance.
+ */
+const AFTERMATH_MS = SECOND_MS;
 
 interface Shape {
   readonly text: string;
@@ -73,11 +78,12 @@ export function pausedPool(inputs: Inputs, seed: number): Workload {
       const requestsBefore = tables.requests;
       const waiting = () => records.filter(({ starts }) => starts === 0).length;
       await world.runUntil(resumeMs + DRAIN_LIMIT_MS, () => waiting() === 0);
-      return {
+      const drain = {
         'tasks not started': { amount: waiting() },
         'time to drain in s': duration(world.nowMs - resumeMs, 3 * SECOND_MS),
-        'requests a task': cost((tables.requests - requestsBefore) / size),
       };
+      await world.runUntil(world.nowMs + AFTERMATH_MS);
+      return { ...drain, 'requests a task': cost((tables.requests - requestsBefore) / size) };
     },
   };
 }
