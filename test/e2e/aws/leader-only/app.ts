@@ -23,7 +23,9 @@ function consumerOf(election: string) {
 }
 
 const queue = new Queue(stack, 'Messages', { visibilityTimeout: Duration.seconds(TIMEOUT_S) });
-consumerOf('queue').addEventSource(new SqsEventSource(queue, { reportBatchItemFailures: true }));
+// Without a window, two messages that are sent together can arrive in two batches.
+const inPairs = { batchSize: 2, maxBatchingWindow: Duration.seconds(1) };
+consumerOf('queue').addEventSource(new SqsEventSource(queue, { ...inPairs, reportBatchItemFailures: true }));
 
 const partitionKey = { name: 'id', type: AttributeType.STRING };
 const table = new Table(stack, 'Records', { partitionKey, stream: StreamViewType.KEYS_ONLY, removalPolicy });
