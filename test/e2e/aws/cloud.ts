@@ -42,6 +42,8 @@ export class Cloud {
   readonly formation: CloudFormationClient;
   /** For requests to services that no SDK client is installed for. */
   readonly account: Account;
+  /** When the deletion of each stack began. */
+  readonly deletions = new Map<string, number>();
 
   private constructor(
     readonly folder: string,
@@ -151,6 +153,7 @@ export class Cloud {
 
   /** Runs `cdk destroy` on the deployed assembly, which avoids another synthesis. */
   async destroy(stackName: string): Promise<void> {
+    this.deletions.set(stackName, Date.now());
     await this.cdk('destroy', ['--force', '--app', this.#assembly(`deploy-${stackName}`)], { stackName });
   }
 

@@ -8,9 +8,10 @@ import type { Cloud } from './cloud.js';
 import { get, json, query, texts } from './signed.js';
 
 /**
- * One sorted line for each resource.
- * @param destroyedAt leaves out later log groups. The emulator recreates one when a deleted function's last invocation
- * ends, whereas Lambda would need `logs:CreateLogGroup`, which no role has.
+ * One sorted line for each resource, without the log groups that were created after their stack's deletion began. The
+ * emulator recreates one when a deleted function's last invocation ends, whereas Lambda would need
+ * `logs:CreateLogGroup`, which no role has.
+ * @param destroyedAt when the deletion began, for a log group that is not named after a stack in `cloud.deletions`
  */
 export async function inventory(cloud: Cloud, destroyedAt = Number.POSITIVE_INFINITY): Promise<string[]> {
   const { account, formation, dynamodb, sqs, lambda, events } = cloud;
@@ -26,6 +27,7 @@ export async function inventory(cloud: Cloud, destroyedAt = Number.POSITIVE_INFI
     'Logs_20140328.DescribeLogGroups',
     {},
   );
+  const deletionOf = (group: string) => [...cloud.deletions].find(([stack]) => group.includes(`/${stack}/`))?.[1];
   const alarms = await monitoring('DescribeAlarms');
   const { Schedules } = await get<{ Schedules: { Name: string }[] }>(account, 'scheduler', '/schedules');
   const { ScheduleGroups } = await get<{ ScheduleGroups: { Name: string }[] }>(
@@ -44,7 +46,7 @@ export async function inventory(cloud: Cloud, destroyedAt = Number.POSITIVE_INFI
     schedule: Schedules.map((one) => one.Name),
     'schedule-group': ScheduleGroups.map((one) => one.Name),
     'log-group': (groups.logGroups ?? [])
-      .filter((one) => one.creationTime <= destroyedAt)
+      .filter((one) => one.creationTime <= (deletionOf(one.logGroupName) ?? destroyedAt))
       .map((one) => one.logGroupName),
     topic: texts(await query(account, 'sns', '2010-03-31', { Action: 'ListTopics' }), 'TopicArn'),
     alarm: texts(alarms, 'AlarmName'),

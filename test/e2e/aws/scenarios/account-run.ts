@@ -44,29 +44,21 @@ export async function accountRun(world: Environment, parts: readonly string[]): 
   const args = ['--aws', '--region', REGION, '--parts', parts.join(','), '--yes'];
   const run = startRun(world, [...recorded, ...args], { E2E_REQUESTS: requests });
   run.child.stdout!.pipe(process.stdout, { end: false });
-  const deletedAt = deletionsOf(run);
+  recordDeletions(run, cloud);
   report.check('no check of the run fails', (await run.closed).code === 0, run.lastOutput);
-  let left = await leftBy(world, run, before);
-  // Not the log groups that the emulator has recreated since their stack's deletion.
-  for (const [stackName, at] of deletedAt) {
-    const older = await inventory(cloud, at);
-    left = left.filter((one) => !one.includes(`/${stackName}/`) || older.includes(one));
-  }
-  report.equal('the run leaves nothing behind', left, []);
+  report.equal('the run leaves nothing behind', await leftBy(world, run, before), []);
   checkRequests(
     world,
     [...new Set(readFileSync(requests, 'utf8').trim().split('\n'))].map((line) => JSON.parse(line)),
   );
 }
 
-/** Fills with the time at which each stack's deletion was announced. */
-function deletionsOf(run: Group): ReadonlyMap<string, number> {
-  const times = new Map<string, number>();
+/** Records the time at which the run announces each stack's deletion. */
+function recordDeletions(run: Group, { deletions }: Cloud): void {
   createInterface(run.child.stdout!).on('line', (line) => {
     const stackName = /deleting (\S+)/.exec(line)?.[1];
-    if (stackName !== undefined) times.set(stackName, Date.now());
+    if (stackName !== undefined) deletions.set(stackName, Date.now());
   });
-  return times;
 }
 
 /** Starts a program whose every endpoint is the emulator. */

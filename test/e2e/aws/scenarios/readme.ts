@@ -15,7 +15,7 @@ import { REGION } from '../signed.js';
 import { Stack } from '../stack.js';
 import { Watch } from '../watch.js';
 
-export const STACK = 'Tenure-demo';
+const STACK = 'Tenure-demo';
 /** The emulator's first tick comes late. */
 const FIRST_LEADER_LIMIT_MS = 150_000;
 const TURN_LIMIT_MS = 60_000;
@@ -57,6 +57,7 @@ export async function readme(world: Environment): Promise<void> {
 
   report.log(`${destroy} ...`);
   const destroyedAt = Date.now();
+  cloud.deletions.set(STACK, destroyedAt);
   await clone.run(destroy!);
   const left = (await inventory(cloud, destroyedAt)).filter((thing) => !before.includes(thing));
   report.equal('the removal leaves nothing', left, []);

@@ -4,7 +4,6 @@
 
 import type { Deployed, Environment } from '../environment.js';
 import { inventory } from '../inventory.js';
-import { STACK as README_STACK } from './readme.js';
 
 const LEASE_MS = 12_000;
 /**
@@ -66,8 +65,6 @@ export async function destroy(world: Environment, before: readonly string[], des
     await (place === 0 ? cloud.cdk('destroy', ['--force'], context) : cloud.destroy(context.stackName!));
     report.time(`cdk destroy ${context.stackName}`, performance.now() - startedAt);
   }
-  // The README's scenario has checked its own removal. The emulator may have recreated its log groups since.
-  const isRecreated = (thing: string) => thing.startsWith(`log-group /aws/cloudformation/${README_STACK}/`);
-  const left = (await inventory(cloud, destroyedAt)).filter((thing) => !before.includes(thing) && !isRecreated(thing));
+  const left = (await inventory(cloud, destroyedAt)).filter((thing) => !before.includes(thing));
   report.equal('cdk destroy leaves nothing', left, []);
 }
