@@ -9,6 +9,7 @@ import type { Outcome, SessionHandle } from '../../cell/types.js';
 import { isQueueBusy, isQueueFull } from '../../gateway/limits.js';
 import { runAtOnce, runInSlices, type Sliced } from '../../gateway/slices.js';
 import type {
+  AclEntry,
   Identity,
   Multi,
   MultiResult,
@@ -148,9 +149,17 @@ export class Connection implements ReadClient, ClientPeer, Receiver {
   }
 
   statOf(path: string): Stat | undefined {
+    return this.#queryAsSuperuser({ get: 'stat', path })?.stat;
+  }
+
+  aclOf(path: string): readonly AclEntry[] | undefined {
+    return this.#queryAsSuperuser({ get: 'acl', path })?.acl;
+  }
+
+  #queryAsSuperuser(query: Query): QueryResult | undefined {
     const { machine, cell } = this.#context;
-    const found = machine.read(cell.state, { get: 'stat', path }, SUPERUSER);
-    return found.error === undefined ? found.stat : undefined;
+    const found = machine.read(cell.state, query, SUPERUSER);
+    return found.error === undefined ? found : undefined;
   }
 
   notify(notifications: Notifications): void {

@@ -6,19 +6,16 @@ import { ERROR, LimitError, OPERATION, RequestError } from '../wire/codes.js';
 import { type JuteReader, JuteWriter, MalformedPacket } from '../wire/jute.js';
 import { bytesOf, writeAcl, writeStat } from '../wire/records.js';
 import { type EncodedCache, Encoding } from './encoded-cache.js';
-import { setWatches, type Watches, type WatchingClient } from './watches.js';
+import { type RestoringClient, setWatches } from './watches.js';
 import { readParts, writeLastPart, writePartHeader, writeRefusedPart } from './writes.js';
 
 /** The connection on whose behalf a read runs. */
-export interface ReadClient extends WatchingClient {
+export interface ReadClient extends RestoringClient {
   readonly session: number;
   readonly identities: readonly Identity[];
-  readonly watches: Watches;
   readonly cache: EncodedCache;
   /** @throws RequestError if the node is missing or access is denied */
   query(query: Query): QueryResult;
-  /** Bypasses ACL checks. Undefined if the node does not exist. */
-  statOf(path: string): Stat | undefined;
 }
 
 /** The rest of a response. The read has taken what it needs from the tree, so this may run later. */

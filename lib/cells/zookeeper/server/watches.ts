@@ -1,7 +1,7 @@
 /** The watches of this gateway's clients. They are not replicated: a client that reconnects sets them again. */
 import { eachInSlices, SLICE_ITEMS, type Sliced, sortInSlices } from '../../gateway/slices.js';
 import { PathSet } from '../machine/path-set.js';
-import type { Stat, TreeEvent } from '../machine/types.js';
+import type { AclEntry, Stat, TreeEvent } from '../machine/types.js';
 import { LimitError, RequestError } from '../wire/codes.js';
 import { type JuteReader, JuteWriter } from '../wire/jute.js';
 
@@ -166,20 +166,19 @@ export class Watches {
 const NOTIFICATION_XID = -1;
 const SYNC_CONNECTED = 3;
 
-interface Client extends WatchingClient {
+/** A connection that can restore its watches. Its queries bypass ACL checks, and are undefined for a missing node. */
+export interface RestoringClient extends WatchingClient {
   readonly watches: Watches;
-  /**
-   * Undefined if the node does not exist. No ACL check is needed, because the watch was authorized when it was first
-   * set.
-   */
   statOf(path: string): Stat | undefined;
+  aclOf(path: string): readonly AclEntry[] | undefined;
 }
 
 /**
  * Restores the watches of a client that has reconnected. A watch fires at once if its node changed after the client's
- * last zxid, so each path can be checked at its own time.
+ * last zxid, so each path can be checked at its own time. The client can name any path, so each event carries its
+ * node's ACL, like that of a live change.
  */
-export function* setWatches(packet: JuteReader, client: Client, withPersistent: boolean): Sliced<void> {
+export function* setWatches(packet: JuteReader, client: RestoringClient, withPersistent: boolean): Sliced<void> {
   const { watches } = client;
   const known = packet.long();
   const paths = () => packet.list(() => packet.text());
@@ -187,7 +186,8 @@ export function* setWatches(packet: JuteReader, client: Client, withPersistent: 
   const absent = paths();
   const parents = paths();
   const [persistent, recursive] = withPersistent ? [paths(), paths()] : [[], []];
-  const fire = (type: TreeEvent['type'], path: string) => client.notify([[new Notification({ type, path }, -1)]]);
+  const fire = (type: TreeEvent['type'], path: string) =>
+    client.notify([[new Notification({ type, path, acl: client.aclOf(path) }, -1)]]);
 
   yield* eachInSlices(nodes, (path) => {
     const stat = client.statOf(path);

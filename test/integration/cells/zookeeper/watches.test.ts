@@ -1,4 +1,4 @@
-/** Clients that repeatedly fail over between gateways, while others write, miss no change that they watch. */
+/** A client that restores its watches on a new connection misses no change that it may see, and hears of no other. */
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, test } from 'vitest';
@@ -111,4 +111,32 @@ test(`WATCHES_SEED=${SEED}: every watcher converges on the final state, at which
     end.abort();
     await running.finally(() => Promise.all(gateways.map((gateway) => gateway.close())));
   }
+});
+
+test.for([
+  { proof: 'ada:secret', heard: ['/gone', '/secret', '/open', '/secret', '/open', '/secret', '/open'] },
+  { proof: 'ada:wrong', heard: ['/gone', '/open', '/open', '/open'] },
+])('restored watches report only the nodes that $proof may read', async ({ proof, heard }, { onTestFinished }) => {
+  const gateway = await startGateway(zookeeperProtocol, { zookeeper: { port: 0 } });
+  onTestFinished(() => gateway.close());
+  const owner = await WireClient.connect(gateway.port);
+  await ask(owner, { ask: 'auth', scheme: 'digest', proof: 'ada:secret' });
+  await ask(owner, { ask: 'create', path: '/secret', data: null, acl: [[31, 'auth', '']], mode: 0 });
+  await ask(owner, { ask: 'create', path: '/open', data: null, acl: [[1, 'world', 'anyone']], mode: 0 });
+
+  const client = await WireClient.connect(gateway.port);
+  const events: string[] = [];
+  client.onEvent = ({ body }) => {
+    body.int(); // The type of the event, and the state of the connection.
+    body.int();
+    events.push(body.text());
+  };
+  const paths = ['/secret', '/open'];
+  const watches = { data: ['/gone', ...paths], absent: paths, children: paths, persistent: [], recursive: [] };
+  // Stock clients send both requests without waiting, in this order.
+  await Promise.all([
+    ask(client, { ask: 'auth', scheme: 'digest', proof }),
+    ask(client, { ask: 'setWatches2', ...watches }),
+  ]);
+  expect(events).toEqual(heard);
 });
