@@ -40,6 +40,7 @@ export const LEFT_OUT: Readonly<Partial<Record<Scenario, string>>> = {
   'a lock for each order, from the packed package': 'only the lock and its grant run: no holder is killed or paused',
   'Python and Node under one lock, and a Python job, from the packed package':
     'only the HTTP lock and the job run, without the Python client: no holder is killed or paused',
+  'the check of a job on servers': 'it needs a stack of its own, and a host that the test runs',
 };
 
 /** A part whose app has been synthesised. */
