@@ -137,17 +137,27 @@ function resets(setUp: FunctionSetUp): Scenario {
   return { setUp, title: 'one request is reset', expectations: [{ minutes: 0 }], startsAt: ON_THE_HOUR, run };
 }
 
-/** Work that lasts until its signal aborts and then returns has not failed. */
+/** With `ifNotLeader: 'skip'`, work that lasts until its signal aborts and then returns has not failed. */
 function worksUntilSignal(setUp: FunctionSetUp): Scenario {
   async function run(account: Account): Promise<string> {
     const expectQuiet = await beforeRun(account, setUp);
     const since = account.now;
-    for (const fn of candidatesOf(account)) fn.setVariables({ CONTINUOUS: 'true' });
+    for (const fn of candidatesOf(account)) fn.update({ CONTINUOUS: 'true', SKIPS: 'true' });
     await account.pass(4 * MINUTE);
     expectQuiet();
     const steps = runsSince(account, since).length;
     assert.ok(steps > 4, `Expected several steps in each run, but counted ${steps} in all.`);
     return `${steps} steps`;
+  }
+  return { setUp, title: "with 'skip', the work returns when its signal aborts", startsAt: ON_THE_HOUR, run };
+}
+
+/** By default, the same work may have stopped early. */
+function stopsEarly(setUp: FunctionSetUp): Scenario {
+  async function run(account: Account): Promise<string> {
+    (await beforeRun(account, setUp))();
+    for (const fn of candidatesOf(account)) fn.setVariables({ CONTINUOUS: 'true' });
+    return expectAlarm(account, { alarm: 'workFailed', minutes: 2 }, account.now + LEAD_MS);
   }
   return { setUp, title: 'the work returns when its signal aborts', startsAt: ON_THE_HOUR, run };
 }
@@ -155,7 +165,7 @@ function worksUntilSignal(setUp: FunctionSetUp): Scenario {
 /** These need several functions whose timeout ends before the next trigger. */
 const timeoutScenarios = (setUp: FunctionSetUp): Scenario[] =>
   setUp.name === 'listed'
-    ? [worksUntilSignal(setUp), oneBroken(setUp, STALLS, { alarm: 'workFailed', minutes: 2 })]
+    ? [worksUntilSignal(setUp), stopsEarly(setUp), oneBroken(setUp, STALLS, { alarm: 'workFailed', minutes: 2 })]
     : [];
 
 export function functionScenarios(setUp: FunctionSetUp): Scenario[] {

@@ -6,4 +6,6 @@ import { lead } from './work.js';
 const election = Election.fromEnvironment();
 election.on('error', (error) => console.error(error.message));
 
-export const handler = leaderOnly(election, (_event, leadership) => lead(leadership));
+const ifNotLeader = process.env.SKIPS ? 'skip' : undefined;
+
+export const handler = leaderOnly(election, (_event, leadership) => lead(leadership), { ifNotLeader });
