@@ -166,7 +166,7 @@ export class Watches {
 const NOTIFICATION_XID = -1;
 const SYNC_CONNECTED = 3;
 
-/** A connection that can restore its watches. Its queries bypass ACL checks, and are undefined for a missing node. */
+/** A connection that can restore its watches. Its queries bypass ACLs, and return undefined for a missing node. */
 export interface RestoringClient extends WatchingClient {
   readonly watches: Watches;
   statOf(path: string): Stat | undefined;
@@ -175,8 +175,8 @@ export interface RestoringClient extends WatchingClient {
 
 /**
  * Restores the watches of a client that has reconnected. A watch fires at once if its node changed after the client's
- * last zxid, so each path can be checked at its own time. The client can name any path, so each event carries its
- * node's ACL, like that of a live change.
+ * last zxid, so each path can be checked at its own time. The client can name any path, so an event carries its
+ * node's ACL, unless the node has been deleted.
  */
 export function* setWatches(packet: JuteReader, client: RestoringClient, withPersistent: boolean): Sliced<void> {
   const { watches } = client;

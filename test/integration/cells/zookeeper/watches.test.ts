@@ -1,4 +1,4 @@
-/** A client that restores its watches on a new connection misses no change that it may see, and hears of no other. */
+/** A client that restores its watches on a new connection misses no change of the nodes that it may read. */
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, test } from 'vitest';
