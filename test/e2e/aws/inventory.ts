@@ -10,7 +10,7 @@ import { get, json, query, texts } from './signed.js';
 /**
  * One sorted line for each resource, without the log groups that were created after their stack's deletion began. The
  * emulator recreates one when a deleted function's last invocation ends, whereas Lambda would need
- * `logs:CreateLogGroup`, which no role has.
+ * `logs:CreateLogGroup`, which the roles of Tenure's functions lack.
  * @param destroyedAt when the deletion began, for a log group that is not named after a stack in `cloud.deletions`
  */
 export async function inventory(cloud: Cloud, destroyedAt = Number.POSITIVE_INFINITY): Promise<string[]> {
