@@ -30,6 +30,7 @@ export async function failuresOf(
     {
       config: false,
       watch: false,
+      fsModuleCache: false, // it would serve the code of an earlier mutant
       include: [file],
       testNamePattern: title.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&'),
       testTimeout: TIMEOUT_MS,
