@@ -50,9 +50,7 @@ async function defined(prefix: string): Promise<string[]> {
 }
 
 function witnessed(output: string): Map<string, number> {
-  return new Map(
-    [...output.matchAll(/^(\w+) was witnessed in (\d+) trace/gm)].map(([, name, n]) => [name!, Number(n)]),
-  );
+  return new Map([...output.matchAll(/^(\w+) was observed in (\d+) trace/gm)].map(([, name, n]) => [name!, Number(n)]));
 }
 
 export async function typeCheck(): Promise<Result> {
