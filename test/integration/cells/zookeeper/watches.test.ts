@@ -6,7 +6,7 @@ import { SeededRandom } from '../../../../lib/base/seeded-random.js';
 import { cellInMemory } from '../../../../lib/cells/cell/options.js';
 import { startGateway } from '../../../../lib/cells/gateway/gateway.js';
 import { zookeeperProtocol } from '../../../../lib/cells/zookeeper/protocol.js';
-import { type ClientSession, WireClient } from '../../../../lib/cells/zookeeper/wire/client.js';
+import { type ClientSession, type Packet, WireClient } from '../../../../lib/cells/zookeeper/wire/client.js';
 import { OPERATION } from '../../../../lib/cells/zookeeper/wire/codes.js';
 import { type Request, writeRequest } from '../../../robustness/cells/zookeeper/real/requests.js';
 import { ignoreStalls } from '../../../support/ignore-stalls.js';
@@ -20,6 +20,12 @@ const WRITES = 150;
 
 const ask = (client: WireClient, request: Request, lastZxid = 0) =>
   client.request(OPERATION[request.ask], (body) => writeRequest(body, request, lastZxid));
+
+function pathOf({ body }: Packet): string {
+  body.int(); // The type of the event, and the state of the connection.
+  body.int();
+  return body.text();
+}
 
 /** Behaves like a standard client: it rereads changed nodes, and restores its watches after reconnecting. */
 class Watcher {
@@ -48,11 +54,9 @@ class Watcher {
 
   async #connect(): Promise<WireClient> {
     const client = new WireClient(this.random.pick(this.ports));
-    client.onEvent = ({ zxid, body }) => {
-      body.int(); // The type of the event, and the state of the connection.
-      body.int();
-      this.#watched.delete(body.text());
-      this.#lastZxid = Math.max(this.#lastZxid, zxid);
+    client.onEvent = (event) => {
+      this.#watched.delete(pathOf(event));
+      this.#lastZxid = Math.max(this.#lastZxid, event.zxid);
     };
     await client.open({ lastZxid: this.#lastZxid, ...(this.#session && { session: this.#session }) });
     expect(client.session.id, 'its session lives').not.toBe(0n);
@@ -116,27 +120,26 @@ test(`WATCHES_SEED=${SEED}: every watcher converges on the final state, at which
 test.for([
   { proof: 'ada:secret', heard: ['/gone', '/secret', '/open', '/secret', '/open', '/secret', '/open'] },
   { proof: 'ada:wrong', heard: ['/gone', '/open', '/open', '/open'] },
-])('restored watches report only the nodes that $proof may read', async ({ proof, heard }, { onTestFinished }) => {
-  const gateway = await startGateway(zookeeperProtocol, { zookeeper: { port: 0 } });
-  onTestFinished(() => gateway.close());
-  const owner = await WireClient.connect(gateway.port);
-  await ask(owner, { ask: 'auth', scheme: 'digest', proof: 'ada:secret' });
-  await ask(owner, { ask: 'create', path: '/secret', data: null, acl: [[31, 'auth', '']], mode: 0 });
-  await ask(owner, { ask: 'create', path: '/open', data: null, acl: [[1, 'world', 'anyone']], mode: 0 });
+])(
+  'restored watches report deleted nodes, and those that $proof may read',
+  async ({ proof, heard }, { onTestFinished }) => {
+    const gateway = await startGateway(zookeeperProtocol, { zookeeper: { port: 0 } });
+    onTestFinished(() => gateway.close());
+    const owner = await WireClient.connect(gateway.port);
+    await ask(owner, { ask: 'auth', scheme: 'digest', proof: 'ada:secret' });
+    await ask(owner, { ask: 'create', path: '/secret', data: null, acl: [[31, 'auth', '']], mode: 0 });
+    await ask(owner, { ask: 'create', path: '/open', data: null, acl: [[1, 'world', 'anyone']], mode: 0 });
 
-  const client = await WireClient.connect(gateway.port);
-  const events: string[] = [];
-  client.onEvent = ({ body }) => {
-    body.int(); // The type of the event, and the state of the connection.
-    body.int();
-    events.push(body.text());
-  };
-  const paths = ['/secret', '/open'];
-  const watches = { data: ['/gone', ...paths], absent: paths, children: paths, persistent: [], recursive: [] };
-  // Stock clients send both requests without waiting, in this order.
-  await Promise.all([
-    ask(client, { ask: 'auth', scheme: 'digest', proof }),
-    ask(client, { ask: 'setWatches2', ...watches }),
-  ]);
-  expect(events).toEqual(heard);
-});
+    const client = await WireClient.connect(gateway.port);
+    const events: string[] = [];
+    client.onEvent = (event) => events.push(pathOf(event));
+    const paths = ['/secret', '/open'];
+    const watches = { data: ['/gone', ...paths], absent: paths, children: paths, persistent: [], recursive: [] };
+    // Stock clients send both requests without waiting, in this order.
+    await Promise.all([
+      ask(client, { ask: 'auth', scheme: 'digest', proof }),
+      ask(client, { ask: 'setWatches2', ...watches }),
+    ]);
+    expect(events).toEqual(heard);
+  },
+);
