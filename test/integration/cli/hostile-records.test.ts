@@ -6,8 +6,9 @@ import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import * as fc from 'fast-check';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { changeRow } from '../../../lib/cli/commands/election/leader-changes.js';
+import { changeRow, changesOf } from '../../../lib/cli/commands/election/change.js';
 import type { Item } from '../../../lib/dynamo/item.js';
+import { LEADERSHIP_EVENTS } from '../../../lib/names/leadership-events.js';
 import { changeOf } from '../../../lib/serverless/leadership-event.js';
 import { corrupted, INVISIBLE, texts } from '../../support/hostile.js';
 import { ignoreStalls } from '../../support/ignore-stalls.js';
@@ -117,13 +118,22 @@ test('status lists the first 50 of 4,000 hostile candidates, and all with --all'
   expect(await run('status', 'evil', '--all')).toContain('3999\\u001b[2J');
 });
 
-test('hostile stream records become rows of text, or count as malformed', async () => {
-  await fc.assert(
-    fc.property(hostile, hostile, (OldImage, NewImage) => {
-      const change = changeOf({ dynamodb: { Keys: { pk: { S: 'election#evil' } }, OldImage, NewImage } });
-      if ('malformed' in change) check(change.malformed);
-      else for (const event of change.events) expect(changeRow(event)).toHaveLength(3);
+test('hostile stream records become rows of text, or count as malformed', () => {
+  const transitions = Object.keys(LEADERSHIP_EVENTS).map((S) =>
+    corrupted(() => ({ ...record(), term: { N: '8' }, previous: { S: 'ben' }, transition: { S } })),
+  );
+  let rows = 0;
+  fc.assert(
+    fc.property(hostile, fc.oneof(...transitions), (OldImage, NewImage) => {
+      const written = { dynamodb: { Keys: { pk: { S: 'election#evil' } }, OldImage, NewImage } };
+      const change = changeOf(written);
+      if ('malformed' in change) return check(change.malformed);
+      for (const row of changesOf(written, change).map(changeRow)) {
+        expect(row).toEqual([expect.any(String), expect.stringMatching(/^term \d+$/), expect.any(String)]);
+        rows += 1;
+      }
     }),
     { seed: SEED, numRuns: 1_000 },
   );
+  expect(rows, 'the rows that were checked').toBeGreaterThan(0);
 });
