@@ -170,16 +170,18 @@ class Drawing {
   }
 
   request(): Request {
+    if (this.is(0.03)) return this.setAcl();
     const draw = this.number(10);
     if (draw < 5) return this.change();
     return draw < 8 || this.hasQuotas ? this.read() : this.rare();
   }
 
-  /** Requests that must not be pipelined with others. */
-  alone(): Request {
-    // It is answered ahead of earlier requests.
-    if (this.is(0.2)) return { ask: 'auth', scheme: 'digest', proof: this.one(['ada:secret', 'bob:x']) };
-    // A real server may check the following writes against the old ACL.
+  /** It is answered ahead of earlier requests, so it must not be pipelined with others. */
+  auth(): Request {
+    return { ask: 'auth', scheme: 'digest', proof: this.one(['ada:secret', 'bob:x']) };
+  }
+
+  setAcl(): Request {
     return { ask: 'setAcl', path: this.path(), acl: this.is(0.5) ? OPEN : this.acl(), version: this.version() };
   }
 
@@ -211,7 +213,7 @@ class Drawing {
     const client = this.number(clients);
     if (this.is(0.005)) return { client, requests: [{ ask: 'closeSession' }] };
     if (this.hasQuotas && this.is(0.02)) return { client, requests: this.quota() };
-    if (this.is(0.08)) return { client, requests: [this.alone()] };
+    if (this.is(0.016)) return { client, requests: [this.auth()] };
     if (this.is(0.01)) {
       const [data, absent, children, persistent, recursive] = [
         this.paths(),
