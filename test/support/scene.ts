@@ -9,9 +9,9 @@ import type { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { DynamoDBDocumentClient } from '@aws-sdk/lib-dynamodb';
 import { test as base } from 'vitest';
 import type { Item } from '../../lib/dynamo/item.js';
+import type { GivenEffects } from '../../lib/election/context.js';
 import {
   type CampaignOptions,
-  type Effects,
   Election,
   type ElectionEvents,
   type ElectionOptions,
@@ -82,7 +82,7 @@ export interface Run {
 export type CandidateOptions = Partial<ElectionOptions> & {
   /** Connect through this proxy. */
   via?: FaultProxy;
-  effects?: Partial<Effects>;
+  effects?: GivenEffects;
 };
 
 export class Scene {

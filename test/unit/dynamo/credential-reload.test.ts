@@ -1,6 +1,5 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { reloadingClient } from '../../../lib/dynamo/credential-reload.js';
-import type { Credentials } from '../../../lib/dynamo/credentials.js';
 
 const KEYS = { accessKeyId: 'id', secretAccessKey: 'secret' };
 
@@ -8,7 +7,7 @@ beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
 
 /** The seconds at which a client reloads, while one of its requests fails in each. */
-async function reloadTimes(name: string, reload: () => Promise<Credentials>): Promise<number[]> {
+async function reloadTimes(name: string, reload: () => Promise<typeof KEYS>): Promise<number[]> {
   const times: number[] = [];
   let second = -1;
   const { sendPolicy } = reloadingClient(() => {
