@@ -29,5 +29,5 @@ export function etcdTable(found: BesideEtcd): Section {
     both(`leases lost, of ${whole(leases.count)} with a TTL of 10 s`, leases.lost),
     ['write units/s for those leases, on three gateways', '', leases.unitsPerSecond.toFixed(1)],
   ];
-  return ['A gateway beside etcd', table(['', 'etcd 3.7.4', 'Tenure'], rows)];
+  return ['A gateway beside etcd', table(['', 'etcd 3.7.5', 'Tenure'], rows)];
 }

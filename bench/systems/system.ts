@@ -19,7 +19,7 @@ export const TITLES: Readonly<Record<SystemName, string>> = {
   tenure: 'Tenure',
   'tenure-guardian': 'Tenure with `guardian` and `wake`',
   'tenure-container': 'the same in a container',
-  etcd: 'etcd 3.7.4',
+  etcd: 'etcd 3.7.5',
   zookeeper: 'ZooKeeper 3.9',
   deliveryhero: '@deliveryhero/dynamodb-lock 2.0.0',
   'dynamodb-lock-client': 'dynamodb-lock-client 0.7.3',
