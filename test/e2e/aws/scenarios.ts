@@ -16,7 +16,7 @@ import { containerJob } from './scenarios/container-job.js';
 import { contract } from './scenarios/contract.js';
 import { crash, tickRecovers } from './scenarios/crash.js';
 import { crashRelease } from './scenarios/crash-release.js';
-import { firstByCall, firstByTick, strangersAreRefused } from './scenarios/first-leader.js';
+import { firstByTick, firstLeaderWorks, leaderByCall, strangersAreRefused } from './scenarios/first-leader.js';
 import { handOver } from './scenarios/hand-over.js';
 import { deployJobs, jobs } from './scenarios/job.js';
 import { jobAlarms } from './scenarios/job-alarms.js';
@@ -161,7 +161,8 @@ export async function runScenarios(
 }
 
 async function firstCall(world: Environment, failing: Deployed, run: Run): Promise<void> {
-  await run('the first leader, by a call', 'first-leader', () => firstByCall(world, failing));
+  await run('the first leader works', 'first-leader', () => firstLeaderWorks(world, failing));
+  await run('a leader by a call', 'first-leader', () => leaderByCall(world, failing));
   const [one] = failing.stack.candidates.values();
   await world.cloud.wake(one!.name); // the other scenarios need a leader, even if this one is not selected
 }

@@ -1,10 +1,11 @@
 /**
- * After a deployment, the tick or an invocation elects a leader. It keeps renewing, and standbys return
- * quickly.
+ * After a deployment, the tick elects a leader. It keeps renewing, and standbys return quickly. Without ticks and
+ * events, an invocation elects one.
  */
 import { GetItemCommand } from '@aws-sdk/client-dynamodb';
 import { until } from '../../../support/until.js';
 import type { Deployed, Environment } from '../environment.js';
+import type { Held } from '../watch.js';
 
 /** The first tick comes within a minute, and the emulator adds a few seconds. */
 const TICK_LIMIT_MS = 90_000;
@@ -19,23 +20,37 @@ export async function firstByTick({ report }: Environment, { watch, at }: Deploy
   report.equal('the first term is 1', watch.sightings[0]?.record.term, 1);
 }
 
-/** A manual invocation right after the deployment elects the first leader. */
-export async function firstByCall(world: Environment, deployed: Deployed): Promise<void> {
-  const { report, cloud } = world;
-  const { stack, watch } = deployed;
-  const [id, one] = [...stack.candidates][1]!;
-  const calledAt = performance.now();
-  const isVacant = watch.latest === undefined;
-  await cloud.wake(one.name);
-  const first = await watch.leader();
-  if (isVacant) {
-    report.time('first leader by a call, cold', first.at - calledAt, AT_ONCE_MS);
-    report.equal('the candidate that was called leads', first.record.holder, id);
-  } else report.log('  the deploy took so long that the tick came before the call');
-  await watch.until('three heartbeats of one term', ({ beat }) => beat >= 3);
-  report.check('heartbeats go on in the same term', true);
+/** The first leader renews and works, and the other candidates leave it alone. */
+export async function firstLeaderWorks(world: Environment, deployed: Deployed): Promise<void> {
+  await deployed.watch.until('three heartbeats of one term', ({ beat }) => beat >= 3);
+  world.report.check('heartbeats go on in the same term', true);
   await workIsVisible(world, deployed);
   await standbysEndAtOnce(world, deployed);
+}
+
+/**
+ * A manual invocation fills a vacancy. A new schedule fires at once, so a call after the deployment would race with the
+ * first tick. Instead, the leader is killed while nothing else can wake a candidate.
+ */
+export async function leaderByCall({ report, cloud }: Environment, { stack, watch }: Deployed): Promise<void> {
+  await stack.switchTicks(false);
+  await stack.switch(stack.vacancyRules, false);
+  try {
+    // A leader that dies before its first heartbeat may not have sent its timer.
+    const { record } = (await watch.until('a heartbeat', ({ holder, beat }) => holder !== undefined && beat > 0, {
+      since: watch.sightings.length,
+    })) as Held;
+    stack.kill(record.holder);
+    await watch.until('the expiry', ({ holder, term }) => holder === undefined && term === record.term);
+    const calledAt = performance.now();
+    await cloud.wake(stack.candidates.get(record.holder)!.name);
+    const next = await watch.leader();
+    report.time('a leader by a call, cold', next.at - calledAt, AT_ONCE_MS);
+    report.equal('the candidate that was called leads', next.record.holder, record.holder);
+  } finally {
+    await stack.switch(stack.vacancyRules, true);
+    await stack.switchTicks(true);
+  }
 }
 
 async function workIsVisible({ report }: Environment, { stack, watch }: Deployed): Promise<void> {
