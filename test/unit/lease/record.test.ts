@@ -136,6 +136,7 @@ describe('a value', () => {
     ['an object with an undefined property', { a: 1, b: undefined }],
     ['31 levels', nested(31)],
     ['a set', new Set(['a', 'b'])],
+    ['a set of a number and its negative', new Set([1, -1])],
     ['an emoji', '🗳'],
     ['400 bytes', 'x'.repeat(400)],
     ['400 non-ASCII bytes', 'é'.repeat(200)],

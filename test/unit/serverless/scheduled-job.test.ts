@@ -257,6 +257,44 @@ describe('invoked every minute', () => {
   });
 });
 
+describe('catching up on three missed firings', () => {
+  const CATCHING_UP = { ...TICKED, catchUpMs: 60 * MINUTE };
+  beforeEach(async () => {
+    await tick(fn.environment(record, CATCHING_UP), 0, 0); // the job exists from now on
+    await untilMinute(41.5);
+  });
+  const lasting =
+    (ms: number): JobHandler =>
+    async (leadership, run) => {
+      await record(leadership, run);
+      await sleep(ms);
+    };
+
+  test('one invocation runs them and the latest, oldest first', async () => {
+    const result = await fn.environment(record, CATCHING_UP)();
+    expect(minutes).toEqual([10, 20, 30, 40]);
+    expect(result).toMatchObject({ ran: true, period: new Date(START + 40 * MINUTE) });
+  });
+
+  test('an invocation that has used a tenth of its time leaves the rest to the next tick', async () => {
+    const invoke = fn.environment(lasting(20_000), CATCHING_UP, { timeoutMs: 5 * MINUTE });
+    await invoke();
+    expect(minutes).toEqual([10, 20]);
+    await tick(invoke, 43, 43);
+    expect(minutes).toEqual([10, 20, 30, 40]);
+  });
+
+  test('a pause ends it, and the invocation returns its last run', async () => {
+    const pausing: JobHandler = async (leadership, run) => {
+      await record(leadership, run);
+      await fn.election().pauseJob();
+    };
+    const result = await fn.environment(pausing, CATCHING_UP)();
+    expect(minutes).toEqual([10]);
+    expect(result).toMatchObject({ ran: true, period: new Date(START + 10 * MINUTE) });
+  });
+});
+
 describe('the time of a try', () => {
   const TWICE = { ...TICKED, maxTries: 2, backoffMs: 1_000 };
   let starts: number[];
