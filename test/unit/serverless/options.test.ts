@@ -18,6 +18,11 @@ test.each<[string, () => unknown, string]>([
   ['leaderOnly without an election', () => leaderOnly({} as Any, nothing), 'an Election'],
   ['leaderOnly without a handler', () => leaderOnly(election, undefined as Any), 'a function'],
   [
+    'leaderOnly with a sink that cannot flush',
+    () => leaderOnly(election, nothing, { sink: { add: nothing } as Any }),
+    'flush()',
+  ],
+  [
     'leaderOnly with an invalid `otherwise`',
     () => leaderOnly(election, nothing, { otherwise: 3 as Any }),
     '`otherwise`',
