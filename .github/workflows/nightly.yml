@@ -1,14 +1,10 @@
 name: nightly
 
 on:
+  # GitHub disables schedules in a new fork. Enable this workflow under Actions, or it never runs there.
   schedule:
     - cron: "17 2 * * *"
   workflow_dispatch:
-  workflow_call:
-    inputs:
-      release:
-        description: Runs only what a release needs.
-        type: boolean
 
 permissions:
   contents: read
@@ -18,7 +14,6 @@ jobs:
     uses: ./.github/workflows/test.yml
 
   newest-node:
-    if: ${{ !inputs.release }}
     runs-on: ubuntu-24.04
     timeout-minutes: 60
     steps:
@@ -65,7 +60,7 @@ jobs:
       - uses: ./.github/actions/setup
         with:
           cache: long-${{ matrix.part }}
-      - run: npm run test:long -- ${{ inputs.release && '--release' || '' }} ${{ matrix.part }}
+      - run: npm run test:long -- ${{ matrix.part }}
       - uses: actions/upload-artifact@043fb46d1a93c77aae656e7c1c64a875d1fc6a0a # v7.0.1
         if: ${{ !cancelled() }}
         with:
