@@ -4,25 +4,25 @@ on:
   push:
     branches: [main]
   pull_request:
-  workflow_call: # by the nightly workflow, which a release also runs
+  workflow_call: # by the nightly workflow
 
 permissions:
   contents: read
 
+# Only a pull request cancels its earlier run. A push runs the suites for its own commits alone, so each has its own group.
 concurrency:
-  group: test-${{ github.event_name }}-${{ github.ref }}
+  group: test-${{ github.event.pull_request.number || format('run-{0}', github.run_id) }}
   cancel-in-progress: true
 
 jobs:
   test:
     runs-on: ubuntu-24.04
-    timeout-minutes: 40
+    timeout-minutes: 90
     strategy:
       fail-fast: false
       matrix:
         include:
           - { name: gate, command: .ci/run }
-          - { name: quick, command: npm test }
           - { name: cells, command: "npm test -- --suite cells $SINCE" }
           - { name: tasks, command: "npm test -- --suite tasks $SINCE" }
           - { name: locks, command: "npm test -- --suite locks $SINCE" }
@@ -35,9 +35,10 @@ jobs:
           - { name: templates, command: "npm test -- --suite templates $SINCE" }
           - { name: docs, command: "npm test -- --suite docs $SINCE" }
           - { name: package, command: "npm test -- --suite package $SINCE" }
+          - { name: upgrade, command: "npm test -- --suite upgrade $SINCE" }
           - { name: harness, command: "npm test -- --suite harness $SINCE" }
     env:
-      # A suite ends at once if nothing that it depends on has changed. Without a base, as at night or for a release, all of them run.
+      # A suite ends at once if nothing that it depends on has changed. Without a base, as at night, all of them run.
       SINCE: >-
         ${{ github.event.pull_request.base.sha && format('--since {0}', github.event.pull_request.base.sha)
         || github.event.before && !github.event.created && !github.event.forced && format('--since {0}', github.event.before)

@@ -29,7 +29,7 @@ runs:
         python-version: "3.15"
     - uses: mamba-org/setup-micromamba@d7c9bd84e824b79d2af72a2d4196c7f4300d3476
       with:
-        micromamba-version: 2.3.2-0
+        micromamba-version: 2.9.0-0
         init-shell: none
     # Only the package managers' own caches, which they validate, so that an old entry cannot change a result.
     - uses: actions/cache@cdf6c1fa76f9f475f3d7449005a359c84ca0f306 # v5.0.3
@@ -41,5 +41,16 @@ runs:
           ~/go/pkg/mod
         key: ${{ inputs.cache }}-${{ hashFiles('package-lock.json', '**/go.sum', '**/pom.xml', '**/*requirements*.txt') }}
         restore-keys: ${{ inputs.cache }}-
+    - name: Install Maven, by means of the runner's own
+      env:
+        VERSION: 3.10.3
+        SHA512: 7d3df2acfb4fd2a6e0e2bd19509e336484cc7c205e6c26bdba4cf5656a6513ee64d97e8de0350eb484b8e905c9b4b0058b9a14086293fed788599b593a3c16ff
+      run: |
+        cd "$RUNNER_TEMP"
+        mvn --batch-mode --quiet dependency:copy -DoutputDirectory="$PWD" -Dartifact="org.apache.maven:apache-maven:$VERSION:tar.gz:bin"
+        echo "$SHA512  apache-maven-$VERSION-bin.tar.gz" | sha512sum --check
+        tar -xzf "apache-maven-$VERSION-bin.tar.gz"
+        echo "$PWD/apache-maven-$VERSION/bin" >>"$GITHUB_PATH"
+      shell: bash
     - run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0 # for the rehearsal and the guardian's test
       shell: bash
