@@ -6,8 +6,8 @@ import { ms, table } from './table.js';
 
 const SET_UPS: readonly (readonly [SystemName, string])[] = [
   ['tenure', 'a DynamoDB table'],
-  ['tenure-guardian', 'the table, [two options and a UDP port](docs/elections/failover.md#make-failover-faster)'],
-  ['tenure-container', 'those, and [an entry script](docs/elections/containers.md#failover-after-a-crash)'],
+  ['tenure-guardian', 'the table, two options and a UDP port'],
+  ['tenure-container', 'those, and an entry script'],
   ['etcd', 'servers with disks: one here, usually three'],
 ];
 

@@ -62,7 +62,7 @@ export function picture(found: Parts['failover'], { release, machine }: Setting)
   ];
   return `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 ${WIDTH} ${HEIGHT}" width="${WIDTH}" height="${HEIGHT}" role="img" aria-labelledby="t d" font-family="system-ui, -apple-system, 'Segoe UI', Roboto, 'DejaVu Sans', sans-serif">
   <title id="t">Failover times, measured side by side</title>
-  <desc id="d">For each system, the time to the next leader after a crash, a shutdown and a resignation. The figures are in docs/reference/benchmarks.md.</desc>
+  <desc id="d">For each system, the time to the next leader after a crash, a shutdown and a resignation. The figures are in the manual's tables of benchmarks.</desc>
   <style>${STYLE}
   </style>
   <rect width="${WIDTH}" height="${HEIGHT}" rx="10" fill="#f7f8fb"/>

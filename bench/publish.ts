@@ -2,6 +2,7 @@
 import { existsSync } from 'node:fs';
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { writeSection, writeTableAt } from '../test/support/markers.mjs';
 import { headline } from './headline.js';
 import { picture } from './picture.js';
 import { tables } from './report.js';
@@ -10,26 +11,18 @@ import { ROOT } from './setup.js';
 
 const RESULTS = join(ROOT, 'bench', 'results.json');
 const PICTURE = join(ROOT, 'docs', 'img', 'bench.svg');
-const PAGE = join(ROOT, 'docs', 'reference', 'benchmarks.md');
-const README = join(ROOT, 'README.md');
-const TABLES = /(<!-- tables: [^>]*-->\n)[\s\S]*(\n<!-- end of the tables -->)/;
 
-export async function publish(results: Results): Promise<void> {
+export async function publish(measured: Results): Promise<void> {
   const round = (_: string, value: unknown) => (typeof value === 'number' ? Math.round(value * 1e3) / 1e3 : value);
-  await writeFile(RESULTS, `${JSON.stringify(results, round)}\n`);
+  const saved = JSON.stringify(measured, round);
+  await writeFile(RESULTS, `${saved}\n`);
+  // The tables come from the rounded results, so that a test can generate them again.
+  const results = JSON.parse(saved) as Results;
   const { failover, setting, partSettings } = results;
-  await replaceTables(PAGE, tables(results));
+  writeSection('benchmarks', tables(results));
   if (failover === undefined) return;
   await writeFile(PICTURE, picture(failover, partSettings?.failover ?? setting));
-  await replaceTables(README, headline(failover, results.functions));
-}
-
-async function replaceTables(file: string, markdown: string): Promise<void> {
-  const page = await readFile(file, 'utf8');
-  await writeFile(
-    file,
-    page.replace(TABLES, (_, begin: string, end: string) => `${begin}\n${markdown}\n${end}`),
-  );
+  writeTableAt('failover-times', headline(failover, results.functions).trim());
 }
 
 /** The published results, for a run that replaces only some parts. */

@@ -1,12 +1,12 @@
 /** The releases, read from the table in the manual, which is their only list. */
-import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
-import { type Build, buildRelease, ROOT } from './builds.js';
 
-export const RELEASES_PAGE = 'docs/internals/releasing.md';
+import { pageOf, tableAt } from '../support/markers.mjs';
+import { type Build, buildRelease } from './builds.js';
+
+export const RELEASES_PAGE = pageOf('releases');
 export const RELEASE_ROW = /^\| (\d+\.\d+(?:\.\d+)?) \| `([0-9a-f]{7,})` \|$/gm;
 
-const rows = readFileSync(join(ROOT, RELEASES_PAGE), 'utf8').matchAll(RELEASE_ROW);
+const rows = tableAt('releases').matchAll(RELEASE_ROW);
 const COMMITS = new Map([...rows].map(([, release, commit]) => [release!, commit!]));
 
 /** Oldest first. Compare their positions, because 0.10 is less than 0.9 both as text and as a decimal. */

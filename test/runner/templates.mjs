@@ -2,10 +2,8 @@
 import { execFileSync } from 'node:child_process';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { pagesWith } from '../support/markers.mjs';
 import { ROOT } from './steps.mjs';
-
-/** The suite `templates` runs the commands of these pages, which may name the package's version. */
-const PAGES = ['docs/elections/terraform-tutorial.md', 'docs/elections/templates.md'];
 
 /**
  * A checkout's templates and their pages, without its version. Of an archive only the name counts, because its code
@@ -18,7 +16,8 @@ export function comparableTemplates(root, templates) {
   const textOf = (file) => (file.endsWith('.zip') ? '' : readFileSync(file, 'utf8').replaceAll(version, ''));
   return Object.fromEntries([
     ...readdirSync(templates).map((name) => [name, textOf(join(templates, name))]),
-    ...PAGES.map((page) => [page, textOf(join(root, page))]),
+    // The suite `templates` runs the commands of these pages.
+    ...pagesWith('terraform-', root).map((page) => [page, textOf(join(root, page))]),
   ]);
 }
 

@@ -229,21 +229,21 @@ const withTotals = ({ items, timers }: ReturnType<typeof alwaysMode>) => ({
   '**total**': sum(items) + timers,
 });
 
-/** The tables of the page. */
+/** The generated tables, by their markers. */
 export const TABLES = {
-  modes: table(
+  'mode-costs': table(
     ['item', '`always`', '`scheduled`, 2 s per run'],
     byMode(withTotals(alwaysMode()), withTotals(scheduledMode())),
   ),
-  leases: table(
+  'lease-costs': table(
     ['lease', 'heartbeats', 'expiry timers', 'total without timers', 'total'],
     [3, 5, 10, 30, 60, 300].map((leaseS) => {
       const { items, timers } = alwaysMode((leaseS * 3) / 10);
       return [`${leaseS} s`, items.writes, timers, sum(items), sum(items) + timers];
     }),
   ),
-  cloudWatch: table(['item', '`always`', '`scheduled`'], byMode(cloudWatch('always'), cloudWatch('scheduled'))),
-  cluster: table(
+  'cloudwatch-costs': table(['item', '`always`', '`scheduled`'], byMode(cloudWatch('always'), cloudWatch('scheduled'))),
+  'cluster-costs': table(
     ['members', 'heartbeats', 'watches', 'registrar', 'total'],
     [10, 100, 1000].map((members) => {
       const items = cluster(members);
@@ -252,39 +252,51 @@ export const TABLES = {
   ),
 };
 
-/** The page's first table. It takes the amounts that tests count: the totals of jobs and of an idle pool and cell, and their monitoring. */
-export function defaultsTable(
+/** The costs of each deployment with its defaults. It takes the amounts that tests count: the totals of jobs and of an idle pool and cell, and their monitoring. */
+export function defaultCosts(
   counted: Record<'serverJob' | 'job' | 'jobMonitoring' | 'pool' | 'cell' | 'cellMonitoring', number>,
-): string {
+) {
   const heartbeats = SECONDS / ELECTION.heartbeatS;
   const servers = heartbeats * (PRICES.write + PRICES.read);
   const watchdogLogs = ((heartbeats * 0.4) / 1e6) * PRICES.logGb;
   const lambda = ({ items, timers }: ReturnType<typeof alwaysMode>) => sum(items) + timers;
-  const rows: (readonly [string, number, number])[] = [
-    ['an election between two servers, with only a table', servers, 0],
-    [
+  const cents = (amount: number) => Math.round(amount * 100) / 100;
+  const row = (label: string, running: number, monitoring: number) => ({
+    label,
+    running,
+    monitoring,
+    total: cents(running) + cents(monitoring),
+  });
+  return {
+    servers: row('an election between two servers, with only a table', servers, 0),
+    monitoredServers: row(
       'the same with `ServerlessElection`',
       servers + expiryTimers(heartbeats),
       4 * PRICES.alarm + PRICES.dashboard + watchdogLogs,
-    ],
-    ['`ServerlessElection` with a continuous leader in Lambda', lambda(alwaysMode()), sum(cloudWatch('always'))],
-    ['the same in mode `scheduled`', lambda(scheduledMode()), sum(cloudWatch('scheduled'))],
-    ['a job on two servers, with only a table', counted.serverJob, 0],
-    ['a job in Lambda with `ScheduledJob`', counted.job - counted.jobMonitoring, counted.jobMonitoring],
-    ['an idle pool of three workers, with only tables', counted.pool, 0],
-    [
+    ),
+    leader: row(
+      '`ServerlessElection` with a continuous leader in Lambda',
+      lambda(alwaysMode()),
+      sum(cloudWatch('always')),
+    ),
+    scheduled: row('the same in mode `scheduled`', lambda(scheduledMode()), sum(cloudWatch('scheduled'))),
+    serverJob: row('a job on two servers, with only a table', counted.serverJob, 0),
+    job: row('a job in Lambda with `ScheduledJob`', counted.job - counted.jobMonitoring, counted.jobMonitoring),
+    pool: row('an idle pool of three workers, with only tables', counted.pool, 0),
+    monitoredPool: row(
       'the same with `TenureCluster`',
       counted.pool,
       clusterFunctions(3).registrar + 8 * (SERIES * PRICES.metric + PRICES.alarm) + PRICES.dashboard,
-    ],
-    ['an idle cell with two gateways', counted.cell - counted.cellMonitoring, counted.cellMonitoring],
-  ];
-  const cents = (amount: number) => Math.round(amount * 100) / 100;
-  return table(
-    ['deployment', 'requests and compute', 'monitoring', 'total'],
-    rows.map(([label, running, monitoring]) => [label, running, monitoring, cents(running) + cents(monitoring)]),
-  );
+    ),
+    cell: row('an idle cell with two gateways', counted.cell - counted.cellMonitoring, counted.cellMonitoring),
+  };
 }
+
+export const defaultsTable = (costs: ReturnType<typeof defaultCosts>): string =>
+  table(
+    ['deployment', 'requests and compute', 'monitoring', 'total'],
+    Object.values(costs).map(({ label, running, monitoring, total }) => [label, running, monitoring, total]),
+  );
 
 /** The demo app's price of an hour. It is rounded up to a cent. */
 export const hourly = (month: number): number => Math.ceil((100 * month) / HOURS) / 100;

@@ -38,10 +38,6 @@ export const anchorsOf = (page: string): string[] =>
       .replaceAll(' ', '-'),
   );
 
-/** The text under a second-level heading. */
-export const sectionOf = (page: string, heading: string): string =>
-  read(page).split(`\n## ${heading}\n`)[1]!.split('\n## ')[0]!;
-
 /** The code spans in the first column of the tables in a text. */
 export const firstColumn = (markdown: string): string[] =>
   [...markdown.matchAll(/^\| (.*?) \|/gm)].flatMap(([, cell]) => cell!.match(/(?<=`)\w+(?=`)/g) ?? []);

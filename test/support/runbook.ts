@@ -1,14 +1,12 @@
-/** Runs the commands of the runbook's procedure "Leave Tenure" as they are written. */
+/** Runs the commands of a runbook as they are written. */
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { type Cli, PROGRAM } from '../integration/cli/cli.js';
-import { sectionOf } from './markdown.js';
+import { commandsIn } from './markdown.js';
+import { sectionOf } from './markers.mjs';
 
-/** The shell blocks under a heading such as `To etcd`. */
-export function commandsOf(heading: string): string[] {
-  const text = sectionOf('docs/cells/migration.md', 'Leave Tenure').split(`### ${heading}\n`)[1]!.split('\n### ')[0]!;
-  return [...text.matchAll(/```sh\n([\s\S]*?)```/g)].map(([, block]) => block!);
-}
+/** The shell blocks of a marked section. */
+export const commandsOf = (marker: string): string[] => commandsIn(sectionOf(marker));
 
 /**
  * Runs them in the test's folder, on the table `TENURE_TABLE`, and returns all that they print.

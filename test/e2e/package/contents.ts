@@ -16,7 +16,7 @@ const EXPECTED: readonly RegExp[] = [
   /^dist\/lib\/console\/vendor\/(d3\.min\.js|plot\.umd\.min\.js|d3\.LICENSE|plot\.LICENSE)$/,
   /^lib\/console\/public\/[\w-]+\.(js|css|html|svg)$/,
   /^lib\/local\/engine\/assets\/(pom\.xml|dynamodb-local\.(xml|sha256))$/,
-  /^docs\/((elections|tasks|cells|internals|reference)\/)?[\w-]+\.md$/,
+  /^docs\/(?!site\/)([\w-]+\/)*[\w-]+\.md$/,
   /^docs\/(openapi\.json|events\/[\w-]+\.schema\.json|img\/[\w-]+\.(svg|webp))$/,
   /^examples\/([\w-]+\/)?([\w-]+\.(ts|py|sh|md|sql|tf|yaml|json)|requirements\.txt|Dockerfile)$/,
   /^examples\/go-lock\/(main\.go|lock\/lock(_test)?\.go|go\.mod|go\.sum)$/,

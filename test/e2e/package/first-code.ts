@@ -6,12 +6,14 @@ import { cpSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node
 import { join } from 'node:path';
 import { transformSync } from 'esbuild';
 import { type Engine, engineEnv } from '../../../lib/local/engine/engine.js';
+import { codeAt, pageOf, sectionOf } from '../../support/markers.mjs';
 import { startsAndEnds } from './background.js';
 import { type Checks, must, ownEnvironment, run } from './checks.js';
 import type { NodeRelease } from './nodes.js';
 import { ALLOW_GIT, MANIFEST, ROOT } from './packed.js';
 
-const PAGES = ['README.md', 'docs/elections/tutorial.md'];
+/** The markers of the pages for a new user. */
+const PAGES = ['readme', 'election-tutorial'];
 const JEST = '30.5.2';
 /** The pages' placeholder for the package: the tarball in the reader's clone. */
 const PACKAGE = new RegExp(`/path/to/tenure/tenure-${MANIFEST.version}\\.tgz`);
@@ -29,15 +31,16 @@ interface Pasted {
   readonly code: string;
 }
 
-/** The first commands and the first program of a page. */
+/** The first commands and the first program of the page with this marker. */
 export function pasted(page: string): Pasted {
-  const text = readFileSync(join(ROOT, page), 'utf8');
+  const text = sectionOf(page);
   const [, install] = /```sh\n(npm init -y\n(?:npm .*\n)+)/.exec(text) ?? [];
-  const [, file, code] = /`([\w-]+\.mjs)`[^\n]*:\n\n```js\n([\s\S]*?)```/.exec(text) ?? [];
+  const [, introduction, code] = /^(.*?)```js\n(.*?)```/s.exec(text) ?? [];
+  const file = introduction?.match(/(?<=`)[\w-]+\.mjs(?=`)/g)?.at(-1);
   if (install === undefined || file === undefined || code === undefined) {
-    throw new Error(`${page} has no commands that begin with \`npm init -y\`, or no program with a file name.`);
+    throw new Error(`${pageOf(page)} has no commands that begin with \`npm init -y\`, or no program with a file name.`);
   }
-  if (!PACKAGE.test(install)) throw new Error(`${page} does not install from ${PACKAGE}.`);
+  if (!PACKAGE.test(install)) throw new Error(`${pageOf(page)} does not install from ${PACKAGE}.`);
   return { install, file, code };
 }
 
@@ -52,7 +55,7 @@ const environmentWith = ({ path }: NodeRelease, engine: Engine): NodeJS.ProcessE
 export async function installAsPrinted(project: string, spec: string): Promise<string> {
   mkdirSync(project);
   if (spec.startsWith('git+')) writeFileSync(join(project, '.npmrc'), ALLOW_GIT);
-  const commands = pasted('README.md').install.replace(PACKAGE, spec);
+  const commands = pasted('readme').install.replace(PACKAGE, spec);
   await must(`the README's commands, with ${spec},`, run('sh', ['-ec', commands], project));
   return project;
 }
@@ -70,11 +73,11 @@ export async function checkProductionInstall(
   const env = { ...environmentWith(oldest, engine), npm_config_engine_strict: 'true' };
   const sh = (commands: string) => must(commands, run('sh', ['-ec', commands], project, env));
   const hasEngine = () => existsSync(join(project, 'node_modules', '@dynoxide', `${process.platform}-${process.arch}`));
-  await sh(pasted('README.md').install.replace(PACKAGE, tarball));
+  await sh(pasted('readme').install.replace(PACKAGE, tarball));
   const hadEngine = hasEngine();
-  await sh(/`(npm install --omit.*?)`/.exec(readFileSync(join(ROOT, 'docs/reference/deployment.md'), 'utf8'))![1]!);
+  await sh(codeAt('production-install'));
   checks.that('only the install for production lacks the local engine', hadEngine && !hasEngine() ? undefined : 'no');
-  const { file, code } = pasted('README.md');
+  const { file, code } = pasted('readme');
   writeFileSync(join(project, file), code.replace("tableName: 'tenure'", "tableName: 'production'"));
   await sh('npx --no-install tenure table create --table production');
   await checks.passes(`Node ${oldest.version}: the README's program leads in a production install`, () =>
@@ -92,7 +95,7 @@ export async function checkFirstCode(
   await must('tenure table create', run('npx', ['tenure', 'table', 'create'], empty, engineEnv(engine.endpoint)));
   for (const page of PAGES) {
     const { install, file, code } = pasted(page);
-    checks.that(`${page} installs as the README does`, install === pasted('README.md').install ? undefined : install);
+    checks.that(`${page} installs as the README does`, install === pasted('readme').install ? undefined : install);
     const typed = file.replace('.mjs', '.mts');
     for (const name of [file, typed]) writeFileSync(join(empty, name), code);
     for (const release of releases) {
@@ -128,7 +131,7 @@ export async function checkExamples(
   }
 }
 
-/** The test that docs/elections/testing.md shows for vitest, as that page says that jest runs it. */
+/** The test that the manual shows for vitest, as it says that jest runs it. */
 export async function checkJest(checks: Checks, folder: string, tarball: string): Promise<void> {
   const project = join(folder, 'with-jest');
   mkdirSync(project);
@@ -143,9 +146,5 @@ export async function checkJest(checks: Checks, folder: string, tarball: string)
     writeFileSync(join(project, name), transformSync(code, { loader: 'ts' }).code);
   }
   const command = 'NODE_OPTIONS=--experimental-vm-modules npx jest 2>&1';
-  checks.ended(
-    'docs/elections/testing.md: jest runs the test too',
-    await run('sh', ['-c', command], project),
-    /1 passed/,
-  );
+  checks.ended("jest runs the manual's test too", await run('sh', ['-c', command], project), /1 passed/);
 }

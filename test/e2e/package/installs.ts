@@ -10,7 +10,7 @@ import { add, MANIFEST, QUIETLY } from './packed.js';
 /** The README's first program in two processes, on `tenure dev`: the leader is killed, and the standby leads. */
 export function checkFailover(checks: Checks, how: string, project: string): Promise<void> {
   return checks.passes(`installed from ${how}: the README's first program fails over on \`tenure dev\``, async () => {
-    const { file, code } = pasted('README.md');
+    const { file, code } = pasted('readme');
     writeFileSync(join(project, file), code);
     await using dev = new Background('npx --no-install tenure dev --port 0', project);
     const [, port] = await dev.waitFor(/AWS_ENDPOINT_URL_DYNAMODB=http:\/\/127\.0\.0\.1:(\d+)\n/);

@@ -10,6 +10,7 @@ import { extname, join } from 'node:path';
 import type { Page } from 'playwright-core';
 import { packageRoot } from '../../../lib/base/package-root.js';
 import { findChromium, NO_CHROMIUM, openBrowser } from '../../integration/console/browser.js';
+import { readPages } from '../../support/markers.mjs';
 import { until } from '../../support/until.js';
 import { Checks, must, run } from '../package/checks.js';
 
@@ -107,7 +108,8 @@ if (program !== undefined) {
       await page.locator('h5', { hasText: 'tryRun()' }).waitFor();
     });
     await check('diagrams are drawn', async () => {
-      await page.goto(`${site.url}/docs/elections/concepts.html`);
+      const { page: path } = readPages().find(({ text }) => text.includes('```mermaid'))!;
+      await page.goto(`${site.url}/${path.replace('README.md', 'index.md').replace(/md$/, 'html')}`);
       await page.locator('.diagram svg').first().waitFor();
     });
     await check('elections run in the browser: a kill, a pause, a refused write', () => electionsRun(page, site.url));

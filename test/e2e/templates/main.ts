@@ -67,11 +67,11 @@ async function runPart(name: string, report: Report, tools: Tools, tarball: stri
 async function firstDay(project: Project): Promise<void> {
   const { cloud, report } = project;
   const before = await everythingIn(cloud);
-  await follow(project, 'Write the modules');
+  await follow(project, 'modules');
   await repository(project);
-  await follow(project, 'Add the function');
+  await follow(project, 'function');
   await project.addSuite();
-  await follow(project, 'Deploy');
+  await follow(project, 'deploy');
 
   const state = project.state();
   // These mostly wait for ticks and leases. Only the first plans or applies.
@@ -89,7 +89,7 @@ async function firstDay(project: Project): Promise<void> {
   report.unchecked("a key's policy and grants suffice", 'the emulator encrypts nothing');
 
   const removedAt = Date.now();
-  await follow(project, 'Remove everything');
+  await follow(project, 'remove');
   report.equal("the manual's steps remove everything", await everythingIn(cloud, removedAt), before);
 }
 

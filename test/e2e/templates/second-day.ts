@@ -3,13 +3,12 @@ import { cpSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { TEMPLATE_KINDS } from '../../../lib/names/templates.js';
 import { buildLastRelease } from '../../compat/release-table.js';
-import { commandsIn, sectionOf } from '../../support/markdown.js';
+import { codeAt } from '../../support/markers.mjs';
 import { until } from '../../support/until.js';
 import { NAME, startCandidate } from './election.js';
 import { PATIENTLY, type Project, type Resource, resourcesOf, TENURE } from './project.js';
 import { follow } from './tutorial.js';
 
-const PAGE = 'docs/elections/templates.md';
 const EMPTY_PLAN = 'terraform plan -detailed-exitcode';
 
 const addressOf = ({ module, type, name }: Resource): string => `${module}.${type}.${name}`;
@@ -19,7 +18,7 @@ const reported = (output: string, action: 'Creating' | 'Modifying' | 'Destroying
 export async function secondDay(project: Project): Promise<void> {
   cpSync(join(import.meta.dirname, 'second-day'), project.folder, { recursive: true });
   cpSync(join(import.meta.dirname, 'project/candidate.py'), join(project.folder, 'candidate.py'));
-  await follow(project, 'Write the modules');
+  await follow(project, 'modules');
   await project.run('cp -r node_modules/tenure/clients/python/src/tenure .');
   await writeModules(project, (await buildLastRelease()).cli);
   await project.run('terraform init && terraform apply');
@@ -41,7 +40,7 @@ async function upgrade(project: Project): Promise<void> {
   const errors = await project.run('! terraform apply -target module.other');
   const groups = [...errors.matchAll(/creating CloudWatch Logs Log Group \((\S+)\)[\s\S]*?with (\S+),/g)];
   report.equal('an apply fails for each log group that the state has lost', groups.length, 4);
-  const [importGroup] = commandsIn(sectionOf(PAGE, 'Recover from a stopped destroy'));
+  const importGroup = codeAt('terraform-import-log-group');
   for (const [, name, address] of groups) await project.run(`GROUP=$1 ADDRESS=$2\n${importGroup}`, name!, address!);
 
   await using observer = project.election(NAME, before.outputs.election.table_name);
@@ -70,7 +69,7 @@ async function restoredTable(project: Project): Promise<void> {
     'aws dynamodb restore-table-to-point-in-time --source-table-name "$1" --target-table-name restored --use-latest-restorable-time',
     String(table!.attributes.name),
   );
-  const [steps] = commandsIn(sectionOf(PAGE, 'Use a restored table'));
+  const steps = codeAt('terraform-restored-table');
   const output = await project.run(`MODULE=module.other LABEL=table TABLE=restored\n${steps}`);
   report.equal("a restored table replaces only its own stream's mapping", reported(output, 'Destroying'), [
     'module.other.aws_lambda_event_source_mapping.changes',

@@ -81,7 +81,7 @@ test.each([
 
 test('the constructs keep the advice for the parts that they have, also beside a runbook', () => {
   const stack = makeStack();
-  const runbook = 'https://wiki.example.com/platform/runbooks/tenure/docs/elections/alarms.md#';
+  const runbook = 'https://wiki.example.com/platform/runbooks/tenure/operations/on-call/pages#';
   const monitoring = { runbook, series: 'both' } as const;
   new ServerlessElection(stack, 'Billing', { election: 'billing', crashRelease: true, monitoring });
   const work = { entry: 'examples/scheduled-job/report.ts' };

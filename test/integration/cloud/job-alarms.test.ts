@@ -40,7 +40,7 @@ test('it has the alarms of a ScheduledJob, and notifies the topic', () => {
 
 test('each description has the three commands, also beside a runbook', () => {
   const stack = makeStack();
-  const runbook = 'https://wiki.example.com/platform/runbooks/tenure/docs/elections/alarms.md#';
+  const runbook = 'https://wiki.example.com/platform/runbooks/tenure/operations/on-call/pages#';
   const job = 'payments-reconciler-prod';
   new JobAlarms(stack, 'Alarms', { job, table: new LeaseTable(stack, 'Leases'), runbook });
   const template = new Synthesised(stack);

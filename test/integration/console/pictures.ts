@@ -1,5 +1,5 @@
 /**
- * Takes the screenshots of docs/reference/console.md from a real run: `npx tsx test/integration/console/pictures.ts
+ * Takes the manual's screenshots of the console from a real run: `npx tsx test/integration/console/pictures.ts
  * [FOLDER]`. It injects the election's faults with the page's own buttons.
  */
 import '../../support/no-aws.js';

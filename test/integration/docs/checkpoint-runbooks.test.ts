@@ -4,11 +4,12 @@ import { beforeAll, describe, expect, vi } from 'vitest';
 import { consume, consumeWithItems, type Message } from '../../../examples/checkpoint.js';
 import { type Election, type Leadership, type TransactItem, wait } from '../../../lib/index.js';
 import { ignoreStalls } from '../../support/ignore-stalls.js';
+import { codeAt } from '../../support/markers.mjs';
 import type { Scene } from '../../support/scene.js';
 import { until } from '../../support/until.js';
 import { test } from '../cli/cli.js';
 import { Deployment, range } from './deployment.js';
-import { commandAfter, linesUnder, updateUnder } from './runbook-commands.js';
+import { commandLines, updateAt } from './runbook-commands.js';
 
 ignoreStalls();
 
@@ -18,8 +19,6 @@ beforeAll(() => {
   return () => warn.mockRestore();
 });
 
-const POISON = '### A poison message';
-const RESTORED = '## A restored table';
 const ALL_BUT_POISON = [...range(1, 41), ...range(43, 100)];
 
 /** A consumer of the election `billing` that takes one message at a time. */
@@ -81,7 +80,7 @@ async function batches(scene: Scene) {
 }
 
 describe.concurrent('the runbook for a poison message skips it alone', () => {
-  const [get, set, getObject, setObject, setFromFurtherBack] = linesUnder(POISON) as [
+  const [get, set, getObject, setObject, setFromFurtherBack] = commandLines('poison-message') as [
     string,
     string,
     string,
@@ -162,7 +161,7 @@ describe.concurrent('the runbook for', () => {
     const effects: number[] = [];
     const { site, start } = await deployment(scene, effects);
     start();
-    const [set, reset] = linesUnder('### A replay');
+    const [set, reset] = commandLines('replay');
     await until('the feed', () => effects.length === 100);
     await site.operate(set!);
     await until('the replay', () => effects.length === 120);
@@ -174,8 +173,8 @@ describe.concurrent('the runbook for', () => {
   test('an empty table repeats no effect', async ({ scene }) => {
     const effects = range(1, 60);
     const { site, start } = await deployment(scene, effects);
-    await site.table.client.send(new UpdateItemCommand(updateUnder('## An empty table', site.table.tableName)));
-    await site.operate(linesUnder('## An empty table').at(-1)!);
+    await site.table.client.send(new UpdateItemCommand(updateAt('write-fence', site.table.tableName)));
+    await site.operate(codeAt('create-checkpoint').trim());
     const successor = start();
     await until('the rest', () => effects.at(-1) === 100);
     expect(effects).toEqual(range(1, 100));
@@ -187,7 +186,7 @@ describe.concurrent('the runbook for', () => {
     async (kind, { scene }) => {
       const effects: number[] = [];
       const [old, next] = [await deployment(scene, effects), await deployment(scene, effects)];
-      const [pauseOld, getOld, set] = linesUnder(RESTORED)
+      const [pauseOld, getOld, set] = commandLines('restored-table')
         .filter((line) => line.includes(' billing '))
         .map((line) => line.replace('OLD_TABLE', old.site.table.tableName));
       old.feed.last = 20;
@@ -205,11 +204,11 @@ describe.concurrent('the runbook for', () => {
       expect(await next.site.attempt(pauseOld!)).toMatchObject({ code: isMigrating ? 6 : 0 });
       old.feed.last = 100; // Its candidate still runs, and must not take these.
       const { client, tableName } = next.site.table;
-      await client.send(new UpdateItemCommand(updateUnder('## The term fell', tableName)));
+      await client.send(new UpdateItemCommand(updateAt('raise-term', tableName)));
       expect(await next.site.operate(getOld!)).toBe('60');
       await next.site.operate(set!);
-      if (isMigrating) await next.site.operate(commandAfter(RESTORED, '| paused | not paused |'));
-      if (kind === 'from during a pause') await next.site.operate(commandAfter(RESTORED, '| not paused | paused |'));
+      if (isMigrating) await next.site.operate(codeAt('restore-pause'));
+      if (kind === 'from during a pause') await next.site.operate(codeAt('restore-resume'));
       const successor = next.start();
       if (isMigrating) {
         await wait(3_000);

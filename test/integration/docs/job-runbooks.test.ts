@@ -4,15 +4,15 @@ import { UpdateItemCommand } from '@aws-sdk/client-dynamodb';
 import { describe, expect } from 'vitest';
 import { type Election, wait } from '../../../lib/index.js';
 import { ignoreStalls } from '../../support/ignore-stalls.js';
+import { codeAt } from '../../support/markers.mjs';
 import type { Scene } from '../../support/scene.js';
 import { until } from '../../support/until.js';
 import { linesOf, test } from '../cli/cli.js';
 import { Deployment, range } from './deployment.js';
-import { commandAfter, linesUnder, updateUnder } from './runbook-commands.js';
+import { commandLines, updateAt } from './runbook-commands.js';
 
 ignoreStalls();
 
-const RESTORED = '## A restored table';
 const DAY_MS = 86_400_000;
 
 /** A daily schedule whose next firing is a few seconds away. */
@@ -32,7 +32,7 @@ async function backedUpJob(scene: Scene, options: object = {}) {
   const runs: string[] = [];
   const step = (host: Election) => host.runDue((_, run) => void runs.push(run.firing), { cron, ...options });
   await step(oldHost);
-  const [pauseOld, makeUp] = linesUnder(RESTORED).filter((line) => line.includes(' nightly '));
+  const [pauseOld, makeUp] = commandLines('restored-table').filter((line) => line.includes(' nightly '));
   return {
     oldHost,
     nextHost,
@@ -42,14 +42,14 @@ async function backedUpJob(scene: Scene, options: object = {}) {
     step,
     backUp: async () => next.restore(await old.backUp()),
     untilDue: () => wait(Math.max(0, Date.parse(firing) + 100 - Date.now())),
-    /** Follows the runbook, with the command after these words, and lets the hosts of both tables run what is due. */
-    async restore(words: string, hosts = [oldHost, nextHost, nextHost]): Promise<void> {
+    /** Follows the runbook, with the command after this marker, and lets the hosts of both tables run what is due. */
+    async restore(marker: string, hosts = [oldHost, nextHost, nextHost]): Promise<void> {
       const isPaused = (await oldHost.jobStatus())?.state === 'paused';
       const pauseOthers = isPaused ? pauseOld!.replace(' nightly', '') : pauseOld!;
       await next.operate(pauseOthers.replace('OLD_TABLE', old.table.tableName));
-      const raise = updateUnder('## The term fell', next.table.tableName, 'nightly');
+      const raise = updateAt('raise-term', next.table.tableName, 'nightly');
       await next.table.client.send(new UpdateItemCommand(raise));
-      await next.operate(commandAfter(RESTORED, words));
+      await next.operate(codeAt(marker));
       for (const host of hosts) await step(host);
     },
     async makeUpFor(missing: string): Promise<void> {
@@ -67,7 +67,7 @@ describe.concurrent('after the runbook for a restored table', () => {
     await job.backUp();
     await job.untilDue();
     await job.step(job.oldHost);
-    await job.restore('has run its latest firing');
+    await job.restore('restore-skip-firing');
     expect(job.runs).toEqual([job.firing]);
     expect(await job.nextHost.jobStatus()).toMatchObject({ nextAt: Date.parse(job.firing) + DAY_MS });
   });
@@ -76,7 +76,7 @@ describe.concurrent('after the runbook for a restored table', () => {
     const job = await backedUpJob(scene);
     await job.backUp();
     await job.untilDue();
-    await job.restore('has not run its latest firing');
+    await job.restore('restore-keep-firing');
     expect(job.runs).toEqual([job.firing]);
   });
 
@@ -85,7 +85,7 @@ describe.concurrent('after the runbook for a restored table', () => {
     await job.backUp();
     await job.oldHost.pauseJob();
     await job.untilDue();
-    await job.restore('and must stay paused');
+    await job.restore('restore-paused-job');
     expect([job.runs, (await job.nextHost.jobStatus())?.state]).toEqual([[], 'paused']);
   });
 
@@ -95,7 +95,7 @@ describe.concurrent('after the runbook for a restored table', () => {
     await job.backUp();
     await job.oldHost.resumeJob();
     await job.untilDue();
-    await job.restore('is paused only in the backup');
+    await job.restore('restore-skip-firing');
     await job.makeUpFor(job.firing);
     await job.step(job.nextHost);
     expect(job.runs).toEqual([job.firing]);
@@ -110,7 +110,7 @@ describe.concurrent('after the runbook for a restored table', () => {
     const fail = () => Promise.reject(new Error('The payment provider is down.'));
     await job.oldHost.runDue(fail, { cron: job.cron, maxTries: 2, signal: stop.signal });
     await job.backUp();
-    await job.restore('has run its latest firing', [job.nextHost]);
+    await job.restore('restore-skip-firing', [job.nextHost]);
     expect(job.runs).toEqual([]);
   });
 
@@ -123,7 +123,7 @@ describe.concurrent('after the runbook for a restored table', () => {
     await job.step(job.oldHost);
     const before = [...job.runs];
     expect(before).toContain(job.firing);
-    await job.restore('for a run that has finished since');
+    await job.restore('restore-drop-request');
     expect(job.runs).toEqual(before);
     expect(await job.nextHost.jobStatus()).toMatchObject({ nextAt: Date.parse(job.firing) + DAY_MS });
   });
@@ -145,7 +145,7 @@ test.concurrent('the runbook for a failed firing charges each customer once', as
   );
   await until('the failure', async () => (await host.jobStatus())?.state === 'failed');
   isBroken = false;
-  const [status, run] = linesUnder('### Repeat a failed firing');
+  const [status, run] = commandLines('repeat-firing');
   const { code, out } = await site.attempt(status!);
   expect(code).toBe(5);
   expect(out).toContain('1 failed');
@@ -164,9 +164,9 @@ test.concurrent('a job with catch-up repeats nothing after a restore under the o
   const backup = await site.backUp();
   await runUntil(4);
   await site.restore(backup);
-  const raise = updateUnder('## The term fell', site.table.tableName, 'nightly');
+  const raise = updateAt('raise-term', site.table.tableName, 'nightly');
   await site.table.client.send(new UpdateItemCommand(raise));
-  await site.operate(commandAfter(RESTORED, 'has run its latest firing'));
+  await site.operate(codeAt('restore-skip-firing'));
   await runUntil(runs.length + 1);
   expect(new Set(runs).size).toBe(runs.length);
 });
@@ -176,7 +176,7 @@ test.concurrent('the runbook for a migration across a firing runs that firing on
   const file = site.cli.file('data');
   await (await site.candidate('billing').campaign()).resign();
   const host = site.candidate('nightly');
-  const [migrate, runSkipped] = linesUnder('## Run a migration');
+  const [migrate, runSkipped] = commandLines('run-migration');
   const script = '#!/bin/sh\necho begin >>data\nuntil [ -e go ]; do sleep 0.1; done\necho end >>data\n';
   writeFileSync(site.cli.file('migrate.sh'), script, { mode: 0o755 });
   writeFileSync(file, '');

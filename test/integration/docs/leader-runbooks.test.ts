@@ -7,7 +7,7 @@ import { latch, type Scene } from '../../support/scene.js';
 import { until } from '../../support/until.js';
 import { linesOf, test } from '../cli/cli.js';
 import { Deployment, range } from './deployment.js';
-import { linesUnder } from './runbook-commands.js';
+import { commandLines } from './runbook-commands.js';
 
 ignoreStalls();
 
@@ -46,7 +46,7 @@ async function migrating(scene: Scene, step: () => unknown = () => wait(50)) {
 }
 
 describe.concurrent('the runbook for', () => {
-  const [migrate, , continueMigration] = linesUnder('## Run a migration') as [string, string, string];
+  const [migrate, , continueMigration] = commandLines('run-migration') as [string, string, string];
 
   test('a leader without progress lets a standby finish, and the stuck work has no effect', async ({ scene }) => {
     const site = await Deployment.in(scene);
@@ -58,7 +58,7 @@ describe.concurrent('the runbook for', () => {
     void stuck.run((leadership) => stuckWork(leadership).finally(woken.open));
     await until('the hang', () => effects.length === 41);
     void site.candidate('billing', { id: 'standby' }).run(consumer(effects, 100));
-    const [status, get, failover] = linesUnder('## A leader makes no progress');
+    const [status, get, failover] = commandLines('stuck-leader');
     expect(await site.operate(status!)).toContain('stuck');
     expect(await site.operate(get!)).toBe('41');
     await site.operate(failover!);
@@ -76,7 +76,7 @@ describe.concurrent('the runbook for', () => {
     const unwanted = host('unwanted');
     await until('its work', () => linesOf(file).length === 1);
     host('other');
-    const [disable, status] = linesUnder('## Keep a host from leading');
+    const [disable, status] = commandLines('exclude-host');
     await site.operate(`systemctl() { [ "$*" = 'disable --now billing' ] && kill ${unwanted.child.pid}; }\n${disable}`);
     await unwanted.ended;
     await until('the hand-over', () => linesOf(file).length === 2);
@@ -88,7 +88,7 @@ describe.concurrent('the runbook for', () => {
 
   test('a pause stops the work until the resume, and its exit codes are as listed', async ({ scene }) => {
     const { site, phases, working } = await migrating(scene);
-    const [pause, status, resume] = linesUnder('## Pause an election') as [string, string, string];
+    const [pause, status, resume] = commandLines('pause-election') as [string, string, string];
     await site.operate(pause);
     await site.operate('./migrate.sh');
     expect((await site.attempt(status)).out).toContain('schema 7, until noon');
@@ -137,7 +137,7 @@ describe.concurrent('the runbook for', () => {
       await until('the messages', () => effects.includes(last));
       return election;
     };
-    const [remove] = linesUnder('## Remove a retired election');
+    const [remove] = commandLines('remove-election');
     const retired = await consumeUpTo(5);
     expect(await site.attempt(remove!)).toMatchObject({ code: 6 });
     await retired.close();

@@ -1,4 +1,4 @@
-/** The recipes of lambda-local.md, pasted into an empty project. The suite `postgres` runs the one with Knex. */
+/** The manual's recipes for local Lambda work, pasted into an empty project. The suite `postgres` runs the one with Knex. */
 import { once } from 'node:events';
 import { cpSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
@@ -8,12 +8,16 @@ import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { freePort } from '../../../lib/local/engine/server.js';
 import { built } from '../../support/built.js';
-import { commandsIn, ROOT, read } from '../../support/markdown.js';
+import { ROOT, read } from '../../support/markdown.js';
+import { codeAt } from '../../support/markers.mjs';
 import { Terminal } from './tutorial-reader.js';
 
-const PAGE = read('docs/elections/lambda-local.md');
-const [FIRST_WORK, OWN_TABLE, INVOKE] = [...PAGE.matchAll(/```ts\n(.*?)```/gs)].map(([, block]) => block!);
-const [DAILY, WITH_ENV_FILE, CALL] = commandsIn(PAGE);
+const FIRST_WORK = codeAt('local-work');
+const OWN_TABLE = codeAt('local-own-table');
+const INVOKE = codeAt('local-invoke-script');
+const DAILY = codeAt('local-dev');
+const WITH_ENV_FILE = codeAt('local-env-file');
+const CALL = codeAt('local-invoke');
 
 /** A project with the packages linked instead of installed. */
 async function newProject() {
@@ -48,11 +52,11 @@ async function newProject() {
 
 test('the daily command, and with it a table of your own', async () => {
   const { save, start } = await newProject();
-  save('work.ts', FIRST_WORK!);
-  save('dev.ts', OWN_TABLE!);
-  await (await start(DAILY!).prints('working in term 1')).stop();
+  save('work.ts', FIRST_WORK);
+  save('dev.ts', OWN_TABLE);
+  await (await start(DAILY).prints('working in term 1')).stop();
 
-  const dev = await start(DAILY!.replace('work.ts', 'dev.ts')).prints('working in term 2');
+  const dev = await start(DAILY.replace('work.ts', 'dev.ts')).prints('working in term 2');
   save(
     'work.ts',
     `import { DynamoDB } from '@aws-sdk/client-dynamodb';
@@ -68,22 +72,22 @@ test('an env file, which names the emulator of another service', async () => {
   await once(emulator, 'listening');
   const { save, start } = await newProject();
   save('.env', `SQS_ENDPOINT=http://127.0.0.1:${(emulator.address() as AddressInfo).port}\n`);
-  const client = /`(new SQSClient.*?)`/.exec(PAGE)![1];
+  const client = codeAt('local-sqs-client');
   save(
     'work.ts',
     `import { ListQueuesCommand, SQSClient } from '@aws-sdk/client-sqs';
     export const lead = async () => console.log('queue:', ...(await ${client}.send(new ListQueuesCommand())).QueueUrls);`,
   );
-  expect((await start(WITH_ENV_FILE!).waitFor(/queue: \w+\n|ERROR .*/))[0]).toBe('queue: emulated\n');
+  expect((await start(WITH_ENV_FILE).waitFor(/queue: \w+\n|ERROR .*/))[0]).toBe('queue: emulated\n');
 });
 
 test('a script calls a leaderOnly() handler, repeatedly, and a job', async () => {
   const { save, start } = await newProject();
   await start('npx --no-install tenure dev').prints('export ');
-  save('invoke.ts', INVOKE!);
+  save('invoke.ts', INVOKE);
   save('handler.ts', read('examples/lambda.ts'));
-  expect(await start(CALL!).succeeds()).toContain('{ reminded: 0 }');
-  expect(await start(CALL!).succeeds()).toContain('{ reminded: 0 }');
+  expect(await start(CALL).succeeds()).toContain('{ reminded: 0 }');
+  expect(await start(CALL).succeeds()).toContain('{ reminded: 0 }');
 
   save(
     'handler.ts',
@@ -91,5 +95,5 @@ test('a script calls a leaderOnly() handler, repeatedly, and a job', async () =>
     import { scheduledJob } from 'tenure/lambda';
     export const handler = scheduledJob(Election.fromEnvironment(), () => console.log('the job'), { cron: '0 3 * * *' });`,
   );
-  expect(await start(CALL!).succeeds()).toMatch(/^the job$.*ran: true/ms);
+  expect(await start(CALL).succeeds()).toMatch(/^the job$.*ran: true/ms);
 });

@@ -7,19 +7,19 @@ import { expect, onTestFinished, test } from 'vitest';
 import { BillingServiceStack } from '../../../examples/production/stack.js';
 import { Election } from '../../../lib/index.js';
 import { engineClient } from '../../../lib/local/engine/engine.js';
-import { read } from '../../support/markdown.js';
+import { sectionOf, tableAt } from '../../support/markers.mjs';
 import { POSTGRES_PROGRAMS, startPostgres } from '../../support/postgres.js';
 import { withGrants } from '../../support/printed-policy.js';
 import { until } from '../../support/until.js';
 import { checkedTemplate } from '../cloud/template.js';
 import { TutorialReader } from './tutorial-reader.js';
 
-const PAGE = 'docs/elections/production.md';
-const GRANTS = [...read(PAGE).matchAll(/--grant (\S+)/g)].map(([, grant]) => grant!);
+const GUIDE = 'production-guide';
+const GRANTS = [...sectionOf(GUIDE).matchAll(/--grant (\S+)/g)].map(([, grant]) => grant!);
 
-test.skipIf(POSTGRES_PROGRAMS === undefined)(PAGE, async () => {
+test.skipIf(POSTGRES_PROGRAMS === undefined)(GUIDE, async () => {
   await using postgres = await startPostgres();
-  await TutorialReader.follow(PAGE, async (reader) => {
+  await TutorialReader.follow(GUIDE, async (reader) => {
     reader.addProgram(join(POSTGRES_PROGRAMS!, 'psql'));
     reader.addVariables(postgres.env);
     await reader.install();
@@ -88,7 +88,7 @@ test('the stack grants both elections, and sends the alarms that the guide lists
   template.hasResourceProperties('AWS::EC2::SecurityGroupIngress', { IpProtocol: 'udp', FromPort: 7655 });
 
   const alarms = Object.entries(template.findResources('AWS::CloudWatch::Alarm'));
-  const listed = [...read(PAGE).matchAll(/^\| \[(\w+)\]/gm)].map(([, name]) => name!.toLowerCase());
+  const listed = [...tableAt('production-alarms').matchAll(/^\| \[(\w+)\]/gm)].map(([, name]) => name!.toLowerCase());
   expect(alarms.map(([id]) => listed.find((name) => id.toLowerCase().includes(name)) ?? id).sort()).toEqual(
     listed.sort(),
   );

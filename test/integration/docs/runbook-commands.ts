@@ -1,16 +1,11 @@
 /** Reads the commands of the runbooks for elections and jobs. */
 import type { UpdateItemCommandInput } from '@aws-sdk/client-dynamodb';
-import { commandsIn, read } from '../../support/markdown.js';
+import { commandsIn } from '../../support/markdown.js';
+import { codeAt, sectionOf } from '../../support/markers.mjs';
 
-/** The three pages, whose headings are all different. */
-export const RUNBOOKS = ['alarms', 'operations', 'recovery']
-  .map((page) => read(`docs/elections/${page}.md`))
-  .join('\n');
-
-/** The `aws dynamodb update-item` command under a heading, as a request. */
-export function updateUnder(heading: string, tableName: string, election = 'billing'): UpdateItemCommandInput {
-  const section = RUNBOOKS.slice(RUNBOOKS.indexOf(heading));
-  const block = /aws dynamodb update-item [\s\S]*?```/.exec(section)?.[0] ?? '';
+/** The `aws dynamodb update-item` command after a marker, as a request. */
+export function updateAt(marker: string, tableName: string, election = 'billing'): UpdateItemCommandInput {
+  const block = codeAt(marker);
   const option = (name: string) => new RegExp(`--${name} '([^']*)'`).exec(block)?.[1];
   const key = option('key')?.replace('election#billing', `election#${election}`);
   return {
@@ -22,21 +17,8 @@ export function updateUnder(heading: string, tableName: string, election = 'bill
   };
 }
 
-/** The text between a heading and the next one. */
-const textUnder = (heading: string): string => RUNBOOKS.split(`\n${heading}\n`)[1]!.split('\n#')[0]!;
-
-/** The lines of the shell blocks under a heading, without their comments. */
-export function linesUnder(heading: string): string[] {
-  const lines = commandsIn(textUnder(heading)).flatMap((block) => block.trim().split('\n'));
+/** The lines of the shell blocks in a marked section, without their comments. */
+export function commandLines(marker: string): string[] {
+  const lines = commandsIn(sectionOf(marker)).flatMap((block) => block.trim().split('\n'));
   return lines.map((line) => line.replace(/ # .*/, '').trim());
-}
-
-/**
- * The first `tenure` command in a code span that follows these words under a heading, in the same table row or paragraph.
- * @returns an empty command if there is none
- */
-export function commandAfter(heading: string, words: string): string {
-  const [, rest] = textUnder(heading).split(words);
-  if (rest === undefined) throw new Error(`"${heading}" does not say "${words}".`);
-  return /`(tenure [^`]*)`/.exec(rest.split(/\|\n|\n\n/)[0]!)?.[1] ?? '';
 }

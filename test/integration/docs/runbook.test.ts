@@ -5,12 +5,12 @@ import { Election } from '../../../lib/index.js';
 import { ignoreStalls } from '../../support/ignore-stalls.js';
 import { freshTable } from '../../support/table.js';
 import { until } from '../../support/until.js';
-import { updateUnder } from './runbook-commands.js';
+import { updateAt } from './runbook-commands.js';
 
 ignoreStalls();
 
-const command = (heading: string, tableName: string, election: string) =>
-  new UpdateItemCommand(updateUnder(heading, tableName, election));
+const command = (marker: string, tableName: string, election: string) =>
+  new UpdateItemCommand(updateAt(marker, tableName, election));
 
 const timings = { leaseMs: 4_000 };
 const work = (leadership: { signal: AbortSignal }) =>
@@ -26,7 +26,7 @@ describe.concurrent('manual writes', () => {
     void a.run(work);
     await until('a leads', () => a.state === 'leading');
     void b.run(work);
-    await client.send(command('## Change the leader', tableName, 'asked'));
+    await client.send(command('challenge-leader', tableName, 'asked'));
     await until('b leads', async () => (await b.leader()).holder === 'b');
     expect(await b.leader()).toMatchObject({ term: 2, previous: 'a', reason: 'resigned' });
     await Promise.all([a.close(), b.close()]);
@@ -39,15 +39,15 @@ describe.concurrent('manual writes', () => {
     a.on('lost', ({ reason }) => reasons.push(reason));
     void a.run(work);
     await until('a leads', () => a.state === 'leading');
-    await client.send(command('## The term fell', tableName, 'rewound'));
+    await client.send(command('raise-term', tableName, 'rewound'));
     await until('a term above', async () => (await a.leader()).term === 4_712 && a.state === 'leading');
     expect(reasons).toEqual(['superseded']);
-    await expect(client.send(command('## The term fell', tableName, 'rewound'))).rejects.toThrow(/conditional/);
+    await expect(client.send(command('raise-term', tableName, 'rewound'))).rejects.toThrow(/conditional/);
   });
 
   test('a fence in an empty table makes the first term start above it', async () => {
     const { client, tableName } = await freshTable();
-    await client.send(command('## An empty table', tableName, 'replaced'));
+    await client.send(command('write-fence', tableName, 'replaced'));
     await using a = new Election({ name: 'replaced', tableName, client, id: 'a', ...timings });
     void a.run(work);
     await until('a leads', () => a.state === 'leading');

@@ -19,6 +19,7 @@ import { Subprocess } from '../../../lib/local/process/subprocess.js';
 import { built } from '../../support/built.js';
 import { type ConflictProxy, startConflictProxy } from '../../support/dynamo-rules/conflict-proxy.js';
 import { PATIENT_ETCDCTL } from '../../support/etcdctl.js';
+import { pageOf, sectionOf } from '../../support/markers.mjs';
 
 const ROOT = packageRoot();
 const TARBALL = `/path/to/tenure/tenure-${JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8')).version}.tgz`;
@@ -59,6 +60,7 @@ export class Terminal extends Subprocess {
 
 export class TutorialReader {
   readonly #folder = mkdtempSync(join(tmpdir(), 'tenure-tutorial-'));
+  readonly #page: string;
   readonly #blocks: { language: string; text: string }[];
   readonly #terminals: Terminal[] = [];
   /** Printed ports, and the free ports that replace them. */
@@ -66,8 +68,9 @@ export class TutorialReader {
   readonly #initialEnv: NodeJS.ProcessEnv;
   #env: NodeJS.ProcessEnv;
 
-  private constructor(private readonly page: string) {
-    this.#blocks = [...readFileSync(join(ROOT, page), 'utf8').matchAll(BLOCK)]
+  private constructor(marker: string) {
+    this.#page = pageOf(marker);
+    this.#blocks = [...sectionOf(marker).matchAll(BLOCK)]
       .filter(([, notRun]) => notRun === undefined)
       .map(([, , language = '', text = '']) => ({ language, text }));
     // The reader has not set an endpoint yet, and npx must never download anything.
@@ -86,16 +89,19 @@ export class TutorialReader {
     this.#env = this.#initialEnv;
   }
 
-  /** Runs `steps`, which must use every block of the page that is not marked as not run. */
-  static async follow(page: string, steps: (reader: TutorialReader) => Promise<void>): Promise<void> {
-    const reader = new TutorialReader(page);
+  /** Runs `steps`, which must use every block of the marker's section that is not marked as not run. */
+  static async follow(marker: string, steps: (reader: TutorialReader) => Promise<void>): Promise<void> {
+    const reader = new TutorialReader(marker);
     let proxy: ConflictProxy | undefined;
     try {
       for (const port of [8000, DEV_PORT, 2181, 2182, 2379, 2479, 7655, 8500, 8600, 8761, 8762])
         reader.#ports.set(port, await freePort('127.0.0.1'));
       proxy = await startConflictProxy(`http://127.0.0.1:${reader.port(DEV_PORT)}`, { port: reader.port(8000) });
       await steps(reader);
-      expect(reader.#blocks, `blocks of ${page} that are neither run nor marked <!-- not run: REASON -->`).toEqual([]);
+      expect(
+        reader.#blocks,
+        `blocks of ${reader.#page} that are neither run nor marked <!-- not run: REASON -->`,
+      ).toEqual([]);
     } finally {
       await Promise.all(reader.#terminals.map((terminal) => terminal.stop('SIGKILL')));
       await proxy?.stop();
@@ -110,7 +116,7 @@ export class TutorialReader {
   /** The next block, which must be in `language` and contain `expected`. */
   next(language: string, expected = ''): string {
     const block = this.#blocks.shift();
-    expect(block, `the next block of ${this.page}`).toEqual({ language, text: expect.stringContaining(expected) });
+    expect(block, `the next block of ${this.#page}`).toEqual({ language, text: expect.stringContaining(expected) });
     return block!.text;
   }
 

@@ -17,8 +17,8 @@ async function startDynamoDb(reader: TutorialReader): Promise<Terminal> {
   return dev;
 }
 
-test.concurrent('README.md', () =>
-  TutorialReader.follow('README.md', async (reader) => {
+test.concurrent('readme', () =>
+  TutorialReader.follow('readme', async (reader) => {
     reader.next('sh', 'npm start'); // test/integration/demo/start.test.ts runs it
     for (const command of ['cdk deploy', 'cdk destroy']) reader.next('sh', command); // test/e2e/aws runs them
     await reader.install();
@@ -39,8 +39,8 @@ test.concurrent('README.md', () =>
     await startInSameTerminal('node job.mjs').prints('sending the invoices of 2');
   }));
 
-test.concurrent('docs/elections/tutorial.md', () =>
-  TutorialReader.follow('docs/elections/tutorial.md', async (reader) => {
+test.concurrent('election-tutorial', () =>
+  TutorialReader.follow('election-tutorial', async (reader) => {
     await reader.install();
     const dev = await startDynamoDb(reader);
     reader.save('leader.mjs');
@@ -73,8 +73,8 @@ test.concurrent('docs/elections/tutorial.md', () =>
     reader.matchesNext(story);
   }));
 
-test.concurrent('docs/tasks/tutorial.md', () =>
-  TutorialReader.follow('docs/tasks/tutorial.md', async (reader) => {
+test.concurrent('tasks-tutorial', () =>
+  TutorialReader.follow('tasks-tutorial', async (reader) => {
     await reader.install();
     await startDynamoDb(reader);
     // The file `hold` keeps the pages open until they are listed, however long the commands take to start.
@@ -107,8 +107,8 @@ test.concurrent('docs/tasks/tutorial.md', () =>
     reader.matchesNext(edited.output);
   }));
 
-test.concurrent('docs/cells/zookeeper-tutorial.md', () =>
-  TutorialReader.follow('docs/cells/zookeeper-tutorial.md', async (reader) => {
+test.concurrent('zookeeper-tutorial', () =>
+  TutorialReader.follow('zookeeper-tutorial', async (reader) => {
     const startCandidates = async () => {
       const ada = await reader.startNext(' ada').prints('ada leads');
       return { ada, ben: await reader.startNext(' ben').prints('ben created') };
@@ -141,8 +141,8 @@ test.concurrent('docs/cells/zookeeper-tutorial.md', () =>
   }));
 
 // The page uses etcdctl, which the suite installs.
-test.skipIf(!hasEtcdctl).concurrent('docs/cells/etcd-tutorial.md', () =>
-  TutorialReader.follow('docs/cells/etcd-tutorial.md', async (reader) => {
+test.skipIf(!hasEtcdctl).concurrent('etcd-tutorial', () =>
+  TutorialReader.follow('etcd-tutorial', async (reader) => {
     await reader.install();
     const inMemory = await reader.startNext('tenure serve').prints('127.0.0.1:');
     reader.matchesNext(await reader.runNext('put greeting'));
@@ -169,8 +169,8 @@ test.skipIf(!hasEtcdctl).concurrent('docs/cells/etcd-tutorial.md', () =>
 );
 
 // The page uses `consul`, which comes from conda-forge.
-test.skipIf(missingProgram('consul') !== undefined).concurrent('docs/cells/consul-tutorial.md', () =>
-  TutorialReader.follow('docs/cells/consul-tutorial.md', async (reader) => {
+test.skipIf(missingProgram('consul') !== undefined).concurrent('consul-tutorial', () =>
+  TutorialReader.follow('consul-tutorial', async (reader) => {
     reader.addProgram(await ensureProgram('consul'));
     await reader.install();
     await startDynamoDb(reader);
@@ -194,8 +194,8 @@ test.skipIf(missingProgram('consul') !== undefined).concurrent('docs/cells/consu
   }),
 );
 
-test.concurrent('docs/cells/eureka-tutorial.md', () =>
-  TutorialReader.follow('docs/cells/eureka-tutorial.md', async (reader) => {
+test.concurrent('eureka-tutorial', () =>
+  TutorialReader.follow('eureka-tutorial', async (reader) => {
     await reader.install();
     await startDynamoDb(reader);
     const first = await reader.startNext('--eureka 8761').prints('127.0.0.1:');

@@ -1,4 +1,4 @@
-/** The failover of each set-up in docs/elections/containers.md, in a PID namespace below a real init process. */
+/** The failover of each of the manual's set-ups for containers, in a PID namespace below a real init process. */
 import { CreateTableCommand } from '@aws-sdk/client-dynamodb';
 import { beforeEach, describe, expect, onTestFinished, test } from 'vitest';
 import { engineEnv } from '../../../lib/local/engine/engine.js';

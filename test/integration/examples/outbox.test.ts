@@ -7,6 +7,7 @@ import { engineEnv } from '../../../lib/local/engine/engine.js';
 import { Subprocess } from '../../../lib/local/process/subprocess.js';
 import { built } from '../../support/built.js';
 import { read } from '../../support/markdown.js';
+import { codeAt } from '../../support/markers.mjs';
 import { POSTGRES_PROGRAMS, startPostgres } from '../../support/postgres.js';
 import { freshTable } from '../../support/table.js';
 import { until } from '../../support/until.js';
@@ -101,8 +102,7 @@ describe.skipIf(POSTGRES_PROGRAMS === undefined).concurrent('the outbox relay', 
   test("the page's statement skips a poison message alone", async (context) => {
     const outbox = await outboxOf(context, 60, (id) => (id === 42 ? 400 : 200));
     await outbox.startRelay().waitFor('Message 42 failed');
-    const [, statement] = /```sql\n(DELETE FROM outbox .*)/.exec(read('docs/elections/postgres.md'))!;
-    expect(await outbox.postgres.rows(statement!)).toHaveLength(1);
+    expect(await outbox.postgres.rows(codeAt('outbox-skip-message'))).toHaveLength(1);
     await outbox.drained();
     expect(outbox.received).toEqual([...ids(1, 41), ...ids(43, 60)]);
   });

@@ -1,4 +1,4 @@
-/** The app of docs/elections/lambda.md, synthesised as the CDK's command does, on the model of an account. */
+/** The manual's app for an election in Lambda, synthesised as the CDK's command does, on the model of an account. */
 import { expect, test } from 'vitest';
 import { Account } from '../../support/account/account.js';
 import { synthesiseExample } from '../../support/account/example-app.js';

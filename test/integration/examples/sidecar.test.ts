@@ -59,12 +59,9 @@ async function deployment({ onTestFinished }: TestContext, ...otherGrants: strin
   return { operator, pod };
 }
 
-test('ECS runs the same commands as Kubernetes, and the guide shows the program', () => {
+test('ECS runs the same commands as Kubernetes', () => {
   const { containerDefinitions } = JSON.parse(read('ecs-task-definition.json'));
   expect(containerDefinitions).toMatchObject([{ command: AGENT }, { command: REPORTER }]);
-  // The example also runs without pip.
-  const installed = read('reporter.py').replace(/^(import sys|sys\.path\..*)\n/gm, '');
-  expect(read('../../docs/reference/http.md')).toContain(installed);
 });
 
 test.concurrent('it starts before the agent and its token, and releases the lease on SIGTERM', async (context) => {

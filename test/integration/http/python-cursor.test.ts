@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { expect } from 'vitest';
 import { packageRoot } from '../../../lib/base/package-root.js';
 import { engineEnv } from '../../../lib/local/engine/engine.js';
-import { read } from '../../support/markdown.js';
+import { codeAt } from '../../support/markers.mjs';
 import { ensurePython } from '../../support/python.js';
 import { test } from '../../support/scene.js';
 import { PYTHONPATH, run } from './client-processes.js';
@@ -12,7 +12,7 @@ const requirements = join(packageRoot(), 'clients/python/tests/requirements.txt'
 const packages = { title: 'boto3', folder: 'python-boto3', requirements, modules: ['boto3'] };
 const python = await ensurePython(packages, console.log);
 
-const STEP = /```python\n(.*?)```/s.exec(read('docs/elections/checkpoints.md'))![1]!;
+const STEP = codeAt('python-cursor');
 const PROGRAM = `
 import sys, boto3
 from tenure import Lease

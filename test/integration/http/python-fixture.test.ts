@@ -1,7 +1,8 @@
-import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'vitest';
 import { packageRoot } from '../../../lib/base/package-root.js';
+import { codeAt } from '../../support/markers.mjs';
 import { ensurePython } from '../../support/python.js';
 import { test } from '../../support/scene.js';
 import { PROGRAM } from '../cli/cli.js';
@@ -13,11 +14,10 @@ const python = await ensurePython(packages, console.log);
 
 test("the manual's pytest fixture and tests pass, and freezegun needs the remedy", async ({ scene }) => {
   const project = folder(scene);
-  const page = readFileSync(join(packageRoot(), 'docs/elections/python.md'), 'utf8');
-  const [fixture, tests] = [...page.split('## Test your code')[1]!.matchAll(/```python\n(.*?)```/gs)];
-  writeFileSync(join(project, 'conftest.py'), fixture![1]!);
-  writeFileSync(join(project, 'test_page.py'), tests![1]!);
-  writeFileSync(join(project, 'test_without.py'), tests![1]!.replace(', ignore=["tenure"]', ''));
+  const tests = codeAt('pytest-tests');
+  writeFileSync(join(project, 'conftest.py'), codeAt('pytest-fixture'));
+  writeFileSync(join(project, 'test_page.py'), tests);
+  writeFileSync(join(project, 'test_without.py'), tests.replace(', ignore=["tenure"]', ''));
   mkdirSync(join(project, 'node_modules/.bin'), { recursive: true });
   const command = `#!/bin/sh\nexec "${process.execPath}" "${PROGRAM}" "$@"\n`;
   writeFileSync(join(project, 'node_modules/.bin/tenure'), command, { mode: 0o755 });

@@ -1,4 +1,4 @@
-/** Every command of the CLI works with exactly the permissions that docs/reference/iam.md lists for it. */
+/** Every command of the CLI works with exactly the permissions that the manual lists for it. */
 
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

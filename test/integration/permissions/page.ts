@@ -1,7 +1,7 @@
-/** Reads the tables of docs/reference/iam.md and examples/README.md as IAM policies. */
+/** Reads the manual's and the examples' tables of permissions as IAM policies. */
 import { onItemsOf } from '../../../lib/names/access.js';
 import { type PolicyStatement, tableArn } from '../../support/dynamo-rules/policy.js';
-import { sectionOf } from '../../support/markdown.js';
+import { sectionOf, tableAt } from '../../support/markers.mjs';
 
 /** The CLI's default names, and a table for the examples' own data. */
 export const TABLES = { elections: 'tenure', tasks: 'tenure-work', cells: 'tenure-cells', own: 'own-data' } as const;
@@ -9,8 +9,8 @@ export const TABLES = { elections: 'tenure', tasks: 'tenure-work', cells: 'tenur
 /** The code spans of the first three columns. */
 type Row = readonly [subjects: string[], second: string[], third: string[]];
 
-const rowsOf = (heading: string, page = 'docs/reference/iam.md'): Row[] =>
-  sectionOf(page, heading)
+const rowsOf = (markdown: string): Row[] =>
+  markdown
     .split('\n')
     .filter((line) => /^\| (`|\|)/.test(line))
     .map((line) => line.split('|').map((cell) => [...cell.matchAll(/`(.+?)`/g)].map(([, code]) => code!)))
@@ -32,7 +32,7 @@ function tableOf(key: string): string {
 }
 
 const ROLES = new Map<string, Row[]>();
-for (const row of rowsOf('Library')) {
+for (const row of rowsOf(sectionOf('iam-roles'))) {
   const role = row[0][0] ?? [...ROLES.keys()].at(-1)!;
   ROLES.set(role, [...(ROLES.get(role) ?? []), row]);
 }
@@ -42,7 +42,7 @@ export function policyOfGrant(grant: string): PolicyStatement[] {
   const [role, names = '*/*'] = grant.split('=') as [string, string?];
   const [name, pool] = names.split('/') as [string, string];
   const rows = ROLES.get(role);
-  if (rows === undefined) throw new Error(`iam.md has no role ${role}.`);
+  if (rows === undefined) throw new Error(`The manual has no role ${role}.`);
   return rows.flatMap(([, actions, patterns]) => {
     if (patterns.length === 0) return policyOfGrant(`${actions[0]}=${names}`);
     const keys = patterns.map((key) => key.replace('NAME', name).replace('POOL', pool));
@@ -50,7 +50,7 @@ export function policyOfGrant(grant: string): PolicyStatement[] {
   });
 }
 
-const COMMAND_ROWS = rowsOf('CLI');
+const COMMAND_ROWS = rowsOf(tableAt('iam-commands'));
 
 /** A code span that is not an action names a command, whose actions are included. */
 const actionsOf = (codes: readonly string[]): string[] =>
@@ -72,7 +72,7 @@ function ownData(codes: readonly string[]): PolicyStatement[] {
 
 /** The policy of each documented example, by its path below `examples`. */
 export const EXAMPLES: ReadonlyMap<string, PolicyStatement[]> = new Map(
-  rowsOf('Permissions', 'examples/README.md').flatMap(([files, grants, own]) =>
+  rowsOf(tableAt('example-permissions')).flatMap(([files, grants, own]) =>
     files.map((file) => [file, [...grants.flatMap(policyOfGrant), ...ownData(own)]] as const),
   ),
 );

@@ -5,7 +5,8 @@ import { Stack } from 'aws-cdk-lib';
 import { afterAll, beforeAll, beforeEach, describe, expect, onTestFinished } from 'vitest';
 import { ServerlessElection } from '../../../lib/cloud/index.js';
 import { Subprocess } from '../../../lib/local/process/subprocess.js';
-import { ROOT, read, sectionOf } from '../../support/markdown.js';
+import { ROOT, read } from '../../support/markdown.js';
+import { codeAt } from '../../support/markers.mjs';
 import { POSTGRES_PROGRAMS, type Postgres, startPostgres } from '../../support/postgres.js';
 import { until } from '../../support/until.js';
 import { PROGRAM, test } from '../cli/cli.js';
@@ -55,8 +56,7 @@ describe.skipIf(POSTGRES_PROGRAMS === undefined)('work with Knex', () => {
     const { knex, pg } = JSON.parse(read('package.json')).devDependencies;
     writeFileSync(join(project, 'package.json'), JSON.stringify({ dependencies: { knex, pg } }));
     writeFileSync(join(project, 'work.ts'), WORK);
-    const printed = /`work: (\{.*\})`/.exec(sectionOf('docs/elections/lambda.md', 'Bundle packages and files'))![1];
-    const { entry, bundling } = new Function(`return ${printed}`)();
+    const { entry, bundling } = new Function(`return { ${codeAt('bundle-knex')} }.work`)();
 
     const app = makeApp({ bundling: true });
     const stack = new Stack(app, 'Stack');

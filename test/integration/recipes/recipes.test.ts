@@ -1,11 +1,9 @@
 /** The recipes on both engines, under contention, lost responses and partitions, and with invalid input. */
 import { randomBytes } from 'node:crypto';
-import { readFileSync } from 'node:fs';
 import { DeleteItemCommand, GetItemCommand, PutItemCommand } from '@aws-sdk/client-dynamodb';
 import { DynamoDBDocumentClient, TransactWriteCommand, UpdateCommand } from '@aws-sdk/lib-dynamodb';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import { Agreement, Barrier, Configuration, Mutex, ReadWriteLock, Semaphore } from '../../../lib/recipes/index.js';
-import { PRICES } from '../../support/costs.js';
 import { type FaultProxy, startProxy } from '../../support/fault-proxy.js';
 import { ignoreStalls } from '../../support/ignore-stalls.js';
 import { onEachEngine } from '../../support/lease.js';
@@ -103,26 +101,6 @@ onEachEngine('recipes', (endpoint) => {
       await Promise.all([lost.release(), held.release()]);
     },
   );
-
-  test('the documented costs are correct', async () => {
-    const page = readFileSync(new URL('../../../docs/elections/costs.md', import.meta.url), 'utf8').replace(/ +/g, ' ');
-    const mutex = new Mutex(faulty());
-    const barrier = new Barrier({ ...faulty(), parties: 2 });
-    const uses: [string, () => Promise<unknown>][] = [
-      ['acquire a mutex and release it', () => mutex.run(() => {})],
-      ['arrive at a barrier', () => barrier.arrive('a')],
-      ['set a value with `ifVersion`', () => new Configuration(faulty()).set(1, { ifVersion: 0 })],
-    ];
-    await mutex.run(() => {}); // the first acquisition takes one more read
-    for (const [what, use] of uses) {
-      const before = { ...proxy.requests };
-      await use();
-      const sent = (op: string) => (proxy.requests[op] ?? 0) - (before[op] ?? 0);
-      const [writes, reads] = [sent('UpdateItem'), sent('GetItem')];
-      const dollars = Math.round((writes * PRICES.write + reads * PRICES.read) * 1e8) / 100;
-      expect(page).toContain(`| ${what} | ${writes} | ${reads} | $${dollars.toFixed(2)} |`);
-    }
-  });
 
   test('a semaphore admits as many holders as it has permits, and a lost response leaks none', async () => {
     const semaphore = new Semaphore({ ...options(), permits: 2 });

@@ -1,11 +1,9 @@
 /** The manual's tables of faults, alarms and times, which are made from the scenarios' expectations. */
-import { writeFileSync } from 'node:fs';
-import { join } from 'node:path';
-import { ROOT, read, sectionOf } from '../../support/markdown.js';
+
+import { pageOf, sectionOf, writeSection } from '../../support/markers.mjs';
 import type { Scenario } from './scenario.js';
 
-const PAGE = 'docs/internals/alarm-rehearsal.md';
-const SECTION = 'Which alarm fires';
+const MARKER = 'rehearsed-alarms';
 const HEAD = '| fault | alarm | within |\n| --- | --- | --- |\n';
 
 /** A table's set-ups by name, each with the words for it in a row that does not hold for all of them. */
@@ -66,17 +64,9 @@ function tablesOf(scenarios: readonly Scenario[]): string {
   return tables.join('\n');
 }
 
-/** The tables replace all that follows the section's introduction. */
-function pageWith(scenarios: readonly Scenario[]): string {
-  const section = sectionOf(PAGE, SECTION);
-  const [introduction] = section.split('### ');
-  return read(PAGE).replace(section, () => introduction + tablesOf(scenarios));
-}
-
-export const writeTable = (scenarios: readonly Scenario[]): void =>
-  writeFileSync(join(ROOT, PAGE), pageWith(scenarios));
+export const writeTable = (scenarios: readonly Scenario[]): void => writeSection(MARKER, tablesOf(scenarios));
 
 export const tableProblems = (scenarios: readonly Scenario[]): string[] =>
-  pageWith(scenarios) === read(PAGE)
+  sectionOf(MARKER).trim() === tablesOf(scenarios).trim()
     ? []
-    : [`The tables in ${PAGE} are out of date: npm run rehearse:alarms -- --write`];
+    : [`The tables in ${pageOf(MARKER)} are out of date: npm run rehearse:alarms -- --write`];

@@ -1,4 +1,4 @@
-/** The guarantees of docs/elections/jobs.md while hosts of the last release and of the working tree share a periodic job. */
+/** The guarantees of jobs while hosts of the last release and of the working tree share a periodic job. */
 import { expect, type TestContext, test } from 'vitest';
 import type { JobStatus } from '../../../lib/index.js';
 import { freshTable } from '../../support/table.js';

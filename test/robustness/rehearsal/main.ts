@@ -1,4 +1,4 @@
-/** `npm run rehearse`: runs the gateways as they ship. docs/internals/verification.md describes it. */
+/** `npm run rehearse`: runs the gateways as they ship. The manual describes it. */
 import '../../support/no-aws.js';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

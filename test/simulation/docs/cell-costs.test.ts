@@ -12,7 +12,7 @@ import type { RegistryCell } from '../../../lib/cells/registry/server/context.js
 import { Cell } from '../../../lib/cloud/cell/cell.js';
 import { ALL_CELL_METRICS, CELL_METRICS } from '../../../lib/names/cell-metrics.js';
 import type { Units } from '../../support/capacity-units.js';
-import { expectRow, page } from '../../support/cost-page.js';
+import { expectRow, expectTable } from '../../support/cost-page.js';
 import { cellFixedCosts, cellFixedTable, dollars, ENSEMBLE, GATEWAY_FORMS, monthly, sum } from '../../support/costs.js';
 import { countState, withAnyKey, withFullSnapshots, withHotKeys } from '../../support/snapshot-costs.js';
 import { setRoot, VirtualCell } from '../../support/virtual-cell.js';
@@ -85,7 +85,7 @@ test('the fixed costs', () => {
     'with `loadBalancer: false`': fixedCosts(2, true, { hasLoadBalancer: false }),
     'ten sidecars': fixedCosts(10, false),
   };
-  expect(page).toContain(cellFixedTable(columns));
+  expectTable('cell-fixed-costs', cellFixedTable(columns));
 });
 
 test.each([

@@ -1,6 +1,6 @@
 /**
  * A model of an AWS account, which runs synthesised stacks on virtual time. The bundles run in real processes, and the
- * tables on a real engine. docs/internals/alarm-rehearsal.md lists what it leaves out.
+ * tables on a real engine. The manual lists what it leaves out.
  *
  * @example
  * await using account = await Account.open();

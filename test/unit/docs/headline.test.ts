@@ -1,12 +1,17 @@
+/** The manual's tables of benchmarks are those that `npm run bench` generates from its saved results. */
 import { expect, test } from 'vitest';
-import { read, sectionOf } from '../../support/markdown.js';
+import { headline } from '../../../bench/headline.js';
+import { tables } from '../../../bench/report.js';
+import type { Results } from '../../../bench/results.js';
+import { read } from '../../support/markdown.js';
+import { sectionOf, tableAt } from '../../support/markers.mjs';
 
-test("the README's failover times are the medians on the page of benchmarks", () => {
-  const readme = sectionOf('README.md', 'Failover times');
-  const page = read('docs/reference/benchmarks.md');
-  const quoted = [...readme.matchAll(/^\| (.+?) \| .+ \| ([\d,]+) ms \| ([\d,]+) ms \|$/gm)];
-  const measured = [...page.matchAll(/^\| (.+?) \| ([\d,]+) \/ [\d,]+ \| ([\d,]+) \//gm)];
-  expect(quoted).toHaveLength(4);
-  expect(measured.map((row) => row.slice(1))).toEqual(expect.arrayContaining(quoted.map((row) => row.slice(1))));
-  expect(readme).toContain(/a lease of \d+ s/.exec(page)![0]);
+const RESULTS: Results = JSON.parse(read('bench/results.json'));
+
+test('the short table of failover times', () => {
+  expect(tableAt('failover-times')).toBe(headline(RESULTS.failover!, RESULTS.functions).trim());
+});
+
+test('the tables of all results', () => {
+  expect(sectionOf('benchmarks').trim()).toBe(tables(RESULTS).trim());
 });

@@ -31,8 +31,9 @@ test('pages that the source cites exist', () => {
   expect(broken).toEqual([]);
 });
 
-/** What the messages, alarms, templates and doc comments of release 0.13 cite. Deployed code goes on printing it. */
+/** What the messages, alarms, templates and doc comments of releases up to 0.14 cite. Deployed code goes on printing it. */
 const CITED_BY_A_RELEASE = [
+  'CHANGELOG.md#upgrading-from-06',
   'docs/cells/alarms.md',
   'docs/cells/deploy.md#without-a-load-balancer',
   'docs/cells/limits.md',
@@ -41,6 +42,8 @@ const CITED_BY_A_RELEASE = [
   'docs/elections/alarms.md#find-the-leader',
   'docs/elections/alarms.md#job-alarms',
   'docs/elections/environments.md#use-your-own-sdk-client',
+  'docs/elections/guarantees.md',
+  'docs/elections/lambda-local.md',
   'docs/elections/lambda.md#native-packages',
   'docs/elections/templates.md',
   'docs/internals/cluster.md',

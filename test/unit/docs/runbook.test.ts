@@ -16,27 +16,24 @@ import { JOB_ALARMS } from '../../../lib/cloud/job/monitoring.js';
 import { ALL_CELL_METRICS } from '../../../lib/names/cell-metrics.js';
 import { CLUSTER_METRICS, OPTIONAL_POOL_METRICS, POOL_METRICS } from '../../../lib/names/cluster-metrics.js';
 import { METRICS, WORK_METRICS } from '../../../lib/names/metrics.js';
-import { sectionOf } from '../../support/markdown.js';
+import { sectionOf } from '../../support/markers.mjs';
 
 // The `runbook` option links each alarm of a construct to the heading of its name on one page.
 test.each([
-  ['Election alarms', 'docs/elections/alarms.md', { ...ALARMS, ...CANDIDATE_ALARMS }],
-  ['Job alarms', 'docs/elections/alarms.md', JOB_ALARMS],
-  ['Cluster alarms', 'docs/tasks/alarms.md', { ...CLUSTER_ALARMS, ...POOL_ALARMS }],
-  [
-    'Cell alarms',
-    'docs/cells/alarms.md',
-    { ...CELL_ALARMS, ...GATEWAY_ALARMS, notServing, fewServing, quota, snapshotOverdue, massExpiry },
-  ],
-])('%s: each has a heading', (heading, page, alarms) => {
+  ['election-alarms', { ...ALARMS, ...CANDIDATE_ALARMS }],
+  ['job-alarms', JOB_ALARMS],
+  ['cluster-alarms', { ...CLUSTER_ALARMS, ...POOL_ALARMS }],
+  ['cell-alarms', { ...CELL_ALARMS, ...GATEWAY_ALARMS, notServing, fewServing, quota, snapshotOverdue, massExpiry }],
+])('%s: each has a heading', (marker, alarms) => {
   expect(
-    sectionOf(page, heading)
-      .match(/(?<=^### ).*/gm)
+    sectionOf(marker)
+      .match(/(?<=^#+ ).*/gm)
       ?.sort(),
   ).toEqual(Object.keys(alarms).sort());
 });
 
 test('every metric is listed', () => {
+  const section = sectionOf('cloudwatch-metrics');
   for (const name of Object.keys({
     ...METRICS,
     ...WORK_METRICS,
@@ -45,6 +42,6 @@ test('every metric is listed', () => {
     ...OPTIONAL_POOL_METRICS,
     ...ALL_CELL_METRICS,
   })) {
-    expect(sectionOf('docs/reference/metrics.md', 'CloudWatch')).toContain(`\`${name}\``);
+    expect(section).toContain(`\`${name}\``);
   }
 });

@@ -1,6 +1,7 @@
 /** Every code block in the docs is a `#region` of an example, and the integration tests run the examples. */
 import { expect, test } from 'vitest';
 import { filesIn, PAGES, read } from '../../support/markdown.js';
+import { codeAt } from '../../support/markers.mjs';
 
 function dedent(text: string): string {
   const lines = text.replace(/^\n+|\s+$/g, '').split('\n');
@@ -17,4 +18,10 @@ const regions = filesIn('examples')
 // The API pages show code from docstrings, which reference.test.ts compiles.
 test.each(PAGES)('%s', (page) => {
   expect(blocksIn(page, /```[jt]s\n([\s\S]*?)```/g).filter((block) => !regions.includes(block))).toEqual([]);
+});
+
+test('the manual shows the program of the sidecar example', () => {
+  // The example also runs without pip.
+  const installed = read('examples/sidecar/reporter.py').replace(/^(import sys|sys\.path\..*)\n/gm, '');
+  expect(codeAt('sidecar-program')).toContain(installed);
 });

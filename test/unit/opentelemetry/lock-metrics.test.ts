@@ -3,7 +3,6 @@ import type { Histogram } from '@opentelemetry/sdk-metrics';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { instrumentLocks } from '../../../lib/opentelemetry/index.js';
 import { type TestCandidate, TestWorld } from '../../../lib/testing/index.js';
-import { read } from '../../support/markdown.js';
 import { startSdk } from '../../support/metrics-sdk.js';
 
 const name = 'orders';
@@ -146,15 +145,5 @@ describe('instrumentLocks()', () => {
     instrumentLocks()();
     expect(warn.mock.calls[0]![0]).toContain('instrumentLocks() has no effect');
     expect(() => instrumentLocks({ meter: {} } as never)).toThrow('Unknown option `meter`');
-  });
-
-  test('has the metrics that the documentation lists', async () => {
-    const { world, ada } = hosts();
-    const { exported } = instrumented();
-    await world.settle(LOCKS.mutex(ada).run(() => {}));
-    const listed = [...read('docs/reference/metrics.md').matchAll(/^\| `(tenure\.lock\.[\w.]+)`/gm)].map(
-      ([, one]) => one,
-    );
-    expect((await exported()).map(({ descriptor }) => descriptor.name)).toEqual(listed);
   });
 });

@@ -10,7 +10,7 @@ export interface Answer {
   readonly body: Readonly<Record<string, unknown>>;
 }
 
-/** Retries while the outcome is unknown, as docs/reference/http.md requires of every client. */
+/** Retries while the outcome is unknown, as the HTTP API requires of every client. */
 function repeated(ask: () => Promise<Answer>): Promise<Answer> {
   return until('an answer other than RequestFailed', async () => {
     const answer = await ask();

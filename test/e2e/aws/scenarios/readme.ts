@@ -4,7 +4,8 @@
  */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { commandsIn, sectionOf } from '../../../support/markdown.js';
+import { commandsIn } from '../../../support/markdown.js';
+import { codeAt, sectionOf } from '../../../support/markers.mjs';
 import { until } from '../../../support/until.js';
 import { Clone } from '../clone.js';
 import type { Environment } from '../environment.js';
@@ -32,7 +33,7 @@ function outputsIn(printed: string): Outputs {
 
 export async function readme(world: Environment): Promise<void> {
   const { cloud, report } = world;
-  const section = sectionOf('README.md', 'Try it on AWS');
+  const section = sectionOf('aws-demo');
   const [install, bootstrap, deploy, destroy, ...others] = linesIn(section);
   report.equal('the README installs, and has three more commands', [install, others], ['npm ci', []]);
   const clone = new Clone(cloud);
@@ -91,7 +92,7 @@ async function failover({ report }: Environment, clone: Clone, outputs: Outputs,
 /** Without Docker the image cannot be published, so the ECS part is only synthesised, and its command runs here. */
 async function takeTurns(world: Environment, clone: Clone): Promise<void> {
   const { report } = world;
-  const [deploy = ''] = linesIn(sectionOf('docs/elections/app.md', 'Add a container and the lease API'));
+  const [deploy = ''] = codeAt('aws-demo-with-container').split('\n');
   report.log(`${deploy}, without the container ...`);
   const deployed = outputsIn(await clone.run(deploy.replace(' -c ecs=true', '')));
   await clone.run(deploy.replace('cdk deploy', 'cdk synth --quiet'));

@@ -15,7 +15,8 @@ import { stallFreeEnv } from '../../../support/built.js';
 import { serveEtcd } from '../../../support/cells/etcd/cell.js';
 import { RegistryApis } from '../../../support/cells/registry/registry-apis.js';
 import { ignoreStalls } from '../../../support/ignore-stalls.js';
-import { commandsIn, ROOT, sectionOf } from '../../../support/markdown.js';
+import { ROOT } from '../../../support/markdown.js';
+import { codeAt } from '../../../support/markers.mjs';
 import { freshTable, type TestTable } from '../../../support/table.js';
 import { until } from '../../../support/until.js';
 import { PROGRAM, test } from '../../cli/cli.js';
@@ -100,7 +101,6 @@ test('the runbook recovers a registry from a lost table', async ({ cli }) => {
       ],
       { cwd: cli.file(''), env: { ...cli.env, ...stallFreeEnv(lost.endpoint), TENURE_TABLE: tableName } },
     );
-  const [backUp, recover] = commandsIn(sectionOf('docs/cells/recovery.md', 'A lost table')).slice(-2);
   await run('tenure table create --cells');
   const before = await RegistryApis.start({ client, tableName: `${tableName}-cells` });
   onTestFinished(() => before.close());
@@ -108,10 +108,10 @@ test('the runbook recovers a registry from a lost table', async ({ cli }) => {
   await before.lock('lock', { TTL: '1h' });
   await before.register('web', 'ada');
   const kept = await before.get('kv/kept');
-  await run(backUp!);
+  await run(codeAt('cell-backup'));
   await before.close();
 
-  await run(recover!);
+  await run(codeAt('cell-import-backup'));
   const after = await RegistryApis.start({ client, tableName: `${tableName}-2` });
   onTestFinished(() => after.close());
   expect([await after.get('kv/kept'), await after.get('session/list')]).toEqual([kept, []]);

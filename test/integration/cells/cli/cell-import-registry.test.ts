@@ -12,7 +12,7 @@ import { ensureProgram, missingProgram } from '../../../robustness/cells/registr
 import { registration } from '../../../support/cells/registry/eureka.js';
 import { RegistryApis } from '../../../support/cells/registry/registry-apis.js';
 import { ignoreStalls } from '../../../support/ignore-stalls.js';
-import { commandsIn, sectionOf } from '../../../support/markdown.js';
+import { codeAt } from '../../../support/markers.mjs';
 import { freshTable, type TestTable } from '../../../support/table.js';
 import { tenure } from '../../cli/in-process.js';
 
@@ -72,8 +72,8 @@ test.skipIf(missingProgram('consul') !== undefined)(
     expect((await copy(' --overwrite')).out).toContain('6 keys, 2 copied');
     expect(await apis.get('kv/own')).toMatchObject([{ Session: session }]);
 
-    const [commands] = commandsIn(sectionOf('docs/cells/migration.md', 'Leave Tenure').split('### To Consul')[1]!);
-    const script = commands!.replace('http://GATEWAY:8500', gateway).replace('http://CONSUL:8500', back.url);
+    const commands = codeAt('leave-to-consul');
+    const script = commands.replace('http://GATEWAY:8500', gateway).replace('http://CONSUL:8500', back.url);
     const PATH = `${dirname(await ensureProgram('consul'))}:${process.env.PATH}`;
     await promisify(execFile)('sh', ['-ec', script], { env: { PATH, CHECKPOINT_DISABLE: '1' } });
     expect(await keysAt(back.url)).toEqual(await keysAt(gateway));

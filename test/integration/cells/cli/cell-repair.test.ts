@@ -1,5 +1,4 @@
 /** An operator's way through a damaged cell, with the commands of the runbook, on DynamoDB Local. */
-import { readFileSync } from 'node:fs';
 import { DeleteItemCommand, DeleteTableCommand, PutItemCommand, ScanCommand } from '@aws-sdk/client-dynamodb';
 import { expect, inject, onTestFinished, test } from 'vitest';
 import { openCell } from '../../../../lib/cells/cell/options.js';
@@ -8,14 +7,14 @@ import { etcd } from '../../../../lib/cells/etcd/machine/machine.js';
 import type { Item } from '../../../../lib/dynamo/item.js';
 import { createTable } from '../../../../lib/dynamo/table.js';
 import { ignoreStalls } from '../../../support/ignore-stalls.js';
+import { sectionOf } from '../../../support/markers.mjs';
 import { freshTable, type TestTable } from '../../../support/table.js';
 import { tenure } from '../../cli/in-process.js';
 
 ignoreStalls();
 
 const RING = 64;
-const runbook = readFileSync(new URL('../../../../docs/cells/recovery.md', import.meta.url), 'utf8');
-const procedure = runbook.split('## Repair a damaged cell')[1]!.split('\n## ')[0]!;
+const procedure = sectionOf('cell-repair');
 const [LS, REPAIR, RESTORE] = [...procedure.matchAll(/^ *(tenure cell .+)$/gm)].map(([, line]) => line!);
 
 const run = ({ tableName, endpoint }: TestTable, line: string) =>

@@ -14,7 +14,7 @@ import { DynamoLogStore } from '../../../../lib/log/dynamodb.js';
 import { serveEtcd } from '../../../support/cells/etcd/cell.js';
 import { RegistryApis } from '../../../support/cells/registry/registry-apis.js';
 import { ignoreStalls } from '../../../support/ignore-stalls.js';
-import { sectionOf } from '../../../support/markdown.js';
+import { sectionOf } from '../../../support/markers.mjs';
 import { freshTable, type TestTable } from '../../../support/table.js';
 import { until } from '../../../support/until.js';
 import { tenure } from '../../cli/in-process.js';
@@ -51,7 +51,7 @@ test("the runbook's commands bring back a ZooKeeper subtree, and its watchers se
   const events: string[] = [];
   await call('exists', '/app/config', (event: zk.Event) => events.push(event.name));
 
-  const lines = sectionOf('docs/cells/recovery.md', 'Undo a wrong delete').match(/(?<=^tenure ).*?(?= *(#|$))/gm)!;
+  const lines = sectionOf('cell-undo').match(/(?<=^tenure ).*?(?= *(#|$))/gm)!;
   const [changes, get, compare, write, history] = lines as [string, string, string, string, string];
   const listed = (await run(changes, table)).out;
   const [, index] = /^(\d+) .*Z {2}session 0x\w+, 127\.0\.0\.1, ada +deleted /m.exec(listed)!;

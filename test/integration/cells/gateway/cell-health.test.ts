@@ -8,7 +8,6 @@ import type { AnyProtocol } from '../../../../lib/cells/gateway/protocol.js';
 import { registryProtocol } from '../../../../lib/cells/registry/protocol.js';
 import { zookeeperProtocol } from '../../../../lib/cells/zookeeper/protocol.js';
 import { ignoreStalls } from '../../../support/ignore-stalls.js';
-import { read } from '../../../support/markdown.js';
 import { freshTable } from '../../../support/table.js';
 import { until } from '../../../support/until.js';
 
@@ -71,7 +70,6 @@ test.each<[string, AnyProtocol, object, typeof admin]>([
       cell_relaying: 0,
       cell_unreachable_writers: 0,
     });
-    for (const name of Object.keys(samples)) expect(read('docs/reference/metrics.md')).toContain(`\`${name}\``);
   }
   const RingUsage = expect.toSatisfy((percent) => percent > 0 && percent < 1);
   expect(gateway.meter()).toMatchObject({ TableErrors: 2, TableThrottles: 2, WriteUnits: positive, RingUsage });

@@ -1,5 +1,4 @@
-/** Checks the supported and unsupported requests in docs/cells/zookeeper.md against a gateway. */
-import { readFileSync } from 'node:fs';
+/** Checks the supported and unsupported requests in the manual against a gateway. */
 import { connect } from 'node:net';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { type Gateway, startGateway } from '../../../../lib/cells/gateway/gateway.js';
@@ -7,20 +6,22 @@ import { zookeeperProtocol } from '../../../../lib/cells/zookeeper/protocol.js';
 import { WireClient } from '../../../../lib/cells/zookeeper/wire/client.js';
 import { ERROR, type ErrorName, OPERATION } from '../../../../lib/cells/zookeeper/wire/codes.js';
 import { ignoreStalls } from '../../../support/ignore-stalls.js';
+import { cellsAfter, tableAt } from '../../../support/markers.mjs';
 
 ignoreStalls();
 
-const PAGE = readFileSync('docs/cells/zookeeper.md', 'utf8');
-const TABLE = PAGE.split('## Requests')[1]!.split('\n## ')[0]!;
+const TABLE = tableAt('zookeeper-requests');
 const REQUESTS = [...TABLE.matchAll(/^\| (`.*`) \| (.*) \|$/gm)].flatMap(([, names, answered]) =>
   names!.split(', ').map((name) => ({ name: name.slice(1, -1) as keyof typeof OPERATION, answered: answered! })),
 );
 
 /** The words in backticks of a row in the table of monitoring commands. */
-function listed(label: string): string[] {
-  const row = PAGE.split('\n').find((line) => line.startsWith(`| ${label} |`))!;
-  return [...row.matchAll(/`(\w+)`/g)].map(([, word]) => word!);
-}
+const listed = (marker: string): string[] =>
+  [
+    ...cellsAfter(marker)
+      .join()
+      .matchAll(/`(\w+)`/g),
+  ].map(([, word]) => word!);
 
 let gateway: Gateway;
 beforeAll(async () => {
@@ -32,7 +33,7 @@ test('the guide lists every opcode', () => {
   expect(REQUESTS.map(({ name }) => name).sort()).toEqual(Object.keys(OPERATION).sort());
 });
 
-test.each(REQUESTS.filter(({ answered }) => answered.startsWith('no: ')))(
+test.each(REQUESTS.filter(({ name, answered }) => name === 'reconfig' || /^no\b/i.test(answered)))(
   '$name fails with the documented code',
   async ({ name, answered }) => {
     const client = await WireClient.connect(gateway.port);
@@ -59,7 +60,7 @@ const answerTo = (word: string, { port } = gateway): Promise<string> =>
   });
 
 test('four-letter words are answered or refused as listed', async () => {
-  const [answered, refused] = [listed('four-letter'), listed('four-letter, rejected as not whitelisted')];
+  const [answered, refused] = [listed('four-letter-answered'), listed('four-letter-refused')];
   expect([answered.length, refused.length]).toEqual([9, 9]);
   for (const word of answered) expect(await answerTo(word), word).toMatch(/^(?!.*not executed)./s);
   for (const word of refused) expect(await answerTo(word), word).toContain(`${word} is not executed`);
@@ -90,5 +91,5 @@ test("`cons` has ZooKeeper's fields in its order, with the last request of each 
 
 test('the HTTP commands are those listed', async () => {
   const response = await fetch(`${gateway.adminUrl}/commands`);
-  expect(await response.json()).toEqual({ commands: listed('HTTP') });
+  expect(await response.json()).toEqual({ commands: listed('zookeeper-http-commands') });
 });

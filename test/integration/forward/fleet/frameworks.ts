@@ -1,4 +1,4 @@
-/** One route in each framework, wired as in the table of docs/elections/forwarding.md. */
+/** One route in each framework, wired as in the manual's table for `tenure/forward`. */
 import { once } from 'node:events';
 import type { RequestListener, Server } from 'node:http';
 import type { HttpBindings } from '@hono/node-server';

@@ -1,4 +1,4 @@
-/** As in "Queues and streams" of docs/elections/leader-only.md. A batch takes a second, so that invocations overlap. */
+/** The manual's `leaderOnly()` handler behind a queue. A batch takes a second, so that invocations overlap. */
 import { setTimeout as wait } from 'node:timers/promises';
 import { Election } from 'tenure';
 import { leaderOnly } from 'tenure/lambda';

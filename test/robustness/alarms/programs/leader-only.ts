@@ -1,4 +1,4 @@
-/** As in docs/elections/leader-only.md. */
+/** The manual's `leaderOnly()` handler. */
 import { Election } from 'tenure';
 import { leaderOnly } from 'tenure/lambda';
 import { lead } from './work.js';

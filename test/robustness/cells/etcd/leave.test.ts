@@ -24,7 +24,7 @@ type Programs = Record<'etcd' | 'etcdctl' | 'etcdutl', string>;
 
 const OLDEST = '3.4.16';
 const ALL = { key: 'AA==', range_end: 'AA==' };
-const [EXPORT_AND_RESTORE, SAVE] = commandsOf('To etcd') as [string, string];
+const [EXPORT_AND_RESTORE, SAVE] = commandsOf('leave-to-etcd') as [string, string];
 const RESTORE = EXPORT_AND_RESTORE.slice(EXPORT_AND_RESTORE.indexOf('etcdutl'));
 
 const RELEASES: Record<string, () => Promise<Programs>> = {

@@ -108,7 +108,7 @@ async function describeQueue(client: Etcd3): Promise<string> {
 async function etcd3Turn(client: Etcd3, file: string): Promise<void> {
   const campaign = client.election('shared', TTL).campaign('etcd3');
   try {
-    // This client waits for its own key if it has repeated its first write. docs/cells/etcd.md describes that.
+    // This client waits for its own key if it has repeated its first write. The manual describes that.
     const isElected = await Promise.race([campaign.wait(), delay(PATIENCE_MS, false, { ref: false })]);
     if (!isElected) throw new Error(`etcd3 gave up waiting. ${await describeQueue(client)}`);
     appendFileSync(file, 'enter etcd3\n');

@@ -5,7 +5,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { tenure } from '../../../../integration/cli/in-process.js';
 import { type Document, instancesIn, registration } from '../../../../support/cells/registry/eureka.js';
 import { RegistryApis } from '../../../../support/cells/registry/registry-apis.js';
-import { commandsIn, sectionOf } from '../../../../support/markdown.js';
+import { codeAt } from '../../../../support/markers.mjs';
 import { freshTable } from '../../../../support/table.js';
 import { until } from '../../../../support/until.js';
 import { startEureka } from '../eureka-server.js';
@@ -52,8 +52,8 @@ test.skipIf(missingSpring('eureka-server') !== undefined)('instances survive the
 
   for (const [app, id] of all) await send('DELETE', `${app}/${id}`);
   await until('Eureka to be empty', async () => (await instancesAt(eureka.url)).length === 0);
-  const [commands] = commandsIn(sectionOf('docs/cells/migration.md', 'Leave Tenure').split('### To Eureka')[1]!);
-  const script = commands!.replace('http://GATEWAY:8761', apis.eureka).replace('http://EUREKA:8761', eureka.url);
+  const commands = codeAt('leave-to-eureka');
+  const script = commands.replace('http://GATEWAY:8761', apis.eureka).replace('http://EUREKA:8761', eureka.url);
   await promisify(execFile)('sh', ['-ec', script], { env: { PATH: process.env.PATH } });
   expect(await instancesAt(eureka.url)).toEqual(original);
   // A client that moves back goes on renewing.

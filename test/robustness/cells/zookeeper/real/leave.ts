@@ -115,7 +115,7 @@ export async function leaveForZooKeeper(cli: Cli, servers: number): Promise<void
   const lastZxid = brief.packets.at(-1)!.zxid;
   await gateway.close();
 
-  const [exportCell, copy] = commandsOf('To ZooKeeper') as [string, string];
+  const [exportCell, copy] = commandsOf('leave-to-zookeeper') as [string, string];
   const printed = await runCommands(cli, exportCell, { TENURE_TABLE: tableName });
   expect(printed).toContain('extendedTypesEnabled');
   const [SNAPSHOT_NAME] = /(?<=version-2\/)snapshot\.\w+/.exec(printed)!;

@@ -1,6 +1,6 @@
 /**
  * The checker of a simulated cell with sessions. It checks the guarantees against every slot, response and event. The
- * ids are those of docs/cells/guarantees.md.
+ * ids are those of a cell's guarantees in the manual.
  */
 
 import type { AppliedEntry } from '../../../../../lib/cells/cell/state/replicated-state.js';

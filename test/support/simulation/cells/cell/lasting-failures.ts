@@ -9,7 +9,7 @@ import { LEASE_MS } from './gateway-simulation.js';
 import { type Holder, keepRenewing, type Protocol, type Simulation } from './partial-outage.js';
 
 const STEP_MS = 250;
-/** The allowances of docs/cells/guarantees.md. */
+/** The allowances in a cell's guarantees. */
 const [DRIFT, HEALTHY_MS, RECOVERY_MS, UNRECORDED_MS, UNRECORDED_SHARE] = [1.02, 1_000, 15_000, 11_000, 0.25];
 /** The others notice a crash this long after they have read that gateway's last write, and need time for their own. */
 const [NOTICE_MS, WRITE_MS] = [2_000, 500];

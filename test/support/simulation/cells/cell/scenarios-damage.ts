@@ -42,7 +42,7 @@ function damage({ table, gateways }: CellSimulation, random: SeededRandom): void
 /** Under network faults, damages one item after another, and replaces the oldest gateway after each. */
 export async function chaosWithDamage(seed: number): Promise<CellSimulation> {
   const random = new SeededRandom(seed);
-  // A delayed write could win a position that has been emptied meanwhile, which docs/internals/cell.md lists as a limit.
+  // A delayed write could win a position that has been emptied meanwhile, which the manual lists as a limit.
   const on = new CellSimulation(
     seed,
     { ...RATES, 'late landing': 0, duplicate: 0, slow: 0 },

@@ -4,7 +4,7 @@ import { answer, SECRET, served, session } from './directed.js';
 import { CellSimulation, LEASE_MS } from './simulation.js';
 
 const TIMEOUTS_MS = [4_000, 10_000, 30_000];
-/** The allowances of docs/cells/guarantees.md. */
+/** The allowances in a cell's guarantees. */
 const [DRIFT, RECOVERY_MS, NOTICE_MS] = [1.02, 15_000, 2_000];
 /** The time that a client needs to resume its session. */
 const ATTACH_MS = 500;
