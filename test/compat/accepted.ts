@@ -20,26 +20,6 @@ export interface Accepted {
 
 export const ACCEPTED: readonly Accepted[] = [
   {
-    release: commitOf('0.13'),
-    heading: 'Upgrading from 0.13',
-    reason: 'A value that can be undefined erased the checkpoint after an empty batch.',
-    changes: { types: [/^tenure: Checkpoint\.save\(1\) no longer accepts unknown$/] },
-  },
-  {
-    release: commitOf('0.13'),
-    heading: 'Upgrading from 0.13',
-    reason: "The second argument served Tenure's own simulations, and no manual showed it.",
-    changes: {
-      types: [/^tenure: Election'\.new\(2\) was removed$/, /^tenure\/workforce: Workforce'\.new\(2\) was removed$/],
-    },
-  },
-  {
-    release: commitOf('0.13'),
-    heading: 'Upgrading from 0.13',
-    reason: 'The text is a literal type, and was wrong for an expired or revoked leader.',
-    changes: { types: [/^tenure: METRICS\.TimeWithoutLeader\.description no longer has "/] },
-  },
-  {
     release: commitOf('0.1'),
     heading: "A challenger's attempt",
     reason: 'The token let a reader act as the next leader. It is still stored, but no longer shown.',

@@ -18,6 +18,19 @@ export interface Build {
   readonly cli: string;
   /** The folder with the files of `programs` as JavaScript, if the whole build runs without tsx. */
   readonly programs?: string;
+  /** If present, gateways and commands run through it, instead of in processes of `cli`. */
+  readonly inProcess?: InProcess;
+}
+
+export interface InProcess {
+  /** Takes the flags of `tenure serve`. */
+  serve(flags: string[]): Promise<Served>;
+  run(args: string[]): Promise<{ code: number; out: string }>;
+}
+
+export interface Served {
+  readonly addresses: Readonly<Record<string, string | undefined>>;
+  end(signal: NodeJS.Signals): Promise<unknown>;
 }
 
 export const readJson = (...path: string[]) => JSON.parse(readFileSync(join(...path), 'utf8'));

@@ -1,5 +1,4 @@
 /** Every file in `exports` was written by `tenure cell export`, and must always import. Never write one again: add a new one. */
-import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { storedCell } from '../../lib/cells/cell/history/stored.js';
@@ -14,7 +13,7 @@ import { tenure } from '../integration/cli/in-process.js';
 import { ignoreStalls } from '../support/ignore-stalls.js';
 import { ROOT } from '../support/markdown.js';
 import { freshTable } from '../support/table.js';
-import { releases, snapshotPath } from './snapshots.js';
+import { hasSnapshot, releases, snapshotPath } from './snapshots.js';
 import { VALUE } from './stored/deployment.js';
 
 ignoreStalls();
@@ -48,30 +47,27 @@ test('Consul and Eureka, format 1', async () => {
   expect([...instances.values()]).toMatchObject([{ app: 'WEB', id: 'ada', status: 'UP' }]);
 });
 
-describe.each(releases().filter((one) => existsSync(snapshotPath(one, 'exports'))))(
-  'exports of release %s',
-  (release) => {
-    const folder = snapshotPath(release, 'exports');
+describe.each(releases().filter((one) => hasSnapshot(one, 'exports')))('exports of release %s', (release) => {
+  const folder = snapshotPath(release, 'exports');
 
-    test('ZooKeeper', async () => {
-      const tree = await imported('shop', zookeeper, folder);
-      for (const parent of ['/app/before', '/app/after']) {
-        expect(tree.at(parent)).toMatchObject({ data: btoa('set'), version: 1 });
-        expect(tree.at(`${parent}/grüße`)).toMatchObject({ data: 'AAr/' });
-      }
-    });
+  test('ZooKeeper', async () => {
+    const tree = await imported('shop', zookeeper, folder);
+    for (const parent of ['/app/before', '/app/after']) {
+      expect(tree.at(parent)).toMatchObject({ data: btoa('set'), version: 1 });
+      expect(tree.at(`${parent}/grüße`)).toMatchObject({ data: 'AAr/' });
+    }
+  });
 
-    test('etcd', async () => {
-      const store = await imported('etcd', etcd, folder);
-      const keys = ['after/kept', 'after/plain', 'before/kept', 'before/plain', 'large'];
-      expect([...etcdInspector.keys(store, '')].map(({ key }) => key)).toEqual(keys.map((key) => `/app/${key}`));
-    });
+  test('etcd', async () => {
+    const store = await imported('etcd', etcd, folder);
+    const keys = ['after/kept', 'after/plain', 'before/kept', 'before/plain', 'large'];
+    expect([...etcdInspector.keys(store, '')].map(({ key }) => key)).toEqual(keys.map((key) => `/app/${key}`));
+  });
 
-    test('Consul and Eureka', async () => {
-      const { keys, instances } = await imported('registry', registry, folder);
-      const plain = { value: Buffer.from(VALUE.text.de).toString('base64'), flags: '42' };
-      expect([keys.get('app/before/plain'), keys.get('app/after/plain')]).toMatchObject([plain, plain]);
-      expect([...instances.values()].map(({ app }) => app).sort()).toEqual(['AFTER', 'BEFORE']);
-    });
-  },
-);
+  test('Consul and Eureka', async () => {
+    const { keys, instances } = await imported('registry', registry, folder);
+    const plain = { value: Buffer.from(VALUE.text.de).toString('base64'), flags: '42' };
+    expect([keys.get('app/before/plain'), keys.get('app/after/plain')]).toMatchObject([plain, plain]);
+    expect([...instances.values()].map(({ app }) => app).sort()).toEqual(['AFTER', 'BEFORE']);
+  });
+});

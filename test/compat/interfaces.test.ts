@@ -5,8 +5,8 @@ import { beforeAll, describe, expect, test } from 'vitest';
 import { ACCEPTED, type Part, unexplained } from './accepted.js';
 import { ROOT, workingTree } from './builds.js';
 import { INTERFACES } from './interfaces/index.js';
-import { commitOf, LAST_COMMIT, releasesFrom } from './release-table.js';
-import { hasSnapshot, OF_LAST_RELEASE, readSnapshot, releases } from './snapshots.js';
+import { commitOf } from './release-table.js';
+import { hasSnapshot, readSnapshot, releases, snapshotsIn, snapshotsOf } from './snapshots.js';
 
 describe.each(Object.entries(INTERFACES))('%s', (part, { describe: describeBuild, compare }) => {
   let current: unknown;
@@ -20,11 +20,8 @@ describe.each(Object.entries(INTERFACES))('%s', (part, { describe: describeBuild
   });
 });
 
-test('each release has its stacks, and only the last one also has the interfaces of programs', () => {
-  const having = (part: string): string[] => releases().filter((release) => hasSnapshot(release, part));
-  for (const part of OF_LAST_RELEASE) expect(having(part), part).toEqual([LAST_COMMIT]);
-  expect(having('stacks')).toEqual(releases());
-  expect(having('templates')).toEqual(releasesFrom('0.8').map(commitOf).sort());
+test.each(releases())('release %s has exactly the snapshots that are listed for it', (release) => {
+  expect(snapshotsIn(release).sort()).toEqual(snapshotsOf(release).sort());
 });
 
 test.each([

@@ -1,8 +1,9 @@
 /** The committed snapshots: a folder for each release, written by `npm run compat:record`. `zless` shows one. */
-import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { ROOT } from './builds.js';
+import { commitOf, LAST_RELEASE, releasesFrom } from './release-table.js';
 
 const FOLDER = join(ROOT, 'test/compat/releases');
 const LINE_WIDTH = 160;
@@ -13,8 +14,6 @@ const writeText = (path: string, text: string): void => writeFileSync(path, gzip
 
 export const releases = (): string[] => readdirSync(FOLDER).sort();
 export const snapshotPath = (release: string, file = ''): string => join(FOLDER, release, file);
-export const hasSnapshot = (release: string, name: string): boolean =>
-  existsSync(snapshotPath(release, name + EXTENSION));
 export const readSnapshot = (release: string, name: string) =>
   JSON.parse(readText(snapshotPath(release, name + EXTENSION)));
 
@@ -24,6 +23,38 @@ export function writeSnapshot(release: string, name: string, value: unknown): vo
 
 /** The snapshots of what programs use. Only the last release keeps them, and every release keeps all others. */
 export const OF_LAST_RELEASE: readonly string[] = ['types', 'commands', 'openapi', 'events', 'outputs'];
+
+/** What each release was the first to record. Tests go by this list, so they fail if a recording is missing. */
+const FIRST_RECORDED_BY: Readonly<Record<string, readonly string[]>> = {
+  '0.1': ['data', 'stacks', 'tables'],
+  '0.2': ['cell', 'file'],
+  '0.3': ['etcd', 'registry'],
+  '0.4': ['etcd-2', 'registry-2', 'exports', 'jobs', 'pause'],
+  '0.5': ['cron-job', 'delta', 'rescued'],
+  '0.6': ['container-job', 'fallback'],
+  '0.7': ['dismissed'],
+  '0.8': ['function-job', 'http-locks', 'templates'],
+  '0.13': ['paused-table'],
+  '0.14': ['listed-job'],
+};
+
+/** The names of the snapshots that a release must have. */
+export function snapshotsOf(release: string): string[] {
+  const kept = Object.entries(FIRST_RECORDED_BY).flatMap(([first, names]) =>
+    releasesFrom(first).map(commitOf).includes(release) ? names : [],
+  );
+  return release === commitOf(LAST_RELEASE) ? [...kept, ...OF_LAST_RELEASE] : kept;
+}
+
+export function hasSnapshot(release: string, name: string): boolean {
+  if (snapshotsOf(commitOf(LAST_RELEASE)).includes(name)) return snapshotsOf(release).includes(name);
+  throw new Error(`No release has recorded a snapshot named ${name}. See FIRST_RECORDED_BY.`);
+}
+
+/** The names of the snapshots that a release's folder contains. */
+export const snapshotsIn = (release: string): string[] => [
+  ...new Set(readdirSync(snapshotPath(release)).map((file) => file.replace(EXTENSION, ''))),
+];
 
 export function deleteSnapshot(release: string, name: string): void {
   rmSync(snapshotPath(release, name + EXTENSION), { force: true });

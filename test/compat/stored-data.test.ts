@@ -15,7 +15,7 @@ import { built } from '../support/built.js';
 import { ignoreStalls } from '../support/ignore-stalls.js';
 import { until } from '../support/until.js';
 import { unexplained } from './accepted.js';
-import { workingTree } from './builds.js';
+import { type Build, workingTree } from './builds.js';
 import { commitOf, LAST_COMMIT, releasesFrom } from './release-table.js';
 import { breakingChanges, changedValues } from './shapes.js';
 import { hasSnapshot, readSnapshot, releases, snapshotPath } from './snapshots.js';
@@ -25,6 +25,7 @@ import { setEndOfHold, tickFunction } from './stored/function-job.js';
 import { readTree, type StoredCell, startGateway } from './stored/gateway.js';
 import { type Answers, etcdPut, type HttpCellName, startHttpGateway } from './stored/http-cells.js';
 import { type Grants, HTTP_LOCK, postToLock } from './stored/http-locks.js';
+import { IN_PROCESS } from './stored/in-process.js';
 import { readListedJob } from './stored/listed-job.js';
 import {
   modelOfOutputs,
@@ -42,6 +43,12 @@ import { findCellItem, type Item, loadTable, type TableDump } from './stored/tab
 ignoreStalls();
 
 const BUILD = { ...workingTree(), cli: built('bin/tenure.ts'), programs: built('test/compat/programs') };
+/** Gateways and commands are real processes on the last release's data, and with `TENURE_FORM=full` on that of all. */
+const buildFor = (release: string): Build =>
+  release === LAST_COMMIT || process.env.TENURE_FORM === 'full' ? BUILD : { ...BUILD, inProcess: IN_PROCESS };
+
+/** Pools and recipes were released together with cells. */
+const hasPools = (release: string): boolean => hasSnapshot(release, 'cell');
 
 const limited = () => ({ signal: AbortSignal.timeout(120_000) });
 
@@ -90,7 +97,7 @@ const deployments = new Map<string, Deployment>();
 beforeAll(async () => {
   for (const [name, value] of Object.entries(engineEnv(inject('engines').main.endpoint))) vi.stubEnv(name, value);
   for (const release of releases()) {
-    const deployment = await deploymentOf(BUILD, release);
+    const deployment = await deploymentOf(buildFor(release), release);
     const hasListedMembers = readSnapshot(release, 'data').members?.length > 0;
     for (const dump of readSnapshot(release, 'tables'))
       await loadTable(deployment.client, hasListedMembers ? withRecentHeartbeats(dump) : dump);
@@ -121,7 +128,7 @@ describe('before a takeover', () => {
       });
     }
 
-    if (data.pools) {
+    if (hasPools(release)) {
       test('the command reads an open task, a quota and limits, which the library cannot', async () => {
         const expected = {
           'task show shop/idle delayed': { json: { state: 'open', priority: 3, payload: VALUE } },
@@ -235,7 +242,7 @@ describe.concurrent.each(releases())('taking over from the dead processes of rel
     },
   );
 
-  if (data.configuration) {
+  if (hasPools(release)) {
     test('a barrier, an agreement and a configuration continue from their stored state', async () => {
       const { recipes, place } = current;
       const barrier = new recipes.Barrier({ ...place, name: 'phase', parties: 3 });
@@ -379,7 +386,7 @@ describe.concurrent.each(releases())('taking over from the dead processes of rel
     });
   }
 
-  if (data.pools) {
+  if (hasPools(release)) {
     test('a new member takes over the lanes, the open tasks and the change log', async () => {
       await current.pools.createWorkTable({ client: current.client, tableName: current.tables.tasks });
       const cluster = current.cluster();
@@ -423,7 +430,12 @@ describe.concurrent.each(releases())('taking over from the dead processes of rel
   if (hasSnapshot(release, 'cell')) {
     test('a cell in a table keeps its session, nodes and counters', async (context) => {
       await gatewayTurn(context);
-      await continueCell(readSnapshot(release, 'cell'), ['--cell', 'shop', '--table', current.tables.cells]);
+      await continueCell(current.build, readSnapshot(release, 'cell'), [
+        '--cell',
+        'shop',
+        '--table',
+        current.tables.cells,
+      ]);
     });
 
     test('a cell in a file keeps its session, nodes and counters', async (context) => {
@@ -436,15 +448,15 @@ describe.concurrent.each(releases())('taking over from the dead processes of rel
         );
       }
       const flags = ['--file', join(folder, 'cell.db')];
-      const continued = await continueCell(readSnapshot(release, 'file'), flags);
-      await continueCell(continued, flags); // the new writes are in the file too
+      const continued = await continueCell(current.build, readSnapshot(release, 'file'), flags);
+      await continueCell(current.build, continued, flags); // the new writes are in the file too
     });
   }
 
   /** Starts a gateway on the stored cell, and compares its answers with those of the release. */
   async function openHttpCell(name: HttpCellName, context: TestContext) {
     await gatewayTurn(context);
-    const gateway = await startHttpGateway(BUILD, name, current.tables.cells);
+    const gateway = await startHttpGateway(current.build, name, current.tables.cells);
     context.onTestFinished(async () => void (await gateway.stop('SIGTERM')));
     const stored: Answers = readSnapshot(release, name);
     expect(changedValues(stored, await gateway.read())).toEqual([]);
@@ -502,7 +514,7 @@ describe.concurrent.each(releases())('taking over from the dead processes of rel
       const line = 'cell restore --cell fallback --accept-loss';
       expect((await runCommands(current, [line]))[line]).toMatchObject({ exitCode: 0 });
       await gatewayTurn(context);
-      const gateway = await startHttpGateway(BUILD, 'fallback', tables.cells);
+      const gateway = await startHttpGateway(current.build, 'fallback', tables.cells);
       context.onTestFinished(async () => void (await gateway.stop('SIGTERM')));
       expect(await gateway.call('GET', '/v1/kv/app/cold')).toMatchObject([{ Value: btoa(COLD_VALUE) }]);
     });
@@ -516,7 +528,7 @@ describe.concurrent.each(releases())('taking over from the dead processes of rel
       const outputs = await runCommands(current, [line]);
       expect(outputs[line]).toMatchObject({ exitCode: 0, json: { continued: { absent: 0 } } });
       await gatewayTurn(context);
-      const gateway = await startHttpGateway(BUILD, 'rescued', current.tables.cells);
+      const gateway = await startHttpGateway(current.build, 'rescued', current.tables.cells);
       context.onTestFinished(async () => void (await gateway.stop('SIGTERM')));
       type Keys = { kvs: { lease?: string }[]; header: { revision: string } };
       const stored: { keys: Keys; revision: number } = readSnapshot(release, 'rescued');
@@ -528,8 +540,8 @@ describe.concurrent.each(releases())('taking over from the dead processes of rel
 });
 
 /** Resumes the stored session, compares the whole tree, and adds a node. */
-async function continueCell({ session, tree }: StoredCell, flags: string[]): Promise<StoredCell> {
-  const gateway = await startGateway(BUILD, flags, session);
+async function continueCell(build: Build, { session, tree }: StoredCell, flags: string[]): Promise<StoredCell> {
+  const gateway = await startGateway(build, flags, session);
   try {
     expect(await readTree(gateway)).toEqual(tree);
     const mode = zookeeper.CreateMode.PERSISTENT_SEQUENTIAL;

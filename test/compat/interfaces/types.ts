@@ -155,6 +155,9 @@ function translator(checker: TS.TypeChecker, exported: Map<string, TS.Type>) {
     for (const [key, all] of Object.entries({ new: type.getConstructSignatures(), call: type.getCallSignatures() })) {
       const usable = all.filter(({ declaration }) => !declaration || !isHidden(declaration));
       if (usable.length > 0) members[key] = signatures(usable, `${at}.${key}`);
+      // The build strips an internal constructor from the declarations, where the class then has the implicit one.
+      else if (key === 'new' && all[0]?.declaration && hasTag(all[0].declaration, 'internal'))
+        members.new = { kind: 'function', members: {}, returns: shapeOf(all[0].getReturnType(), `${at}.new()`) };
     }
     return { kind: 'object', members, ...(type.symbol?.flags & SymbolFlags.Class && { opaque: true }) };
   }
@@ -223,5 +226,8 @@ function isPublic(member: TS.Symbol): boolean {
 
 function isHidden(declaration: TS.Declaration): boolean {
   if (ts.getCombinedModifierFlags(declaration) & ts.ModifierFlags.NonPublicAccessibilityModifier) return true;
-  return ts.getJSDocTags(declaration).some(({ tagName }) => ['internal', 'hidden'].includes(tagName.text));
+  return hasTag(declaration, 'internal') || hasTag(declaration, 'hidden');
 }
+
+const hasTag = (declaration: TS.Declaration, name: string): boolean =>
+  ts.getJSDocTags(declaration).some(({ tagName }) => tagName.text === name);

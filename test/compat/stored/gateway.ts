@@ -3,7 +3,7 @@
 import { createHash } from 'node:crypto';
 import zookeeper from 'node-zookeeper-client';
 import { Subprocess } from '../../../lib/local/process/subprocess.js';
-import { type Build, TSX } from '../builds.js';
+import { type Build, type Served, TSX } from '../builds.js';
 import { LEASE_MS } from './deployment.js';
 
 export interface Session {
@@ -23,7 +23,8 @@ export interface StoredCell {
 export type Gateway = Awaited<ReturnType<typeof startGateway>>;
 
 /** Resolves when the gateway serves. */
-export async function serve(build: Build, flags: string[]) {
+export async function serve(build: Build, flags: string[]): Promise<Served> {
+  if (build.inProcess) return build.inProcess.serve(flags);
   const args = [
     ...(build.cli.endsWith('.ts') ? TSX : []),
     build.cli,
@@ -35,12 +36,12 @@ export async function serve(build: Build, flags: string[]) {
   ];
   const child = new Subprocess(process.execPath, args, { output: 'show errors' });
   const [line] = await child.waitFor(/.*\n/);
-  return { child, addresses: JSON.parse(line) as Record<string, string | undefined> };
+  return { addresses: JSON.parse(line), end: (signal) => child.end(signal) };
 }
 
 /** Starts a gateway and connects to it, in a new session or in the given one. */
 export async function startGateway(build: Build, flags: string[], resume?: Session) {
-  const { child, addresses } = await serve(build, ['--zookeeper', '0', ...flags]);
+  const { end, addresses } = await serve(build, ['--zookeeper', '0', ...flags]);
   const client = zookeeper.createClient(addresses.zookeeper!, { sessionTimeout: 40_000 });
   const connection = (client as unknown as { connectionManager: object }).connectionManager;
   if (resume) {
@@ -51,7 +52,7 @@ export async function startGateway(build: Build, flags: string[], resume?: Sessi
   }
   /** The session outlives the gateway: the client is closed afterwards. */
   const stop = async (signal: NodeJS.Signals) => {
-    await child.end(signal);
+    await end(signal);
     client.close();
   };
   client.connect();

@@ -161,7 +161,7 @@ export type HttpCellName = keyof typeof HTTP_CELLS;
 
 export async function startHttpGateway(build: Build, name: HttpCellName, tableName: string) {
   const cell = HTTP_CELLS[name];
-  const { child, addresses } = await serve(build, ['--cell', name, '--table', tableName, ...cell.flags()]);
+  const { end, addresses } = await serve(build, ['--cell', name, '--table', tableName, ...cell.flags()]);
   const call: Call = async (method, path, body, token) => {
     const address = addresses.etcd ?? (path.startsWith('/eureka/') ? addresses.eureka : addresses.consul);
     const response = await fetch(`http://${address}${path}`, {
@@ -179,7 +179,7 @@ export async function startHttpGateway(build: Build, name: HttpCellName, tableNa
   };
   const read = async (): Promise<Answers> => JSON.parse(JSON.stringify(await cell.read(call), lasting));
   const write = (label: string, n: number) => cell.write(call, label, n, (addresses.etcd ?? addresses.consul)!);
-  return { call, write, read, stop: (signal: NodeJS.Signals) => child.end(signal) };
+  return { call, write, read, stop: end };
 }
 
 function lasting(key: string, value: unknown): unknown {

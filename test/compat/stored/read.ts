@@ -1,5 +1,5 @@
 /** Reads what `programs/write-data.ts` has stored. The release's own answers are in its snapshot, for later builds to match. */
-import { runProgram } from '../builds.js';
+import { type Build, runProgram } from '../builds.js';
 import { type Model, type Shape, shapeOfValue } from '../shapes.js';
 import { type Deployment, PERIOD } from './deployment.js';
 
@@ -129,13 +129,19 @@ export const COMMAND_LINES = [
 ];
 
 export async function runCommands({ build, tables }: Deployment, lines: string[]): Promise<Outputs> {
-  const complete = lines.map((line) => `${line} --json${line.startsWith('cell ') ? ` --table ${tables.cells}` : ''}`);
-  const parts = (await runProgram('run-commands.ts', build, complete, { TENURE_TABLE: tables.leases })).split('\0');
-  const outputs = lines.map((line, index) => [
-    line,
-    { exitCode: Number(parts[2 * index + 1]), json: parse(parts[2 * index]!) },
-  ]);
-  return Object.fromEntries(outputs);
+  const tableOf = (line: string) => (line.startsWith('cell ') ? tables.cells : tables.leases);
+  const complete = lines.map((line) => `--table ${tableOf(line)} ${line} --json`);
+  const results = await runInTurn(build, complete);
+  return Object.fromEntries(
+    results.map(({ code, out }, index) => [lines[index], { exitCode: code, json: parse(out) }]),
+  );
+}
+
+async function runInTurn(build: Build, lines: string[]): Promise<{ code: number; out: string }[]> {
+  const { inProcess } = build;
+  if (inProcess) return Array.fromAsync(lines, (line) => inProcess.run(line.split(' ')));
+  const parts = (await runProgram('run-commands.ts', build, lines)).split('\0');
+  return lines.map((_, index) => ({ code: Number(parts[2 * index + 1]), out: parts[2 * index]! }));
 }
 
 /** One document, or one for each line. */

@@ -15,14 +15,4 @@ export interface Price {
   readonly heading: string;
 }
 
-export const PRICES: readonly Price[] = [
-  {
-    family: 'apps',
-    example: 14,
-    facts: [],
-    allowance: () => 0,
-    lost: /^AWS::EC2::SecurityGroupIngress \S+GatewaysServiceSecurityGroup\w+UDPALLPORTS\w{8} /,
-    reason: "A cell's gateways listen on fixed ports, so they need not open all UDP ports to each other.",
-    heading: 'Upgrading from 0.13',
-  },
-];
+export const PRICES: readonly Price[] = [];
