@@ -310,7 +310,7 @@ describe('the list', () => {
     const before = job.requests;
     await job.pass(10 * MINUTE);
     expect(writes).toBe(2 * 10);
-    // With the lease, the fence and the polls, as on release 0.13. The jitter of a poll sometimes saves one.
+    // With the lease, the fence and the polls. The jitter of a poll sometimes saves one.
     expect(job.requests - before).toBeLessThanOrEqual(16 * 10);
   });
 

@@ -21,15 +21,12 @@ export function lanesOf(
   plans: PlanStore,
   { tableName, lanes, drainMs }: PoolSettings,
   leaseMs: number,
-  onCreated: () => Promise<void> = async () => {},
 ): () => Promise<number> {
   let known: Promise<number> | undefined;
   const load = async () => {
     const table = plainTableName(tableName);
     const initial = { lanes: lanes ?? DEFAULT_LANES, leaseMs: drainMs ?? leaseMs, table };
-    const found = await plans.read();
-    const plan = found ?? (await plans.create(initial));
-    if (found === undefined) await onCreated();
+    const plan = (await plans.read()) ?? (await plans.create(initial));
     for (const [option, wanted, is] of [
       ['tableName', table, plan.table],
       ['lanes', lanes, plan.lanes.length],

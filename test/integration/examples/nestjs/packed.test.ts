@@ -1,4 +1,4 @@
-/** The promises of docs/elections/frameworks.md, in projects with the packed package. */
+/** What the manual promises for NestJS, in projects with the packed package. */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -186,12 +186,6 @@ test('the module passes its tests as an ES module on NestJS 12', async () => {
   await node.waitFor(/^(not ok|# pass) /m); // after a failure, an open election can keep Node from exiting
   expect(node.out).toContain(`# pass ${SPECS}\n`);
   expect((await node.closed).code, node.output).toBe(0);
-});
-
-test('an application that copied the module of release 0.13 runs its job and its work', async () => {
-  const app = start([`dist/${APP}/copied.js`], await freshTable(), { TENURE_LEASE_MS: '30000' });
-  await Promise.all([app.waitFor(/sent \S+Z/), app.waitFor('polling in term 1')]);
-  expect(app.out).toContain('Billing.send() takes part in the election "invoices"');
 });
 
 test('the decorators refuse the same methods without `strict`, as in a new NestJS project', async () => {

@@ -44,7 +44,6 @@ export interface Start {
   readonly wall: number;
   /** The host's option. */
   readonly catchUpMs: number | undefined;
-  readonly isLastRelease: boolean;
 }
 
 export class FiringsChecker {
@@ -69,7 +68,6 @@ export class FiringsChecker {
   #owedAfter = 0;
   #isListDamaged = false;
   #listedIn: string | undefined;
-  #hasUnlistedRuns = false;
 
   constructor(
     private readonly maxTries: number,
@@ -123,10 +121,7 @@ export class FiringsChecker {
   }
 
   started(start: Start): void {
-    const { firing, isLastRelease } = start;
-    // Runs that store no list may make the firings `unknown`, up to the next run that stores one.
-    if (this.#hasUnlistedRuns) this.endCatchUp();
-    this.#hasUnlistedRuns = isLastRelease;
+    const { firing } = start;
     if (this.#plainRuns.has(firing)) return;
     const starts = (this.#starts.get(firing) ?? 0) + 1;
     this.#starts.set(firing, starts);

@@ -156,26 +156,21 @@ class FiringsSimulation implements Record<Action, () => unknown> {
   }
 
   async reschedule(): Promise<void> {
-    const { schedule, unfinished } = this.#job.item;
-    // Only release 0.13 changes the schedule without the list, and a second such change would lose the one between.
-    const isListed = unfinished?.S?.includes(schedule!.S!) === true;
     this.#schedule = this.#job.random.pick(SCHEDULES.filter((other) => other !== this.#schedule));
     this.#backup = undefined;
     this.outage();
-    await this.#deploySchedule(isListed ? this.#anyRelease() : undefined);
+    await this.#deploySchedule(this.#anyRelease());
   }
 
   async suspend(): Promise<void> {
     const job = this.#job;
-    // Only release 0.13 leaves no trace of when a suspension starts or ends within an operator's pause.
-    const isPaused = job.item.pausedAt !== undefined;
     this.outage();
-    this.#startHost(isPaused ? undefined : this.#anyRelease(), true);
+    this.#startHost(this.#anyRelease(), true);
     await job.until('the suspension', () => job.item.pausedBy !== undefined);
     const from = job.now;
     await job.pass(Math.round(job.random.between(0, 6 * MINUTE)));
     this.outage();
-    this.#startHost(isPaused ? undefined : this.#anyRelease());
+    this.#startHost(this.#anyRelease());
     await job.until('the end of the suspension', () => job.item.pausedBy === undefined);
     this.checker.suspended({ from, until: job.now });
     this.checker.endCatchUp();
@@ -229,7 +224,7 @@ class FiringsSimulation implements Record<Action, () => unknown> {
     this.#startHost(release);
     await job.until('the schedule', () => job.item.schedule?.S !== before);
     this.checker.scheduled(this.#schedule.gapMs, JSON.parse(job.item.schedule!.S!).since);
-    if (release !== undefined || before === undefined) this.checker.endCatchUp();
+    if (before === undefined) this.checker.endCatchUp();
   }
 
   /** Undefined stands for the working tree. */
@@ -241,12 +236,12 @@ class FiringsSimulation implements Record<Action, () => unknown> {
     const job = this.#job;
     const { random } = job;
     const { failureRate, lossRate, skewMs, maxTries, backoffMs, startingDeadlineMs } = this.#settings;
-    const catchUpMs = release === undefined ? this.#catchUpMs : undefined;
+    const catchUpMs = this.#catchUpMs;
     if (job.item.catchUpSince === undefined) this.checker.endCatchUp();
     const work: JobHandler = async (_, { period, firing: text }) => {
       const firing = period.getTime();
       this.#note(`${host.election.id}${release ? ' of the last release' : ''} starts ${text}`);
-      this.checker.started({ firing, wall: job.now + host.aheadMs, catchUpMs, isLastRelease: release !== undefined });
+      this.checker.started({ firing, wall: job.now + host.aheadMs, catchUpMs });
       await host.sleep(random.withProbability(0.05) ? 100 * SECOND : Math.round(random.between(0, 3 * SECOND)));
       if (random.withProbability(failureRate)) throw new Error('The work has failed.');
       this.#note(`${text} succeeds`);
@@ -257,8 +252,7 @@ class FiringsSimulation implements Record<Action, () => unknown> {
       maxTries,
       backoffMs,
       suspended,
-      ...(this.#catchUpMs === undefined && { startingDeadlineMs }),
-      ...(catchUpMs !== undefined && { catchUpMs }),
+      ...(catchUpMs === undefined ? { startingDeadlineMs } : { catchUpMs }),
     };
     const host: JobHost = job.deploy(work, options, {
       release,

@@ -3,9 +3,9 @@
  * DynamoDB stores, so a host can also be of an earlier release.
  */
 
-import { processWide } from '../../../../lib/base/process-wide.js';
 import { SeededRandom } from '../../../../lib/base/seeded-random.js';
 import type { Item } from '../../../../lib/dynamo/item.js';
+import { keptSchedules } from '../../../../lib/election/jobs/namesakes.js';
 import {
   Election,
   type ElectionOptions,
@@ -109,8 +109,8 @@ export class JobHosts {
   deploy(work: JobHandler, job: JobOptions, options?: HostOptions): JobHost {
     const host = this.host(options);
     void host.election.schedule(work, job);
-    // Each host stands for a process, and a killed one would never leave these. Only release 0.13 has the second.
-    for (const name of ['keptJobs', 'keptSchedules']) processWide(name, () => new Set()).clear();
+    // Each host stands for a process, and a killed one would never leave this set.
+    keptSchedules().clear();
     return host;
   }
 
@@ -168,12 +168,10 @@ export class JobHosts {
     };
     const clock = { now: () => ({ mono: scheduler.now, wall: this.now + host.aheadMs }), after };
     const random = { unit: () => this.random.unit(), id: () => `nonce-${this.#ids++}` };
-    // Only release 0.13 calls the random source `chance`.
-    const effects = release === Election ? { clock, random } : { clock, chance: random };
     const client = { send } as unknown as ElectionOptions['client'];
     const election = new release(
       { name: 'job', id: `host-${this.#ids++}`, tableName: this.#tableName, client },
-      effects,
+      { clock, random },
     );
     const host: JobHost = { election, errors: [], aheadMs, isAlive: true, beforeRequest: undefined, sleep };
     if (listens) election.on('error', (error) => void host.errors.push(error));
