@@ -44,6 +44,7 @@ const tier = (
     globalSetup: engines ? ['test/support/engines.ts'] : [],
     setupFiles: [
       'test/support/cpu-time.ts',
+      'test/support/fixed-seed.ts',
       'test/support/quiet.ts',
       'test/support/shared-process.ts',
       'test/support/no-internal-errors.ts',

@@ -13,8 +13,9 @@ try {
   console.error(`${error.message}\n${USAGE}`);
   process.exit(2);
 }
-const { first, runs, budget, allowsSkips = false, needsSystemPackages, unchanged = [] } = plan;
+const { first, runs, budget, allowsSkips = false, needsSystemPackages, unchanged = [], due } = plan;
 if (unchanged.length > 0) console.log(`Left out, because these changes do not need them: ${unchanged.join(', ')}`);
+if (due) console.log(`These changes also call for the long parts ${due.parts.join(', ')}. Run: ${due.command}`);
 if (runs.length === 0) {
   console.log('0 passed, 0 failed');
   process.exit(0);

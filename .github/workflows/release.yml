@@ -54,6 +54,7 @@ jobs:
       matrix:
         part:
           - gate
+          - suite:election
           - suite:cells
           - suite:tasks
           - suite:locks
@@ -66,11 +67,11 @@ jobs:
           - suite:templates
           - suite:docs
           - suite:package
-          - suite:upgrade
           - suite:harness
+          - suite:upgrade
+          - e2e
           - releases
           - outcomes
-          - e2e
           - package
           - nemesis
     steps:

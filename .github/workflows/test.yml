@@ -23,6 +23,7 @@ jobs:
       matrix:
         include:
           - { name: gate, command: .ci/run }
+          - { name: election, command: "npm test -- --suite election $SINCE" }
           - { name: cells, command: "npm test -- --suite cells $SINCE" }
           - { name: tasks, command: "npm test -- --suite tasks $SINCE" }
           - { name: locks, command: "npm test -- --suite locks $SINCE" }
@@ -35,8 +36,8 @@ jobs:
           - { name: templates, command: "npm test -- --suite templates $SINCE" }
           - { name: docs, command: "npm test -- --suite docs $SINCE" }
           - { name: package, command: "npm test -- --suite package $SINCE" }
-          - { name: upgrade, command: "npm test -- --suite upgrade $SINCE" }
           - { name: harness, command: "npm test -- --suite harness $SINCE" }
+          - { name: upgrade, command: "npm test -- --suite upgrade $SINCE" }
     env:
       # A suite ends at once if nothing that it depends on has changed. Without a base, as at night, all of them run.
       SINCE: >-

@@ -1,7 +1,8 @@
 /** Which run each test file belongs to, and which files have changed. */
 import { execFileSync } from 'node:child_process';
-import { readdirSync, readFileSync } from 'node:fs';
+import { readdirSync } from 'node:fs';
 import { join, sep } from 'node:path';
+import { tableAt } from '../support/markers.mjs';
 import { ROOT } from './steps.mjs';
 
 const under = (folder, ...names) => names.map((name) => `${folder}/${name}`);
@@ -10,7 +11,7 @@ const under = (folder, ...names) => names.map((name) => `${folder}/${name}`);
 export const TESTS = {
   quick: ['unit/', 'smoke/failover', 'contract/lease/contract'],
   gate: [
-    ...['simulation/', 'contract/', 'compat/', 'smoke/', 'robustness/outcomes/generated'],
+    ...['simulation/', 'contract/', 'compat/', 'smoke/'],
     ...under('integration', 'base/', 'dynamo/', 'lease/', 'election/', 'serverless/', 'recipes/', 'cloud/', 'package/'),
     ...under('integration/cli', 'run', 'job', 'shutdown', 'signal-to-all'),
     ...under('integration/http', 'leases', 'locks'),
@@ -29,7 +30,7 @@ export const TESTS = {
     'integration/tasks/',
     'integration/tasks/workforce/processes',
   ],
-  locks: under('simulation/lock-scoreboard', 'mutex', 'http'),
+  locks: ['simulation/lock-scoreboard/'],
   postgres: ['integration/postgres/', 'compat/postgres-fence'],
   forward: ['integration/forward/', 'compat/forward'],
   tools: [
@@ -55,6 +56,7 @@ export const TESTS = {
   ],
   docs: ['simulation/docs/', 'integration/docs/', 'integration/examples/'],
   harness: ['integration/support/', 'unit/nemesis/', 'unit/account/'],
+  upgrade: ['robustness/outcomes/generated'],
   robustness: ['robustness/'],
   // These run the last release beside the working tree.
   releases: [
@@ -103,6 +105,5 @@ export function changedSince(commit) {
 
 /** The commit in the last row of the table of releases. @returns {string} */
 export function lastRelease() {
-  const page = readFileSync(join(ROOT, 'docs/internals/releasing.md'), 'utf8');
-  return [...page.matchAll(/^\| \d[\d.]* \| `([0-9a-f]{7,})` \|$/gm)].at(-1)[1];
+  return [...tableAt('releases').matchAll(/^\| \d[\d.]* \| `([0-9a-f]{7,})` \|$/gm)].at(-1)[1];
 }

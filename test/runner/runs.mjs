@@ -23,18 +23,24 @@ const within = (part, step) => ({ ...step, within: part });
 /** Stands for the built templates in a list of paths. */
 export const BUILT_TEMPLATES = 'dist/templates/';
 
-/** Marks steps that run each night, but for a release only if one of these paths has changed since the last one. */
+/** Marks steps of a suite that a release needs only if one of these paths has changed since the last one. */
 const onlyAfter = (paths, ...steps) => steps.map((step) => ({ ...step, onlyAfter: paths }));
-const onlyAtNight = (...steps) => onlyAfter([], ...steps);
-/** The cells are complete, so only a change to these makes a release wait for their long checks. */
-const onlyForCells = (...steps) => onlyAfter(['lib/cells/', 'lib/log/', 'lib/names/node-version.ts'], ...steps);
+
+/** Marks steps that no release waits for. They run each night, and at the end of work on one of these paths. */
+const dueAfter = (paths, ...steps) => steps.map((step) => ({ ...step, dueAfter: paths }));
+
+const LEASE = ['lib/lease/', 'lib/dynamo/'];
+const ELECTION = [...LEASE, 'lib/election/', 'lib/simulation/'];
+const CELL_IMAGE = ['lib/cloud/cell/', 'lib/names/node-version.ts'];
+const ALL_CELLS = ['lib/cells/', 'lib/log/'];
 
 const seeds = (kind, count) =>
   script(`${count} seeds from ${TONIGHT}: ${kind}`, SIMULATE, kind, '--seeds', `${count}`, '--from', `${TONIGHT}`);
 const mutants = (title, ...args) => script(title, SIMULATE, 'mutants', ...args);
 const rehearsal = (title, ...args) => script(`rehearsal: ${title}`, 'test/robustness/rehearsal/main.ts', ...args);
 const client = (name) => script(`${name} on gateways`, 'test/robustness/clients/main.ts', name);
-const clients = (...names) => onlyForCells(...names.map(client));
+/** Other projects' clients depend on the protocol and on the image. */
+const clients = (protocol, ...names) => dueAfter([`lib/cells/${protocol}/`, ...CELL_IMAGE], ...names.map(client));
 const requestLayer = (sdk) => vitest(`the request layer on the ${sdk} AWS SDK`, ['test/integration/dynamo/'], { sdk });
 
 const filesOf = (run) => TEST_FILES.filter((file) => runOf(file) === run);
@@ -70,19 +76,17 @@ export const QUICK = {
 
 /** Everything in `QUICK`, and more. */
 export const GATE = {
-  budget: 700,
+  budget: 650,
   first: [
     ...LINT_AND_TYPES,
     tool('unused files, exports and dependencies', 'knip'),
     script('ruff and mypy', 'test/runner/python/main.ts'),
-    BUILD,
-    BUILD_LAST_RELEASE,
+    script('the build of the package', PREPARE, 'whole-package'),
   ],
   steps: [
     ...computing('gate', GATE_FILES),
     mutants('the fixed mutants', '--fixed'),
     ...waiting('gate', GATE_FILES),
-    pytest('the Python client'),
     script('the packed package, installed and imported', PACKAGE, '--short'),
   ],
 };
@@ -101,6 +105,14 @@ const TESTS_OF_TEMPLATES = [
 
 /** Shared code, such as `lib/base`, selects the suites that import it. @type {Record<string, Run>} */
 export const SUITES = {
+  election: {
+    subject: ['lib/election/', 'lib/simulation/'],
+    steps: [
+      vitest('300 more seeds of the election', ['test/simulation/election/simulation'], {
+        env: { SIMULATION_SEED: '101', SIMULATION_SEEDS: '300' },
+      }),
+    ],
+  },
   cells: {
     subject: [...CELLS, ...COMMAND, 'test/support/simulation/cells/', 'test/robustness/cells/zookeeper/clients/kazoo/'],
     steps: [
@@ -158,6 +170,7 @@ export const SUITES = {
   python: {
     subject: ['clients/python/', 'examples/http/', 'lib/http/', 'test/runner/python/'],
     steps: [
+      pytest('the Python client'),
       { ...pytest('the Python client on Python 3.14'), env: { TENURE_PYTHON: '3.14' } },
       pytest('the Python client, installed in each way', '-n', '2', 'tests/installs.py'),
     ],
@@ -232,14 +245,13 @@ export const SUITES = {
     subject: ['test/support/', 'test/e2e/aws/', 'test/robustness/nemesis/', 'test/robustness/rehearsal/'],
     steps: tests('harness'),
   },
+  upgrade: {
+    subject: ['lib/', 'lambda/', 'bin/', 'test/robustness/outcomes/'],
+    steps: [BUILD_LAST_RELEASE, ...tests('upgrade').map((step) => within('outcomes', step))],
+  },
 };
 
-/** The number of seeds of each simulation. */
-const ALL_SEEDS = {
-  election: 20_000,
-  cluster: 2_000,
-  workforce: 300,
-};
+/** The number of seeds of each simulation of cells. */
 const SEEDS_OF_CELLS = {
   cell: 2_000,
   'cell-with-pokes': 500,
@@ -263,31 +275,44 @@ const OF_COVERED_CODE = GATE_FILES.filter((file) => !/\/(cells|cloud|cli|robustn
 /** @type {Record<string, Run>} */
 export const LONG_PARTS = {
   versions: {
-    steps: [
+    steps: dueAfter(
+      ['package-lock.json', 'lib/dynamo/', 'lib/base/'],
       ...tests('Node 24, on which the Terraform modules run the functions', OF_UNITS_AND_STORES, { node: '24.24.1' }),
       requestLayer('newest'),
-    ],
+    ),
   },
   mutants: {
     steps: [
-      mutants('the mutants outside cells', '--outside', 'lib/cells/'),
-      ...onlyForCells(mutants('the mutants of cells', '--in', 'lib/cells/')),
+      ...dueAfter(
+        [...ELECTION, 'lib/recipes/', 'lib/serverless/', 'lib/http/', 'test/robustness/mutants/'],
+        mutants('the mutants outside cells', '--outside', 'lib/cells/'),
+      ),
+      ...dueAfter(ALL_CELLS, mutants('the mutants of cells', '--in', 'lib/cells/')),
     ],
   },
   alarms: {
-    steps: [script('functions and their alarms', ALARMS)],
+    steps: dueAfter(
+      ['lib/cloud/', 'lib/serverless/', 'lambda/', 'test/robustness/alarms/'],
+      script('functions and their alarms', ALARMS),
+    ),
   },
   e2e: { steps: [endToEnd('all scenarios on the emulator')] },
   robustness: {
-    steps: onlyForCells(...tests('robustness')),
+    steps: dueAfter(ALL_CELLS, ...tests('robustness')),
   },
   releases: {
-    steps: [BUILD_LAST_RELEASE, ...tests('releases')],
+    steps: [
+      BUILD_LAST_RELEASE,
+      ...tests('releases'),
+      vitest("real gateways and commands on every release's data", ['test/compat/stored-data'], {
+        env: { TENURE_FORM: 'full' },
+      }),
+    ],
   },
   outcomes: {
     steps: [
       BUILD_LAST_RELEASE,
-      vitest('generated inputs, beside the last release', ['test/robustness/outcomes/generated'], {
+      vitest('generated inputs, beside the last release', filesOf('upgrade'), {
         env: { TENURE_FORM: 'full', TENURE_SEED: `${TONIGHT}` },
       }),
       vitest('ordinary programs, beside the last release', filesOf('outcomes')),
@@ -296,64 +321,78 @@ export const LONG_PARTS = {
   package: {
     steps: [script('the package, on each Node', PACKAGE, '--long')],
   },
-  coverage: { steps: onlyAtNight(vitest('branch coverage', [...OF_COVERED_CODE, '--coverage'])) },
+  coverage: { steps: dueAfter([], vitest('branch coverage', [...OF_COVERED_CODE, '--coverage'])) },
   'all-seeds': {
     steps: [
-      ...Object.entries(ALL_SEEDS).map(([kind, count]) => seeds(kind, count)),
-      ...onlyForCells(...Object.entries(SEEDS_OF_CELLS).map(([kind, count]) => seeds(kind, count))),
-      vitest(`2000 seeds from ${TONIGHT}: unfinished firings`, ['test/simulation/election/firings'], {
-        env: { SIMULATION_SEEDS: '2000', SIMULATION_SEED: `${TONIGHT}` },
-      }),
-      vitest('the simulated table beside the engines', ['test/contract/simulation/'], {
-        env: { SIMULATION_OPERATIONS: '4000', SIMULATION_SEED: `${TONIGHT}` },
-      }),
+      ...dueAfter(ELECTION, seeds('election', 20_000)),
+      ...dueAfter([...LEASE, 'lib/log/', 'lib/tasks/cluster/'], seeds('cluster', 2_000)),
+      ...dueAfter([...LEASE, 'lib/tasks/'], seeds('workforce', 300)),
+      ...dueAfter(ALL_CELLS, ...Object.entries(SEEDS_OF_CELLS).map(([kind, count]) => seeds(kind, count))),
+      ...dueAfter(
+        ['lib/election/jobs/', 'test/support/simulation/jobs/'],
+        vitest(`2000 seeds from ${TONIGHT}: unfinished firings`, ['test/simulation/election/firings'], {
+          env: { SIMULATION_SEEDS: '2000', SIMULATION_SEED: `${TONIGHT}` },
+        }),
+      ),
+      ...dueAfter(
+        [...LEASE, 'lib/simulation/'],
+        vitest('the simulated table beside the engines', ['test/contract/simulation/'], {
+          env: { SIMULATION_OPERATIONS: '4000', SIMULATION_SEED: `${TONIGHT}` },
+        }),
+      ),
     ],
   },
   models: {
-    steps: onlyAfter(['spec/', 'lib/lease/'], script('models', 'spec/main.ts', '--nightly')),
+    steps: [
+      ...dueAfter(['spec/', 'lib/lease/writes.ts'], script('models', 'spec/main.ts', '--nightly')),
+      ...dueAfter(['lib/lease/'], script("the model's traces on the code", 'spec/main.ts', 'replay')),
+    ],
   },
   nemesis: {
     steps: [
       script('nemesis: elections', NEMESIS, '--seconds', '60'),
-      script('nemesis: workers', NEMESIS, '--workers', '--each', '24'),
-      ...onlyForCells(script('nemesis: gateways', NEMESIS, '--gateways', '--each', '24')),
       script('nemesis: locks', NEMESIS, '--locks', '--each', '12'),
       script('nemesis: PostgreSQL', NEMESIS, '--postgres', '--each', '12'),
       script('nemesis: saves', NEMESIS, '--saves', '--each', '12'),
       script('nemesis: groups', NEMESIS, '--groups', '--each', '12'),
       script('nemesis: containers', NEMESIS, '--containers', '--each', '4'),
       script('nemesis: commands', NEMESIS, '--commands', '--each', '4'),
+      ...dueAfter(['lib/tasks/'], script('nemesis: workers', NEMESIS, '--workers', '--each', '24')),
+      ...dueAfter(ALL_CELLS, script('nemesis: gateways', NEMESIS, '--gateways', '--each', '24')),
     ],
   },
   rehearsal: {
-    steps: onlyForCells(
-      rehearsal('each protocol'),
-      rehearsal('a table that fails in part', '--partial'),
-      rehearsal('stock clients behind a load balancer', '--cloud-map', '--props', '{"loadBalancer":true}'),
-      rehearsal('stock clients without a load balancer', '--cloud-map'),
-      rehearsal(
-        'the smallest gateways',
-        '--light',
-        '--protocol',
-        'zookeeper',
-        '--props',
-        '{"memoryLimitMiB":512,"writeBudget":25}',
+    steps: [
+      ...dueAfter([...ALL_CELLS, ...CELL_IMAGE], rehearsal('each protocol')),
+      ...dueAfter(
+        [...['zookeeper', 'etcd', 'registry'].map((protocol) => `lib/cells/${protocol}/`), ...CELL_IMAGE],
+        rehearsal('a table that fails in part', '--partial'),
+        rehearsal('stock clients behind a load balancer', '--cloud-map', '--props', '{"loadBalancer":true}'),
+        rehearsal('stock clients without a load balancer', '--cloud-map'),
+        rehearsal(
+          'the smallest gateways',
+          '--light',
+          '--protocol',
+          'zookeeper',
+          '--props',
+          '{"memoryLimitMiB":512,"writeBudget":25}',
+        ),
+        rehearsal('a blocked Put must fail it', '--plant', 'blocked-put', '--expect', 'its event loop was blocked'),
       ),
-      rehearsal('a blocked Put must fail it', '--plant', 'blocked-put', '--expect', 'its event loop was blocked'),
-    ),
+    ],
   },
   clients: {
-    steps: clients('kazoo', 'go', 'curator', 'kafka', 'sasl', 'solr'),
+    steps: clients('zookeeper', 'kazoo', 'go', 'curator', 'kafka', 'sasl', 'solr'),
   },
   etcd: {
-    steps: clients('etcdctl', 'python', 'patroni', 'jetcd', 'locks', 'concurrency', 'robustness', 'kubernetes'),
+    steps: clients('etcd', 'etcdctl', 'python', 'patroni', 'jetcd', 'locks', 'concurrency', 'robustness', 'kubernetes'),
   },
   registry: {
-    steps: clients('consul', 'eureka', 'rolling'),
+    steps: clients('registry', 'consul', 'eureka', 'rolling'),
   },
 };
 
-/** Everything that a release must pass besides the gate. @type {Record<string, Run>} */
+/** Everything besides the gate. @type {Record<string, Run>} */
 export const LONG_TIER = {
   ...Object.fromEntries(Object.entries(SUITES).map(([name, suite]) => [`suite:${name}`, suite])),
   ...LONG_PARTS,

@@ -19,6 +19,7 @@ const VITEST_SETUP = ['vitest.config.ts', 'test/support/engines.ts'];
  * @property {Record<string, string>} [env]
  * @property {string} [within] the part of the long tier that contains all of its checks
  * @property {string[]} [onlyAfter] prefixes of paths: a release leaves it out unless one of them has changed
+ * @property {string[]} [dueAfter] prefixes of paths: it runs at the end of work on one of them, and not for a release
  * @property {string[]} [uses] the files that it runs, besides those in its command
  * @property {(tally: Tally, output: string) => void} [count] counts its single checks; without it, the step is one check
  */

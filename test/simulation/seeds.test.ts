@@ -1,7 +1,6 @@
-/** A few seeds of each random simulation. `test/simulation` has many more, and the directed scenarios. */
+/** A few seeds of the random simulations outside cells. `test/simulation` has many more, and the directed scenarios. */
 import { expect, test } from 'vitest';
 import { simulate } from '../../lib/simulation/election/run.js';
-import { KINDS } from '../robustness/simulation/kinds.js';
 import { importBundled } from '../support/simulation/build.js';
 
 const { CHAOS } = await importBundled<typeof import('../support/simulation/chaos.js')>(
@@ -12,7 +11,7 @@ test.each([1, 2, 3, 4, 5, 6, 7, 8, 9, 10])('election, seed %i', async (seed) => 
   expect((await simulate(seed)).violations).toEqual([]);
 });
 
-test.each(KINDS)('%s, seed 1', async (kind) => {
+test.each(['cluster', 'workforce'] as const)('%s, seed 1', async (kind) => {
   const { world } = await CHAOS[kind](1);
   expect(world.events).toBeGreaterThan(0);
 });

@@ -1,6 +1,6 @@
 /**
- * `tsx test/support/prepare.ts engine|package|last-release`: downloads or builds it before the tests, so that
- * this happens once, and never beside their leases.
+ * `tsx test/support/prepare.ts engine|package|whole-package|last-release`: downloads or builds it before the tests, so
+ * that this happens once, and never beside their leases.
  */
 import './no-aws.js';
 import { findDynamoDbLocal } from '../../lib/local/engine/dynamodb-local.js';
@@ -8,6 +8,9 @@ import { findDynamoDbLocal } from '../../lib/local/engine/dynamodb-local.js';
 if (process.argv[2] === 'package') {
   const { cachedDist } = await import('./dist.js');
   await cachedDist();
+} else if (process.argv[2] === 'whole-package') {
+  const { buildWholePackage } = await import('./dist.js');
+  await buildWholePackage();
 } else if (process.argv[2] === 'last-release') {
   const { buildLastRelease } = await import('../compat/release-table.js');
   await buildLastRelease();

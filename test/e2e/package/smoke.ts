@@ -2,7 +2,7 @@
  * The package as a user has it: packed in a fresh clone, installed from git and from the tarball outside the checkout, and
  * then imported, required, compiled, bundled and run. Needs git and the npm registry, but no build.
  *
- * `--short` only packs this checkout, installs the tarball, and uses its entry points and its command.
+ * `--short` only packs the result of `npm run build`, installs the tarball, and uses its entry points and its command.
  * `--long` adds the images' Node, the oldest CDK, the examples, and the documents' programs as TypeScript.
  */
 import '../../support/no-aws.js';
@@ -122,7 +122,7 @@ async function fromTarball(folder: string, clone: string, releases: NodeRelease[
 }
 
 async function fromThisCheckout(folder: string, releases: NodeRelease[]) {
-  const packed = await pack(ROOT, folder);
+  const packed = await pack(ROOT, folder, '--ignore-scripts');
   checkContents(checks, packed, ROOT);
   const project = emptyProject(join(folder, 'project'));
   await add(project, packed.file);

@@ -85,7 +85,7 @@ export function parseOptions(argv: readonly string[]): Settings {
   return {
     seconds: whole('seconds', 1, 86_400) ?? 60,
     each: whole('each', 1, 1_000) ?? (subject === 'saves' || subject === 'groups' ? 12 : 4),
-    seed: whole('seed', 0, 2 ** 31) ?? Math.floor(Math.random() * 1_000_000),
+    seed: whole('seed', 0, 2 ** 31) ?? Number(process.env.TENURE_SEED ?? Math.floor(Math.random() * 1_000_000)),
     elections: whole('elections', 1, 500),
     processes: whole('processes', 2, 32) ?? 6,
     leaseMs: whole('lease', MIN_LEASE_MS, 60_000),

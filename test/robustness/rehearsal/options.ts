@@ -54,7 +54,7 @@ export function parseOptions(argv: readonly string[]) {
     throw new BadArguments(
       '--short, --light, --partial, --cloud-map and --real-servers exclude each other: choose one.',
     );
-  const { seed = `${randomInt(2 ** 31)}`, umask = '077', 'write-units': units } = given;
+  const { seed = process.env.TENURE_SEED ?? `${randomInt(2 ** 31)}`, umask = '077', 'write-units': units } = given;
   if (!/^[0-7]{3}$/.test(umask)) throw invalidArgument('--umask', umask, 'three octal digits');
   const plant = oneOf('--plant', given.plant, Object.keys(PLANTS) as PlantName[]);
   const protocol = oneOf('--protocol', given.protocol, ALL) ?? (plant && PLANTS[plant].protocol);

@@ -1,5 +1,5 @@
 /**
- * A few hundred simulation seeds. A failing seed prints its violations, the events before them, and the command that
+ * The first seeds of the simulation. A failing seed prints its violations, the events before them, and the command that
  * repeats it.
  */
 import { describe, expect, test } from 'vitest';
@@ -7,7 +7,7 @@ import { simulate } from '../../../lib/simulation/election/run.js';
 import { lineOf } from '../../../lib/simulation/kernel/event-log.js';
 
 const FIRST_SEED = Number(process.env.SIMULATION_SEED ?? 1);
-const SEEDS = Number(process.env.SIMULATION_SEEDS ?? 400);
+const SEEDS = Number(process.env.SIMULATION_SEEDS ?? 100);
 const PER_TEST = 50;
 
 describe('no fault breaks an invariant', () => {

@@ -49,13 +49,16 @@ test('every listed path exists', () => {
     'CHANGELOG.md',
     'CONTRIBUTING.md',
     'package.json',
+    'package-lock.json',
     'cdk.json',
     BUILT_TEMPLATES,
   ];
   const prefixes = [
     ...Object.values(TESTS).flatMap((listed) => listed.map((prefix) => `test/${prefix}`)),
     ...Object.values(LONG_TIER).flatMap(({ subject = [] }) => subject),
-    ...Object.values(LONG_TIER).flatMap(({ steps }) => steps.flatMap(({ onlyAfter = [] }) => onlyAfter)),
+    ...Object.values(LONG_TIER).flatMap(({ steps }) =>
+      steps.flatMap(({ onlyAfter = [], dueAfter = [] }) => [...onlyAfter, ...dueAfter]),
+    ),
   ];
   expect(prefixes.filter((prefix) => !files.some((file) => file.startsWith(prefix)))).toEqual([]);
 });
@@ -69,13 +72,13 @@ describe('a change selects', () => {
   test.each([
     ['package-lock.json', Object.keys(SUITES)],
     ['lib/lease/writes.ts', Object.keys(SUITES)],
-    ['lambda/job.ts', ['aws', 'templates']],
+    ['lambda/job.ts', ['aws', 'templates', 'upgrade']],
     ['test/integration/console/page.test.ts', ['tools']],
     ['test/integration/cli/run.test.ts', []],
     ['LICENSE', []],
     ['test/integration/permissions/module-program.ts', ['tools']],
     ['test/runner/runs.mjs', Object.keys(SUITES)],
-    ['bin/tenure.ts', ['cells', 'tasks', 'tools', 'docs']],
+    ['bin/tenure.ts', ['cells', 'tasks', 'tools', 'docs', 'upgrade']],
   ])('for %s the suites %j', (file, suites) => {
     expect(chosen(SUITES, ['--since', 'base'], file)).toEqual(suites);
   });
@@ -91,9 +94,45 @@ describe('a change selects', () => {
   });
 });
 
+describe('the end of a piece of work', () => {
+  const linesAfter = (file: string) =>
+    planOf(['--long', '--since', 'base'], () => [file]).runs.flatMap(({ steps }) =>
+      steps.map(({ command }) => command.join(' ')),
+    );
+
+  test.each([
+    ['LICENSE', undefined],
+    ['package-lock.json', ['versions']],
+    ['lib/election/election.ts', ['mutants', 'all-seeds']],
+    ['lib/cloud/shared/function.ts', ['alarms']],
+    ['lib/tasks/workforce/worker.ts', ['all-seeds', 'nemesis']],
+    ['lib/log/log.ts', ['mutants', 'robustness', 'all-seeds', 'nemesis', 'rehearsal']],
+    ['lib/cells/etcd/protocol.ts', ['mutants', 'robustness', 'all-seeds', 'nemesis', 'rehearsal', 'etcd']],
+    ['lib/names/node-version.ts', ['rehearsal', 'clients', 'etcd', 'registry']],
+    ['spec/tenure.pml', ['models']],
+  ])('on %s names the long parts %j, and the command that runs them', (file, parts) => {
+    const { due } = planOf(['--since', 'base'], () => [file]);
+    expect(due).toEqual(parts && { parts, command: 'npm run test:long -- --since base' });
+    const { runs } = planOf(['--long', '--since', 'base'], () => [file]);
+    expect(runs.map(({ name }) => name)).toEqual(parts ?? []);
+  });
+
+  test('runs only the steps of a part whose subject has changed', () => {
+    const words = ['cell-relays', '--in lib/cells/', '--gateways', 'main.ts election', '--workers', '--locks'];
+    const runAfter = (file: string) => words.filter((word) => linesAfter(file).some((line) => line.includes(word)));
+    expect(runAfter('lib/log/log.ts')).toEqual(['cell-relays', '--in lib/cells/', '--gateways']);
+    expect(runAfter('lib/election/election.ts')).toEqual(['main.ts election']);
+  });
+
+  test('runs the models whole only after a change to them or to the writes, and otherwise replays their traces', () => {
+    const isWhole = (file: string) =>
+      linesAfter(file).flatMap((line) => (line.includes('spec/main.ts') ? line.includes('--nightly') : []));
+    expect([isWhole('lib/lease/writes.ts'), isWhole('lib/lease/record.ts')]).toEqual([[true, false], [false]]);
+  });
+});
+
 describe('a release', () => {
-  const OF_CELLS = ['robustness', 'rehearsal', 'clients', 'etcd', 'registry'];
-  const OPTIONAL = ['suite:templates', 'models', 'coverage', ...OF_CELLS];
+  const PARTS = ['e2e', 'releases', 'outcomes', 'package', 'nemesis'];
   const planAfter = (file: string, ...args: string[]) =>
     planOf(
       ['--long', ...args],
@@ -101,20 +140,32 @@ describe('a release', () => {
       () => false,
     );
   const leftOut = (file: string, ...args: string[]) => planAfter(file, ...args).unchanged;
+  const stepsOf = (plan: ReturnType<typeof planOf>) => plan.runs.flatMap(({ steps }) => steps);
 
   test.each([
-    ['lib/base/errors.ts', []],
-    ['package-lock.json', []],
-    ['lib/cloud/shared/function.ts', []],
-    ['lib/cells/etcd/protocol.ts', OF_CELLS],
-    ['lib/log/log.ts', OF_CELLS],
-    ['lib/names/node-version.ts', OF_CELLS],
-    ['spec/tenure.pml', ['models']],
-    ['lib/lease/writes.ts', ['models']],
-    ['test/e2e/templates/jobs.ts', ['suite:templates']],
-    ['lib/cli/commands/local/template/folder.ts', ['suite:templates']],
-  ])('after a change to %s runs, of the optional parts, %j', (file, parts: string[]) => {
-    expect(new Set(leftOut(file))).toEqual(new Set(OPTIONAL.filter((name) => !parts.includes(name))));
+    ['lib/base/errors.ts', false],
+    ['lib/cells/etcd/protocol.ts', false],
+    ['lib/lease/writes.ts', false],
+    ['test/e2e/templates/jobs.ts', true],
+    ['lib/cli/commands/local/template/folder.ts', true],
+  ])('after a change to %s runs the suites and five parts; with the templates: %s', (file, hasTemplates) => {
+    const others = Object.keys(LONG_PARTS).filter((name) => !PARTS.includes(name));
+    expect(leftOut(file)).toEqual([...(hasTemplates ? [] : ['suite:templates']), ...others]);
+  });
+
+  test("runs the core's nemesis, but not that of workers or gateways", () => {
+    const flags = stepsOf(planAfter('lib/log/log.ts', '--release', 'nemesis')).flatMap(({ command }) => command);
+    expect(['--seconds', '--locks', '--workers', '--gateways'].filter((flag) => flags.includes(flag))).toEqual([
+      '--seconds',
+      '--locks',
+    ]);
+  });
+
+  test('runs on fixed seeds, like the gate, and a part that is only named does not', () => {
+    vi.stubEnv('TENURE_SEED', undefined);
+    const seedsOf = (plan: ReturnType<typeof planOf>) => new Set(stepsOf(plan).map(({ env }) => env?.TENURE_SEED));
+    expect([seedsOf(planAfter('LICENSE')), seedsOf(planOf(['--ci']))]).toEqual([new Set(['1']), new Set(['1'])]);
+    expect(seedsOf(planAfter('LICENSE', 'outcomes', 'nemesis'))).not.toContain('1');
   });
 
   test("deploys templates that differ from the last release's, and builds them only for that decision", () => {
@@ -124,7 +175,7 @@ describe('a release', () => {
     expect(differ).not.toHaveBeenCalled();
     const { unchanged } = planOf(['--long'], () => [], differ);
     expect(differ.mock.calls).toEqual([[LAST_COMMIT]]);
-    expect(OPTIONAL.filter((name) => !unchanged.includes(name))).toEqual(['suite:templates']);
+    expect(unchanged).not.toContain('suite:templates');
   });
 
   test.each([
@@ -132,7 +183,7 @@ describe('a release', () => {
     ["a function's code", true, { 'built/watchdog.zip': 'other code' }],
     ['a resource', false, { 'built/election.terraform.json': 'Tenure 0.2.0: two tables' }],
     ['the set of archives', false, { 'built/publisher.zip': 'code' }],
-    ['the tutorial', false, { 'docs/elections/terraform-tutorial.md': 'npm add tenure-0.2.0.tgz' }],
+    ['the tutorial', false, { 'docs/tutorial.md': '<!-- test: terraform-tutorial --> npm add tenure-0.2.0.tgz' }],
   ])('after a change to %s takes the templates for the same: %s', (_, isSame, changed) => {
     const templatesOf = (version: string, others: object = {}) => {
       const root = mkdtempSync(join(tmpdir(), 'tenure-checkout-'));
@@ -141,8 +192,8 @@ describe('a release', () => {
         'package.json': JSON.stringify({ version }),
         'built/election.terraform.json': `Tenure ${version}: a table`,
         'built/watchdog.zip': 'code',
-        'docs/elections/terraform-tutorial.md': `npm install tenure-${version}.tgz`,
-        'docs/elections/templates.md': 'tofu apply',
+        'docs/tutorial.md': `<!-- test: terraform-tutorial --> npm install tenure-${version}.tgz`,
+        'docs/recovery.md': '<!-- test: terraform-recovery --> tofu apply',
         ...others,
       };
       for (const [file, text] of Object.entries(files)) {
@@ -154,18 +205,6 @@ describe('a release', () => {
     expect(isDeepStrictEqual(templatesOf('0.1.0'), templatesOf('0.2.0', changed))).toBe(isSame);
   });
 
-  test("runs the cells' seeds, mutants and nemesis only if they have changed, and the others' always", () => {
-    const [ofCells, others] = [
-      ['cell-relays', '--in lib/cells/', '--gateways'],
-      ['main.ts election', 'main.ts workforce', '--outside lib/cells/', '--locks'],
-    ];
-    const runAfter = (file: string) => {
-      const lines = planAfter(file).runs.flatMap(({ steps }) => steps.map(({ command }) => command.join(' ')));
-      return [...ofCells, ...others].filter((words) => lines.some((line) => line.includes(words)));
-    };
-    expect([runAfter('LICENSE'), runAfter('lib/log/log.ts')]).toEqual([others, [...ofCells, ...others]]);
-  });
-
   test.each(['etcd', 'models', 'suite:templates'])('runs %s if it is named without --release', (part) => {
     expect([leftOut('LICENSE', part), leftOut('LICENSE', '--release', part)]).toEqual([[], [part]]);
   });
@@ -173,21 +212,21 @@ describe('a release', () => {
   test('runs a short form only without the part that contains it', () => {
     const shortForms = (file: string, ...parts: string[]) =>
       planAfter(file, ...parts).runs.flatMap(({ steps }) => steps.flatMap(({ within }) => within ?? []));
-    expect(shortForms('lib/log/any.ts')).toEqual([]);
-    expect(shortForms('LICENSE')).toContain('clients');
+    expect(new Set(shortForms('LICENSE'))).toEqual(new Set(['mutants', 'clients', 'rehearsal', 'alarms']));
     expect(shortForms('LICENSE', 'suite:aws')).toEqual(['mutants', 'alarms', 'e2e']);
   });
 
-  test('is published only by hand, after the long parts', () => {
+  test('is published only by hand, after the gate and the parts that it needs', () => {
     const { on, jobs } = parse(read('.github/workflows/release.yml'));
     expect(Object.keys(on)).toEqual(['workflow_dispatch']);
-    expect(jobs[jobs.publish.needs].uses).toBe('./.github/workflows/nightly.yml');
+    const suites = Object.keys(SUITES).map((name) => `suite:${name}`);
+    expect(jobs[jobs.publish.needs].strategy.matrix.part).toEqual(['gate', ...suites, ...PARTS]);
   });
 });
 
-test('of the tests in the gate, only the comparison with the last release builds a release', () => {
+test('no test of the gate builds a release', () => {
   const building = TEST_FILES.filter((file) => runOf(file) === 'gate' && read(file).includes('buildLastRelease('));
-  expect(building).toEqual(['test/robustness/outcomes/generated.test.ts']);
+  expect(building).toEqual([]);
 });
 
 test('no test builds another release than the last', () => {
@@ -204,6 +243,7 @@ test.each([
   [['--suite', 'cell'], 'There is no suite "cell"'],
   [['--long', 'etc'], 'There is no part "etc"'],
   [['--ci', 'test/unit'], 'do not go together'],
+  [['--long', '--release', '--since', 'base'], 'do not go together'],
   [['--fast'], "'--fast'"],
 ])('%j is refused', (args, message) => {
   expect(() => planOf(args)).toThrow(message);

@@ -14,7 +14,7 @@ import { until } from '../../../support/until.js';
 
 ignoreStalls();
 
-const SEED = Number(process.env.WATCHES_SEED ?? Math.floor(Math.random() * 1e6));
+const SEED = Number(process.env.TENURE_SEED ?? Math.floor(Math.random() * 1e6));
 const PATHS = ['/a', '/b', '/c'];
 const WRITES = 150;
 
@@ -91,7 +91,7 @@ async function write(port: number, random: SeededRandom): Promise<void> {
   }
 }
 
-test(`WATCHES_SEED=${SEED}: every watcher converges on the final state, at whichever gateway`, async () => {
+test(`TENURE_SEED=${SEED}: every watcher converges on the final state, at whichever gateway`, async () => {
   const memory = cellInMemory();
   const gateways = await Promise.all(
     [1, 2].map(() => startGateway(zookeeperProtocol, { memory, zookeeper: { port: 0 } })),

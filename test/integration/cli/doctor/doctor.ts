@@ -13,7 +13,7 @@ import { type PolicyStatement, tableArn } from '../../../support/dynamo-rules/po
 import { type RuledRequest, type RulesOptions, startRulesProxy } from '../../../support/dynamo-rules/proxy.js';
 import { tenure } from '../in-process.js';
 
-const seed = randomInt(2 ** 31);
+const seed = Number(process.env.TENURE_SEED ?? randomInt(2 ** 31));
 console.log(`The seed of the latencies is ${seed}.`);
 
 /** The settings that local engines lack. */

@@ -4,7 +4,7 @@ import { SeededRandom } from '../../../../lib/base/seeded-random.js';
 import { type Interval, RangeIndex } from '../../../../lib/cells/gateway/range-index.js';
 
 test('it finds exactly the ranges that contain one of some keys, once each, while ranges come and go', () => {
-  const seed = randomInt(1_000_000);
+  const seed = Number(process.env.TENURE_SEED ?? randomInt(1_000_000));
   const random = new SeededRandom(seed);
   const letters = () => Array.from({ length: random.pick([0, 1, 2, 3]) }, () => random.pick([...'\0ab\xff'])).join('');
   const text = () => random.pick(['', 'x'.repeat(255), 'x'.repeat(300)]) + letters();

@@ -1,0 +1,1 @@
+export function firstSeedOf(date: Date): number;
