@@ -1,6 +1,8 @@
 /** The options of `npm run bench`. */
 import { parseArgs } from 'node:util';
 import type { EngineName } from '../lib/local/engine/engine.js';
+import { changedSince } from '../test/runner/files.mjs';
+import { measuresAny } from './subjects.js';
 
 export const PARTS = [
   'failover',
@@ -35,17 +37,20 @@ export interface Options {
 }
 
 /** @throws Error for an unknown argument */
-export function readOptions(args: readonly string[]): Options {
+export function readOptions(args: readonly string[], changes: (commit: string) => string[] = changedSince): Options {
   const { values } = parseArgs({
     args: [...args],
     options: {
       quick: { type: 'boolean', default: false },
       save: { type: 'boolean', default: false },
       only: { type: 'string' },
+      since: { type: 'string' },
       engine: { type: 'string' },
     },
   });
-  const only = values.only === undefined ? PARTS : values.only.split(',').map(partNamed);
+  const named = values.only === undefined ? PARTS : values.only.split(',').map(partNamed);
+  const changed = values.since === undefined ? undefined : changes(values.since);
+  const only = named.filter((part) => changed === undefined || measuresAny(part, changed));
   const engine = values.engine as EngineName | undefined; // startEngine() rejects an unknown name
   if (values.save && (values.quick || engine !== undefined)) {
     throw new Error('--save publishes full samples on the default engines. Leave out --quick and --engine.');

@@ -1,0 +1,19 @@
+import { expect, test } from 'vitest';
+import { PARTS, readOptions } from '../../bench/options.js';
+import { filesIn } from '../support/markdown.js';
+
+const partsAfter = (...files: string[]) => readOptions(['--since', 'base'], () => files).only;
+
+test.each([
+  ['README.md', []],
+  ['lib/postgres/index.ts', ['postgres', 'postgres-raise']],
+  ['lib/cells/etcd/protocol.ts', ['etcd']],
+  ['lib/log/log.ts', ['zookeeper', 'etcd', 'registry']],
+  ['lib/recipes/mutex.ts', ['import', 'locks', 'round-trips']],
+])('after a change to %s, --since measures %j', (file, parts) => {
+  expect(partsAfter(file)).toEqual(parts);
+});
+
+test('every benchmark measures a file that exists', () => {
+  expect(partsAfter(...filesIn('lib'), ...filesIn('clients/python/src'))).toEqual(PARTS);
+});
