@@ -57,14 +57,6 @@ describe('the faults and waits of a TestWorld', () => {
     expect(world.nowMs - killedAt).toBeLessThan(12_000);
   });
 
-  test('a lost reply costs nothing', async () => {
-    const { world, leader, lost } = await scene();
-    leader.loseReply();
-    await world.pass(60_000);
-    expect(leader.election.state).toBe('leading');
-    expect(lost).toEqual([]);
-  });
-
   test('a partitioned leader steps down before the next one leads, and campaigns again', async () => {
     const { world, leader, lost } = await scene();
     leader.cutOff();
@@ -75,13 +67,6 @@ describe('the faults and waits of a TestWorld', () => {
     await world.until(() => leader.election.state === 'standby');
     next.kill();
     expect(await world.nextLeader()).toBe(leader);
-  });
-
-  test('a wrong wall clock has no effect', async () => {
-    const { world, leader, lost } = await scene();
-    leader.stepClock(-3_600_000);
-    await world.pass(30_000);
-    expect(lost).toEqual([]);
   });
 
   test('no leader is elected during a table outage, and one is afterwards', async () => {

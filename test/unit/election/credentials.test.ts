@@ -74,7 +74,9 @@ describe('after a success, a refusal only delays', () => {
     await election.leader();
     await scene.candidate({ id: 'leader' }).lead();
     refuseFor(OUTAGE_MS);
-    for await (const { holder } of election.observe()) if (holder === 'leader') break;
+    let holder: string | undefined;
+    for await ({ holder } of election.observe()) if (holder === 'leader') break;
+    expect(holder).toBe('leader');
   });
 
   test('a waiting acquire(), which warns once unless it has `onError`', async ({ scene }) => {

@@ -182,9 +182,11 @@ describe.each(CELLS)('$protocol, $format', ({ protocol, format }) => {
     const end = await damage(kind, fault);
     await gateway.write('after-0');
     for (let n = 1; gateway.cell.replicated.slot < end + 2; n += 1) await gateway.write(`after-${n}`);
-    const start = () => open(table).catch((error) => void expect(error.message).toMatch(/tenure cell repair/));
+    const refusals: string[] = [];
+    const start = () => open(table).catch((error: Error) => void refusals.push(error.message));
     // Each try loads the whole cell.
     const second = await until('another gateway to start', start, { everyMs: 500 });
+    for (const message of refusals) expect(message).toMatch(/tenure cell repair/);
     expect([second.missing([...keys, 'last-key', 'after-0']), gateway.hangUps()]).toEqual([[], 0]);
     await Promise.all([gateway.close(), second.close()]);
     const third = await open(table);
