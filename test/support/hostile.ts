@@ -53,3 +53,21 @@ export const corrupted = (good: () => Item): fc.Arbitrary<Item> =>
       for (const name of missing) delete item[name];
       return item;
     });
+
+/** A record that the parser accepts, with invisible characters in each of its texts. Few `corrupted` ones are like it. */
+export const withInvisibleText = (good: Item): Item => ({
+  ...good,
+  holder: { S: '\u202eada' },
+  previous: { S: 'b\u200ben' },
+  reason: { S: '\u001b[2J' },
+  value: { S: '\u009b31m' },
+  challenger: {
+    M: {
+      id: { S: 'c\ty' },
+      attempt: { S: 'another-attempt' },
+      rank: { N: '0' },
+      why: { S: '\u2066why' },
+      stands: { BOOL: true },
+    },
+  },
+});

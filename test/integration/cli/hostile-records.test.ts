@@ -10,7 +10,8 @@ import { changeRow, changesOf } from '../../../lib/cli/commands/election/change.
 import type { Item } from '../../../lib/dynamo/item.js';
 import { LEADERSHIP_EVENTS } from '../../../lib/names/leadership-events.js';
 import { changeOf } from '../../../lib/serverless/leadership-event.js';
-import { corrupted, INVISIBLE, texts } from '../../support/hostile.js';
+import { fuzz } from '../../support/fuzz.js';
+import { corrupted, INVISIBLE, texts, withInvisibleText } from '../../support/hostile.js';
 import { ignoreStalls } from '../../support/ignore-stalls.js';
 import { tenure } from './in-process.js';
 
@@ -88,8 +89,9 @@ const check = (output: string, max = MAX_CHARS) => {
 };
 
 test('ls and status escape or report a hostile record, and still show the others', async () => {
-  await fc.assert(
-    fc.property(hostile, fc.oneof(fc.constant('evil'), texts), async (item, name) => {
+  await fuzz(
+    [hostile, fc.oneof(fc.constant('evil'), texts)],
+    async (item, name) => {
       [evil, evilName] = [item, name];
       for (const command of ['ls', 'status']) {
         const output = await run(command);
@@ -98,42 +100,51 @@ test('ls and status escape or report a hostile record, and still show the others
       }
       const json = await run('ls', '--json');
       expect(json).not.toMatch(INVISIBLE);
-      expect(JSON.parse(json.split('\n')[0]!)).toContainEqual(expect.objectContaining({ election: 'healthy' }));
-    }),
-    { seed: SEED, numRuns: RUNS },
+      const rows: { election: string; holder?: string }[] = JSON.parse(json.split('\n')[0]!);
+      expect(rows).toContainEqual(expect.objectContaining({ election: 'healthy' }));
+      return rows.some(({ election, holder }) => election === name && holder !== undefined);
+    },
+    { seed: SEED, numRuns: RUNS, examples: [[withInvisibleText(record()), 'evil']] },
   );
 });
 
 test('status lists the first 50 of 4,000 hostile candidates, and all with --all', async () => {
   evilName = 'evil';
-  await fc.assert(
-    fc.property(hostile, async (item) => {
+  await fuzz(
+    [hostile],
+    async (item) => {
       evil = item;
-      check(await run('status', 'evil'));
-    }),
-    { seed: SEED, numRuns: 5 },
+      const output = await run('status', 'evil');
+      check(output);
+      return /, then \.\.\. and [\d,]+ more\n/.test(output);
+    },
+    { seed: SEED, numRuns: 5, examples: [[withInvisibleText(record())]] },
   );
   evil = record();
   expect(await run('status', 'evil')).toMatch(/, then \.\.\. and 3,951 more\n/);
   expect(await run('status', 'evil', '--all')).toContain('3999\\u001b[2J');
 });
 
-test('hostile stream records become rows of text, or count as malformed', () => {
+test('hostile stream records become rows of text, or count as malformed', async () => {
   const transitions = Object.keys(LEADERSHIP_EVENTS).map((S) =>
     corrupted(() => ({ ...record(), term: { N: '8' }, previous: { S: 'ben' }, transition: { S } })),
   );
-  let rows = 0;
-  fc.assert(
-    fc.property(hostile, fc.oneof(...transitions), (OldImage, NewImage) => {
+  const elected = withInvisibleText({ ...record(), term: { N: '8' }, transition: { S: 'elected' } });
+  await fuzz(
+    [hostile, fc.oneof(...transitions)],
+    (OldImage, NewImage) => {
       const written = { dynamodb: { Keys: { pk: { S: 'election#evil' } }, OldImage, NewImage } };
       const change = changeOf(written);
-      if ('malformed' in change) return check(change.malformed);
-      for (const row of changesOf(written, change).map(changeRow)) {
-        expect(row).toEqual([expect.any(String), expect.stringMatching(/^term \d+$/), expect.any(String)]);
-        rows += 1;
+      if ('malformed' in change) {
+        check(change.malformed);
+        return false;
       }
-    }),
-    { seed: SEED, numRuns: 1_000 },
+      const rows = changesOf(written, change).map(changeRow);
+      for (const row of rows) {
+        expect(row).toEqual([expect.any(String), expect.stringMatching(/^term \d+$/), expect.any(String)]);
+      }
+      return rows.length > 0;
+    },
+    { seed: SEED, numRuns: 1_000, examples: [[record(), elected]] },
   );
-  expect(rows, 'the rows that were checked').toBeGreaterThan(0);
 });

@@ -17,7 +17,8 @@ import { electionKeys } from '../../../lib/lease/key.js';
 import { changeOf, type LeadershipEvent } from '../../../lib/serverless/leadership-event.js';
 import { publishBatch } from '../../../lib/serverless/publishing.js';
 import { handleTimer, parseTimer } from '../../../lib/serverless/watchdog.js';
-import { corrupted, texts } from '../../support/hostile.js';
+import { fuzz } from '../../support/fuzz.js';
+import { corrupted, texts, withInvisibleText } from '../../support/hostile.js';
 
 const numRuns = Number(process.env.FUZZ_RUNS ?? 1_000);
 const seed = Number(process.env.FUZZ_SEED ?? 20_261_218);
@@ -69,29 +70,36 @@ function bus() {
 
 describe(`hostile input, ${numRuns} times from seed ${seed}`, { timeout: PATIENCE_MS }, () => {
   test('a record is parsed, or refused with a one-line error', async () => {
-    const property = fc.property(records, (item) => {
+    const check = (item: Item): boolean => {
       try {
         parseRecord(electionKeys('billing'), item);
+        return true;
       } catch (error) {
         if (!isTenureError(error)) throw error;
         isSafeToLog(error.message);
         expect(JSON.stringify(error.details).length).toBeLessThan(20_000);
         expect(JSON.stringify(error.details)).not.toContain('secret-');
+        return false;
       }
-    });
-    await fc.assert(property, { numRuns, seed });
+    };
+    await fuzz([records], check, { numRuns, seed, examples: [[withInvisibleText(GOOD)]] });
   });
 
   test('a change yields valid events or a reason, and the next election is still published', async () => {
-    const property = fc.property(names, records, fc.option(records), async (name, now, was) => {
+    const check = async (name: string, now: Item, was: Item | null): Promise<boolean> => {
       const { taken, buried: deadLetters, to } = bus();
       const victim = changed('victim', GOOD);
       expect(await publishBatch([changed(name, now, was ?? undefined), victim], to)).toBeUndefined();
       expect(taken.at(-1)).toMatchObject({ type: 'Leader Elected', detail: { election: 'victim', holder: 'a' } });
       for (const { detail } of taken) expect(JSON.stringify(detail).length).toBeLessThan(4_096);
       for (const reason of deadLetters) isSafeToLog(reason);
+      return taken.length > 1;
+    };
+    await fuzz([names, records, fc.option(records)], check, {
+      numRuns,
+      seed,
+      examples: [['billing', withInvisibleText(GOOD), null]],
     });
-    await fc.assert(property, { numRuns, seed });
   });
 
   test('a message is a timer or is refused in one line, and expires nothing without the key', async () => {
@@ -103,7 +111,7 @@ describe(`hostile input, ${numRuns} times from seed ${seed}`, { timeout: PATIENC
     const times = fc.option(fc.constantFrom('0', '1000', '-1', 'soon', '99999999999'), { nil: undefined });
     const read = async () => parseRecord(electionKeys('billing'), GOOD);
     const expire = () => Promise.reject(new Error('a forged timer expired a lease'));
-    const property = fc.property(bodies, times, times, async (body, sent, received) => {
+    const check = async (body: string, sent: string | undefined, received: string | undefined): Promise<boolean> => {
       const attributes = {
         ...(sent !== undefined && { SentTimestamp: sent }),
         ...(received !== undefined && { ApproximateFirstReceiveTimestamp: received }),
@@ -111,8 +119,10 @@ describe(`hostile input, ${numRuns} times from seed ${seed}`, { timeout: PATIENC
       const due = parseTimer({ messageId: 'm', body, attributes });
       if ('malformed' in due) isSafeToLog(due.malformed);
       else expect(await handleTimer(due, { store: { read, expire }, clock: realClock, drift: 0.01 })).toBe('void');
-    });
-    await fc.assert(property, { numRuns, seed });
+      return !('malformed' in due);
+    };
+    const forged = json({ election: 'billing', key: 'a-forged-key' });
+    await fuzz([bodies, times, times], check, { numRuns, seed, examples: [[forged, '0', '1000']] });
   });
 });
 

@@ -15,6 +15,7 @@ import { METHODS } from '../../../../lib/cells/etcd/wire/methods.js';
 import { schemaOf } from '../../../../lib/cells/etcd/wire/schema.js';
 import { runAtOnce } from '../../../../lib/cells/gateway/slices.js';
 import { withArrays } from '../../../support/cells/etcd/lazy.js';
+import { fuzz } from '../../../support/fuzz.js';
 
 const MAX_MESSAGE_BYTES = 2 << 20;
 
@@ -145,14 +146,16 @@ describe.each([
   });
 
   test('a damaged body gives valid messages or a status, the same in any chunks', async () => {
-    await fc.assert(
-      fc.property(BODY, DAMAGE, CUTS, ({ name, messages }, damage, cuts) => {
+    await fuzz(
+      [BODY, DAMAGE, CUTS],
+      ({ name, messages }, damage, cuts) => {
         const schema = schemaNamed(name);
         const body = Buffer.concat(messages.map((message) => encode(schema, message)));
         for (const [at, byte] of damage) body[at % body.length] = byte;
         const [whole, chunked] = [read(reader(), schema, body), read(reader(), schema, body, cuts)];
         expect([chunked.messages, chunked.status?.code]).toEqual([whole.messages, whole.status?.code]);
-      }),
+        return whole.messages.length > 0;
+      },
       { numRuns: 500 },
     );
   });
@@ -261,13 +264,16 @@ test('JSON: both styles of names, enums as numbers, white space and bare integer
 });
 
 test('JSON: any value in an unknown field is ignored, and in a known field gives a message or a status', async () => {
-  await fc.assert(
-    fc.property(fc.jsonValue(), fc.constantFrom(...PUT.fields.map(({ name }) => name)), (value, name) => {
+  await fuzz(
+    [fc.jsonValue(), fc.constantFrom(...PUT.fields.map(({ name }) => name))],
+    (value, name) => {
       const put = (fields: object) => read(new JsonReader(), PUT, Buffer.from(JSON.stringify(fields)));
       expect(put({ other: value, lease: 1 })).toEqual({ messages: ['1801'] });
       const { messages, status } = put({ [name]: value });
       expect([messages.length, status?.code]).toEqual(status ? [0, 3] : [1, undefined]);
-    }),
+      return status === undefined;
+    },
+    { examples: [[1, 'lease']] },
   );
 });
 

@@ -29,14 +29,22 @@ function reloaded(state: State): State {
   return copy;
 }
 
-const apply = (state: State, command: Command, index: number) =>
-  registry.apply(state, command, { index, at: index, session: 0, version: 1 });
+/** The number of commands that have had an effect. */
+let accepted = 0;
 
-/** Runs `play` for each seed, and names the one that fails. */
+function apply(state: State, command: Command, index: number): ReturnType<typeof registry.apply> {
+  const applied = registry.apply(state, command, { index, at: index, session: 0, version: 1 });
+  if (!applied.result.error && applied.events.length > 0) accepted += 1;
+  return applied;
+}
+
+/** Runs `play` for each seed, and names the one that fails. Each must have commands that are not refused. */
 async function forSeeds(count: number, play: (random: SeededRandom) => unknown): Promise<void> {
   for (const seed of seeds(count)) {
     try {
+      accepted = 0;
       await play(new SeededRandom(seed));
+      expect(accepted, 'the commands that had an effect').toBeGreaterThan(10);
     } catch (error) {
       expect.fail(`FUZZ_SEED=${seed}: ${(error as Error).stack}`);
     }

@@ -133,7 +133,8 @@ export function randomCommand(random: SeededRandom, state: State): m.Command {
     [3, () => ({ do: 'expire', leases: due().map(([id, { since }]) => [id, pick(since, since, since, since + 1)]) })],
     [1, () => ({ do: 'tick', after: state.timers.ticks - pick(0, 0, 1), ms: 5_000 })],
     // A negative quota stands for data that fills a part of the reserve.
-    [1, () => ({ do: 'quota', bytes: pick(64e6, 64e6, 64e6, 64e6, 0, -500_000, -1_000_000) })],
+    // A full state refuses most commands, so it must not last.
+    [state.quota > 0 ? 1 : 8, () => ({ do: 'quota', bytes: pick(64e6, 64e6, 64e6, 64e6, 0, -500_000, -1_000_000) })],
   ];
   const command = pick(...weighted.flatMap(([weight, make]) => Array<typeof make>(weight).fill(make)))();
   return JSON.parse(JSON.stringify(command));

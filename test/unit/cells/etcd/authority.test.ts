@@ -1,6 +1,7 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { repairAuthority } from '../../../../lib/cells/etcd/wire/authority.js';
+import { fuzz } from '../../../support/fuzz.js';
 
 function headers(block: Buffer, flags = 4): Buffer {
   const header = Buffer.of(0, 0, 0, 1, flags, 0, 0, 0, 1);
@@ -48,12 +49,15 @@ test('a valid authority, one that is cut off and another kind of frame are not t
 
 test('any bytes give a frame of the stated length, which needs no further repair', async () => {
   const block = fc.tuple(fc.constantFrom('', '41', '4183', '4103', '00'), fc.uint8Array());
-  await fc.assert(
-    fc.property(block, fc.constantFrom(4, 0x0c, 0x24, 0x2c), ([start, rest], flags) => {
-      const repaired = repairAuthority(headers(Buffer.concat([hex(start), rest]), flags));
+  await fuzz(
+    [block, fc.constantFrom(4, 0x0c, 0x24, 0x2c)],
+    ([start, rest], flags) => {
+      const frame = headers(Buffer.concat([hex(start), rest]), flags);
+      const repaired = repairAuthority(frame);
       expect(repaired.readUIntBE(0, 3)).toBe(repaired.length - 9);
       expect(repairAuthority(repaired)).toBe(repaired);
-    }),
+      return repaired !== frame;
+    },
     { numRuns: 2_000 },
   );
 });

@@ -3,6 +3,7 @@ import packet from 'dns-packet';
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { queryOf, readResponse } from '../../../../support/cells/registry/dns.js';
+import { fuzz } from '../../../../support/fuzz.js';
 import { dnsOn, numberedNode } from '../../../../unit/cells/registry/dns/registry.js';
 
 const RUNS = { seed: Number(process.env.FUZZ_SEED ?? 1), numRuns: Number(process.env.FUZZ_RUNS ?? 2_000) };
@@ -27,9 +28,13 @@ const header = (questions: number, additionals = 0, flags = 0) => [
 ];
 const QUESTION = [...queryOf('web.service.consul').subarray(12)];
 
-function checkResponse(query: Buffer): void {
+/** @returns whether the query was valid, and so was answered */
+function checkResponse(query: Buffer): boolean {
   const response = responder.respond(query, 'udp') as Buffer | undefined;
-  if (query.length < 12 || query[2]! & 0x80) return void expect(response).toBeUndefined();
+  if (query.length < 12 || query[2]! & 0x80) {
+    expect(response).toBeUndefined();
+    return false;
+  }
   const { id, type, rcode, additionals } = packet.decode(response!) as packet.Packet & { rcode: string };
   expect([id, type, packet.decode.bytes]).toEqual([query.readUInt16BE(0), 'response', response!.length]);
   const ednsBytes = additionals!.find((record) => record.type === 'OPT')?.udpPayloadSize ?? 0;
@@ -37,6 +42,7 @@ function checkResponse(query: Buffer): void {
   const isAnswered = rcode === 'NOERROR' || rcode === 'NXDOMAIN';
   expect(response!.length).toBeLessThanOrEqual(isAnswered ? Math.max(512, ednsBytes) : query.length + 11);
   expect(responder.respond(response!, 'udp')).toBeUndefined();
+  return isAnswered;
 }
 
 test('random bytes, also after a valid header or question', async () => {
@@ -49,7 +55,7 @@ test('random bytes, also after a valid header or question', async () => {
   const bytes = fc
     .tuple(start, fc.uint8Array({ maxLength: 300 }))
     .map((parts) => Buffer.from(parts.flatMap((part) => [...part])));
-  await fc.assert(fc.property(bytes, checkResponse), RUNS);
+  await fuzz([bytes], checkResponse, { ...RUNS, examples: [[Buffer.from([...header(1), ...QUESTION])]] });
 });
 
 test('valid queries with changed, missing and further bytes', async () => {
@@ -62,12 +68,15 @@ test('valid queries with changed, missing and further bytes', async () => {
   const valid = fc.tuple(names, fc.constantFrom(...TYPES), fc.constantFrom(undefined, 1_232));
   const byte = fc.oneof(fc.constantFrom(0, 1, 12, 46, 63, 64, 0xc0, 0xff), fc.nat(255));
   const edits = fc.array(fc.tuple(fc.nat(60), fc.nat(2), fc.array(byte, { maxLength: 2 })), { maxLength: 3 });
-  const property = fc.property(valid, edits, (query, changes) => {
-    const bytes = [...queryOf(...query)];
-    for (const [at, removed, added] of changes) bytes.splice(at, removed, ...added);
-    checkResponse(Buffer.from(bytes));
-  });
-  await fc.assert(property, RUNS);
+  await fuzz(
+    [valid, edits],
+    (query, changes) => {
+      const bytes = [...queryOf(...query)];
+      for (const [at, removed, added] of changes) bytes.splice(at, removed, ...added);
+      return checkResponse(Buffer.from(bytes));
+    },
+    RUNS,
+  );
   expect(ask('web.service.consul').answers).toHaveLength(3);
 });
 
@@ -101,15 +110,32 @@ test('any node name, address, port and metadata', async () => {
     meta: fc.dictionary(text, text, { maxKeys: 2 }),
   });
   const instance = fc.tuple(node, fc.record({ address, port: fc.oneof(fc.nat(65_535), fc.integer()) }));
-  const property = fc.property(fc.array(instance, { minLength: 1, maxLength: 3 }), (instances) => {
-    const dns = dnsOn();
-    for (const one of instances) dns.register(...one);
-    for (const name of ['web.service.consul', 'n.node.consul'])
-      for (const type of TYPES) {
-        const response = dns.responder.respond(queryOf(name, type), 'udp') as Buffer;
-        expect(readResponse(response).rcode).toMatch(/NOERROR|NXDOMAIN/);
-        expect(packet.decode.bytes).toBe(response.length);
-      }
-  });
-  await fc.assert(property, { ...RUNS, numRuns: Math.ceil(RUNS.numRuns / 40) });
+  await fuzz(
+    [fc.array(instance, { minLength: 1, maxLength: 3 })],
+    (instances) => {
+      const dns = dnsOn();
+      for (const one of instances) dns.register(...one);
+      for (const name of ['web.service.consul', 'n.node.consul'])
+        for (const type of TYPES) {
+          const response = dns.responder.respond(queryOf(name, type), 'udp') as Buffer;
+          expect(readResponse(response).rcode).toMatch(/NOERROR|NXDOMAIN/);
+          expect(packet.decode.bytes).toBe(response.length);
+        }
+      return dns.ask('web.service.consul', 'SRV').answers.length > 0;
+    },
+    {
+      ...RUNS,
+      numRuns: Math.ceil(RUNS.numRuns / 40),
+      examples: [
+        [
+          [
+            [
+              { name: 'n', address: '10.0.0.1', meta: {} },
+              { address: '', port: 80 },
+            ],
+          ],
+        ],
+      ],
+    },
+  );
 });

@@ -79,6 +79,8 @@ test('arbitrary bytes are counted and dropped without throwing', async () => {
   const { malformed, foreign, repeated } = me.counts;
   expect(malformed + foreign).toBe(sent);
   expect(repeated).toBe(0);
+  const intact: Message = { what: 'ping', probe: 1, target: undefined, rumors: [] };
+  expect(me.open(mailOf(OTHER).seal(ME, intact))).toEqual({ from: OTHER, message: intact });
 });
 
 test('replying to port 0, a possible source of forged datagrams, does not throw', async ({ onTestFinished }) => {
