@@ -4,13 +4,6 @@
  * or logged passes through here.
  */
 
-/**
- * Invisible characters: controls (C0, DEL, C1), bidirectional and other format characters, line separators, lone
- * surrogates, and unassigned or default-ignorable code points.
- */
-const INVISIBLE = /[\p{C}\p{Zl}\p{Zp}\p{Default_Ignorable_Code_Point}]/u;
-const ALL_INVISIBLE = new RegExp(INVISIBLE, 'gu');
-
 /** Enough for any name, id or reason. A proclaimed value may be longer. */
 const MAX_CHARS = 300;
 
@@ -19,11 +12,17 @@ export const PLAIN_TEXT_RULE =
   'without control characters, and without invisible or bidirectional formatting characters';
 
 /** Whether the text has no invisible characters, as required of names, ids and reasons. */
-export const isPlain = (text: string): boolean => !INVISIBLE.test(text);
+export const isPlain = (text: string): boolean => escapeInvisible(text) === text;
 
-/** Escapes invisible characters as JSON does (`\u001b`), so JSON input remains equivalent JSON. */
+/**
+ * Escapes invisible characters as JSON does (`\u001b`), so JSON input remains equivalent JSON. They are controls (C0,
+ * DEL, C1), bidirectional and other format characters, line separators, lone surrogates, and unassigned or
+ * default-ignorable code points.
+ *
+ * The console serves this function's source to its pages, so it must not refer to anything else in this module.
+ */
 export function escapeInvisible(text: string): string {
-  return text.replace(ALL_INVISIBLE, (character) =>
+  return text.replace(/[\p{C}\p{Zl}\p{Zp}\p{Default_Ignorable_Code_Point}]/gu, (character) =>
     Array.from(
       { length: character.length },
       (_, at) => `\\u${character.charCodeAt(at).toString(16).padStart(4, '0')}`,

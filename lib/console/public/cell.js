@@ -4,7 +4,7 @@ import { initKeys, keysQuery, showKeys } from './cell-keys.js';
 import { initRegistry, registryCounts, registryQuery, showRegistry } from './cell-registry.js';
 import { count, fill, heartbeatOf, number, remember } from './cell-tables.js';
 import { showPath, showTree } from './cell-tree.js';
-import { byId, fullTime, moment, setText, showNotice, span } from './format.js';
+import { byId, fullTime, moment, setText, setTitle, showNotice, span } from './format.js';
 import { startPolling } from './poll.js';
 import { initTheme } from './theme.js';
 
@@ -71,7 +71,7 @@ function showSummary(cell, now, trouble) {
   if (cell === undefined) return;
   showNotice(byId('went-back'), cell.wentBackAt && wentBackText(cell.wentBackAt));
   setText(byId('name'), `Cell ${cell.name}`);
-  document.title = `Cell ${cell.name} – Tenure`;
+  setTitle(`Cell ${cell.name}`);
   setText(byId('head'), `slot ${number(cell.slot)}, command ${number(cell.index)}`);
   setText(byId('nodes-title'), (cell.keySpace ?? cell.registry) ? 'Keys' : 'Nodes');
   setText(byId('nodes'), `${number(cell.nodes)}${cell.registry ? '' : `, ${count(cell.bytes, 'byte')}`}`);

@@ -1,5 +1,5 @@
 /** The summary and the member table of the cluster page. */
-import { byId, element, moment, setText, span } from './format.js';
+import { byId, element, moment, setText, setTitle, span } from './format.js';
 import { describeFailures, isPaused } from './task-counts.js';
 
 /** A larger cluster is truncated. */
@@ -18,7 +18,7 @@ export function showSummary(cluster, now, trouble) {
   setText(byId('name'), cluster === undefined ? 'Cluster' : `Cluster ${cluster.name}`);
   setText(byId('headline'), isKnown ? headline : seen);
   setText(byId('why'), trouble ?? why(cluster));
-  document.title = `${byId('name').textContent} – Tenure`;
+  setTitle(byId('name').textContent);
   if (cluster === undefined) return;
   const { registrar, brake, readAt } = cluster;
   setText(byId('registrar'), registrar ? `${registrar.id}, since ${moment(registrar.since)}` : 'none');
@@ -62,12 +62,12 @@ function why(cluster) {
 export function showClusters(names, chosen, choose) {
   const host = byId('clusters');
   host.hidden = names.length < 2;
-  if (names.join() !== [...host.children].map(({ textContent }) => textContent).join()) {
-    const buttons = names.map((name) => element('button', { type: 'button', textContent: name }));
-    for (const button of buttons) button.addEventListener('click', () => choose(button.textContent));
+  if (names.join() !== [...host.children].map(({ value }) => value).join()) {
+    const buttons = names.map((name) => element('button', { type: 'button', value: name, textContent: name }));
+    for (const button of buttons) button.addEventListener('click', () => choose(button.value));
     host.replaceChildren(...buttons);
   }
-  for (const button of host.children) button.setAttribute('aria-pressed', `${button.textContent === chosen}`);
+  for (const button of host.children) button.setAttribute('aria-pressed', `${button.value === chosen}`);
 }
 
 let shown = '';

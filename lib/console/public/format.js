@@ -1,4 +1,11 @@
-/** Formatting and DOM helpers. */
+/**
+ * Formatting and DOM helpers. The pages keep stored text as it is, because actions and links must name the real id.
+ * Text is escaped only as it enters the document, so it must go through `element`, `setText`, `setTitle` or `visible`.
+ */
+import { escapeInvisible } from '../../base/plain-text.js';
+
+/** Escapes invisible characters, except line feeds, which some messages have and which forge nothing on a page. */
+export const visible = (text) => String(text ?? '').replace(/[^\n]+/g, escapeInvisible);
 
 export const ms = (duration) => `${Math.round(duration).toLocaleString('en-US')} ms`;
 
@@ -23,7 +30,12 @@ export const byId = (id) => document.getElementById(id);
 
 /** Sets the text only if it differs, because screen readers announce every change of a live region. */
 export function setText(node, text) {
-  if (node.textContent !== text) node.textContent = text;
+  const shown = visible(text);
+  if (node.textContent !== shown) node.textContent = shown;
+}
+
+export function setTitle(text) {
+  document.title = `${visible(text)} – Tenure`;
 }
 
 /**
@@ -54,8 +66,11 @@ function settle({ currentTarget: button }) {
   button.disabled = true;
 }
 
+const TEXT_PROPERTIES = ['textContent', 'ariaLabel'];
+
 export function element(name, props = {}, ...children) {
-  const node = Object.assign(document.createElement(name), props);
-  node.append(...children);
+  const node = document.createElement(name);
+  for (const [key, value] of Object.entries(props)) node[key] = TEXT_PROPERTIES.includes(key) ? visible(value) : value;
+  node.append(...children.map((child) => (typeof child === 'string' ? visible(child) : child)));
   return node;
 }

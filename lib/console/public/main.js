@@ -2,7 +2,7 @@
 import { confirm, isActing, sendAction, setSubject } from './actions.js';
 import { showCandidates } from './candidates.js';
 import { showCheckpoint } from './checkpoint.js';
-import { byId, enable, onPress, setText, showNotice } from './format.js';
+import { byId, enable, onPress, setText, setTitle, showNotice, visible } from './format.js';
 import { Histogram } from './histogram.js';
 import { lanesOf } from './lane-marks.js';
 import { showPill, warningFor } from './pill.js';
@@ -93,7 +93,7 @@ follow({
   onLink(next) {
     link = next;
     // A hidden page is not drawn, so its tab must not go on naming a leader.
-    if (next === 'idle') document.title = `${displayed.election ?? 'Console'} – Tenure`;
+    if (next === 'idle') setTitle(displayed.election ?? 'Console');
     stale = true;
   },
 });
@@ -157,7 +157,7 @@ function render(lanes) {
   showCandidates(known, lanes, actions, { canAct, isLed }, act);
   showHints(known, outage);
   showLog(known);
-  byId('lanes').setAttribute('aria-label', describe(known, now, outage));
+  byId('lanes').setAttribute('aria-label', visible(describe(known, now, outage)));
 }
 
 function choose(name) {

@@ -33,7 +33,8 @@ function detailsOf({ state, isDismissed, dueAt, endedAt, worker, tries, deaths, 
     .map(([name, value]) => element('div', {}, element('dt', {}, name), element('dd', {}, `${value}`)));
   const blocks = texts.flatMap(({ title, at, text }) => [
     element('h3', {}, at === undefined ? title : `${title}, ${moment(at)}`),
-    element('pre', {}, text),
+    // The console has escaped this text already, and has kept the tabs of stack traces.
+    Object.assign(element('pre'), { textContent: text }),
   ]);
   const why = reason === undefined ? [] : [element('p', {}, reason)];
   return [...why, element('dl', { className: 'facts' }, ...terms), ...blocks];

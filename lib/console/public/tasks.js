@@ -1,7 +1,7 @@
 /** The tasks page: a pool's open, failed and dead tasks, and the buttons that operate them and the pool. */
 
 import { confirm, isActing, sendAction, setSubject } from './actions.js';
-import { byId, element, enable, moment, onPress, setText, span } from './format.js';
+import { byId, element, enable, moment, onPress, setText, setTitle, span } from './format.js';
 import { startPolling } from './poll.js';
 import { describeActivity, poolStatus } from './pool-status.js';
 import { countOf, describeFailures, describePause, isPaused, tasksUrl } from './task-counts.js';
@@ -213,6 +213,6 @@ byId('find').addEventListener('submit', (event) => {
 
 setSubject(pool);
 setText(byId('name'), `Pool ${cluster}/${pool}`);
-document.title = `Tasks of ${cluster}/${pool} – Tenure`;
+setTitle(`Tasks of ${cluster}/${pool}`);
 byId('to-cluster').search = new URLSearchParams({ cluster });
 initTheme(byId('theme'));

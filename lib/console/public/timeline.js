@@ -3,6 +3,7 @@
  * after each event, and whenever time has moved it by a pixel.
  */
 
+import { escapeInvisible } from '../../base/plain-text.js';
 import { laneMarks, lanesOf } from './lane-marks.js';
 import { hatch, plot, svg, widthOf } from './plot.js';
 
@@ -38,7 +39,7 @@ export class Timeline {
     const isSame = was.known === known && was.changed === known.changed && was.width === width && was.spanMs === spanMs;
     if (isSame && Math.abs(now - was.now) < was.msPerPixel) return;
     // Default ids are long, and differ only at the end.
-    const nameChars = Math.max(0, ...lanesOf(known, now - spanMs).map(({ id }) => id.length));
+    const nameChars = Math.max(0, ...lanesOf(known, now - spanMs).map(({ id }) => escapeInvisible(id).length));
     const left = Math.round(Math.min(width < NARROW ? 62 : Math.max(104, 34 + 8 * nameChars), width * 0.25));
     const leaseMs = known.terms.at(-1)?.leaseMs ?? 0;
     // Leave room on the right for a whole lease, up to a quarter of the chart.
@@ -204,11 +205,11 @@ function names({ lanes, leader }, left) {
   return [
     Plot.text(
       lanes.filter((id) => id !== leader),
-      { ...text, fill: 'var(--soft)' },
+      { ...text, text: (id) => escapeInvisible(id), fill: 'var(--soft)' },
     ),
     Plot.text(
       lanes.filter((id) => id === leader),
-      { ...text, text: (id) => `★ ${id}`, fill: 'var(--ink)', fontWeight: 600 },
+      { ...text, text: (id) => `★ ${escapeInvisible(id)}`, fill: 'var(--ink)', fontWeight: 600 },
     ),
   ];
 }

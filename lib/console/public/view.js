@@ -1,5 +1,5 @@
 /** The text of the election page: the headline, the log and the election selector. */
-import { byId, element, moment, setText, span } from './format.js';
+import { byId, element, moment, setText, setTitle, span, visible } from './format.js';
 import { exitStatusOf, knowsStandbys, leadershipOf, ledUntil, nextInLine } from './state.js';
 
 const REASONS = {
@@ -66,7 +66,7 @@ function showHead({ state, name, headline: text, why: because, toType }) {
   setText(byId('why'), because);
   byId('to-type').hidden = toType === undefined;
   setText(byId('to-type'), toType ?? '');
-  if (!document.hidden) document.title = `${text} – Tenure`;
+  if (!document.hidden) setTitle(text);
 }
 
 function headline(known, leadership) {
@@ -135,7 +135,7 @@ export function showHints(known, outage) {
   for (const [id, text] of Object.entries(hints)) {
     byId(id).hidden = text === undefined;
     // Backticks mark code.
-    const parts = (text ?? '').split('`');
+    const parts = visible(text).split('`');
     if (byId(id).textContent === parts.join('')) continue;
     byId(id).replaceChildren(...parts.map((part, n) => (n % 2 === 0 ? part : element('code', { textContent: part }))));
   }
