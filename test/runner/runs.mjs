@@ -1,4 +1,5 @@
 /** The steps of `npm test`, of the gate, of each suite and of each part of the long tier. test/README.md describes them. */
+import { pagesWith } from '../support/markers.mjs';
 import { isComputing, runOf, TEST_FILES } from './files.mjs';
 import { firstSeedOf } from './first-seed.mjs';
 import { endToEnd, pytest, script, tool, vitest, withReport } from './steps.mjs';
@@ -183,8 +184,7 @@ export const SUITES = {
         'bin/printed-commands',
         'scripts/templates/',
         'cdk.json',
-        'README.md',
-        'docs/elections/app.md',
+        ...pagesWith('aws-'),
       ],
       ...['test/e2e/aws/', 'test/e2e/contract/', 'test/robustness/alarms/', 'test/support/account'],
       'test/support/lambda-runtime/',
@@ -215,7 +215,7 @@ export const SUITES = {
         'lib/cli/commands/local/print/hcl',
       ],
       ...['lib/cloud/', 'lambda/', 'clients/python/src/'],
-      ...['docs/elections/terraform-tutorial.md', 'docs/elections/templates.md'],
+      ...pagesWith('terraform-'),
       ...TESTS_OF_TEMPLATES,
     ],
     steps: onlyAfter(

@@ -6,8 +6,8 @@ import { codeAt, pageOf, readPages } from '../../support/markers.mjs';
 const PAGE_PATH = /\bdocs\/[\w/${}-]+\.md\b/g;
 /** The index, and the pages that `npm run reference` writes. */
 const FIXED = /^docs\/(README|reference\/(cli|constructs|election|jobs|locks|pools))\.md$/;
-/** The addresses that releases cite, and the runner's subjects and their tests. */
-const EXEMPT = ['test/unit/docs/links.test.ts', 'test/runner/runs.mjs', 'test/unit/runner/runs.test.ts'];
+/** The addresses that releases cite, and the runner's tests. */
+const EXEMPT = ['test/unit/docs/links.test.ts', 'test/unit/runner/runs.test.ts'];
 
 test('no test or benchmark names the path of a page', () => {
   const files = ['test', 'bench'].flatMap(filesIn).filter((file) => /\.(ts|mjs)$/.test(file) && !EXEMPT.includes(file));
