@@ -179,13 +179,7 @@ export const SUITES = {
   aws: {
     subject: [
       ...['lib/cloud/', 'lib/serverless/', 'lib/dynamo/', 'lambda/', 'bin/app', 'bin/config', 'bin/stack'],
-      ...[
-        'bin/ecs-candidate',
-        'bin/printed-commands',
-        'scripts/templates/',
-        'cdk.json',
-        ...pagesWith('aws-'),
-      ],
+      ...['bin/ecs-candidate', 'bin/printed-commands', 'scripts/templates/', 'cdk.json', ...pagesWith('aws-')],
       ...['test/e2e/aws/', 'test/e2e/contract/', 'test/robustness/alarms/', 'test/support/account'],
       'test/support/lambda-runtime/',
       ...['test/e2e/cdk-versions/', 'examples/order-locks/', 'lib/recipes/', 'clients/python/src/', 'lib/http/api/'],
