@@ -12,7 +12,7 @@ const run = promisify(execFile);
 export const OLDEST = '26.0.0';
 const BUN_VERSION = '1.5.0';
 const OLD_PNPM_VERSION = '10.34.11';
-const PNPM_VERSION = '12.31.0';
+const PNPM_VERSION = '12.32.0';
 const PM2_VERSION = '7.1.5';
 
 export interface NodeRelease {
