@@ -68,7 +68,7 @@ jobs:
           - suite:docs
           - suite:package
           - suite:harness
-
+          - suite:upgrade
           - e2e
           - releases
           - outcomes

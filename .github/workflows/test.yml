@@ -37,7 +37,7 @@ jobs:
           - { name: docs, command: "npm test -- --suite docs $SINCE" }
           - { name: package, command: "npm test -- --suite package $SINCE" }
           - { name: harness, command: "npm test -- --suite harness $SINCE" }
-
+          - { name: upgrade, command: "npm test -- --suite upgrade $SINCE" }
     env:
       # A suite ends at once if nothing that it depends on has changed. Without a base, as at night, all of them run.
       SINCE: >-
