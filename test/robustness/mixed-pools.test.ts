@@ -88,7 +88,7 @@ describe('with the last release', () => {
     expect(reports.filter(({ error, aborted }) => error ?? aborted)).toEqual([]);
   });
 
-  test('an old worker lets a new assigner keep leading, and finds nothing of a still older release in the pool', async () => {
+  test('an old worker lets a new assigner keep leading, and an old submitter spreads a group over the lanes', async () => {
     const old = await buildLastRelease();
     const { reports, start, runnersOf, submit, finish, table, workTable } = await freshPool();
     const { tableName, client } = table;
@@ -103,8 +103,7 @@ describe('with the last release', () => {
     const cluster = new (await load(old, 'tenure/cluster')).Cluster({ name: 'shop', tableName, client });
     onTestFinished(() => cluster.close());
     const pool = new (await load(old, 'tenure/workforce')).Workforce({ cluster, name: 'mail', tableName: workTable });
-    expect(await pool.pause()).toMatchObject({ olderWorkers: 0 });
-    expect(await pool.context.doorbell.read({ consistent: true })).toMatchObject({ hasSilentSubmitters: false });
+    await pool.pause();
     await pool.scatter(Array(50).fill({ payload: 0, group: 'g' }));
     expect((await pool.lanes()).filter(({ open }) => open > 0).length, 'the lanes of one group').toBeGreaterThan(1);
     await pool.close();

@@ -31,9 +31,14 @@ const onlyAfter = (paths, ...steps) => steps.map((step) => ({ ...step, onlyAfter
 const dueAfter = (paths, ...steps) => steps.map((step) => ({ ...step, dueAfter: paths }));
 
 const LEASE = ['lib/lease/', 'lib/dynamo/'];
-const ELECTION = [...LEASE, 'lib/election/', 'lib/simulation/'];
+const ELECTION = [...LEASE, 'lib/election/'];
+const REHEARSAL = 'test/robustness/rehearsal/';
 const CELL_IMAGE = ['lib/cloud/cell/', 'lib/names/node-version.ts'];
 const ALL_CELLS = ['lib/cells/', 'lib/log/'];
+const MUTANTS = 'test/robustness/mutants/';
+const SIMULATORS = ['test/support/simulation/', 'test/robustness/simulation/'];
+const TASK_CHECKERS = 'test/support/simulation/tasks/';
+const FAULTS = [...ELECTION, 'test/robustness/nemesis/'];
 
 const seeds = (kind, count) =>
   script(`${count} seeds from ${TONIGHT}: ${kind}`, SIMULATE, kind, '--seeds', `${count}`, '--from', `${TONIGHT}`);
@@ -41,7 +46,11 @@ const mutants = (title, ...args) => script(title, SIMULATE, 'mutants', ...args);
 const rehearsal = (title, ...args) => script(`rehearsal: ${title}`, 'test/robustness/rehearsal/main.ts', ...args);
 const client = (name) => script(`${name} on gateways`, 'test/robustness/clients/main.ts', name);
 /** Other projects' clients depend on the protocol and on the image. */
-const clients = (protocol, ...names) => dueAfter([`lib/cells/${protocol}/`, ...CELL_IMAGE], ...names.map(client));
+const clients = (protocol, ...names) =>
+  dueAfter(
+    [`lib/cells/${protocol}/`, ...CELL_IMAGE, `test/robustness/cells/${protocol}/`, 'test/robustness/clients/'],
+    ...names.map(client),
+  );
 const requestLayer = (sdk) => vitest(`the request layer on the ${sdk} AWS SDK`, ['test/integration/dynamo/'], { sdk });
 
 const filesOf = (run) => TEST_FILES.filter((file) => runOf(file) === run);
@@ -277,11 +286,8 @@ export const LONG_PARTS = {
   },
   mutants: {
     steps: [
-      ...dueAfter(
-        [...ELECTION, 'lib/recipes/', 'lib/serverless/', 'lib/http/', 'test/robustness/mutants/'],
-        mutants('the mutants outside cells', '--outside', 'lib/cells/'),
-      ),
-      ...dueAfter(ALL_CELLS, mutants('the mutants of cells', '--in', 'lib/cells/')),
+      ...dueAfter(['lib/', MUTANTS, ...SIMULATORS], mutants('the mutants outside cells', '--outside', 'lib/cells/')),
+      ...dueAfter([...ALL_CELLS, MUTANTS], mutants('the mutants of cells', '--in', 'lib/cells/')),
     ],
   },
   alarms: {
@@ -292,7 +298,7 @@ export const LONG_PARTS = {
   },
   e2e: { steps: [endToEnd('all scenarios on the emulator')] },
   robustness: {
-    steps: dueAfter(ALL_CELLS, ...tests('robustness')),
+    steps: dueAfter([...ALL_CELLS, 'test/robustness/cells/'], ...tests('robustness')),
   },
   releases: {
     steps: [
@@ -318,10 +324,13 @@ export const LONG_PARTS = {
   coverage: { steps: dueAfter([], vitest('branch coverage', [...OF_COVERED_CODE, '--coverage'])) },
   'all-seeds': {
     steps: [
-      ...dueAfter(ELECTION, seeds('election', 20_000)),
-      ...dueAfter([...LEASE, 'lib/log/', 'lib/tasks/cluster/'], seeds('cluster', 2_000)),
-      ...dueAfter([...LEASE, 'lib/tasks/'], seeds('workforce', 300)),
-      ...dueAfter(ALL_CELLS, ...Object.entries(SEEDS_OF_CELLS).map(([kind, count]) => seeds(kind, count))),
+      ...dueAfter([...ELECTION, 'lib/simulation/'], seeds('election', 20_000)),
+      ...dueAfter([...ELECTION, 'lib/log/', 'lib/tasks/cluster/', TASK_CHECKERS], seeds('cluster', 2_000)),
+      ...dueAfter([...ELECTION, 'lib/tasks/', TASK_CHECKERS], seeds('workforce', 300)),
+      ...dueAfter(
+        [...ALL_CELLS, 'test/support/simulation/cells/'],
+        ...Object.entries(SEEDS_OF_CELLS).map(([kind, count]) => seeds(kind, count)),
+      ),
       ...dueAfter(
         ['lib/election/jobs/', 'test/support/simulation/jobs/'],
         vitest(`2000 seeds from ${TONIGHT}: unfinished firings`, ['test/simulation/election/firings'], {
@@ -351,15 +360,15 @@ export const LONG_PARTS = {
       script('nemesis: groups', NEMESIS, '--groups', '--each', '12'),
       script('nemesis: containers', NEMESIS, '--containers', '--each', '4'),
       script('nemesis: commands', NEMESIS, '--commands', '--each', '4'),
-      ...dueAfter(['lib/tasks/'], script('nemesis: workers', NEMESIS, '--workers', '--each', '24')),
-      ...dueAfter(ALL_CELLS, script('nemesis: gateways', NEMESIS, '--gateways', '--each', '24')),
+      ...dueAfter(['lib/tasks/', ...FAULTS], script('nemesis: workers', NEMESIS, '--workers', '--each', '24')),
+      ...dueAfter([...ALL_CELLS, ...FAULTS], script('nemesis: gateways', NEMESIS, '--gateways', '--each', '24')),
     ],
   },
   rehearsal: {
     steps: [
-      ...dueAfter([...ALL_CELLS, ...CELL_IMAGE], rehearsal('each protocol')),
+      ...dueAfter([...ALL_CELLS, ...CELL_IMAGE, REHEARSAL], rehearsal('each protocol')),
       ...dueAfter(
-        [...['zookeeper', 'etcd', 'registry'].map((protocol) => `lib/cells/${protocol}/`), ...CELL_IMAGE],
+        [...['zookeeper', 'etcd', 'registry'].map((protocol) => `lib/cells/${protocol}/`), ...CELL_IMAGE, REHEARSAL],
         rehearsal('a table that fails in part', '--partial'),
         rehearsal('stock clients behind a load balancer', '--cloud-map', '--props', '{"loadBalancer":true}'),
         rehearsal('stock clients without a load balancer', '--cloud-map'),

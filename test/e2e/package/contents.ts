@@ -1,5 +1,5 @@
 /** Checks which files the package contains, and what an import loads. */
-import { existsSync } from 'node:fs';
+import { existsSync, globSync } from 'node:fs';
 import { join } from 'node:path';
 import { buildSync } from 'esbuild';
 import { type Checks, run } from './checks.js';
@@ -48,8 +48,7 @@ export function checkContents(checks: Checks, { files }: Packed, clone: string):
     'dist/templates/lease-api.zip',
     'README.md',
     'LICENSE',
-    'docs/README.md',
-    'docs/reference/election.md',
+    ...globSync('docs/**/*.md', { cwd: clone, exclude: ['docs/site'] }),
     'clients/python/pyproject.toml',
     'clients/python/src/tenure/__init__.py',
   ];

@@ -2,7 +2,7 @@
  * Fuzzes records and queue messages. Whatever they contain, only a `TenureError` is thrown, messages are short and leak
  * no secret, and no other election is affected.
  *
- * For a longer run with another seed: `FUZZ_RUNS=100000 FUZZ_SEED=1 npx vitest run
+ * For a longer run with another seed: `FUZZ_RUNS=100000 TENURE_SEED=1 npx vitest run
  * test/simulation/serverless/hostile.test.ts`.
  */
 
@@ -21,7 +21,7 @@ import { fuzz } from '../../support/fuzz.js';
 import { corrupted, texts, withInvisibleText } from '../../support/hostile.js';
 
 const numRuns = Number(process.env.FUZZ_RUNS ?? 1_000);
-const seed = Number(process.env.FUZZ_SEED ?? 20_261_218);
+const seed = Number(process.env.TENURE_SEED ?? 20_261_218);
 const PATIENCE_MS = 60_000 + numRuns * 10;
 
 const AT = 1_800_000_000_000;

@@ -15,7 +15,7 @@ import { fuzz } from '../../support/fuzz.js';
 import { corrupted, INVISIBLE, withInvisibleText } from '../../support/hostile.js';
 
 const numRuns = Number(process.env.FUZZ_RUNS ?? 300);
-const seed = Number(process.env.FUZZ_SEED ?? 20_261_220);
+const seed = Number(process.env.TENURE_SEED ?? 20_261_220);
 const MAX_CHARACTERS = 10_000;
 
 const good = (): Item => ({

@@ -103,12 +103,14 @@ describe('the end of a piece of work', () => {
   test.each([
     ['LICENSE', undefined],
     ['package-lock.json', ['versions']],
-    ['lib/election/election.ts', ['mutants', 'all-seeds']],
-    ['lib/cloud/shared/function.ts', ['alarms']],
-    ['lib/tasks/workforce/worker.ts', ['all-seeds', 'nemesis']],
+    ['lib/election/election.ts', ['mutants', 'all-seeds', 'nemesis']],
+    ['lib/cloud/shared/function.ts', ['mutants', 'alarms']],
+    ['lib/tasks/workforce/worker.ts', ['mutants', 'all-seeds', 'nemesis']],
     ['lib/log/log.ts', ['mutants', 'robustness', 'all-seeds', 'nemesis', 'rehearsal']],
     ['lib/cells/etcd/protocol.ts', ['mutants', 'robustness', 'all-seeds', 'nemesis', 'rehearsal', 'etcd']],
-    ['lib/names/node-version.ts', ['rehearsal', 'clients', 'etcd', 'registry']],
+    ['lib/names/node-version.ts', ['mutants', 'rehearsal', 'clients', 'etcd', 'registry']],
+    ['test/robustness/cells/etcd/leave.test.ts', ['robustness', 'etcd']],
+    ['test/robustness/rehearsal/main.ts', ['rehearsal']],
     ['spec/tenure.pml', ['models']],
   ])('on %s names the long parts %j, and the command that runs them', (file, parts) => {
     const { due } = planOf(['--since', 'base'], () => [file]);
@@ -121,7 +123,7 @@ describe('the end of a piece of work', () => {
     const words = ['cell-relays', '--in lib/cells/', '--gateways', 'main.ts election', '--workers', '--locks'];
     const runAfter = (file: string) => words.filter((word) => linesAfter(file).some((line) => line.includes(word)));
     expect(runAfter('lib/log/log.ts')).toEqual(['cell-relays', '--in lib/cells/', '--gateways']);
-    expect(runAfter('lib/election/election.ts')).toEqual(['main.ts election']);
+    expect(runAfter('lib/election/election.ts')).toEqual(['--gateways', 'main.ts election', '--workers']);
   });
 
   test('runs the models whole only after a change to them or to the writes, and otherwise replays their traces', () => {

@@ -10,7 +10,7 @@ import type { Change, Command } from '../../../../lib/cells/registry/machine/typ
 import { randomCommand } from '../../../support/cells/registry/commands.js';
 import { contextOn } from '../../../support/cells/registry/still-context.js';
 
-const FIRST_SEED = Number(process.env.FUZZ_SEED ?? 1);
+const FIRST_SEED = Number(process.env.TENURE_SEED ?? 1);
 const seeds = (count: number): number[] =>
   Array.from({ length: Number(process.env.FUZZ_RUNS ?? count) }, (_, n) => FIRST_SEED + n);
 
@@ -46,7 +46,7 @@ async function forSeeds(count: number, play: (random: SeededRandom) => unknown):
       await play(new SeededRandom(seed));
       expect(accepted, 'the commands that had an effect').toBeGreaterThan(10);
     } catch (error) {
-      expect.fail(`FUZZ_SEED=${seed}: ${(error as Error).stack}`);
+      expect.fail(`TENURE_SEED=${seed}: ${(error as Error).stack}`);
     }
   }
 }

@@ -11,7 +11,7 @@ if (missing !== undefined) console.log(`[etcd] nothing is compared with a real e
 
 // Skipped without Go, which builds etcd.
 test.skipIf(missing !== undefined)('clients see the same as on a real etcd', async () => {
-  const seed = randomInt(1_000_000);
+  const seed = Number(process.env.TENURE_SEED ?? randomInt(1_000_000));
   const { difference, events } = await compare(seed, OPERATIONS);
   expect(difference, `npm run compare -- etcd --seed ${seed} --seeds 1 --operations ${OPERATIONS}`).toBeUndefined();
   expect(events).toBeGreaterThan(0);

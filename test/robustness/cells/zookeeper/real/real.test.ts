@@ -13,7 +13,7 @@ const missing = await missingHere();
 if (missing !== undefined) console.log(`[zookeeper] nothing is compared with a real ZooKeeper: ${missing}`);
 
 test.skipIf(missing !== undefined)('clients see the same as on a real ZooKeeper', async () => {
-  const seed = randomInt(1_000_000);
+  const seed = Number(process.env.TENURE_SEED ?? randomInt(1_000_000));
   const [real, ours] = [await startZooKeeper(), await startGateway(zookeeperProtocol, { zookeeper: { port: 0 } })];
   try {
     for (let at = seed; at < seed + SEEDS; at++) {

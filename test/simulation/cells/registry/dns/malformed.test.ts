@@ -6,7 +6,7 @@ import { queryOf, readResponse } from '../../../../support/cells/registry/dns.js
 import { fuzz } from '../../../../support/fuzz.js';
 import { dnsOn, numberedNode } from '../../../../unit/cells/registry/dns/registry.js';
 
-const RUNS = { seed: Number(process.env.FUZZ_SEED ?? 1), numRuns: Number(process.env.FUZZ_RUNS ?? 2_000) };
+const RUNS = { seed: Number(process.env.TENURE_SEED ?? 1), numRuns: Number(process.env.FUZZ_RUNS ?? 2_000) };
 const TYPES = ['A', 'AAAA', 'SRV', 'ANY', 'TXT', 'SOA', 'NS', 'PTR', 'CNAME'];
 
 const { register, responder, ask } = dnsOn();

@@ -50,7 +50,7 @@ test('queries are answered in order however they are cut, also after the client 
     await once(socket, 'close');
     expect(Buffer.concat(socket.written)).toEqual(stream);
   });
-  await fc.assert(property, { seed: Number(process.env.FUZZ_SEED ?? 1) });
+  await fc.assert(property, { seed: Number(process.env.TENURE_SEED ?? 1) });
 });
 
 test.for([[[0, 0]], [[0xff, 0xff]]])('a message with the length %j closes the connection', async ([length]) => {

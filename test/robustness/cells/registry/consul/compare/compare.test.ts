@@ -11,7 +11,7 @@ if (missing !== undefined) console.log(`[consul] nothing is compared with a real
 
 // Skipped without micromamba or conda, which install Consul.
 test.skipIf(missing !== undefined)('clients see the same as on a real Consul', async () => {
-  const seed = randomInt(1_000_000);
+  const seed = Number(process.env.TENURE_SEED ?? randomInt(1_000_000));
   const { difference, requests } = await compare(seed, OPERATIONS);
   expect(difference, `npm run compare -- consul --seed ${seed} --seeds 1 --operations ${OPERATIONS}`).toBeUndefined();
   expect(requests).toBeGreaterThan(OPERATIONS);

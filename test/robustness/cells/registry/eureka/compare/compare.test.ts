@@ -11,7 +11,7 @@ if (missing !== undefined) console.log(`[eureka] nothing is compared with a real
 
 // Skipped without a JDK and Maven, which build the server.
 test.skipIf(missing !== undefined)('clients see the same as on a real Eureka server', async () => {
-  const seed = randomInt(1_000_000);
+  const seed = Number(process.env.TENURE_SEED ?? randomInt(1_000_000));
   const { difference } = await compare(seed, OPERATIONS);
   expect(difference, `npm run compare -- eureka --seed ${seed}`).toBeUndefined();
 });
