@@ -2,6 +2,8 @@
  * The calls that are counted. A floor is the shortest chain that the stored data and the guarantees allow, if any number
  * of requests may be in flight. The comment beside it names the steps.
  */
+import { realClock, sleep } from '../../lib/base/clock.js';
+import { anySet, Latch } from '../../lib/base/latch.js';
 import { MultiMutex, Mutex, Semaphore } from '../../lib/recipes/index.js';
 import type { SubmitOptions } from '../../lib/tasks/workforce/index.js';
 import { type Library, POOL, type Programs } from './scene.js';
@@ -58,6 +60,22 @@ export const LIBRARY_CALLS: readonly Call<Library>[] = [
     async prepare(caller, other) {
       await other.election().tryRun(nothing);
       return () => caller.lead();
+    },
+  },
+  {
+    title: "a leader's shutdown, from the end of its work to the start of a standby's",
+    floor: () => 3, // read the release, acquire, raise the fence
+    async prepare(caller, other) {
+      const [leader, started] = [other.election(), new Latch()];
+      const leadership = await leader.campaign();
+      void caller.election().run(({ signal }) => {
+        started.set();
+        return anySet(signal);
+      });
+      await sleep(realClock, 30_000); // until the standby polls in step with the heartbeats
+      void leader.close();
+      await anySet(leadership.signal);
+      return () => Promise.all([leadership.resign(), anySet(started)]);
     },
   },
   {

@@ -79,7 +79,7 @@ export class Sessions {
 
   /** Ends all sessions. Each lease is released once its client has resigned or its grant has expired. */
   async close(): Promise<void> {
-    await Promise.all([...this.#sessions.values()].map((session) => session.end('the agent was closed')));
+    await Promise.all([...this.#sessions.values()].map((session) => session.close()));
   }
 
   /** Ended sessions are kept to report why they ended, and evicted when the limit is reached. */
@@ -232,6 +232,16 @@ class Session {
     this.#stopped.abort();
     await this.end('the program resigned');
     return { election: name, id, released: this.#released };
+  }
+
+  /** Like {@link end}, but a leader's client works on until the next heartbeat is due, which is when the standbys poll. */
+  async close(): Promise<void> {
+    const leadership = this.#leadership;
+    if (leadership !== undefined && this.ended === undefined) {
+      void this.#election.close();
+      await anySet(leadership.signal, this.#stop.signal);
+    }
+    await this.end('the agent was closed');
   }
 
   /** Stops campaigning. Resolves when the lease has been released or has expired. */

@@ -257,6 +257,21 @@ describe.concurrent('commands', () => {
     expect((await cli.runInProcess(['status', scene.name])).out).toContain('; in favour of cleo');
   });
 
+  test('status: says that a closing leader is shutting down, and shows no challenger', async ({ cli, scene }) => {
+    const leader = scene.candidate({ leaseMs: 900_000, renewMs: 300_000 });
+    const leadership = await leader.lead();
+    expect((await cli.runInProcess(['status', scene.name])).out).not.toContain('shutting down');
+    const closing = leader.election.close();
+    await until('the notice', async () => (await scene.item())?.challenger);
+    for (const names of [[scene.name], []]) {
+      const { out } = await cli.runInProcess(['status', ...names]);
+      expect(out.split('\n\n').find((block) => block.startsWith(scene.name))).toSatisfy(
+        (block) => block.includes('shutting down') && !block.includes('challenger'),
+      );
+    }
+    await Promise.all([leadership.resign(), closing]);
+  });
+
   test('challenge: times out on an unresponsive leader, and can be repeated', async ({ cli, scene }) => {
     await scene.dead();
     const first = await cli.run(['challenge', scene.name, '--why', 'deploy']);

@@ -165,6 +165,22 @@ describe.concurrent('managed candidates', () => {
     await expect(program.leadership()).rejects.toThrow();
   });
 
+  test('closing the agent gives notice, and lets the client work until the next heartbeat is due', async ({
+    scene,
+  }) => {
+    const host = await agentHost(scene);
+    const program = new Program(host, scene.name);
+    await program.campaign({ leaseMs: 900_000, renewMs: 300_000 });
+    await program.lead();
+    const closing = host.close();
+    await until('the notice', async () => (await scene.item())?.challenger);
+    expect((await program.leadership()).body).toMatchObject({ held: true, term: 1 });
+    expect((await host.ask('GET', `/elections/${scene.name}/leader`)).body).not.toHaveProperty('challenger');
+    // A client that stops by itself need not wait for that heartbeat.
+    expect((await program.post('leadership/resign')).body.released).toBe(true);
+    await closing;
+  });
+
   test.for(['a shutdown', 'a hand-over'])(
     'keeps the lease for a client that is finishing after %s',
     async (stop, { scene }) => {

@@ -3,6 +3,7 @@
 import type { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { checkName, isElectionName } from '../../../base/option-checks.js';
 import type { Item } from '../../../dynamo/item.js';
+import { isNotice } from '../../../election/campaign/challenge-rules.js';
 import { jobStatusOf } from '../../../election/jobs/job-status.js';
 import { type JobView, jobViewOf } from '../../../election/jobs/job-view.js';
 import { isRemoved, REVIVING } from '../../../election/jobs/run-record.js';
@@ -18,6 +19,8 @@ const RECORDS = { prefix: PREFIX, sk: ['leader', 'run'] };
 /** The result of a scan. A malformed record does not hide the others. */
 export interface ElectionScan {
   readonly statuses: readonly LeaderStatus[];
+  /** The elections whose leader has given notice of its shutdown. */
+  readonly closing: ReadonlySet<string>;
   /** One error per unreadable record. */
   readonly malformed: readonly Error[];
   /** The jobs, by the names of their elections. */
@@ -46,6 +49,7 @@ export async function allElections(client: DynamoDBClient, tableName: string): P
     items.set(nameOf(item), { ...items.get(nameOf(item)), [item.sk!.S!]: item });
   }
   const statuses: LeaderStatus[] = [];
+  const closing = new Set<string>();
   const jobs = new Map<string, JobView>();
   const malformed: Error[] = [];
   const malformedJobs: Error[] = [];
@@ -57,6 +61,7 @@ export async function allElections(client: DynamoDBClient, tableName: string): P
       checkName(election);
       const lease = leader && parseRecord(electionKeys(election), leader);
       statuses.push(leaderStatusOf(election, lease, now));
+      if (isNotice(lease?.challenger)) closing.add(election);
       errors = malformedJobs;
       const record = run && parseRun(election, run);
       if (record && !isRemoved(record)) jobs.set(election, jobViewOf(jobStatusOf(record, lease, now), now));
@@ -64,7 +69,7 @@ export async function allElections(client: DynamoDBClient, tableName: string): P
       errors.push(error as Error);
     }
   }
-  return { statuses, malformed, jobs, malformedJobs };
+  return { statuses, closing, malformed, jobs, malformedJobs };
 }
 
 /** The names of all elections, except invalid ones. They include those whose job has not fired yet. */

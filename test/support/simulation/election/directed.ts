@@ -26,9 +26,12 @@ export const LEASE_MS = 10_000;
 
 export const CALM = faultFree(LEASE_MS);
 
+/** The work stops as soon as its signal aborts, and not after a step of random length. */
+export const PROMPT: Settings = { ...CALM, paceMs: 2 * LEASE_MS };
+
 /** A simulation with a table and no candidates. */
 export class DirectedWorld {
-  readonly world = new Scheduler(new SeededRandom(1));
+  readonly world = new Scheduler(new SeededRandom(Number(process.env.SIMULATION_SEED ?? 1)));
   readonly checker = new Checker(this.world, CALM, () => {});
   readonly table = new Table(this.world, (was, is) => this.checker.changed(was, is));
   readonly #nodes: CandidateNode[] = [];
@@ -54,15 +57,15 @@ export class DirectedWorld {
   }
 
   /** A candidate that campaigns and works until it is stopped. */
-  candidate(id: string, post = this.simulation.post): CandidateNode {
-    const node = this.node(id, post);
-    run(this.simulation, node);
+  candidate(id: string, post = this.simulation.post, settings: Settings = CALM): CandidateNode {
+    const node = this.node(id, post, settings);
+    run({ ...this.simulation, settings }, node);
     return node;
   }
 
   /** A candidate that listens for datagrams. */
-  listener(id: string): CandidateNode {
-    const simulation = { ...this.simulation, settings: { ...CALM, wakes: true } };
+  listener(id: string, settings: Settings = CALM): CandidateNode {
+    const simulation = { ...this.simulation, settings: { ...settings, wakes: true } };
     const node = makeNode(simulation, id, 0);
     this.#nodes.push(node);
     run(simulation, node);

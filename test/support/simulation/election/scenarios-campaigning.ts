@@ -1,5 +1,7 @@
 /** Directed scenarios of campaigning: acquisitions, fences and succession. */
 
+import { sleep } from '../../../../lib/base/clock.js';
+import { anySet } from '../../../../lib/base/latch.js';
 import { resolveTimings } from '../../../../lib/lease/timing.js';
 import type { Order } from '../../../../lib/names/succession.js';
 import { makeNode, run } from '../../../../lib/simulation/election/candidates.js';
@@ -55,9 +57,9 @@ const lineOf = (order: Order, expected: string) =>
     if (led.join(' ') !== expected) on.checker.violated(`${order} gave ${led.join(' ')}, not ${expected}`);
   });
 
-/** The leader has died, and a standby is making its last read before it acquires. */
-async function lastLook(on: DirectedWorld, lookMs: number): Promise<CandidateNode> {
-  const a = on.candidate('a');
+/** The leader has died, and a standby of lower priority is making the read that follows its stagger delay. */
+async function lastLook(on: DirectedWorld): Promise<CandidateNode> {
+  const a = on.candidate('a', undefined, { ...CALM, priorities: [1] });
   await on.until('a leads', on.leads(a));
   const b = on.candidate('b');
   await on.pass(LEASE_MS);
@@ -65,7 +67,7 @@ async function lastLook(on: DirectedWorld, lookMs: number): Promise<CandidateNod
   let looks = false;
   b.store.script = (kind) => {
     looks ||= kind === 'read' && b.election.state === 'contending';
-    return looks && kind === 'read' ? { landsAfterMs: lookMs, answers: true } : undefined;
+    return looks && kind === 'read' ? { landsAfterMs: 50, answers: true } : undefined;
   };
   await on.until('b makes its last read', () => looks);
   return b;
@@ -75,6 +77,23 @@ export const CAMPAIGNING = [
   lineOf('seniority', 'c a d b c'),
   lineOf('ring', 'c d a b c'),
   lineOf('priority', 'c d a d b'),
+
+  scenario('the order of priority after work that is slow to stop', async (on) => {
+    const leader = on.node('a', undefined, { priorities: [2] });
+    const stopMs = on.world.random.between(1, 2) * LEASE_MS;
+    void leader.election.run(({ signal }) => anySet(signal).then(() => sleep(leader.machine.clock, stopMs)));
+    await on.until('a leads', on.leads(leader));
+    const first = on.candidate('b', undefined, { ...CALM, priorities: [2] });
+    // These read from further away, so their polls for the release fall out of step with b's.
+    for (const [index, id] of [...'cdefgh'].entries()) {
+      const { store } = on.candidate(id, undefined, { ...CALM, priorities: [1] });
+      store.script = (kind) => (kind === 'read' ? { landsAfterMs: 11 + index, answers: true } : undefined);
+    }
+    await on.pass(3 * LEASE_MS);
+    void leader.election.close();
+    await on.until('another leads', () => ![undefined, 'a'].includes(on.table.record?.holder));
+    if (on.table.record?.holder !== first.id) on.checker.violated('a lower priority went first');
+  }),
 
   scenario('an absurd lease', async (on) => {
     on.table.update(() => ({
@@ -167,7 +186,7 @@ export const CAMPAIGNING = [
   }),
 
   scenario('a candidate is stopped during its last read', async (on) => {
-    const b = await lastLook(on, 50);
+    const b = await lastLook(on);
     const { term } = on.table.record!;
     b.stop.abort();
     await on.pass(LEASE_MS);
@@ -175,12 +194,12 @@ export const CAMPAIGNING = [
   }),
 
   scenario('a candidate is stopped while its acquisition is in flight', async (on) => {
-    const b = await lastLook(on, 1);
+    const b = await lastLook(on);
     const { term } = on.table.record!;
     b.store.script = (kind) => {
       if (kind !== 'acquire') return undefined;
       on.world.after(1.5, () => b.stop.abort()); // it has been applied, and the reply is in flight
-      return { landsAfterMs: 1, answers: true };
+      return { landsAfterMs: 1, answers: true, answersAfterMs: 20 };
     };
     await on.until('it has been applied', () => on.table.record?.term === term + 1);
     await on.pass(LEASE_MS / 2);
@@ -189,7 +208,7 @@ export const CAMPAIGNING = [
   }),
 
   scenario('a candidate leaves after the reply to its acquisition was lost', async (on) => {
-    const b = await lastLook(on, 1);
+    const b = await lastLook(on);
     const { term } = on.table.record!;
     b.store.script = (kind) => (kind === 'acquire' ? { landsAfterMs: 1, answers: false } : undefined);
     await on.until('it has been applied', () => on.table.record?.term === term + 1);
@@ -212,7 +231,7 @@ export const CAMPAIGNING = [
   }),
 
   scenario('an acquisition arrives after the record was deleted and recreated', async (on) => {
-    const b = await lastLook(on, 1);
+    const b = await lastLook(on);
     let isUnderWay = false;
     b.store.script = (kind) => {
       if (kind !== 'acquire' || isUnderWay) return undefined;

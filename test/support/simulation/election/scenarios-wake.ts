@@ -6,11 +6,11 @@ import type { AcquireWrite, RenewWrite } from '../../../../lib/lease/store.js';
 import { SimulatedDatagrams } from '../../../../lib/simulation/election/datagrams.js';
 import type { CandidateNode } from '../../../../lib/simulation/election/node.js';
 import { SimulatedHost } from '../../../../lib/simulation/kernel/machine.js';
-import { type DirectedWorld, LEASE_MS, scenario } from './directed.js';
+import { CALM, type DirectedWorld, LEASE_MS, PROMPT, scenario } from './directed.js';
 
 /** A leader and a standby on each other's roster, and a way to send any datagram to both. */
-async function pair(on: DirectedWorld) {
-  const a = on.listener('a');
+async function pair(on: DirectedWorld, ofLeader = CALM) {
+  const a = on.listener('a', ofLeader);
   await on.until('a leads', on.leads(a));
   const b = on.listener('b');
   await on.pass(5 * LEASE_MS); // with skewed wall clocks, a member counts only from its second roster heartbeat
@@ -31,7 +31,7 @@ function forgerOf(on: DirectedWorld) {
  * @returns the renewal that it sent in response, which was rejected
  */
 async function namedTooSoon(on: DirectedWorld) {
-  const a = on.candidate('a');
+  const a = on.candidate('a', undefined, PROMPT);
   await on.until('a leads', on.leads(a));
   const b = on.listener('b');
   await on.pass(2 * LEASE_MS);
@@ -272,9 +272,9 @@ export const WAKING = [
   }),
 
   scenario('the first candidate to be woken loses the lease to the second', async (on) => {
-    const { a, b } = await pair(on);
+    const { a, b } = await pair(on, PROMPT);
     const c = on.listener('c');
-    await on.pass(5 * LEASE_MS);
+    await on.pass(12 * LEASE_MS); // until the leader has seen two of its roster heartbeats
     b.store.script = (kind) => (kind === 'acquire' ? { landsAfterMs: 500, answers: true } : undefined);
     const requests = requestsOf(b);
     a.stop.abort();
@@ -325,7 +325,7 @@ export const WAKING = [
   }),
 
   scenario('a duplicated acquisition arrives after the release that it anticipated', async (on) => {
-    const { a, b, forge } = await pair(on);
+    const { a, b, forge } = await pair(on, PROMPT);
     const { term, beat } = await heartbeat(on);
     const { acquire } = b.store;
     let first: AcquireWrite | undefined;
