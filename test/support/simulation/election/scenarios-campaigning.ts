@@ -1,7 +1,6 @@
 /** Directed scenarios of campaigning: acquisitions, fences and succession. */
 
-import { sleep } from '../../../../lib/base/clock.js';
-import { anySet } from '../../../../lib/base/latch.js';
+import { anySet, Latch } from '../../../../lib/base/latch.js';
 import { resolveTimings } from '../../../../lib/lease/timing.js';
 import type { Order } from '../../../../lib/names/succession.js';
 import { makeNode, run } from '../../../../lib/simulation/election/candidates.js';
@@ -80,17 +79,23 @@ export const CAMPAIGNING = [
 
   scenario('the order of priority after work that is slow to stop', async (on) => {
     const leader = on.node('a', undefined, { priorities: [2] });
-    const stopMs = on.world.random.between(1, 2) * LEASE_MS;
-    void leader.election.run(({ signal }) => anySet(signal).then(() => sleep(leader.machine.clock, stopMs)));
+    const stopped = new Latch();
+    void leader.election.run(() => anySet(stopped));
     await on.until('a leads', on.leads(leader));
     const first = on.candidate('b', undefined, { ...CALM, priorities: [2] });
-    // These read from further away, so their polls for the release fall out of step with b's.
+    // These read from further away, so their polls land after b's.
     for (const [index, id] of [...'cdefgh'].entries()) {
       const { store } = on.candidate(id, undefined, { ...CALM, priorities: [1] });
-      store.script = (kind) => (kind === 'read' ? { landsAfterMs: 11 + index, answers: true } : undefined);
+      store.script = (kind) => (kind === 'read' ? { landsAfterMs: 60 + index, answers: true } : undefined);
     }
     await on.pass(3 * LEASE_MS);
     void leader.election.close();
+    await on.pass(1.5 * LEASE_MS);
+    // The release lands just after a poll of b, which then waits for over a second.
+    first.store.script = (kind) => {
+      if (kind === 'read') on.world.after(3, () => stopped.set());
+      return undefined;
+    };
     await on.until('another leads', () => ![undefined, 'a'].includes(on.table.record?.holder));
     if (on.table.record?.holder !== first.id) on.checker.violated('a lower priority went first');
   }),
