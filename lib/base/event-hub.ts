@@ -3,6 +3,7 @@
 import { bindContext } from './async-context.js';
 import { show, TenureError } from './errors.js';
 import { isObject, messageOf } from './thrown.js';
+import type { Trace } from './trace.js';
 
 type Listener<Event> = (event: Event) => unknown;
 
@@ -14,6 +15,7 @@ export class EventHub<Events> {
   constructor(
     names: readonly (keyof Events & string)[],
     private readonly report: (error: TenureError, name: keyof Events) => void,
+    private readonly trace?: Trace,
   ) {
     this.#listeners = new Map(names.map((name) => [name, new Map()]));
   }
@@ -32,6 +34,7 @@ export class EventHub<Events> {
 
   /** Returns whether the event has a listener. */
   emit<N extends keyof Events>(name: N, event: Events[N]): boolean {
+    this.trace?.(String(name), event);
     const listeners = [...this.#listeners.get(name)!.values()] as Listener<Events[N]>[];
     for (const listener of listeners) {
       void (async () => listener(event))().catch((cause) => {

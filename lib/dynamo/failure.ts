@@ -154,9 +154,17 @@ export function classifyError(what: string, cause: unknown): TenureError {
   const isLapse = kind?.isOfCredentials === true && followsSuccess(cause);
   return new TenureError(
     kind?.code ?? 'RequestFailed',
-    `${what} failed with ${name}: ${message}${/[.!]$/.test(message) ? '' : '.'} ${remedy}${isLapse ? ` ${LAPSE_NOTE}` : ''}`,
+    `${what} failed with ${name}: ${message}${/[.!]$/.test(message) ? '' : '.'}${throttlingOf(cause)} ${remedy}${isLapse ? ` ${LAPSE_NOTE}` : ''}`,
     { cause, details: { name, ...(isLapse && { transient: true }) } },
   );
+}
+
+/** A sentence with the limits that DynamoDB has named, if any. The field's case depends on the exception. */
+function throttlingOf(cause: unknown): string {
+  const { throttlingReasons, ThrottlingReasons } = (cause ?? {}) as Record<string, unknown>;
+  const given = throttlingReasons ?? ThrottlingReasons;
+  const reasons = Array.isArray(given) ? given.map((one) => one?.reason).filter(Boolean) : [];
+  return reasons.length === 0 ? '' : ` Throttling reasons: ${reasons.join(', ')}.`;
 }
 
 export function isConditionFailure(error: unknown): error is Error & { Item?: Item } {

@@ -78,7 +78,7 @@ def test_a_forked_child_is_a_rival_with_its_own_id() -> None:
 
 
 @pytest.mark.parametrize(
-    "kind, text", [(LockLost, r"^Lock 'orders' with key .* was lost .*\(expired\)\.$"), (KeyError, "mine")]
+    "kind, text", [(LockLost, r"^Lock 'orders' with key .* was lost .*\(expired\)\. Heartbeats had no reply for [\d.]+ s\."), (KeyError, "mine")]
 )
 def test_reports_a_loss_while_its_heartbeats_hang_unless_the_work_raises(kind: type, text: str) -> None:
     faults = []

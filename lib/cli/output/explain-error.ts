@@ -3,6 +3,7 @@
 import { isCredentialLapse, isTenureError } from '../../base/errors.js';
 import { NO_REGION } from '../../dynamo/failure.js';
 import { PERMISSION_NAMES, refusesClock, refusesCredentials, withoutRequest } from '../../dynamo/refusals.js';
+import { isMeasured } from '../../election/term/loss.js';
 import type { TableKind } from '../../names/tables.js';
 import { EXIT, Failure } from '../failure.js';
 import { profileNames } from '../profiles.js';
@@ -123,7 +124,9 @@ function explanationOf(error: unknown, where: TableLocation): Explanation {
   if (isTenureError(error) && isCredentialLapse(error)) {
     return { message: error.message, exitCode: EXIT.failed, permanent: false };
   }
-  for (const cause of chain(error)) {
+  // The message of a lost lease has its measurements, and quotes its cause.
+  const isLoss = isTenureError(error) && isMeasured(error);
+  for (const cause of isLoss ? [] : chain(error)) {
     const known = KNOWN_ERRORS.find(({ matches }) => matches(cause));
     if (known === undefined) continue;
     return { message: known.explain(cause, where), exitCode: EXIT.failed, permanent: known.permanent };

@@ -17,7 +17,7 @@ const MAX_ERROR_CHARS = 200;
 /** A run that outlasts its period is reported again in each further period, but no more often than this. */
 const MIN_REPEAT_MS = 60_000;
 
-type Ending = { readonly outcome: 'done' } | { readonly outcome: 'failed' | 'timeout'; readonly error: unknown };
+export type Ending = { readonly outcome: 'done' } | { readonly outcome: 'failed' | 'timeout'; readonly error: unknown };
 
 export class JobTry {
   readonly #startedAt: number;

@@ -1,6 +1,7 @@
 /** The events of a cluster. An exception in a listener becomes an `error` event and stops nothing. */
 import { isCredentialLapse, type TenureError } from '../../base/errors.js';
 import { EventHub } from '../../base/event-hub.js';
+import type { Trace } from '../../base/trace.js';
 import { emitWarning } from '../../base/warnings.js';
 import type { Member } from './member.js';
 import type { Outages } from './outages.js';
@@ -30,10 +31,17 @@ export interface ClusterEvents {
 export type ClusterEventName = keyof ClusterEvents;
 
 export class ClusterEmitter extends EventHub<ClusterEvents> {
-  constructor(private readonly outages: Outages) {
-    super(['brake', 'unreachable', 'error'], (error, name) => {
-      if (name !== 'error') this.emit('error', error); // avoids infinite recursion
-    });
+  constructor(
+    private readonly outages: Outages,
+    trace?: Trace,
+  ) {
+    super(
+      ['brake', 'unreachable', 'error'],
+      (error, name) => {
+        if (name !== 'error') this.emit('error', error); // avoids infinite recursion
+      },
+      trace,
+    );
   }
 
   override emit<N extends ClusterEventName>(name: N, event: ClusterEvents[N]): boolean {

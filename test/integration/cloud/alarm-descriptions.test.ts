@@ -64,6 +64,7 @@ test("an election's cover the causes that are not its candidates' fault", () => 
     descriptionsOf('election');
   expect(NoLeaderAlarm).toMatch(/renewedAt is recent.* LeaderCheckFunction_/);
   expect(FlappingAlarm).toContain('revoked: an operator');
+  for (const text of [NoLeaderAlarm, FlappingAlarm]) expect(text).toContain('throttled');
   expect(DeadLettersAlarm).toContain('ERROR_MESSAGE');
   for (const text of [MarginTooSmallAlarm, TermFellAlarm]) expect(text).toContain('other elections of this name');
 });
@@ -90,6 +91,7 @@ test('the constructs keep the advice for the parts that they have, also beside a
   const text = (path: string): string => template.text(template.resources[path]!.Properties.AlarmDescription);
   expect(text('Billing/Monitoring/NoLeader')).toMatch(/noTick.* FIRST invoke a candidate/);
   expect(text('Billing/Monitoring/Flapping')).toMatch(/function errors.* ECS service/);
+  for (const alarm of ['NoLeader', 'Flapping']) expect(text(`Billing/Monitoring/${alarm}`)).toContain('throttled');
   expect(text('Billing/Monitoring/TermFell')).toMatch(/UpdateItem\. Runbook/);
   expect(text('Report/Monitoring/Failed')).toMatch(/cannot be loaded.*`tenure job status/);
   expect(text('Report/Monitoring/DidNotRun')).toMatch(/schedule is enabled.*`tenure job status/);

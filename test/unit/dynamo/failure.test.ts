@@ -7,6 +7,17 @@ const failed = (name: string, message: string) =>
   classifyError('The request', Object.assign(new Error(message), { name }));
 
 test.each([
+  ['ThrottlingException', 'throttlingReasons'],
+  ['ProvisionedThroughputExceededException', 'ThrottlingReasons'],
+])('the message of a %s names the limits in its `%s`, if it has any', (name, field) => {
+  const messageWith = (reasons: unknown) =>
+    classifyError('The request', Object.assign(new Error('Slow down'), { name, [field]: reasons })).message;
+  const reasons = [{ reason: 'TableWriteKeyRangeThroughputExceeded' }, { reason: 'TableWriteAccountLimitExceeded' }];
+  expect(messageWith(reasons)).toContain('TableWriteKeyRangeThroughputExceeded, TableWriteAccountLimitExceeded.');
+  for (const none of [undefined, [], [{}], 'text']) expect(messageWith(none)).not.toContain('Throttling reasons');
+});
+
+test.each([
   ['ResourceNotFoundException', 'Requested resource not found', 'TableMissing', true],
   ['ValidationException', 'The provided key element does not match the schema', 'WrongKey', true],
   ['ValidationException', 'One of the required keys was not given a value', 'WrongKey', true],

@@ -7,7 +7,6 @@ from typing import TYPE_CHECKING, Any
 
 from ._clock import Stamp
 from ._errors import LockLost
-from ._settings import log
 from ._streak import _streak_of
 from ._term import Term
 
@@ -22,6 +21,8 @@ class LockLease(Term):
     token: the fencing token, for other databases.
     lost: a threading.Event, which is set when the lock is lost.
     """
+
+    _ASKED_FOR = ("resigned",)
 
     def __init__(self, routes: "_LockRoutes", won: dict[str, Any], attempt: str) -> None:  # noqa: UP037
         super().__init__(routes, won["term"], attempt, won["beat"], won.get("fence"))
@@ -53,7 +54,6 @@ class LockLease(Term):
         """Releases the lock, once. If the API cannot be reached, that is logged, and the lease expires."""
         if not self._released:
             self._released = True
-            self.remaining_ms()  # notices an expiry during a pause
             self.resign()
             self._streak.released(self._acquired_at)
             line = self.lease.line()
@@ -68,14 +68,16 @@ class LockLease(Term):
     def __exit__(self, kind: object = None, *_: object) -> None:
         self.release()
         if kind is None and self.lost.is_set():
-            raise LockLost(f"{self.lease.title} was lost before its work had ended ({self.why}).")
+            raise LockLost(f"{self.lease.title} was lost before its work had ended ({self.why}).{self._measured}")
 
     def _await_end(self) -> None:
         """Notices the expiry on time, even while a heartbeat hangs."""
         while not self._over.wait(self.remaining_ms() / 1000):
             pass
-        if self.why != "resigned":
-            log.warning("%s was lost (%s).", self.lease.title, self.why)
+        self._log_loss()
+
+    def _title(self) -> str:
+        return self.lease.title
 
     def _is_silent(self) -> bool:
         return False

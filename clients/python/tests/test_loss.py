@@ -1,0 +1,43 @@
+"""A lost lease is logged once, with what was measured."""
+
+import os
+import time
+
+import pytest
+from fronts import answer, front, throttled
+from support import lock, own_key, until
+from tenure import Lease, LockLost
+from tenure._clock import Stamp
+from tenure._loss import _LossMeter
+
+
+def test_a_lock_names_its_failed_heartbeats(caplog: pytest.LogCaptureFixture) -> None:
+    faults = []
+    measured = r"Failed heartbeats: 1\. The last failure: .*Rate Exceeded"
+    with pytest.raises(LockLost, match=measured), lock(front(heartbeat=faults), lease_ms=8000) as lease:
+        faults.extend([throttled, answer(409, {"code": "LeadershipLost"})])
+        assert lease.lost.wait()
+    until(lambda: "was lost" in caplog.text)
+    assert caplog.text.count("was lost (superseded). ") == 1
+
+
+@pytest.mark.parametrize("jump_s, losses", [(0, 0), (3600, 1)])
+def test_a_term_logs_a_loss_but_no_resignation(caplog: pytest.LogCaptureFixture, jump_s: int, losses: int) -> None:
+    with Lease(os.environ["ELECTION_API"], own_key(), "ada").acquire() as term:
+        wall = time.time
+        time.time = lambda: wall() + jump_s
+    assert not term.held()
+    assert caplog.text.count("was lost") == caplog.text.count("The wall clock jumped") == losses
+
+
+def test_a_stall_during_a_request_is_a_stall_until_a_heartbeat_succeeds() -> None:
+    now = [0.0]
+    time.monotonic = time.time = lambda: now[0]
+    meter = _LossMeter()
+    meter.running(5, sends=True)
+    now[0] = 20
+    assert "ran 15.0 s late" in meter.explain()
+    assert "no reply" not in meter.explain()
+    meter.running(3)
+    meter.landed(Stamp())
+    assert meter.explain() == ""
