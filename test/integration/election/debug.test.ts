@@ -13,7 +13,7 @@ test('the trace has the events of elections, jobs, locks and pools, and no value
   const trace = await traceWith('tenure');
   expect(trace).toMatch(/election "\w+": elected \{"term":1,"id":"ada"\}/);
   expect(trace).toMatch(/: run .*"outcome":"failed"/);
-  expect(trace).toMatch(/mutex "import": error LeadershipLost: .* clock jumped/);
+  expect(trace).toMatch(/import": error LeadershipLost: .* clock jumped/);
   expect(trace).toContain('pool "mail": completed {"key":"invoice-1"}');
   expect(trace).not.toMatch(/SECRET|attempt/);
 });

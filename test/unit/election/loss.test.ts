@@ -36,8 +36,8 @@ describe('a term that is lost', () => {
   test.each<[string, (stage: Stage) => unknown, string[]]>([
     ['in a stall', ({ stall }) => stall(15_000), ['stalledMs']],
     ['by a jump of the clock', ({ ada }) => ada.stepClock(60_000), ['clockJumpMs']],
-    ['in a partition', ({ ada }) => ada.cutOff(), ['unansweredMs']],
-    ['by a revocation', ({ world }) => world.settle(world.candidate('ben').election.revoke()), []],
+    ['in a partition', ({ ada }) => ada.cutOff(), ['failedRequests']],
+    ['by a revocation', ({ world }) => world.settle(world.candidate('ben').election.revoke({ holder: 'ada', term: 1 })), []],
   ])('%s is reported once, with that cause alone', async (_, fault, causes) => {
     const scene = stage();
     const { signal } = await scene.world.settle(scene.ada.election.campaign());
@@ -46,7 +46,7 @@ describe('a term that is lost', () => {
     await scene.world.pass(30_000);
     expect(scene.losses).toMatchObject([{ permanent: false, details: signal.reason.details }]);
     for (const { message } of [scene.losses[0]!, signal.reason]) expect(causesIn(message)).toEqual(causes);
-    for (const name of causes) expect(signal.reason.details[name]).toBeGreaterThan(5_000);
+    for (const name of causes) expect(signal.reason.details[name]).toBeGreaterThan(name === 'failedRequests' ? 1 : 5_000);
   });
 
   test('is not blamed on trouble that it has survived', async () => {
@@ -143,6 +143,19 @@ describe("the loss of a job's last try", () => {
     });
     expect(losses.map(({ message }) => causesIn(message))).toEqual([['clockJumpMs']]);
     expect(reportedBy).toBe(way);
+  });
+
+  test('does not hide the loss of an earlier try', async () => {
+    const { world, ada } = stage();
+    const codes: string[] = [];
+    ada.election.on('error', ({ code }) => codes.push(code));
+    const job = async ({ signal }: Leadership) => {
+      jump(ada);
+      await untilAborted({ signal });
+    };
+    const running = world.settle(ada.election.runOnce(job, { ...options, maxTries: 2 }));
+    await expect(running).rejects.toMatchObject({ code: 'LeadershipLost' });
+    expect(codes).toEqual(['LeadershipLost', 'WorkFailed']);
   });
 
   test('is reported at once by schedule(), although the job hangs', async () => {

@@ -21,7 +21,7 @@ function stage() {
   return { world, ada: world.candidate('ada'), losses, onError };
 }
 
-const IN_A_PARTITION = [{ message: expect.stringContaining('had no reply'), details: { stalledMs: 0 } }];
+const IN_A_PARTITION = [{ message: expect.stringContaining('Failed heartbeats'), details: { stalledMs: 0 } }];
 
 describe.each(Object.entries(LOCKS))('a %s', (_, lockOf) => {
   test('reports a loss after acquire() without a release, and no release as a loss', async () => {

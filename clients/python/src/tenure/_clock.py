@@ -6,7 +6,7 @@ import time
 class Stamp:
     """One moment on both clocks."""
 
-    def __init__(self):
+    def __init__(self) -> None:
         self.mono = time.monotonic()
         self.wall = time.time()
 

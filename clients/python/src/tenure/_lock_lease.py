@@ -77,7 +77,7 @@ class LockLease(Term):
         self._log_loss()
 
     def _title(self) -> str:
-        return self.lease.title
+        return str(self.lease.title)
 
     def _is_silent(self) -> bool:
         return False

@@ -212,6 +212,17 @@ const SCENARIOS = [
     await sim.until('it has rejoined', () => restarted.membership!.remainingMs() > 0, 3 * LEASE_MS);
   }),
 
+  scenario('a registrar that stalls reports only its lost membership, with the cause', async () => {
+    const [sim, a] = await cluster(1);
+    const losses: string[] = [];
+    a!.cluster.on('error', ({ code, message }) => code.endsWith('Lost') && losses.push(`${code}: ${message}`));
+    a!.machine.freeze(false);
+    await sim.pass(2 * LEASE_MS);
+    a!.machine.thaw();
+    await sim.pass(2 * LEASE_MS);
+    must(`one report of a stall, not ${losses}`, losses.length === 1 && /^MembershipLost: .* late/.test(losses[0]!));
+  }),
+
   scenario('a paused process does not take its id back from its replacement', async () => {
     const [sim, a, b] = await cluster(2);
     b!.machine.freeze(false);
