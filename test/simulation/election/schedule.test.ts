@@ -500,7 +500,11 @@ describe('an outage of the table', () => {
     const job = ({ signal }, host) => host.wait(2_000, signal);
     const { world, starts, errors, status } = await duringRun(['ada', 'ben', 'cyd'], DAILY, job, seed);
     await world.pass(MINUTE);
-    expect([starts.length, errors, outcomesOf(await status())]).toEqual([1, [], ['done']]);
+    expect([starts.length, errors.map(({ code }) => code), outcomesOf(await status())]).toEqual([
+      1,
+      ['LeadershipLost'],
+      ['done'],
+    ]);
   });
 
   test('does not count a run as done that stopped on its signal', async () => {

@@ -37,7 +37,11 @@ describe('a term that is lost', () => {
     ['in a stall', ({ stall }) => stall(15_000), ['stalledMs']],
     ['by a jump of the clock', ({ ada }) => ada.stepClock(60_000), ['clockJumpMs']],
     ['in a partition', ({ ada }) => ada.cutOff(), ['failedRequests']],
-    ['by a revocation', ({ world }) => world.settle(world.candidate('ben').election.revoke({ holder: 'ada', term: 1 })), []],
+    [
+      'by a revocation',
+      ({ world }) => world.settle(world.candidate('ben').election.revoke({ holder: 'ada', term: 1 })),
+      [],
+    ],
   ])('%s is reported once, with that cause alone', async (_, fault, causes) => {
     const scene = stage();
     const { signal } = await scene.world.settle(scene.ada.election.campaign());
@@ -46,7 +50,8 @@ describe('a term that is lost', () => {
     await scene.world.pass(30_000);
     expect(scene.losses).toMatchObject([{ permanent: false, details: signal.reason.details }]);
     for (const { message } of [scene.losses[0]!, signal.reason]) expect(causesIn(message)).toEqual(causes);
-    for (const name of causes) expect(signal.reason.details[name]).toBeGreaterThan(name === 'failedRequests' ? 1 : 5_000);
+    for (const name of causes)
+      expect(signal.reason.details[name]).toBeGreaterThan(name === 'failedRequests' ? 1 : 5_000);
   });
 
   test('is not blamed on trouble that it has survived', async () => {
