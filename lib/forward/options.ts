@@ -1,5 +1,6 @@
 /** The options of `forwardToLeader()`, and their defaults. */
-import { Agent, type IncomingMessage } from 'node:http';
+import type { Agent, IncomingMessage } from 'node:http';
+import { HttpAgent } from '../base/node-http.js';
 import { badOption, checkInteger, checkKeys, checkMs } from '../base/option-checks.js';
 
 /** The options of {@link forwardToLeader}. */
@@ -32,10 +33,10 @@ const isWrite = ({ method }: IncomingMessage): boolean => method !== 'GET' && me
 /** @throws TenureError `BadOption` */
 export function resolveOptions(options: ForwardOptions, electionDrainMs: number): ResolvedOptions {
   checkKeys('forwardToLeader()', options, ['when', 'holdMs', 'maxHeld', 'drainMs', 'agent']);
-  const { when = isWrite, holdMs = 20_000, maxHeld = 1_000, agent = new Agent({ keepAlive: true }) } = options;
+  const { when = isWrite, holdMs = 20_000, maxHeld = 1_000, agent = new HttpAgent({ keepAlive: true }) } = options;
   const { drainMs = Math.min(10_000, electionDrainMs) } = options;
   if (typeof when !== 'function') throw badOption('`when`', 'a function that is given the request', when);
-  if (!(agent instanceof Agent)) throw badOption('`agent`', 'an Agent of node:http or node:https', typeof agent);
+  if (!(agent instanceof HttpAgent)) throw badOption('`agent`', 'an Agent of node:http or node:https', typeof agent);
   if (drainMs > electionDrainMs)
     throw badOption(
       '`drainMs`',

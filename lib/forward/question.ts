@@ -1,6 +1,7 @@
 /** Asks the leader whether it will take a request. The question has nothing of the client's, and is safe to repeat. */
 import { randomUUID } from 'node:crypto';
-import { type Agent, request } from 'node:http';
+import type { Agent } from 'node:http';
+import { http } from '../base/node-http.js';
 import { messageOf } from '../base/thrown.js';
 import type { Peer } from './address.js';
 import { ACCEPTANCE, DRAINING_HEADER, formatMessage, QUESTION, SILENCE_MS } from './protocol.js';
@@ -33,7 +34,7 @@ export function ask(target: Target, onAnswer: (answer: Acceptance | string) => v
   const headers = { [header]: formatMessage({ kind: 'ask', leader, ticket }) };
   let answer: Acceptance | string = 'the connection was closed';
   try {
-    const question = request({ method: QUESTION.method, path: QUESTION.path, headers, ...connection });
+    const question = http.request({ method: QUESTION.method, path: QUESTION.path, headers, ...connection });
     const timer = setTimeout(() => question.destroy(new Error(`no answer within ${SILENCE_MS} ms`)), SILENCE_MS);
     question.on('close', () => clearTimeout(timer));
     question.on('error', (error) => {

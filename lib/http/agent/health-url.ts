@@ -1,6 +1,6 @@
 /** The health check of a client of the agent. */
-import http from 'node:http';
 import https from 'node:https';
+import { http } from '../../base/node-http.js';
 
 /** Calls a URL on loopback. It uses no proxy, and follows no redirect, because both could lead to another host. */
 export function isHealthy(url: string, signal: AbortSignal): Promise<boolean> {

@@ -4,10 +4,10 @@
  */
 import { randomInt } from 'node:crypto';
 import { once } from 'node:events';
-import { request as httpRequest } from 'node:http';
 import { request as httpsRequest } from 'node:https';
 import { createServer } from 'node:net';
 import { scheduler } from 'node:timers/promises';
+import { http } from '../../base/node-http.js';
 import { describeExit, Subprocess, tailOf } from '../process/subprocess.js';
 
 const START_TIMEOUT_MS = 60_000;
@@ -151,7 +151,7 @@ async function kill(server: Subprocess, gracefully: boolean): Promise<void> {
 
 /** Sends one request. Returns the reason for its failure, or undefined if there was a response. */
 function probe(endpoint: string): Promise<string | undefined> {
-  const request = endpoint.startsWith('https:') ? httpsRequest : httpRequest;
+  const request = endpoint.startsWith('https:') ? httpsRequest : http.request;
   return new Promise((resolve) => {
     request(endpoint, { agent: false, signal: AbortSignal.timeout(PROBE_TIMEOUT_MS) }, (response) => {
       response.on('error', () => {}).resume();

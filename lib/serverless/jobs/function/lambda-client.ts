@@ -1,8 +1,9 @@
 /** Requests to Lambda. They borrow the signer of a DynamoDB client, so that the package needs no client for Lambda. */
-import http, { type IncomingHttpHeaders, type RequestOptions } from 'node:http';
+import type { IncomingHttpHeaders, RequestOptions } from 'node:http';
 import https from 'node:https';
 import { text } from 'node:stream/consumers';
 import type { DynamoDBClient } from '@aws-sdk/client-dynamodb';
+import { http } from '../../../base/node-http.js';
 import { nodeProxyAgent } from '../../../base/node-proxy.js';
 import type { FunctionTarget } from '../../../names/job-function.js';
 
