@@ -35,6 +35,8 @@ export class Sightings {
   readonly #byTerm = new BoundedMap<string, { readonly version: string; readonly since: Instant }>(MAX_SIGHTINGS);
   /** The terms whose release has failed, each with a test of its write nonces. */
   readonly #abandoned = new BoundedMap<string, IsMine>(MAX_SIGHTINGS);
+  /** The terms whose holder has been reported as dead. */
+  readonly #reported = new BoundedMap<string, true>(MAX_SIGHTINGS);
 
   constructor(private readonly clock: Clock) {}
 
@@ -53,6 +55,14 @@ export class Sightings {
     this.#byTerm.set(term, { version, since });
     const isAbandoned = record.holder !== undefined && this.#abandoned.get(term)?.(record.mark) === true;
     return { record, since, hasExpired: verdict === 'expired' || isAbandoned };
+  }
+
+  /** True for the first call for each term. */
+  isFirstReport(place: LeaseKeys, attempt: string): boolean {
+    const term = termKey(place, attempt);
+    const isFirst = this.#reported.get(term) === undefined;
+    this.#reported.set(term, true);
+    return isFirst;
   }
 
   /** Nobody works under a version of this term that this process wrote. One that a clone wrote is waited out. */

@@ -1,6 +1,7 @@
 /** Turns errors into messages that say what failed, where, and how to fix it. */
 
 import { isCredentialLapse, isTenureError } from '../../base/errors.js';
+import { quoted } from '../../base/shell.js';
 import { NO_REGION } from '../../dynamo/failure.js';
 import { PERMISSION_NAMES, refusesClock, refusesCredentials, withoutRequest } from '../../dynamo/refusals.js';
 import { isMeasured } from '../../election/term/loss.js';
@@ -8,7 +9,7 @@ import type { TableKind } from '../../names/tables.js';
 import { EXIT, Failure } from '../failure.js';
 import { profileNames } from '../profiles.js';
 import { createCommandOf } from '../tables.js';
-import { quoted, type RepeatedFlags, withTableFlags } from './command-lines.js';
+import { type RepeatedFlags, withTableFlags } from './command-lines.js';
 
 export interface Explanation {
   readonly message: string;

@@ -1,4 +1,5 @@
 /** `tenure lock`, and keyed locks beside the election commands. */
+import { execFileSync } from 'node:child_process';
 import { BatchWriteItemCommand, GetItemCommand, PutItemCommand } from '@aws-sdk/client-dynamodb';
 import { describe, expect } from 'vitest';
 import { discover } from '../../../lib/cli/commands/local/console-discovery.js';
@@ -338,3 +339,20 @@ test('keyed locks are not elections, and the console does not download them', as
   expect(downloaded).toContain(election);
   expect(downloaded).not.toContain('keyed-');
 });
+
+test.for([undefined, KEY, "-it's $HOME", 'a\n\u202e\u{e0001}b'])(
+  "the command in a waiter's report frees the lock for key %j",
+  async (key, { scene }) => {
+    await plant(scene, mutexKeys({ name: scene.name, key }), 'ghost', Date.now() - 500_000);
+    const told = Promise.withResolvers<Error>();
+    const waiting = new Mutex({ ...optionsOf(scene, 'ada', key), onError: told.resolve }).run(({ token }) => token);
+    const [, pasted] = (await told.promise).message.split(': tenure ');
+    const args = execFileSync('sh', ['-c', `printf '%s\\0' ${pasted}`], { encoding: 'utf8' })
+      .split('\0')
+      .slice(0, -1);
+    expect(args).toContain('--region');
+    const result = await tenure('--endpoint', scene.table.endpoint, ...args.toSpliced(2, 0, '--yes'));
+    expect(result).toMatchObject({ code: 0 });
+    expect(await waiting).toBe(TOKEN + 1);
+  },
+);

@@ -7,6 +7,7 @@ const readWrite = at('lib/recipes/read-write-lock.ts');
 const sightings = at('lib/recipes/sightings.ts');
 const items = at('lib/recipes/dynamodb.ts');
 
+const KNOWN_VERSION = 'test/unit/recipes/known-version.test.ts';
 const SEMAPHORES = { scenario: 'semaphores under random faults' };
 const READ_WRITE_LOCKS = { scenario: 'read-write locks under random faults' };
 const KEYED_LOCKS = { scenario: 'keyed locks with short waits under random faults' };
@@ -158,5 +159,19 @@ export const RECIPE_MUTANTS: readonly Mutant[] = [
     breaks: 'withdraws one hint',
     patches: [at('lib/recipes/local-lock.ts')('void local.line?.leave();', '')],
     by: { scenario: 'waiters that come and go fail no write of the holder, and leave no hint' },
+  },
+  {
+    number: 2060,
+    name: 'a mutex takes the version that it remembers, whatever is stored',
+    breaks: 'waits for the rival',
+    patches: [at('lib/lease/writes.ts')('when: [...acquirable(write), ...WELL_FORMED],', 'when: [...WELL_FORMED],')],
+    by: { file: KNOWN_VERSION, test: 'a rival that has taken it' },
+  },
+  {
+    number: 2061,
+    name: "an acquisition removes a waiter's hint that it has not seen",
+    breaks: 'keeps its turn',
+    patches: [at('lib/recipes/expiry.ts')("write.seen.waiter === undefined ? [] : ['waiter']", "['waiter']")],
+    by: { file: KNOWN_VERSION, test: 'a waiter that has named itself' },
   },
 ];

@@ -2,6 +2,7 @@
 import { realClock } from '../../../base/clock.js';
 import { formatDuration } from '../../../base/durations.js';
 import { show } from '../../../base/errors.js';
+import { quoted } from '../../../base/shell.js';
 import { CellRepair, type Loss, repairHead } from '../../../cells/cell/recovery/repair.js';
 import { removeRescue } from '../../../cells/cell/recovery/rescue.js';
 import { HEAD_DAMAGE, type Site } from '../../../cells/cell/recovery/survey.js';
@@ -12,7 +13,7 @@ import { commandPace } from '../../../cells/cell/writing/command-pace.js';
 import type { CommandCall } from '../../command.js';
 import { confirmed } from '../../confirm.js';
 import { Failure, usage } from '../../failure.js';
-import { quoted, tableFlags } from '../../output/command-lines.js';
+import { tableFlags } from '../../output/command-lines.js';
 import { scanItems } from '../../scan.js';
 import { type RepairJob, repairOrContinue } from './lost-table.js';
 import { describePosition } from './plan-text.js';

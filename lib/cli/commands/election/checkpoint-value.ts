@@ -1,13 +1,13 @@
 /** A checkpoint's value as an operator types it, and as other commands show it. */
 import { show } from '../../../base/errors.js';
 import { tryParseJson } from '../../../base/json-text.js';
+import { quoted } from '../../../base/shell.js';
 import { messageOf } from '../../../base/thrown.js';
 import { jsonOf, parseCheckpoint } from '../../../election/checkpoint/value.js';
 import { DynamoLeaseStore } from '../../../lease/dynamodb.js';
 import { electionKeys } from '../../../lease/key.js';
 import type { Connection } from '../../connection.js';
 import { usage } from '../../failure.js';
-import { quoted } from '../../output/command-lines.js';
 
 const STRINGS = /"(?:[^"\\]|\\.)*"/g;
 

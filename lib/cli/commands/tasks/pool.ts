@@ -1,6 +1,7 @@
 /** Opens the pool that an argument such as `shop/sums` names. The pool's plan records its tasks table. */
 
 import { isTenureError, show } from '../../../base/errors.js';
+import { quoted } from '../../../base/shell.js';
 import { plainTableName } from '../../../dynamo/table-name.js';
 import type { Cluster, ClusterOptions } from '../../../tasks/cluster/index.js';
 import type { Workforce } from '../../../tasks/workforce/index.js';
@@ -8,7 +9,6 @@ import { YEAR_MS } from '../../../tasks/workforce/tasks/policy.js';
 import type { CommandCall } from '../../command.js';
 import { Failure, usage } from '../../failure.js';
 import { parseDurationMs } from '../../option-values.js';
-import { quoted } from '../../output/command-lines.js';
 import { createCommandOf, defaultTable } from '../../tables.js';
 
 export interface OpenPool {
