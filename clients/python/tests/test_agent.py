@@ -15,6 +15,21 @@ def test_the_term_of_a_candidate_has_a_fence() -> None:
     assert fences == ["ConditionCheck"]
 
 
+@pytest.mark.parametrize("options", [{}, {"yieldTo": "priority"}])
+def test_a_candidate_sends_only_the_options_that_it_was_given(options: dict[str, str]) -> None:
+    """An agent refuses a field that it does not know, so a default would break with an earlier release."""
+    stop, bodies = threading.Event(), {}
+
+    class Recording(Candidate):
+        def request(self, route: str, body: object = None) -> object:
+            bodies[route] = body
+            return super().request(route, body)
+
+    candidate = Recording(own_key(), port=int(os.environ["ELECTION_API"].split(":")[2]), **options)
+    candidate.run(lambda _: stop.set(), stop)
+    assert bodies["campaign"] == {"program": candidate.program, **options}
+
+
 def test_a_pool_pauses_replaces_reschedules_and_postpones(caplog: pytest.LogCaptureFixture) -> None:
     pool, seen = Pool(os.environ["ELECTION_API"], "shop/sums"), []
     assert pool.submit(1, "a") is False  # the servers have submitted it, with a delay of an hour

@@ -47,6 +47,14 @@ const shell = (script: string) => ['sh', '-c', script];
 const gone = (pids: number[]) => until(`${pids} gone`, () => !pids.some(isAlive));
 
 describe.concurrent('tenure run', () => {
+  test('with --yield-to priority, stops the command and hands over to a higher priority', async ({ cli, scene }) => {
+    startCandidate(cli, scene.name, 'fallback', shell(WORKER), [...LONG_LEASE, '--yield-to', 'priority']);
+    const first = await runAfter(cli.file('runs'), 0);
+    startCandidate(cli, scene.name, 'preferred', shell(WORKER), [...LONG_LEASE, '--priority', '1']);
+    expect(await runAfter(cli.file('runs'), first.term)).toMatchObject({ candidate: 'preferred' });
+    expect(first.pids.some(isAlive)).toBe(false);
+  });
+
   test('runs the command with the term in its environment, its input and its output', async ({ cli, scene }) => {
     const script = 'read line; echo "$line $TENURE_ELECTION $TENURE_TERM $TENURE_CANDIDATE $TENURE_TABLE"; exit 7';
     const args = ['run', scene.name, '--once', '--id', 'ada', ...LONG_LEASE, '--', ...shell(script)];
@@ -82,6 +90,7 @@ describe.concurrent('tenure run', () => {
       ['--lease', 'long'],
       ['--grace', '-1'],
       ['--priority', 'high'],
+      ['--yield-to', 'all'],
       ['--on-lost', 'weep'],
       ['--succession', 'eldest'],
     ].map((option) => tenure('run', 'billing', ...option, '--', 'true'));

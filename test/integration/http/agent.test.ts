@@ -9,7 +9,7 @@ import { performance } from 'node:perf_hooks';
 import { describe, expect } from 'vitest';
 import { type AgentOptions, startAgent } from '../../../lib/http/agent/agent.js';
 import { ignoreStalls } from '../../support/ignore-stalls.js';
-import { LONG_TIMINGS, type Scene, test } from '../../support/scene.js';
+import { LONG_TIMINGS, type Scene, test, untilAborted } from '../../support/scene.js';
 import { sleep, until } from '../../support/until.js';
 import { agentHost } from './hosts.js';
 
@@ -52,6 +52,28 @@ class Program {
 }
 
 describe.concurrent('managed candidates', () => {
+  test.for([
+    ['priority', true],
+    [undefined, false],
+  ] as const)('with `yieldTo` %s, hands over to a higher priority: %s', async ([yieldTo, yields], { scene }) => {
+    const host = await agentHost(scene);
+    const program = new Program(host, scene.name);
+    await program.campaign({ id: 'fallback', yieldTo, renewMs: 300 });
+    await program.lead();
+    void scene.candidate({ priority: 1 }).election.run(untilAborted);
+    const beatOf = (item: Awaited<ReturnType<Scene['item']>>) => Number(item?.beat?.N);
+    const challenged = await until('the challenge', async () => {
+      const item = await scene.item();
+      return item?.challenger !== undefined && item;
+    });
+    await until('its answer', async () => {
+      const { held } = (await program.leadership()).body;
+      return !held || beatOf(await scene.item()) > beatOf(challenged) + 2;
+    });
+    expect((await program.leadership()).body.held).toBe(!yields);
+    await program.post('leadership/resign');
+  });
+
   test('campaigns, leads, proclaims and resigns', async ({ scene }) => {
     const host = await agentHost(scene);
     const program = new Program(host, scene.name);

@@ -42,6 +42,7 @@ const FIELDS: [What, string, unknown[], string][] = [
   ['campaign', 'stepDownMs', [-1, 'x'], lease(0)],
   ['campaign', 'contactMs', [99, '1000'], lease(100)],
   ['campaign', 'priority', [-1, 1_000_001, 0.5], 'a whole number from 0 to 1000000'],
+  ['campaign', 'yieldTo', ['all', 1], 'operator or priority'],
   [
     'campaign',
     'healthUrl',

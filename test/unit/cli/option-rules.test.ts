@@ -72,6 +72,7 @@ test.each([
   ['TENURE_RENEW_MS=1 run e -- x', 'TENURE_RENEW_MS has no effect on this command: use --heartbeat'],
   ['TENURE_STEP_DOWN_MS=1 run e -- x', 'TENURE_STEP_DOWN_MS has no effect on this command: use --grace'],
   ['TENURE_PRIORITY=1 run e -- x', 'TENURE_PRIORITY has no effect on this command: use --priority'],
+  ['TENURE_YIELD_TO=priority run e -- x', 'TENURE_YIELD_TO has no effect on this command: use --yield-to'],
   ['TENURE_SUCCESSION=ring run e -- x', 'TENURE_SUCCESSION has no effect on this command: use --succession'],
   ['TENURE_CANDIDATE=ada run e -- x', 'TENURE_CANDIDATE has no effect on this command: use --id'],
   ['TENURE_NOTICE_QUEUE_URL=u TENURE_DRIFT=0.1 run e -- x', 'TENURE_NOTICE_QUEUE_URL, TENURE_DRIFT have no effect'],

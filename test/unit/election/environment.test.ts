@@ -19,6 +19,7 @@ test('maps every variable to its option', () => {
     TENURE_REQUEST_TIMEOUT_MS: '2000',
     TENURE_DRIFT: '0.02',
     TENURE_PRIORITY: '3',
+    TENURE_YIELD_TO: 'priority',
     TENURE_WAKE_PORT: '7655',
     TENURE_MULTI_REGION: 'true',
   };
@@ -33,6 +34,7 @@ test('maps every variable to its option', () => {
     requestTimeoutMs: 2_000,
     drift: 0.02,
     priority: 3,
+    yieldTo: 'priority',
     wake: { port: 7655 },
     multiRegion: true,
   });
@@ -68,6 +70,7 @@ test.each([
   [{ ...BASE, TENURE_LEASE_MS: '10s' }, /TENURE_LEASE_MS must be a number, but is "10s"/],
   [{ ...BASE, TENURE_LEASE_MS: '-1' }, /TENURE_LEASE_MS must be a number/],
   [{ ...BASE, TENURE_PRIORITY: '0x10' }, /TENURE_PRIORITY must be a number/],
+  [{ ...BASE, TENURE_YIELD_TO: 'all' }, /TENURE_YIELD_TO must be `operator`, `priority`, but is "all"/],
   [{ ...BASE, TENURE_MULTI_REGION: 'yes' }, /TENURE_MULTI_REGION must be `true` or `false`, but is "yes"/],
   [{ ...BASE, TENURE_NOTICE_QUEUE_URL: 'notices' }, /noticeQueueUrl.*URL of an SQS queue/],
   [{ ...BASE, TENURE_LEASE_MS: '10000', TENURE_RENEW_MS: '9000' }, /cannot survive one lost heartbeat/],
