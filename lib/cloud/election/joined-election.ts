@@ -4,7 +4,7 @@ import { TableV2 } from 'aws-cdk-lib/aws-dynamodb';
 import type { IKey } from 'aws-cdk-lib/aws-kms';
 import { type IQueue, Queue } from 'aws-cdk-lib/aws-sqs';
 import { StringParameter } from 'aws-cdk-lib/aws-ssm';
-import { Fn, Stack } from 'aws-cdk-lib/core';
+import { Annotations, Fn, Stack } from 'aws-cdk-lib/core';
 import type { Construct } from 'constructs';
 import { ENVIRONMENT } from '../../names/environment.js';
 import type { Order } from '../../names/succession.js';
@@ -121,5 +121,13 @@ export class ImportedElection extends ElectionBase {
     this.noticeQueue = given.noticeQueue;
     this.hasRoster = given.succession !== undefined;
     this.variables = candidateEnvironment({ ...given, timings: resolveTimings(this, given), given });
+  }
+
+  protected prefer(): void {
+    Annotations.of(this).addWarningV2(
+      'tenure:imported-heartbeaters',
+      `The heartbeaters of the imported election ${this.election} cannot be told to yield from here. If it has any, ` +
+        "set `yieldTo: 'priority'` on its ServerlessElection, or a function that leads will keep the lease.",
+    );
   }
 }
