@@ -22,18 +22,22 @@ interface EcsCandidateProps {
   readonly election: IElection;
   /** Default: that of `tenure run`. */
   readonly leaseMs: number | undefined;
+  /** Whether the functions hand over to the task, and lead only while it is down. */
+  readonly isPreferred: boolean;
   /** Applies to the log group. */
   readonly removalPolicy: RemovalPolicy;
 }
 
 /** The leader's command. Replace it, and the image, with your own. */
 const WORK = ['sh', '-c', 'while echo "working in term $TENURE_TERM"; do sleep 5; done'];
+/** Above that of the functions, which is 0. */
+const PRIORITY = 1;
 
 export class EcsCandidate extends Construct {
   /** The candidate's id. It is fixed, so that a command can name it. */
   readonly candidate: string;
 
-  constructor(scope: Construct, id: string, { election, leaseMs, removalPolicy }: EcsCandidateProps) {
+  constructor(scope: Construct, id: string, { election, leaseMs, isPreferred, removalPolicy }: EcsCandidateProps) {
     super(scope, id);
     const { table, election: name } = election;
     this.candidate = `${name}-ecs`;
@@ -43,16 +47,18 @@ export class EcsCandidate extends Construct {
       runtimePlatform: { cpuArchitecture: CpuArchitecture.ARM64 },
     });
     const lease = leaseMs === undefined ? [] : ['--lease', `${leaseMs}ms`];
+    const priority = isPreferred ? ['--priority', `${PRIORITY}`] : [];
     const logGroup = new LogGroup(this, 'Logs', { retention: RetentionDays.TWO_WEEKS, removalPolicy });
     task.addContainer('candidate', {
       image: ContainerImage.fromDockerImageAsset(gatewayImage(this, 'ARM64')),
       // `tenure run` takes flags, and ignores most of the variables that `connect()` would set.
-      command: ['run', name, '--table', table.tableName, '--id', this.candidate, ...lease, '--', ...WORK],
+      command: ['run', name, '--table', table.tableName, '--id', this.candidate, ...lease, ...priority, '--', ...WORK],
       readonlyRootFilesystem: true,
       linuxParameters: new LinuxParameters(this, 'Init', { initProcessEnabled: true }),
       logging: LogDrivers.awsLogs({ streamPrefix: 'candidate', logGroup, mode: AwsLogDriverMode.NON_BLOCKING }),
     });
-    table.grantCandidate(task.taskRole, name);
+    if (isPreferred) election.connect(task.taskRole, { priority: PRIORITY });
+    else table.grantCandidate(task.taskRole, name);
     Validations.of(task.obtainExecutionRole()).acknowledge(SIGN_IN);
 
     new FargateService(this, 'Service', {

@@ -38,6 +38,7 @@ export class TenureStack extends Stack {
       alarmEmail,
       candidates,
       ecs,
+      preferEcs,
       leaseApi,
       fromTable = ecs || leaseApi, // neither the container nor an HTTP client reports metrics
       guardian = config.mode === 'always',
@@ -68,8 +69,15 @@ export class TenureStack extends Stack {
     for (const grantee of this.election.heartbeaters) {
       Grant.addToPrincipal({ grantee, actions: ['dynamodb:UpdateItem'], resourceArns: [this.workTable.tableArn] });
     }
-    if (ecs)
-      this.ecs = new EcsCandidate(this, 'Ecs', { election: this.election, leaseMs: config.leaseMs, removalPolicy });
+    if (ecs) {
+      const { leaseMs } = config;
+      this.ecs = new EcsCandidate(this, 'Ecs', {
+        election: this.election,
+        leaseMs,
+        isPreferred: preferEcs,
+        removalPolicy,
+      });
+    }
     if (leaseApi) {
       this.leaseApi = new LeaseApi(this, 'LeaseApi', {
         table: this.election.table,

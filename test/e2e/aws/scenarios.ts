@@ -26,6 +26,7 @@ import { type DeployedApi, deployLeaseApi, leaseApi } from './scenarios/lease-ap
 import { orderLocks } from './scenarios/order-lock-faults.js';
 import { pause } from './scenarios/pause.js';
 import { poison } from './scenarios/poison.js';
+import { preferredService } from './scenarios/preferred-service.js';
 import { printed } from './scenarios/printed.js';
 import { readme } from './scenarios/readme.js';
 import { relay } from './scenarios/relay.js';
@@ -62,6 +63,7 @@ export const SCENARIOS = {
   'leader-only': 'leaderOnly() with a queue, a stream and asynchronous events',
   upgrade: 'an upgrade from the last release, and a rollback',
   'job-alarms': 'the check of a job on servers',
+  'preferred-service': 'a preferred service, with a function as its fallback',
 } as const;
 export type ScenarioName = keyof typeof SCENARIOS;
 
@@ -116,6 +118,9 @@ export async function runScenarios(
     await run('leaderOnly() loses no event', 'leader-only', () => leaderOnly(world));
     await run('a stack of the last release is upgraded and rolled back', 'upgrade', () => upgrade(world));
     await run('the check of a job on servers', 'job-alarms', () => jobAlarms(world));
+    await run('a preferred service, with a function as its fallback', 'preferred-service', () =>
+      preferredService(world),
+    );
   };
   await Promise.all([
     steady && watchSteady(world, steady, run),

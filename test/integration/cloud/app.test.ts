@@ -42,3 +42,9 @@ test('`ecs` and `leaseApi` add candidates that take turns, need no NAT gateway, 
   const retained = Object.entries(stack.resources).filter(([, { DeletionPolicy }]) => DeletionPolicy === 'Retain');
   expect(retained.map(([path]) => path)).toEqual([]);
 });
+
+test.each([true, false])('the functions yield to the task only with `preferEcs`: %s', (preferEcs) => {
+  const stack = JSON.stringify(new Synthesised(makeDemo({ ecs: true, preferEcs, candidates: 1 })).json);
+  expect(stack.includes('"--priority","1","--"')).toBe(preferEcs);
+  expect(stack.includes('"TENURE_YIELD_TO":"priority"')).toBe(preferEcs);
+});

@@ -41,6 +41,7 @@ export const LEFT_OUT: Readonly<Partial<Record<Scenario, string>>> = {
   'Python and Node under one lock, and a Python job, from the packed package':
     'only the HTTP lock and the job run, without the Python client: no holder is killed or paused',
   'the check of a job on servers': 'it needs a stack of its own, and a host that the test runs',
+  'a preferred service, with a function as its fallback': 'its task is a process that the test starts and kills',
 };
 
 /** A part whose app has been synthesised. */
