@@ -1,6 +1,5 @@
 /** The environment variables that configure a candidate. */
 import type { IQueue } from 'aws-cdk-lib/aws-sqs';
-import { Token } from 'aws-cdk-lib/core';
 import type { Construct } from 'constructs';
 import { ENVIRONMENT } from '../../names/environment.js';
 import type { Order } from '../../names/succession.js';
@@ -43,8 +42,6 @@ export function priorityEnvironment(
   scope: Construct,
   { priority, yieldTo }: { readonly priority?: number; readonly yieldTo?: YieldTo },
 ): Record<string, string> {
-  if (Token.isUnresolved(priority))
-    throw synthesisError(scope, '`priority` must be known at synthesis, but is a token. Pass a literal number.');
   if (priority !== undefined) checkInteger(scope, 'priority', priority, 0, 1_000_000);
   if (yieldTo !== undefined && !YIELD_TO.includes(yieldTo))
     throw synthesisError(scope, `\`yieldTo\` must be 'operator' or 'priority', but is ${show(yieldTo)}.`);

@@ -17,6 +17,7 @@ test('the committed cdk.json is valid and states the defaults', () => {
     timeoutSeconds: 900,
     crashRelease: true,
     ecs: false,
+    preferEcs: false,
     leaseApi: false,
     monitoring: true,
     removal: 'retain',
@@ -126,6 +127,8 @@ test.each<[Record<string, unknown>, string[]]>([
   [{ ...NO_FUNCTIONS, drift: '0.02' }, ['drift']],
   [{ ...NO_FUNCTIONS, leaseMs: '8000' }, ['leaseMs']],
   [{ ...NO_FUNCTIONS, ecs: 'true', leaseMs: '8000' }, []],
+  [{ preferEcs: 'true' }, ['preferEcs']],
+  [{ ecs: 'true', preferEcs: 'true' }, []],
   [{ ...NO_FUNCTIONS, leaseApi: 'true', leaseMs: '8000', drift: '0.02' }, []],
 ])('with cdk.json and %j, these settings are reported to have no effect: %j', (given, names) => {
   const warnings: string[] = [];
