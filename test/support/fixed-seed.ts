@@ -1,4 +1,4 @@
 /** Runs before each test file. `TENURE_SEED` also fixes the properties that name no seed of their own. */
-import fc from 'fast-check';
+import { configureGlobal } from 'fast-check';
 
-if (process.env.TENURE_SEED !== undefined) fc.configureGlobal({ seed: Number(process.env.TENURE_SEED) });
+if (process.env.TENURE_SEED !== undefined) configureGlobal({ seed: Number(process.env.TENURE_SEED) });
