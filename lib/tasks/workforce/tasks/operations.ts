@@ -31,8 +31,8 @@ export async function reschedule(context: PoolContext, key: string, options: Res
   while (task?.state === 'open' && task.attempt === undefined) {
     await updateGroupOf(context, task); // the tasks before it may have just ended
     const ahead = await taskAhead(context, task);
+    const { by } = task;
     if (ahead !== undefined) {
-      const { by } = task;
       task = await withRetries(context, () => tasks.read(key));
       if (task?.state !== 'open' || task.by !== by) continue; // the group has passed it meanwhile
       const first = `that of the first task of ordered group ${show(task.group)}, which is ${show(ahead)}`;
@@ -45,6 +45,10 @@ export async function reschedule(context: PoolContext, key: string, options: Res
     // The item does not say which lane an older release put it in.
     const lanes = task.ordered ? [] : [...Array(await withRetries(context, context.lanes)).keys()];
     task = (await withRetries(context, () => ringing(context, lanes, () => tasks.reschedule(from, to)))).task;
+    // If the response was lost, a worker may have claimed the task before the retry. Only a move lets it start so early.
+    const now = cluster.clock.now().wall;
+    const isClaimed = task?.by === by && task.attempt !== undefined;
+    if (isClaimed && to.isReached(now) && !from.isReached(now)) return true;
     if (!to.equals(task?.due)) continue;
     await updateGroupOf(context, task!);
     return true;
