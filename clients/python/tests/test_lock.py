@@ -27,9 +27,7 @@ from tenure import Lease, Lock, LockLost, LockTimeout, Problem
 def test_the_manuals_program_loses_no_update() -> None:
     with ThreadPoolExecutor(3) as threads:
         runs = list(threads.map(lambda _: python("-c", manual_program()), range(3)))
-    assert sorted(run.stdout or run.stderr for run in runs) == [
-        f"The total is {n}\n" for n in (30, 60, 90)
-    ]
+    assert sorted(run.stdout or run.stderr for run in runs) == [f"The total is {n}\n" for n in (30, 60, 90)]
 
 
 def test_is_renewed_names_its_holder_and_leaves_other_keys_free() -> None:
@@ -59,9 +57,7 @@ def test_is_no_longer_renewed_after_its_longest_hold() -> None:
             )
 
 
-@pytest.mark.parametrize(
-    "hold, gap, timeout, paused", [(1, 0, None, 1.5), (0.1, 0.5, None, 0), (1, 0, 0, 0)]
-)
+@pytest.mark.parametrize("hold, gap, timeout, paused", [(1, 0, None, 1.5), (0.1, 0.5, None, 0), (1, 0, 0, 0)])
 def test_pauses_only_if_it_has_mostly_held_the_lock(
     hold: float, gap: float, timeout: int | None, paused: float
 ) -> None:
@@ -112,9 +108,7 @@ def test_a_forked_child_is_a_rival_with_its_own_id() -> None:
         (KeyError, "mine"),
     ],
 )
-def test_reports_a_loss_while_its_heartbeats_hang_unless_the_work_raises(
-    kind: type, text: str
-) -> None:
+def test_reports_a_loss_while_its_heartbeats_hang_unless_the_work_raises(kind: type, text: str) -> None:
     faults = []
     with (
         pytest.raises(kind, match=text),
