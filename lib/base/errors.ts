@@ -61,6 +61,10 @@ export type TenureErrorCode =
   | 'FenceUnsupported'
   /** A run or campaign is already in progress. */
   | 'Busy'
+  /** The work of a `Once` has started and has stored no result, so it may have had its effect. */
+  | 'OutcomeUnknown'
+  /** The key of a `Once` was first used with another input. */
+  | 'InputMismatch'
   /** The election was closed. */
   | 'Closed'
   /** The leader's work threw. */

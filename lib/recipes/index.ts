@@ -1,5 +1,5 @@
 /**
- * `tenure/recipes`: locks, a barrier, a write-once value and watched configuration.
+ * `tenure/recipes`: locks, work that runs once, a barrier, a write-once value and watched configuration.
  * @module
  */
 
@@ -12,6 +12,10 @@ export { type AcquireOptions, Lock, type RunOptions, type TryAcquireOptions } fr
 export type { MultiLease } from './multi-lease.js';
 export { MultiMutex, type MultiMutexOptions } from './multi-mutex.js';
 export { Mutex } from './mutex.js';
+export type { AsJson } from './once/json.js';
+export type { OnceCompletion, OnceFence, OnceLease } from './once/lease.js';
+export { Once, type OnceOptions, type OnceRunOptions } from './once/once.js';
+export type { OnceStatus } from './once/status.js';
 export { ReadWriteLock } from './read-write-lock.js';
 export { Semaphore, type SemaphoreOptions } from './semaphore.js';
 export type { LockHolder } from './status.js';

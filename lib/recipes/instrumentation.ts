@@ -8,6 +8,7 @@ export type LockKind = 'mutex' | 'multi_mutex' | 'semaphore' | 'read' | 'write';
 
 export type WaitOutcome = 'acquired' | 'busy' | 'timeout' | 'cancelled' | 'failed';
 export type HoldOutcome = 'released' | 'lost';
+export type OnceOutcome = 'ran' | 'duplicate' | 'unknown' | 'mismatch' | 'cancelled' | 'failed';
 
 /** It has no key, because keys are unbounded and may be personal data. */
 export interface MeasuredLock {
@@ -20,6 +21,8 @@ export interface LockInstrumentation {
   waiting(lock: MeasuredLock): void;
   waited(lock: MeasuredLock, outcome: WaitOutcome, ms: number): void;
   held(lock: MeasuredLock, outcome: HoldOutcome, ms: number): void;
+  onceCalled(name: string): void;
+  onceEnded(name: string, outcome: OnceOutcome, ms: number): void;
 }
 
 /** The hooks, each under a key of its owner's choice. `metrics.ts` fills this map. */
@@ -30,6 +33,14 @@ const lockInstrumentations = (): Map<object, LockInstrumentation> =>
 export function measureCall(context: RecipeContext, kind: LockKind | undefined): MeasuredCall | undefined {
   if (lockInstrumentations().size === 0 || kind === undefined) return undefined;
   return new MeasuredCall(context.clock, { name: context.name, kind });
+}
+
+/** Starts to measure a call of a `Once`. Returns the function that ends it, or undefined if nothing records it. */
+export function measureOnce({ clock, name }: RecipeContext): ((outcome: OnceOutcome) => void) | undefined {
+  if (lockInstrumentations().size === 0) return undefined;
+  const startedAt = clock.now().mono;
+  notify((hooks) => hooks.onceCalled(name));
+  return (outcome) => notify((hooks) => hooks.onceEnded(name, outcome, clock.now().mono - startedAt));
 }
 
 /** One caller's wait, and the hold that may follow. Only the first end of the wait counts. */

@@ -44,6 +44,12 @@ export const lockTitle = (kind: string, { name, key }: LockId): string =>
 
 export const mutexKeys = (lock: LockId): PermitKeys => fencedKeys(lock, `mutex.${lock.name}`, 'mutex', 'mutex');
 
+/** Its one item is the lease, the fence and the result. */
+export function onceKeys(lock: LockId): PermitKeys {
+  const { election, place } = fencedKeys(lock, `once.${lock.name}`, 'once', 'once');
+  return { election, place: { ...place, fenceSk: place.sk } };
+}
+
 export const permitKeys = (lock: LockId, number: number): PermitKeys =>
   fencedKeys(lock, `semaphore.${lock.name}.${number}`, `${PERMIT_PREFIX}${number}`, `permit ${number} of semaphore`);
 

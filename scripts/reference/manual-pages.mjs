@@ -235,6 +235,8 @@ function locksPage(get) {
     FencedLease: 'the-lease',
     MultiLease: 'the-lease-of-a-multimutex',
     LockHolder: 'holders',
+    OnceLease: 'the-lease-of-a-once',
+    OnceStatus: 'the-status-of-a-once',
   });
   const common = fieldsOf(get('LockOptions'));
   const ownOptions = (name) => options(without(fieldsOf(get(name)), common));
@@ -243,7 +245,7 @@ function locksPage(get) {
   return `# Lock reference
 
 This page lists the [options](#options) and [methods](#methods) of \`Mutex\`, \`Semaphore\`, \`ReadWriteLock\` and \`MultiMutex\`, which you import
-from \`tenure/recipes\`. It also lists [the lease](#the-lease) that a holder receives. To learn how to use them, read [the guide to locks](../elections/locks.md).
+from \`tenure/recipes\`. It also lists [the lease](#the-lease) that a holder receives, and [\`Once\`](#once). To learn how to use them, read [the guide to locks](../elections/locks.md).
 
 ${CONVENTIONS}
 
@@ -310,7 +312,31 @@ ${methods(methodsOf(multiLease))}
 
 \`holders()\` returns one of these objects for each process that holds the lock.
 
-${fields(fieldsOf(get('LockHolder')))}`;
+${fields(fieldsOf(get('LockHolder')))}
+
+## Once
+
+A \`Once\` [runs a piece of work once](../elections/once.md). It takes the options of a lock, except \`onBusy\`, and these:
+
+${options(only(fieldsOf(get('OnceOptions')), ['key', 'retentionMs']))}
+
+### Methods of a \`Once\`
+
+${methods(methodsOf(get('Once')))}
+
+### Options of \`once.run()\`
+
+${options(fieldsOf(get('OnceRunOptions')))}
+
+### The lease of a \`Once\`
+
+${fields(fieldsOf(get('OnceLease')))}
+
+${methods(methodsOf(get('OnceLease')))}
+
+### The status of a \`Once\`
+
+${fields(fieldsOf(get('OnceStatus')))}`;
 }
 
 function jobsPage(get, getFromLambda) {

@@ -23,8 +23,8 @@ const API_CODES = [
   'Internal',
 ] as const;
 
-/** No response has the codes of `tenure/postgres` and `tenure/forward`. */
-type ServedCode = Exclude<TenureErrorCode, 'FencedOff' | 'LeaderUnreachable'>;
+/** No response has the codes of a `Once`, `tenure/postgres` and `tenure/forward`. */
+type ServedCode = Exclude<TenureErrorCode, 'OutcomeUnknown' | 'InputMismatch' | 'FencedOff' | 'LeaderUnreachable'>;
 
 const TENURE_STATUS: Record<ServedCode, number> = {
   BadOption: 400,
@@ -91,10 +91,12 @@ export class Problem extends Error {
   }
 }
 
+const isServed = (code: TenureErrorCode): code is ServedCode => code in TENURE_STATUS;
+
 /** Converts any error to a problem. Unexpected errors reveal no details. */
 export function asProblem(error: unknown): Problem {
   if (error instanceof Problem) return error;
-  if (isTenureError(error) && error.code !== 'FencedOff' && error.code !== 'LeaderUnreachable')
+  if (isTenureError(error) && isServed(error.code))
     return new Problem(isTransient(error) ? 503 : TENURE_STATUS[error.code], error.code, detailOf(error));
   return new Problem(500, 'Internal', 'The request failed unexpectedly. See the server log.');
 }

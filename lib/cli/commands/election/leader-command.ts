@@ -21,7 +21,8 @@ import type { ShutdownSignal } from '../../process/shutdown-signals.js';
 
 export interface LeaderCommandOptions {
   readonly command: readonly string[];
-  readonly tableName: string;
+  /** The variables that tell the command about its term. Default: none. */
+  readonly variablesOf?: (term: number) => NodeJS.ProcessEnv;
   /** The time from SIGTERM to SIGKILL when the lease is lost. */
   readonly graceMs: number;
   /** The time from SIGTERM to SIGKILL after a voluntary stop, during which the lease is renewed. */
@@ -47,7 +48,7 @@ export class LeaderCommand {
   #mayDrain = true;
 
   constructor(
-    private readonly election: Election,
+    private readonly election: Pick<Election, 'on'>,
     private readonly enforcer: DeadlineEnforcerClient,
     private readonly options: LeaderCommandOptions,
   ) {
@@ -86,7 +87,7 @@ export class LeaderCommand {
     warn: (sentence: string) => void,
     variables: NodeJS.ProcessEnv = {},
   ): Promise<CommandEnd> {
-    const env = { ...this.#environment(leadership.term), ...variables };
+    const env = { ...givenEnvironment(), ...this.options.variablesOf?.(leadership.term), ...variables };
     const group = new ProcessGroup(this.options.command, env, warn);
     this.#group = group;
     this.#lost = undefined;
@@ -150,16 +151,6 @@ export class LeaderCommand {
     if (left <= 0) return;
     this.#deadline = deadlineIn(left - this.options.killMs / 2);
     await this.enforcer.enforce(group.pid, this.#deadline);
-  }
-
-  #environment(term: number): NodeJS.ProcessEnv {
-    return {
-      ...givenEnvironment(),
-      TENURE_ELECTION: this.election.name,
-      TENURE_TABLE: this.options.tableName,
-      TENURE_CANDIDATE: this.election.id,
-      TENURE_TERM: String(term),
-    };
   }
 }
 

@@ -5,7 +5,7 @@ import { parseRecord } from '../../../lease/attributes.js';
 import { partitionKey } from '../../../lease/key.js';
 import { isLockName, KEYED_LOCK_PREFIX, lockPartition } from '../../../names/locks.js';
 import type { LockId } from '../../../recipes/lock-keys.js';
-import { type LockPart, mutexParts, permitPart, readerPart, writerParts } from '../../../recipes/status.js';
+import { type LockPart, mutexParts, onceParts, permitPart, readerPart, writerParts } from '../../../recipes/status.js';
 import type { Connection } from '../../connection.js';
 import { type ScanCondition, type ScanTally, scanItems } from '../../scan.js';
 import { type LeaseView, viewOf } from './leases.js';
@@ -60,7 +60,13 @@ function leaseAt(pk: string, sk: string): { lock: LockId; part: LockPart } | und
   if (groups === undefined || !isLockName(groups.name)) return undefined;
   const lock = { name: groups.name, key: groups.key };
   const number = Number(groups.number ?? /\d+$/.exec(sk)?.[0] ?? 0);
-  const parts = [...mutexParts(lock), ...writerParts(lock), permitPart(lock, number), readerPart(lock, number)];
+  const parts = [
+    ...mutexParts(lock),
+    ...onceParts(lock),
+    ...writerParts(lock),
+    permitPart(lock, number),
+    readerPart(lock, number),
+  ];
   const part = parts.find(({ place }) => place.pk === pk && place.sk === sk);
   return part && { lock, part };
 }

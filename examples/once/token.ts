@@ -1,0 +1,36 @@
+/** Refreshes a token that the provider rotates. A refresh token that is used twice revokes the login. */
+import { Once } from 'tenure/recipes';
+
+const tableName = process.env.TENURE_TABLE ?? 'tenure';
+
+export interface Tokens {
+  /** Increases with each refresh. */
+  readonly version: number;
+  readonly access: string;
+  readonly refresh: string;
+  readonly expiresAt: number;
+}
+
+/** Your own store of secrets. Its reads must be strongly consistent. */
+export interface Vault {
+  read(): Promise<Tokens>;
+  save(tokens: Tokens): Promise<void>;
+}
+
+export type Refresh = (token: string) => Promise<Omit<Tokens, 'version'>>;
+
+// #region token
+export async function accessToken(vault: Vault, refresh: Refresh): Promise<string> {
+  const tokens = await vault.read();
+  if (tokens.expiresAt > Date.now() + 60_000) return tokens.access;
+  const once = new Once({ name: 'logins', key: `shop v${tokens.version}`, tableName, retentionMs: 7 * 86_400_000 });
+  await once.run(
+    async () => {
+      const next = await refresh(tokens.refresh);
+      await vault.save({ ...next, version: tokens.version + 1 });
+    },
+    { safeToRepeat: false },
+  );
+  return (await vault.read()).access;
+}
+// #endregion

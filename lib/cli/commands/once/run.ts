@@ -1,0 +1,145 @@
+/** `tenure once run <name> <key> -- <command>`. */
+import { constants } from 'node:os';
+import { type Command, Option } from 'commander';
+import { formatTime } from '../../../base/durations.js';
+import { isTenureError, type TenureError } from '../../../base/errors.js';
+import { leaseClientConfig } from '../../../dynamo/client.js';
+import { resolveTimings } from '../../../lease/timing.js';
+import { OnceLease } from '../../../recipes/once/lease.js';
+import type { CommandCall, ToAction } from '../../command.js';
+import { EXIT, Failure, usage } from '../../failure.js';
+import { parseDurationMs } from '../../option-values.js';
+import { explainError } from '../../output/explain-error.js';
+import { repeatFilter } from '../../output/terminal.js';
+import { DeadlineEnforcerClient } from '../../process/deadline-enforcer-client.js';
+import { checkCommand, refuseSwallowedFlags } from '../../process/find-command.js';
+import { describeExit, exitCodeOf } from '../../process/process-group.js';
+import { warnOfLostVariables } from '../../process/shell-environment.js';
+import { onShutdown } from '../../process/termination.js';
+import { type CommandEnd, LeaderCommand } from '../election/leader-command.js';
+import { jsonKeyOption, type LockFlags } from '../lock/lock-argument.js';
+import { idOf, type OnceId, onceOf, remedies, titleOf } from './keys.js';
+
+interface RunFlags extends LockFlags {
+  readonly safeToRepeat?: boolean;
+  readonly neverRepeat?: boolean;
+  readonly wait?: string;
+  readonly lease: string;
+}
+
+/** The part of the lease's last tenth, in which the command is stopped, that follows SIGKILL. */
+const KILL_SHARE = 0.2;
+
+export function registerOnceRun(once: Command, toAction: ToAction): void {
+  once
+    .command('run')
+    .summary('run a command unless it has succeeded for this key')
+    .description(
+      'One caller runs the command, and the others wait. All exit with 0 once it has exited with 0. A caller whose ' +
+        'own command fails exits with its code. A command that is stopped by a signal, or by the loss of its lease, ' +
+        'has not succeeded, even if it exits with 0.',
+    )
+    .argument('<name>', 'the kind of work')
+    .argument('<key>', 'the piece of work')
+    .argument('<command...>', 'the command and its arguments, after --')
+    .addOption(jsonKeyOption())
+    .option('--safe-to-repeat', 'run the command even if an earlier try has failed or crashed')
+    .addOption(
+      new Option('--never-repeat', 'exit with 5 in that case; one of these two flags is required').conflicts(
+        'safeToRepeat',
+      ),
+    )
+    .option('--wait <duration>', 'exit with 75 after waiting for another caller for this long (default: no limit)')
+    .option(
+      '--lease <duration>',
+      'for how long a crashed caller blocks the others; it is renewed while the command runs',
+      '10s',
+    )
+    .addHelpText('after', '\nExamples:\n  $ tenure once run schema "shop-$RELEASE" --safe-to-repeat -- ./migrate.sh')
+    .action(toAction(run));
+}
+
+async function run(call: CommandCall<RunFlags>): Promise<number> {
+  const { args, options, connection, note, warn } = call;
+  if (process.platform === 'win32')
+    throw new Failure('`tenure once run` needs process groups, which Windows does not have.');
+  const id = idOf(call);
+  const command = args.slice(2);
+  refuseSwallowedFlags(command);
+  if (!options.safeToRepeat && !options.neverRepeat) {
+    throw usage(
+      'Expected --safe-to-repeat if the command may run again after a failure or a crash, or --never-repeat if a ' +
+        'repeat could do harm, but got neither.',
+    );
+  }
+  checkCommand(command[0]!);
+  warnOfLostVariables(warn);
+  const waitMs = options.wait === undefined ? undefined : parseDurationMs('--wait', options.wait);
+  const leaseMs = parseDurationMs('--lease', options.lease);
+  const { stepDownMs, requestTimeoutMs } = resolveTimings({ leaseMs });
+  const isNews = repeatFilter();
+  const onError = (error: TenureError): void => {
+    const { message } = explainError(error, connection);
+    if (isNews(message)) note(`tenure: ${message}`);
+  };
+  const client = connection.clientWith(leaseClientConfig(requestTimeoutMs));
+  const once = onceOf(call, { ...id, client, leaseMs, onError });
+
+  const stopping = new AbortController();
+  let running: LeaderCommand | undefined;
+  const release = onShutdown((signal, again) => {
+    stopping.abort(new Failure(`Stopped by ${signal}.`, EXIT.bySignal + constants.signals[signal]));
+    if (again) running?.kill();
+    else running?.forward('SIGTERM');
+  });
+  const work = async (lease: OnceLease): Promise<void> => {
+    const held = OnceLease.heldBy(lease);
+    const enforcer = new DeadlineEnforcerClient();
+    enforcer.start();
+    const killMs = stepDownMs * KILL_SHARE;
+    const graceMs = stepDownMs - killMs;
+    running = new LeaderCommand(held.events!, enforcer, { command, graceMs, drainMs: graceMs, killMs });
+    const end = await running.run(held, () => {}, warn).finally(() => enforcer.close());
+    // An exit with 0 after a signal does not show that the command has finished.
+    stopping.signal.throwIfAborted();
+    checkEnd(end);
+  };
+  const limit = waitMs === undefined ? undefined : AbortSignal.timeout(waitMs);
+  try {
+    const signal = AbortSignal.any([stopping.signal, ...(limit ? [limit] : [])]);
+    await once.run(work, { safeToRepeat: options.safeToRepeat === true, signal });
+    if (running === undefined) note(`The command was not run, because it has already succeeded for ${titleOf(id)}.`);
+    return EXIT.done;
+  } catch (error) {
+    if (limit?.aborted && error === limit.reason)
+      throw new Failure(
+        `--wait has elapsed, and the command has not yet succeeded for ${titleOf(id)}.`,
+        EXIT.notLeading,
+      );
+    if (!isTenureError(error, 'OutcomeUnknown')) throw error;
+    return reportUnknown(call, id, error);
+  } finally {
+    release();
+  }
+}
+
+/** @throws Failure unless the command has succeeded by itself */
+function checkEnd(end: CommandEnd): void {
+  if ('lost' in end)
+    throw new Failure(`The lease was lost (${end.lost}), so the command was stopped.`, EXIT.notLeading);
+  const { ended, signalToAll } = end;
+  if (signalToAll !== undefined)
+    throw new Failure(`Stopped by ${signalToAll}.`, EXIT.bySignal + constants.signals[signalToAll]);
+  if (exitCodeOf(ended) !== 0) throw new Failure(`The command ended ${describeExit(ended)}.`, exitCodeOf(ended));
+}
+
+function reportUnknown({ options, note }: CommandCall<RunFlags>, id: OnceId, { details }: TenureError): number {
+  const { term, id: by, startedAt } = details as { term: number; id?: string; startedAt?: number };
+  note(
+    startedAt === undefined
+      ? `tenure: The command has succeeded here, but that could not be stored for ${titleOf(id)}.`
+      : `tenure: The command was not run. ${by} started it for ${titleOf(id)} at ${formatTime(startedAt)}, and its outcome is unknown.`,
+  );
+  for (const line of remedies(options, id, term)) note(line);
+  return EXIT.notDone;
+}

@@ -1,0 +1,65 @@
+/** The JSON of an input and of a result. No message shows either, because they may be secrets. */
+import { hash } from 'node:crypto';
+import { TenureError } from '../../base/errors.js';
+import { MAX_VALUE_BYTES } from '../dynamodb.js';
+
+/** A value after `JSON.stringify()` and `JSON.parse()`. A `Date` becomes a string. */
+export type AsJson<T> =
+  T extends Record<'toJSON', () => infer J> ? J : T extends object ? { [K in keyof T]: AsJson<T[K]> } : T;
+
+/**
+ * The SHA-256 of the input's canonical JSON, as RFC 8785 defines it.
+ * @throws TenureError `BadOption`
+ */
+export function hashOfInput(input: unknown): string | undefined {
+  const text = jsonOf('`input`', input);
+  return text === undefined ? undefined : hash('sha256', canonical(JSON.parse(text)), 'base64url');
+}
+
+/** `JSON.stringify()` would put members with integer names first, whatever their order. */
+function canonical(value: unknown): string {
+  if (typeof value !== 'object' || value === null) return JSON.stringify(value);
+  if (Array.isArray(value)) return `[${value.map(canonical).join(',')}]`;
+  const members = Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1));
+  return `{${members.map(([name, member]) => `${JSON.stringify(name)}:${canonical(member)}`).join(',')}}`;
+}
+
+/** @throws TenureError `BadOption` or `RecordTooLarge` */
+export function encodeResult(result: unknown): string | undefined {
+  const text = jsonOf('The result', result);
+  const bytes = Buffer.byteLength(text ?? '');
+  if (bytes <= MAX_VALUE_BYTES) return text;
+  throw new TenureError(
+    'RecordTooLarge',
+    `The result takes ${bytes} bytes as JSON, but the limit is ${MAX_VALUE_BYTES}. Store it elsewhere, and pass its key.`,
+    { details: { bytes, most: MAX_VALUE_BYTES } },
+  );
+}
+
+function jsonOf(what: string, value: unknown): string | undefined {
+  const refused = (found: string): TenureError =>
+    new TenureError('BadOption', `${what} must be plain JSON data, but has ${found}. Convert it, or leave it out.`);
+  if (typeof value === 'function' || typeof value === 'symbol') throw refused(`a ${typeof value}`);
+  let emptied: string | undefined;
+  let text: string | undefined;
+  try {
+    text = JSON.stringify(value, (_name, part: unknown) => {
+      emptied ??= emptiedKind(part);
+      return emptied === undefined ? part : undefined;
+    });
+  } catch {
+    throw refused('a BigInt, a cycle, or a `toJSON()` that throws');
+  }
+  if (emptied !== undefined) throw refused(`an object of the class ${emptied}, which JSON cannot hold`);
+  return text;
+}
+
+/** The class of an object whose contents JSON would drop, such as a `Map`, a promise, or one with only private fields. */
+function emptiedKind(value: unknown): string | undefined {
+  if (typeof value !== 'object' || value === null || Array.isArray(value)) return undefined;
+  const tag = Object.prototype.toString.call(value).slice('[object '.length, -1);
+  if (tag !== 'Object') return tag;
+  const prototype = Object.getPrototypeOf(value);
+  const isPlain = prototype === null || Object.getPrototypeOf(prototype) === null;
+  return isPlain || Object.keys(value).length > 0 ? undefined : (value.constructor?.name ?? 'Object');
+}

@@ -1,0 +1,197 @@
+/** Work that runs once for each key, under a lease whose item also holds the result. */
+import { isTenureError } from '../../base/errors.js';
+import { firstOf } from '../../base/latch.js';
+import { badOption, checkInteger, checkMs } from '../../base/option-checks.js';
+import { checkSignal } from '../../election/election-calls.js';
+import { type LockOptions, type RecipeEffects, recipeContext } from '../context.js';
+import { measureOnce, type OnceOutcome } from '../instrumentation.js';
+import { localLock, removeWaiter } from '../local-lock.js';
+import { Waiter } from '../waiting.js';
+import { Caller, callersOf } from './caller.js';
+import { OnceItem } from './item.js';
+import { type AsJson, encodeResult, hashOfInput } from './json.js';
+import type { OnceLease } from './lease.js';
+import { replaceTry } from './operator.js';
+import { Try } from './perform.js';
+import { waitToStart } from './start.js';
+import { type OnceStatus, onceStatusOf } from './status.js';
+
+/** Options of a {@link Once}. */
+export interface OnceOptions extends Omit<LockOptions, 'key' | 'onBusy'> {
+  /** Identifies the piece of work, such as an order: any text of 1 to 1,024 bytes. Messages show it, so hash a secret. */
+  readonly key: string;
+  /**
+   * After how long the table's TTL may delete the result, in ms: a day to ten years. The result counts until it is
+   * deleted, and the work then runs again. An unknown outcome never expires. Default: the result is kept for ever.
+   */
+  readonly retentionMs?: number | undefined;
+}
+
+/** Options of {@link Once.run}. */
+export interface OnceRunOptions {
+  /**
+   * Whether this work may run after an earlier try has thrown, crashed or stalled. With `false`, calls then reject with
+   * `OutcomeUnknown`. A function is like `false`, but frees the key for an error of which it returns `true`, because
+   * that error proves that the work had no effect.
+   */
+  readonly safeToRepeat: boolean | ((error: unknown) => boolean);
+  /**
+   * The request that the key stands for, as JSON data. A call with another input is refused. Only a hash is stored.
+   * Default: no input.
+   */
+  readonly input?: unknown;
+  /** Cancels this call's wait. It does not stop work that has started. Default: the wait has no limit. */
+  readonly signal?: AbortSignal | undefined;
+}
+
+const DAY_MS = 86_400_000;
+const SAFE_TO_REPEAT =
+  'true if the work may run again after a crash or an error, false if a repeat could do harm, or a function that ' +
+  'returns true for each error that proves that the work had no effect';
+
+/**
+ * Runs a piece of work once. Other callers with the same name and key, in any process, wait for it and get its result.
+ * The constructor sends no request, and there is nothing to close.
+ *
+ * @example
+ * const once = new Once({ name: 'charges', key: order.id, tableName: 'tenure' });
+ * const receipt = await once.run(() => charge(order), { input: order, safeToRepeat: false });
+ */
+export class Once {
+  readonly #item: OnceItem;
+
+  /**
+   * @param options see {@link OnceOptions}
+   * @throws TenureError `BadOption` for an invalid option
+   */
+  constructor(options: OnceOptions);
+  /** @internal For simulations. */
+  constructor(options: OnceOptions, effects: RecipeEffects);
+  constructor(options: OnceOptions, effects?: RecipeEffects) {
+    if (options?.key === undefined) throw badOption('`key`', 'a string that identifies the work', undefined);
+    const context = recipeContext('A Once', options, ['key', 'id', 'leaseMs', 'maxHoldMs', 'retentionMs'], effects);
+    const { retentionMs } = options;
+    if (retentionMs !== undefined) checkMs('retentionMs', retentionMs, DAY_MS, 3_650 * DAY_MS);
+    this.#item = new OnceItem(context, retentionMs);
+  }
+
+  /**
+   * Returns the stored result, or waits for the caller that is at work, or else runs `work` and stores its result. A
+   * call runs its work at most once. Work that returns is done, so throw to stop early.
+   *
+   * @param work receives the {@link OnceLease}, and returns at most 100 KB of JSON data
+   * @param options see {@link OnceRunOptions}
+   * @returns the result, parsed from its JSON. Every caller gets an equal value
+   * @throws the error of this call's own `work`. TenureError `OutcomeUnknown`, `InputMismatch`, `BadOption` or
+   * `RecordTooLarge` if the result could not be stored, and otherwise as `Mutex.acquire()`
+   */
+  async run<T>(work: (lease: OnceLease) => T | Promise<T>, options: OnceRunOptions): Promise<AsJson<T>> {
+    if (typeof work !== 'function') throw badOption('The work of run()', 'a function that receives the lease', work);
+    const safeToRepeat = options?.safeToRepeat;
+    if (typeof safeToRepeat !== 'boolean' && typeof safeToRepeat !== 'function')
+      throw badOption('`safeToRepeat`', SAFE_TO_REPEAT, safeToRepeat);
+    const signal = checkSignal('run()', options, ['signal', 'input', 'safeToRepeat']);
+    const item = this.#item;
+    const { context, title } = item;
+    const caller = new Caller(title, hashOfInput(options.input), safeToRepeat === true);
+    const measured = measureOnce(context);
+    const local = localLock(context, title, 1);
+    const callers = callersOf(local).add(caller);
+    const stop = firstOf(signal, caller.answered);
+    const waiting = new Waiter(context, stop);
+    local.waiters.add(waiting);
+    let freeSlot: (() => void) | undefined;
+    let cancelRelief: (() => void) | undefined;
+    let own: Try | undefined;
+    try {
+      // 1. Queue behind this process's other callers, who may bring the answer.
+      freeSlot = await local.permits.take(context.clock, stop, Number.POSITIVE_INFINITY);
+      // 2. Wait for an answer, or for the right to start.
+      const term = await waitToStart(item, caller, callers, waiting);
+      if (term !== undefined) {
+        // Work that has lost its lease may still bring its result, or may never end. The others wait one lease more.
+        term.stopped.onceSet(() => {
+          cancelRelief = context.clock.after(context.timings.leaseMs, () => freeSlot?.());
+        });
+        // 3. Run the work. The write that stores its result also releases the lease.
+        callers.delete(caller);
+        own = new Try(item, term);
+        const record = await own.perform(work, safeToRepeat);
+        for (const one of [caller, ...callers]) one.offer(record);
+      }
+      if (!caller.answered.isSet) {
+        waiting.inheritFailure(local.waiters);
+        throw waiting.ended(title, signal!.reason);
+      }
+      const result = caller.answer();
+      measured?.(own === undefined ? 'duplicate' : 'ran');
+      return result as AsJson<T>;
+    } catch (error) {
+      measured?.(outcomeOf(error, own, signal));
+      throw error;
+    } finally {
+      callers.delete(caller);
+      cancelRelief?.();
+      freeSlot?.();
+      removeWaiter(local, waiting);
+      stop.release();
+    }
+  }
+
+  /**
+   * Reads the state of the key, for display. Returns undefined if the next call would run its work.
+   * @throws TenureError `RequestFailed`, `MalformedRecord`, or a permanent failure such as `AccessDenied`
+   */
+  async status(): Promise<OnceStatus | undefined> {
+    const record = await this.#item.read(0);
+    return onceStatusOf(record, this.#item.context.clock.now().wall);
+  }
+
+  /**
+   * Stores the result that you have looked up for an unknown outcome, or in place of one that could not be stored.
+   * Later calls get it, and do not run their work. Waits out the lease of a crashed runner.
+   *
+   * @param expected the try, as `status()` has shown it
+   * @param result at most 100 KB of JSON data
+   * @returns false, and changes nothing, if that try is running, has a result, or is no longer the last
+   * @throws TenureError `BadOption` or `RecordTooLarge`, and otherwise as {@link status}
+   */
+  async resolve(expected: Pick<OnceStatus, 'token'>, result: unknown): Promise<boolean> {
+    const token = tokenOf(expected);
+    const outcome = this.#item.done({ result: encodeResult(result) });
+    return replaceTry(
+      this.#item,
+      ({ lease, state, unstored }) => lease.term === token && (state === 'started' || unstored !== undefined),
+      () => outcome,
+    );
+  }
+
+  /**
+   * Forgets an unknown outcome or a result, so that the next call runs its work. Waits out the lease of a crashed runner.
+   *
+   * @param expected the try, as `status()` has shown it
+   * @returns false, and changes nothing, if that try is running, has changed its state, or is no longer the last
+   * @throws TenureError `BadOption`, and otherwise as {@link status}
+   */
+  async forget(expected: Pick<OnceStatus, 'state' | 'token'>): Promise<boolean> {
+    const token = tokenOf(expected);
+    if (!['running', 'unknown', 'done'].includes(expected.state))
+      throw badOption('`state`', '`unknown` or `done`, as status() has shown it', expected.state);
+    const meant = expected.state === 'done' ? 'done' : 'started';
+    return replaceTry(
+      this.#item,
+      ({ lease, state }) => lease.term === token && state === meant,
+      (ownership) => this.#item.free(ownership),
+    );
+  }
+}
+
+const tokenOf = (expected: Pick<OnceStatus, 'token'>): number =>
+  checkInteger('token', expected?.token, 1, Number.MAX_SAFE_INTEGER);
+
+/** @param own the call's own try, if it has started one */
+function outcomeOf(error: unknown, own: Try | undefined, signal: AbortSignal | undefined): OnceOutcome {
+  if (own?.hasBlockedKey || isTenureError(error, 'OutcomeUnknown')) return 'unknown';
+  if (isTenureError(error, 'InputMismatch')) return 'mismatch';
+  return own === undefined && signal?.aborted && error === signal.reason ? 'cancelled' : 'failed';
+}

@@ -1,0 +1,37 @@
+/** The condition and the update of each write of a `Once`, on top of the lease's own. */
+import { INCREMENT, is, type Update } from '../../dynamo/expression.js';
+import { acquire, create } from '../../lease/writes.js';
+import type { EndWrite, NewTermWrite, Outcome } from './store.js';
+
+const newTerm = ({ seen, ...write }: NewTermWrite): Update =>
+  seen === undefined ? create(write) : acquire({ ...write, seen });
+
+export function start(write: NewTermWrite, input: string | undefined): Update {
+  const { when, set, remove } = newTerm(write);
+  return { when, set: { ...set, state: 'started', input }, remove };
+}
+
+export const end = (write: EndWrite): Update => ({
+  when: [is('term', write.ownership.term), is('attempt', write.ownership.attempt), is('state', 'started')],
+  set: { beat: INCREMENT, ...released(write) },
+  remove: removedBy(write.outcome),
+});
+
+export function replace(write: NewTermWrite, outcome: Outcome): Update {
+  const { when, set } = newTerm(write);
+  return { when, set: { ...set, holder: undefined, ...released({ ...write, outcome }) }, remove: removedBy(outcome) };
+}
+
+const released = ({ ownership, outcome, at }: EndWrite): Update['set'] => ({
+  vacatedAt: at,
+  reason: 'resigned',
+  previous: ownership.holder,
+  ...outcome,
+});
+
+/** A free key forgets its input, so that it can be used with another. */
+const removedBy = (outcome: Outcome): string[] => [
+  ...['holder', 'dead'],
+  ...(['result', 'unstored', 'expiresAt'] as const).filter((name) => outcome[name] === undefined),
+  ...(outcome.state === 'free' ? ['input'] : []),
+];
