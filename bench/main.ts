@@ -10,6 +10,7 @@ import { heartbeatCpu } from './heartbeat-cpu.js';
 import { needsIdleMachine, untilIdle } from './idle.js';
 import { imports } from './imports.js';
 import { locks } from './locks/locks.js';
+import { once } from './once/once.js';
 import { type Options, PARTS, type Part, readOptions } from './options.js';
 import { postgres } from './postgres.js';
 import { postgresRaise } from './postgres-raise.js';
@@ -32,6 +33,7 @@ const MEASURE: { readonly [Name in Part]: (options: Options) => Promise<Parts[Na
   cpu: heartbeatCpu,
   import: imports,
   locks,
+  once,
   python,
   postgres,
   'postgres-raise': postgresRaise,

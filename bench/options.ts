@@ -13,6 +13,7 @@ export const PARTS = [
   'cpu',
   'import',
   'locks',
+  'once',
   'python',
   'postgres',
   'postgres-raise',

@@ -21,6 +21,7 @@ const SUBJECTS: Readonly<Record<Part, readonly string[]>> = {
   cpu: ELECTION,
   import: [...LOCKS, 'lib/base/', 'scripts/build/'],
   locks: [...LOCKS, 'lib/http/api/'],
+  once: LOCKS,
   python: ['clients/python/src/'],
   postgres: ['lib/postgres/'],
   'postgres-raise': ['lib/postgres/'],
