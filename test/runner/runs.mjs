@@ -332,6 +332,12 @@ export const LONG_PARTS = {
         ...Object.entries(SEEDS_OF_CELLS).map(([kind, count]) => seeds(kind, count)),
       ),
       ...dueAfter(
+        [...ELECTION, 'lib/recipes/', 'test/support/simulation/recipes/'],
+        vitest(`5000 seeds from ${TONIGHT}: work that runs once`, ['test/simulation/recipes/once-world'], {
+          env: { SIMULATION_SEEDS: '5000', SIMULATION_SEED: `${TONIGHT}` },
+        }),
+      ),
+      ...dueAfter(
         ['lib/election/jobs/', 'test/support/simulation/jobs/'],
         vitest(`2000 seeds from ${TONIGHT}: unfinished firings`, ['test/simulation/election/firings'], {
           env: { SIMULATION_SEEDS: '2000', SIMULATION_SEED: `${TONIGHT}` },

@@ -15,6 +15,7 @@ import { startGateway } from './gateway.js';
 import { HTTP_CELLS, type HttpCellName, startHttpGateway } from './http-cells.js';
 import { recordHttpLocks } from './http-locks.js';
 import { readListedJob, writeListedJob } from './listed-job.js';
+import { recordOnceTable } from './once-table.js';
 import { recordPausedTable } from './paused-table.js';
 import { COMMAND_LINES, readCronJob, readData, readDismissed, readJobs, readPause, runCommands } from './read.js';
 import { recordDelta } from './record-delta.js';
@@ -53,7 +54,8 @@ export async function recordStoredData(build: Build, release: string): Promise<v
   writeSnapshot(release, 'pause', await readPause(deployment));
   writeSnapshot(release, 'dismissed', await readDismissed(deployment));
   writeSnapshot(release, 'outputs', await runCommands(deployment, COMMAND_LINES));
-  // Its table is created last, so that it is not among those above.
+  // Their tables are created last, so that they are not among those above.
+  writeSnapshot(release, 'once-table', await recordOnceTable(build, release));
   writeSnapshot(release, 'paused-table', await recordPausedTable(build, release));
 }
 

@@ -1,5 +1,6 @@
 /** `grantLock()` and the stream's filters, against the requests that real locks send. */
 import { TransactWriteItemsCommand } from '@aws-sdk/client-dynamodb';
+import { DynamoDBDocumentClient } from '@aws-sdk/lib-dynamodb';
 import { Aspects, CfnParameter, type Stack } from 'aws-cdk-lib';
 import { Annotations, Match, Template } from 'aws-cdk-lib/assertions';
 import { AttributeType, CfnGlobalTable, Table, TableV2 } from 'aws-cdk-lib/aws-dynamodb';
@@ -14,7 +15,7 @@ import { checkTemplates } from '../../../lib/cloud/rules/tenure-rules.js';
 import { type Item, toItem } from '../../../lib/dynamo/item.js';
 import { createTable } from '../../../lib/index.js';
 import { engineClient } from '../../../lib/local/engine/engine.js';
-import { Mutex, ReadWriteLock, Semaphore } from '../../../lib/recipes/index.js';
+import { Mutex, Once, ReadWriteLock, Semaphore } from '../../../lib/recipes/index.js';
 import { matchesPattern } from '../../support/account/services/patterns.js';
 import { noteRequests, type SeenRequest } from './requests.js';
 import { makeDemo, makeStack, Synthesised } from './template.js';
@@ -50,8 +51,18 @@ async function useLocks(name: string, key?: string, permits = 2) {
       await client.send(new TransactWriteItemsCommand({ TransactItems: [{ ConditionCheck: { ...check, ...typed } }] }));
     });
   }
+  if (key !== undefined) await useOnce(new Once({ ...options, key }), DynamoDBDocumentClient.from(client));
   client.destroy();
   return { requests, images };
+}
+
+/** Takes a key through each of its states, and leaves it free. */
+async function useOnce(once: Once, documents: DynamoDBDocumentClient): Promise<void> {
+  await once.run(() => Promise.reject(new Error('no answer')), { safeToRepeat: false }).catch(() => {});
+  expect(await once.resolve((await once.status())!, 1)).toBe(true);
+  expect(await once.forget((await once.status())!)).toBe(true);
+  await once.run((lease) => lease.fence.write(documents, [lease.complete(2)]), { safeToRepeat: true });
+  await once.forget((await once.status())!);
 }
 
 const roleIn = (stack: Stack): Role =>

@@ -1,6 +1,6 @@
 /** The costs of locks, barriers and shared values in the manual match their requests. */
 import { onTestFinished, test } from 'vitest';
-import { Barrier, Configuration, Mutex } from '../../../lib/recipes/index.js';
+import { Barrier, Configuration, Mutex, Once } from '../../../lib/recipes/index.js';
 import { expectRow } from '../../support/cost-page.js';
 import { dollars, priceOf } from '../../support/costs.js';
 import { startProxy } from '../../support/fault-proxy.js';
@@ -17,9 +17,12 @@ onEachEngine('recipes', (endpoint) => {
     onTestFinished(() => proxy.stop());
     const options = { name: 'orders', tableName: table.tableName, client: table.clientAt(proxy.endpoint), pollMs: 50 };
     const mutex = new Mutex(options);
+    const once = new Once({ ...options, key: 'order-17' });
     const barrier = new Barrier({ ...options, parties: 2 });
     const uses: [string, () => Promise<unknown>][] = [
       ['acquire a mutex and release it', () => mutex.run(() => {})],
+      ['run work once', () => once.run(() => 'paid', { safeToRepeat: false })],
+      ['get its result later', () => once.run(() => 'paid', { safeToRepeat: false })],
       ['arrive at a barrier', () => barrier.arrive('a')],
       ['set a value with `ifVersion`', () => new Configuration(options).set(1, { ifVersion: 0 })],
     ];

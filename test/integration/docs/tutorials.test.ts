@@ -35,6 +35,11 @@ test.concurrent('readme', () =>
     const imports = await startInSameTerminal('node lock.mjs').succeeds();
     expect(imports.match(/^(importing|done)/gm)).toEqual(['importing', 'done', 'importing', 'done']);
 
+    reader.save('once.mjs');
+    const charges = await startInSameTerminal('node once.mjs').succeeds();
+    const receipts = charges.match(/^the receipt is .*/gm)!;
+    expect([charges.match(/^charging/gm), receipts.length, new Set(receipts).size]).toEqual([['charging'], 2, 1]);
+
     reader.save('job.mjs');
     await startInSameTerminal('node job.mjs').prints('sending the invoices of 2');
   }));

@@ -13,7 +13,7 @@ import { createTable, Election } from '../../../lib/index.js';
 import { engineClient } from '../../../lib/local/engine/engine.js';
 import type { Subprocess } from '../../../lib/local/process/subprocess.js';
 import { CELL_ROLES, CLUSTER_ROLES, ELECTION_ROLES, LOCK_ROLES, POOL_ROLES } from '../../../lib/names/access.js';
-import { Mutex } from '../../../lib/recipes/index.js';
+import { Mutex, Once } from '../../../lib/recipes/index.js';
 import { Cluster } from '../../../lib/tasks/cluster/index.js';
 import { NonRetryableError } from '../../../lib/tasks/workforce/index.js';
 import { writeTemplates } from '../../../scripts/build/templates.mjs';
@@ -110,6 +110,13 @@ async function holdLock(account: Account, key?: string): Promise<number> {
   const lease = await new Mutex(key === undefined ? options : { ...options, key }).acquire();
   account.afterwards(() => lease.release());
   return lease.token;
+}
+
+/** Leaves the key 17 of `orders` with an unknown outcome, and returns its token. */
+async function blockKey({ client }: Account): Promise<number> {
+  const once = new Once({ name: 'orders', key: '17', tableName: TABLES.elections, client });
+  await once.run(() => Promise.reject(new Error('no answer')), { safeToRepeat: false }).catch(() => {});
+  return (await once.status())!.token;
 }
 
 /** `shop/sums` has a worker `ada`, and the tasks `done`, `failed` and `open`. */
@@ -240,6 +247,19 @@ const SCENARIOS: Readonly<Record<string, Scenario>> = {
   'lock ls': after(holdLock, 'lock ls'),
   'lock status': after(holdLock, 'lock status orders'),
   'lock revoke': async (account) => account.run(`lock revoke orders 17 --token ${await holdLock(account, '17')} --yes`),
+  async 'once run'(account) {
+    expect(await start(account, 'once run orders 17 --never-repeat -- true').closed).toMatchObject({ code: 0 });
+  },
+  async 'once status'(account) {
+    await new Once({ name: 'orders', key: '17', tableName: TABLES.elections, client: account.client }).run(() => {}, {
+      safeToRepeat: true,
+    });
+    await account.run('once status orders 17');
+  },
+  'once ls': after(blockKey, 'once ls orders --unknown'),
+  'once resolve': async (account) =>
+    account.run(`once resolve orders 17 --token ${await blockKey(account)} --result 1 --yes`),
+  'once forget': async (account) => account.run(`once forget orders 17 --token ${await blockKey(account)} --yes`),
   members: after(pool, 'members shop'),
   'members --watch': untilPrinted(pool, 'members shop --watch', 'ada'),
   'member down': after(pool, 'member down shop ada'),

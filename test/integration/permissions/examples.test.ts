@@ -47,6 +47,7 @@ const module: Scenario = async (account, file) => {
 const SCENARIOS: Readonly<Record<string, Scenario>> = {
   'worker.ts': program('working'),
   'lock.ts': (account, file) => account.start(`examples/${file}`).waitFor('done'),
+  'once.ts': (account, file) => account.start(`examples/${file}`).waitFor('the receipt is'),
   'job.ts': program('sending the invoices'),
   'nestjs/main.ts': program('polling payments'),
   'leader.ts': program(['UpdateItem', 'work#billing']),
@@ -110,6 +111,7 @@ const WITHOUT_POLICY: Readonly<Record<string, RegExp>> = {
   'runs on a local engine or in memory': /^billing\/(run|story|thousand)\.ts$|^(testing|local-loop)\//,
   'sends no request': /^(ecs-service\/start\.sh|forward\/(health|streams)\.ts|serverless-election\/work\.ts)$/,
   'a function that saves a checkpoint, as forward/server.ts does': /^checkpoint\.ts$/,
+  'sends the requests of once.ts, and a transaction as in cloud/locks.test.ts': /^once\//,
   'sends the requests of worker.ts': /^(supervisors\/leader\.mjs|nestjs\/(counter|poller)\.ts)$/,
   'sends the requests of workforce/worker.ts and workforce/submitter.ts': /^nestjs\/receipts\.ts$/,
   'a client of an agent or a gateway': /^(http|sidecar|etcd|zookeeper|registry)\//,

@@ -19,6 +19,7 @@ import { GUARDIAN_MUTANTS } from './guardian.js';
 import { GUARDIAN_CODE_MUTANTS } from './guardian-code.js';
 import { HOLDER_MUTANTS } from './holder.js';
 import type { Mutant } from './mutant.js';
+import { ONCE_MUTANTS } from './once.js';
 import { PARTIAL_OUTAGE_MUTANTS } from './partial-outage.js';
 import { PAUSE_MUTANTS } from './pause.js';
 import { PEERS_MUTANTS } from './peers.js';
@@ -57,6 +58,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...TASK_OUTCOME_MUTANTS,
   ...TASK_ORDER_MUTANTS,
   ...RECIPE_MUTANTS,
+  ...ONCE_MUTANTS,
   ...CONTAINER_MUTANTS,
   ...FIRING_MUTANTS,
   ...POSTGRES_MUTANTS,

@@ -50,6 +50,7 @@ test('the prices that pages quote', () => {
     job: job.running,
     'monitored-job': job.total,
     'million-locks': documented('acquire a mutex and release it').at(-1)!,
+    'million-once': documented('run work once').at(-1)!,
     pool: pool.total,
     cell: cell.total,
   };

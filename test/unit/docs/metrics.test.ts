@@ -24,6 +24,14 @@ test('the metrics of locks', async () => {
   const world = new TestWorld();
   const mutex = world.candidate('ada').mutex({ name: 'orders', key: 'a', onError: () => {} });
   await world.settle(mutex.run(() => {}));
+  await world.settle(
+    world
+      .candidate('ben')
+      .once({ name: 'charges', key: 'a' })
+      .run(() => {}, { safeToRepeat: true }),
+  );
   const names = (await exported()).map(({ descriptor }) => descriptor.name);
-  expect(listed('lock-metrics', /^\| `(tenure\.lock\.[\w.]+)`/gm)).toEqual(names);
+  expect(['lock-metrics', 'once-metrics'].flatMap((marker) => listed(marker, /^\| `(tenure\.[\w.]+)`/gm))).toEqual(
+    names,
+  );
 });
