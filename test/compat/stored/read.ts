@@ -111,7 +111,7 @@ export const COMMAND_LINES = [
   'ls',
   'challenge operated',
   'revoke operated --term 1 --yes',
-  'simulate --seed 1',
+  'simulate --seed 1 --fault kill',
   'members shop',
   'pools shop',
   'lanes shop/sums',
