@@ -16,7 +16,7 @@ export interface Provider {
 }
 
 // #region payment
-const wasNeverSent = (error: unknown) => (error as { cause?: { code?: string } }).cause?.code === 'ECONNREFUSED';
+export const wasNeverSent = (error: unknown) => (error as { cause?: { code?: string } }).cause?.code === 'ECONNREFUSED';
 
 export function chargeOrder(provider: Provider, order: Order) {
   const once = new Once({ name: 'charges', key: order.id, tableName });

@@ -1,10 +1,11 @@
 /** Refreshes a token that the provider rotates. A refresh token that is used twice revokes the login. */
 import { Once } from 'tenure/recipes';
+import { wasNeverSent } from './payment.js';
 
 const tableName = process.env.TENURE_TABLE ?? 'tenure';
 
 export interface Tokens {
-  /** Increases with each refresh. */
+  /** Increases with each refresh, and with each new login. */
   readonly version: number;
   readonly access: string;
   readonly refresh: string;
@@ -24,13 +25,17 @@ export async function accessToken(vault: Vault, refresh: Refresh): Promise<strin
   const tokens = await vault.read();
   if (tokens.expiresAt > Date.now() + 60_000) return tokens.access;
   const once = new Once({ name: 'logins', key: `shop v${tokens.version}`, tableName, retentionMs: 7 * 86_400_000 });
+  let hasRefreshed = false;
   await once.run(
     async () => {
       const next = await refresh(tokens.refresh);
+      hasRefreshed = true;
       await vault.save({ ...next, version: tokens.version + 1 });
     },
-    { safeToRepeat: false },
+    { safeToRepeat: (error) => !hasRefreshed && wasNeverSent(error) },
   );
-  return (await vault.read()).access;
+  const { version, access } = await vault.read();
+  if (version <= tokens.version) throw new Error(`Version ${version} was used before. Log in, and save a higher one.`);
+  return access;
 }
 // #endregion

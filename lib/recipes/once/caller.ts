@@ -44,7 +44,8 @@ export class Caller {
     if (unstored !== undefined) {
       const why = unstored === 'RecordTooLarge' ? 'took more than 100 KB as JSON' : 'was not plain JSON data';
       const message = `The work of ${title} is done and will not run again, but its result ${why}, and was not stored.`;
-      throw new TenureError(unstored, `${message} Return less from the work.`, { details: { term: token } });
+      const remedy = `Store one with \`resolve()\` and token ${token}, and let the work return less, or only data.`;
+      throw new TenureError(unstored, `${message} ${remedy}`, { details: { term: token } });
     }
     if (state === 'done') return result === undefined ? undefined : JSON.parse(result);
     throw new TenureError(
@@ -53,6 +54,11 @@ export class Caller {
         `has stored no result: it has thrown, crashed or stalled. It is not repeated. ${HOW_TO_RECOVER}`,
       { details: { term: token, id, startedAt: changedAt } },
     );
+  }
+
+  /** Whether its answer is that the work is done, but has no result. */
+  get lacksResult(): boolean {
+    return this.#record?.unstored !== undefined;
   }
 
   #differs({ input }: OnceRecord): boolean {

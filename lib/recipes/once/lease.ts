@@ -1,9 +1,10 @@
 /** The handle that the work of a `Once` receives. */
 import type { DynamoDBDocumentClient } from '@aws-sdk/lib-dynamodb';
+import { onceSet } from '../../base/latch.js';
 import { usedFences } from '../../base/used-fences.js';
 import { Fence, type FenceScope } from '../../election/fence/fence.js';
 import { type FencedWriteOptions, type TransactItem, writeFenced } from '../../election/fence/fenced-write.js';
-import type { HeldPermit } from '../grant.js';
+import { type HeldPermit, lossOf } from '../grant.js';
 import type { TransactUpdate } from './store.js';
 
 declare const RESULT: unique symbol;
@@ -91,6 +92,7 @@ export class OnceLease {
   readonly fence: OnceFence;
   readonly #held: HeldPermit;
   readonly #update: (result: unknown) => TransactUpdate;
+  readonly #stop = new AbortController();
   #hasGivenSignal = false;
 
   /** @internal Created by `Once`. */
@@ -99,6 +101,13 @@ export class OnceLease {
     this.fence = fence;
     this.#held = held;
     this.#update = update;
+    // A completion releases the lease too, but must not cut off the steps that follow it.
+    onceSet(held.signal, () => lossOf(held) !== undefined && OnceLease.abort(this));
+  }
+
+  /** @internal Call it when the lease has ended. */
+  static abort(lease: OnceLease): void {
+    lease.#stop.abort(lease.#held.signal.reason);
   }
 
   /** @internal Whether the work may have returned early, because it has noticed that its lease is lost. */
@@ -111,16 +120,20 @@ export class OnceLease {
     return lease.#held;
   }
 
-  /** Aborts when the lease is lost. If the work has taken this signal and returns after that, no result is stored. */
+  /**
+   * Aborts when the lease is lost, or the work has ended. If the work has taken this signal and returns after a loss, no
+   * result is stored.
+   */
   get signal(): AbortSignal {
     this.#hasGivenSignal = true;
-    return this.#held.signal;
+    return this.#stop.signal;
   }
 
   /**
    * Returns an update that stores the result within your transaction, so that the effects and the result commit
    * together, exactly once. From then on only that transaction counts, and the work's return value is ignored. But if
-   * a condition of yours cancels the `fence.write()`, the work may return another result.
+   * a condition of yours cancels the `fence.write()`, the work may return another result. Nothing repeats a step
+   * that follows the transaction.
    *
    * @param result at most 100 KB of JSON
    * @throws TenureError `BadOption` or `RecordTooLarge`

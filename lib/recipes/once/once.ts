@@ -127,7 +127,7 @@ export class Once {
       measured?.(own === undefined ? 'duplicate' : 'ran');
       return result as AsJson<T>;
     } catch (error) {
-      measured?.(outcomeOf(error, own, signal));
+      measured?.(outcomeOf(error, caller, own, signal));
       throw error;
     } finally {
       callers.delete(caller);
@@ -190,8 +190,9 @@ const tokenOf = (expected: Pick<OnceStatus, 'token'>): number =>
   checkInteger('token', expected?.token, 1, Number.MAX_SAFE_INTEGER);
 
 /** @param own the call's own try, if it has started one */
-function outcomeOf(error: unknown, own: Try | undefined, signal: AbortSignal | undefined): OnceOutcome {
+function outcomeOf(error: unknown, caller: Caller, own: Try | undefined, signal: AbortSignal | undefined): OnceOutcome {
   if (own?.hasBlockedKey || isTenureError(error, 'OutcomeUnknown')) return 'unknown';
   if (isTenureError(error, 'InputMismatch')) return 'mismatch';
+  if (caller.lacksResult) return 'unknown';
   return own === undefined && signal?.aborted && error === signal.reason ? 'cancelled' : 'failed';
 }

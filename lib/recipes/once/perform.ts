@@ -45,6 +45,7 @@ export class Try {
       return await this.#store(value);
     } finally {
       await this.#held.resign(); // sends nothing if the outcome's write has released the lease
+      OnceLease.abort(this.#lease);
     }
   }
 

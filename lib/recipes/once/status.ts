@@ -12,6 +12,8 @@ export interface OnceStatus {
   readonly id: string;
   /** When it started or, if it is done, ended: in epoch ms by the runner's clock. */
   readonly changedAt: number;
+  /** Set if the work is done, but its result could not be stored. Calls reject until `resolve()` gives it one. */
+  readonly lacksResult?: true;
 }
 
 /** Undefined if the next call would run its work. */
@@ -19,7 +21,10 @@ export function onceStatusOf(record: OnceRecord | undefined, wall: number): Once
   if (record === undefined || record.state === 'free') return undefined;
   const { lease } = record;
   const known = { token: lease.term, id: lease.holder ?? lease.previous ?? 'unknown' };
-  if (record.state === 'done') return { state: 'done', ...known, changedAt: lease.vacatedAt ?? lease.renewedAt };
+  if (record.state === 'done') {
+    const changedAt = lease.vacatedAt ?? lease.renewedAt;
+    return { state: 'done', ...known, changedAt, ...(record.unstored !== undefined && { lacksResult: true }) };
+  }
   const state = leaseStateOf(lease, wall) === 'held' ? 'running' : 'unknown';
   return { state, ...known, changedAt: lease.acquiredAt };
 }

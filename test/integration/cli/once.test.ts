@@ -81,6 +81,7 @@ describe.concurrent('once run', () => {
   test.for([
     [['--', 'true'], 2],
     [['--safe-to-repeat', '--never-repeat', '--', 'true'], 2],
+    [['--never-repeat', '--wait', '0s', '--', 'true'], 2],
     [['--never-repeat', '--', './no-such-file'], 127],
   ] as const)('%j exits with %i, and leaves the key free', async ([args, code], { cli, scene }) => {
     expect(await cli.run(['once', 'run', scene.name, 'v1', ...args])).toMatchObject({ code });
@@ -117,6 +118,17 @@ describe.concurrent('an operator', () => {
     expect(JSON.stringify(shown)).not.toContain('secret');
     resolve(undefined);
     await working;
+  });
+
+  test('finds work whose result was not stored, and gives it one with the printed command', async ({ cli, scene }) => {
+    const once = onceOf(scene, 'a', scene.name);
+    await expect(once.run(() => new Map([[1, 2]]), NEVER)).rejects.toThrow('resolve()');
+    const list = async () =>
+      JSON.parse((await cli.runInProcess(['once', 'ls', scene.name, '--unknown', '--json'])).out);
+    expect(await list()).toMatchObject([{ key: 'a', state: 'done', lacksResult: true }]);
+    const { out } = await cli.runInProcess(['once', 'status', scene.name, 'a']);
+    await shell(cli, `${/tenure once resolve.*/.exec(out)![0].replace('JSON', '7')} --yes`);
+    expect([await list(), await once.run(() => 'ran', NEVER)]).toEqual([[], 7]);
   });
 
   test('forgets the keys of a list, but none that has run again since', async ({ cli, scene }) => {

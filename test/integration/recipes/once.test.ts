@@ -1,4 +1,5 @@
 /** A `Once` on a real engine, with DynamoDB's rule for transactions that conflict. It also runs the manual's examples. */
+import { setTimeout } from 'node:timers/promises';
 import { inspect } from 'node:util';
 import { DynamoDBDocument } from '@aws-sdk/lib-dynamodb';
 import { afterAll, expect, expectTypeOf, inject, test, vi } from 'vitest';
@@ -40,13 +41,15 @@ test('ten orders, each delivered three times, debit one account exactly once eac
 
 test('heartbeats find gaps between the fenced writes of long work, which goes on after its completion', async () => {
   const onError = vi.fn();
+  let signal: AbortSignal | undefined;
   const result = await onceOf('long', { leaseMs: 3_000, onError }).run(async (lease) => {
     while ((await itemOf('long'))!.beat < 2) await many(5, () => lease.fence.write(documents, [add('long')]));
     await lease.fence.write(documents, [lease.complete('done')]);
-    await new Promise((resolve) => lease.signal.addEventListener('abort', resolve));
+    ({ signal } = lease);
+    await setTimeout(2_000, undefined, { signal }); // a heartbeat finds the lease released
     return 'ignored';
   }, REPEATABLE);
-  expect([result, onError.mock.calls]).toEqual(['done', []]);
+  expect([result, onError.mock.calls, signal!.aborted]).toEqual(['done', [], true]);
 });
 
 test('a decline is stored after a condition of the work has cancelled its transaction', async () => {
@@ -116,7 +119,13 @@ test("the manual's token is refreshed once for twenty callers, and never with a 
   const vault = { read: async () => tokens, save };
   const refresh = vi.fn(async () => ({ access: 'a2', refresh: 'r2', expiresAt: 0 }));
   expect(await many(20, () => accessToken(vault, refresh))).toEqual(Array(20).fill('a2'));
-  vault.save.mockRejectedValueOnce(new Error('The vault is down.'));
+  const refreshed = tokens;
+  tokens = { ...tokens, version: 1 };
+  await expect(accessToken(vault, refresh), 'a restored vault').rejects.toThrow('used before');
+  tokens = refreshed;
+  const refused = (message) => new Error(message, { cause: { code: 'ECONNREFUSED' } });
+  await expect(accessToken(vault, () => Promise.reject(refused('The provider is down.')))).rejects.toThrow('provider');
+  vault.save.mockRejectedValueOnce(refused('The vault is down.'));
   await expect(accessToken(vault, refresh)).rejects.toThrow('vault');
   await expect(accessToken(vault, refresh)).rejects.toMatchObject({ code: 'OutcomeUnknown' });
   expect(refresh.mock.calls).toEqual([['r1'], ['r2']]);

@@ -216,7 +216,9 @@ test.each([
     expect([error.code, inspect(error).includes('secret')]).toEqual([code, false]);
   }
   const status = (await world.settle(ben.charge.status()))!;
-  expect([status.state, await world.settle(ben.charge.resolve(status, 7))]).toEqual(['done', true]);
+  expect(status).toMatchObject({ state: 'done', lacksResult: true });
+  expect(await world.settle(ben.charge.resolve(status, 7))).toBe(true);
+  expect(await world.settle(ben.charge.status())).not.toHaveProperty('lacksResult');
   expect(await world.settle(ada.charge.run(endless, NEVER))).toBe(7);
 });
 
@@ -253,4 +255,6 @@ test('a metric counts the calls by their outcome, and has its series for unknown
   for (const _ of [1, 2]) await world.settle(ben.charge.run(() => 'paid', REPEATABLE));
   const counts = await Array.fromAsync(['unknown', 'mismatch', 'cancelled', 'ran', 'duplicate', 'failed'], count);
   expect(counts).toEqual([2, 1, 1, 1, 1, 1]);
+  await errorOf(ada.once({ name: 'charges', key: 'large' }).run(() => 'x'.repeat(100_000), NEVER));
+  expect(await count('unknown')).toBe(3);
 });

@@ -22,13 +22,18 @@ export const onceOf = ({ connection }: CommandCall<object>, options: OnceId & Pa
 
 export const titleOf = ({ name, key }: OnceId): string => `key ${JSON.stringify(key)} of ${name}`;
 
-/** The two ways to go on after an unknown outcome, each ending with a command to paste. */
-export function remedies(options: RepeatedFlags, { name, key }: OnceId, token: number): string[] {
+/** A command on this key that can be pasted. */
+export function commandOn(options: RepeatedFlags, { name, key }: OnceId, verb: string, flags = ''): string {
   const isJson = !isPlain(key);
   const args = [name, isJson ? escapeInvisible(JSON.stringify(key)) : key];
-  const flags = `${isJson ? ' --json-key' : ''} --token ${token}`;
-  return [
-    `If the work had its effect, store its result in place of JSON: ${commandLine(options, 'once resolve', args, `${flags} --result JSON`)}`,
-    `If it had none, let it run again: ${commandLine(options, 'once forget', args, flags)}`,
-  ];
+  return commandLine(options, `once ${verb}`, args, `${isJson ? ' --json-key' : ''}${flags}`);
 }
+
+export const resolveCommand = (options: RepeatedFlags, id: OnceId, token: number): string =>
+  commandOn(options, id, 'resolve', ` --token ${token} --result JSON`);
+
+/** The two ways to go on after an unknown outcome, each ending with a command to paste. */
+export const remedies = (options: RepeatedFlags, id: OnceId, token: number): string[] => [
+  `If the work had its effect, store its result in place of JSON: ${resolveCommand(options, id, token)}`,
+  `If it had none, let it run again: ${commandOn(options, id, 'forget', ` --token ${token}`)}`,
+];

@@ -17,9 +17,9 @@ import type { OnceId } from './keys.js';
 /** The JSON form of a row. Its field names are public: see docs/reference/cli.md. */
 type Row = OnceId & OnceStatus;
 
-const STARTED: ScanCondition = {
-  expression: '#state = :started',
-  names: { '#state': 'state' },
+const UNSETTLED: ScanCondition = {
+  expression: '(#state = :started OR attribute_exists(#unstored))',
+  names: { '#state': 'state', '#unstored': 'unstored' },
   values: { ':started': { S: 'started' } },
 };
 
@@ -35,7 +35,7 @@ export function registerOnceList(once: Command, toAction: ToAction): void {
         "consistent, and compares this host's clock with the runner's to tell a crash from running work.",
     )
     .argument('<name>', 'the kind of work')
-    .option('--unknown', 'only the keys whose outcome is unknown')
+    .option('--unknown', 'only the keys whose outcome is unknown, or whose result could not be stored')
     .addHelpText(
       'after',
       `
@@ -54,8 +54,8 @@ function list(call: CommandCall<{ readonly unknown?: boolean }>): Promise<number
     noun: 'key',
     compare: (a, b) => a.changedAt - b.changedAt,
     head: ['STATE', 'TOKEN', 'BY', 'AT', 'KEY'],
-    cellsOf: ({ state, token, id, changedAt, key }) => [
-      state,
+    cellsOf: ({ state, lacksResult, token, id, changedAt, key }) => [
+      lacksResult ? 'done, no result' : state,
       `${token}`,
       id,
       formatTime(changedAt),
@@ -73,12 +73,13 @@ async function* keysOf(
 ): AsyncGenerator<Row> {
   const prefix = lockPartition(name, '');
   // The results are not downloaded.
-  const kind = { prefix, sk: 'once', keysOnly: true, also: [...Object.keys(RECORD), 'state'] };
-  for await (const item of scanItems(client, tableName, onlyUnknown ? { ...kind, where: STARTED } : kind, tally)) {
+  const kind = { prefix, sk: 'once', keysOnly: true, also: [...Object.keys(RECORD), 'state', 'unstored'] };
+  for await (const item of scanItems(client, tableName, onlyUnknown ? { ...kind, where: UNSETTLED } : kind, tally)) {
     const id = { name, key: item.pk!.S!.slice(prefix.length) };
     try {
       const status = onceStatusOf(parseOnce(oncePart(id).place, item), Date.now());
-      if (status !== undefined && (!onlyUnknown || status.state === 'unknown')) yield { ...id, ...status };
+      if (status === undefined) continue;
+      if (!onlyUnknown || status.state === 'unknown' || status.lacksResult) yield { ...id, ...status };
     } catch (error) {
       if (!isUnreadable(error)) throw error;
       onMalformed(error);

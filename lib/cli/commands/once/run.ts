@@ -49,7 +49,10 @@ export function registerOnceRun(once: Command, toAction: ToAction): void {
         'safeToRepeat',
       ),
     )
-    .option('--wait <duration>', 'exit with 75 after waiting for another caller for this long (default: no limit)')
+    .option(
+      '--wait <duration>',
+      'exit with 75 unless the command has started here, or succeeded elsewhere, within this time (default: no limit)',
+    )
     .option(
       '--lease <duration>',
       'for how long a crashed caller blocks the others; it is renewed while the command runs',
@@ -75,6 +78,7 @@ async function run(call: CommandCall<RunFlags>): Promise<number> {
   checkCommand(command[0]!);
   warnOfLostVariables(warn);
   const waitMs = options.wait === undefined ? undefined : parseDurationMs('--wait', options.wait);
+  if (waitMs === 0) throw usage('--wait must be long enough for two requests, such as 2s, but is 0.');
   const leaseMs = parseDurationMs('--lease', options.lease);
   const { stepDownMs, requestTimeoutMs } = resolveTimings({ leaseMs });
   const isNews = repeatFilter();
@@ -126,7 +130,10 @@ async function run(call: CommandCall<RunFlags>): Promise<number> {
 /** @throws Failure unless the command has succeeded by itself */
 function checkEnd(end: CommandEnd): void {
   if ('lost' in end)
-    throw new Failure(`The lease was lost (${end.lost}), so the command was stopped.`, EXIT.notLeading);
+    throw new Failure(
+      `The lease was lost (${end.lost}). The command may have finished, or was stopped.`,
+      EXIT.notLeading,
+    );
   const { ended, signalToAll } = end;
   if (signalToAll !== undefined)
     throw new Failure(`Stopped by ${signalToAll}.`, EXIT.bySignal + constants.signals[signalToAll]);

@@ -8,7 +8,7 @@ import { EXIT, usage } from '../../failure.js';
 import { termOf } from '../election/revoke.js';
 import { checkLockName, jsonKeyOption, type LockFlags } from '../lock/lock-argument.js';
 import { type ListedKey, readKeyList } from './key-list.js';
-import { idOf, onceOf, titleOf } from './keys.js';
+import { commandOn, idOf, onceOf, titleOf } from './keys.js';
 
 interface SettleFlags extends LockFlags {
   readonly token?: string;
@@ -72,9 +72,9 @@ Examples:
 function tryOf(call: CommandCall<SettleFlags>): ListedKey {
   const id = idOf(call);
   const { token } = call.options;
-  if (token === undefined)
-    throw usage('Expected --token, so that no later try is changed. `tenure once status` shows it.');
-  return { ...id, token: termOf(token, '--token', 'tenure once status') };
+  const shownBy = commandOn(call.options, id, 'status');
+  if (token === undefined) throw usage(`Expected --token, so that no later try is changed. This shows it: ${shownBy}`);
+  return { ...id, token: termOf(token, '--token', shownBy) };
 }
 
 async function resolve(call: CommandCall<SettleFlags & { readonly result: string }>): Promise<number> {
@@ -124,7 +124,7 @@ const EFFECTS = {
 
 /** @param outcome false if nothing was changed */
 async function report(
-  call: CommandCall<object>,
+  call: CommandCall<ForgetFlags>,
   key: ListedKey,
   outcome: keyof typeof EFFECTS | false,
 ): Promise<number> {
@@ -136,6 +136,8 @@ async function report(
     const now = await onceOf(call, id).status();
     const state = now === undefined ? `has no try in ${connection.title}` : `is ${now.state}, with token ${now.token}`;
     note(`Nothing was changed for token ${token}: the ${titleOf(id)} ${state}.`);
+    if (now?.state === 'done' && now.token === token && !options.done)
+      note('To discard its result and let the work run again, use `forget` with --done.');
   }
   return outcome ? EXIT.done : EXIT.conflict;
 }

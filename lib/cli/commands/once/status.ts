@@ -4,7 +4,7 @@ import { formatTime } from '../../../base/durations.js';
 import type { CommandCall, ToAction } from '../../command.js';
 import { EXIT } from '../../failure.js';
 import { jsonKeyOption, type LockFlags } from '../lock/lock-argument.js';
-import { idOf, onceOf, remedies, titleOf } from './keys.js';
+import { idOf, onceOf, remedies, resolveCommand, titleOf } from './keys.js';
 
 export function registerOnceStatus(once: Command, toAction: ToAction): void {
   once
@@ -26,7 +26,8 @@ async function status(call: CommandCall<LockFlags>): Promise<number> {
   const id = idOf(call);
   const found = await onceOf(call, id).status();
   if (options.json) json({ ...id, ...(found ?? { state: 'none' }) });
-  else if (found === undefined) print(`No work has started for ${titleOf(id)} in ${connection.title}.`);
+  else if (found === undefined)
+    print(`No try is stored for ${titleOf(id)} in ${connection.title}, so the next caller runs the work.`);
   else {
     const { state, token, changedAt } = found;
     const what = state === 'done' ? 'finished' : 'started';
@@ -34,6 +35,8 @@ async function status(call: CommandCall<LockFlags>): Promise<number> {
       `${state}: the work for ${titleOf(id)} was ${what} by ${found.id} at ${formatTime(changedAt)}, with token ${token}.`,
     );
     if (state === 'unknown') for (const line of remedies(options, id, token)) print(line);
+    if (found.lacksResult)
+      print(`Its result could not be stored. Store one in place of JSON: ${resolveCommand(options, id, token)}`);
   }
   if (found === undefined) return EXIT.nobody;
   return found.state === 'done' ? EXIT.done : EXIT.notDone;
