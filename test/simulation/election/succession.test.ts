@@ -29,7 +29,7 @@ describe('a successor', () => {
     await Promise.all([b, c, d].map(watches));
     expect(await leadership.resign({ to: 'c' })).toEqual({ released: true });
     await until('a successor leads', () => [b, c, d].some(({ seen }) => seen('elected').length > 0));
-    expect(c.seen('elected')).toEqual([{ term: 2, id: 'c' }]);
+    expect(c.seen('elected')).toEqual([{ term: 2, id: 'c', previous: 'a', reason: 'resigned' }]);
     expect((await scene.item())?.successor).toBeUndefined(); // the acquire removes it
     await Promise.all(standbys.map((one) => one.stop()));
   });
@@ -246,7 +246,7 @@ describe('priority', () => {
     stop.abort(); // it must not campaign again
     end.open();
     await until('c leads', () => c.seen('elected').length === 1);
-    expect(c.seen('elected')).toEqual([{ term: 2, id: 'c' }]);
+    expect(c.seen('elected')).toEqual([{ term: 2, id: 'c', previous: 'a', reason: 'yielded' }]);
     expect(b.seen('elected')).toEqual([]);
     await running;
     expect(a.seen('lost')[0]?.reason).toBe('yielded');

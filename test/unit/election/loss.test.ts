@@ -64,6 +64,24 @@ describe('a term that is lost', () => {
     expect(losses.map(({ message }) => causesIn(message))).toEqual([['clockJumpMs']]);
   });
 
+  test.each([
+    ['before its work is told to stop', 0],
+    ['while its work stops', 3_000],
+  ])('in a shutdown, %s, is reported once, and the successor names the expiry', async (_, afterMs) => {
+    const { world, ada, losses, stall } = stage();
+    void ada.election.run((leadership) => untilAborted(leadership).then(() => ada.wait(5_000)));
+    await world.pass(4_000);
+    const [ben, elected] = [world.candidate('ben'), vi.fn()];
+    ben.election.on('elected', elected);
+    void ben.election.run(untilAborted);
+    void ada.election.close();
+    await world.pass(afterMs);
+    await stall(15_000);
+    await world.pass(10_000);
+    expect(losses.map(({ message }) => causesIn(message))).toEqual([['stalledMs']]);
+    expect(elected.mock.calls).toEqual([[{ term: 2, id: 'ben', previous: 'ada', reason: 'expired' }]]);
+  });
+
   test('is reported if the work returns before any timer has run', async () => {
     const { world, ada, losses } = stage();
     await world.settle(ada.election.tryRun(() => ada.stepClock(60_000)));

@@ -173,7 +173,7 @@ describe('delayed writes', () => {
       return b.requests.some(({ operation, outcome }) => operation === 'acquire' && outcome === 'refused');
     });
     expect((await leading).term).toBe(2);
-    expect(b.seen('elected')).toEqual([{ term: 2, id: b.election.id }]);
+    expect(b.seen('elected')).toEqual([{ term: 2, id: b.election.id, previous: 'a', reason: 'resigned' }]);
     expect(b.errorCodes()).toEqual([]);
   });
 
