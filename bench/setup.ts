@@ -26,7 +26,7 @@ export const REAL_ZOOKEEPER = { java: [], properties: { forceSync: 'yes' } };
 const PEERS = {
   '@deliveryhero/dynamodb-lock': '2.0.0',
   'dynamodb-lock-client': '0.7.3',
-  '@aws-lambda-powertools/idempotency': '2.36.0',
+  '@aws-lambda-powertools/idempotency': '2.35.0',
   'aws-sdk': '2.1693.0',
   ioredis: '6.2.0',
   bullmq: '6.7.12',
