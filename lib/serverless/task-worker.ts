@@ -2,7 +2,7 @@
 
 import { realClock, sleep } from '../base/clock.js';
 import type { TenureError } from '../base/errors.js';
-import { badOption, checkKeys } from '../base/option-checks.js';
+import { badOption, checkHandler, checkKeys } from '../base/option-checks.js';
 import { variablesOf } from '../election/environment.js';
 import type { Cluster } from '../tasks/cluster/cluster.js';
 import type { Handler } from '../tasks/workforce/tasks/claim.js';
@@ -54,7 +54,7 @@ export function taskWorker(
   work: Handler,
   options: TaskWorkerOptions = {},
 ): (event: unknown, context: LambdaContext) => Promise<{ begun: number }> {
-  if (typeof work !== 'function') throw badOption('The work of taskWorker()', 'a function that receives a task', work);
+  checkHandler('The work of taskWorker()', 'a function that receives a task', work);
   checkKeys('taskWorker()', options, ['concurrency', 'onError', 'exitOnOverrun']);
   checkExitOnOverrun(options.exitOnOverrun);
   const { onError = ({ message }) => console.error(message) } = options;

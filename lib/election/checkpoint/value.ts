@@ -1,5 +1,6 @@
 /** A checkpoint's value, and the JSON in which it is stored. */
 import { show, TenureError } from '../../base/errors.js';
+import { stringifyWhole } from '../../base/json-loss.js';
 import { messageOf } from '../../base/thrown.js';
 
 /** With the longest name and owner token, the fence item then still takes one write unit. */
@@ -21,7 +22,7 @@ export function jsonOf(value: unknown): string | undefined {
 
 function stringify(value: unknown): string {
   try {
-    const json: string | undefined = JSON.stringify(value, refuseLoss);
+    const json = stringifyWhole(value, alsoLost);
     if (json === undefined) throw new TypeError('its toJSON() returns nothing');
     return json;
   } catch (cause) {
@@ -30,15 +31,14 @@ function stringify(value: unknown): string {
   }
 }
 
-/** JSON would silently turn these into `null` or `{}`, or leave them out. */
-function refuseLoss(_key: string, part: unknown): unknown {
+/** A cursor must come back exactly. JSON would turn these into `null` or `{}`, or leave them out. */
+function alsoLost(part: unknown): string | undefined {
   const isLost =
     typeof part === 'function' ||
     typeof part === 'symbol' ||
     (typeof part === 'number' && !Number.isFinite(part)) ||
     [Map, Set, Promise].some((kind) => part instanceof kind);
-  if (isLost) throw new TypeError(`JSON cannot hold ${show(part)}`);
-  return part;
+  return isLost ? show(part) : undefined;
 }
 
 /** @throws TenureError `MalformedRecord` */

@@ -126,7 +126,8 @@ export function agentClusters(table: ApiTable, settings: ClusterSettings, closin
       counts: async (c) => c.json(await inPool(c, (pool) => pool.counts())),
       retry: async (c) => {
         const key = keyOf(c);
-        const options: RequestOf<'Retry'> = await bodyOf(c, ROUTES.retry.body);
+        const { retries, orderedGroup }: RequestOf<'Retry'> = await bodyOf(c, ROUTES.retry.body);
+        const options = { orderedGroup, ...(retries !== undefined && { retries }) };
         return act(c, 'retried', (pool) => pool.retry(key, options));
       },
       retryAll: async (c) => {

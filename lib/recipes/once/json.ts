@@ -1,6 +1,7 @@
 /** The JSON of an input and of a result. No message shows either, because they may be secrets. */
 import { hash } from 'node:crypto';
 import { TenureError } from '../../base/errors.js';
+import { isPlainObject, JsonLoss, stringifyWhole } from '../../base/json-loss.js';
 import { MAX_VALUE_BYTES } from '../dynamodb.js';
 
 /** A value after `JSON.stringify()` and `JSON.parse()`. A `Date` becomes a string. */
@@ -37,29 +38,21 @@ export function encodeResult(result: unknown): string | undefined {
 }
 
 function jsonOf(what: string, value: unknown): string | undefined {
-  const refused = (found: string): TenureError =>
-    new TenureError('BadOption', `${what} must be plain JSON data, but has ${found}. Convert it, or leave it out.`);
-  if (typeof value === 'function' || typeof value === 'symbol') throw refused(`a ${typeof value}`);
-  let emptied: string | undefined;
-  let text: string | undefined;
+  const refused = (why: string): TenureError =>
+    new TenureError('BadOption', `${what} must be plain JSON data, but ${why}. Convert it, or leave it out.`);
+  if (typeof value === 'function' || typeof value === 'symbol') throw refused(`is a ${typeof value}`);
   try {
-    text = JSON.stringify(value, (_name, part: unknown) => {
-      emptied ??= emptiedKind(part);
-      return emptied === undefined ? part : undefined;
-    });
-  } catch {
-    throw refused('a BigInt, a cycle, or a `toJSON()` that throws');
+    return stringifyWhole(value, emptiedObject);
+  } catch (error) {
+    throw refused(error instanceof JsonLoss ? error.message : 'has a BigInt, a cycle, or a `toJSON()` that throws');
   }
-  if (emptied !== undefined) throw refused(`an object of the class ${emptied}, which JSON cannot hold`);
-  return text;
 }
 
-/** The class of an object whose contents JSON would drop, such as a `Map`, a promise, or one with only private fields. */
-function emptiedKind(value: unknown): string | undefined {
+/** Any object whose contents JSON would drop, such as a `Response`, or an instance with only private fields. */
+function emptiedObject(value: unknown): string | undefined {
   if (typeof value !== 'object' || value === null || Array.isArray(value)) return undefined;
   const tag = Object.prototype.toString.call(value).slice('[object '.length, -1);
-  if (tag !== 'Object') return tag;
-  const prototype = Object.getPrototypeOf(value);
-  const isPlain = prototype === null || Object.getPrototypeOf(prototype) === null;
-  return isPlain || Object.keys(value).length > 0 ? undefined : (value.constructor?.name ?? 'Object');
+  if (tag !== 'Object') return `an object of the class ${tag}`;
+  const isEmptied = !isPlainObject(value) && Object.keys(value).length === 0;
+  return isEmptied ? `an object of the class ${value.constructor?.name}` : undefined;
 }

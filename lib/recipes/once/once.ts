@@ -1,7 +1,7 @@
 /** Work that runs once for each key, under a lease whose item also holds the result. */
 import { isTenureError } from '../../base/errors.js';
 import { firstOf } from '../../base/latch.js';
-import { badOption, checkInteger, checkMs } from '../../base/option-checks.js';
+import { badOption, checkHandler, checkInteger, checkMs, refuseUndefined } from '../../base/option-checks.js';
 import { checkSignal } from '../../election/election-calls.js';
 import { type LockOptions, type RecipeEffects, recipeContext } from '../context.js';
 import { measureOnce, type OnceOutcome } from '../instrumentation.js';
@@ -86,11 +86,12 @@ export class Once {
    * `RecordTooLarge` if the result could not be stored, and otherwise as `Mutex.acquire()`
    */
   async run<T>(work: (lease: OnceLease) => T | Promise<T>, options: OnceRunOptions): Promise<AsJson<T>> {
-    if (typeof work !== 'function') throw badOption('The work of run()', 'a function that receives the lease', work);
+    checkHandler('The work of run()', 'a function that receives the lease', work);
     const safeToRepeat = options?.safeToRepeat;
     if (typeof safeToRepeat !== 'boolean' && typeof safeToRepeat !== 'function')
       throw badOption('`safeToRepeat`', SAFE_TO_REPEAT, safeToRepeat);
     const signal = checkSignal('run()', options, ['signal', 'input', 'safeToRepeat']);
+    refuseUndefined(options, { input: 'JSON data, or left out for no check' });
     const item = this.#item;
     const { context, title } = item;
     const caller = new Caller(title, hashOfInput(options.input), safeToRepeat === true);

@@ -71,8 +71,8 @@ describe('duplicates', () => {
     const refusal = await errorOf(ben.charge.run(() => 'again', { ...REPEATABLE, input: { cents: 31, to: 'secret' } }));
     expect(refusal, 'another input is refused').toMatchObject({ code: 'InputMismatch' });
     expect([world.nowMs < 1_000, inspect(refusal).includes('secret')]).toEqual([true, false]);
-    for (const input of [{ to: 'secret', cents: 30 }, undefined])
-      expect(await world.settle(ben.charge.run(endless, { ...NEVER, input }))).toBe('paid');
+    for (const options of [{ ...NEVER, input: { to: 'secret', cents: 30 } }, NEVER])
+      expect(await world.settle(ben.charge.run(endless, options))).toBe('paid');
   });
 });
 
@@ -227,7 +227,8 @@ test.each([
   ['no safeToRepeat', { input: 1 }, '`safeToRepeat`'],
   ['a text as safeToRepeat', { safeToRepeat: 'false' }, '`safeToRepeat`'],
   ['an unknown option', { ...NEVER, inputs: 1 }, '`inputs`'],
-  ['a promise as the input', { ...NEVER, input: Promise.resolve(1) }, 'Promise'],
+  ['a promise as the input', { ...NEVER, input: Promise.resolve(1) }, 'promise'],
+  ['an undefined input', { ...NEVER, input: undefined }, '`input`'],
 ])('a call with %s is refused before any work', async (_, options, words) => {
   const { world, ada, errorOf } = scene();
   expect(await errorOf(ada.charge.run(endless, options))).toMatchObject({

@@ -15,7 +15,7 @@ export interface DismissOptions {
    * Dismiss only if the task has been retried exactly this often, as `get()` reports. The call then cannot hide a later
    * failure that you have not seen. Default: any number.
    */
-  readonly retries?: number | undefined;
+  readonly retries?: number;
 }
 
 /** The result of `Workforce.dismissAll`. */

@@ -1,0 +1,43 @@
+/** Serialises a user's value, and refuses one whose contents JSON would drop without a word. */
+import { types } from 'node:util';
+
+/** Its message names the kind of the part, and never the part itself, which may be a secret. */
+export class JsonLoss extends TypeError {}
+
+/** Names a part that a caller refuses besides the usual ones, also inside an instance of a class. */
+export type StricterRule = (part: unknown) => string | undefined;
+
+/** Of any realm. */
+export function isPlainObject(value: object): boolean {
+  const prototype = Object.getPrototypeOf(value);
+  return prototype === null || Object.getPrototypeOf(prototype) === null;
+}
+
+/**
+ * As `JSON.stringify()`. It does not search the fields of an instance of a class, which may hold a private cache.
+ * @throws JsonLoss for a promise, an iterator, or a `Map` or `Set` with entries; the errors of `JSON.stringify()`
+ */
+export function stringifyWhole(value: unknown, stricter?: StricterRule): string | undefined {
+  if (stricter === undefined) {
+    // A replacer is slow, and each emptied part leaves this trace.
+    const text: string | undefined = JSON.stringify(value);
+    if (!text?.includes('{}')) return text;
+  }
+  const inInstance = new WeakSet<object>();
+  return JSON.stringify(value, function (this: object, _name, part: unknown) {
+    const isSearched = !inInstance.has(this) && (Array.isArray(this) || isPlainObject(this));
+    if (typeof part === 'object' && part !== null) inInstance[isSearched ? 'delete' : 'add'](part);
+    const lost = (isSearched ? emptiedKind(part) : undefined) ?? stricter?.(part);
+    if (lost !== undefined) throw new JsonLoss(`JSON cannot hold ${lost}`);
+    return part;
+  });
+}
+
+function emptiedKind(part: unknown): string | undefined {
+  if (typeof part !== 'object' || part === null) return undefined;
+  const { then, next } = part as { then?: unknown; next?: unknown };
+  if (typeof then === 'function') return 'a promise';
+  if (typeof next === 'function' && (Symbol.iterator in part || Symbol.asyncIterator in part)) return 'an iterator';
+  if (types.isMap(part) && part.size > 0) return 'a Map';
+  return types.isSet(part) && part.size > 0 ? 'a Set' : undefined;
+}
