@@ -73,7 +73,9 @@ export const POSTGRES_MUTANTS: readonly Mutant[] = [
     number: 658,
     name: 'a commit whose reply was lost is reported as refused',
     breaks: 'is fenced off',
-    patches: [transaction('isCommitting ? checkIfAborted(check, session!) : check', 'check')],
+    patches: [
+      transaction('isCommitting || guarded?.mayHaveCommitted ? checkIfAborted(check, session!) : check', 'check'),
+    ],
     by: test('a COMMIT whose reply was lost is no refusal'),
   },
 ];
