@@ -85,13 +85,14 @@ export async function joinCell<M extends MachineTypes>(
     network?.close();
     throw error;
   }
-  const { cell, close, holdsOnlyCopy } = opened;
+  const { cell, place, close, holdsOnlyCopy } = opened;
   isolation = network && new Isolation(name, cell, network.sendText, realClock, leaseMs ?? DEFAULT_LEASE_MS);
   notices = network && new DisruptionNotices(cell, network.sendText, realClock, leaseMs ?? DEFAULT_LEASE_MS);
   // A gateway that serves another cell of this name may answer at a former member's address.
   const isCutOffAlone = () => !holdsOnlyCopy() && isolation?.isAlone === true;
   return {
     cell,
+    place,
     holdsOnlyCopy,
     isCutOffAlone,
     isOutOfService: () => isCutOffAlone() || (!holdsOnlyCopy() && isolation?.isDeniedAlone === true),

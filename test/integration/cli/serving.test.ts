@@ -1,5 +1,5 @@
 /** The server commands print their address, serve requests there, and exit on a signal. */
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect } from 'vitest';
@@ -101,6 +101,8 @@ describe.concurrent('server commands', () => {
     };
     const before = await start();
     const { session } = await WireClient.connect(before.port);
+    const shared = readdirSync(folder).filter((name) => statSync(join(folder, name)).mode & 0o077);
+    expect(shared, 'files that other users can read').toEqual([]);
     before.serving.kill('SIGTERM');
     expect((await before.serving.ended).code).toBe(0);
     const after = await start();

@@ -7,6 +7,7 @@ import { CONFIG } from '../machine/paths.js';
 import type { Node } from '../machine/tree.js';
 import type { CopiedNode } from '../machine/types.js';
 import { sameAcl } from './block.js';
+import { Ledger, RESERVED } from './ledger.js';
 import { childPath, type Source, type SourceNode } from './source.js';
 import { LOWEST_AFTER_IMPORT, zxidAbove } from './zxids.js';
 
@@ -16,29 +17,38 @@ export type Target = MigrationTarget<ZooKeeperTypes>;
 const COMMAND_BYTES = 250_000;
 /** The node data that is requested from the source at once. */
 const READ_BYTES = 4_000_000;
-/** The server's own nodes. It counts the usage of quotas there. */
-const RESERVED = /^\/zookeeper(\/|$)/;
+const LEDGER_TRIES = 5;
 
 export class Copier {
   copied = 0;
   removed = 0;
+  /** Whether to compare each node with the ledger too. A cut-over does not, because a following import may still write. */
+  isFollowing = false;
   /** The next command. */
   #nodes: CopiedNode[] = [];
   #gone: string[] = [];
   #bytes = 0;
+  readonly #ledger: Ledger;
 
   constructor(
     private readonly source: Source,
     private readonly target: Target,
     private readonly cell: string,
     private readonly overwrite: boolean,
-  ) {}
+  ) {
+    this.#ledger = new Ledger(target);
+  }
 
   /** @throws TenureError `BadOption` if a client has written to the cell */
   async checkUnused(): Promise<void> {
     await this.target.sync();
     await this.target.step(() => this.source.sync());
     for (const [path, node] of this.target.state.entries()) this.#checkCopied(path, node);
+    // A following import may write between the reads of the ledger and of the cell.
+    for (let tries = 1; !(await this.#ledger.open()) && !this.overwrite; tries += 1) {
+      if (tries === LEDGER_TRIES) throw this.#inUse(undefined);
+      await this.target.sync();
+    }
   }
 
   /**
@@ -53,6 +63,7 @@ export class Copier {
     let bytes = 0;
     for (const node of nodes) {
       if (!(await this.#prepare(node))) continue;
+      this.#checkUnchanged(node.path);
       wanted.push(node);
       bytes += node.dataLength;
       if (bytes < READ_BYTES) continue;
@@ -64,6 +75,11 @@ export class Copier {
   }
 
   async flush(): Promise<void> {
+    await this.#send();
+    await this.#ledger.settle();
+  }
+
+  async #send(): Promise<void> {
     const nodes = this.#nodes;
     const gone = this.#gone;
     this.#nodes = [];
@@ -72,22 +88,34 @@ export class Copier {
     if (nodes.length + gone.length === 0) return;
     // The zxids of the nodes must not exceed the cell's own.
     if (this.#keepsZxids) await this.target.advance(zxidAbove(this.source));
-    await this.target.write({ do: 'copy', nodes, gone });
+    await this.#ledger.write(nodes, gone);
   }
 
   get #keepsZxids(): boolean {
     return this.target.version >= ZXID_VERSION;
   }
 
-  /** A copied node keeps the source's zxid, so one with a zxid that the source has not issued is a client's. */
+  /**
+   * A copied node keeps the source's zxid, so one with a zxid that the source has not issued is a client's. That also
+   * finds ephemeral nodes, which the ledger leaves out.
+   */
   #checkCopied(path: string, { mzxid }: Node): void {
     const lastCopied = this.target.index < LOWEST_AFTER_IMPORT ? 0 : this.source.lastZxid;
-    if (this.overwrite || mzxid <= lastCopied || RESERVED.test(path)) return;
-    throw new TenureError(
-      'BadOption',
-      `Clients have written to cell ${show(this.cell)}, for example to ${show(path)}, or it was imported from another ` +
-        'ZooKeeper. The import would delete that data. Check --cell. To discard the data, add --overwrite.',
-    );
+    if (!this.overwrite && mzxid > lastCopied && !RESERVED.test(path)) throw this.#inUse(path);
+  }
+
+  #checkUnchanged(path: string): void {
+    if (this.isFollowing && !this.overwrite && !this.#ledger.isUnchanged(path)) throw this.#inUse(undefined);
+  }
+
+  #inUse(path: string | undefined): TenureError {
+    const cell = `cell ${show(this.cell)}`;
+    const problem =
+      path === undefined
+        ? `Clients have changed ${cell} since the last import, or another import is running, or a release before 0.15 has made it.`
+        : `Clients have written to ${cell}, for example to ${show(path)}, or it was imported from another ZooKeeper.`;
+    const remedy = 'The import would undo their changes. Check --cell. To discard the changes, add --overwrite.';
+    return new TenureError('BadOption', `${problem} ${remedy}`);
   }
 
   /** Removes from the cell what the source's node replaces, and returns whether the node must be copied. */
@@ -147,7 +175,7 @@ export class Copier {
 
   async #makeRoom(item: CopiedNode | string): Promise<void> {
     const bytes = Buffer.byteLength(JSON.stringify(item));
-    if (this.#bytes + bytes > COMMAND_BYTES) await this.flush();
+    if (this.#bytes + bytes > COMMAND_BYTES) await this.#send();
     this.#bytes += bytes;
   }
 }

@@ -97,6 +97,20 @@ test('a Consul that shows no keys is refused only if its ACLs deny a caller with
   expect(await read()).toMatchObject({ keys: [] });
 });
 
+test('a Consul that denies by default needs a token, also if it shows some keys', async () => {
+  const key = { Key: 'public', Value: null, Flags: 0, CreateIndex: 1, ModifyIndex: 1, LockIndex: 0 };
+  const server = createServer((_, response) =>
+    response
+      .writeHead(200, { 'x-consul-index': '17', 'x-consul-default-acl-policy': 'deny' })
+      .end(JSON.stringify([key])),
+  );
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  onTestFinished(() => void server.close());
+  const url = new URL(`http://127.0.0.1:${(server.address() as AddressInfo).port}`);
+  await expect(readConsul({ url }, undefined, () => {})).rejects.toThrow('CONSUL_HTTP_TOKEN');
+  expect((await readConsul({ url }, 'secret', () => {})).keys).toHaveLength(1);
+});
+
 test("Eureka's instances are read with a login, and an answer that cannot be used writes nothing", async () => {
   const table = await freshTable();
   const { instance } = registration('WEB', 'ada', { overriddenStatus: 'OUT_OF_SERVICE', metadata: { zone: 'a' } });

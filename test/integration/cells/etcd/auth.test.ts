@@ -140,3 +140,33 @@ test('a token works at a gateway that starts after all others have stopped', asy
   await ada.put('app/a');
   await expect(ada.put('other')).rejects.toThrow('permission denied');
 });
+
+const post = (port: number, path: string, body: object, headers = {}) =>
+  fetch(`http://127.0.0.1:${port}/v3/${path}`, { method: 'POST', body: JSON.stringify(body), headers });
+
+test('a web page cannot write, but the same call without its `Origin` can', async () => {
+  const { port } = (await newCell()()).gateway;
+  const put = async (headers: object) => (await post(port, 'kv/put', { key: btoa('a') }, headers)).status;
+  expect([await put({ origin: 'https://example.com' }), await put({})]).toEqual([403, 200]);
+});
+
+test('a gateway that needs authentication refuses to disable it, and warns if another gateway does', async () => {
+  const reports: string[] = [];
+  const shared = { memory: cellInMemory(), leaseMs: 20_000, etcd: { port: 0 }, needsAuthentication: true };
+  const local = await startGateway(etcdProtocol, shared);
+  onTestFinished(() => local.close());
+  const login = { name: 'root', password: 'secret' };
+  await post(local.port, 'auth/user/add', login);
+  await post(local.port, 'auth/user/grant', { user: 'root', role: 'root' });
+  await post(local.port, 'auth/enable', {});
+  const report = ({ message }: Error) => reports.push(message);
+  const wide = await startGateway(etcdProtocol, { ...shared, host: '0.0.0.0', report });
+  onTestFinished(() => wide.close());
+  const disable = async (port: number) => {
+    const { token } = await (await post(port, 'auth/authenticate', login)).json();
+    return (await post(port, 'auth/disable', {}, { authorization: token })).ok;
+  };
+  expect([await disable(wide.port), await disable(local.port)]).toEqual([false, true]);
+  expect((await post(wide.port, 'kv/range', { key: btoa('a') })).ok).toBe(true);
+  expect(reports).toEqual([expect.stringContaining('auth enable')]);
+});

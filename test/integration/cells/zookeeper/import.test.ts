@@ -361,6 +361,29 @@ describe('a cell that clients have written to', () => {
     expect(await overwriting.copy()).toMatchObject({ removed: 1 });
   });
 
+  test.each([
+    ['deleted a node', { ask: 'delete', path: '/queue/job', version: -1 }],
+    ['closed an ACL', { ask: 'setAcl', path: '/queue/job', acl: [[17, 'world', 'anyone']], version: -1 }],
+  ] as const)('is refused by another import after a client has %s', async (_, change) => {
+    const { moving, old, address, cell, port } = await sourceInEpoch(1);
+    await create(old, '/queue/job');
+    await moving.cutOver();
+    const again = await Import.open(address, { memory: cell });
+    onTestFinished(() => again.close());
+    await again.copy();
+    expect((await ask(await WireClient.connect(port), change)).error).toBe(0);
+    await expect(again.cutOver()).rejects.toThrow(/since the last import.*--overwrite/);
+  });
+
+  test('is refused after a client has used up a sequence number', async () => {
+    const { moving, port } = await sourceInEpoch(1);
+    await moving.cutOver();
+    const now = await WireClient.connect(port);
+    await create(now, '/queue/n');
+    await ask(now, { ask: 'delete', path: '/queue/n', version: -1 });
+    await expect(moving.cutOver()).rejects.toThrow('--overwrite');
+  });
+
   test.each(['/order', '/queue'])('stops an import that follows changes, and would replace %s', async (path) => {
     const { moving, old, port } = await sourceInEpoch(1);
     let isCopied = false;

@@ -73,6 +73,19 @@ test('a whitelist refuses the other words, except `srvr`', async () => {
   expect(answers.map((answer) => answer.includes('is not executed'))).toEqual([false, false, true, true]);
 });
 
+test.each([
+  [undefined, false],
+  [['cons', 'stat'], true],
+])('with required SASL and the whitelist %j, `cons` and `stat` show the clients: %s', async (allowedWords, isShown) => {
+  const sasl = { users: new Map([['ada', 'secret']]), isRequired: true };
+  const strict = await startGateway(zookeeperProtocol, { zookeeper: { port: 0, sasl, allowedWords } });
+  onTestFinished(() => strict.close());
+  await WireClient.connect(strict.port);
+  const [cons, stat] = [await answerTo('cons', strict), await answerTo('stat', strict)];
+  expect([cons.includes('/127.0.0.1:'), stat.includes('/127.0.0.1:')]).toEqual([isShown, isShown]);
+  expect(stat).toContain('Mode:');
+});
+
 test("`cons` has ZooKeeper's fields in its order, with the last request of each session", async () => {
   const client = await WireClient.connect(gateway.port);
   const fieldsOfSession = async () => {
