@@ -183,6 +183,14 @@ test.each<[string, string | undefined, (app: App) => Stack, string[]]>([
   expect(warningsOf(addJob(new Stack(shop.node.scope, 'Jobs'), work))).toEqual(warnings);
 });
 
+test('a family that is shared in one account and Region fails the synthesis', () => {
+  const app = makeApp();
+  const [shop, staging, jobs] = ['Shop', 'Staging', 'Jobs'].map((id) => makeStack({ app, id, region: 'eu-west-1' }));
+  addTask(staging!, { family: 'shop' });
+  addJob(jobs!, { taskDefinition: addTask(shop!, { family: 'shop' }), cluster: new Cluster(shop!, 'Cluster') });
+  expect(() => app.synth()).toThrow('tenure:sharedFamily');
+});
+
 function registered(work: Partial<ContainerFamilyWork> = {}) {
   const stack = makeStack();
   const taskRole = Role.fromRoleArn(stack, 'Role', 'arn:aws:iam::123456789012:role/shop');

@@ -70,6 +70,7 @@ describe('sidecars', () => {
     const template = new Synthesised(stack);
     const settings = JSON.parse(template.environment('Export/Job/Function').TENURE_JOB_CONTAINER!);
     expect([settings.name, settings.alternatives]).toEqual([name, alternatives]);
+    expect(settings.sidecars !== undefined).toBe(warnings.includes('essentialSidecar'));
   });
 });
 

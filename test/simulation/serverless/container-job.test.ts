@@ -165,6 +165,17 @@ test.each([
   },
 );
 
+test.each([
+  [{ exitCode: 137, reason: 'OutOfMemoryError: Container killed due to memory usage' }, ['sidecar'], 'failed'],
+  [{ exitCode: 137, reason: 'OutOfMemoryError: Container killed due to memory usage' }, undefined, 'done'],
+  [{ exitCode: 1 }, ['sidecar'], 'done'],
+])('if a sidecar ends with %o, and %o are essential, the run is %s', async (sidecar, sidecars, outcome) => {
+  const job = jobWith({ sidecar });
+  job.settings = { ...job.settings, sidecars };
+  await job.tick(5);
+  expect(await outcomesOf(job)).toEqual([outcome]);
+});
+
 describe('a lack of capacity', () => {
   const DAILY = { cron: '0 10 * * *' };
 
