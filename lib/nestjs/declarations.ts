@@ -2,20 +2,22 @@
 import { MetadataScanner } from '@nestjs/core';
 import { TenureError } from '../base/errors.js';
 import type { JobOptions } from '../election/jobs/job-options.js';
-import type { MethodOptions } from './options.js';
+import type { FromProvider, MethodOptions } from './options.js';
 
 /** The arguments of one decorator. */
 export interface Declaration {
   readonly name: string;
   /** Undefined for permanent work. */
-  readonly schedule?: JobOptions;
-  readonly options?: MethodOptions;
+  readonly job?: { readonly schedule: FromProvider<string | JobOptions> };
+  readonly options: FromProvider<MethodOptions>;
 }
 
 export interface DeclaredMethod extends Declaration {
   /** Such as `Billing.sendInvoices()`, for messages. */
   readonly label: string;
   readonly provider: object;
+  /** The method itself, to check its kind. */
+  readonly declared: unknown;
   readonly call: (...args: unknown[]) => unknown;
 }
 
@@ -49,6 +51,7 @@ export function methodsOf(provider: unknown): DeclaredMethod[] {
       ...declaration,
       label: `${prototype.constructor.name}.${method}()`,
       provider,
+      declared: Reflect.get(provider, method),
       call: (...args: unknown[]) => (provider as Record<string, DeclaredMethod['call']>)[method]!(...args),
     }));
   });

@@ -1,8 +1,8 @@
 /** The decorators that give a method an election. */
 import type { JobHandler, JobOptions } from '../election/jobs/job-options.js';
 import type { Work } from '../election/term/work.js';
-import { addDeclaration } from './declarations.js';
-import { checkOptions, type MethodOptions } from './options.js';
+import { addDeclaration, type Declaration } from './declarations.js';
+import { checkOptions, type FromProvider, type MethodOptions } from './options.js';
 
 /** A method decorator that compiles only on a method of `Provider` that can take the arguments of `Handler`. */
 export type TenureDecorator<Handler, Provider = object> = <Method extends Handler>(
@@ -16,19 +16,18 @@ export type TenureDecorator<Handler, Provider = object> = <Method extends Handle
  * of a {@link JobHandler}. A method with other parameters does not compile.
  *
  * @param name the name of the job's election. Another name is another job, so keep it when you refactor
- * @param schedule a cron expression in UTC, or the options of `Election.schedule()`, such as `timeZone`
- * @param options the options of this job's election
+ * @param schedule a cron expression in UTC, or the options of `Election.schedule()`, such as `timeZone`; or a
+ * function that returns either when the application starts, with the provider as `this`
+ * @param options the options of this job's election, or such a function
  * @throws TenureError `BadOption`
  */
 export function TenureJob<Provider extends object = object>(
   name: string,
-  schedule: string | JobOptions,
-  options: MethodOptions<Provider> = {},
+  schedule: FromProvider<string | JobOptions, Provider>,
+  options: FromProvider<MethodOptions<Provider>, Provider> = {},
 ): TenureDecorator<JobHandler, Provider> {
-  checkOptions('@TenureJob()', options);
-  const jobOptions = typeof schedule === 'string' ? { cron: schedule } : { ...schedule };
-  return (prototype, method) =>
-    addDeclaration(prototype, method, { name, schedule: jobOptions, options: options as MethodOptions });
+  if (typeof options !== 'function') checkOptions('@TenureJob()', options);
+  return (prototype, method) => addDeclaration(prototype, method, { name, job: { schedule }, options } as Declaration);
 }
 
 /**
@@ -36,13 +35,14 @@ export function TenureJob<Provider extends object = object>(
  * aborts. A method with other parameters does not compile.
  *
  * @param name the name of the work's election
- * @param options the options of this work's election, such as `healthCheck` and `value`
+ * @param options the options of this work's election, such as `healthCheck` and `value`; or a function that returns
+ * them when the application starts, with the provider as `this`
  * @throws TenureError `BadOption`
  */
 export function TenureWork<Provider extends object = object>(
   name: string,
-  options: MethodOptions<Provider> = {},
+  options: FromProvider<MethodOptions<Provider>, Provider> = {},
 ): TenureDecorator<Work, Provider> {
-  checkOptions('@TenureWork()', options);
-  return (prototype, method) => addDeclaration(prototype, method, { name, options: options as MethodOptions });
+  if (typeof options !== 'function') checkOptions('@TenureWork()', options);
+  return (prototype, method) => addDeclaration(prototype, method, { name, options } as Declaration);
 }

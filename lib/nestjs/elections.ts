@@ -1,14 +1,15 @@
 /** The elections of an application's decorated methods, from their creation until shutdown. */
+import { types } from 'node:util';
 import { Logger } from '@nestjs/common';
 import type { DiscoveryService, ModuleRef } from '@nestjs/core';
 import { show, TenureError } from '../base/errors.js';
-import { checkFlag, definedOverrides } from '../base/option-checks.js';
+import { badOption, checkFlag, checkHandler, definedOverrides } from '../base/option-checks.js';
 import { Election } from '../election/election.js';
-import { resolveJob } from '../election/jobs/job-options.js';
+import { type JobOptions, resolveJob } from '../election/jobs/job-options.js';
 import type { ElectionOptions } from '../election/options.js';
 import { type DeclaredMethod, methodsOf } from './declarations.js';
 import { checkedMethods, providersOf } from './discovery.js';
-import { bindHealthCheck, checkOptions, type TenureOptions } from './options.js';
+import { bindHealthCheck, checkOptions, type MethodOptions, type TenureOptions } from './options.js';
 
 /** An `Election` needs a table's name, even in a disabled module that has none. */
 const NO_TABLE = 'tenure-module-is-disabled';
@@ -22,8 +23,10 @@ export class TenureElections {
   readonly #discovery: DiscoveryService;
   readonly #moduleRef: ModuleRef;
   readonly #elections = new Map<string, Election>();
-  /** Empty until {@link check}. */
-  #methods: readonly DeclaredMethod[] = [];
+  /** Undefined until {@link check}, before which a provider may not be constructed. */
+  #methods: readonly DeclaredMethod[] | undefined;
+  readonly #schedules = new Map<string, JobOptions>();
+  readonly #disabledMethods = new Set<string>();
 
   /** @internal */
   constructor(options: TenureOptions, discovery: DiscoveryService, moduleRef: ModuleRef) {
@@ -39,7 +42,7 @@ export class TenureElections {
   /**
    * Returns the election of a decorated method, such as for `forwardToLeader()` or for its events. It works in a
    * constructor, also in that of the method's own provider. The module starts and closes the election, so do neither.
-   * In a disabled module, the election stays `idle`.
+   * For a disabled module or method, the election stays `idle`.
    *
    * @param name the name in `@TenureJob()` or `@TenureWork()`
    * @throws TenureError `BadOption` if no method has this name, or if the election's options are invalid
@@ -57,17 +60,28 @@ export class TenureElections {
     }
     this.#methods = checkedMethods(this.#discovery, this.#moduleRef);
     for (const method of this.#methods) {
-      const { name, schedule, call } = method;
-      if (schedule) onBehalfOf(method, () => resolveJob('schedule()', call, schedule));
+      const { name, job, provider, declared, call } = method;
       if (!this.#elections.has(name)) this.#create(method);
+      onBehalfOf(method, () => {
+        checkHandler('The method', 'a function that is given the leadership', declared);
+        // The replicas on which a method does not run may lack the setting for its schedule.
+        if (job === undefined || this.#disabledMethods.has(name)) return;
+        if (this.#isDisabled && typeof job.schedule === 'function') return;
+        const given = typeof job.schedule === 'function' ? job.schedule.call(provider) : job.schedule;
+        const schedule = typeof given === 'string' ? { cron: given } : { ...given };
+        resolveJob('schedule()', call, schedule);
+        this.#schedules.set(name, schedule);
+      });
     }
   }
 
   /** @internal */
   start(): void {
     if (this.#isDisabled) return;
-    for (const { name, schedule, label, call } of this.#methods) {
+    for (const { name, label, call } of this.#methods ?? []) {
+      if (this.#disabledMethods.has(name)) continue;
       const election = this.get(name);
+      const schedule = this.#schedules.get(name);
       // Not awaited: both calls last until shutdown, and a standby must finish starting too.
       const running = schedule ? election.schedule(call, schedule) : election.run(call);
       running.catch(logError);
@@ -94,7 +108,9 @@ export class TenureElections {
   }
 
   #create(method: DeclaredMethod): Election {
-    const { name, options = {} } = method;
+    const { name } = method;
+    const { disabled, ...options } = onBehalfOf(method, () => this.#optionsOf(method));
+    if (disabled) this.#disabledMethods.add(name);
     const healthCheck = bindHealthCheck(options.healthCheck, () => this.#providerOf(name));
     const own = definedOverrides({ ...options, healthCheck });
     const election = onBehalfOf(method, () => Election.fromEnvironment({ ...this.#options, ...own, name }));
@@ -103,8 +119,21 @@ export class TenureElections {
     return election;
   }
 
+  #optionsOf({ options: given, provider }: DeclaredMethod): MethodOptions {
+    if (typeof given === 'function' && this.#isDisabled) return {}; // a test may lack the settings that it reads
+    if (typeof given === 'function' && this.#methods === undefined) {
+      const message = 'its options are a function, which needs the constructed provider.';
+      throw new TenureError('BadOption', `${message} Call get() in onApplicationBootstrap() or later.`);
+    }
+    const options = typeof given === 'function' ? given.call(provider) : given;
+    checkOptions('the decorator', options);
+    if (types.isPromise(options)) throw badOption('The options of the decorator', 'an object, and no promise', options);
+    checkFlag('disabled', options.disabled);
+    return options;
+  }
+
   #providerOf(name: string): object {
-    return this.#methods.find((method) => method.name === name)!.provider;
+    return this.#methods!.find((method) => method.name === name)!.provider;
   }
 }
 

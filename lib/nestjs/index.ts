@@ -7,4 +7,4 @@
 export { type TenureDecorator, TenureJob, TenureWork } from './decorators.js';
 export { TenureElections } from './elections.js';
 export { TenureModule } from './module.js';
-export type { MethodOptions, TenureOptions } from './options.js';
+export type { FromProvider, MethodOptions, TenureOptions } from './options.js';

@@ -13,6 +13,8 @@ export interface TenureOptions extends Partial<Omit<ElectionOptions, 'name'>> {
 
 /** The options of one method's election. Each replaces the same option of `TenureModule.forRoot()`. */
 export interface MethodOptions<Provider = object> extends Partial<Omit<ElectionOptions, 'name' | 'healthCheck'>> {
+  /** Keeps the method from running in this process. Unlike `suspended`, it stops no other replica. Default `false`. */
+  readonly disabled?: boolean | undefined;
   /**
    * A {@link HealthCheck} of this election only. It is called with the method's provider as `this`. Default: that of
    * the module.
@@ -25,6 +27,9 @@ export interface MethodOptions<Provider = object> extends Partial<Omit<ElectionO
       })
     | undefined;
 }
+
+/** An argument of a decorator, or a function that returns it. That is called once, with the provider as `this`. */
+export type FromProvider<Value, Provider = object> = Value | ((this: Provider) => Value);
 
 /**
  * Checks the shape of the options. The `Election` checks each option.

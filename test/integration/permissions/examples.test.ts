@@ -112,7 +112,7 @@ const WITHOUT_POLICY: Readonly<Record<string, RegExp>> = {
   'sends no request': /^(ecs-service\/start\.sh|forward\/(health|streams)\.ts|serverless-election\/work\.ts)$/,
   'a function that saves a checkpoint, as forward/server.ts does': /^checkpoint\.ts$/,
   'sends the requests of once.ts, and a transaction as in cloud/locks.test.ts': /^once\//,
-  'sends the requests of worker.ts': /^(supervisors\/leader\.mjs|nestjs\/(counter|poller)\.ts)$/,
+  'sends the requests of worker.ts': /^(supervisors\/leader\.mjs|nestjs\/(counter|poller|reports)\.ts)$/,
   'sends the requests of workforce/worker.ts and workforce/submitter.ts': /^nestjs\/receipts\.ts$/,
   'a client of an agent or a gateway': /^(http|sidecar|etcd|zookeeper|registry)\//,
   'runs under the policy of its stack in e2e/aws/scenarios/order-locks.ts': /^order-locks\/handler\.ts$/,

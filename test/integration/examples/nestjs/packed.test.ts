@@ -23,7 +23,7 @@ interface Step {
 }
 
 /** The number of tests in app/module.spec.ts. */
-const SPECS = 18;
+const SPECS = 21;
 /** The address of the example's `Counter`. Its only server leads, so nothing is sent there. */
 const SPEC_ENV = { OWN_URL: 'http://127.0.0.1:9' };
 const PERIODS_MS = { invoices: 2_000, reports: 1_000 };

@@ -10,6 +10,7 @@ import { TenureElections, TenureJob, TenureModule, TenureWork } from 'tenure/nes
 import { Billing } from '../../../../../examples/nestjs/billing.js';
 import { Counter } from '../../../../../examples/nestjs/counter.js';
 import { Poller } from '../../../../../examples/nestjs/poller.js';
+import { Config, Reports } from '../../../../../examples/nestjs/reports.js';
 
 declare const test: (name: string, body: () => Promise<void>) => void;
 
@@ -69,6 +70,53 @@ test('a bad schedule fails', async () => {
     run(): void {}
   }
   await assert.rejects(start([Nightly]), /Nightly\.run\(\) cannot run as "nightly"/);
+});
+
+test('a generator fails', async () => {
+  class Nightly {
+    @TenureJob('nightly', '@daily')
+    async *run(): AsyncGenerator<void> {}
+  }
+  await assert.rejects(start([Nightly]), /Nightly\.run\(\).*generator/);
+});
+
+test('a schedule and options come from a provider, and a disabled method needs no schedule', async () => {
+  const startWith = (values: Record<string, string>) =>
+    start([Reports, { provide: Config, useValue: { getOrThrow: (name: string) => values[name] } }]);
+  const scheduleOf = async (values: Record<string, string>) => {
+    const app = await startWith(values);
+    const election = app.get(TenureElections).get('reports');
+    let status = await election.jobStatus();
+    while (values.ROLE === 'worker' && status?.schedule?.cron !== values.REPORTS_CRON)
+      status = await election.jobStatus();
+    await app.close();
+    return status?.schedule?.cron;
+  };
+  assert.equal(await scheduleOf({ ROLE: 'worker', REPORTS_CRON: '0 4 1 1 *' }), '0 4 1 1 *');
+  assert.equal(await scheduleOf({ ROLE: 'web' }), '0 4 1 1 *');
+  await assert.rejects(startWith({ ROLE: 'worker' }), /Reports\.send\(\).*`cron`/);
+  await (await start([Reports, { provide: Config, useValue: {} }], [TenureModule.forRoot({ disabled: true })])).close();
+});
+
+test('a disabled method does not lead, and the others do', async () => {
+  const hasLed = deferred();
+  const ran: string[] = [];
+  class Shop {
+    @TenureWork('switched-off', { ...TIMINGS, disabled: true })
+    off(): void {
+      ran.push('off');
+    }
+
+    @TenureWork('switched-on', TIMINGS)
+    async on({ signal }: Leadership): Promise<void> {
+      hasLed.resolve();
+      await once(signal, 'abort');
+    }
+  }
+  const app = await start([Shop]);
+  await hasLed.promise;
+  assert.deepEqual([app.get(TenureElections).get('switched-off').state, ran], ['idle', []]);
+  await app.close();
 });
 
 for (const scope of [Scope.REQUEST, Scope.TRANSIENT]) {
