@@ -44,9 +44,9 @@ async function sendStatement({ fence }: Leadership, customer: string, day: strin
   const statement = {
     TableName,
     Key: { id: `customer#${customer}` },
-    UpdateExpression: 'SET statementOf = :day ADD statements :one',
-    ConditionExpression: 'attribute_not_exists(statementOf) OR statementOf < :day',
-    ExpressionAttributeValues: { ':day': day, ':one': 1 },
+    UpdateExpression: 'ADD statementDays :days, statements :one',
+    ConditionExpression: 'NOT contains(statementDays, :day)', // not only the last day: an earlier one can be retried
+    ExpressionAttributeValues: { ':day': day, ':days': new Set([day]), ':one': 1 },
   };
   try {
     await fence.write(documents, [{ Update: statement }]);

@@ -7,7 +7,8 @@ const cluster = new Cluster({ name: 'shop', tableName: process.env.TENURE_TABLE 
 const pool = new Workforce({ cluster, name: 'sums', tableName: process.env.TENURE_WORK_TABLE ?? 'tenure-work' });
 cluster.on('error', (error) => console.error(error.message));
 
-await pool.submit([1, 2, 3], { key: 'order-17' });
+const { conflict } = await pool.submit([1, 2, 3], { key: 'order-17' });
+if (conflict) throw new Error('The key order-17 already has a task with another payload.');
 const { state, value } = await pool.result('order-17', { signal: AbortSignal.timeout(60_000) });
 console.log(`order-17 is ${state}: ${value}`);
 

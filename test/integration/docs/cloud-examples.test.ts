@@ -1,6 +1,6 @@
 /** Runs the AWS examples: invokes the handlers, and synthesises the stacks. */
 
-import { DynamoDBDocumentClient, GetCommand } from '@aws-sdk/lib-dynamodb';
+import { DynamoDBDocumentClient, GetCommand, PutCommand } from '@aws-sdk/lib-dynamodb';
 import { App, Stack } from 'aws-cdk-lib';
 import type { Template } from 'aws-cdk-lib/assertions';
 import { AttributeType, StreamViewType, TableV2 } from 'aws-cdk-lib/aws-dynamodb';
@@ -67,7 +67,8 @@ const item = async (id: string) =>
 
 function invocation(timeoutMs: number) {
   const end = performance.now() + timeoutMs;
-  return { getRemainingTimeInMillis: () => Math.max(0, Math.round(end - performance.now())) };
+  const getRemainingTimeInMillis = () => Math.max(0, Math.round(end - performance.now()));
+  return { awsRequestId: crypto.randomUUID(), getRemainingTimeInMillis };
 }
 
 const TICK = { source: 'aws.events', 'detail-type': 'Scheduled Event', detail: {} };
@@ -83,7 +84,21 @@ describe('functions', () => {
     const other = await import('../../../examples/lambda.js');
     await expect(other.handler(event, invocation(20_000))).rejects.toThrow(/reserved for remind-us-east-1/);
     expect(await handler(event, invocation(20_000))).toEqual({ reminded: 2 });
-    expect(await item('c1')).toEqual({ id: 'c1', reminders: 2, 'fence:reminders': 2 });
+    expect(await item('c1')).toMatchObject({ id: 'c1', reminders: 2, 'fence:reminders': 2 });
+  });
+
+  test('lambda.ts: an event that is retried after a later one reminds nobody twice, and a refusal is no repeat', async () => {
+    within(environment('retries'));
+    vi.resetModules();
+    const { handler } = await import('../../../examples/lambda.js');
+    const send = (awsRequestId: string, ...customers: string[]) =>
+      handler({ customers }, { ...invocation(20_000), awsRequestId });
+    await send('first', 'r1'); // as if it had failed before its second customer
+    await send('second', 'r1');
+    expect(await send('first', 'r1', 'r2')).toEqual({ reminded: 1 });
+    expect([await item('r1'), await item('r2')]).toMatchObject([{ reminders: 2 }, { reminders: 1 }]);
+    await documents.send(new PutCommand({ TableName: workTable, Item: { id: 'r3', 'fence:retries': 99 } }));
+    await expect(send('third', 'r3')).rejects.toThrow();
   });
 
   test('heartbeater-work.ts: resumes its feed in each term, and counts each payment once', async () => {

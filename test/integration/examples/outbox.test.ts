@@ -107,6 +107,14 @@ describe.skipIf(POSTGRES_PROGRAMS === undefined).concurrent('the outbox relay', 
     expect(outbox.received).toEqual([...ids(1, 41), ...ids(43, 60)]);
   });
 
+  test('a redirect to a login page is no delivery', async (context) => {
+    let requests = 0;
+    const outbox = await outboxOf(context, 2, () => (++requests === 1 ? 302 : 200), { location: '/login' });
+    const relay = outbox.startRelay();
+    await outbox.drained();
+    expect([outbox.received, relay.output]).toEqual([[1, 2], expect.stringMatching(/Message 1 failed: .*302/)]);
+  });
+
   test('a receiver that stays down fails the work, and loses no message', async (context) => {
     let isDown = true;
     const outbox = await outboxOf(context, 60, (id) => (isDown && id > 5 ? 503 : 200), { 'retry-after': '3600' });

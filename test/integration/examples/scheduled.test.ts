@@ -106,6 +106,9 @@ test.concurrent('concurrent and repeated invocations produce one statement for e
 
   expect((await all[1]!.invoke(TOMORROW)).result).toMatchObject({ day: '2026-11-22', ran: true, sent: 20 });
   expect(await stage.statements()).toEqual(Array(20).fill(2));
+
+  const yesterday = { time: '2026-11-20T06:00:00Z' };
+  expect((await all[1]!.invoke(yesterday)).result, 'a late retry of an earlier day').toMatchObject({ sent: 20 });
 });
 
 test.concurrent.for(['SIGKILL', 'SIGSTOP'] as const)(

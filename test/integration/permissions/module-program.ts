@@ -13,7 +13,7 @@ import { until } from '../../support/until.js';
 
 const tableName = process.env.TENURE_TABLE!;
 const documents = DynamoDBDocumentClient.from(new DynamoDBClient({}));
-const context = { getRemainingTimeInMillis: () => 600_000 };
+const context = { awsRequestId: 'request-1', getRemainingTimeInMillis: () => 600_000 };
 const ignore = () => {};
 
 const MODULES: Readonly<Record<string, () => Promise<unknown>>> = {
