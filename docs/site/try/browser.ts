@@ -17,7 +17,7 @@ const BufferStub = {
   from: (text: string) => ({ toString: () => text.toWellFormed() }),
 };
 Object.assign(globalThis, {
-  process: { nextTick, env: {}, pid: 0, emitWarning: console.warn },
+  process: { nextTick, env: {}, pid: 0, emitWarning: console.warn, getBuiltinModule: () => ({ Agent: class {} }) },
   setImmediate: nextTick,
   Buffer: BufferStub,
 });
@@ -36,6 +36,7 @@ export const [accessSync, readdirSync, readFileSync, writeSync] = Array(4).fill(
 export const constants = {};
 export const isMainThread = true;
 export const inspect = String;
+export const debuglog = () => ({ enabled: false });
 export const [spawn, basename, resolve] = Array(3).fill(unavailable('process')) as (() => never)[];
 export const [createSocket, isIP, isIPv6, networkInterfaces] = Array(4).fill(unavailable('network')) as (() => never)[];
 export default { lookup: unavailable('network') };
@@ -53,7 +54,11 @@ export const marshall = (item: object) =>
 export const unmarshall = unavailable('items');
 export const convertToAttr = unavailable('items');
 export const setMaxListeners = () => {};
-export const types = { isNativeError: (value: unknown) => value instanceof Error };
+export const types = {
+  isNativeError: (value: unknown) => value instanceof Error,
+  isMap: (value: unknown) => value instanceof Map,
+  isSet: (value: unknown) => value instanceof Set,
+};
 export const isDeepStrictEqual = (a: unknown, b: unknown) => JSON.stringify(a) === JSON.stringify(b);
 export {
   Unavailable as Agent,

@@ -144,7 +144,7 @@ test('api.ts: a paused leader stops calling itself the leader before it notices,
   expect(roleOf(ada.election)).toBe('not the leader');
   ada.resume();
   await world.pass(1_000);
-  expect(lines).toEqual(['leading term 1', 'term 1 is over: expired']);
+  expect(lines).toEqual(['leading term 1', 'term 1 is over: expired', expect.stringMatching(/^LeadershipLost: /)]);
 });
 
 test('api.ts: a name replaces the one in the environment', async () => {

@@ -57,10 +57,11 @@ const IMPORTS: Record<string, string> = {
     "import { Cluster, type ClusterOptions, type Membership } from 'tenure/cluster';\n" +
     'declare const cluster: Cluster, me: Membership, saved: number | undefined;\n',
   'tenure/recipes.md':
-    "import { Agreement, Barrier, Configuration, MultiMutex, Mutex, ReadWriteLock, Semaphore } from 'tenure/recipes';\n" +
-    "import { TransactWriteCommand, UpdateCommand } from '@aws-sdk/lib-dynamodb';\n" +
+    "import { Agreement, Barrier, Configuration, MultiMutex, Mutex, Once, ReadWriteLock, Semaphore } from 'tenure/recipes';\n" +
+    "import { PutCommand, TransactWriteCommand, UpdateCommand } from '@aws-sdk/lib-dynamodb';\n" +
     'declare const mutex: Mutex, lock: ReadWriteLock, limits: Configuration<{ perSecond: number }>;\n' +
-    'declare const readPrices: any, replacePrices: any, addUp: any, limiter: any, query: any;\n',
+    'declare const readPrices: any, replacePrices: any, addUp: any, limiter: any, query: any;\n' +
+    'declare const once: Once, order: any, debit: any, receipt: any;\n',
   'tenure/opentelemetry.md':
     "import { instrumentElections, instrumentLocks, instrumentTasks, suppressBackgroundSpans } from 'tenure/opentelemetry';\n" +
     'declare const me: any, handler: any;\n',
