@@ -31,6 +31,10 @@ export function calendarOf({ periodMs, cron, timeZone }: JobSchedule): Calendar 
   if (cron !== undefined && periodMs !== undefined) {
     throw new TenureError('BadOption', 'A schedule has either `cron` or `periodMs`, but both are given. Remove one.');
   }
+  if (cron === undefined && periodMs === undefined) {
+    const message = 'A job needs a schedule, but both `cron` and `periodMs` are undefined. Give one of them.';
+    throw new TenureError('BadOption', `${message} If it comes from a variable, check that the variable is set.`);
+  }
   if (cron !== undefined) return cronCalendar(cron, checkTimeZone(timeZone ?? 'UTC'));
   if (timeZone !== undefined) {
     const message =
@@ -110,7 +114,8 @@ const isRestricted = (field = '*'): boolean => field !== '*' && field !== '?';
 /** Explains the forms that croner would misread, or reject without a useful message. */
 function standardMistake(fields: readonly string[]): string | undefined {
   const text = fields.join(' ');
-  if (/^(CRON_)?TZ=/.test(text)) return 'Give the time zone as its own option.';
+  if (/^(CRON_)?TZ=| ([a-z]+(\/[a-z][\w+-]*)+|UTC|GMT)$/i.test(text))
+    return 'Give the time zone as its own option: `timeZone`, or --time-zone for a command.';
   if (/^(rate\(|@every)/.test(text)) return 'Give a fixed interval as a period instead.';
   if (text.includes(':')) return 'It must repeat, and cannot be a date or a time of day.';
   if (fields.length === 6 && (fields[2] === '?' || fields[4] === '?')) {

@@ -84,6 +84,29 @@ describe.concurrent('unfinished firings', () => {
     expect(started).toEqual([3, 2, 1].map(firingOf));
   });
 
+  test('a range runs in order after a confirmation, and prints how to go on after a failure', async ({
+    cli,
+    scene,
+  }) => {
+    const host = hostOf(scene);
+    await fallBehind(host);
+    const started = serve(scene, host, firingOf(1));
+    const run = (from: string, until: string, ...flags: string[]) =>
+      cli.runInProcess(['job', 'run', scene.name, '--from', from, '--until', until, ...flags]);
+    const refused = [
+      await run(firingOf(4), firingOf(0)),
+      await run(firingOf(0), firingOf(4), '--yes'),
+      await run(firingOf(-1), firingOf(-2), '--yes'),
+      await run('2026-03-01', firingOf(0), '--yes'),
+    ];
+    expect([refused.map(({ code }) => code), started]).toEqual([[2, 2, 2, 2], []]);
+    expect(refused[0]!.err).toContain('5 firings');
+    const failed = await run(firingOf(4), firingOf(0), '--yes');
+    expect([failed.code, started]).toEqual([5, [4, 3, 2, 1].map(firingOf)]);
+    expect(failed.err).toContain(`--from ${firingOf(1)} --until ${firingOf(0)}`);
+    expect([(await run(firingOf(0), firingOf(-5), '--yes')).code, started.slice(4)]).toEqual([0, [firingOf(0)]]);
+  });
+
   test('are dismissed only after a confirmation, and only if they are listed', async ({ cli, scene }) => {
     const host = hostOf(scene);
     await fallBehind(host);

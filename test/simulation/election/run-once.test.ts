@@ -248,7 +248,7 @@ test.each([1, 3])('under random faults, periods start in order and at most %i ti
 describe('bad calls', () => {
   test.each<[unknown, string]>([
     [undefined, 'The options of runOnce() must be an object'],
-    [{}, '`periodMs` must be a whole number'],
+    [{}, '`cron` and `periodMs`'],
     [{ periodMs: '1h' }, '`periodMs` must be a whole number'],
     [{ periodMs: 1, at: 1_700_000_000 }, '`at` must be a valid Date'],
     [{ periodMs: 1, at: new Date('tomorrow') }, '`at` must be a valid Date'],

@@ -130,7 +130,10 @@ describe('a deployment', () => {
     await world.pass(10 * MINUTE);
     keep('new', { cron: '5,20 10 * * *' });
     await world.pass(20 * MINUTE);
-    expect([periods(), errors]).toEqual([['10:00', '10:20'], []]);
+    expect([periods(), errors]).toMatchObject([
+      ['10:00', '10:20'],
+      [{ code: 'Busy' }, { code: 'Busy' }],
+    ]);
   });
 
   test.each(['old', 'new'])('leaves the schedule of the hosts that remain, when the %s one stops', async (stopped) => {

@@ -1,6 +1,6 @@
 /** `tenure job pause` and `tenure job resume`, which stop and restart the firings of a job. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { formatDuration } from '../../../base/durations.js';
+import { formatDuration, formatTime } from '../../../base/durations.js';
 import { plainText } from '../../../base/plain-text.js';
 import type { Election } from '../../../election/election.js';
 import { type JobStatus, mayBeWorking } from '../../../election/jobs/job-status.js';
@@ -56,6 +56,7 @@ async function untilIdle(
   const isBusy = async (job: JobStatus) =>
     mayBeWorking(job) || ((await readWhileWaiting(until, () => mayBeAlive(job))) ?? true);
   let job = paused;
+  refusePendingRequest(call, name, job);
   for (let polls = 0; await isBusy(job); polls += 1) {
     if (performance.now() >= until) {
       if (options.json) printOutcome(call, { outcome: 'paused', job }, '');
@@ -75,7 +76,26 @@ async function untilIdle(
     if (job.pausedAt === undefined)
       throw new Failure(`${name} is not paused, because somebody has resumed it meanwhile.`, EXIT.notDone);
   }
+  refusePendingRequest(call, name, job);
   return job;
+}
+
+/** It does not wait for the request, because the hosts may be down. */
+function refusePendingRequest(call: CommandCall<PauseFlags>, name: string, job: JobStatus): void {
+  const { options } = call;
+  const { requestedAt, reruns: [firing] = [] } = job;
+  if (requestedAt === undefined && firing === undefined) return;
+  if (options.json) printOutcome(call, { outcome: 'paused', job }, '');
+  const request =
+    requestedAt === undefined
+      ? `the rerun for ${formatTime(firing!)}`
+      : `the run requested at ${formatTime(requestedAt)}`;
+  const resume = commandLine(options, 'job resume', [name]);
+  throw new Failure(
+    `${name} is paused, but ${request} can still start. Repeat the command after that run, or with --no-wait if it may ` +
+      `start. To hold it back too: ${resume} && ${commandLine(options, 'pause', [name])}`,
+    EXIT.notDone,
+  );
 }
 
 /**

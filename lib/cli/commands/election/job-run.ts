@@ -1,12 +1,19 @@
-/** `tenure job run`: requests a new run, a past firing or all unfinished firings, and waits for the hosts. */
+/** `tenure job run`: requests a new run, past firings or all unfinished firings, and waits for the hosts. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { formatDuration, formatTime } from '../../../base/durations.js';
 import { isTenureError } from '../../../base/errors.js';
 import type { Election } from '../../../election/election.js';
 import type { JobStatus } from '../../../election/jobs/job-status.js';
-import { AFTER_ACTION, electionPauseText, firingsText, newKeyText, runText } from '../../../election/jobs/job-view.js';
+import {
+  AFTER_ACTION,
+  electionPauseText,
+  firingsText,
+  newKeyText,
+  runText,
+  scheduleText,
+} from '../../../election/jobs/job-view.js';
 import { parseFiring } from '../../../election/jobs/rerun.js';
-import type { JobRun } from '../../../election/jobs/run-record.js';
+import type { FiringRange, JobRun } from '../../../election/jobs/run-record.js';
 import { isUnfinished, nextUnfinished } from '../../../election/jobs/unfinished.js';
 import type { CommandCall } from '../../command.js';
 import { confirmed } from '../../confirm.js';
@@ -15,6 +22,7 @@ import { parseDurationMs } from '../../option-values.js';
 import { commandLine, tableFlags } from '../../output/command-lines.js';
 import { existingJob, JOB_POLL_MS, printOutcome } from './job-command.js';
 import { unfinishedFacts } from './job-lines.js';
+import { firingsIn, rangeOf } from './job-range.js';
 import { readWhileWaiting } from './operator-command.js';
 
 /** By then, a host that keeps the schedule on a server has read the table. */
@@ -22,6 +30,8 @@ const SERVERS_POLLED_MS = 15_000;
 
 interface RunFlags {
   readonly firing?: string;
+  readonly from?: string;
+  readonly until?: string;
   readonly newKey?: boolean;
   readonly unfinished?: boolean;
   readonly yes?: boolean;
@@ -41,34 +51,83 @@ export async function runJob(call: CommandCall<RunFlags>): Promise<number> {
   const { args, connection, options } = call;
   const timeoutMs = parseDurationMs('--timeout', options.timeout);
   const firingAt = options.firing === undefined ? undefined : parseFiring(options.firing);
+  const range = rangeOf(options);
   await using election = connection.election(args[0]!);
   const running = { call, election, timeoutMs, target: election.name + tableFlags(options) };
   const job = await existingJob(call, election);
+  if (range !== undefined) return runRange(running, job, range);
   return options.unfinished ? runUnfinished(running, job) : runOne(running, job, firingAt);
 }
 
-/** Requests one firing at a time, so that a failure ends the command before any later firing has started. */
+/** @throws Failure unless the operator confirms these lines */
+async function confirmSeries({ call }: Running, step: string, lines: readonly string[]): Promise<void> {
+  if (call.options.yes) return;
+  for (const line of lines) call.note(line);
+  if (!(await confirmed(step, 'Run all of these firings?'))) throw new Failure('Cancelled.');
+}
+
+/**
+ * Requests one firing at a time, so that a failure ends the command before any later firing has started.
+ * @param next the firing after a time, or undefined at the end
+ * @param remedy how to go on after the failure of a firing, given as an ISO time
+ */
+async function runSeries(
+  running: Running,
+  before: JobStatus,
+  next: (after: number, job: JobStatus) => number | undefined,
+  remedy: (firing: string) => string,
+): Promise<{ exitCode: number; job: JobStatus }> {
+  let job = before;
+  for (let at = next(-1, job); at !== undefined; at = next(at, job)) {
+    const advice = `No later firing was requested. ${remedy(new Date(at).toISOString())}`;
+    const exitCode = await runOne(running, job, at).catch((error: unknown) => {
+      if (error instanceof Failure && error.exitCode === EXIT.timedOut) running.call.note(advice);
+      throw error;
+    });
+    if (exitCode !== EXIT.done) {
+      running.call.note(advice);
+      return { exitCode, job };
+    }
+    job = await existingJob(running.call, running.election);
+  }
+  return { exitCode: EXIT.done, job };
+}
+
+async function runRange(running: Running, before: JobStatus, range: FiringRange): Promise<number> {
+  const { call, election } = running;
+  const firings = firingsIn(range, before.schedule, Date.now());
+  const [first, last] = [firings[0]!, firings.at(-1)!];
+  const count = firings.length === 1 ? '1 firing' : `${firings.length} firings`;
+  await confirmSeries(running, 'Running a range of firings', [
+    `${count} of ${scheduleText(before.schedule)}, from ${formatTime(first)} to ${formatTime(last)}.`,
+    'Those that have succeeded run again, and so do those from before the job had this schedule.',
+  ]);
+  const rest = (firing: string) => ` --from ${firing} --until ${new Date(last).toISOString()}`;
+  const { exitCode, job } = await runSeries(
+    running,
+    before,
+    (after) => firings.find((firing) => firing > after),
+    (firing) =>
+      `Fix the cause, and continue with: ${commandLine(call.options, 'job run', [election.name], rest(firing))}`,
+  );
+  if (exitCode === EXIT.done) printOutcome(call, { outcome: 'finished', job }, `${election.name} has run ${count}.`);
+  return exitCode;
+}
+
 async function runUnfinished(running: Running, before: JobStatus): Promise<number> {
   const { call, election, target } = running;
   // Only the firings that the operator has seen are run: someone may have made up for one in another way.
   const shown = (before.unfinished ?? []).filter(({ why }) => why !== 'unknown');
-  if (shown.length > 0 && !call.options.yes) {
-    for (const range of shown) call.note(firingsText(range));
-    if (!(await confirmed('Running unfinished firings', 'Run all of these firings?'))) throw new Failure('Cancelled.');
-  }
-  let job = before;
-  const next = (after: number) => nextUnfinished(job.unfinished ?? [], after);
-  for (let at = next(-1); at !== undefined && isUnfinished(shown, at); at = next(at)) {
-    const exitCode = await runOne(running, job, at);
-    if (exitCode !== EXIT.done) {
-      call.note(
-        'No later firing was requested. Fix the cause and repeat the command, or first give up this firing: ' +
-          commandLine(call.options, 'job dismiss', [election.name], ` --firing ${new Date(at).toISOString()}`),
-      );
-      return exitCode;
-    }
-    job = await existingJob(call, election);
-  }
+  if (shown.length > 0) await confirmSeries(running, 'Running unfinished firings', shown.map(firingsText));
+  const next = (after: number, { unfinished = [] }: JobStatus) => {
+    const firing = nextUnfinished(unfinished, after);
+    return firing !== undefined && isUnfinished(shown, firing) ? firing : undefined;
+  };
+  const remedy = (firing: string) =>
+    'Fix the cause and repeat the command, or first give up this firing: ' +
+    commandLine(call.options, 'job dismiss', [election.name], ` --firing ${firing}`);
+  const { exitCode, job } = await runSeries(running, before, next, remedy);
+  if (exitCode !== EXIT.done) return exitCode;
   if (job.unfinished === undefined) {
     const sentence = `${election.name} has no unfinished firing in ${call.connection.title}.`;
     printOutcome(call, { outcome: 'finished', job }, sentence);
@@ -81,10 +140,10 @@ async function runUnfinished(running: Running, before: JobStatus): Promise<numbe
 
 /** Asks before a backfill, because its time may be mistyped. */
 async function requestRerun({ call, election, target }: Running, firingAt: number): Promise<JobStatus> {
-  const { yes = false, unfinished } = call.options;
+  const { yes = false, unfinished, from } = call.options;
   const firing = new Date(firingAt);
   try {
-    return await election.rerunJob(firing, { backfill: yes, ifUnfinished: unfinished });
+    return await election.rerunJob(firing, { backfill: yes || from !== undefined, ifUnfinished: unfinished });
   } catch (error) {
     if (unfinished && isTenureError(error, 'Busy')) {
       const advice = `A host or another operator is working on the list. Check \`tenure job status ${target}\`.`;
@@ -101,7 +160,7 @@ async function requestRerun({ call, election, target }: Running, firingAt: numbe
 async function runOne(running: Running, before: JobStatus, firingAt: number | undefined): Promise<number> {
   const { call, election, target, timeoutMs } = running;
   const { options, note } = call;
-  const waitsForEnd = options.wait || options.unfinished;
+  const waitsForEnd = options.wait || options.unfinished || options.from !== undefined;
   if (before.electionPausedBy !== undefined)
     throw new Failure(`No run was requested. ${electionPauseText(before.electionPausedBy, target)}`, EXIT.conflict);
   const newKey = firingAt === undefined ? newKeyText(before, target) : undefined;

@@ -7,6 +7,7 @@
  * - F4: a firing starts at most `maxTries` times, and once more for each rerun.
  * - F5: firings start in order. Catch-up skips none within its window, and starts none outside it.
  * - F6: the stored list stays within its bound.
+ * - F7: no firing starts before its time by its host's clock.
  *
  * A success counts for F2 once the table has stored it. A host that dies just before that leaves a failed try.
  */
@@ -75,6 +76,9 @@ export class FiringsChecker {
   ) {}
 
   scheduled(gapMs: number, since: number): void {
+    // A schedule that is back within two minutes continues. Its firings behind a run of the other are only listed.
+    const isBack = this.#schedules.some((earlier) => earlier.gapMs === gapMs && earlier.since === since);
+    if (isBack) this.#owedAfter = Math.max(this.#owedAfter, ...this.#tried);
     this.#schedules.push({ gapMs, since });
     // The new firings in a span that has run ahead are `unknown`.
     this.#owedAfter = Math.max(this.#owedAfter, ...this.#ranEarly);
@@ -126,6 +130,7 @@ export class FiringsChecker {
     const starts = (this.#starts.get(firing) ?? 0) + 1;
     this.#starts.set(firing, starts);
     if (firing > this.now()) this.#ranEarly.add(firing);
+    if (firing > start.wall) this.#violate('F7', firing, 'started before its time');
     if (this.#storedAt.has(firing)) this.#violate('F2', firing, 'started after its success');
     if (this.#dismissed.has(firing)) this.#violate('F3', firing, 'started after its dismissal');
     if (this.#isSuspended(firing)) this.#violate('F3', firing, 'started, although it was suspended');
@@ -154,7 +159,7 @@ export class FiringsChecker {
     }
     const firings = this.#firingsUpTo(this.now());
     for (const end of named.flatMap(({ from, until }) => [from, until])) {
-      if (!firings.includes(end) && !this.#starts.has(end)) this.#violate('F3', end, 'is no firing, and is named');
+      if (!firings.includes(end) && !this.#tried.has(end)) this.#violate('F3', end, 'is no firing, and is named');
     }
   }
 

@@ -23,7 +23,10 @@ const COMMON = [
 ] as const;
 /** Each seed has a random half of these. */
 const RARE = ['pause', 'request', 'reschedule', 'suspend', 'restore', 'damage', 'runAhead', 'switchCatchUp'] as const;
-type Action = (typeof COMMON)[number] | (typeof RARE)[number] | 'rollBack';
+/** Hosts of release 0.14 repeat firings after these. */
+const SINCE_0_15 = ['switchDeadline', 'rerunByWrongClock'] as const;
+type Action = (typeof COMMON | typeof RARE | typeof SINCE_0_15)[number] | 'rollBack';
+const DEADLINES = [undefined, 20 * SECOND, 10 * MINUTE];
 
 class FiringsSimulation implements Record<Action, () => unknown> {
   readonly checker: FiringsChecker;
@@ -36,7 +39,7 @@ class FiringsSimulation implements Record<Action, () => unknown> {
     readonly skewMs: number;
     readonly maxTries: number;
     readonly backoffMs: number | undefined;
-    readonly startingDeadlineMs: number | undefined;
+    startingDeadlineMs: number | undefined;
   };
   #schedule: (typeof SCHEDULES)[number];
   #catchUpMs: number | undefined;
@@ -62,7 +65,7 @@ class FiringsSimulation implements Record<Action, () => unknown> {
     this.#schedule = random.pick(SCHEDULES);
     this.#catchUpMs = random.pick([undefined, 5 * MINUTE, 2 * HOUR]);
     const rare = RARE.filter(() => random.withProbability(0.5));
-    this.#actions = [...COMMON, ...rare, ...(lastRelease ? ['rollBack' as const] : [])];
+    this.#actions = [...COMMON, ...rare, ...(lastRelease ? ['rollBack' as const] : SINCE_0_15)];
     this.checker = new FiringsChecker(this.#settings.maxTries, () => this.#job.now);
     this.#job.onWrite = (item, wall) => this.checker.written(item, wall);
     this.#note(JSON.stringify({ ...this.#settings, ...this.#schedule.options, catchUpMs: this.#catchUpMs }));
@@ -125,9 +128,14 @@ class FiringsSimulation implements Record<Action, () => unknown> {
     await this.#job.operate((operator) => operator.requestRun());
   }
 
-  async rerun(): Promise<void> {
+  async rerunByWrongClock(): Promise<void> {
+    const aheadMs = this.#job.random.pick([-2 * MINUTE, 30 * SECOND, 2 * MINUTE]);
+    await this.rerun(await this.#job.operate((operator) => operator.jobStatus(), undefined, aheadMs), aheadMs);
+  }
+
+  async rerun(status = this.#status, aheadMs = 0): Promise<void> {
     const { random } = this.#job;
-    const range = random.pick(this.#status?.unfinished?.filter(({ why }) => why !== 'unknown') ?? []);
+    const range = random.pick(status?.unfinished?.filter(({ why }) => why !== 'unknown') ?? []);
     if (range === undefined) return;
     const firing = random.pick([range.from, range.until]);
     const request = (operator: Election): Promise<JobStatus> =>
@@ -141,7 +149,7 @@ class FiringsSimulation implements Record<Action, () => unknown> {
       wasStored = isStored();
       onWrite(item, wall);
     };
-    await this.#unlessBusy(request);
+    await this.#unlessBusy(request, aheadMs);
     this.#job.onWrite = onWrite;
   }
 
@@ -218,6 +226,13 @@ class FiringsSimulation implements Record<Action, () => unknown> {
     this.checker.endCatchUp();
   }
 
+  switchDeadline(): void {
+    const settings = this.#settings;
+    settings.startingDeadlineMs = this.#job.random.pick(DEADLINES.filter((ms) => ms !== settings.startingDeadlineMs));
+    this.outage();
+    this.deploy();
+  }
+
   async #deploySchedule(release: typeof Election | undefined): Promise<void> {
     const job = this.#job;
     const before = job.item.schedule?.S;
@@ -261,8 +276,8 @@ class FiringsSimulation implements Record<Action, () => unknown> {
     });
   }
 
-  #unlessBusy(call: (operator: Election) => Promise<JobStatus>): Promise<JobStatus | undefined> {
-    return this.#job.operate(call).catch((error: unknown) => {
+  #unlessBusy(call: (operator: Election) => Promise<JobStatus>, aheadMs = 0): Promise<JobStatus | undefined> {
+    return this.#job.operate(call, undefined, aheadMs).catch((error: unknown) => {
       if (isTenureError(error, 'Busy')) return undefined;
       throw error;
     });

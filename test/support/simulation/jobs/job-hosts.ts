@@ -138,9 +138,9 @@ export class JobHosts {
     return promise;
   }
 
-  /** Makes a call as an operator, whose clock is right and whose requests arrive. */
-  operate<T>(call: (operator: Election) => Promise<T>, release?: typeof Election): Promise<T> {
-    return this.settle(call(this.#create({ release }).election));
+  /** Makes a call as an operator, whose requests arrive. */
+  operate<T>(call: (operator: Election) => Promise<T>, release?: typeof Election, aheadMs = 0): Promise<T> {
+    return this.settle(call(this.#create({ release, aheadMs }).election));
   }
 
   async status(): Promise<JobStatus> {
