@@ -6,10 +6,10 @@ import { execFileSync } from 'node:child_process';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import type { IncomingMessage } from 'node:http';
 import { Agent, get } from 'node:https';
-import { createServer } from 'node:net';
 import { dirname, join } from 'node:path';
 import { json } from 'node:stream/consumers';
 import { packageRoot } from '../../../lib/base/package-root.js';
+import { freePort } from '../../../lib/local/engine/server.js';
 import type { ConflictCounts } from '../../support/dynamo-rules/conflicts.js';
 import { childrenOf } from '../../support/guardians.js';
 import { type PythonPackages, UnavailableError, withoutAws } from '../../support/python.js';
@@ -54,7 +54,7 @@ export async function startEmulator(
   settings: NodeJS.ProcessEnv = {},
 ): Promise<Emulator> {
   demand();
-  const port = await freePort();
+  const port = await freePort('127.0.0.1');
   const tmp = join(folder, 'emulator');
   mkdirSync(tmp, { recursive: true });
   const env: NodeJS.ProcessEnv = {
@@ -153,14 +153,4 @@ async function getJson(url: string, agent: Agent): Promise<unknown> {
   const body = await json(response);
   if (response.statusCode !== 200) throw new Error(`${url} answered with ${response.statusCode}`);
   return body;
-}
-
-function freePort(): Promise<number> {
-  return new Promise((resolve, reject) => {
-    const server = createServer().once('error', reject);
-    server.listen(0, '127.0.0.1', () => {
-      const { port } = server.address() as { port: number };
-      server.close(() => resolve(port));
-    });
-  });
 }

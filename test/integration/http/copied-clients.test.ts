@@ -1,7 +1,5 @@
 /** Users copy the clients, so those of the last release must understand today's responses. */
 import { execFileSync } from 'node:child_process';
-import { writeFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { expect } from 'vitest';
 import { fullCommit, ROOT } from '../../compat/builds.js';
 import { LAST_COMMIT } from '../../compat/release-table.js';
@@ -29,9 +27,9 @@ test.concurrent.for([
   ['Candidate', 'python3', python('Candidate(name, port=int(url.split(":")[2])).run(work, stop)')],
 ] as const)('%s leads and resigns', async ([, command, script], { scene }) => {
   const copies = folder(scene);
-  for (const name of ['lease.sh', 'tenure.py']) {
-    const source = `${fullCommit(LAST_COMMIT)}:examples/http/${name}`;
-    writeFileSync(join(copies, name), execFileSync('git', ['show', source], { cwd: ROOT }));
+  for (const path of ['examples/http', 'clients/python/src']) {
+    const input = execFileSync('git', ['archive', `${fullCommit(LAST_COMMIT)}:${path}`], { cwd: ROOT });
+    execFileSync('tar', ['-x', '-C', copies], { input });
   }
   const { url } = await agentHost(scene);
   const client = run(scene, command, ['-c', script], { COPIES: copies, URL: url, NAME: scene.name });

@@ -3,6 +3,7 @@ import { at, type Mutant } from './mutant.js';
 
 const statements = at('lib/postgres/statements.ts');
 const transaction = at('lib/postgres/transaction.ts');
+const guardedWork = at('lib/postgres/guarded-work.ts');
 const test = (title: string) => ({ file: 'test/integration/postgres/fence.test.ts', test: title });
 
 const WAITING = test('while a raise waits');
@@ -66,7 +67,10 @@ export const POSTGRES_MUTANTS: readonly Mutant[] = [
     number: 657,
     name: 'failed work is rolled back, and keeps a connection on which it can commit',
     breaks: 'instead of rejecting',
-    patches: [transaction('client.release(true);', "await client.query('ROLLBACK');\n    client.release();")],
+    patches: [
+      transaction('client.release(true);', "await client.query('ROLLBACK');\n    client.release();"),
+      guardedWork('return failCall(this.client, call, lateError());', 'return send(this.client, call);'),
+    ],
     by: test('failed work commits nothing'),
   },
   {
