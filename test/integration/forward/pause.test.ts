@@ -1,5 +1,6 @@
 /** A forwarding server during an operator's pause. */
 import { expect } from 'vitest';
+import { wait } from '../../../lib/index.js';
 import { call, ignoreOwnStalls, NOT_EXECUTED, ok, test } from './servers.js';
 
 ignoreOwnStalls();
@@ -9,6 +10,7 @@ test('held requests cause one read for each heartbeat period, and go on after th
   const { port, election, errors } = await servers.start(ok, { holdMs: 2_500 });
   const { term } = (await operator.pause(true, new AbortController().signal))!;
   await election.leader();
+  await wait(4_000); // a standby's first polls of a lease without a holder come at shorter intervals
   let reads = 0;
   election.on('request', () => (reads += 1));
   expect(await call(port)).toMatchObject(NOT_EXECUTED);

@@ -21,7 +21,7 @@ export const FORWARD_MUTANTS: readonly Mutant[] = [
       pipe(
         '  unanswered.add(sent);',
         `upstream.prependListener('close', () => res.headersSent || res.writeHead(200) &&
-          request({ ...connection, method: req.method, path: req.url }).on('error', () => res.end()).end());`,
+          http.request({ ...connection, method: req.method, path: req.url }).on('error', () => res.end()).end());`,
       ),
     ],
     by: DROPPED,

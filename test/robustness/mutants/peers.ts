@@ -48,7 +48,7 @@ export const PEERS_MUTANTS: readonly Mutant[] = [
   {
     number: 265,
     name: 'the lanes of a suspected worker are free',
-    breaks: 'S14',
+    breaks: 'no lane has moved',
     patches: [
       assigner(
         'rev + 1, ready, isLaneFree, isSuspected, isLeaving)',

@@ -184,6 +184,7 @@ const SCENARIOS = [
       return 'hangs';
     };
     void b!.membership!.leave();
+    await sim.until('its successor logs the leave', () => historyOf(c!, 'b') === 'joined,left');
     await agreed(sim, 'c');
     must('its successor logs the leave', historyOf(c!, 'b') === 'joined,left');
   }),

@@ -13,7 +13,9 @@ const SEED = 1;
 async function workers(count: number): Promise<WorkforceSimulation> {
   const sim = new WorkforceSimulation(SEED);
   sim.peers = true;
-  for (let n = 0; n < count; n += 1) sim.addWorker(`w${n}`, { does: 'lanes' });
+  sim.addWorker('w0', { does: 'lanes' });
+  await sim.until('the first is the registrar and the assigner', () => sim.isOwned());
+  for (let n = 1; n < count; n += 1) sim.addWorker(`w${n}`, { does: 'lanes' });
   await sim.until('all views converge', () => sim.memberIds().length === count && sim.hasConverged());
   await sim.until('all lanes have an owner', () => sim.isOwned());
   await sim.pass(LEASE_MS); // lanes are rebalanced after each join
