@@ -32,13 +32,13 @@ class Leases extends DynamoLeaseStore {
   constructor(
     { client, tableName }: Table,
     place: LeaseKeys,
-    private readonly send: DynamoOnceStore['write'],
+    private readonly write: DynamoOnceStore['write'],
   ) {
     super(client, tableName, place);
   }
 
   protected override async update(update: Update, options?: CallOptions): Promise<Reply> {
-    const { applied, record } = await this.send(update, options);
+    const { applied, record } = await this.write(update, options);
     return { applied, record: record?.lease };
   }
 }

@@ -204,7 +204,7 @@ test("a keyed lock's writes match no filter of the stream, unlike those of a loc
     patterns.some((one) => matchesPattern(one, { dynamodb: { Keys: { pk: NewImage.pk, sk: NewImage.sk }, NewImage } }));
   const { images } = await useLocks('shared', 'leader');
   const kinds = new Set(images.filter(({ transition }) => transition).map(({ sk }) => sk!.S!.split('#')[0]));
-  expect(kinds).toEqual(new Set(['reader', 'mutex', 'permit', 'writer']));
+  expect(kinds).toEqual(new Set(['reader', 'mutex', 'permit', 'writer', 'once']));
   expect(images.filter(invokes)).toEqual([]);
   expect((await useLocks('shared')).images.some(invokes)).toBe(true);
 });
