@@ -1,5 +1,6 @@
 /** The three forms of pg's `client.query()`: with a promise, with a callback, and with an object such as a cursor. */
 import type { PostgresClient } from './database.js';
+import { commitsUnfenced } from './script.js';
 
 type Callback = (error: unknown, result?: unknown) => void;
 
@@ -20,9 +21,17 @@ export type QueryCall = [query: string | QueryConfig, ...rest: unknown[]];
 const ENDING = /(?=(?:commit|end|rollback|abort|prepare)\b)(?<=(?:^|;|\*\/|--[^\n\r]*[\n\r])\s*)/i;
 
 /** False only if the call's text shows that it cannot. */
-export function mayEndTransaction([query]: QueryCall): boolean {
+export function mayEndTransaction(call: QueryCall): boolean {
+  const text = textOf(call);
+  return text === undefined || ENDING.test(text);
+}
+
+/** Whether the call's text has statements behind its own COMMIT or ROLLBACK that would commit too. */
+export const hasUnfencedPart = (call: QueryCall): boolean => commitsUnfenced(textOf(call) ?? '');
+
+function textOf([query]: QueryCall): string | undefined {
   const text = typeof query === 'string' ? query : query.text;
-  return typeof text !== 'string' || ENDING.test(text);
+  return typeof text === 'string' ? text : undefined;
 }
 
 function formOf([query, ...rest]: QueryCall): { submittable: QueryConfig | undefined; callback: Callback | undefined } {

@@ -22,7 +22,7 @@ export function showJob(job, { canAct, isLed }, act) {
   setText(byId('schedule'), job.words.schedule);
   // Only `tenure resume` ends a maintenance window, and nothing starts in it.
   const canStart = canAct && job.electionPausedBy === undefined;
-  enable(byId('runJob'), canStart && job.requestedAt === undefined);
+  enable(byId('runJob'), canStart && (job.requestedAt === undefined || job.requestsParked === true));
   enable(byId('pauseJob'), canAct && !isPaused);
   enable(byId('resumeJob'), canStart && isPaused);
   enable(byId('stopRun'), canAct && isLed && job.state === 'running');
@@ -87,7 +87,7 @@ function row({
 const UNTAKEN_MS = 15_000;
 
 /** Renders the parts that change with time. */
-export function showJobTime({ nextAt, pausedAt, requestedAt, heldUntil, state, runs }, now) {
+export function showJobTime({ nextAt, pausedAt, requestedAt, requestsParked, heldUntil, state, runs }, now) {
   const none = pausedAt === undefined ? 'unknown' : 'none while paused';
   setText(byId('next-run'), nextAt === undefined ? none : `${fullTime(nextAt)}, in ${span(nextAt - now)}`);
   const { host = 'a host', startedAt } = runs.find(({ outcome }) => outcome === 'running') ?? {};
@@ -95,8 +95,9 @@ export function showJobTime({ nextAt, pausedAt, requestedAt, heldUntil, state, r
   setText(byId('running'), state === 'running' ? `on ${host}${duration}` : 'not now');
   byId('requested').hidden = requestedAt === undefined;
   if (requestedAt === undefined) return;
-  const advice =
-    state === 'running'
+  const advice = requestsParked
+    ? ' It starts after the resume.'
+    : state === 'running'
       ? ' It waits for the run in progress.'
       : heldUntil !== undefined || now - requestedAt < UNTAKEN_MS
         ? ''

@@ -35,17 +35,19 @@ export class KeptSettings {
     this.#wasReplaced ||= recordedAs(last, calendar, wall) === undefined;
   }
 
-  /** The changes with which a host without `suspended` removes a suspension, if the record has one. */
+  /** The changes with which a host without `suspended` removes a suspension, or notes that none has come back. */
   endOfSuspension(last: RunRecord, { rejects: isOneCall }: Job, wall: number): Partial<RunRecord> | undefined {
     const { pausedAt = 0, pausedBy, overruled } = last;
-    if (pausedBy === undefined) return undefined;
+    if (pausedBy === undefined) {
+      const hasEnded = overruled !== undefined && wall - overruled.until > OVERDUE_MS;
+      return hasEnded ? { overruled: undefined } : undefined;
+    }
     // A new process of `runDue()` may replace one that has only just polled, as the cold starts of a function do.
     const wasActive = pausedAt > (this.#activeAt ?? 0) - (isOneCall ? OVERDUE_MS : 0);
     // Beside a host that stays suspended, a suspension only means that the other hosts were busy or restarting.
-    const series = overruled !== undefined && pausedAt - overruled.until <= OVERDUE_MS ? overruled : undefined;
-    const isStanding = series !== undefined && series.until - series.from >= DISPUTE_MS;
+    const isStanding = overruled !== undefined && overruled.until - overruled.from >= DISPUTE_MS;
     const end = wasActive || isStanding ? OVERRULE_SUSPENSION : END_SUSPENSION;
-    return { ...end(last, wall), overruled: { from: Math.min(series?.from ?? wall, wall), until: wall } };
+    return { ...end(last, wall), overruled: { from: Math.min(overruled?.from ?? wall, wall), until: wall } };
   }
 
   /** The schedule to write, if the record does not have it. */

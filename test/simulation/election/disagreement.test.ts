@@ -134,3 +134,33 @@ test('a pause whose write is refused, because a host has just overruled the susp
   };
   expect((await job.settle(operator.election.pauseJob())).pausedAt).toBeDefined();
 });
+
+test('functions that disagree on `suspended`, and are invoked each hour, lose only their first firings', async () => {
+  const { job, runs, work } = new Colours('cold functions');
+  const call = (suspended: boolean) => job.settle(job.host().election.runDue(work, { cron: '0 * * * *', suspended }));
+  for (let hour = 0; hour < 8; hour += 1) {
+    await call(false);
+    await job.pass(10 * MINUTE);
+    await call(true);
+    await job.pass(50 * MINUTE);
+  }
+  expect(runs).toEqual([3, 4, 5, 6, 7].map((hour) => ORIGIN + hour * HOUR));
+});
+
+test('a suspension long after a disagreement runs and lists nothing', async () => {
+  const colours = new Colours('servers');
+  for (const [hosts, ms] of [
+    [[false, true], HOUR],
+    [[false], 15 * MINUTE],
+    [[true], HOUR],
+    [[false], MINUTE],
+  ] as const) {
+    colours.stopAll();
+    for (const suspended of hosts) colours.start({ ...EVERY_TEN, suspended });
+    await colours.job.pass(ms);
+  }
+  expect([Math.max(...colours.runs), (await colours.job.status()).unfinished]).toEqual([
+    ORIGIN + 70 * MINUTE,
+    undefined,
+  ]);
+});

@@ -1,6 +1,6 @@
 /** `tenure job pause` and `tenure job resume`, which stop and restart the firings of a job. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { formatDuration, formatTime } from '../../../base/durations.js';
+import { formatDuration } from '../../../base/durations.js';
 import { plainText } from '../../../base/plain-text.js';
 import type { Election } from '../../../election/election.js';
 import { type JobStatus, mayBeWorking } from '../../../election/jobs/job-status.js';
@@ -55,9 +55,18 @@ async function untilIdle(
   const mayBeAlive = watchCrashedRun(election);
   const isBusy = async (job: JobStatus) =>
     mayBeWorking(job) || ((await readWhileWaiting(until, () => mayBeAlive(job))) ?? true);
+  const stillPaused = (job: JobStatus): JobStatus => {
+    if (job.pausedAt !== undefined) return job;
+    throw new Failure(`${name} is not paused, because somebody has resumed it meanwhile.`, EXIT.notDone);
+  };
   let job = paused;
-  refusePendingRequest(call, name, job);
-  for (let polls = 0; await isBusy(job); polls += 1) {
+  for (let polls = 0; ; polls += 1) {
+    if (!(await isBusy(job))) {
+      // A request can wait for long, as when the hosts are down, and must not start beside the operator's work.
+      if (job.requestedAt !== undefined || job.reruns !== undefined)
+        job = stillPaused(await election.internals.parkRequests());
+      if (!mayBeWorking(job)) return job;
+    }
     if (performance.now() >= until) {
       if (options.json) printOutcome(call, { outcome: 'paused', job }, '');
       const doubt = mayBeWorking(job)
@@ -72,30 +81,8 @@ async function untilIdle(
     if (polls === 0 && !options.json)
       call.note(`No further firing starts. Waiting up to ${limit} for the run in progress ...`);
     await sleep(JOB_POLL_MS);
-    job = (await readWhileWaiting(until, () => existingJob(call, election))) ?? job;
-    if (job.pausedAt === undefined)
-      throw new Failure(`${name} is not paused, because somebody has resumed it meanwhile.`, EXIT.notDone);
+    job = stillPaused((await readWhileWaiting(until, () => existingJob(call, election))) ?? job);
   }
-  refusePendingRequest(call, name, job);
-  return job;
-}
-
-/** It does not wait for the request, because the hosts may be down. */
-function refusePendingRequest(call: CommandCall<PauseFlags>, name: string, job: JobStatus): void {
-  const { options } = call;
-  const { requestedAt, reruns: [firing] = [] } = job;
-  if (requestedAt === undefined && firing === undefined) return;
-  if (options.json) printOutcome(call, { outcome: 'paused', job }, '');
-  const request =
-    requestedAt === undefined
-      ? `the rerun for ${formatTime(firing!)}`
-      : `the run requested at ${formatTime(requestedAt)}`;
-  const resume = commandLine(options, 'job resume', [name]);
-  throw new Failure(
-    `${name} is paused, but ${request} can still start. Repeat the command after that run, or with --no-wait if it may ` +
-      `start. To hold it back too: ${resume} && ${commandLine(options, 'pause', [name])}`,
-    EXIT.notDone,
-  );
 }
 
 /**

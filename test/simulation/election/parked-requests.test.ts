@@ -1,0 +1,61 @@
+/** The requests that `tenure job pause` finds pending. */
+import { expect, test } from 'vitest';
+import { Colours } from '../../support/simulation/jobs/colours.js';
+import { HOUR, MINUTE, ORIGIN } from '../../support/simulation/jobs/job-hosts.js';
+
+const HOURLY = { cron: '0 * * * *', startingDeadlineMs: MINUTE };
+const MISSED = new Date(ORIGIN + HOUR);
+
+/** A paused job whose hosts were down for a firing, with a parked rerun of it and a parked plain request. */
+async function parked() {
+  const colours = new Colours('servers');
+  const { job } = colours;
+  colours.start(HOURLY);
+  await job.pass(MINUTE);
+  colours.stopAll();
+  await job.pass(HOUR + 5 * MINUTE);
+  await job.operate((operator) => operator.rerunJob(MISSED));
+  await job.operate((operator) => operator.requestRun());
+  await job.operate((operator) => operator.pauseJob());
+  await job.operate((operator) => operator.internals.parkRequests());
+  colours.start(HOURLY);
+  const runsSoon = () => job.pass(2 * MINUTE).then(() => colours.runs.length);
+  const resume = () => job.operate((operator) => operator.resumeJob());
+  return { job, runsSoon, resume };
+}
+
+test('they stay in the status, and start once after the resume', async () => {
+  const { job, runsSoon, resume } = await parked();
+  expect(await runsSoon()).toBe(0);
+  expect(await job.status()).toMatchObject({
+    requestsParked: true,
+    requestedAt: expect.any(Number),
+    reruns: [+MISSED],
+  });
+  await resume();
+  expect([job.item.parked, await runsSoon(), await runsSoon()]).toEqual([undefined, 2, 2]);
+});
+
+test('they start after a resume by release 0.14', async () => {
+  const { job, runsSoon } = await parked();
+  const { pausedAt, ...item } = job.item;
+  job.put({ ...item, resumedAt: { N: `${job.now}` } });
+  expect([await runsSoon(), await runsSoon()]).toEqual([2, 2]);
+});
+
+test('one that is made again starts during the pause, and not again after it', async () => {
+  const { job, runsSoon, resume } = await parked();
+  await job.operate((operator) => operator.rerunJob(MISSED));
+  expect(await runsSoon()).toBe(1);
+  await job.operate((operator) => operator.requestRun());
+  expect(await runsSoon()).toBe(2);
+  await resume();
+  expect(await runsSoon()).toBe(2);
+});
+
+test('a dismissal withdraws its rerun', async () => {
+  const { job, runsSoon, resume } = await parked();
+  await job.operate((operator) => operator.dismissFirings({ from: 0, until: job.now }));
+  await resume();
+  expect(await runsSoon()).toBe(1);
+});
