@@ -2,7 +2,7 @@
 
 /** A line comment, an escape string, a string, a quoted name, a dollar quote, a word, or the start of a comment. */
 const TOKEN =
-  /--[^\n\r]*|e'(?:[^'\\]+|\\.|'')*'?|'[^']*'?|"[^"]*"?|(\$(?:[a-z_\P{ASCII}][\w\P{ASCII}]*)?\$).*?(?:\1|$)|[\w\P{ASCII}][\w$\P{ASCII}]*|\/\*|\S/gisu;
+  /--[^\n\r]*|e'(?:[^'\\]+|\\.|'')*'?|'[^']*'?|"[^"]*"?|(\$(?:[a-z_\x80-\uffff][\w\x80-\uffff]*)?\$).*?(?:\1|$)|[\w\x80-\uffff][\w$\x80-\uffff]*|\/\*|\S/gis;
 
 const ENDS = /^(?:(?:commit|end|abort|rollback)\b(?! (?:work |transaction )?to\b)|prepare transaction ')/;
 const COMMITS = /^(?:commit|end|prepare)\b/;

@@ -4,7 +4,7 @@
  */
 import { type Calendar, isSameSchedule } from './calendar.js';
 import { newSchedule, OVERDUE_MS, plausible, recordedAs } from './due.js';
-import { END_SUSPENSION, OVERRULE_SUSPENSION } from './job-control.js';
+import { DOUBT_SUSPENSION, END_SUSPENSION, OVERRULE_SUSPENSION } from './job-control.js';
 import type { Job } from './job-options.js';
 import type { RecordedSchedule, RivalSchedule, RunRecord, UnfinishedList } from './run-record.js';
 import { toStore, withPassedOver } from './unfinished.js';
@@ -44,10 +44,13 @@ export class KeptSettings {
     }
     // A new process of `runDue()` may replace one that has only just polled, as the cold starts of a function do.
     const wasActive = pausedAt > (this.#activeAt ?? 0) - (isOneCall ? OVERDUE_MS : 0);
-    // Beside a host that stays suspended, a suspension only means that the other hosts were busy or restarting.
-    const isStanding = overruled !== undefined && overruled.until - overruled.from >= DISPUTE_MS;
-    const end = wasActive || isStanding ? OVERRULE_SUSPENSION : END_SUSPENSION;
-    return { ...end(last, wall), overruled: { from: Math.min(overruled?.from ?? wall, wall), until: wall } };
+    // A server sees a suspension come back at once. A caller of `runDue()` may look only once an hour.
+    const series = isOneCall || pausedAt - (overruled?.until ?? 0) <= OVERDUE_MS ? overruled : undefined;
+    // Beside a host that stays suspended, a suspension may only mean that the other hosts were busy or restarting.
+    const isStanding = series !== undefined && series.until - series.from >= DISPUTE_MS;
+    const end = wasActive ? OVERRULE_SUSPENSION : isStanding ? DOUBT_SUSPENSION : END_SUSPENSION;
+    const from = isOneCall || end !== END_SUSPENSION ? Math.min(series?.from ?? wall, wall) : wall;
+    return { ...end(last, wall), overruled: { from, until: wall } };
   }
 
   /** The schedule to write, if the record does not have it. */

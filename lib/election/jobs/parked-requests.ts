@@ -2,6 +2,7 @@
  * `tenure job pause` keeps the requests that no host has started from starting during the pause. It moves them to the
  * member `parked`, where the hosts of no release look for work, and they return when the operator's pause ends.
  */
+import { runsOf } from './run-history.js';
 import { pendingRequest, pendingReruns, type RunRecord, rerunKey, rerunRequestedAt } from './run-record.js';
 
 /** The changes that park the pending requests, if the job has any and an operator has paused it. */
@@ -18,11 +19,16 @@ export function parking(last: RunRecord): Partial<RunRecord> | undefined {
   return { ...withdrawn, requestedAt: last.servedAt, parked };
 }
 
-/** The record with all of its requests in their own members. */
+/** The record with all of its requests in their own members. Release 0.14 may have removed the job, or rerun a firing. */
 export function withParked(record: RunRecord): RunRecord {
   if (record.parked === undefined) return record;
+  const wasRemoved = record.pausedAt === undefined && record.resumedAt === undefined;
+  const isServed = (name: string, time: number): boolean =>
+    runsOf(record).some(({ periodAt, requestedAt = -1 }) => rerunKey(periodAt) === name && requestedAt >= time);
   const members = record as unknown as Readonly<Record<string, number | undefined>>;
-  const latest = Object.entries(record.parked).map(([name, time]) => [name, Math.max(time, members[name] ?? 0)]);
+  const latest = Object.entries(record.parked)
+    .filter(([name, time]) => !wasRemoved && !isServed(name, time))
+    .map(([name, time]) => [name, Math.max(time, members[name] ?? 0)]);
   return { ...record, ...Object.fromEntries(latest), parked: undefined };
 }
 

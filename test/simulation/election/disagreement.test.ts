@@ -81,13 +81,17 @@ describe('beside a host that stays suspended', () => {
     return { colours, live, job: colours.job, runs: colours.runs };
   }
 
-  test('a restart of the other host loses no firing', async () => {
+  test.each([
+    ['a short restart', MINUTE, [ORIGIN + HOUR], undefined],
+    ['an outage', 30 * MINUTE, [], [{ from: ORIGIN + HOUR, why: 'paused' }]],
+  ])('%s of the other host loses no firing in silence', async (_, downMs, ran, listed) => {
     const { colours, live, job, runs } = await pair();
+    await job.pass(ORIGIN + HOUR - MINUTE / 2 - job.now);
     live.isAlive = false;
-    await job.pass(2 * HOUR);
+    await job.pass(downMs);
     colours.start(HOURLY);
     await job.pass(MINUTE);
-    expect(runs).toEqual([ORIGIN + HOUR, ORIGIN + 2 * HOUR]);
+    expect([runs, (await job.status()).unfinished]).toMatchObject([ran, listed]);
   });
 
   test.each([1, 2, 3, 4, 5, 6])("an operator's pause skips and lists its firings, on seed %i", async (seed) => {
@@ -163,4 +167,16 @@ test('a suspension long after a disagreement runs and lists nothing', async () =
     ORIGIN + 70 * MINUTE,
     undefined,
   ]);
+});
+
+test('suspensions that follow each other closely run and list nothing', async () => {
+  const colours = new Colours('servers');
+  for (let round = 0; round < 4; round += 1) {
+    for (const suspended of [true, false]) {
+      colours.stopAll();
+      colours.start({ cron: '30 * * * *', suspended });
+      await colours.job.pass(suspended ? HOUR - MINUTE : MINUTE);
+    }
+  }
+  expect([colours.runs, (await colours.job.status()).unfinished]).toEqual([[], undefined]);
 });

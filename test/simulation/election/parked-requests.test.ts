@@ -43,6 +43,22 @@ test('they start after a resume by release 0.14', async () => {
   expect([await runsSoon(), await runsSoon()]).toEqual([2, 2]);
 });
 
+test('a rerun that release 0.14 requests again runs only once', async () => {
+  const { job, runsSoon, resume } = await parked();
+  job.put({ ...job.item, [`rerun${+MISSED}`]: { N: `${job.now}` } });
+  expect(await runsSoon()).toBe(1);
+  await resume();
+  expect(await runsSoon()).toBe(2);
+});
+
+test('they do not outlive a removal by release 0.14', async () => {
+  const { job, runsSoon } = await parked();
+  const { parked: requests } = job.item;
+  await job.operate((operator) => operator.removeJob());
+  job.put({ ...job.item, parked: requests! });
+  expect(await runsSoon()).toBe(0);
+});
+
 test('one that is made again starts during the pause, and not again after it', async () => {
   const { job, runsSoon, resume } = await parked();
   await job.operate((operator) => operator.rerunJob(MISSED));

@@ -211,7 +211,9 @@ const rerunSince = (before: JobStatus, { runs }: JobStatus, firingAt: number): J
       periodAt === firingAt && requestedAt !== undefined && term > latestTerm(before),
   );
 
-function notStarted({ state, heldUntil }: JobStatus, timeoutMs: number): string {
+function notStarted({ state, heldUntil, requestsParked }: JobStatus, timeoutMs: number): string {
+  if (requestsParked)
+    return 'The run has not started, because a `tenure job pause` holds requests back until the resume. To start it now, repeat this command.';
   const why =
     state === 'running'
       ? 'An earlier run is still in progress.'
