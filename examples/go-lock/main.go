@@ -1,4 +1,5 @@
 // Adds a line to an order under the order's lock, through the lease API's function URL.
+// LINE identifies the line, so it is safe to run the program again after a failure or a kill.
 // The table of orders has the partition key "id".
 //
 //	LEASE_API=https://<id>.lambda-url.eu-west-1.on.aws AWS_REGION=eu-west-1 ORDERS_TABLE=orders go run . order-17 tea
@@ -45,6 +46,11 @@ func main() {
 		var lines []types.AttributeValue
 		if list, ok := read.Item["lines"].(*types.AttributeValueMemberL); ok {
 			lines = list.Value
+		}
+		for _, added := range lines {
+			if text, ok := added.(*types.AttributeValueMemberS); ok && text.Value == line {
+				return nil // an earlier run has added it, perhaps without hearing the reply
+			}
 		}
 		item["lines"] = &types.AttributeValueMemberL{Value: append(lines, &types.AttributeValueMemberS{Value: line})}
 		writes := []types.TransactWriteItem{fence, {Put: &types.Put{TableName: &table, Item: item}}}

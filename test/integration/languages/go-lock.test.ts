@@ -102,6 +102,17 @@ describe.concurrent('the Go example', () => {
     await until('the release', () => calls(order, 'resign', 200).length);
   });
 
+  test('adds a line once if it is killed before the reply, and run again after another line', async ({ scene }) => {
+    const order = await open(scene);
+    const killed = add(scene, order, 'tea');
+    const write = await order.holdWrite('tea');
+    killed.kill('SIGKILL');
+    await killed.ended;
+    expect(await write.deliver()).toBe(200);
+    for (const line of ['milk', 'tea']) expect(await add(scene, order, line).ended).toBe(0);
+    expect(await order.lines()).toEqual(['tea', 'milk']);
+  });
+
   test('repeats each throttled request', async ({ scene }) => {
     const order = await open(scene);
     const routes = new Set(['acquire', 'heartbeat', 'resign']);
