@@ -2,10 +2,11 @@
 import { Election, type JobHandler } from 'tenure';
 import { database } from './database.js';
 
-const writeReport: JobHandler = (_leadership, { firing }) =>
+export const writeReport: JobHandler = (_leadership, { firing }) =>
   database.query(
-    'INSERT INTO reports SELECT $1, coalesce(sum(amount), 0) FROM payments ON CONFLICT (period) DO NOTHING',
-    [firing], // the key that makes a second try harmless
+    `INSERT INTO reports SELECT $1::timestamptz, coalesce(sum(amount), 0) FROM payments WHERE paid_at < $1
+     ON CONFLICT (period) DO NOTHING`,
+    [firing], // as the key, it makes a second try harmless; as the limit, it keeps later payments out of a late run
   );
 
 export async function reportHourly(signal: AbortSignal): Promise<void> {

@@ -48,7 +48,7 @@ test.skipIf(POSTGRES_PROGRAMS === undefined)(GUIDE, async () => {
     await second.prints('leading term 2\n');
     await reader.runNext('INSERT INTO orders');
     await until('the payment', async () => (await postgres.rows('TABLE payments')).length > 0);
-    expect(await reader.runNext('TABLE payments')).toMatch(/1 \| +25 \| +2\n\(1 row\)/);
+    expect(await reader.runNext('TABLE payments')).toMatch(/1 \| +25 \| +2 \| .+\n\(1 row\)/);
     expect(first.output + second.output).not.toMatch(/denied|not authorized|failed/i);
 
     const command: string[] = JSON.parse(reader.next('dockerfile', 'start.sh').replace('CMD', ''));

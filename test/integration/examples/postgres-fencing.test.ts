@@ -32,7 +32,7 @@ test.skipIf(POSTGRES_PROGRAMS === undefined).concurrent.for(['before', 'inside']
       stale.kill('SIGCONT');
       await stale.waitFor(/outcome: .*\n/);
       expect(stale.out).toContain('outcome: Tenure: term 1 is fenced off');
-      expect(await postgres.rows('TABLE payments')).toEqual([{ order_id: '1', amount: 10, term: '2' }]);
+      expect(await postgres.rows('TABLE payments')).toMatchObject([{ order_id: '1', amount: 10, term: '2' }]);
       expect(await postgres.rows('TABLE orders')).toEqual([{ id: '1', amount: 10, charged: true }]);
     } finally {
       await Promise.all(processes.map((one) => one.end()));
