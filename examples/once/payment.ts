@@ -16,6 +16,7 @@ export interface Provider {
 }
 
 // #region payment
+// True only of a call that makes one request: pass `redirect: 'error'` to fetch(), and do not retry inside the work.
 export const wasNeverSent = (error: unknown) => (error as { cause?: { code?: string } }).cause?.code === 'ECONNREFUSED';
 
 export function chargeOrder(provider: Provider, order: Order) {

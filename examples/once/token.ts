@@ -15,7 +15,8 @@ export interface Tokens {
 /** Your own store of secrets. Its reads must be strongly consistent. */
 export interface Vault {
   read(): Promise<Tokens>;
-  save(tokens: Tokens): Promise<void>;
+  /** One conditional write, which changes nothing unless the stored version is `ifVersion`. */
+  save(tokens: Tokens, condition: { ifVersion: number }): Promise<void>;
 }
 
 export type Refresh = (token: string) => Promise<Omit<Tokens, 'version'>>;
@@ -30,7 +31,7 @@ export async function accessToken(vault: Vault, refresh: Refresh): Promise<strin
     async () => {
       const next = await refresh(tokens.refresh);
       hasRefreshed = true;
-      await vault.save({ ...next, version: tokens.version + 1 });
+      await vault.save({ ...next, version: tokens.version + 1 }, { ifVersion: tokens.version });
     },
     { safeToRepeat: (error) => !hasRefreshed && wasNeverSent(error) },
   );

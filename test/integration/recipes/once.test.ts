@@ -130,3 +130,17 @@ test("the manual's token is refreshed once for twenty callers, and never with a 
   await expect(accessToken(vault, refresh)).rejects.toMatchObject({ code: 'OutcomeUnknown' });
   expect(refresh.mock.calls).toEqual([['r1'], ['r2']]);
 });
+
+test("the manual's late refresh does not replace the tokens of a newer login", async () => {
+  let tokens = { version: 10, access: 'old', refresh: 'old', expiresAt: 0 };
+  const login = { version: 11, access: 'login', refresh: 'login', expiresAt: Number.MAX_SAFE_INTEGER };
+  const save = async (next, { ifVersion = tokens.version } = {}) => {
+    if (tokens.version === ifVersion) tokens = next;
+  };
+  const refresh = async () => {
+    tokens = login;
+    return { access: 'late', refresh: 'late', expiresAt: 0 };
+  };
+  expect(await accessToken({ read: async () => tokens, save }, refresh)).toBe('login');
+  expect(tokens).toEqual(login);
+});
