@@ -14,7 +14,8 @@ if __name__ == "__main__":
     pool = Pool(*sys.argv[1:3])
     if len(sys.argv) > 3:
         key, numbers = sys.argv[3], [int(number) for number in sys.argv[4:]]
-        pool.submit(numbers, key)
+        if not pool.submit(numbers, key):
+            print(f"{key} already has a task. The result is that task's, whose numbers may differ.", file=sys.stderr)
         print(pool.result(key))
     else:
         try:

@@ -177,6 +177,9 @@ describe.concurrent('a cluster', () => {
     const submitting = run(scene, 'python3', [...client, 'order-18', '4', '5']);
     await submitting.ended;
     expect(submitting.output).toContain("'value': 9");
+    const repeating = run(scene, 'python3', [...client, 'order-18', '6', '7']);
+    await repeating.ended;
+    expect([submitting.err, repeating.err]).toEqual(['', expect.stringContaining('order-18 already has a task')]);
     worker.child.kill('SIGINT');
     await worker.waitFor('left');
     expect((await host.ask('POST', `${task}/cancel`, {})).body).toEqual({
