@@ -178,7 +178,7 @@ export const SUITES = {
     steps: tests('languages'),
   },
   python: {
-    subject: ['clients/python/', 'examples/http/', 'lib/http/', 'test/runner/python/'],
+    subject: ['clients/python/', 'examples/http/', 'examples/terraform/billing.py', 'lib/http/', 'test/runner/python/'],
     steps: [
       pytest('the Python client'),
       { ...pytest('the Python client on Python 3.14'), env: { TENURE_PYTHON: '3.14' } },

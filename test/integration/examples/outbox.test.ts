@@ -76,6 +76,18 @@ describe.skipIf(POSTGRES_PROGRAMS === undefined).concurrent('the outbox relay', 
     expect(outbox.received).toEqual([...ids(1, 130), ...ids(101, 250)]);
   });
 
+  test('a kill between a delivery and its delete loses no message', async (context) => {
+    const outbox = await outboxOf(context, 5, () => {
+      if (outbox.received.length === 2) first.kill('SIGKILL');
+      return 200;
+    });
+    const first: Subprocess = outbox.startRelay();
+    await first.closed;
+    outbox.startRelay();
+    await outbox.drained();
+    expect(outbox.received).toEqual([...ids(1, 3), ...ids(1, 5)]);
+  });
+
   test('behind a rate limit, it delivers each message once and in order, and logs each failure', async (context) => {
     let requests = 0;
     const outbox = await outboxOf(context, 60, () => (requests++ % 22 < 20 ? 200 : 429));
