@@ -24,13 +24,13 @@ const FAULTS: [string, Fault][] = [
 ];
 const invocation = { awsRequestId: 'request', getRemainingTimeInMillis: () => 60_000 };
 
-/** Points the examples at a new work table. Every write to it has the fault, until `recover()` is called. */
-async function failing(scene: Scene, fault: Fault) {
+/** Points the examples at a new work table. Until `recover()`, each write to it that contains `text` has the fault. */
+async function failing(scene: Scene, fault: Fault, text = '') {
   const { table, name } = scene;
   const TableName = await workTableOf({ ...table, tableName: `${table.tableName}-${name}` });
   const proxy = await scene.proxy();
   const recover = proxy.on(({ op, body }) =>
-    op !== 'GetItem' && JSON.stringify(body).includes(TableName) ? fault : undefined,
+    op !== 'GetItem' && [TableName, text].every((part) => JSON.stringify(body).includes(part)) ? fault : undefined,
   );
   const tables = { TENURE_TABLE: table.tableName, LOCKS_TABLE: table.tableName };
   const own = { TENURE_ELECTION: name, WORK_TABLE: TableName, ORDERS_TABLE: TableName, LEADERS_TABLE: TableName };
@@ -66,7 +66,7 @@ describe.for(FAULTS)('after %s', ([, fault]) => {
   });
 
   test('scheduled/handler.ts sends one statement', async ({ scene }) => {
-    const { recover, put, item } = await failing(scene, fault);
+    const { recover, put, item } = await failing(scene, fault, 'customer#');
     await put({ id: 'customers', ids: ['ann', 'ben'] });
     const { handler } = await import('../../../examples/scheduled/handler.js');
     const event = { time: '2027-01-04T03:00:00Z' };
