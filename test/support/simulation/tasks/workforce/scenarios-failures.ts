@@ -1,13 +1,42 @@
 /** Directed scenarios of failures: explicit retries, results that cannot be stored, and parents of a closing pool. */
+import { DeleteItemCommand } from '@aws-sdk/client-dynamodb';
 import { sleep } from '../../../../../lib/base/clock.js';
 import { must, scenario } from '../cluster/scenarios.js';
 import { LEASE_MS } from '../cluster/table.js';
 import { done, workforceOf } from './setup.js';
+import { TroubledPool } from './troubles.js';
 
 const FAILS = { fails: 99, maxTries: 1 };
 const WRITE = 'UpdateItemCommand task';
 
 export const FAILURES = [
+  scenario("a pool whose cluster's table is emptied counts its tasks, and runs them under higher tokens", async () => {
+    const pool = new TroubledPool(1);
+    const { sim } = pool;
+    await pool.start('running', { takesMs: 3 * LEASE_MS });
+    const token = Number(sim.task('running').token);
+    const cutOff = pool.cutOff(pool.living[0]!, 2 * LEASE_MS);
+    for (const { pk, sk } of [...sim.work.items.values()].filter(({ sk }) => sk!.S!.startsWith('pool#')))
+      sim.work.serve(new DeleteItemCommand({ TableName: 'in-memory', Key: { pk: pk!, sk: sk! } }));
+    await cutOff;
+    const counts = await sim.answer(sim.workers[0]!.pool.counts());
+    must('the waiting task is counted', counts.open === 1);
+    await pool.submit('new', {});
+    await done(sim);
+    must('the token has risen', Number(sim.task('running').token) > token);
+  }),
+
+  scenario('an assigner of a replaced table that has written the new plan does not stall the pool', async () => {
+    const pool = new TroubledPool(1);
+    const { sim } = pool;
+    await pool.start('first', {});
+    const [key, plan] = [...sim.work.items].find(([key]) => key.endsWith('#plan'))!;
+    sim.work.items.set(key, { ...plan, term: { N: '4' } });
+    await pool.redeploy(pool.living[0]!);
+    await pool.submit('second', {});
+    await done(sim);
+  }),
+
   scenario('a retry lands a second time after its task has failed again', async () => {
     const [sim, a] = await workforceOf(1);
     void sim.submit(a!, 'x', FAILS);
