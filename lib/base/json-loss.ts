@@ -4,6 +4,11 @@ import { types } from 'node:util';
 /** Its message names the kind of the part, and never the part itself, which may be a secret. */
 export class JsonLoss extends TypeError {}
 
+/** Comparing or hashing a value needs a stack frame for each level, here and in other languages. */
+const MAX_LEVELS = 1_000;
+
+export class JsonTooDeep extends JsonLoss {}
+
 /** Names a part that a caller refuses besides the usual ones, also inside an instance of a class. */
 export type StricterRule = (part: unknown) => string | undefined;
 
@@ -15,23 +20,32 @@ export function isPlainObject(value: object): boolean {
 
 /**
  * As `JSON.stringify()`. It does not search the fields of an instance of a class, which may hold a private cache.
- * @throws JsonLoss for a promise, an iterator, or a `Map` or `Set` with entries; the errors of `JSON.stringify()`
+ * @throws JsonLoss for a promise, an iterator, or a `Map` or `Set` with entries, and for too many levels; the errors of `JSON.stringify()`
  */
 export function stringifyWhole(value: unknown, stricter?: StricterRule): string | undefined {
   if (stricter === undefined) {
     // A replacer is slow, and each emptied part leaves this trace.
     const text: string | undefined = JSON.stringify(value);
-    if (!text?.includes('{}')) return text;
+    if (text === undefined || !(text.includes('{}') || mayBeTooDeep(text))) return text;
   }
   const inInstance = new WeakSet<object>();
+  const levels = new WeakMap<object, number>();
   return JSON.stringify(value, function (this: object, _name, part: unknown) {
     const isSearched = !inInstance.has(this) && (Array.isArray(this) || isPlainObject(this));
-    if (typeof part === 'object' && part !== null) inInstance[isSearched ? 'delete' : 'add'](part);
+    if (typeof part === 'object' && part !== null) {
+      inInstance[isSearched ? 'delete' : 'add'](part);
+      const level = (levels.get(this) ?? 0) + 1;
+      if (level > MAX_LEVELS) throw new JsonTooDeep(`it is nested more than ${MAX_LEVELS} levels deep`);
+      levels.set(part, level);
+    }
     const lost = (isSearched ? emptiedKind(part) : undefined) ?? stricter?.(part);
     if (lost !== undefined) throw new JsonLoss(`JSON cannot hold ${lost}`);
     return part;
   });
 }
+
+export const mayBeTooDeep = (json: string): boolean =>
+  json.length > 2 * MAX_LEVELS && json.split(/[[{]/, MAX_LEVELS + 2).length > MAX_LEVELS + 1;
 
 function emptiedKind(part: unknown): string | undefined {
   if (typeof part !== 'object' || part === null) return undefined;

@@ -8,7 +8,7 @@ import { homedir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { show, TenureError } from '../../base/errors.js';
 import { badOption } from '../../base/option-checks.js';
-import { readTextFile } from '../../base/text-input.js';
+import { badText, readTextFile } from '../../base/text-input.js';
 import { MIN_TOKEN_LENGTH } from '../server/guard.js';
 
 export interface AgentToken {
@@ -43,10 +43,8 @@ function checked(given: unknown, what = 'The token'): string {
 }
 
 function readToken(file: string): string {
-  const text = readTextFile(file, {
-    name: `The token file ${show(file)}`,
-    expected: 'a readable `tokenFile` that holds the token',
-  });
+  const source = { name: `The token file ${show(file)}`, expected: 'a readable `tokenFile` that holds the token' };
+  const text = readTextFile(file, source);
   const { mode } = statSync(file);
   // Windows has no POSIX file modes.
   if (process.platform !== 'win32' && (mode & FORBIDDEN_MODE) !== 0) {
@@ -57,6 +55,7 @@ function readToken(file: string): string {
         `600 ${file}`,
     );
   }
+  if (text.trim() === '') throw badText(source, 'is empty');
   return text.trim();
 }
 

@@ -79,7 +79,7 @@ describe.concurrent('tenure serve --consul --eureka', () => {
 
   test('an empty token is refused, and does not admit everyone', async ({ cli }) => {
     const { code, err } = await cli.run(['serve', '--consul', '0'], { env: { TENURE_REGISTRY_TOKEN: '' } });
-    expect([code, err]).toEqual([2, expect.stringContaining('The token must have 16 to 256')]);
+    expect([code, err]).toEqual([2, expect.stringContaining('There is no token')]);
   });
 
   test.for([
