@@ -6,6 +6,7 @@ import type { IQueue } from 'aws-cdk-lib/aws-sqs';
 import { Duration } from 'aws-cdk-lib/core';
 import type { ClusterMetricName, PoolMetricName } from '../../names/cluster-metrics.js';
 import { type AlarmSpec, above, belowOrMissing, minutes } from '../monitoring/alarms.js';
+import { windowMinutesOf } from '../monitoring/late-metrics.js';
 import { UNTIL_STARTED } from '../monitoring/warm-up.js';
 import type { ILeaseTable } from '../shared/lease-table-grants.js';
 
@@ -53,8 +54,8 @@ export const CLUSTER_ALARMS = {
   registrarErrors: (monitored: MonitoredCluster): AlarmSpec => ({
     metric: monitored.registrar.metricErrors(),
     ...above(0),
-    // The next tick makes up for one failure. An invocation that acts as the registrar lasts minutes, hence ten.
-    ...minutes(2, 10),
+    // The next tick makes up for one failure. An invocation that acts as the registrar lasts minutes, hence at least ten.
+    ...minutes(2, windowMinutesOf(monitored.registrar, 10)),
     describe: (_, when) =>
       `The registrar function failed or timed out ${when}. While it fails, members and tasks are not counted, so the other ` +
       'alarms may be silent, and dead members stay listed unless a member is the registrar. ' +

@@ -154,7 +154,7 @@ test.for([
   ['a crash while loading', workWith('', "throw new Error('planned');"), [], 1, /dev-a +Error: planned.*was loaded/s],
   ['a missing file', '', ['--work', 'absent.ts'], 2, '--work must be a file'],
   ['a timeout within the lease', '', ['--timeout', '10s'], 2, 'Raise --timeout, or lower --lease'],
-  ['a timeout that Lambda lacks', '', ['--timeout', '1h'], 2, '--timeout must be at most 15m'],
+  ['a timeout that Lambda lacks', '', ['--timeout', '1h'], 2, '--timeout must be at most 30m'],
   ['a list of packages', '', ['--external', 'knex,pg'], 2, 'It must be one package'],
   ['a debugger for two candidates', '', ['--inspect', '--candidates', '2'], 2, 'cannot be used with'],
   ['a bad name', '', ['--election', 'a b'], 2, '--election must have'],

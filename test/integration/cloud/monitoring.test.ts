@@ -224,8 +224,8 @@ describe('alarms', () => {
       'Maximum of ApproximateNumberOfMessagesVisible GreaterThanThreshold 0, 1 of 1 periods of 60 s, notBreaching',
     TermFell: 'Maximum of TermFell GreaterThanThreshold 0, 1 of 60 periods of 60 s, notBreaching',
     WorkFailed: 'Sum of WorkFailed GreaterThanThreshold 0, 1 of 15 periods of 60 s, notBreaching',
-    CandidateErrors: 'Sum of Errors GreaterThanThreshold 0, 1 of 20 periods of 60 s, notBreaching',
-    NotInvoked: 'Sum of Invocations LessThanThreshold 1, 21 of 21 periods of 60 s, breaching',
+    CandidateErrors: 'Sum of Errors GreaterThanThreshold 0, 1 of 35 periods of 60 s, notBreaching',
+    NotInvoked: 'Sum of Invocations LessThanThreshold 1, 36 of 36 periods of 60 s, breaching',
   };
 
   test('fire at these limits', () => {
@@ -260,7 +260,7 @@ describe('alarms', () => {
       NoLeader: { WarmUpPeriodDurationInMinutes: 10, OnlyStartEvaluatingAfterWarmUpPeriodEnds: true },
       NoStandby: { WarmUpPeriodDurationInMinutes: 10 },
       NoTick: { WarmUpPeriodDurationInMinutes: 10 },
-      NotInvoked: { WarmUpPeriodDurationInMinutes: 21 },
+      NotInvoked: { WarmUpPeriodDurationInMinutes: 36 },
     });
   });
 

@@ -4,6 +4,7 @@ import type { Alarm, CfnAlarm } from 'aws-cdk-lib/aws-cloudwatch';
 import { CfnEventSourceMapping, type IFunction } from 'aws-cdk-lib/aws-lambda';
 import { Aspects, Duration } from 'aws-cdk-lib/core';
 import { type AlarmSpec, above, belowOrMissing, minutes } from '../../monitoring/alarms.js';
+import { timeoutMinutesOf, windowMinutesOf } from '../../monitoring/late-metrics.js';
 
 /** A function, and the longest time between two of its invocations if that is known. */
 export interface WatchedFunction {
@@ -11,8 +12,8 @@ export interface WatchedFunction {
   readonly invokedEvery?: Duration | undefined;
 }
 
-/** Lambda dates its metrics by the start of an invocation, which may last 15 minutes. */
-const LATE_MINUTES = 20;
+const MIN_WINDOW_MINUTES = 20;
+const MIN_BATCH_PERIOD_MINUTES = 15;
 const DAY_MINUTES = 1_440;
 /** An alarm can look back for a week. */
 export const LONGEST_INTERVAL = Duration.hours(7 * 24 - 1);
@@ -21,7 +22,7 @@ export const CANDIDATE_ALARMS = {
   candidateErrors: ({ fn }: WatchedFunction): AlarmSpec => ({
     metric: fn.metricErrors(),
     ...above(0),
-    ...minutes(1, LATE_MINUTES),
+    ...minutes(1, windowMinutesOf(fn, MIN_WINDOW_MINUTES)),
     describe: () =>
       `The candidate ${fn.functionName} failed recently: it threw, crashed, timed out or could not load. Other candidates take over, ` +
       "unless they fail too. FIRST read the function's log, which has the error and its stack. Runtime.OutOfMemory: raise its memory. " +
@@ -32,7 +33,7 @@ export const CANDIDATE_ALARMS = {
     invokedEvery && {
       metric: fn.metricInvocations(),
       ...belowOrMissing(1),
-      ...longerThan(invokedEvery),
+      ...longerThan(invokedEvery, windowMinutesOf(fn, MIN_WINDOW_MINUTES)),
       describe: (_, when) =>
         `The candidate ${fn.functionName} was not invoked ${when}, so its work is not done unless another candidate does it. ` +
         'FIRST check that its schedule or rule is enabled, and may invoke it. THEN check whether the function is throttled.',
@@ -45,10 +46,11 @@ export const CANDIDATE_ALARMS = {
  */
 export function tolerateReturnedBatches(alarm: Alarm, fn: IFunction): void {
   const { namespace, dimensions } = fn.metricErrors().toMetricConfig().metricStat!;
+  const period = 60 * Math.max(MIN_BATCH_PERIOD_MINUTES, timeoutMinutesOf(fn));
   const sumOf = (id: string, metricName: string) => ({
     id,
     returnData: false,
-    metricStat: { metric: { namespace, metricName, dimensions }, period: 900, stat: 'Sum' },
+    metricStat: { metric: { namespace, metricName, dimensions }, period, stat: 'Sum' },
   });
   const isTrigger = (node: unknown) => node instanceof CfnEventSourceMapping && node.functionName === fn.functionName;
   Aspects.of(alarm).add({
@@ -65,8 +67,8 @@ export function tolerateReturnedBatches(alarm: Alarm, fn: IFunction): void {
   });
 }
 
-function longerThan(interval: Duration): ReturnType<typeof minutes> {
+function longerThan(interval: Duration, lateMinutes: number): ReturnType<typeof minutes> {
   const count = Math.ceil(interval.toMinutes({ integral: false }));
-  if (count + LATE_MINUTES <= DAY_MINUTES) return minutes(count + LATE_MINUTES);
+  if (count + lateMinutes <= DAY_MINUTES) return minutes(count + lateMinutes);
   return { ...minutes(Math.ceil(count / 60) + 1), period: Duration.hours(1) };
 }
