@@ -29,7 +29,10 @@ export interface TableDefinition {
 
 export const TABLE_KEY: KeyNames = { partitionKey: 'pk', sortKey: 'sk' };
 
-/** Every write action except `UpdateItem`, the only one that the protocol uses. */
+/**
+ * The actions that write single items, except `UpdateItem`, the only one that the protocol uses. `BulkPutItems` also
+ * replaces items, but it is authorised for the whole table, and is not denied.
+ */
 const OTHER_WRITES = [
   'dynamodb:DeleteItem',
   'dynamodb:PutItem',

@@ -15,6 +15,7 @@ import { MONITOR } from '../monitoring/monitor.js';
 import { checkInteger, checkName, show, synthesisError } from '../shared/errors.js';
 import { grantKeyToLogs } from '../shared/function.js';
 import { grantKeyToLogWriter } from '../shared/grants.js';
+import { checkTableReach } from '../shared/table-reach.js';
 import { problemsOfCellTable } from '../shared/table-rules.js';
 import { type Known, warnOfUnknownOptions, warnOfUnknownProps } from '../shared/unknown-props.js';
 import { grantCell, makeCellTable } from './cell-table.js';
@@ -367,6 +368,7 @@ export class Cell extends Construct implements IConnectable {
       throw synthesisError(this, `\`baseImage\` must be ${expected}, but is ${show(baseImage)}.`);
     }
     const image = own ?? ContainerImage.fromDockerImageAsset(gatewayImage(this, architecture(), baseImage));
+    checkTableReach(task, this.table);
     grantCell(this, this.table, this.cell, task.taskRole);
     if (encryptionKey) grantKeyToLogWriter(this, encryptionKey, task.obtainExecutionRole());
     this.#hasGateways = true;

@@ -15,6 +15,7 @@ import { type FunctionSettings, settingsOf } from '../shared/function-settings.j
 import { grantKeyToEventBridge, grantSend } from '../shared/grants.js';
 import type { ILeaseTable } from '../shared/lease-table-grants.js';
 import { deadLetters } from '../shared/queues.js';
+import { checkTableReach } from '../shared/table-reach.js';
 import { checkDrift } from '../shared/timings.js';
 import { type Known, warnOfUnknownProps } from '../shared/unknown-props.js';
 import { WATCHDOG } from './watchdog.js';
@@ -74,6 +75,7 @@ export class CrashRelease extends Construct {
       memorySize: 256,
       async: retryUntilHandled(this.deadLetterQueue),
     });
+    checkTableReach(this.function, table);
     table.grantRevoke(this.function, election);
     grantSend(this.deadLetterQueue, this.function);
     grantKeyToEventBridge(this.deadLetterQueue);

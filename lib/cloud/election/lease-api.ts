@@ -19,6 +19,7 @@ import { makeFunction } from '../shared/function.js';
 import { FUNCTION_SETTINGS, type FunctionSettings, settingsOf } from '../shared/function-settings.js';
 import { grantOnLeases, type ILeaseTable, warnIfLocksStay } from '../shared/lease-table-grants.js';
 import { permit } from '../shared/permit.js';
+import { checkTableReach } from '../shared/table-reach.js';
 import { checkDrift } from '../shared/timings.js';
 import { type Known, warnOfUnknownProps } from '../shared/unknown-props.js';
 
@@ -106,6 +107,7 @@ export class LeaseApi extends Construct {
       timeout: TIMEOUT,
       memorySize,
     });
+    checkTableReach(made, table);
     this.function = made;
     // It only reads and updates. `grantCandidate` would add the permission for transactions, which it does not use.
     for (const election of elections) table.grantRevoke(made, election);

@@ -8,6 +8,7 @@ import { tableEnvironment } from '../shared/environment.js';
 import { makeFunction, NO_RETRIES } from '../shared/function.js';
 import { type FunctionSettings, settingsOf } from '../shared/function-settings.js';
 import type { ILeaseTable } from '../shared/lease-table-grants.js';
+import { checkTableReach } from '../shared/table-reach.js';
 import { checkDrift } from '../shared/timings.js';
 
 export interface TableReaderProps extends FunctionSettings {
@@ -39,6 +40,7 @@ export function makeTableReader(scope: Construct, id: string, props: TableReader
     memorySize: 128,
     async: NO_RETRIES,
   });
+  checkTableReach(reader, table);
   table.grantObserve(reader, election);
   return reader;
 }

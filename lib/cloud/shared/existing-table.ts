@@ -7,6 +7,7 @@ import type { Construct } from 'constructs';
 import { show, synthesisError } from './errors.js';
 import { LeaseTableBase, SHARED, type SharedSettings } from './lease-table-grants.js';
 import { MULTI_REGION, type MultiRegion } from './regions.js';
+import { placeOf } from './table-reach.js';
 import { problemsOf } from './table-rules.js';
 import { type Known, warnOfUnknownProps } from './unknown-props.js';
 
@@ -51,7 +52,7 @@ export class ExistingLeaseTable extends LeaseTableBase {
   #replica(region: string): { readonly tableArn: string; readonly encryptionKey?: IKey } {
     // A replica has the same account and name. One defined in this app also knows its key.
     if (this.table instanceof TableV2) return this.table.replica(region);
-    const { account } = this.table.env;
+    const { account } = placeOf(this.table);
     return {
       tableArn: Stack.of(this).formatArn({
         service: 'dynamodb',

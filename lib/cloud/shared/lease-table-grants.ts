@@ -114,6 +114,11 @@ export abstract class LeaseTableBase extends Construct implements ILockTable {
     return this.table.tableArn;
   }
 
+  /** @internal The table's ARN in each of its Regions, starting with its own. */
+  get replicaArns(): string[] {
+    return this.replicas.map(({ tableArn }) => tableArn);
+  }
+
   get tableStreamArn(): string | undefined {
     return this.table.tableStreamArn;
   }
@@ -152,7 +157,7 @@ export abstract class LeaseTableBase extends Construct implements ILockTable {
       scope: this,
       grantee,
       actions,
-      resourceArns: this.replicas.map((replica) => replica.tableArn),
+      resourceArns: this.replicaArns,
       conditions: onItemsOf(keys),
       resource: { env: this.table.env, addToResourcePolicy: (statement) => this.addToResourcePolicy(statement) },
       selfArns: ['*'], // the table's ARN in its own policy would be a dependency cycle

@@ -3,6 +3,7 @@
 import { CfnGlobalTable, CfnTable, type ITable, type ITableV2 } from 'aws-cdk-lib/aws-dynamodb';
 import { PolicyDocument } from 'aws-cdk-lib/aws-iam';
 import { Stack } from 'aws-cdk-lib/core';
+import type { IConstruct } from 'constructs';
 import { TABLES } from '../../names/tables.js';
 import { templateOf } from './cdk-internals.js';
 
@@ -10,17 +11,18 @@ import { templateOf } from './cdk-internals.js';
 export const protectRecords = (): PolicyDocument =>
   PolicyDocument.fromJson({ Statement: structuredClone(TABLES.elections.resourcePolicy) });
 
+const LEASES_REPLICATED =
+  'A lease table must not be an eventually consistent global table: each Region checks conditions on its own copy, so two ' +
+  'Regions could each have a leader. Use `multiRegion` of LeaseTable, which creates a strongly consistent one.';
+
 /**
- * Validates the template of a lease table defined in this app. An imported table cannot be checked.
+ * Validates the template of a lease table defined in this app. Of an imported table, only this app's replicas are known.
  * @param multiRegion whether it is used as a strongly consistent global table
  */
 export function problemsOf(table: ITable | ITableV2, multiRegion: boolean): string[] {
   const shape = shapeOf(table);
-  if (shape === undefined) return [];
+  if (shape === undefined) return isEventuallyConsistent(table, shape) ? [LEASES_REPLICATED] : [];
   const strong = shape.MultiRegionConsistency === 'STRONG';
-  // The older `Table` construct creates replicas with custom resources.
-  const replicated =
-    (shape.Replicas?.length ?? 0) > 1 || table.node.children.some(({ node }) => /^Replica/.test(node.id));
   const key = describeKey(shape);
   const problems: [boolean, string][] = [
     [
@@ -32,11 +34,7 @@ export function problemsOf(table: ITable | ITableV2, multiRegion: boolean): stri
       hasTtl(shape) && strong,
       'A strongly consistent global table does not support a TTL. Omit `expireLocks`, or keep locks in a table of their own.',
     ],
-    [
-      replicated && !strong,
-      'A lease table must not be an eventually consistent global table: each Region checks conditions on its own copy, so two ' +
-        'Regions could each have a leader. Use `multiRegion` of LeaseTable, which creates a strongly consistent one.',
-    ],
+    [isEventuallyConsistent(table, shape), LEASES_REPLICATED],
     [
       strong && !multiRegion,
       'This is a strongly consistent global table, so pass `multiRegion` to `LeaseTable.fromTable`: ' +
@@ -76,19 +74,46 @@ export function whyLocksStay(
 /** Validates the template of a cell's table that is defined in this app. */
 export function problemsOfCellTable(table: ITable | ITableV2): string[] {
   const shape = shapeOf(table);
-  if (shape === undefined) return [];
-  const key = describeKey(shape);
-  const isOrdinaryGlobal = (shape.Replicas?.length ?? 0) > 1 && shape.MultiRegionConsistency !== 'STRONG';
+  const key = shape === undefined ? KEY : describeKey(shape);
   return [
     ...(key === KEY
       ? []
       : [`The table of a cell needs the key pk (HASH, S) and sk (RANGE, S), but this one has ${key}.`]),
-    ...(isOrdinaryGlobal
+    ...(isEventuallyConsistent(table, shape)
       ? [
           'The table of a cell must not be an eventually consistent global table: each Region would write its own log. Use another table.',
         ]
       : []),
   ];
+}
+
+/** A replica in another account is always eventually consistent, and is not among the table's `Replicas`. */
+function isEventuallyConsistent(table: ITable | ITableV2, shape: Shape['Properties'] = {}): boolean {
+  const { MultiRegionConsistency, Replicas = [], GlobalTableSourceArn } = shape;
+  if (MultiRegionConsistency === 'STRONG') return false;
+  return (
+    Replicas.length > 1 ||
+    // The older `Table` construct creates replicas with custom resources.
+    table.node.children.some(({ node }) => /^Replica/.test(node.id)) ||
+    GlobalTableSourceArn !== undefined ||
+    [shape, ...Replicas].some(admitsReplication) ||
+    table.node.root.node.findAll().some((other) => isReplicaOf(table, other))
+  );
+}
+
+/** Only replication between accounts needs the table's policy. Within an account, it has a service-linked role. */
+const admitsReplication = ({ ResourcePolicy }: WithPolicy): boolean =>
+  [ResourcePolicy?.PolicyDocument?.Statement ?? []]
+    .flat()
+    .some(
+      ({ Effect, Principal }) =>
+        Effect === 'Allow' && [Principal?.Service].flat().includes('replication.dynamodb.amazonaws.com'),
+    );
+
+/** Ignores the partition, which is a token in the ARN of a table that was imported by name. */
+function isReplicaOf({ tableArn }: ITable | ITableV2, other: IConstruct): boolean {
+  const withoutPartition = (arn?: string) => arn?.split(':dynamodb:').at(-1);
+  return other instanceof CfnGlobalTable && withoutPartition(other.globalTableSourceArn) === withoutPartition(tableArn);
 }
 
 const KEY = 'pk HASH S, sk RANGE S';
@@ -122,13 +147,23 @@ export function shapeOf(table: ITable | ITableV2): Shape['Properties'] | undefin
 
 /** The parts of a table in a template that are checked. */
 interface Shape {
-  readonly Properties: {
+  readonly Properties: WithPolicy & {
+    readonly GlobalTableSourceArn?: unknown;
     readonly GlobalSecondaryIndexes?: readonly { readonly IndexName?: string }[];
     readonly TimeToLiveSpecification?: { readonly Enabled?: unknown; readonly AttributeName?: unknown };
     readonly StreamSpecification?: { readonly StreamViewType?: string };
     readonly MultiRegionConsistency?: string;
-    readonly Replicas?: readonly { readonly Region?: unknown }[];
+    readonly Replicas?: readonly (WithPolicy & { readonly Region?: unknown })[];
     readonly KeySchema?: readonly { readonly AttributeName: string; readonly KeyType: string }[];
     readonly AttributeDefinitions?: readonly { readonly AttributeName: string; readonly AttributeType: string }[];
   };
+}
+
+interface WithPolicy {
+  readonly ResourcePolicy?: { readonly PolicyDocument?: { readonly Statement?: Statement | readonly Statement[] } };
+}
+
+interface Statement {
+  readonly Effect?: string;
+  readonly Principal?: { readonly Service?: unknown };
 }
