@@ -162,12 +162,32 @@ function hasInstance(this: unknown, value: unknown): boolean {
 /**
  * Tests whether `error` is a `TenureError`, optionally with a given code.
  *
+ * If a block under `await using` stops for a lost lease and the lease's disposal reports that loss too, JavaScript throws
+ * a `SuppressedError`. That counts as `LeadershipLost`, and gets the loss's `code`, `details`, `permanent` and `message`.
+ *
  * @param code the code to match. Default: any
  * @example
  * if (isTenureError(error, 'LeadershipLost')) return; // the next leader takes over
  */
 export function isTenureError(error: unknown, code?: TenureErrorCode): error is TenureError {
-  return error instanceof TenureError && (code === undefined || error.code === code);
+  const found = error instanceof TenureError ? error : repeatedLossIn(error);
+  if (found === undefined || (code !== undefined && found.code !== code)) return false;
+  if (found !== error) {
+    const { details, permanent, message } = found;
+    Object.assign(error as Error, { code: found.code, details, permanent, message });
+  }
+  return true;
+}
+
+/** The loss in a `SuppressedError` that reports nothing else. Any other failure of the block must reach its caller. */
+function repeatedLossIn(thrown: unknown): TenureError | undefined {
+  if (!types.isNativeError(thrown) || !Object.hasOwn(thrown, 'suppressed')) return undefined;
+  const { error, suppressed } = thrown as Error & { error?: unknown; suppressed?: unknown };
+  if (!isTenureError(error, 'LeadershipLost')) return undefined;
+  if (isTenureError(suppressed, 'LeadershipLost')) return suppressed;
+  const hasStopped =
+    isError(suppressed) && (suppressed.name === 'AbortError' || isTenureError(suppressed.cause, 'LeadershipLost'));
+  return hasStopped ? error : undefined;
 }
 
 /** Whether credentials that have worked were refused, or could not be renewed. */
