@@ -1,4 +1,6 @@
 /** Request limits, and the table reads that many clients cause. */
+import { once } from 'node:events';
+import { connect } from 'node:net';
 import type { HttpBindings } from '@hono/node-server';
 import { Hono } from 'hono';
 import { describe, expect } from 'vitest';
@@ -34,6 +36,37 @@ describe.concurrent('an agent', () => {
     expect(proxy.requests.GetItem! - before).toBeLessThan(STREAMS / 2);
     stop.abort();
     await Promise.all(following);
+  });
+
+  test.for(['content-length: 100', 'transfer-encoding: chunked'])(
+    'does not report a caller that hangs up after %s',
+    async (framing, { scene }) => {
+      const reported: unknown[] = [];
+      const agent = await agentHost(scene, { report: (error) => reported.push(error) });
+      const { host, port } = new URL(agent.url);
+      const socket = connect(Number(port), '127.0.0.1');
+      const headers = [`host: ${host}`, 'content-type: application/json', 'expect: 100-continue', framing];
+      socket.write(`POST /elections/${scene.name}/acquire HTTP/1.1\r\n${headers.join('\r\n')}\r\n\r\n`);
+      await once(socket, 'data');
+      socket.destroy();
+      expect((await agent.ask('GET', `/elections/${scene.name}/leader`)).status).toBe(200);
+      expect(reported).toEqual([]);
+    },
+  );
+
+  test('reports a failure of the table although its caller has hung up', async ({ scene }) => {
+    const proxy = await scene.proxy();
+    const reported: unknown[] = [];
+    const report = (error: unknown) => reported.push(error);
+    const { url } = await agentHost(scene, { client: scene.client(proxy, 10_000), report });
+    const caller = new AbortController();
+    proxy.on(() => {
+      caller.abort();
+      return { kind: 'refuse', name: 'InternalServerError' };
+    });
+    await fetch(`${url}/elections/${scene.name}/leader`, { signal: caller.signal }).catch(() => {});
+    await until('the report', () => reported.length > 0);
+    expect(reported[0]).toMatchObject({ code: 'RequestFailed' });
   });
 
   test('limits a body of unknown length, and leaves the global Request alone', async ({ scene }) => {
