@@ -27,7 +27,7 @@ const MAX_REPEATS = 10;
 const cachedFile = processWide('credentials-file', () => ({ isIncomplete: false }));
 
 type Provider = DynamoDBClient['config']['credentials'];
-type Credentials = Awaited<ReturnType<Provider>>;
+export type Credentials = Awaited<ReturnType<Provider>>;
 
 interface SdkClient {
   readonly config: { credentials: Provider; profile?: string | undefined };
@@ -139,7 +139,7 @@ const needsReload = (error: unknown): boolean =>
   error instanceof Error &&
   (refusesCredentials(error) || (error.name === 'CredentialsProviderError' && followsSuccess(error)));
 
-const areSameKeys = (one: Credentials, other: Credentials): boolean =>
+export const areSameKeys = (one: Credentials, other: Credentials): boolean =>
   one.accessKeyId === other.accessKeyId &&
   one.secretAccessKey === other.secretAccessKey &&
   one.sessionToken === other.sessionToken;
@@ -147,7 +147,7 @@ const areSameKeys = (one: Credentials, other: Credentials): boolean =>
 const isFromProfile = (keys: (Credentials & { $source?: object }) | undefined): boolean =>
   Object.keys(keys?.$source ?? {}).some((feature) => feature.startsWith('CREDENTIALS_PROFILE'));
 
-async function keysOf(provider: () => Promise<Credentials>): Promise<Credentials | undefined> {
+export async function keysOf(provider: () => Promise<Credentials>): Promise<Credentials | undefined> {
   try {
     return await provider();
   } catch {

@@ -9,6 +9,8 @@ export interface Refusable {
   /** A new client. By default it has keys that no other client has used. */
   client(credentials?: DynamoDBClientConfig['credentials']): DynamoDBClient;
   refuseFor(ms: number): void;
+  /** How many requests have arrived, including refused ones. */
+  requests(): number;
 }
 
 export async function refusable(scene: Scene, name = 'ExpiredTokenException'): Promise<Refusable> {
@@ -22,6 +24,7 @@ export async function refusable(scene: Scene, name = 'ExpiredTokenException'): P
       scene.afterwards(() => client.destroy());
       return client;
     },
+    requests: () => Object.values(proxy.requests).reduce((sum, count) => sum + count, 0),
     refuseFor(ms) {
       refusedUntil = performance.now() + ms;
     },

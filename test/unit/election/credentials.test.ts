@@ -117,6 +117,22 @@ test('a campaign without a listener warns once of a refusal', async ({ scene }) 
   expect(warnings).toEqual([expect.stringContaining('AWS refused the credentials')]);
 });
 
+test('a refused standby sends no more requests than after other failures', async ({ scene }) => {
+  await scene.candidate().lead();
+  const requestsIn = async (failure: string) => {
+    const { client, refuseFor, requests } = await refusable(scene, failure);
+    const { election } = scene.candidate({ client: client() });
+    void election.campaign().catch(() => {});
+    await sleep(TIMINGS.leaseMs);
+    const before = requests();
+    refuseFor(10 * OUTAGE_MS);
+    await sleep(10 * OUTAGE_MS);
+    return requests() - before;
+  };
+  const [refused, failed] = await Promise.all(['ExpiredTokenException', 'InternalServerError'].map(requestsIn));
+  expect(refused).toBeLessThan(1.25 * failed!);
+});
+
 test('a leader keeps its term while its token is renewed', async ({ scene }) => {
   const a = await refusedCandidate(scene);
   const { signal } = await a.lead();
