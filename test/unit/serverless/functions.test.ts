@@ -236,6 +236,14 @@ describe('leaderOnly()', () => {
     await until('the report', () => a.errorCodes().includes('WorkOverran'));
   });
 
+  test("with 'skip' and `otherwise`, the caller gets a cursor or the other reply", async ({ scene }) => {
+    const page = (_: unknown, leadership: Leadership) => untilAborted(leadership).then(() => 'cursor');
+    const options = { ifNotLeader: 'skip', otherwise: () => 'busy' } as const;
+    const handler = leaderOnly(scene.candidate(PATIENT).election, page, options);
+    const replies = await Promise.all([handler({}, invocation(6_000)), handler({}, invocation(6_000))]);
+    expect(replies).toEqual(['cursor', 'busy']);
+  });
+
   test('the work is aborted before the invocation times out', async ({ scene }) => {
     const a = scene.candidate(PATIENT);
     const context = invocation(6_000);
