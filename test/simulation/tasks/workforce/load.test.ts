@@ -1,6 +1,7 @@
 /** A pool under load: many lanes, many callers, or a slow or throttled table. */
 import { BatchExecuteStatementCommand, type BatchStatementRequest, type QueryInput } from '@aws-sdk/client-dynamodb';
 import { expect, test } from 'vitest';
+import { isThrottled } from '../../../../lib/dynamo/failure.js';
 import { LEASE_MS } from '../../../support/simulation/tasks/cluster/table.js';
 import { keysOfOneLane, OWNS, workforceOf } from '../../../support/simulation/tasks/workforce/setup.js';
 import {
@@ -156,6 +157,16 @@ test('a scatter gives up on a table that accepts nothing, and sends nothing afte
   await sim.pass(30_000);
   expect(sent.filter((what) => what.startsWith('BatchExecuteStatement'))).toEqual([]);
 });
+
+test.each(['ThrottlingError', 'ProvisionedThroughputExceeded', 'RequestLimitExceeded'])(
+  'a statement that fails with %s counts as throttled',
+  async (Code) => {
+    const sim = new WorkforceSimulation(1);
+    takeOnly(sim, 0, { Error: { ...THROTTLED.Error, Code } });
+    const scattered = sim.answer(sim.addWorker('a').pool.scatter(plainTasks(5)));
+    await expect(scattered).rejects.toSatisfy(isThrottled);
+  },
+);
 
 test('running tasks in one lane do not enlarge the queries of other lanes', async () => {
   const sim = new WorkforceSimulation(1);
