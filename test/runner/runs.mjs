@@ -105,7 +105,15 @@ const CELLS = ['lib/cells/', 'lib/log/', 'lib/cli/commands/cell/', 'lib/cloud/ce
 const TASKS = ['lib/tasks/', 'lib/cli/commands/tasks/', 'lib/cli/commands/cluster/', 'lib/cloud/cluster/'];
 
 const COMMAND = ['bin/tenure.ts', 'lib/cli/process/'];
-const PACKED = ['package.json', 'entries/', 'scripts/build/', 'scripts/install', 'scripts/prepare', 'lib/index.ts'];
+const PACKED = [
+  'package.json',
+  'entries/',
+  'scripts/build/',
+  'scripts/install',
+  'scripts/prepare',
+  'scripts/postpack',
+  'lib/index.ts',
+];
 const TESTS_OF_TEMPLATES = [
   'test/e2e/templates/',
   'examples/terraform/',

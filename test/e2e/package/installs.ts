@@ -1,7 +1,7 @@
 /** Each way to install the package gives a library and a command that work without the clone and without AWS. */
 import assert from 'node:assert/strict';
 import { existsSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { Background, startsAndEnds } from './background.js';
 import { type Checks, must, run } from './checks.js';
 import { pasted } from './first-code.js';
@@ -60,6 +60,12 @@ export async function checkGlobalInstall(checks: Checks, folder: string, tarball
   await checks.passes('installed globally: `tenure dev` starts', () =>
     startsAndEnds(`"${prefix}/bin/tenure" dev --port 0`, folder, {}, /AWS_ENDPOINT_URL_DYNAMODB=/),
   );
+}
+
+/** npm would warn of such a script on each install. */
+export async function checkNoInstallScript(checks: Checks, tarball: string): Promise<void> {
+  const manifest = await must('tar', run('tar', ['-xzOf', tarball, 'package/package.json'], dirname(tarball)));
+  checks.that('the tarball has no `prepare` script', JSON.parse(manifest).scripts.prepare);
 }
 
 /** Work in a clone runs from the sources, so installing its dependencies must not take the time of a build. */

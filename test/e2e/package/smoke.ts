@@ -24,6 +24,7 @@ import {
   checkFailover,
   checkGlobalInstall,
   checkNoBuildOnInstall,
+  checkNoInstallScript,
   checkServeFile,
   checkServeRegistry,
   checkSilentPack,
@@ -101,6 +102,7 @@ async function fromGit(folder: string, clone: string, releases: NodeRelease[], e
 async function fromTarball(folder: string, clone: string, releases: NodeRelease[], engine: Engine) {
   const packed = await pack(clone, folder);
   checkContents(checks, packed, clone);
+  await checkNoInstallScript(checks, packed.file);
   await together(
     inCdkApp(folder, packed.file, releases, engine).then(() =>
       checkProductionInstall(checks, releases[0]!, join(folder, 'production'), packed.file, engine),
