@@ -86,6 +86,10 @@ class LocalSource implements ConsoleSource {
     this.#changed();
   }
 
+  get locks(): ConsoleSource['locks'] {
+    return this.#table.locks;
+  }
+
   overview(): Promise<OverviewView> {
     return this.#table.overview();
   }
@@ -94,7 +98,7 @@ class LocalSource implements ConsoleSource {
     if (action.action === 'challenge' || action.action === 'transfer' || action.action === 'revoke') {
       return this.#table.act(action);
     }
-    if ('pool' in action) return this.#table.act(action);
+    if (!('election' in action)) return this.#table.act(action);
     if (action.election !== this.#name) throw new ImpossibleAction(`The demo's election is "${this.#name}".`);
     if (action.action === 'add') return this.#add();
     if (!('id' in action)) return this.#table.act(action);

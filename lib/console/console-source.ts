@@ -3,6 +3,7 @@ import { z } from 'zod';
 import type { CellPageView, CellQuery } from './cell-view.js';
 import type { ClusterView } from './cluster-view.js';
 import type { EmitEvent } from './console-events.js';
+import type { LocksQuery, LocksView } from './locks-view.js';
 import type { OverviewView } from './overview-view.js';
 import type { Reading } from './sample.js';
 import type { TasksQuery, TasksView } from './tasks-view.js';
@@ -13,6 +14,9 @@ const id = z.string().min(1).max(128);
 const ofPool = { cluster: z.string().min(1).max(56), pool: z.string().min(1).max(56) };
 const leader = { term: z.number().int().min(1), holder: id };
 const shownLeader = z.strictObject(leader);
+const time = z.number().int().min(0);
+// `token` is the one that the page showed, so that a stale page or a second click changes no later holder or try.
+const ofLock = { name: z.string(), token: z.number().int().min(1) };
 const state = z.enum(['failed', 'dead']);
 
 /** The query of `GET /tasks`. */
@@ -44,7 +48,24 @@ export const actionSchema = z.discriminatedUnion('action', [
     election,
     firing: z.string().optional(),
     ifUnfinished: z.boolean().optional(),
+    newKey: z.boolean().optional(),
   }),
+  z.strictObject({
+    action: z.literal('dismissJob'),
+    election,
+    from: time,
+    until: time,
+  }),
+  z.strictObject({
+    action: z.literal('revokeLock'),
+    ...ofLock,
+    key: z.string().optional(),
+    part: z.string(),
+    holder: id,
+    dead: z.boolean(),
+  }),
+  z.strictObject({ action: z.literal('resolveKey'), ...ofLock, key: z.string(), result: z.string() }),
+  z.strictObject({ action: z.literal('forgetKey'), ...ofLock, key: z.string(), state: z.enum(['unknown', 'done']) }),
   // `retries` is the count that the page showed, so that a stale page or a second click acts on no later failure.
   z.strictObject({ action: z.literal('retry'), ...ofPool, key: z.string(), retries: z.number().int().min(0) }),
   z.strictObject({ action: z.literal('retryAll'), ...ofPool, state }),
@@ -60,6 +81,7 @@ export type Action = z.infer<typeof actionSchema>;
 export type ShownLeader = z.infer<typeof shownLeader>;
 export type ActionName = Action['action'];
 export type JobAction = Extract<Action, { action: `${string}Job` }>;
+export type LockAction = Extract<Action, { token: number }>;
 export type TaskAction = Extract<Action, { pool: string }>;
 
 /** An action that is not possible in the current state. The page shows the message. */
@@ -75,6 +97,13 @@ export interface ConsoleSource {
   readonly overview?: () => Promise<OverviewView>;
   /** Present if the source can show checkpoints. @returns undefined for an unknown or internal election */
   readonly checkpoint?: (election: string) => Promise<Reading<CheckpointText> | undefined>;
+  /** Present if the source can show locks. */
+  readonly locks?: {
+    /** @throws TenureError `BadOption` */
+    readonly read: (query: LocksQuery) => Promise<LocksView>;
+  };
+  /** The election to show first, if it is a lock's. */
+  readonly firstLock?: string | undefined;
   /** Present if the source can show clusters. */
   readonly clusters?: {
     readonly names: () => readonly string[];

@@ -9,6 +9,8 @@ import type { EventHistory } from './event-history.js';
 /** A page that misses two ticks marks its data as stale. */
 const TICK_MS = 1_000;
 const RETRY_MS = 500;
+/** A browser opens only six connections to a server, and needs some for its other requests. */
+const MAX_PAGE_STREAMS = 3;
 
 export interface StreamOptions {
   readonly source: ConsoleSource;
@@ -17,15 +19,20 @@ export interface StreamOptions {
   readonly mayAct: boolean;
   /** Closes all streams when set. */
   readonly closed: ReadonlyLatch;
+  /** The open streams of pages. Further pages get what they have missed, and are told to ask again. */
+  readonly pageStreams: Set<object>;
 }
 
-export function streamEvents(c: Context, { source, history, mayAct, closed }: StreamOptions): Response {
+export function streamEvents(c: Context, { source, history, mayAct, closed, pageStreams }: StreamOptions): Response {
   return streamSSE(c, async (stream) => {
     const gone = new Latch();
     stream.onAbort(() => gone.set());
     const over = firstOf(gone, closed);
     const write = (event: string, data: object) =>
       stream.writeSSE({ event, data: JSON.stringify(data), retry: event === 'hello' ? RETRY_MS : undefined });
+    const canPoll = c.req.query('canPoll') !== undefined;
+    const mustPoll = canPoll && pageStreams.size >= MAX_PAGE_STREAMS;
+    if (canPoll && !mustPoll) pageStreams.add(stream);
     try {
       const after = parseEventId(c.req.header('last-event-id') ?? c.req.query('after'), history.run);
       const missed = after === undefined ? undefined : history.after(after);
@@ -42,10 +49,12 @@ export function streamEvents(c: Context, { source, history, mayAct, closed }: St
         }
         // A tick also tells the page that it has caught up.
         await write('tick', { now: realClock.now().wall });
+        if (mustPoll) return await write('again', {});
         await nextEventOrTick(history, last, over);
       }
       if (closed.isSet) await write('end', {});
     } finally {
+      pageStreams.delete(stream);
       over.release();
     }
   });

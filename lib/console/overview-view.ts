@@ -1,6 +1,9 @@
 /** The JSON that the overview page receives. */
+
+import { needsOperator } from '../recipes/operator/table-scan.js';
 import type { FailureCounts } from '../tasks/workforce/overview.js';
 import type { ShownJob } from './console-events.js';
+import type { LockList } from './locks-view.js';
 import type { PauseView } from './pause-view.js';
 import type { PoolActivity } from './pool-activity.js';
 import type { Reading } from './sample.js';
@@ -43,6 +46,22 @@ export interface CellSummary {
   readonly trouble?: string;
 }
 
+/** Counts of the listed rows. */
+interface LocksSummary extends Pick<LockList, 'scan' | 'omitted' | 'at'> {
+  readonly held: number;
+  readonly silent: number;
+  readonly unknown: number;
+  readonly malformed: number;
+}
+
+export function locksSummary({ value, trouble }: Reading<LockList>): Reading<LocksSummary> {
+  if (value === undefined) return { trouble };
+  const { held, keys, malformed, scan, omitted, at } = value;
+  const silent = held.filter(({ state }) => state === 'silent').length;
+  const unknown = keys.filter(needsOperator).length;
+  return { value: { scan, omitted, at, held: held.length, silent, unknown, malformed: malformed.length } };
+}
+
 export interface OverviewView {
   /** Whether the console shows only the elections that it was given. */
   readonly isNamed: boolean;
@@ -52,6 +71,8 @@ export interface OverviewView {
   readonly scan: Reading<number>;
   /** Without the internal ones. */
   readonly elections: readonly ElectionSummary[];
+  /** Undefined if the console does not scan for them. */
+  readonly locks?: Reading<LocksSummary> | undefined;
   readonly clusters: readonly { readonly name: string; readonly pools: Reading<readonly PoolSummary[]> }[];
   readonly cellTables: readonly { readonly name: string; readonly cells: Reading<readonly CellSummary[]> }[];
 }

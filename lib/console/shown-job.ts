@@ -2,16 +2,19 @@
 import { formatTime } from '../base/durations.js';
 import type { JobStatus } from '../election/jobs/job-status.js';
 import {
+  failedFiring,
+  failedFiringText,
   firingsText,
   healthText,
   isOfFiring,
   type JobView,
   jobViewOf,
+  outputText,
   scheduleText,
   stateText,
-  unfinishedAdvice,
   unfinishedCountText,
 } from '../election/jobs/job-view.js';
+import { spanOf } from '../election/jobs/operator-actions.js';
 import { decisiveRun, isOpenFailure } from '../election/jobs/run-history.js';
 import type { UnfinishedFirings } from '../election/jobs/run-record.js';
 import { isUnfinished, nextUnfinished, without } from '../election/jobs/unfinished.js';
@@ -41,7 +44,15 @@ export function shownJob(status: JobStatus, target: string, now: number): ShownJ
     health: healthText(job, target),
     schedule: scheduleText(job.schedule),
   };
-  return { ...job, words, repeatable: repeatableOf(job), backlog: job.unfinished && backlogOf(job.unfinished, target) };
+  const failedAt = failedFiring(job);
+  return {
+    ...job,
+    words,
+    repeatable: repeatableOf(job),
+    outputs: job.runs.map(outputText),
+    failed: failedAt === undefined ? undefined : { at: failedAt, text: failedFiringText(failedAt) },
+    backlog: job.unfinished && backlogOf(job.unfinished),
+  };
 }
 
 function headlineOf(job: JobView): string {
@@ -62,9 +73,9 @@ function repeatableOf({ runs, unfinished = [] }: JobView): RepeatableFiring[] {
   });
 }
 
-function backlogOf(ranges: readonly UnfinishedFirings[], target: string): ShownBacklog {
+function backlogOf(ranges: readonly UnfinishedFirings[]): ShownBacklog {
   const firings: ShownBacklog['firings'][number][] = [];
-  const notes: string[] = [];
+  const others: ShownBacklog['others'][number][] = [];
   for (const range of ranges) {
     let rest: readonly UnfinishedFirings[] = [range];
     for (let at = nextUnfinished(rest, -1); at !== undefined && firings.length < MAX_BUTTONS;) {
@@ -72,7 +83,7 @@ function backlogOf(ranges: readonly UnfinishedFirings[], target: string): ShownB
       rest = without(rest, at);
       at = nextUnfinished(rest, at);
     }
-    notes.push(...rest.map(firingsText));
+    others.push(...rest.map((one) => ({ from: one.from, until: one.until, text: firingsText(one) })));
   }
-  return { count: unfinishedCountText(ranges), firings, notes: [...notes, ...unfinishedAdvice(ranges, target)] };
+  return { count: unfinishedCountText(ranges), firings, others, span: spanOf(ranges) };
 }

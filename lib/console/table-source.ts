@@ -1,5 +1,6 @@
 /** A console source that reads the named or discovered elections of a table, and its pools and cells. */
 
+import { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { type Clock, realClock, sleep } from '../base/clock.js';
 import { show, TenureError } from '../base/errors.js';
 import { isClusterName } from '../base/option-checks.js';
@@ -8,21 +9,25 @@ import { Election } from '../election/election.js';
 import { OBSERVER_TIMINGS } from '../election/options.js';
 import { TABLE_UNRESPONSIVE } from '../http/api/table-errors.js';
 import { isInternalElection, ownElectionsFirst } from '../names/elections.js';
+import { lockStoredAs } from '../recipes/operator/table-scan.js';
 import { registrarOf } from '../tasks/cluster/context.js';
 import type { EmitEvent } from './console-events.js';
 import { type Action, type ActionName, type ConsoleSource, ImpossibleAction } from './console-source.js';
 import type { ReadHistory } from './earlier-terms.js';
 import type { ElectionTracker } from './election-tracker.js';
-import type { OverviewView } from './overview-view.js';
+import { locksSummary, type OverviewView } from './overview-view.js';
 import { tableTrouble } from './table-trouble.js';
 import type { TasksQuery } from './tasks-view.js';
 import { type CellCatalog, WatchedCells } from './watched-cells.js';
 import { WatchedCluster } from './watched-cluster.js';
 import { commandToBegin, describeFailure, WatchedElection } from './watched-election.js';
+import { WatchedLocks } from './watched-locks.js';
 import type { WatchedPool } from './watched-pool.js';
 
 const DISCOVER_MS = 30_000;
 const MAX_ELECTIONS = 200;
+
+const isLock = (election: string): boolean => lockStoredAs(election) !== undefined;
 /** Does not quote AWS, whose messages name roles and accounts. */
 const unreadableHistory = (target: string): string =>
   `The table's stream cannot be read: \`tenure history ${target}\` shows why.`;
@@ -70,6 +75,10 @@ export class TableSource implements ConsoleSource {
     'pauseJob',
     'resumeJob',
     'runJob',
+    'dismissJob',
+    'revokeLock',
+    'resolveKey',
+    'forgetKey',
     'retry',
     'retryAll',
     'dismiss',
@@ -91,6 +100,8 @@ export class TableSource implements ConsoleSource {
   readonly tasks = { read: async (query: TasksQuery) => (await this.#pool(query))?.read(query) };
   readonly checkpoint = async (name: string) => this.#watches.get(name)?.checkpoint?.read();
   readonly cell: WatchedCells | undefined;
+  readonly locks: WatchedLocks;
+  readonly firstLock: string | undefined;
   readonly #watches = new Map<string, WatchedElection>();
   readonly #clusters = new Map<string, WatchedCluster>();
   readonly #poolCounts = new Map<string, number>();
@@ -108,13 +119,17 @@ export class TableSource implements ConsoleSource {
     const [name = 'billing'] = typeof elections === 'function' ? [] : elections;
     this.toBegin = commandToBegin(name + options.tableFlags);
     this.cell = options.cells && new WatchedCells(options.cells, this.#table);
+    const client = (options.client as DynamoDBClient | undefined) ?? new DynamoDBClient({});
+    this.locks = new WatchedLocks({ tableName, client }, typeof elections === 'function');
     if (typeof elections === 'function') return;
     this.#scan = { value: 0 };
     if (!Array.isArray(elections) || elections.length === 0) {
       const expected = 'one name or more, or a function that finds them';
       throw new TenureError('BadOption', `\`elections\` must be ${expected}, but is ${show(elections)}.`);
     }
-    for (const name of elections) this.#watches.set(name, new WatchedElection(this.#election(name), options));
+    if (elections.every(isLock)) this.firstLock = elections[0];
+    for (const name of elections.filter((one) => !isLock(one)))
+      this.#watches.set(name, new WatchedElection(this.#election(name), options));
   }
 
   start(emit: EmitEvent): void {
@@ -126,14 +141,23 @@ export class TableSource implements ConsoleSource {
 
   async overview(): Promise<OverviewView> {
     const summaryOf = async (name: string) => ({ name, pools: await this.#cluster(name).summary.read() });
-    const [clusters, cellTables = []] = await Promise.all([
+    const [clusters, cellTables = [], locks] = await Promise.all([
       Promise.all(this.clusters.names().filter(isClusterName).map(summaryOf)),
       this.cell?.list(),
+      this.locks.list(),
     ]);
     const own = [...this.#watches].filter(([name]) => !isInternalElection(name));
     const elections = own.map(([, watch]) => watch.summary);
     const isNamed = typeof this.options.elections !== 'function';
-    return { isNamed, trouble: this.#outage, scan: this.#scan, elections, clusters, cellTables };
+    return {
+      isNamed,
+      trouble: this.#outage,
+      scan: this.#scan,
+      elections,
+      clusters,
+      cellTables,
+      locks: locks && locksSummary(locks),
+    };
   }
 
   /** The latest contact with the table decides, so that one slow or malformed record is no outage. */
@@ -149,6 +173,7 @@ export class TableSource implements ConsoleSource {
   }
 
   async act(action: Action): Promise<string> {
+    if ('token' in action) return this.locks.act(action);
     if ('pool' in action) {
       const pool = await this.#pool(action);
       if (pool !== undefined) return pool.act(action);
@@ -166,6 +191,7 @@ export class TableSource implements ConsoleSource {
       case 'pauseJob':
       case 'resumeJob':
       case 'runJob':
+      case 'dismissJob':
         return watch.job.act(action);
       default:
         throw new ImpossibleAction(`"${action.action}" is available only for the local candidates of npm start.`);
@@ -230,7 +256,7 @@ export class TableSource implements ConsoleSource {
         const { elections, clusters, removed = [] } = await find();
         for (const name of removed) await this.#forget(name);
         this.#discoveredClusters = clusters;
-        const unwatched = elections.filter((name) => !this.#watches.has(name));
+        const unwatched = elections.filter((name) => !this.#watches.has(name) && !isLock(name));
         const names = ownElectionsFirst(unwatched, (name) => name).slice(0, MAX_ELECTIONS - this.#watches.size);
         for (const name of names) {
           const watch = new WatchedElection(this.#election(name), this.options);

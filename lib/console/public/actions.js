@@ -5,8 +5,7 @@ import { token } from './token.js';
 /** The console refuses an action that reaches it later than this. */
 const DEADLINE_MS = 10_000;
 const LATE =
-  'No answer yet. If the console has started the action, its result will appear here. Otherwise it will never start. ' +
-  'If many windows of the console are open, close some.';
+  'No answer yet. If the console has started the action, its result will appear here. Otherwise it will never start.';
 
 /** The progress or result of the latest action, by subject. */
 const results = new Map();
@@ -67,20 +66,20 @@ async function post(action, deadline) {
 byId('close-result').addEventListener('click', () => setSubject(subject));
 
 /**
- * Opens the page's dialog, and calls `then` if the operator confirms.
+ * Opens the page's dialog, and calls `then` with the value of the chosen button, unless that is Cancel.
  * @param kind selects the dialog's paragraphs, by their `data-for`
  * @param label the text of the button that confirms
  */
 export function confirm({ kind, question, label }, then) {
   const dialog = byId('confirm');
-  for (const part of dialog.querySelectorAll('[data-for]')) part.hidden = part.dataset.for !== kind;
+  for (const part of dialog.querySelectorAll('[data-for]')) part.hidden = !part.dataset.for.split(' ').includes(kind);
   setText(byId('confirm-title'), question);
   setText(byId('confirm-yes'), label);
   dialog.returnValue = 'cancel';
   dialog.addEventListener(
     'close',
     () => {
-      if (dialog.returnValue === byId('confirm-yes').value) then();
+      if (!['cancel', ''].includes(dialog.returnValue)) then(dialog.returnValue);
     },
     { once: true },
   );

@@ -74,3 +74,11 @@ export function element(name, props = {}, ...children) {
   node.append(...children.map((child) => (typeof child === 'string' ? visible(child) : child)));
   return node;
 }
+
+/** Like `setText`, for a message in which backticks mark code. */
+export function setMessage(node, text) {
+  const parts = visible(text).split('`');
+  if (parts.length % 2 === 0) return setText(node, text);
+  if (node.textContent === parts.join('')) return;
+  node.replaceChildren(...parts.map((part, n) => (n % 2 === 0 ? part : element('code', { textContent: part }))));
+}

@@ -20,13 +20,13 @@ export function showJob(job, { canAct, isLed }, act) {
   shown = { job, act };
   const isPaused = job.pausedAt !== undefined;
   setText(byId('schedule'), job.words.schedule);
-  // Only `tenure resume` ends a maintenance window, and nothing starts in it.
+  // Only `tenure resume` ends a maintenance window, and nothing starts in it. Its end would also end a pause.
   const canStart = canAct && job.electionPausedBy === undefined;
   enable(byId('runJob'), canStart && (job.requestedAt === undefined || job.requestsParked === true));
-  enable(byId('pauseJob'), canAct && !isPaused);
+  enable(byId('pauseJob'), canStart && !isPaused);
   enable(byId('resumeJob'), canStart && isPaused);
   enable(byId('stopRun'), canAct && isLed && job.state === 'running');
-  showBacklog(job, canStart, act);
+  showBacklog(job, { canStart, canDismiss: canAct && job.state !== 'running' }, act);
   byId('reruns').hidden = job.reruns === undefined;
   setText(byId('reruns'), `Waiting for a host to run again: ${job.reruns?.map(fullTime).join(', ')}`);
   showRuns(job, canStart, act);
@@ -40,7 +40,7 @@ function showRuns(job, canAct, act) {
     shownRuns = wanted;
     byId('runs').hidden = runs.length === 0;
     byId('no-runs').hidden = runs.length > 0;
-    body.replaceChildren(...runs.map(row));
+    body.replaceChildren(...runs.map((run, n) => row(run, job.outputs[n])));
     for (const { run } of repeatable) body.rows[run].lastChild.append(element('button', { className: 'quiet' }));
   }
   for (const { run, warning } of repeatable) {
@@ -49,23 +49,27 @@ function showRuns(job, canAct, act) {
   }
 }
 
-for (const action of ['runJob', 'pauseJob', 'resumeJob']) onPress(byId(action), () => shown.act({ action }));
+for (const action of ['pauseJob', 'resumeJob']) onPress(byId(action), () => shown.act({ action }));
+onPress(byId('runJob'), () => {
+  const { failed } = shown.job;
+  if (failed === undefined) return shown.act({ action: 'runJob' });
+  const finish = { action: 'runJob', firing: new Date(failed.at).toISOString(), ifUnfinished: true };
+  setText(byId('failed-warning'), failed.text);
+  shown.act((choice) => (choice === 'finish' ? finish : { action: 'runJob', newKey: true }), {
+    kind: 'failed',
+    question: 'Finish the failed firing, or start a new run?',
+    label: 'Start a new run',
+  });
+});
 onPress(byId('stopRun'), () => {
   const { host = 'its host' } = shown.job.runs.find(({ outcome }) => outcome === 'running') ?? {};
   shown.act({ action: 'challenge' }, { kind: 'stop', question: `Stop the run on ${host}?`, label: 'Stop the run' });
 });
 
-function row({
-  periodAt,
-  try: number = '–',
-  requested,
-  requestedAt,
-  outcome,
-  count = 1,
-  durationMs,
-  host = '–',
-  error,
-}) {
+function row(
+  { periodAt, try: number = '–', requested, requestedAt, outcome, count = 1, durationMs, host = '–', error },
+  output,
+) {
   const cell = (text) => element('td', { textContent: text });
   const result = element('span', { textContent: count > 1 ? `${outcome} (${count} firings)` : outcome });
   result.dataset.outcome = outcome;
@@ -76,7 +80,12 @@ function row({
     {},
     element('th', { scope: 'row', textContent: fullTime(periodAt) }),
     kind,
-    element('td', {}, result, ...(error === undefined ? [] : [element('small', { textContent: error })])),
+    element(
+      'td',
+      {},
+      result,
+      ...[error, output].filter(Boolean).map((text) => element('small', { textContent: text })),
+    ),
     cell(durationMs === undefined ? '–' : (durationMs < 1_000 ? ms : span)(durationMs)),
     cell(host),
     cell(''),

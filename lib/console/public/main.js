@@ -106,8 +106,8 @@ async function loadJobs() {
 /** @param question if given, the operator must confirm it first. `action` may then be a function of the answers */
 function act(action, question) {
   const { election: name, leader } = displayed;
-  const send = () => {
-    const given = typeof action === 'function' ? action() : action;
+  const send = (choice) => {
+    const given = typeof action === 'function' ? action(choice) : action;
     const shown = ['challenge', 'transfer'].includes(given.action) ? leader : undefined;
     sendAction({ ...given, election: name, shown }, consoleNow(), () => {
       stale = true;
@@ -116,6 +116,16 @@ function act(action, question) {
   if (question === undefined) send();
   else confirm(question, send);
 }
+
+/** @param action a challenge or a transfer */
+function askToHandOver(action) {
+  const { holder, term } = displayed.leader;
+  const heir = action.id === undefined ? '' : ` to ${action.id}`;
+  const label = action.id === undefined ? 'Challenge' : 'Promote';
+  act(action, { kind: 'challenge', question: `Ask ${holder} to hand over term ${term}${heir}?`, label });
+}
+
+const actOnCandidate = (action) => (action.action === 'transfer' ? askToHandOver(action) : act(action));
 
 /** A result, or a question, is void under another election and after the record has gone back. */
 function noteDisplayed(known) {
@@ -139,6 +149,7 @@ function render(lanes) {
   showPill(
     outage?.pill ?? (known === undefined && state.trouble !== undefined ? warningFor(state.trouble) : undefined),
   );
+  document.body.toggleAttribute('data-no-election', known === undefined);
   showNotice(byId('went-back'), known?.wentBack);
   byId('readonly').hidden = mayAct || link !== 'live';
   byId('add').hidden = !actions.includes('add');
@@ -154,7 +165,7 @@ function render(lanes) {
   }
   const now = outage?.heardAt ?? consoleNow();
   showLeadership(known, now, outage);
-  showCandidates(known, lanes, actions, { canAct, isLed }, act);
+  showCandidates(known, lanes, actions, { canAct, isLed }, actOnCandidate);
   showHints(known, outage);
   showLog(known);
   byId('lanes').setAttribute('aria-label', visible(describe(known, now, outage)));
@@ -176,8 +187,10 @@ function frame(at) {
   const known = election();
   const outage = outageOf(known);
   const now = outage?.heardAt ?? consoleNow();
-  // Removing a lane or adding an election moves the buttons, so it waits until the pointer has left them.
+  // Removing a lane, adding an election or a longer text moves the buttons, so it waits until the pointer has left them.
   const isHovered = document.querySelector('.lease .acts:hover, #candidates:hover') !== null;
+  const who = document.querySelector('.who');
+  who.style.height = isHovered ? `${who.getBoundingClientRect().height}px` : '';
   if (known !== undefined && !isHovered) known.pinnedLanes = [];
   const lanes = known === undefined ? [] : lanesOf(known, now - spanMs());
   if (known !== undefined) known.pinnedLanes = lanes; // the pointer may arrive before the next frame
@@ -216,7 +229,8 @@ function fitSpan({ name, terms, earlierTerms }, now) {
 byId('span').addEventListener('change', () => {
   isSpanChosen = true;
 });
-for (const action of ['challenge', 'add']) onPress(byId(action), () => act({ action }));
+onPress(byId('add'), () => act({ action: 'add' }));
+onPress(byId('challenge'), () => askToHandOver({ action: 'challenge' }));
 onPress(byId('revoke'), () => {
   const { holder, term } = displayed.leader;
   byId('dead').checked = false;

@@ -11,7 +11,7 @@ const link = (page, params) => `${page}?${new URLSearchParams(params)}`;
 const unknown = (detail) => ({ text: 'Unknown', detail, status: 'silent' });
 const isPending = ({ value, trouble }) => value === undefined && trouble === undefined;
 
-export function cardsOf({ isNamed, scan, elections, clusters, cellTables }) {
+export function cardsOf({ isNamed, scan, elections, clusters, cellTables, locks }) {
   const scanProblem = problemOfScan(scan);
   const scanned = (id, rows) => ({
     id,
@@ -23,6 +23,7 @@ export function cardsOf({ isNamed, scan, elections, clusters, cellTables }) {
     scanned('elections', elections.filter(({ job }) => !job).map(withNotice(electionRow))),
     scanned('jobs', elections.filter(({ job }) => job).map(withNotice(jobRow))),
     scanned('pools', clusters.flatMap(clusterRows)),
+    locksCard(locks),
     cellsCard(cellTables),
   ];
 }
@@ -49,16 +50,52 @@ function electionRow({ name, term, leader, trouble, flapping, pausedBy }) {
   return { ...row, text: `${leader} leads term ${term}`, status: 'up' };
 }
 
-function jobRow({ name, job, trouble }) {
+function jobRow({ name, job, trouble, pausedBy }) {
   const row = { kind: 'job', name, href: link('./', { election: name }) };
   if (trouble !== undefined) return { ...row, ...unknown(trouble) };
+  const pause = pausedBy === undefined ? '' : `By ${pausedBy}. `;
   const unfinished = job.unfinished === undefined ? '' : `. Unfinished firings: ${job.unfinished}`;
+  const hasBacklog = job.health === 'ok' && job.unfinished !== undefined;
   return {
     ...row,
-    text: job.headline,
-    detail: `Schedule: ${job.schedule}${unfinished}`,
-    status: JOB_MARKS[job.health],
+    text: hasBacklog ? `${job.headline}, but firings are unfinished` : job.headline,
+    detail: `${pause}Schedule: ${job.schedule}${unfinished}`,
+    status: hasBacklog ? 'silent' : JOB_MARKS[job.health],
   };
+}
+
+function locksCard(locks) {
+  const card = { id: 'locks', rows: [], isIncomplete: locks !== undefined };
+  if (locks === undefined) return { ...card, notes: [NAMED] };
+  if (locks.value === undefined) return { ...card, notes: [locks.trouble ?? 'Scanning the table…'] };
+  const { held, silent, unknown: unknowns, malformed, scan, omitted, at } = locks.value;
+  const href = 'locks.html';
+  const rows = [
+    held > 0 && {
+      name: 'Held locks',
+      href,
+      text: count(held + omitted.held, 'holder'),
+      detail:
+        silent > 0 &&
+        `${silent === held && omitted.held > 0 ? 'At least ' : ''}${silent} of them ${silent === 1 ? 'looks' : 'look'} dead`,
+      status: silent > 0 ? 'silent' : 'up',
+      counted: count(held + omitted.held, 'held lock'),
+    },
+    unknowns > 0 && {
+      name: 'Keys of Once',
+      href: `${href}#keys-card`,
+      text: `${omitted.keys > 0 ? 'At least ' : ''}${count(unknowns, 'key')} to resolve or forget`,
+      status: 'down',
+      counted: count(unknowns, 'unresolved key'),
+    },
+    malformed > 0 && { name: 'Records', href, text: `${malformed + omitted.malformed} cannot be read`, status: 'down' },
+  ].filter(Boolean);
+  const scanNotes = {
+    scanning: 'Scanning the table…',
+    atLimit: 'The table is too large to scan whole. Look a lock up by its name and key.',
+    complete: `${rows.length === 0 ? 'No held lock and no unknown outcome' : 'Found'} in the scan of ${new Date(at).toJSON().slice(11, 19)}Z.`,
+  };
+  return { ...card, rows, notes: [scanNotes[scan]], isIncomplete: scan !== 'complete' };
 }
 
 function clusterRows({ name: cluster, pools }) {

@@ -1,4 +1,4 @@
-/** The overview page: the elections, jobs, pools and cells, each with a link to its own page. */
+/** The overview page: the elections, jobs, locks, pools and cells, each with a link to its own page. */
 import { count } from './cell-tables.js';
 import { byId, element, setText } from './format.js';
 import { cardsOf } from './overview-rows.js';
@@ -26,6 +26,7 @@ function showSummary(cards, trouble) {
     const n = rows.filter((row) => row.kind === kind).length;
     return n === 0 ? [] : count(n, kind);
   });
+  counts.push(...rows.flatMap(({ counted }) => counted ?? []));
   const marked = rows.filter(({ status = 'up' }) => status !== 'up').length;
   const notes = [
     marked > 0 && `${marked} of these ${marked === 1 ? 'needs' : 'need'} attention.`,

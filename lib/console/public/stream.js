@@ -1,10 +1,11 @@
 /**
  * Follows the event stream. It reconnects, resumes after the last event, and drops duplicates. A restarted console
  * sends its whole history, and the page starts over. A hidden page has no stream, because a browser opens only six
- * connections to a server.
+ * connections to a server. For the same reason, the console lets only three pages keep theirs, and the others poll.
  */
 
 const RECONNECT_MS = 700;
+const POLL_MS = 400;
 /** How long a silent connection is kept, because it may still deliver delayed data. */
 const TIMEOUT_TICKS = 8;
 /** Used until the console has announced its tick interval. */
@@ -40,7 +41,7 @@ export function follow({ token, onHello, onFact, onTick, onLink }) {
     clearTimeout(timer);
     source?.close();
     if (document.hidden) return set('idle');
-    const query = new URLSearchParams();
+    const query = new URLSearchParams({ canPoll: '' });
     if (token) query.set('token', token);
     if (run) query.set('after', `${run}.${last}`);
     heardAt = performance.now();
@@ -63,6 +64,10 @@ export function follow({ token, onHello, onFact, onTick, onLink }) {
     source.addEventListener('tick', (event) => {
       onTick(heard(event));
       set('live');
+    });
+    source.addEventListener('again', () => {
+      source.close();
+      timer = setTimeout(open, POLL_MS);
     });
     source.addEventListener('end', () => reconnect('ended'));
     source.addEventListener('error', async ({ target: failed }) => {

@@ -1,5 +1,5 @@
 /** The text of the election page: the headline, the log and the election selector. */
-import { byId, element, moment, setText, setTitle, span, visible } from './format.js';
+import { byId, element, moment, setMessage, setText, setTitle, span } from './format.js';
 import { exitStatusOf, knowsStandbys, leadershipOf, ledUntil, nextInLine } from './state.js';
 
 const REASONS = {
@@ -47,6 +47,10 @@ export function showLeadership(known, now, outage) {
 /** Renders the page when there are no elections, or none with the name in the URL. */
 export function showNoElection(name, { elections, trouble }, toBegin, outage) {
   const isEmpty = elections.size === 0;
+  for (const id of ['since', 'beat', 'next', 'left']) setText(byId(id), '–');
+  for (const id of ['of', 'countdown', 'value']) setText(byId(id), '');
+  byId('value-row').hidden = true;
+  byId('gauge').style.transform = 'scaleX(0)';
   const because = outage?.why ?? (trouble && `The console is running, but ${trouble}.`);
   const lack = name === undefined ? 'There is no election yet' : `There is no election "${name}" here`;
   showHead({
@@ -63,7 +67,7 @@ function showHead({ state, name, headline: text, why: because, toType }) {
   setText(byId('election-name'), name);
   setText(byId('headline-text'), text);
   byId('headline').toggleAttribute('data-long', String(text).length > 32);
-  setText(byId('why'), because);
+  setMessage(byId('why'), because);
   byId('to-type').hidden = toType === undefined;
   setText(byId('to-type'), toType ?? '');
   if (!document.hidden) setTitle(text);
@@ -97,6 +101,7 @@ function whyPaused(known) {
 function why(known, leadership) {
   const { state, last, vacancy } = leadership;
   if (state === 'new') return `No candidate has campaigned yet.${known.toBegin ? ' To start one, run:' : ''}`;
+  if (vacancy?.isAfterPause) return 'The pause has ended. No candidate has taken the lease since.';
   if (state === 'vacant') {
     const leader = vacancy.previous ?? 'its last leader';
     const how = vacancy.reason === 'revoked' && vacancy.dead ? 'revoked, confirmed dead' : REASONS[vacancy.reason];
@@ -134,10 +139,7 @@ export function showHints(known, outage) {
   };
   for (const [id, text] of Object.entries(hints)) {
     byId(id).hidden = text === undefined;
-    // Backticks mark code.
-    const parts = visible(text).split('`');
-    if (byId(id).textContent === parts.join('')) continue;
-    byId(id).replaceChildren(...parts.map((part, n) => (n % 2 === 0 ? part : element('code', { textContent: part }))));
+    setMessage(byId(id), text);
   }
 }
 
@@ -149,8 +151,7 @@ function rosterHint({ name, isInternal }) {
     );
   }
   if (name.startsWith('cluster.')) return "The standbys are the cluster's members, unless they opt out: see Clusters.";
-  if (name.startsWith('work.')) return "The standbys are the pool's workers: see Clusters.";
-  return 'This election is a lock. Processes that wait for it are not recorded.';
+  return name.startsWith('work.') ? "The standbys are the pool's workers: see Clusters." : undefined;
 }
 
 /** Renders the parts that change with time. */
@@ -203,7 +204,7 @@ export function showElections(elections, chosen, outage, choose) {
   const internal = elections.filter(({ isInternal }) => isInternal);
   const group = byId('internal');
   group.hidden = internal.length === 0;
-  setText(group.firstChild, `Internal elections of clusters, pools and locks (${internal.length})`);
+  setText(group.firstChild, `Internal elections of clusters and pools (${internal.length})`);
   // Opened once for each choice, so that the user can close it again.
   if (group.dataset.chosen !== chosen && internal.some(({ name }) => name === chosen)) group.open = true;
   group.dataset.chosen = chosen;
@@ -228,7 +229,10 @@ function showChoices(host, elections, chosen, outage, choose) {
 function newChoice(name, choose) {
   const button = element('button', { type: 'button' }, name, element('small'));
   button.dataset.election = name;
-  button.addEventListener('click', () => choose(name));
+  button.addEventListener('click', () => {
+    choose(name);
+    button.parentElement.scrollLeft = 0; // On a phone, the chosen one moves to the front.
+  });
   return button;
 }
 

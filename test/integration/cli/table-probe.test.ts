@@ -1,7 +1,7 @@
 /** The check with which an agent starts if it names no election. */
 import { CreateTableCommand, DeleteTableCommand, PutItemCommand } from '@aws-sdk/client-dynamodb';
 import { expect } from 'vitest';
-import { probeTable } from '../../../lib/cli/scan.js';
+import { probeTable } from '../../../lib/dynamo/scan.js';
 import { test } from './cli.js';
 
 test.for([

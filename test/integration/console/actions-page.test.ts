@@ -4,8 +4,8 @@ import { afterAll, afterEach, beforeAll, describe, expect, test, vi } from 'vite
 import { realClock } from '../../../lib/base/clock.js';
 import { anySet, Latch } from '../../../lib/base/latch.js';
 import { findChromium } from './browser.js';
-import { log, Pages, PHONE, setHidden } from './pages.js';
-import { election, ledBy, scriptedConsole } from './scripted-console.js';
+import { agree, log, Pages, PHONE, setHidden } from './pages.js';
+import { candidate, election, ledBy, scriptedConsole } from './scripted-console.js';
 
 const chromium = findChromium();
 const twoElections = () => scriptedConsole(ledBy('ada', 1), { ...ledBy('ben', 7), election: 'mail' });
@@ -41,6 +41,7 @@ describe.skipIf(chromium === undefined)('an action', () => {
     const page = await pages.open(url);
     const released = await holdActions(page);
     await page.click('#challenge');
+    await agree(page);
     await page.waitForSelector('#challenge[aria-disabled]');
     expect(await page.textContent('#said')).toBe('Sending…');
     await choose(page, 'mail');
@@ -66,6 +67,7 @@ describe.skipIf(chromium === undefined)('an action', () => {
       window.setTimeout = (run, ms, ...rest) => real(run, ms === 10000 ? 0 : ms, ...rest);
     }`);
     await page.click('#challenge');
+    await agree(page);
     await page.waitForSelector('#said:has-text("No answer yet")');
     const { now } = realClock;
     vi.spyOn(realClock, 'now').mockImplementation(() => ({ ...now(), wall: now().wall + 11_000 }));
@@ -87,12 +89,41 @@ describe.skipIf(chromium === undefined)('an action', () => {
     const page = await pages.open((await twoElections()).url, { viewport: PHONE });
     await page.route('**/actions', (route) => route.fulfill({ json: { error: 'A long refusal. '.repeat(25) } }));
     await page.click('#challenge');
+    await agree(page);
     await page.waitForSelector('#said:has-text("A long refusal")');
     const { y, height } = (await page.locator('#said').boundingBox())!;
     expect([y >= 0, y + height <= PHONE.height]).toEqual([true, true]);
     expect(await page.locator('#said').evaluate((box) => box.scrollHeight - box.clientHeight)).toBe(0);
     await page.click('#close-result');
     expect(await page.textContent('#said')).toBe('');
+  });
+
+  test('that deposes a leader is sent only after a question', async () => {
+    const { url, actions } = await scriptedConsole(candidate('ben', 'standby'), ledBy('ada', 1));
+    const page = await pages.open(url);
+    for (const button of ['#challenge', '[data-action="transfer"]:visible']) {
+      await page.click(button);
+      expect(await page.textContent('#confirm[open] h2')).toContain('Ask ada to hand over term 1');
+      await page.keyboard.press('Escape');
+    }
+    await page.click('#challenge');
+    await agree(page);
+    await page.waitForSelector('#said:has-text("Done")');
+    expect(actions).toHaveLength(1);
+  });
+
+  test('works in each of seven visible windows, which all stay live', async () => {
+    const { url, emit } = await twoElections();
+    const windows: Page[] = [];
+    for (let n = 0; n < 7; n += 1) windows.push(await pages.open(url));
+    emit(ledBy('cleo', 2));
+    for (const page of windows) {
+      await page.waitForSelector('#headline:has-text("cleo leads term 2")');
+      await page.click('#challenge');
+      await agree(page);
+      await page.waitForSelector('#said:has-text("Done")');
+      expect(await log(page)).toHaveLength(2);
+    }
   });
 
   test('works beside six hidden tabs, which catch up when they are shown', async () => {
@@ -104,6 +135,7 @@ describe.skipIf(chromium === undefined)('an action', () => {
     }
     const page = await pages.open(url);
     await page.click('#challenge');
+    await agree(page);
     await page.waitForSelector('#said:has-text("Done")');
     emit(ledBy('cleo', 2));
     const [first] = tabs as [Page];

@@ -1,10 +1,10 @@
-/** The buttons that challenge, revoke and kill stay where they are, whatever happens to the election. */
+/** The buttons that challenge, revoke and kill stay where they are under the pointer, whatever happens to the election. */
 import type { Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 import type { ConsoleEvent } from '../../../lib/console/console-events.js';
 import { until } from '../../support/until.js';
 import { findChromium } from './browser.js';
-import { Pages, row } from './pages.js';
+import { agree, Pages, row } from './pages.js';
 import { candidate, election, ledBy, scriptedConsole } from './scripted-console.js';
 
 const chromium = findChromium();
@@ -86,7 +86,10 @@ describe.skipIf(chromium === undefined)('the positions of the buttons', () => {
     const before = await positions(page);
     await page.route('**/actions', (route) => route.fulfill({ json: { error: LONG_TEXT } }));
     await page.dispatchEvent('#challenge', 'click');
+    await agree(page);
     await shows(page, 'several lines');
+    await pointAt(page, '#revoke');
+    await page.waitForSelector('.who[style*="height"]');
     expect(await positions(page), 'after a long error').toEqual(before);
     for (const [event, text] of changes()) {
       emit(event);
@@ -98,10 +101,12 @@ describe.skipIf(chromium === undefined)('the positions of the buttons', () => {
     expect(await positions(page), 'after a disconnect').toEqual(before);
   });
 
-  test('leave room for the facts about a leader with a long id', async () => {
-    const { url } = await scriptedConsole(...start(), ledBy(LONG_ID, 2));
-    const page = await pages.open(url, { viewport: { width: 1280, height: 1000 } });
-    await shows(page, 'leads term 2');
+  test.each(WIDTHS)('leave room for all facts about candidates with long ids, at a width of %i px', async (width) => {
+    const standbys = [1, 2, 3].map((n) => candidate(`${n}${LONG_ID}`, 'standby'));
+    const value = { ...head(), is: 'proclaimed', term: 2, value: `http://${LONG_ID}` } as const;
+    const { url } = await scriptedConsole(...standbys, ledBy(LONG_ID, 2), value);
+    const page = await pages.open(url, { viewport: { width, height: 1000 } });
+    await shows(page, 'Proclaims');
     expect(await page.locator('.who').evaluate((box) => box.scrollHeight - box.clientHeight)).toBe(0);
   });
 

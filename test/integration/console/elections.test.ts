@@ -8,7 +8,7 @@ import { freshTable, type TestTable } from '../../support/table.js';
 import { until } from '../../support/until.js';
 import { findChromium } from './browser.js';
 import { addressAt } from './console-client.js';
-import { leader, Pages, pressEnter } from './pages.js';
+import { agree, leader, Pages, pressEnter } from './pages.js';
 import { TOKEN } from './test-group.js';
 
 ignoreStalls();
@@ -77,6 +77,7 @@ describe.skipIf(chromium === undefined)('a page of several elections', () => {
     expect((await leader(page)).id).toBe('ben');
     expect(new URL(page.url()).search).toBe('?election=mail');
     await pressEnter(page, '#challenge');
+    await agree(page);
     await until('the answer', async () =>
       (await page.textContent('#said'))?.includes('ben, leader of term 1, is asked'),
     );

@@ -6,7 +6,7 @@ import type { Action, ConsoleSource } from '../../../lib/console/console-source.
 import { INVISIBLE } from '../../support/hostile.js';
 import { until } from '../../support/until.js';
 import { findChromium } from './browser.js';
-import { Pages } from './pages.js';
+import { agree, Pages } from './pages.js';
 import { candidate, election, ledBy, scriptedConsole } from './scripted-console.js';
 
 const chromium = findChromium();
@@ -50,6 +50,7 @@ describe.skipIf(chromium === undefined)('invisible characters', () => {
 
     for (const n of [1, 2, 3]) {
       await page.locator('#candidates [data-action="transfer"]').nth(n).click();
+      await agree(page);
       await until('the action', () => actions.length === n);
       await page.waitForSelector('#said:text("Done: as you said.")');
     }

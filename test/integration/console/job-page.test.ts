@@ -4,8 +4,9 @@ import type { Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { realClock } from '../../../lib/base/clock.js';
 import { formatTime } from '../../../lib/base/durations.js';
-import { anySet } from '../../../lib/base/latch.js';
+import { anySet, Latch } from '../../../lib/base/latch.js';
 import { type Console, startConsole, tableSource } from '../../../lib/console/console.js';
+import { firingsText } from '../../../lib/election/jobs/job-view.js';
 import { Election, type JobHandler } from '../../../lib/index.js';
 import { LONG_TIMINGS } from '../../support/scene.js';
 import { freshTable, type TestTable } from '../../support/table.js';
@@ -13,7 +14,8 @@ import { until } from '../../support/until.js';
 import { axeViolations } from './axe.js';
 import { findChromium } from './browser.js';
 import { addressAt } from './console-client.js';
-import { log, Pages } from './pages.js';
+import { layoutFaults } from './layout.js';
+import { agree, log, Pages, PHONE } from './pages.js';
 
 const chromium = findChromium();
 const LEAP_DAYS = { cron: '0 0 29 2 *', timeZone: 'Europe/London' };
@@ -60,7 +62,8 @@ describe.skipIf(chromium === undefined)('a job in the console', () => {
     const outage = page.locator('main').getByText(/no leader|without a leader/i);
     expect(await outage.filter({ visible: true }).count()).toBe(0);
     expect(await page.textContent('#next-run')).toMatch(/^\d{4}-02-2\d .*, in \d/);
-    expect(await page.locator('.of-job button:disabled').count()).toBe(5);
+    expect(await page.locator('.of-job button:visible:disabled').count()).toBe(5);
+    expect(await page.locator('.of-job button:visible:enabled').count()).toBe(0);
     await page.click('[data-election="invoices"][data-health="failed"]');
     await headline(page, 'The last run failed');
     expect(await page.textContent('#runs tbody')).toMatch(new RegExp(`failedError: ${MARKUP}\\d.*sadaRun again$`));
@@ -122,16 +125,87 @@ describe.skipIf(chromium === undefined)('a job in the console', () => {
     await job.runOnce(() => {}, yearly);
     const page = await pages.open(`${served.url}&election=yearly`);
     await page.waitForSelector('#backlog-firings li:has-text("2001-01-01 00:00:00Zmissed")');
-    expect(await page.locator('#backlog-firings button:enabled').count()).toBe(20);
+    expect(await page.locator('#backlog-firings button:enabled:text-is("Run")').count()).toBe(20);
     expect(await page.textContent('#backlog-notes')).toContain('3 missed: 2021-01-01 00:00:00Z to 2023-01-01');
     expect(await axeViolations(page)).toEqual([]);
     const second = page.locator('#backlog-firings li', { hasText: '2002-01-01' });
-    await second.getByRole('button').click();
+    await second.getByRole('button', { name: 'Run' }).click();
     await second.getByText('Requested').waitFor();
     expect(await job.runDue(() => {}, yearly)).toMatchObject({ period: new Date('2002-01-01') });
     await second.waitFor({ state: 'detached' });
     await page.goto(addressAt(served.viewUrl, 'overview.html'));
-    await page.getByText(/Unfinished firings: \d\d/).waitFor();
+    await page.locator('[data-status="silent"]', { hasText: /Unfinished firings: \d\d/ }).waitFor();
+    expect(await page.locator('tr:has-text("reports") [data-status="up"]').count()).toBe(1);
+  });
+
+  test('dismisses one firing, a range or all, each after a question', async () => {
+    const listed = async () => (await hosts.yearly.jobStatus())!.unfinished?.map(firingsText).join();
+    const before = await listed();
+    const page = await pages.open(`${served.url}&election=yearly`, { viewport: PHONE });
+    await page.getByRole('button', { name: 'Dismiss the firing of 2001-01-01' }).click();
+    expect(await page.innerText('#backlog')).not.toMatch(/`|--/);
+    expect(await listed()).toBe(before);
+    await agree(page);
+    await page.waitForSelector('#backlog-firings li:has-text("2001-01-01")', { state: 'detached' });
+    expect(await listed()).toMatch(/^21 missed: 2003-/);
+    expect(await layoutFaults(page)).toEqual([]);
+    await page.locator('#backlog-notes button').first().click();
+    await agree(page);
+    await until('the range to go', async () => /^20 missed: 2003-.* to 2022-/.test((await listed())!));
+    await page.click('#dismiss-all');
+    await agree(page);
+    await page.waitForSelector('#backlog', { state: 'hidden' });
+    expect(await listed()).toBeUndefined();
+  });
+
+  test('offers to finish a failed firing or to start a new run', async () => {
+    const page = await pages.open(`${served.url}&election=invoices`);
+    await headline(page, 'The last run failed');
+    const { periodAt } = (await hosts.invoices.jobStatus())!.runs[0]!;
+    await page.click('#runJob');
+    await page.click('#confirm-finish');
+    await page.waitForSelector('#reruns');
+    expect(await hosts.invoices.jobStatus()).toMatchObject({ reruns: [periodAt], requestedAt: undefined });
+    await page.click('#runJob');
+    await agree(page);
+    await page.waitForSelector('#requested');
+  });
+
+  test('a pause waits for the run, and then holds a pending request back', async () => {
+    const { tableName, client } = table;
+    await using host = new Election({ name: 'export', tableName, client, ...LONG_TIMINGS });
+    const ended = new Latch();
+    const run = host.runOnce(() => anySet(ended).then(() => {}), LEAP_DAYS);
+    await until('the run', async () => (await host.jobStatus())?.state === 'running');
+    await host.requestRun();
+    const source = tableSource({ tableName, client, elections: ['export'] });
+    onTestFinished(() => source.close());
+    source.start(() => {});
+    expect(await source.act({ action: 'pauseJob', election: 'export' })).toContain('the run in progress continues');
+    ended.set();
+    await run;
+    await until('the request to be held back', async () => (await host.jobStatus())?.requestsParked);
+  });
+
+  test('in a maintenance window, says who and why on the overview, and refuses as the command does', async () => {
+    const { tableName, client } = table;
+    await using operator = new Election({
+      name: 'window',
+      tableName,
+      client,
+      id: 'eve (schema change)',
+      ...LONG_TIMINGS,
+    });
+    await operator.runOnce(() => {}, LEAP_DAYS);
+    await operator.internals.pause(true, new AbortController().signal);
+    const source = tableSource({ tableName, client, elections: ['window'] });
+    const own = await startConsole({ source, port: 0 });
+    onTestFinished(() => own.close());
+    const page = await pages.open(addressAt(own.viewUrl, 'overview.html'));
+    await page.waitForSelector('#jobs-card td:has-text("By eve (schema change)")');
+    for (const action of ['pauseJob', 'resumeJob', 'runJob'] as const)
+      await expect(source.act({ action, election: 'window' })).rejects.toThrow('maintenance window');
+    expect(await operator.jobStatus()).toMatchObject({ pausedAt: undefined, requestedAt: undefined });
   });
 
   test('offers only actions on the job, and asks before it stops a run', async () => {

@@ -3,7 +3,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 import { until } from '../../support/until.js';
 import { axeViolations } from './axe.js';
 import { findChromium } from './browser.js';
-import { drawnToFit, log, Pages, row } from './pages.js';
+import { agree, drawnToFit, log, Pages, PHONE, row } from './pages.js';
 import { candidate, election, ledBy, scriptedConsole } from './scripted-console.js';
 
 const chromium = findChromium();
@@ -72,6 +72,20 @@ describe.skipIf(chromium === undefined)('the states of the page', () => {
     expect(await page.isEnabled(promote)).toBe(false);
   });
 
+  test('shows the chosen one of 29 elections first on a phone, and nothing of it once it is removed', async () => {
+    const all = Array.from({ length: 29 }, (_, n) => ({ ...ledBy('ada', 1), election: `region-${n}` }));
+    const { url, emit } = await scriptedConsole(...all);
+    const page = await pages.open(`${url}&election=region-28`, { viewport: PHONE });
+    await page.waitForSelector('#since:has-text("ago")');
+    await page.waitForSelector('#elections [aria-pressed="true"]');
+    expect((await page.locator('#headline').boundingBox())!.y).toBeLessThan(PHONE.height / 2);
+    expect((await page.locator('#elections [aria-pressed="true"]').boundingBox())!.x).toBeLessThan(50);
+    expect(await page.evaluate('document.documentElement.scrollWidth')).toBe(PHONE.width);
+    emit({ is: 'election', election: 'region-28', at: Date.now(), isRemoved: true });
+    await page.waitForSelector('#headline:has-text("There is no election")');
+    expect(await page.innerText('main')).not.toMatch(/ago|ada/);
+  });
+
   test('suggests a command if there is no election', async () => {
     const page = await pages.open((await scriptedConsole()).url);
     await until('the headline', async () => (await page.textContent('#headline')) === 'There is no election yet');
@@ -120,6 +134,7 @@ describe.skipIf(chromium === undefined)('the states of the page', () => {
     const before = await places();
     await page.focus('#challenge');
     await page.keyboard.press('Enter');
+    await agree(page);
     await until('the answer', async () => (await page.textContent('#said')) === 'Done: as you said.');
     emit({ is: 'vacancy', election, at: Date.now(), term: 1, previous: 'ada', reason: 'resigned', dead: false });
     await until('the release', async () => (await page.textContent('#headline')) === 'No leader');

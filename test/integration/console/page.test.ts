@@ -5,7 +5,7 @@ import type { Console } from '../../../lib/console/console.js';
 import { openTcpProxy } from '../../../lib/local/process/tcp-proxy.js';
 import { until } from '../../support/until.js';
 import { findChromium, NO_CHROMIUM } from './browser.js';
-import { leader, log, Pages, pressEnter, row, shapes } from './pages.js';
+import { agree, leader, log, Pages, pressEnter, row, shapes } from './pages.js';
 import { startTestGroup, type TestGroup } from './test-group.js';
 
 const chromium = findChromium();
@@ -122,7 +122,8 @@ describe.skipIf(chromium === undefined)('the page', CONCURRENT, () => {
     await stage.standbys(1);
     // Like an operator, press again if the leader has just changed.
     await until('a challenge that is accepted', async () => {
-      const [answer] = await Promise.all([page.waitForResponse('**/actions'), pressEnter(page, '#challenge')]);
+      await pressEnter(page, '#challenge');
+      const [answer] = await Promise.all([page.waitForResponse('**/actions'), agree(page)]);
       return answer.ok();
     });
     await leader(page, term);
@@ -135,6 +136,7 @@ describe.skipIf(chromium === undefined)('the page', CONCURRENT, () => {
     await stage.standbys(1);
     const heir = stage.local.group.alive.find((member) => member.id !== id && member.status === 'standby')!;
     await pressEnter(page, `${row(heir.id)} [data-action="transfer"]`);
+    await agree(page);
     expect((await leader(page, term)).id, (await log(page)).join('\n')).toBe(heir.id);
     expect(await page.locator(`${row(heir.id)} [data-action="transfer"]`).isHidden()).toBe(true);
     await explains(page, `${id} released the lease`);

@@ -132,3 +132,6 @@ export async function drawnToFit(page: Page, picture: string): Promise<void> {
 export function shapes(page: Page, shape: string, colour: string): Promise<number> {
   return page.locator(`#lanes [fill="var(--${colour})"] ${shape}, #lanes [stroke="var(--${colour})"] ${shape}`).count();
 }
+
+/** Confirms the page's question. */
+export const agree = (page: Page): Promise<void> => page.click('#confirm[open] #confirm-yes');

@@ -196,7 +196,7 @@ async function election(): Promise<void> {
   await press(page, 'resume', paused);
   await until('the refused writes', async () => (await page.locator('#log [data-is="refused"]').count()) >= 2);
   const isolated = await next(page, (id) => press(page, 'cut', id), 3);
-  await next(page, () => page.click('#challenge'), 3);
+  await next(page, () => page.click('#challenge').then(() => page.click('#confirm-yes')), 3);
   await press(page, 'join', isolated);
   await next(page, (id) => press(page, 'kill', id), 3);
   await page.click('#add');

@@ -3,6 +3,7 @@ import type { Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 import { Election, type ElectionOptions, type Leadership } from '../../../lib/index.js';
 import { engineEnv } from '../../../lib/local/engine/engine.js';
+import { PAUSE_BUILD } from '../../../lib/names/reasons.js';
 import { Cluster } from '../../../lib/tasks/cluster/index.js';
 import { LONG_TIMINGS } from '../../support/scene.js';
 import { freshTable, type TestTable } from '../../support/table.js';
@@ -103,16 +104,35 @@ describe.skipIf(chromium === undefined)('the console on a table in use', () => {
 
   test('shows who has paused an election and why, as text, until it is resumed', async () => {
     const table = await tableOf(false);
-    const operator = candidate(table, { name: 'billing', id: `operator (${MARKUP})` }).internals;
+    const operator = candidate(table, {
+      name: 'billing',
+      id: `operator-ada (${MARKUP})`,
+      build: PAUSE_BUILD,
+    }).internals;
     await operator.pause(true, new AbortController().signal);
     const address = await startConsole(table);
     const overview = await pages.open(address.replace('/?', '/overview.html?'));
-    await overview.waitForSelector(`text=By operator (${MARKUP})`);
+    await overview.waitForSelector(`text=By operator-ada (${MARKUP})`);
     const page = await pages.open(address.replace('/?', '/?election=billing&'));
     await until('the pause', async () => (await page.textContent('#headline')) === 'Paused');
-    expect(await page.textContent('#why')).toContain(`Paused by operator (${MARKUP}).`);
+    expect(await page.textContent('#why')).toContain(`Paused by operator-ada (${MARKUP}).`);
     await operator.resume(1);
     await until('the resume', async () => (await page.textContent('#headline')) === 'No leader');
+    expect(await page.textContent('#why')).toContain('The pause has ended');
+    // A console that starts afterwards tells it from the term of a candidate with such a name.
+    await (await lead(candidate(table, { name: 'mail', id: 'operator-7' }))).resign();
+    const later = await pages.open(await startConsole(table));
+    await later.waitForSelector('#why:has-text("The pause has ended")');
+    await later.click('[data-election="mail"]');
+    await later.waitForSelector('#why:has-text("Term 1 of operator-7 has ended")');
+  });
+
+  test("says on which host to find a failed command's output", async () => {
+    const table = await tableOf(false);
+    const job = ['run', 'nightly', '--table', table.tableName, '--id', 'web-7', '--cron', '0 0 1 1 *', '--once'];
+    await new Tenure([...job, '--', 'false'], { ...process.env, ...engineEnv(table.endpoint) }).ended;
+    const page = await pages.open(await startConsole(table));
+    expect(await page.textContent('#runs tbody tr')).toContain('log of tenure run on web-7');
   });
 
   test('shows the checkpoint as text, and no row for an election without one', async () => {

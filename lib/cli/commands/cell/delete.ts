@@ -5,11 +5,11 @@ import { show } from '../../../base/errors.js';
 import { commandPace } from '../../../cells/cell/writing/command-pace.js';
 import type { Pace } from '../../../cells/cell/writing/pace.js';
 import type { Item } from '../../../dynamo/item.js';
+import { scanItems } from '../../../dynamo/scan.js';
 import type { CommandCall, ToAction } from '../../command.js';
 import { confirmed } from '../../confirm.js';
 import { EXIT, Failure, usage } from '../../failure.js';
 import { withProgress } from '../../output/progress.js';
-import { scanItems } from '../../scan.js';
 import { checkCellTable } from './misplaced-cell.js';
 import { type BudgetFlags, ownBudgetOption } from './write-budget.js';
 

@@ -4,13 +4,13 @@ import { realClock } from '../../../base/clock.js';
 import { formatDuration } from '../../../base/durations.js';
 import { isTenureError, isTransient, show } from '../../../base/errors.js';
 import { type Heartbeat, HeartbeatWatch } from '../../../cells/cell/liveness/heartbeats.js';
+import { scanItems } from '../../../dynamo/scan.js';
 import type { ProtocolName } from '../../../names/protocols.js';
 import type { CommandCall, ToAction } from '../../command.js';
 import type { Connection } from '../../connection.js';
 import { EXIT, Failure } from '../../failure.js';
 import { explainError } from '../../output/explain-error.js';
 import { asTable } from '../../output/style.js';
-import { scanItems } from '../../scan.js';
 import { PROTOCOL_CLIS, storedProtocol } from './protocols.js';
 
 const MB = 1_000_000;

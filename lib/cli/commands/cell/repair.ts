@@ -10,11 +10,11 @@ import { type Head, logPartitionOf, RING } from '../../../cells/cell/storage/dyn
 import { identityOf, readOwnItems, writeIdentity } from '../../../cells/cell/storage/identity.js';
 import { type CellPlace, commandFor } from '../../../cells/cell/storage/place.js';
 import { commandPace } from '../../../cells/cell/writing/command-pace.js';
+import { scanItems } from '../../../dynamo/scan.js';
 import type { CommandCall } from '../../command.js';
 import { confirmed } from '../../confirm.js';
 import { Failure, usage } from '../../failure.js';
 import { tableFlags } from '../../output/command-lines.js';
-import { scanItems } from '../../scan.js';
 import { type RepairJob, repairOrContinue } from './lost-table.js';
 import { describePosition } from './plan-text.js';
 import type { Output, Report } from './protocol-cli.js';

@@ -8,14 +8,15 @@ import type { CommandCall } from '../../command.js';
 import { EXIT, Failure } from '../../failure.js';
 import { readJob } from './job-lines.js';
 
-/** How often a command reads the job while it waits. */
-export const JOB_POLL_MS = 500;
-
 /** @throws Failure if there is no job, because an action would create one under a mistyped name */
-export async function existingJob({ connection }: CommandCall<object>, election: Election): Promise<JobView> {
+export async function existingJob(call: CommandCall<object>, election: Election): Promise<JobView> {
   const job = await readJob(election);
   if (job !== undefined) return job;
-  throw new Failure(
+  throw noSuchJob(call, election);
+}
+
+export function noSuchJob({ connection }: CommandCall<object>, election: Election): Failure {
+  return new Failure(
     `There is no job ${show(election.name)} in table ${connection.tableName} ${connection.place}. A job exists once ` +
       'a host has recorded its schedule or a run. `tenure ls` lists the jobs.',
     EXIT.nobody,

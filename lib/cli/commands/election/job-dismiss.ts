@@ -1,9 +1,9 @@
-import { formatTime } from '../../../base/durations.js';
 import { isTenureError } from '../../../base/errors.js';
+import type { JobStatus } from '../../../election/jobs/job-status.js';
 import { firingsText } from '../../../election/jobs/job-view.js';
+import { listedFiring, notListedText, spanOf } from '../../../election/jobs/operator-actions.js';
 import { parseFiring } from '../../../election/jobs/rerun.js';
 import type { UnfinishedFirings } from '../../../election/jobs/run-record.js';
-import { isUnfinished } from '../../../election/jobs/unfinished.js';
 import type { CommandCall } from '../../command.js';
 import { confirmed } from '../../confirm.js';
 import { EXIT, Failure } from '../../failure.js';
@@ -22,7 +22,7 @@ export async function dismissFirings(call: CommandCall<DismissFlags>): Promise<n
   const { name } = election;
   const job = await existingJob(call, election);
   const { unfinished = [] } = job;
-  const chosen = firingAt === undefined ? unfinished : [listedFiring(name, unfinished, firingAt)];
+  const chosen = firingAt === undefined ? unfinished : [oneFiring(name, job, firingAt)];
   if (chosen.length === 0) {
     printOutcome(call, { outcome: 'dismissed', job }, `${name} has no unfinished firing in ${connection.title}.`);
     return EXIT.done;
@@ -34,9 +34,7 @@ export async function dismissFirings(call: CommandCall<DismissFlags>): Promise<n
       return EXIT.failed;
     }
   }
-  // A later firing that has failed while the question was open stays listed.
-  const seen = { from: chosen[0]!.from, until: Math.max(...chosen.map(({ until }) => until)) };
-  const after = await election.dismissFirings(seen).catch((error: unknown) => {
+  const after = await election.dismissFirings(spanOf(chosen)).catch((error: unknown) => {
     if (!isTenureError(error, 'Busy')) throw error;
     const advice = `If one run follows another, first use: ${commandLine(options, 'job pause', [name])}`;
     throw new Failure(`${error.message} ${advice}`, EXIT.conflict);
@@ -47,10 +45,10 @@ export async function dismissFirings(call: CommandCall<DismissFlags>): Promise<n
 }
 
 /** @throws Failure unless the firing can be dismissed by itself */
-function listedFiring(name: string, unfinished: readonly UnfinishedFirings[], at: number): UnfinishedFirings {
-  const range = unfinished.find(({ from, until }) => from <= at && at <= until);
-  if (range !== undefined && (range.from === range.until || isUnfinished(unfinished, at)))
-    return { ...range, from: at, until: at };
+function oneFiring(name: string, job: JobStatus, at: number): UnfinishedFirings {
+  const firing = listedFiring(job, at);
+  if (firing !== undefined) return firing;
+  const range = job.unfinished?.find(({ from, until }) => from <= at && at <= until);
   const advice = range?.why === 'unknown' ? ' An unknown range can only be dismissed whole, without --firing.' : '';
-  throw new Failure(`${name} does not list the firing of ${formatTime(at)} as unfinished.${advice}`, EXIT.nobody);
+  throw new Failure(notListedText(name, at) + advice, EXIT.nobody);
 }

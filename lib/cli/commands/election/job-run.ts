@@ -12,18 +12,20 @@ import {
   runText,
   scheduleText,
 } from '../../../election/jobs/job-view.js';
+import { JobRefusal, operateJob } from '../../../election/jobs/operator-actions.js';
+import { JOB_POLL_MS } from '../../../election/jobs/operator-pause.js';
 import { parseFiring } from '../../../election/jobs/rerun.js';
 import type { FiringRange, JobRun } from '../../../election/jobs/run-record.js';
 import { isUnfinished, nextUnfinished } from '../../../election/jobs/unfinished.js';
+import { readWhileWaiting } from '../../../election/operator/read-while-waiting.js';
 import type { CommandCall } from '../../command.js';
 import { confirmed } from '../../confirm.js';
 import { EXIT, Failure, usage } from '../../failure.js';
 import { parseDurationMs } from '../../option-values.js';
 import { commandLine, tableFlags } from '../../output/command-lines.js';
-import { existingJob, JOB_POLL_MS, printOutcome } from './job-command.js';
+import { existingJob, printOutcome } from './job-command.js';
 import { unfinishedFacts } from './job-lines.js';
 import { firingsIn, rangeOf } from './job-range.js';
-import { readWhileWaiting } from './operator-command.js';
 
 /** By then, a host that keeps the schedule on a server has read the table. */
 const SERVERS_POLLED_MS = 15_000;
@@ -139,11 +141,19 @@ async function runUnfinished(running: Running, before: JobStatus): Promise<numbe
 }
 
 /** Asks before a backfill, because its time may be mistyped. */
-async function requestRerun({ call, election, target }: Running, firingAt: number): Promise<JobStatus> {
+async function requestRerun(
+  { call, election, target }: Running,
+  before: JobStatus,
+  firingAt: number,
+): Promise<JobStatus> {
   const { yes = false, unfinished, from } = call.options;
-  const firing = new Date(firingAt);
+  const rerun = { action: 'rerun', firingAt } as const;
   try {
-    return await election.rerunJob(firing, { backfill: yes || from !== undefined, ifUnfinished: unfinished });
+    return await operateJob(election, before, {
+      ...rerun,
+      backfill: yes || from !== undefined,
+      ifUnfinished: unfinished,
+    });
   } catch (error) {
     if (unfinished && isTenureError(error, 'Busy')) {
       const advice = `A host or another operator is working on the list. Check \`tenure job status ${target}\`.`;
@@ -153,7 +163,7 @@ async function requestRerun({ call, election, target }: Running, firingAt: numbe
     call.note(error.message);
   }
   if (!(await confirmed('A backfill', 'Run it?'))) throw new Failure('Cancelled.');
-  return election.rerunJob(firing);
+  return operateJob(election, before, rerun);
 }
 
 /** @param firingAt undefined for a run with a new idempotency key */
@@ -161,11 +171,14 @@ async function runOne(running: Running, before: JobStatus, firingAt: number | un
   const { call, election, target, timeoutMs } = running;
   const { options, note } = call;
   const waitsForEnd = options.wait || options.unfinished || options.from !== undefined;
-  if (before.electionPausedBy !== undefined)
-    throw new Failure(`No run was requested. ${electionPauseText(before.electionPausedBy, target)}`, EXIT.conflict);
-  const newKey = firingAt === undefined ? newKeyText(before, target) : undefined;
-  if (newKey !== undefined && !options.newKey) throw usage(newKey);
-  const requested = await (firingAt === undefined ? election.requestRun() : requestRerun(running, firingAt));
+  const requested = await (firingAt === undefined
+    ? operateJob(election, before, { action: 'run', newKey: options.newKey })
+    : requestRerun(running, before, firingAt)
+  ).catch((error: unknown) => {
+    if (!(error instanceof JobRefusal)) throw error;
+    if (error.why === 'failedFiring') throw usage(newKeyText(before, target)!);
+    throw new Failure(`No run was requested. ${electionPauseText(before.electionPausedBy!, target)}`, EXIT.conflict);
+  });
   const next = AFTER_ACTION[firingAt === undefined ? 'run' : 'rerun'](requested);
   if (!options.json)
     note(`Requested a run of ${election.name}${firingAt === undefined ? '' : ` for ${formatTime(firingAt)}`}. ${next}`);

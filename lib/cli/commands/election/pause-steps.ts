@@ -6,12 +6,12 @@ import { anySignal, Latch } from '../../../base/latch.js';
 import type { Election } from '../../../election/election.js';
 import { type JobStatus, mayBeWorking } from '../../../election/jobs/job-status.js';
 import { AFTER_ACTION, jobViewOf } from '../../../election/jobs/job-view.js';
+import { JOB_POLL_MS } from '../../../election/jobs/operator-pause.js';
 import type { Paused } from '../../../election/operator/pause.js';
+import { readWhileWaiting } from '../../../election/operator/read-while-waiting.js';
 import type { CommandCall } from '../../command.js';
 import { EXIT, Failure } from '../../failure.js';
 import { commandLine } from '../../output/command-lines.js';
-import { JOB_POLL_MS } from './job-command.js';
-import { readWhileWaiting } from './operator-command.js';
 
 export interface PauseFlags {
   readonly timeout: string;

@@ -3,6 +3,7 @@
 import type { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { checkName, isElectionName } from '../../../base/option-checks.js';
 import type { Item } from '../../../dynamo/item.js';
+import { scanItems } from '../../../dynamo/scan.js';
 import { isNotice } from '../../../election/campaign/challenge-rules.js';
 import { jobStatusOf } from '../../../election/jobs/job-status.js';
 import { type JobView, jobViewOf } from '../../../election/jobs/job-view.js';
@@ -11,7 +12,6 @@ import { parseRun } from '../../../election/jobs/run-store.js';
 import { type LeaderStatus, leaderStatusOf } from '../../../election/leader-status.js';
 import { parseRecord } from '../../../lease/attributes.js';
 import { electionKeys, partitionKey } from '../../../lease/key.js';
-import { scanItems } from '../../scan.js';
 
 const PREFIX = partitionKey('');
 const RECORDS = { prefix: PREFIX, sk: ['leader', 'run'] };

@@ -1,6 +1,7 @@
 /** `tenure agent`: serves the lease API as a sidecar, for programs in any language. */
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import { isUnreadable } from '../../../base/errors.js';
+import { probeTable } from '../../../dynamo/scan.js';
 import { isLockName } from '../../../names/locks.js';
 import { mutexKeys } from '../../../recipes/lock-keys.js';
 import type { CommandCall, ToAction } from '../../command.js';
@@ -9,7 +10,6 @@ import { type MetricsFlags, metricsOption, serveMetrics } from '../../metrics.js
 import { parsePort } from '../../option-values.js';
 import { explainError } from '../../output/explain-error.js';
 import { untilTerminated } from '../../process/termination.js';
-import { probeTable } from '../../scan.js';
 
 interface AgentFlags extends MetricsFlags {
   readonly port: number;

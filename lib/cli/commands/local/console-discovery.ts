@@ -2,10 +2,10 @@
 import { isClusterName, isElectionName } from '../../../base/option-checks.js';
 import type { Discovered } from '../../../console/table-source.js';
 import type { CellCatalog } from '../../../console/watched-cells.js';
+import { scanItems } from '../../../dynamo/scan.js';
 import { clusterKey, partitionKey } from '../../../lease/key.js';
 import { KEYED_LOCK_PREFIX } from '../../../names/locks.js';
 import type { Connection } from '../../connection.js';
-import { scanItems } from '../../scan.js';
 import { scanCellNames } from '../cell/list.js';
 import { PROTOCOL_CLIS, storedProtocol } from '../cell/protocols.js';
 import { type ElectionItems, isRetired, RETIREMENT } from '../election/table-scan.js';

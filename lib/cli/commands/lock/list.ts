@@ -2,11 +2,11 @@
 
 import type { Command } from 'commander';
 import { formatDuration } from '../../../base/durations.js';
+import { lastHolder, stateText } from '../../../recipes/operator/leases.js';
+import { type HeldLease, heldLeases } from '../../../recipes/operator/table-scan.js';
 import type { CommandCall, ToAction } from '../../command.js';
-import { lastHolder, stateText } from './leases.js';
 import { checkLockName } from './lock-argument.js';
 import { printScan } from './scan-output.js';
-import { type HeldLease, heldLeases } from './table-scan.js';
 
 /** The key is last, because it can be long. */
 const HEAD = ['NAME', 'PART', 'HOLDER', 'TOKEN', 'AGE', 'STATE', 'KEY'];

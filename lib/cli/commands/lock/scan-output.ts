@@ -1,11 +1,11 @@
 /** Prints the rows of a scan as they arrive, as a table or as JSON, and then how much the scan has read. */
 import type { TenureError } from '../../../base/errors.js';
+import type { ScanTally } from '../../../dynamo/scan.js';
 import type { CommandCall } from '../../command.js';
 import { EXIT } from '../../failure.js';
 import { clearProgress, withProgress } from '../../output/progress.js';
 import { asTable } from '../../output/style.js';
 import { jsonText, outputDrained, writeOut } from '../../output/terminal.js';
-import type { ScanTally } from '../../scan.js';
 
 /** So many rows are kept in memory, to be sorted and aligned. */
 const BATCH_ROWS = 1_000;

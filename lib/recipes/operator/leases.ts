@@ -1,25 +1,22 @@
 /** Reads and revokes the leases of all locks that have one name and key. */
 
-import { realClock } from '../../../base/clock.js';
-import { contextOf } from '../../../election/context.js';
-import { leaderStatusOf } from '../../../election/leader-status.js';
-import { revoke } from '../../../election/operator/challenge-and-revoke.js';
-import { OBSERVER_TIMINGS } from '../../../election/options.js';
-import type { LeaseRecord } from '../../../lease/record.js';
-import { ExpiringLeaseStore } from '../../../recipes/expiry.js';
-import { type LockId, MAX_PERMITS } from '../../../recipes/lock-keys.js';
-import { DynamoOnceStore } from '../../../recipes/once/dynamodb.js';
-import {
-  type LockLease,
-  leaseStateOf,
-  mutexParts,
-  onceParts,
-  permitParts,
-  readParts,
-  writerParts,
-} from '../../../recipes/status.js';
-import type { Connection } from '../../connection.js';
-import { leaseLeftMs } from '../election/leader-state.js';
+import type { DynamoDBClient } from '@aws-sdk/client-dynamodb';
+import { realClock } from '../../base/clock.js';
+import { contextOf } from '../../election/context.js';
+import { leaderStatusOf } from '../../election/leader-status.js';
+import { leaseLeftMs } from '../../election/lease-left.js';
+import { revoke } from '../../election/operator/challenge-and-revoke.js';
+import { OBSERVER_TIMINGS } from '../../election/options.js';
+import type { LeaseRecord } from '../../lease/record.js';
+import { ExpiringLeaseStore } from '../expiry.js';
+import { type LockId, MAX_PERMITS } from '../lock-keys.js';
+import { DynamoOnceStore } from '../once/dynamodb.js';
+import { type LockLease, leaseStateOf, mutexParts, onceParts, permitParts, readParts, writerParts } from '../status.js';
+
+export interface Table {
+  readonly client: DynamoDBClient;
+  readonly tableName: string;
+}
 
 /** The JSON form of a lease. Its field names are public: see docs/reference/cli.md. */
 export interface LeaseView {
@@ -64,8 +61,8 @@ export function stateText({ state, reason = 'no reason given', dead }: LeaseView
 }
 
 /** Reads every possible permit too, because the number of permits is not stored. */
-export const readLeases = (connection: Connection, lock: LockId): ReturnType<typeof readParts> =>
-  readParts(connection, lock, [
+export const readLeases = (table: Table, lock: LockId): ReturnType<typeof readParts> =>
+  readParts(table, lock, [
     ...mutexParts(lock),
     ...onceParts(lock),
     ...permitParts(lock, MAX_PERMITS),
@@ -74,7 +71,7 @@ export const readLeases = (connection: Connection, lock: LockId): ReturnType<typ
 
 /** Revokes the token that was read, as an election's term is revoked. The store of a lock also sets the item's TTL. */
 export async function revokeLease(
-  { client, tableName }: Connection,
+  { client, tableName }: Table,
   { election, place, part, record }: LockLease,
   dead: boolean,
 ): Promise<{ revoked: boolean; record: LeaseRecord | undefined }> {
@@ -97,3 +94,32 @@ export async function revokeLease(
 /** The process that has, or last had, the record's token. */
 export const lastHolder = ({ holder, previous }: Pick<LeaseRecord, 'holder' | 'previous'>): string =>
   holder ?? previous ?? 'unknown';
+
+/** The confirmation of a death may follow an earlier revoke, which has already cleared the holder. */
+export const isRevocable = ({ record }: LockLease, dead: boolean): boolean =>
+  record.holder !== undefined || (dead && record.reason === 'revoked');
+
+/** The lease that an operator has seen. The token keeps a later holder from being removed by mistake. */
+export interface SeenLease {
+  readonly token: number;
+  readonly part?: string | undefined;
+  readonly holder?: string | undefined;
+}
+
+/** Ended leases count too: the operator may mean one whose holder has just released it. */
+export const leasesMatching = (leases: readonly LockLease[], seen: SeenLease): LockLease[] =>
+  leases
+    .filter(({ record }) => record.term === seen.token)
+    .filter(({ part }) => seen.part === undefined || part === seen.part)
+    .filter(({ record }) => seen.holder === undefined || lastHolder(record) === seen.holder);
+
+/** Unlike an error message, it has the whole key, because long keys may differ only at the end. */
+export const titleOf = ({ name, key }: LockId): string =>
+  key === undefined ? `lock ${name} without a key` : `lock ${name} for key ${JSON.stringify(key)}`;
+
+export const PLAIN_EFFECT =
+  'A live holder stops at its next heartbeat. A waiter gets the lock when it has watched it for one whole lease, ' +
+  "which counts from now or from that waiter's start, whichever is later.";
+export const DEAD_EFFECT =
+  'Waiters get the lock at once. If the process is in fact running, it works beside them until its next heartbeat, ' +
+  'and only fencing protects your data.';

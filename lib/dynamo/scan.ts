@@ -1,10 +1,10 @@
 /** Finds all items of one kind with a paged scan of the whole table. */
-import { type DynamoDBClient, ScanCommand } from '@aws-sdk/client-dynamodb';
+import { type DynamoDBClient, ScanCommand, type ScanCommandOutput } from '@aws-sdk/client-dynamodb';
 import { show, TenureError } from '../base/errors.js';
-import type { Item } from '../dynamo/item.js';
-import { pages } from '../dynamo/paging.js';
-import { sendCommand } from '../dynamo/send.js';
-import { unexpectedKey } from '../dynamo/table.js';
+import type { Item } from './item.js';
+import { pages } from './paging.js';
+import { sendCommand } from './send.js';
+import { unexpectedKey } from './table.js';
 
 /** A part of a filter expression. One with `OR` must be in parentheses. */
 export interface ScanCondition {
@@ -19,7 +19,7 @@ export interface ScanTally {
   readUnits: number;
 }
 
-interface ItemKind {
+export interface ItemKind {
   /** The start of the partition key, or several. */
   readonly prefix: string | readonly string[];
   /** Leaves out the partition keys that start with this. */
@@ -38,9 +38,25 @@ interface ItemKind {
 export async function* scanItems(
   client: DynamoDBClient,
   tableName: string,
-  { prefix, except, sk = [], where, keysOnly, also = [] }: ItemKind,
+  kind: ItemKind,
   tally?: ScanTally,
 ): AsyncGenerator<Item> {
+  let isEmpty = true;
+  for await (const page of pages((from) => scanPage(client, tableName, kind, from, tally))) {
+    isEmpty &&= !page.Items?.length;
+    yield* page.Items ?? [];
+  }
+  if (isEmpty) await checkKeySchema(client, tableName);
+}
+
+/** Sends one request, which reads at most 1 MB of the table. */
+export async function scanPage(
+  client: DynamoDBClient,
+  tableName: string,
+  { prefix, except, sk = [], where, keysOnly, also = [] }: ItemKind,
+  from: Item | undefined,
+  tally?: ScanTally,
+): Promise<ScanCommandOutput> {
   const sortKeys = Object.fromEntries([sk].flat().map((S, n) => [`:sk${n}`, { S }]));
   const prefixes = Object.fromEntries([prefix].flat().map((S, n) => [`:prefix${n}`, { S }]));
   const others = Object.fromEntries(also.map((name) => [`#${name}`, name]));
@@ -50,40 +66,33 @@ export async function* scanItems(
   const ofSortKey = Object.keys(sortKeys).join(', ');
   // AND binds more tightly than OR, and DynamoDB rejects redundant parentheses.
   const filter = ofPartition.map((test) => (ofSortKey ? `#sk IN (${ofSortKey}) AND ${test}` : test)).join(' OR ');
-  const scan = pages((from) =>
-    sendCommand(
-      client,
-      new ScanCommand({
-        TableName: tableName,
-        FilterExpression: filter,
-        ...(keysOnly && { ProjectionExpression: ['#pk', '#sk', ...Object.keys(others)].join(', ') }),
-        ExpressionAttributeNames: {
-          '#pk': 'pk',
-          ...((keysOnly || ofSortKey) && { '#sk': 'sk' }),
-          ...others,
-          ...where?.names,
-        },
-        ExpressionAttributeValues: {
-          ...sortKeys,
-          ...prefixes,
-          ...where?.values,
-          ...(except !== undefined && { ':except': { S: except } }),
-        },
-        ...(tally && { ReturnConsumedCapacity: 'TOTAL' }),
-        ExclusiveStartKey: from,
-      }),
-    ),
+  const page = await sendCommand(
+    client,
+    new ScanCommand({
+      TableName: tableName,
+      FilterExpression: filter,
+      ...(keysOnly && { ProjectionExpression: ['#pk', '#sk', ...Object.keys(others)].join(', ') }),
+      ExpressionAttributeNames: {
+        '#pk': 'pk',
+        ...((keysOnly || ofSortKey) && { '#sk': 'sk' }),
+        ...others,
+        ...where?.names,
+      },
+      ExpressionAttributeValues: {
+        ...sortKeys,
+        ...prefixes,
+        ...where?.values,
+        ...(except !== undefined && { ':except': { S: except } }),
+      },
+      ...(tally && { ReturnConsumedCapacity: 'TOTAL' }),
+      ExclusiveStartKey: from,
+    }),
   );
-  let isEmpty = true;
-  for await (const page of scan) {
-    if (tally !== undefined) {
-      tally.items += page.ScannedCount ?? 0;
-      tally.readUnits += page.ConsumedCapacity?.CapacityUnits ?? 0;
-    }
-    isEmpty &&= !page.Items?.length;
-    yield* page.Items ?? [];
+  if (tally !== undefined) {
+    tally.items += page.ScannedCount ?? 0;
+    tally.readUnits += page.ConsumedCapacity?.CapacityUnits ?? 0;
   }
-  if (isEmpty) await checkKeySchema(client, tableName);
+  return page;
 }
 
 /**

@@ -1,0 +1,35 @@
+/** The JSON that the locks page receives. It never has the result of a `Once`. */
+import type { LockId } from '../recipes/lock-keys.js';
+import type { HeldLease, OnceKey } from '../recipes/operator/table-scan.js';
+import type { Reading } from './sample.js';
+
+export interface LockRows {
+  /** Those that look dead come first, and then the oldest. */
+  readonly held: readonly HeldLease[];
+  /** Those that need an operator come first, and then the running ones. */
+  readonly keys: readonly OnceKey[];
+  /** The errors of the records that cannot be read. */
+  readonly malformed: readonly string[];
+  /** When the reading began. Each state and age is of that time, or later. */
+  readonly at: number;
+}
+
+export interface LockList extends LockRows {
+  /** Only after `complete` has the whole table been read. */
+  readonly scan: 'scanning' | 'complete' | 'atLimit';
+  /** The number of items that have been read, of any kind. */
+  readonly items: number;
+  /** The rows that were found, but are not listed. Done keys are not counted. */
+  readonly omitted: { readonly held: number; readonly keys: number; readonly malformed: number };
+  /** Whether there may be more done keys than those listed. */
+  readonly mayOmitDone: boolean;
+}
+
+export interface LocksView {
+  /** Undefined if the console was started with names, and so does not scan. */
+  readonly list: Reading<LockList> | undefined;
+  /** Present if the page has asked for one name and key. */
+  readonly lookup?: Reading<LockRows> | undefined;
+}
+
+export type LocksQuery = Partial<LockId>;

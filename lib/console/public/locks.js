@@ -1,0 +1,117 @@
+/** The locks page: a lookup by name and key, the held locks, and the keys of `Once`. */
+import { isActing, sendAction } from './actions.js';
+import { count } from './cell-tables.js';
+import { byId, moment, setText, span } from './format.js';
+import { needsOperator, showRows, titleOf } from './lock-rows.js';
+import { startPolling } from './poll.js';
+import { initTheme } from './theme.js';
+
+/** An older list is not called live. */
+const FRESH_MS = 30_000;
+const LOOK_UP = 'A lock that is not listed may be held, so look it up.';
+
+const given = new URLSearchParams(location.search);
+/** The name and key to look up. */
+let chosen = given.has('name') ? { name: given.get('name'), key: given.get('key') || undefined } : undefined;
+let consoleNow = Date.now();
+
+const queryOf = (lock) => (lock === undefined ? {} : { name: lock.name, ...(lock.key && { key: lock.key }) });
+
+const poll = startPolling({
+  address: () => ['/locks', queryOf(chosen)],
+  everyMs: 2_000,
+  warningOf: (last) => {
+    const { value, trouble } = last?.locks.list ?? {};
+    if (trouble !== undefined) return 'No list, retrying';
+    return value && last.now - value.at > FRESH_MS ? `List of ${moment(value.at)}` : undefined;
+  },
+  render(last, now, why) {
+    consoleNow = now;
+    byId('readonly').hidden = last?.mayAct !== false;
+    const canAct = last?.mayAct === true && why === undefined && !isActing();
+    showList(last === undefined ? {} : last.locks.list, canAct, why);
+    showLookup(last?.locks.lookup, canAct, why);
+  },
+});
+
+const handlers = { lookUp, act: (action) => sendAction(action, consoleNow, () => poll({ keep: true })) };
+
+/** @param lock undefined closes the lookup */
+function lookUp(lock) {
+  chosen = lock;
+  history.replaceState(null, '', `?${new URLSearchParams(queryOf(lock))}`);
+  fillForm();
+  showLookup(undefined, false);
+  byId('lookup').scrollIntoView({ block: 'nearest' });
+  poll();
+}
+
+function fillForm() {
+  byId('name').value = chosen?.name ?? '';
+  byId('key').value = chosen?.key ?? '';
+}
+
+/** Why the lists may lack rows. Undefined if the whole table was read. */
+function gapOf(list) {
+  if (list === undefined) return 'The console was started with names, so it does not scan for locks.';
+  if (list.value === undefined) return list.trouble ?? 'Scanning the table…';
+  const { scan, items } = list.value;
+  if (scan === 'scanning') return `Scanning the table: ${count(items, 'item')} so far.`;
+  return scan === 'atLimit' ? `The table is too large: the scan stopped after ${count(items, 'item')}.` : undefined;
+}
+
+function showList(list, canAct, trouble) {
+  const { held = [], keys = [], malformed = [], omitted = {}, mayOmitDone, at } = list?.value ?? {};
+  const gap = gapOf(list);
+  const unknown = keys.filter(needsOperator).length;
+  const counts = `${count(held.length + (omitted.held ?? 0), 'holder')}, ${omitted.keys > 0 ? 'at least ' : ''}${count(unknown, 'unresolved key')}`;
+  const isPartial = gap !== undefined || malformed.length > 0;
+  const isMarked = isPartial || unknown > 0 || held.some(({ state }) => state === 'silent');
+  byId('summary').dataset.state = trouble ? 'unknown' : isMarked ? 'vacant' : 'led';
+  setText(byId('headline'), trouble ? 'Unknown' : isPartial ? 'The lists are incomplete' : counts);
+  const source =
+    gap ?? `The lists are from a scan at ${moment(at)}, ${span(consoleNow - at)} ago. A lookup shows the present.`;
+  const unreadable = omitted.malformed > 0 && `${count(omitted.malformed, 'more record')} cannot be read.`;
+  setText(byId('why'), trouble ?? sentences(source, ...malformed, unreadable));
+  showRows(byId('held'), held, canAct, handlers);
+  showRows(byId('keys'), keys, canAct, handlers);
+  const noteOf = (rows, more, none) =>
+    sentences(
+      trouble && rows.length > 0 && 'This is the last known state.',
+      more > 0 && `This list omits ${count(more, 'more row')}.`,
+      isPartial && 'This list is incomplete.',
+      !isPartial && rows.length === 0 && none,
+    );
+  const mayLack = isPartial || omitted.held > 0;
+  setText(byId('held-note'), sentences(noteOf(held, omitted.held, 'The scan found no held lock.'), mayLack && LOOK_UP));
+  const done = mayOmitDone && 'Only some of the done keys are listed. Look up any other.';
+  setText(byId('keys-note'), sentences(noteOf(keys, omitted.keys, 'The scan found no key.'), done));
+}
+
+function showLookup(lookup, canAct, trouble) {
+  byId('lookup').hidden = chosen === undefined;
+  if (chosen === undefined) return;
+  const { held = [], keys = [] } = lookup?.value ?? {};
+  setText(byId('lookup-title'), chosen.key === undefined ? `${chosen.name}, without a key` : titleOf(chosen));
+  showRows(byId('found-held'), held, canAct, handlers);
+  showRows(byId('found-keys'), keys, canAct, handlers);
+  const found = lookup?.value && lookupText(lookup.value);
+  setText(byId('lookup-note'), trouble ?? lookup?.trouble ?? found ?? 'Reading…');
+}
+
+function lookupText({ held, keys, malformed, at }) {
+  const isEmpty = held.length + keys.length + malformed.length === 0;
+  const none = chosen.key === undefined ? 'Nobody holds it.' : 'Nobody holds it, and no Once has a try of it.';
+  const others = chosen.key === undefined && 'Each key of this name is a lock of its own.';
+  return sentences(...malformed, isEmpty && none, others, `Read at ${moment(at)}.`);
+}
+
+const sentences = (...all) => all.filter(Boolean).join(' ');
+
+byId('find').addEventListener('submit', (event) => {
+  event.preventDefault();
+  lookUp({ name: byId('name').value.trim(), key: byId('key').value || undefined });
+});
+byId('close').addEventListener('click', () => lookUp(undefined));
+fillForm();
+initTheme(byId('theme'));

@@ -1,0 +1,157 @@
+/** Reads the locks and the keys of `Once` while a page asks for them, and performs an operator's actions on them. */
+import { type Clock, realClock } from '../base/clock.js';
+import { tryParseJson } from '../base/json-text.js';
+import { badOption } from '../base/option-checks.js';
+import { isLockName } from '../names/locks.js';
+import { checkLockKey, type LockId } from '../recipes/lock-keys.js';
+import { Once } from '../recipes/once/once.js';
+import {
+  DEAD_EFFECT,
+  isRevocable,
+  leasesMatching,
+  PLAIN_EFFECT,
+  readLeases,
+  revokeLease,
+  type Table,
+  titleOf,
+} from '../recipes/operator/leases.js';
+import { heldLeaseOf } from '../recipes/operator/table-scan.js';
+import { ImpossibleAction, type LockAction } from './console-source.js';
+import { LockScan } from './lock-scan.js';
+import type { LockList, LockRows, LocksQuery, LocksView } from './locks-view.js';
+import { type Reading, Sample } from './sample.js';
+import { tableTrouble } from './table-trouble.js';
+
+const STEP_MS = 1_000;
+/** The rest after a scan grows with the table, so that the average load does not. */
+const REST_MS_PER_PAGE = 10_000;
+/** A scan that no page has asked for during this time starts over. */
+const ABANDONED_MS = 60_000;
+/** A lock without a key takes a request for each possible permit. */
+const LOOKUP_MS = { withKey: 1_500, withoutKey: 10_000 };
+const MAX_LOOKUPS = 20;
+
+export class WatchedLocks {
+  /** The scan in progress, or else the last one. */
+  #scan: LockScan | undefined;
+  /** The last scan that has ended. It is shown until the next has. */
+  #ended: LockScan | undefined;
+  #dueAt = 0;
+  readonly #steps: Sample<LockScan> | undefined;
+  readonly #lookups = new Map<string, Sample<LockRows>>();
+
+  constructor(
+    private readonly table: Table,
+    mayScan: boolean,
+    private readonly clock: Clock = realClock,
+  ) {
+    const describe = (error: unknown) => tableTrouble(error, table.tableName, 'dynamodb:Scan on it');
+    const freshMs = ({ value }: Reading<LockScan>) => (value === undefined ? REST_MS_PER_PAGE : this.#restMs);
+    this.#steps = mayScan ? new Sample({ load: () => this.#step(), freshMs, describe }, clock) : undefined;
+  }
+
+  async list(): Promise<Reading<LockList> | undefined> {
+    if (this.#steps === undefined) return undefined;
+    const { trouble } = await this.#steps.read();
+    return trouble === undefined ? { value: (this.#ended ?? this.#scan)?.list } : { trouble };
+  }
+
+  /** @throws TenureError `BadOption` for an invalid name or key */
+  async read({ name, key }: LocksQuery): Promise<LocksView> {
+    const lookup = name === undefined ? undefined : await this.#lookup(checkedLock({ name, key })).read();
+    return { list: await this.list(), lookup };
+  }
+
+  /** @returns a description of the result. @throws ImpossibleAction, TenureError */
+  async act(action: LockAction): Promise<string> {
+    const lock = checkedLock(action);
+    try {
+      return await (action.action === 'revokeLock' ? this.#revoke(lock, action) : this.#settle(action));
+    } finally {
+      this.#lookups.delete(idOf(lock));
+      await this.#lookup(lock).read();
+    }
+  }
+
+  async #revoke(lock: LockId, seen: Extract<LockAction, { action: 'revokeLock' }>): Promise<string> {
+    const subject = `${seen.holder} with token ${seen.token} (${seen.part}) of the ${titleOf(lock)}`;
+    const [lease] = leasesMatching((await readLeases(this.table, lock)).leases, seen);
+    if (lease !== undefined && isRevocable(lease, seen.dead)) {
+      const { revoked } = await revokeLease(this.table, lease, seen.dead);
+      if (revoked) return `revoked ${subject}. ${seen.dead ? DEAD_EFFECT : PLAIN_EFFECT}`.replace(/\.$/, '');
+    }
+    throw new ImpossibleAction(`Nothing was revoked, because the lease of ${subject} has already ended.`);
+  }
+
+  async #settle(action: Exclude<LockAction, { action: 'revokeLock' }>): Promise<string> {
+    const { name, key, token } = action;
+    const once = new Once({ ...this.table, name, key });
+    const title = `key ${JSON.stringify(key)} of ${name}`;
+    if (action.action === 'forgetKey') {
+      if (await once.forget({ state: action.state, token }))
+        return `the ${title} is forgotten. The next caller runs the work`;
+    } else {
+      const result = tryParseJson(action.result);
+      if (result === undefined)
+        throw new ImpossibleAction(
+          'Nothing was changed. The result must be JSON, such as {"charge":"ch_42"} or "text".',
+        );
+      if (await once.resolve({ token }, result)) return `the ${title} is resolved. Later callers get this result`;
+    }
+    const now = await once.status();
+    const state = now === undefined ? 'has no try' : `is ${now.state}, with token ${now.token}`;
+    throw new ImpossibleAction(`Nothing was changed for token ${token}: the ${title} ${state}.`);
+  }
+
+  get #restMs(): number {
+    return this.#scan!.state === 'scanning' ? STEP_MS : this.#scan!.pages * REST_MS_PER_PAGE;
+  }
+
+  async #step(): Promise<LockScan> {
+    const { mono, wall } = this.clock.now();
+    const isAbandoned = mono > this.#dueAt + ABANDONED_MS;
+    if (isAbandoned) this.#ended = undefined;
+    if (isAbandoned || this.#scan?.state !== 'scanning') this.#scan = new LockScan(this.table, wall);
+    const scan = this.#scan;
+    await scan.advance().finally(() => {
+      this.#dueAt = this.clock.now().mono + this.#restMs;
+    });
+    if (scan.state !== 'scanning') this.#ended = scan;
+    return scan;
+  }
+
+  #lookup(lock: LockId): Sample<LockRows> {
+    const id = idOf(lock);
+    const options = {
+      load: () => this.#readOne(lock),
+      freshMs: () => (lock.key === undefined ? LOOKUP_MS.withoutKey : LOOKUP_MS.withKey),
+      describe: (error: unknown) => tableTrouble(error, this.table.tableName, 'the role "lock" for this name'),
+    };
+    const sample = this.#lookups.get(id) ?? new Sample(options, this.clock);
+    // The map is in the order of use.
+    this.#lookups.delete(id);
+    this.#lookups.set(id, sample);
+    if (this.#lookups.size > MAX_LOOKUPS) this.#lookups.delete(this.#lookups.keys().next().value!);
+    return sample;
+  }
+
+  async #readOne(lock: LockId): Promise<LockRows> {
+    const at = this.clock.now().wall;
+    const { name, key } = lock;
+    const { leases, malformed } = await readLeases(this.table, lock);
+    const held = leases.filter(({ part }) => part !== 'once').flatMap((lease) => heldLeaseOf(lock, lease) ?? []);
+    const hasOnce = key !== undefined && leases.some(({ part }) => part === 'once');
+    const status = hasOnce ? await new Once({ ...this.table, name, key }).status() : undefined;
+    const keys = status === undefined ? [] : [{ name, key: key!, ...status }];
+    const rows = { held, keys, malformed: malformed.map(({ message }) => message), at };
+    for (const scan of new Set([this.#scan, this.#ended])) scan?.correct(lock, rows);
+    return rows;
+  }
+}
+
+const idOf = ({ name, key = '' }: LockId): string => `${name}#${key}`;
+
+function checkedLock({ name, key }: LockId): LockId {
+  if (!isLockName(name)) throw badOption("A lock's name", '1 to 48 letters, digits, ".", "_" or "-"', name);
+  return { name, key: key === undefined ? undefined : checkLockKey(key) };
+}
