@@ -1,6 +1,7 @@
 /** Renders the keys, leases and gateways of a cell without a tree. */
-import { count, fill, heartbeatOf, number, remember } from './cell-tables.js';
-import { byId, enable, setText, span } from './format.js';
+import { fill, heartbeatOf, remember } from './cell-tables.js';
+import { byId, enable, setText } from './format.js';
+import { count, number, span } from './units.js';
 
 /** The size of a page, as in `key-space.ts`. */
 const PAGE = 100;

@@ -1,7 +1,8 @@
 /** Renders the services, instances, locks, sessions, keys and gateways of a cell for Consul and Eureka. */
 import { showKeyPage } from './cell-keys.js';
-import { count, fill, heartbeatOf, number, remember } from './cell-tables.js';
-import { byId, setText, span } from './format.js';
+import { fill, heartbeatOf, remember } from './cell-tables.js';
+import { byId, setText } from './format.js';
+import { count, number, span } from './units.js';
 
 /** The statuses of a cluster's members, whose marks are reused. */
 const MARKS = { passing: 'up', warning: 'silent', critical: 'down' };

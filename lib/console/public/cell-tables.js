@@ -1,8 +1,6 @@
 /** The tables of the cell page. */
-import { byId, element, span } from './format.js';
-
-export const number = (n) => n.toLocaleString('en-US');
-export const count = (n, what) => `${number(n)} ${what}${n === 1 ? '' : 's'}`;
+import { byId, element } from './format.js';
+import { span } from './units.js';
 
 const HEARTBEAT_MARKS = { live: 'up', unknown: 'silent', silent: 'down' };
 

@@ -2,11 +2,12 @@
 
 import { initKeys, keysQuery, showKeys } from './cell-keys.js';
 import { initRegistry, registryCounts, registryQuery, showRegistry } from './cell-registry.js';
-import { count, fill, heartbeatOf, number, remember } from './cell-tables.js';
+import { fill, heartbeatOf, remember } from './cell-tables.js';
 import { showPath, showTree } from './cell-tree.js';
-import { byId, fullTime, moment, setText, setTitle, showNotice, span } from './format.js';
+import { byId, setText, setTitle, showNotice } from './format.js';
 import { startPolling } from './poll.js';
 import { initTheme } from './theme.js';
+import { count, fullTime, moment, number, span } from './units.js';
 
 const MB = 1_000_000;
 

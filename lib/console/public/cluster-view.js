@@ -1,6 +1,7 @@
 /** The summary and the member table of the cluster page. */
-import { byId, element, moment, setText, setTitle, span } from './format.js';
+import { byId, element, setText, setTitle } from './format.js';
 import { describeFailures, isPaused } from './task-counts.js';
+import { moment, span } from './units.js';
 
 /** A larger cluster is truncated. */
 const MAX_ROWS = 300;

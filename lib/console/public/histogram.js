@@ -1,6 +1,7 @@
 /** The histogram and statistics of the time without a leader, from a release or a lost leader's last heartbeat to the next term. */
-import { element, ms, span } from './format.js';
+import { element } from './format.js';
 import { hatch, plot, svg, widthOf } from './plot.js';
+import { ms, span } from './units.js';
 
 const HEIGHT = 200;
 const BINS = 24;

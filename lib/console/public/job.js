@@ -1,8 +1,9 @@
 /** The parts of the election page that only a scheduled job has. The page loads them when it learns of the first job. */
 
-import { byId, element, enable, fullTime, moment, ms, onPress, setText, span } from './format.js';
+import { byId, element, enable, onPress, setText } from './format.js';
 import { showBacklog } from './job-backlog.js';
 import { showRerunButton } from './rerun-button.js';
+import { fullTime, moment, ms, span } from './units.js';
 
 await new Promise((resolve) => {
   document.head.append(element('link', { rel: 'stylesheet', href: 'job.css', onload: resolve, onerror: resolve }));
@@ -26,7 +27,7 @@ export function showJob(job, { canAct, isLed }, act) {
   enable(byId('pauseJob'), canStart && !isPaused);
   enable(byId('resumeJob'), canStart && isPaused);
   enable(byId('stopRun'), canAct && isLed && job.state === 'running');
-  showBacklog(job, { canStart, canDismiss: canAct && job.state !== 'running' }, act);
+  showBacklog(job, { canStart, canDismiss: canAct }, act);
   byId('reruns').hidden = job.reruns === undefined;
   setText(byId('reruns'), `Waiting for a host to run again: ${job.reruns?.map(fullTime).join(', ')}`);
   showRuns(job, canStart, act);

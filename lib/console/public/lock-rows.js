@@ -1,6 +1,7 @@
 /** The tables of the locks page, and the questions that their buttons ask. */
 import { confirm } from './actions.js';
-import { byId, element, enable, moment, onPress, setText, span } from './format.js';
+import { byId, element, enable, onPress, setText } from './format.js';
+import { moment, span } from './units.js';
 
 const HELD_STATES = { held: ['held', 'up'], silent: ['looks dead', 'silent'], revoked: ['revoked', 'draining'] };
 const KEY_MARKS = { unknown: 'down', running: 'draining', done: 'up' };

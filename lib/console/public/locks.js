@@ -1,10 +1,10 @@
 /** The locks page: a lookup by name and key, the held locks, and the keys of `Once`. */
 import { isActing, sendAction } from './actions.js';
-import { count } from './cell-tables.js';
-import { byId, moment, setText, span } from './format.js';
+import { byId, setText } from './format.js';
 import { needsOperator, showRows, titleOf } from './lock-rows.js';
 import { startPolling } from './poll.js';
 import { initTheme } from './theme.js';
+import { count, moment, span } from './units.js';
 
 /** An older list is not called live. */
 const FRESH_MS = 30_000;

@@ -1,7 +1,8 @@
 /** The rows and notes of the overview's cards. It does not use the DOM. */
-import { count } from './cell-tables.js';
+
 import { describeActivity, poolStatus } from './pool-status.js';
 import { describePause, isPaused, tasksUrl } from './task-counts.js';
+import { count, moment } from './units.js';
 
 const JOB_MARKS = { ok: 'up', paused: 'draining', failed: 'down', overdue: 'down' };
 const PROTOCOLS = { zookeeper: 'ZooKeeper', registry: 'Consul and Eureka' };
@@ -93,7 +94,7 @@ function locksCard(locks) {
   const scanNotes = {
     scanning: 'Scanning the table…',
     atLimit: 'The table is too large to scan whole. Look a lock up by its name and key.',
-    complete: `${rows.length === 0 ? 'No held lock and no unknown outcome' : 'Found'} in the scan of ${new Date(at).toJSON().slice(11, 19)}Z.`,
+    complete: `${rows.length === 0 ? 'No held lock and no unknown outcome' : 'Found'} in the scan of ${moment(at)}.`,
   };
   return { ...card, rows, notes: [scanNotes[scan]], isIncomplete: scan !== 'complete' };
 }

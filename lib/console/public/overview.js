@@ -1,9 +1,10 @@
 /** The overview page: the elections, jobs, locks, pools and cells, each with a link to its own page. */
-import { count } from './cell-tables.js';
+
 import { byId, element, setText } from './format.js';
 import { cardsOf } from './overview-rows.js';
 import { startPolling } from './poll.js';
 import { initTheme } from './theme.js';
+import { count } from './units.js';
 
 /** The rows of each card, as JSON. */
 const shown = new Map();

@@ -1,6 +1,7 @@
 /** Words for the state of a whole pool, which the overview and the tasks page share. */
-import { span } from './format.js';
+
 import { describeFailures, isPaused } from './task-counts.js';
+import { span } from './units.js';
 
 const PROBLEMS = {
   noWorker: 'Tasks are waiting, and there is no worker',

@@ -1,6 +1,7 @@
 /** Renders a cluster's pools: each worker's lanes and open tasks. */
-import { byId, element, moment, setText, span } from './format.js';
+import { byId, element, setText } from './format.js';
 import { describeFailures, describePause, tasksUrl } from './task-counts.js';
+import { moment, span } from './units.js';
 
 const SVG = 'http://www.w3.org/2000/svg';
 /** Lanes per line. */

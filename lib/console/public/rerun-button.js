@@ -1,5 +1,6 @@
 /** The button that runs one firing of a job under its own idempotency key. */
-import { byId, enable, fullTime, setText } from './format.js';
+import { byId, enable, setText } from './format.js';
+import { fullTime } from './units.js';
 
 /**
  * @param warning why the operator must confirm it. Without one, the firing runs only if it is still unfinished

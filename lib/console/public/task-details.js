@@ -1,5 +1,6 @@
 /** Renders one task: its state, payload, error and earlier outcomes. */
-import { byId, element, moment, setText } from './format.js';
+import { byId, element, setText } from './format.js';
+import { moment } from './units.js';
 
 let shown = '';
 

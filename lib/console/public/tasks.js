@@ -1,12 +1,13 @@
 /** The tasks page: a pool's open, failed and dead tasks, and the buttons that operate them and the pool. */
 
 import { confirm, isActing, sendAction, setSubject } from './actions.js';
-import { byId, element, enable, moment, onPress, setText, setTitle, span } from './format.js';
+import { byId, element, enable, onPress, setText, setTitle } from './format.js';
 import { startPolling } from './poll.js';
 import { describeActivity, poolStatus } from './pool-status.js';
 import { countOf, describeFailures, describePause, isPaused, tasksUrl } from './task-counts.js';
 import { showTask } from './task-details.js';
 import { initTheme } from './theme.js';
+import { moment, span } from './units.js';
 
 const OPEN_LIST = {
   label: 'Running tasks, and then the others by priority and due time',

@@ -1,6 +1,7 @@
 /** The text of the election page: the headline, the log and the election selector. */
-import { byId, element, moment, setMessage, setText, setTitle, span } from './format.js';
+import { byId, element, setMessage, setText, setTitle } from './format.js';
 import { exitStatusOf, knowsStandbys, leadershipOf, ledUntil, nextInLine } from './state.js';
+import { moment, span } from './units.js';
 
 const REASONS = {
   expired: 'its lease expired',

@@ -115,7 +115,7 @@ describe.skipIf(chromium === undefined)('an action', () => {
   test('works in each of seven visible windows, which all stay live', async () => {
     const { url, emit } = await twoElections();
     const windows: Page[] = [];
-    for (let n = 0; n < 7; n += 1) windows.push(await pages.open(url));
+    for (let n = 0; n < 7; n += 1) windows.push(await pages.open(url, { reducedMotion: 'reduce' }));
     emit(ledBy('cleo', 2));
     for (const page of windows) {
       await page.waitForSelector('#headline:has-text("cleo leads term 2")');
