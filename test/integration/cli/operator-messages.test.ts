@@ -87,14 +87,14 @@ describe.concurrent('a pasted command', () => {
     expect((await host.jobStatus())?.reruns).toEqual([periodAt]);
   });
 
-  test('from the console names the failed firing and the table', async ({ scene }) => {
+  test('is not needed in the console, whose refusal names the failed firing and no flag', async ({ scene }) => {
     await expect(hostOf(scene).runOnce(fail, LEAP_DAYS)).rejects.toThrow();
     const { tableName, client } = scene.table;
     const source = tableSource({ tableName, client, elections: [scene.name], tableFlags: ' --table t --region r' });
     scene.afterwards(() => source.close());
     source.start(() => {});
-    const command = new RegExp(`\`tenure job run ${scene.name} --table t --region r --firing \\d{4}-02-29T`);
-    await expect(source.act({ action: 'runJob', election: scene.name })).rejects.toThrow(command);
+    const refusal = /^(?!.*--).*firing of \d{4}-02-29 /;
+    await expect(source.act({ action: 'runJob', election: scene.name })).rejects.toThrow(refusal);
     expect((await hostOf(scene).jobStatus())?.requestedAt).toBeUndefined();
   });
 
