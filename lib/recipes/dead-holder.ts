@@ -2,10 +2,11 @@
  * Tells a waiter that it is behind a dead holder with a long lease. Each process must watch the whole lease itself, so
  * one that is restarted sooner never gets the lock.
  */
+import { advisedFlags } from '../base/advised-command.js';
 import { formatDuration } from '../base/durations.js';
 import { show, TenureError } from '../base/errors.js';
 import { escapeInvisible, isPlain } from '../base/plain-text.js';
-import { commandWith, quoted } from '../base/shell.js';
+import { commandWith } from '../base/shell.js';
 import { emitWarning } from '../base/warnings.js';
 import type { LeaseKeys } from '../lease/key.js';
 import type { LeaseRecord } from '../lease/record.js';
@@ -53,7 +54,7 @@ async function revokeCommand(context: RecipeContext, part: string, { term }: Lea
   const isJson = key !== undefined && !isPlain(key);
   const args = key === undefined ? [name] : [name, isJson ? escapeInvisible(JSON.stringify(key)) : key];
   const flags =
-    `${isJson ? ' --json-key' : ''} --token ${term} --part ${part} --dead --table ${quoted(tableName)}` +
-    (typeof region === 'string' ? ` --region ${quoted(region)}` : '');
+    `${isJson ? ' --json-key' : ''} --token ${term} --part ${part} --dead` +
+    advisedFlags({ table: tableName, region: typeof region === 'string' ? region : undefined });
   return commandWith('lock revoke', args, flags);
 }

@@ -1,4 +1,5 @@
 /** The parts that all `tenure job` commands share. */
+import { advised } from '../../../base/advised-command.js';
 import { show } from '../../../base/errors.js';
 import type { Election } from '../../../election/election.js';
 import type { JobStatus } from '../../../election/jobs/job-status.js';
@@ -18,7 +19,7 @@ export async function existingJob(call: CommandCall<object>, election: Election)
 export function noSuchJob({ connection }: CommandCall<object>, election: Election): Failure {
   return new Failure(
     `There is no job ${show(election.name)} in table ${connection.tableName} ${connection.place}. A job exists once ` +
-      'a host has recorded its schedule or a run. `tenure ls` lists the jobs.',
+      `a host has recorded its schedule or a run. ${advised('ls')} lists the jobs.`,
     EXIT.nobody,
   );
 }

@@ -1,6 +1,7 @@
 /** `tenure revoke <election> --term N`: removes an unresponsive leader. */
 
 import type { Command } from 'commander';
+import { advisedFlags } from '../../../base/advised-command.js';
 import { show } from '../../../base/errors.js';
 import type { LeaderStatus } from '../../../election/leader-status.js';
 import type { CommandCall, ToAction } from '../../command.js';
@@ -75,7 +76,7 @@ async function revoke(call: CommandCall<RevokeOptions>): Promise<number> {
 export function termOf(text: string, flag: string, shownBy: string): number {
   const term = /^\d+$/.test(text) ? Number(text) : 0;
   if (Number.isSafeInteger(term) && term > 0) return term;
-  throw usage(`${flag} must be a positive integer, as shown by \`${shownBy}\`, but is ${show(text)}.`);
+  throw usage(`${flag} must be a positive integer, as shown by \`${shownBy}${advisedFlags()}\`, but is ${show(text)}.`);
 }
 
 const termNotActive = (term: number, status: LeaderStatus) => `term ${term} is not active; ${changeLine(status)}`;

@@ -1,4 +1,5 @@
 /** Reads the list that `tenure once ls --unknown --json` has printed, and that an operator may have shortened. */
+import { advised } from '../../../base/advised-command.js';
 import { show } from '../../../base/errors.js';
 import { tryParseJson } from '../../../base/json-text.js';
 import { readTextFile, readTextStream } from '../../../base/text-input.js';
@@ -10,18 +11,17 @@ export interface ListedKey extends OnceId {
   readonly token: number;
 }
 
-const EXPECTED = 'the JSON array of `tenure once ls NAME --unknown --json`';
-
 /**
  * @param file `-` for standard input
  * @throws Failure or TenureError `BadOption`, unless every entry is an unknown outcome of this name
  */
 export async function readKeyList(file: string, name: string): Promise<ListedKey[]> {
-  const source = { name: file === '-' ? 'Standard input' : `The file ${show(file)}`, expected: EXPECTED, maxMib: 16 };
+  const expected = `the JSON array of ${advised('once ls NAME --unknown --json')}`;
+  const source = { name: file === '-' ? 'Standard input' : `The file ${show(file)}`, expected, maxMib: 16 };
   const text = file === '-' ? await readTextStream(process.stdin, source) : readTextFile(file, source);
   const entries = tryParseJson(text);
   if (!Array.isArray(entries))
-    throw usage(`${source.name} must have ${EXPECTED}, but has ${show(text.trim())}. Nothing was changed.`);
+    throw usage(`${source.name} must have ${expected}, but has ${show(text.trim())}. Nothing was changed.`);
   const keys = entries.map((entry, index): ListedKey => {
     const { key, token, state, name: listedName } = entry ?? {};
     if (listedName === name && state === 'unknown' && Number.isSafeInteger(token) && token > 0)
