@@ -40,9 +40,8 @@ export function requestedTasksTable(flag: string | undefined, env: Environment =
   return flag === undefined ? fromVariable(ENVIRONMENT.workTable, env) : checkTableName('--tasks-table', flag);
 }
 
-/** The command line that creates a table. */
-export const createCommandOf = (kind: TableKind, tableName: string): string =>
-  `tenure table create ${kind === 'elections' ? '' : `--${kind} `}--table ${tableName}`;
+/** The command that creates a table of this kind, without `tenure` and the table's flags. */
+export const createWordsOf = (kind: TableKind): string => `table create${kind === 'elections' ? '' : ` --${kind}`}`;
 
 function fromVariable(variable: string, env: Environment): string | undefined {
   const name = env[variable];

@@ -1,4 +1,5 @@
 /** The limits that hold for every protocol, and the warnings with which a gateway explains a limit that was reached. */
+import { advisedForCell } from '../../base/advised-command.js';
 import { type Clock, every } from '../../base/clock.js';
 import { TenureError } from '../../base/errors.js';
 import type { CellView } from '../cell/types.js';
@@ -68,7 +69,7 @@ export function watchQuota(clock: Clock, size: () => StateSize, report: (error: 
     warnAt = percent - (percent % 5) + 5;
     const message =
       `The cell uses ${percent}% of its quota: ${now.usedBytes} of ${now.quotaBytes} bytes. A full cell refuses writes that add data. ` +
-      'Delete data, or raise the quota with `tenure cell quota`.';
+      `Delete data, or raise the quota with ${advisedForCell('quota')}.`;
     report(new TenureError('LimitReached', message, { details: { limit: 'quota' } }));
   });
 }

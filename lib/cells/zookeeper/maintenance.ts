@@ -1,4 +1,5 @@
 /** The operator commands on a ZooKeeper cell. */
+import { advisedForCell } from '../../base/advised-command.js';
 import { TenureError } from '../../base/errors.js';
 import { type MaintenanceOptions, type QuotaUsage, restoreCell, withCell } from '../gateway/maintenance.js';
 import { type ZooKeeperTypes, zookeeper } from './machine/machine.js';
@@ -10,7 +11,7 @@ import { type ZooKeeperTypes, zookeeper } from './machine/machine.js';
 export function quota(options: MaintenanceOptions, bytes?: number): Promise<QuotaUsage> {
   return withCell<ZooKeeperTypes, QuotaUsage>(zookeeper, options, async ({ replicated, state }, submit) => {
     if (replicated.version < 2)
-      throw new TenureError('BadOption', 'A cell of version 1 has no quota. Run `tenure cell upgrade` first.');
+      throw new TenureError('BadOption', `A cell of version 1 has no quota. Run ${advisedForCell('upgrade')} first.`);
     if (bytes !== undefined) await submit({ do: 'run', session: 0, command: { do: 'quota', bytes } });
     return { usedBytes: state.weight, quotaBytes: state.quota };
   });

@@ -1,5 +1,6 @@
 /** Turns errors into messages that say what failed, where, and how to fix it. */
 
+import { flagsOf } from '../../base/advised-command.js';
 import { isCredentialLapse, isTenureError } from '../../base/errors.js';
 import { quoted } from '../../base/shell.js';
 import { NO_REGION } from '../../dynamo/failure.js';
@@ -8,8 +9,8 @@ import { isMeasured } from '../../election/term/loss.js';
 import type { TableKind } from '../../names/tables.js';
 import { EXIT, Failure } from '../failure.js';
 import { profileNames } from '../profiles.js';
-import { createCommandOf } from '../tables.js';
-import { type RepeatedFlags, withTableFlags } from './command-lines.js';
+import { createWordsOf } from '../tables.js';
+import { commandLine, type RepeatedFlags, targetOf } from './command-lines.js';
 
 export interface Explanation {
   readonly message: string;
@@ -42,25 +43,32 @@ const named = (...names: string[]) => {
 /** The SDK reports a profile that does not exist as missing credentials or a missing Region. */
 const isUnset = ({ name, message }: Error) => name === 'CredentialsProviderError' || message === NO_REGION;
 
-const LOST_TABLE =
-  'If the table was deleted, keep its gateways running, because they have the only current copy: create it, and run ' +
-  '`tenure cell repair` before you start another.';
+const createCommand = ({ flags = {}, tableKind = 'elections' }: TableLocation, table: string): string =>
+  `\`tenure ${createWordsOf(tableKind)}${flagsOf({ ...targetOf(flags), cell: undefined, table })}\``;
+
+function lostTableAdvice({ flags, tableName }: TableLocation): string {
+  const cell = ` --cell ${flags?.cell === undefined ? 'NAME' : quoted(flags.cell)}`;
+  return (
+    'If the table was deleted, keep its gateways running, because they have the only current copy: create it, and run ' +
+    `\`${commandLine({ ...flags, table: tableName }, 'cell repair', [], cell)}\` before you start another.`
+  );
+}
 
 const KNOWN_ERRORS: readonly KnownError[] = [
   {
     matches: named('ResourceNotFoundException'),
-    explain: (_, { tableName, tableKind = 'elections', place }) =>
-      `There is no table "${tableName}" ${place}. Create it with \`${createCommandOf(tableKind, tableName)}\`, ` +
+    explain: (_, where) =>
+      `There is no table "${where.tableName}" ${where.place}. Create it with ${createCommand(where, where.tableName)}, ` +
       'or check --table, TENURE_TABLE, --region and --endpoint.' +
-      (tableKind === 'cells' ? ` ${LOST_TABLE}` : ''),
+      (where.tableKind === 'cells' ? ` ${lostTableAdvice(where)}` : ''),
     permanent: true,
   },
   {
     matches: named('WrongKey'),
-    explain: (_, { tableName, tableKind = 'elections', place }) =>
-      `Table "${tableName}" ${place} is not a table for ${tableKind}: its keys must be the strings pk and sk. ` +
-      'Choose another with --table or TENURE_TABLE, or create one with ' +
-      `\`${createCommandOf(tableKind, '<name>')}\`.`,
+    explain: (_, where) =>
+      `Table "${where.tableName}" ${where.place} is not a table for ${where.tableKind ?? 'elections'}: its keys must be ` +
+      'the strings pk and sk. Choose another with --table or TENURE_TABLE, or create one with ' +
+      `${createCommand(where, '<name>')}.`,
     permanent: true,
   },
   {
@@ -116,11 +124,6 @@ const KNOWN_ERRORS: readonly KnownError[] = [
 
 /** Explains the error that ended a command. */
 export function explainError(error: unknown, where: TableLocation): Explanation {
-  const explanation = explanationOf(error, where);
-  return { ...explanation, message: withTableFlags(explanation.message, where.flags ?? {}) };
-}
-
-function explanationOf(error: unknown, where: TableLocation): Explanation {
   if (error instanceof Failure) return { message: error.message, exitCode: error.exitCode, permanent: true };
   if (isTenureError(error) && isCredentialLapse(error)) {
     return { message: error.message, exitCode: EXIT.failed, permanent: false };

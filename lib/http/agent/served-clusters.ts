@@ -3,6 +3,7 @@
  * with clients.
  */
 
+import { advisedFlags } from '../../base/advised-command.js';
 import { BoundedMap } from '../../base/bounded-map.js';
 import { isTransient, show } from '../../base/errors.js';
 import type { ReadonlyLatch } from '../../base/latch.js';
@@ -75,7 +76,7 @@ export async function openPool(cluster: Cluster, name: string): Promise<Workforc
   if (tableName !== undefined) return new Workforce({ cluster, name, tableName });
   const detail =
     `Pool ${show(name)} does not exist in cluster ${show(cluster.name)}. No request creates a pool. Create it with its ` +
-    `first task: tenure submit ${cluster.name}/${name} PAYLOAD --tasks-table TABLE`;
+    `first task: tenure submit ${cluster.name}/${name} PAYLOAD --tasks-table TABLE${advisedFlags()}`;
   throw new Problem(404, 'NoTask', detail);
 }
 

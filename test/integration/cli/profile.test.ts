@@ -70,6 +70,15 @@ describe.concurrent('--profile', () => {
     expect([code, signers.size]).toEqual([2, 0]);
   });
 
+  test.for([
+    ['default', undefined],
+    ['absent', 'absent'],
+  ])('accepts %s without files, as the SDK does with AWS_PROFILE=%s', async ([profile, AWS_PROFILE], { cli }) => {
+    const env = { AWS_PROFILE, AWS_CONFIG_FILE: cli.file('none'), AWS_SHARED_CREDENTIALS_FILE: cli.file('none') };
+    const { code, err } = await cli.run(['dev', '--env', '--profile', profile!], { env });
+    expect(code, err).toBe(0);
+  });
+
   test('is completed from the files', async ({ cli, scene }) => {
     const { env } = await profiles(cli, scene);
     const { out } = await cli.run(['complete', '--', 'ls', '--profile', 's'], { env });

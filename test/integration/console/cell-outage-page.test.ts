@@ -1,10 +1,12 @@
 /** The cell page and `tenure cell ls` when the only gateway has crashed, and when the cell is damaged. */
+
 import { PutItemCommand } from '@aws-sdk/client-dynamodb';
 import { expect, onTestFinished, test } from 'vitest';
+import { withTarget } from '../../../lib/base/advised-command.js';
 import { findHead } from '../../../lib/cells/cell/storage/dynamodb.js';
 import { keyIn } from '../../../lib/cells/cell/storage/place.js';
 import { registryProtocol } from '../../../lib/cells/registry/protocol.js';
-import { withTableFlags } from '../../../lib/cli/output/command-lines.js';
+import { targetOf } from '../../../lib/cli/output/command-lines.js';
 import { openCellConsole } from '../../../lib/console/cell-source.js';
 import { engineEnv } from '../../../lib/local/engine/engine.js';
 import { Subprocess } from '../../../lib/local/process/subprocess.js';
@@ -63,7 +65,9 @@ test.skipIf(chromium === undefined)('both say that the cell is not served, and p
   const place = { client, tableName, name: 'shop' };
   await client.send(new PutItemCommand({ TableName: tableName, Item: keyIn(place, 'head') }));
   const { message } = await findHead(place).catch((error) => error);
-  const withFlags = withTableFlags(message, { table: tableName, endpoint });
+  const { message: withFlags } = await withTarget(targetOf({ table: tableName, endpoint }), () =>
+    findHead(place),
+  ).catch((error) => error);
   expect(await ls()).toMatchObject({ code: 1, err: expect.stringContaining(withFlags) });
   await page.goto(await show());
   await until('the error', async () => (await page.textContent('#why')) === message);

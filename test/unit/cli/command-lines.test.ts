@@ -1,10 +1,13 @@
 /** The commands that are printed for pasting keep the flags that have chosen the table. */
-import { readdirSync, readFileSync } from 'node:fs';
+
+import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
+import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest';
+import { advised, advisedForCell, NO_TARGET, withTarget } from '../../../lib/base/advised-command.js';
 import { TenureError } from '../../../lib/base/errors.js';
 import { packageRoot } from '../../../lib/base/package-root.js';
-import { commandLine, withTableFlags } from '../../../lib/cli/output/command-lines.js';
+import { commandLine, targetOf } from '../../../lib/cli/output/command-lines.js';
 import { explainError } from '../../../lib/cli/output/explain-error.js';
 
 const FLAGS = { table: 'prod', profile: 'on call', region: 'eu-west-1', endpoint: 'http://127.0.0.1:1' };
@@ -20,6 +23,7 @@ const VARIABLES = {
 
 beforeEach(() => {
   for (const name of [...Object.keys(VARIABLES), 'AWS_ENDPOINT_URL']) vi.stubEnv(name, undefined);
+  for (const name of ['AWS_CONFIG_FILE', 'AWS_SHARED_CREDENTIALS_FILE']) vi.stubEnv(name, '/nonexistent');
 });
 afterEach(() => vi.unstubAllEnvs());
 
@@ -30,7 +34,7 @@ describe('what variables have chosen', () => {
 
   test('is repeated as flags, unless a flag has overridden it', () => {
     expect(commandLine({}, 'job resume', ['nightly'])).toBe(`tenure job resume nightly ${ALL}`);
-    expect(withTableFlags('`tenure ls`', { table: 'other' })).toBe(`\`tenure ls --table other ${REST}\``);
+    expect(commandLine({ table: 'other' }, 'ls', [])).toBe(`tenure ls --table other ${REST}`);
   });
 
   test("leaves out an endpoint's password", () => {
@@ -40,15 +44,35 @@ describe('what variables have chosen', () => {
 
   test('names the table of the printed command, which for a cell is the cells table', () => {
     expect(commandLine({ cell: 'shop' }, 'cell ls', [])).toBe(`tenure cell ls --table prod-cells ${REST}`);
-    expect(withTableFlags('`tenure cell ls`', {})).toBe(`\`tenure cell ls --table prod-cells ${REST}\``);
-    expect(withTableFlags('`tenure ls`', { cell: 'shop' })).toBe(`\`tenure ls ${ALL}\``);
   });
+
+  test('leaves out an endpoint that the SDK ignores', () => {
+    vi.stubEnv('AWS_IGNORE_CONFIGURED_ENDPOINT_URLS', 'true');
+    expect(commandLine({}, 'ls', [])).not.toContain('--endpoint');
+  });
+});
+
+test("a profile's Region and endpoint are repeated, because another shell's variables would override them", () => {
+  const folder = mkdtempSync(join(tmpdir(), 'tenure-profiles-'));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const config = [
+    '[default]\nregion = us-west-2 # home',
+    '[profile a]\nregion=eu-north-1\nendpoint_url = http://127.0.0.1:2\ns3 =\n  region = nested',
+    '[profile b]\nendpoint_url = http://127.0.0.1:3\nservices = own',
+  ];
+  writeFileSync(join(folder, 'config'), config.join('\n'));
+  vi.stubEnv('AWS_CONFIG_FILE', join(folder, 'config'));
+  expect([undefined, 'a', 'b'].map((profile) => commandLine({ profile }, 'ls', []))).toEqual([
+    'tenure ls --table tenure --region us-west-2',
+    'tenure ls --table tenure --profile a --region eu-north-1 --endpoint http://127.0.0.1:2',
+    'tenure ls --table tenure --profile b',
+  ]);
 });
 
 describe('a whole command', () => {
   test('has the flags, and quotes its arguments', () => {
     expect(commandLine(FLAGS, 'member up', ['shop', 'web 1'])).toBe(`tenure member up shop 'web 1' ${ALL}`);
-    expect(commandLine({}, 'tasks', ['shop/sums'], ' --dead')).toBe('tenure tasks shop/sums --dead');
+    expect(commandLine({}, 'tasks', ['shop/sums'], ' --dead')).toBe('tenure tasks shop/sums --dead --table tenure');
   });
 
   test('has the flags first if an argument looks like one', () => {
@@ -56,52 +80,69 @@ describe('a whole command', () => {
   });
 });
 
-describe('a command in a sentence', () => {
-  test.for([
-    ['See `tenure ls` and `tenure pools a`.', `See \`tenure ls ${ALL}\` and \`tenure pools a ${ALL}\`.`],
-    ['`tenure table create --tasks --table work`', `\`tenure table create --tasks --table work ${REST}\``],
-    ['`tenure cell repair`', `\`tenure cell repair --cell shop ${ALL}\``],
-    ['`tenure cell ls`', `\`tenure cell ls ${ALL}\``],
-  ])('gets the flags that it lacks, once: %s', ([text, expected]) => {
-    const options = { ...FLAGS, cell: 'shop' };
-    expect(withTableFlags(text!, options)).toBe(expected);
-    expect(withTableFlags(expected!, options)).toBe(expected);
+describe('an advised command', () => {
+  const commands = () => [advised('ls'), advisedForCell('repair'), advisedForCell('delete', { cell: 'c', table: 't' })];
+
+  test("has the running command's flags, unless its message is about another cell or table", async () => {
+    const later = async () => {
+      await Promise.resolve();
+      return commands();
+    };
+    expect(await withTarget(targetOf({ ...FLAGS, cell: 'shop' }), later)).toEqual([
+      `\`tenure ls ${ALL}\``,
+      `\`tenure cell repair --cell shop ${ALL}\``,
+      `\`tenure cell delete --cell c --table t ${REST}\``,
+    ]);
   });
 
-  test.for(['`tenure run` needs process groups', 'See `tenure table print`.', 'Use `tenure/testing`.'])(
-    'is left as it is if it is only a name: %s',
-    (text) => expect(withTableFlags(text, FLAGS)).toBe(text),
-  );
+  test('has what its message knows, outside the CLI', () => {
+    expect(commands()).toEqual(['`tenure ls`', '`tenure cell repair`', '`tenure cell delete --cell c --table t`']);
+  });
 
-  test("gets them in the library's errors, and in the explanation of a missing table", () => {
-    const where = { tableName: 'prod', place: 'in eu-west-1', flags: FLAGS };
-    const busy = new TenureError('Busy', 'Run `tenure job abandon nightly`.');
-    expect(explainError(busy, where).message).toBe(`Run \`tenure job abandon nightly ${ALL}\`.`);
+  test('names no cell of a table if the data is in a file', () => {
+    expect(withTarget(NO_TARGET, commands).at(-1)).toBe('`tenure cell delete`');
+  });
+});
+
+describe('the explanation of an error', () => {
+  const where = { tableName: 'prod', place: 'in eu-west-1', flags: FLAGS };
+
+  test('has the flags in its own commands', () => {
     const missing = Object.assign(new Error('Not found'), { name: 'ResourceNotFoundException' });
     expect(explainError(missing, where).message).toContain(`\`tenure table create ${ALL}\``);
+    const ofCell = { ...where, tableKind: 'cells', flags: { ...FLAGS, cell: 'shop' } } as const;
+    expect(explainError(missing, ofCell).message).toContain(`\`tenure cell repair --cell shop ${ALL}\``);
+  });
+
+  test("leaves a user's text as it is", () => {
+    const message = 'Paused because: run `tenure failover billing` on staging.';
+    expect(explainError(new TenureError('Busy', message), where).message).toBe(message);
   });
 });
 
 describe('the source', () => {
-  const COMMAND = /tenure [a-z]/;
   const COMMENT_OR_EXAMPLE = /^\s*(\/?\*|\/\/)|^\s*\$ |\$ tenure /;
-  /** Within a string, which is where `withTableFlags()` finds it. */
-  const IN_BACKTICKS = /\\`tenure [a-z]|^[^`]*['"].*`tenure [a-z]/;
-  const HAS_FLAGS = /tableFlags|\$\{(target|flags)\}/;
-  /** Files whose commands use no table, or that build commands for others. */
-  const EXEMPT = /(command-lines|tables|find-command|completion|completion-scripts|aws-hosts|endpoint)\.ts$/;
+  const HAS_FLAGS = /(table|advised)Flags|\$\{(target|flags)\}|termOf\(/;
+  /** Pasted, these use no table, or are refused for lack of an argument or of `--cell`. */
+  const ONLY_A_NAME =
+    /tenure (table print.*|(cell (?!ls)[a-z]+( --[a-z-]+)?|run|work|dev|serve( --file)?|history|pause|submit|job pause|once (run|status)|cell)\\?[`'])/g;
+  /** Their commands use no table, are for a deployed one, or are built for others. */
+  const EXEMPT =
+    /^cloud|(advised-command|import\/source|find-command|completion|completion-scripts|aws-hosts|endpoint|keyspace|database)\.ts$/;
+  /** The help is about no table. */
+  const HELP =
+    /\.(description|summary|option|requiredOption|argument|addOption|addHelpText)\((?:[^\n]*\),?;?\n|.*?\n\s*\))/gs;
 
   test('prints no command that would lose its table', () => {
-    const lines = ['lib/cli', 'lib/console'].flatMap((folder) =>
-      readdirSync(join(packageRoot(), folder), { recursive: true, encoding: 'utf8' })
-        .filter((file) => /\.(ts|js|html)$/.test(file) && !EXEMPT.test(file))
-        .flatMap((file) => readFileSync(join(packageRoot(), folder, file), 'utf8').split('\n')),
+    const folder = join(packageRoot(), 'lib');
+    const lines = readdirSync(folder, { recursive: true, encoding: 'utf8' })
+      .filter((file) => /\.(ts|js|html)$/.test(file) && !EXEMPT.test(file))
+      .flatMap((file) => readFileSync(join(folder, file), 'utf8').replace(HELP, '\n').split('\n'));
+    const commands = lines.filter((line) => /(`|: )tenure [a-z]/.test(line) && !COMMENT_OR_EXAMPLE.test(line));
+    expect(commands.length).toBeGreaterThan(20);
+    const bare = commands.filter(
+      (line) => /(`|: )tenure [a-z]/.test(line.replace(ONLY_A_NAME, '')) && !HAS_FLAGS.test(line),
     );
-    const commands = lines.filter((line) => COMMAND.test(line) && !COMMENT_OR_EXAMPLE.test(line));
-    expect(commands.length).toBeGreaterThan(50);
-    const bare = commands.filter((line) => !IN_BACKTICKS.test(line) && !HAS_FLAGS.test(line));
-    // `termOf()` puts the name of the command in backticks.
-    const faults = bare.filter((line) => !line.includes('termOf('));
-    expect(faults, 'Use commandLine(), or put the command in backticks').toEqual([]);
+    expect(bare, 'Use commandLine() or advised()').toEqual([]);
   });
 });

@@ -1,4 +1,5 @@
 /** The state of a cell at an earlier moment. It only reads the table. */
+import { advisedForCell } from '../../../base/advised-command.js';
 import { formatTime } from '../../../base/durations.js';
 import { TenureError } from '../../../base/errors.js';
 import type { MachineTypes } from '../machine.js';
@@ -44,14 +45,14 @@ export async function stateAt<M extends MachineTypes>(
     const { index, at } = replicated;
     if (ending === 'end' && 'before' in moment) {
       const message = `The log of ${stored.title} ends at index ${index}, so it has no change ${moment.before}.`;
-      throw new TenureError('BadOption', `${message} Take an index from \`tenure cell changes\`.`);
+      throw new TenureError('BadOption', `${message} Take an index from ${advisedForCell('changes')}.`);
     }
     return { replicated, index, at, isExact: ending !== 'gap' };
   }
   throw new TenureError(
     'BadOption',
     `Neither the log nor an intact snapshot of ${stored.title} has the state ${describeMoment(moment)}. ` +
-      '`tenure cell history` shows how far back the cell reaches.',
+      `${advisedForCell('history')} shows how far back the cell reaches.`,
   );
 }
 

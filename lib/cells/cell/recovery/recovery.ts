@@ -2,6 +2,7 @@
  * Loads a cell's state from whatever the table still has: from the current snapshot if it can, or else from another one or
  * from the start of the log. A state counts only if the log continues it without a gap.
  */
+import { advisedForCell } from '../../../base/advised-command.js';
 import { isTenureError, TenureError } from '../../../base/errors.js';
 import type { MachineTypes } from '../machine.js';
 import { loadRetained, replay, type Stored } from '../snapshot/load.js';
@@ -129,7 +130,7 @@ export const repaired = (message: string): TenureError =>
 export const incomplete = <M extends MachineTypes>({ damage, replicated }: Recovered<M>): TenureError =>
   new TenureError(
     'MalformedRecord',
-    `${damage.join(' ')} Keep any running gateway, because it still has the data, and run \`tenure cell repair\`. If none is ` +
-      'running, `tenure cell restore` says what is lost and can continue without it.',
+    `${damage.join(' ')} Keep any running gateway, because it still has the data, and run ${advisedForCell('repair')}. If none is ` +
+      `running, ${advisedForCell('restore')} says what is lost and can continue without it.`,
     { details: { slot: replicated.slot + 1 } },
   );

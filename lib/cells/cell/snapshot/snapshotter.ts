@@ -2,6 +2,7 @@
  * Takes snapshots, and deletes old ones. Any gateway can take one: it freezes the state that it serves from, makes sure of it,
  * and saves it. If it finds damage in the table, it saves a full snapshot that depends on nothing there.
  */
+import { advisedForCell } from '../../../base/advised-command.js';
 import { sleep } from '../../../base/clock.js';
 import { TenureError } from '../../../base/errors.js';
 import { Latch, type ReadonlyLatch } from '../../../base/latch.js';
@@ -283,6 +284,6 @@ const differs = (title: string, slot: number): TenureError =>
     'StateDiverged',
     `This gateway's state after slot ${slot} of ${title} differs from the one that the snapshot and the log lead to, so it is ` +
       'loading that one. This is a bug, or faulty memory here or at the gateway that took the snapshot: please report it. The last ' +
-      'snapshot that passed this check is kept, and `tenure cell history` lists it.',
+      `snapshot that passed this check is kept, and ${advisedForCell('history')} lists it.`,
     { details: { slot } },
   );

@@ -1,5 +1,7 @@
 /** Where a cell is stored, and the requests for its single items. */
+
 import { DeleteItemCommand, GetItemCommand, PutItemCommand } from '@aws-sdk/client-dynamodb';
+import { advisedForCell } from '../../../base/advised-command.js';
 import { show, TenureError } from '../../../base/errors.js';
 import { NAME } from '../../../base/option-checks.js';
 import { withClassifiedErrors } from '../../../dynamo/failure.js';
@@ -26,7 +28,7 @@ export const RESCUE_PREFIX = 'rescue#';
 
 /** A command line for a message. */
 export const commandFor = (command: string, { name, tableName }: CellPlace): string =>
-  `\`tenure cell ${command} --cell ${name} --table ${tableName}\``;
+  advisedForCell(command, { cell: name, table: tableName });
 
 /** @throws TenureError `BadOption` */
 export function checkName(name: string): void {

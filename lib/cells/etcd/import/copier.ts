@@ -1,4 +1,5 @@
 /** Writes an import's keys and leases into the cell. It stops as soon as anything else has changed a key there. */
+import { advisedForCell } from '../../../base/advised-command.js';
 import { show, TenureError } from '../../../base/errors.js';
 import type { MigrationTarget } from '../../gateway/migration.js';
 import type { EtcdTypes } from '../machine/machine.js';
@@ -93,10 +94,10 @@ export class Copier {
   }
 
   #tooLarge(weight: number): TenureError {
-    const raise = `tenure cell quota --cell ${this.cell} --mb ${Math.ceil((HEADROOM * 2 * weight) / MB)}`;
+    const raise = advisedForCell(`quota --mb ${Math.ceil((HEADROOM * 2 * weight) / MB)}`, { cell: this.cell });
     const message =
       `The keys and leases need a quota of at least ${((2 * weight) / MB).toFixed(1)} MB, half of it for history, ` +
-      `but the cell's is ${this.target.state.quota / MB} MB. Raise it with \`${raise}\`.`;
+      `but the cell's is ${this.target.state.quota / MB} MB. Raise it with ${raise}.`;
     return new TenureError('BadOption', message);
   }
 }

@@ -1,4 +1,5 @@
 /** Copies users and roles. It runs before any key is copied, so no key is ever more exposed than at the source. */
+import { advisedForCell } from '../../../base/advised-command.js';
 import { show, TenureError } from '../../../base/errors.js';
 import { AUTH_SINCE, type Replacement } from '../machine/auth.js';
 import { OPERATOR } from '../machine/types.js';
@@ -49,7 +50,7 @@ export class ImportedUsers {
       });
     if (found === undefined || found.users.length + found.roles.length === 0) return;
     if (target.version < AUTH_SINCE) {
-      const upgrade = `Update its gateways, and run \`tenure cell upgrade --cell ${this.cell}\`.`;
+      const upgrade = `Update its gateways, and run ${advisedForCell('upgrade', { cell: this.cell })}.`;
       return this.#cannotCopy(isEnabled, `the cell is at version ${target.version}. ${upgrade}`);
     }
     const json = JSON.stringify([isEnabled, found]);
@@ -85,7 +86,7 @@ export class ImportedUsers {
       ? 'Run `etcdctl user passwd NAME` at a gateway.'
       : admin !== undefined
         ? `${show(admin)} has kept its password, so run \`etcdctl --user ${admin} user passwd NAME\` at a gateway.`
-        : `Begin with \`tenure cell passwd root --cell ${this.cell}\`, and then run \`etcdctl --user root user passwd NAME\` at a gateway.`;
+        : `Begin with ${advisedForCell('passwd root', { cell: this.cell })}, and then run \`etcdctl --user root user passwd NAME\` at a gateway.`;
     this.#warn(
       `${copied} etcd does not give out passwords, so they must be set again for ${listed(lacking)}, unless the user logs in ` +
         `with a certificate. ${how}`,

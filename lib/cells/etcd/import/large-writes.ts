@@ -1,4 +1,5 @@
 /** Tells from the source's keys whether its clients write more at once than the cell's limits allow. */
+import { advisedForCell } from '../../../base/advised-command.js';
 import { HIGHEST_LIMITS, type RequestLimits } from '../machine/request-limits.js';
 import type { KeyValue } from '../machine/types.js';
 import { byteLength } from '../machine/weight.js';
@@ -41,7 +42,7 @@ export class LargeWrites {
   #report(what: string, flag: string, limit: number, most: number): void {
     this.warn(
       `The source has taken ${what}, but the cell's ${flag} is ${limit}. The keys are copied, but such a write would be refused. ` +
-        `Before the cut-over, run \`tenure cell limits --cell ${this.cell} ${flag} N\` with the source's setting, up to ${most}.`,
+        `Before the cut-over, run ${advisedForCell(`limits ${flag} N`, { cell: this.cell })} with the source's setting, up to ${most}.`,
     );
   }
 }

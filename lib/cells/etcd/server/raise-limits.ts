@@ -1,4 +1,5 @@
 /** Raises the cell's limits on requests to those with which a gateway was started. */
+import { advisedForCell } from '../../../base/advised-command.js';
 import { type Clock, every } from '../../../base/clock.js';
 import { TenureError } from '../../../base/errors.js';
 import { LIMITS_SINCE, type RequestLimits } from '../machine/request-limits.js';
@@ -11,7 +12,7 @@ export const needsUpgrade = (version: number): TenureError =>
   new TenureError(
     'BadOption',
     `The limits can be changed from version ${LIMITS_SINCE} of a cell, but this one is at version ${version}. ` +
-      'Update all its gateways, and then run `tenure cell upgrade`.',
+      `Update all its gateways, and then run ${advisedForCell('upgrade')}.`,
   );
 
 /** @throws TenureError `BadOption` if the cell's version has fixed limits */

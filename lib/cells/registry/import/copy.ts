@@ -1,4 +1,5 @@
 /** Copies keys and instances into a registry cell as ordinary writes. It deletes nothing, so it can be repeated. */
+import { advisedForCell } from '../../../base/advised-command.js';
 import { show, TenureError } from '../../../base/errors.js';
 import type { JoinCellOptions } from '../../gateway/join.js';
 import { MigrationTarget } from '../../gateway/migration.js';
@@ -65,7 +66,7 @@ function plan(state: State, { keys, instances }: Content, overwrite: boolean): W
   }
   if (needed > state.quota && needed > state.weight) {
     const mb = Math.ceil(needed / 1_000_000);
-    const advice = `Raise it with \`tenure cell quota --mb ${mb}\`, or more.`;
+    const advice = `Raise it with ${advisedForCell(`quota --mb ${mb}`)}, or more.`;
     throw refusal(`The data needs about ${mb} MB, but the cell's quota is ${state.quota / 1_000_000} MB.`, advice);
   }
   return writes;

@@ -1,4 +1,5 @@
 /** Checks that a cell can hold the nodes of one pass over the source. */
+import { advisedForCell } from '../../../base/advised-command.js';
 import { show, TenureError } from '../../../base/errors.js';
 import { isValidEntry, SASL_VERSION, shared } from '../machine/acl.js';
 import { nodeWeight } from '../machine/weight.js';
@@ -38,13 +39,13 @@ export class Survey {
     const problems = [...this.#unsupported].map(([scheme, { count, path }]) => {
       const found = `A cell cannot enforce ACL entries of the scheme ${show(scheme)}: found ${count}, the first on ${show(path)}.`;
       return scheme === 'sasl' && this.version < SASL_VERSION
-        ? `${found} Run \`tenure cell upgrade --cell ${this.cell}\` first.`
+        ? `${found} Run ${advisedForCell('upgrade', { cell: this.cell })} first.`
         : `${found} Replace them at the source with world, ip, digest or sasl entries.`;
     });
     if (weight > quota) {
-      const raise = `tenure cell quota --cell ${this.cell} --mb ${Math.ceil((HEADROOM * weight) / MB)}`;
+      const raise = advisedForCell(`quota --mb ${Math.ceil((HEADROOM * weight) / MB)}`, { cell: this.cell });
       problems.push(
-        `The tree takes ${(weight / MB).toFixed(1)} MB, but the cell's quota is ${quota / MB} MB. Raise it with \`${raise}\`.`,
+        `The tree takes ${(weight / MB).toFixed(1)} MB, but the cell's quota is ${quota / MB} MB. Raise it with ${raise}.`,
       );
     }
     if (problems.length > 0) throw new TenureError('BadOption', problems.join(' '));

@@ -1,5 +1,7 @@
 /** The SASL login of one connection. */
+
 import { randomBytes } from 'node:crypto';
+import { advisedForCell } from '../../../base/advised-command.js';
 import { show, TenureError } from '../../../base/errors.js';
 import { SASL_VERSION } from '../machine/acl.js';
 import type { Identity, Multi, TreeOperation } from '../machine/types.js';
@@ -88,4 +90,4 @@ const hasSaslAcl = (command: TreeOperation | Multi): boolean =>
     : 'acl' in command && command.acl.some(({ scheme }) => scheme === 'sasl');
 
 const needsUpgrade = (version: number): string =>
-  `the cell is at version ${version}, and SASL needs ${SASL_VERSION}. Update all gateways, and run \`tenure cell upgrade\``;
+  `the cell is at version ${version}, and SASL needs ${SASL_VERSION}. Update all gateways, and run ${advisedForCell('upgrade')}`;

@@ -1,4 +1,5 @@
 /** Write requests: decodes them into state machine commands, and encodes the results. */
+import { advisedForCell } from '../../../base/advised-command.js';
 import { CELL_FULL } from '../machine/cell-quota.js';
 import type { Create, Multi, MultiResult, NodeKind, OperationResult, Result, TreeOperation } from '../machine/types.js';
 import { ERROR, LimitError, OPERATION, RequestError } from '../wire/codes.js';
@@ -76,7 +77,11 @@ export interface WriteRequest {
 }
 
 const cellFull = (): LimitError =>
-  new LimitError('SYSTEMERROR', 'quota', 'the cell is full. Delete nodes, or raise the quota with `tenure cell quota`');
+  new LimitError(
+    'SYSTEMERROR',
+    'quota',
+    `the cell is full. Delete nodes, or raise the quota with ${advisedForCell('quota')}`,
+  );
 
 export function readWrite(operation: number, packet: JuteReader): WriteRequest {
   if (operation === OPERATION.multi) return readMulti(packet);

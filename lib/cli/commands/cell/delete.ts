@@ -1,5 +1,7 @@
 /** `tenure cell delete`: removes all items of a cell that no gateway serves. */
+
 import type { Command } from 'commander';
+import { advisedForCell } from '../../../base/advised-command.js';
 import { realClock } from '../../../base/clock.js';
 import { show } from '../../../base/errors.js';
 import { commandPace } from '../../../cells/cell/writing/command-pace.js';
@@ -55,7 +57,7 @@ async function remove(call: CommandCall<DeleteFlags>): Promise<number> {
   if (!options.acceptLoss && (await pendingRescues(place)).length > 0) {
     throw new Failure(
       `A gateway that lost its table has saved a state of ${title}, which may be the only current copy. Keep it running, and ` +
-        'run `tenure cell repair`. To delete that state too, stop the gateway and add --accept-loss. Nothing was deleted.',
+        `run ${advisedForCell('repair')}. To delete that state too, stop the gateway and add --accept-loss. Nothing was deleted.`,
     );
   }
   await refuseIfServed(call, place, 'Nothing was deleted.');

@@ -1,6 +1,8 @@
 /** `tenure cell changes`, `get` and `history`: read a cell's past without joining it. */
+
 import { isUtf8 } from 'node:buffer';
 import type { Command } from 'commander';
+import { advised } from '../../../base/advised-command.js';
 import { formatTime } from '../../../base/durations.js';
 import { show } from '../../../base/errors.js';
 import { plainText } from '../../../base/plain-text.js';
@@ -64,7 +66,7 @@ export async function openPast(call: CellCall) {
   await checkCellTable(call, name);
   const protocol = await storedProtocol(call.connection, name);
   if (protocol === undefined)
-    throw usage(`There is no cell ${show(name)} in table ${show(tableName)}. \`tenure cell ls\` lists the cells.`);
+    throw usage(`There is no cell ${show(name)} in table ${show(tableName)}. ${advised('cell ls')} lists the cells.`);
   const keyspace = await PROTOCOL_CLIS[protocol].keyspace();
   const { storedCell } = await import('../../../cells/cell/history/stored.js');
   const stored = await storedCell({ client, tableName, name }, keyspace.machine);

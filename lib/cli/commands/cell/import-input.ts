@@ -1,8 +1,10 @@
 /** Opens the file or pipe that `tenure cell import` reads, and recognises the backups of other servers. */
+
 import { createReadStream } from 'node:fs';
 import { access, constants, stat } from 'node:fs/promises';
 import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
+import { advisedForCell } from '../../../base/advised-command.js';
 import { show, TenureError } from '../../../base/errors.js';
 import { MAX_HEADER_BYTES, type StoredFile, startsAsExport } from '../../../cells/cell/recovery/export-file.js';
 import { usage } from '../../failure.js';
@@ -13,24 +15,24 @@ const FOREIGN_FILES = [
     offset: 16,
     magic: 'edda0ced',
     what: 'is a snapshot or a database of etcd',
-    advice:
+    advice: () =>
       'Restore it with `etcdutl snapshot restore FILE --data-dir DIR` (for a member/snap/db, add --skip-hash-check), start ' +
-      '`etcd --data-dir DIR`, and run `tenure cell import http://127.0.0.1:2379 --cell NAME --cut-over`.',
+      `\`etcd --data-dir DIR\`, and run ${advisedForCell('import http://127.0.0.1:2379 --cut-over')}.`,
   },
   {
     offset: 0,
     magic: '5a4b534e',
     what: 'is a snapshot of ZooKeeper',
-    advice:
-      'Start a ZooKeeper on its data directory, and run `tenure cell import 127.0.0.1:2181 --cell NAME --cut-over`.',
+    advice: () =>
+      `Start a ZooKeeper on its data directory, and run ${advisedForCell('import 127.0.0.1:2181 --cut-over')}.`,
   },
   {
     offset: 0,
     magic: '1f8b',
     what: 'is compressed with gzip',
-    advice:
+    advice: () =>
       'If it holds an export, pipe it through gunzip. If it is a snapshot of Consul, restore it there, and run ' +
-      '`tenure cell import http://127.0.0.1:8500 --from consul --cell NAME`.',
+      `${advisedForCell('import http://127.0.0.1:8500 --from consul')}.`,
   },
 ];
 
@@ -40,7 +42,7 @@ export async function openInput(name: string): Promise<StoredFile> {
   const foreign = FOREIGN_FILES.find(({ offset, magic }) => start.toString('hex', offset).startsWith(magic));
   if (foreign === undefined) return file;
   const message = `The file ${show(name)} ${foreign.what}, which cannot be imported directly. Nothing was written.`;
-  throw new TenureError('MalformedRecord', `${message} ${foreign.advice}`);
+  throw new TenureError('MalformedRecord', `${message} ${foreign.advice()}`);
 }
 
 function fromStandardInput(): Promise<StoredFile> {

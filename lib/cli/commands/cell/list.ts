@@ -1,5 +1,7 @@
 /** `tenure cell ls`: lists the cells of a table. */
+
 import type { Command } from 'commander';
+import { advised } from '../../../base/advised-command.js';
 import { realClock } from '../../../base/clock.js';
 import { formatDuration } from '../../../base/durations.js';
 import { isTenureError, isTransient, show } from '../../../base/errors.js';
@@ -162,7 +164,7 @@ async function cellNames({ client, tableName }: Connection): Promise<string[]> {
     if (name !== 'AccessDeniedException') throw error;
     throw new Failure(
       `Listing all cells needs dynamodb:Scan on table ${show(tableName)}, which a gateway's role lacks. Allow that action, ` +
-        `or name the cells: \`tenure cell ls NAME\` needs only GetItem and Query. DynamoDB said: ${message}`,
+        `or name the cells: ${advised('cell ls NAME')} needs only GetItem and Query. DynamoDB said: ${message}`,
     );
   }
 }

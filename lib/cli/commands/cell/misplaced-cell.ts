@@ -30,7 +30,11 @@ export async function checkCellTable(
     // A gateway's role need not reach the elections table. That matters only if the cell may be about to be created.
     const mayBeCreated = inOwn.status === 'fulfilled' ? !inOwn.value : isTransient(inOwn.reason);
     if (!mayBeCreated) return;
-    const { message } = explainError(inOther.reason, { tableName: other, place: connection.place });
+    const { message } = explainError(inOther.reason, {
+      tableName: other,
+      place: connection.place,
+      flags: connection.flags,
+    });
     warn(
       `${cell} was not found in table ${show(own)}. If an earlier release imported it into table ${show(other)}, open it with ` +
         `--table ${other}. That table could not be checked: ${message}`,

@@ -1,4 +1,5 @@
 /** Describes saved states and a repair's plan to the operator. */
+import { advisedForCell } from '../../../base/advised-command.js';
 import { latestOf, type Plan } from '../../../cells/cell/recovery/plan.js';
 import type { Candidate, Content, SavedState } from '../../../cells/cell/recovery/survey.js';
 
@@ -19,14 +20,14 @@ export function summaryOf({ id, incarnation, slot, at, chunks, content, provenan
   return { id, incarnation, slot, at, isComplete: chunks !== undefined, ...counts, gateway: provenance?.gateway };
 }
 
-const GAP =
+const gapText = (): string =>
   'The log has a gap, and the cell is shown as it was before that. Only a running gateway can repair it. Without one, ' +
-  'the repair changes nothing, and says what `tenure cell restore --accept-loss` would lose.';
+  `the repair changes nothing, and says what ${advisedForCell('restore --accept-loss')} would lose.`;
 
 export function describePlan({ cell, states, continuation, newer }: Plan): string[] {
   const ends: string[] = [];
   if (continuation && cell) ends.push(`Ends: the cell in the table, with its ${describeContent(cell.content)}.`);
-  if (!continuation && cell?.isComplete === false) ends.push(GAP);
+  if (!continuation && cell?.isComplete === false) ends.push(gapText());
   if (continuation?.doubt !== undefined) {
     ends.push(
       `Ends: all sessions and leases (${continuation.state.content!.leases} in the state), with their keys and locks. ` +

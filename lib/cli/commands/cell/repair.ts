@@ -1,4 +1,5 @@
 /** `tenure cell repair`, and the part of `tenure cell restore` that continues after a gap in the log. */
+import { advisedForCell } from '../../../base/advised-command.js';
 import { realClock } from '../../../base/clock.js';
 import { formatDuration } from '../../../base/durations.js';
 import { show } from '../../../base/errors.js';
@@ -181,5 +182,5 @@ function describeLoss({ keptSlot, keptAt, lastSlot, lastAt, commands, unreadable
 const lost = ({ connection }: Call, name: string, damage: readonly string[], loss: Loss): Failure =>
   new Failure(
     `${damage.join(' ')} No gateway is running that could repair it. ${describeLoss(loss)} Put the item back from a backup, or continue ` +
-      `without all that: \`tenure cell restore --cell ${name} --table ${connection.tableName} --accept-loss\`.`,
+      `without all that: ${advisedForCell('restore --accept-loss', { cell: name, table: connection.tableName })}.`,
   );

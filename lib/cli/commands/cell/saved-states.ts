@@ -1,4 +1,5 @@
 /** Lists and discards the states that gateways have saved after they lost their table. */
+import { advisedForCell } from '../../../base/advised-command.js';
 import { show } from '../../../base/errors.js';
 import { mayBeOnlyCopy, precedes } from '../../../cells/cell/recovery/plan.js';
 import { pendingRescues, removeRescue } from '../../../cells/cell/recovery/rescue.js';
@@ -22,7 +23,7 @@ const noStates = ({ name, tableName }: CellPlace): string =>
 export const noCell = ({ name, tableName }: CellPlace): Failure =>
   usage(
     `There is no cell ${show(name)} in table ${show(tableName)}. If its table was lost, keep its gateways running, and run ` +
-      '`tenure cell repair` once they report that they have saved their state.',
+      `${advisedForCell('repair')} once they report that they have saved their state.`,
   );
 
 export async function listStates(site: Site): Promise<Report> {

@@ -1,5 +1,7 @@
 /** `tenure cell undo`: puts a subtree or a key prefix back as it was at an earlier moment. */
+
 import type { Command } from 'commander';
+import { advisedForCell } from '../../../base/advised-command.js';
 import { show } from '../../../base/errors.js';
 import type { AnyKeyspace, Step } from '../../../cells/cell/history/keyspace.js';
 import { differs, type Left, type Plan, planUndo } from '../../../cells/cell/history/plan.js';
@@ -64,7 +66,7 @@ async function undo(call: Call): Promise<number> {
   const moment = momentOf(options);
   if (moment === undefined)
     throw usage(
-      'Say which moment to return to: --before with an index from `tenure cell changes`, or --at, as in --at 10m.',
+      `Say which moment to return to: --before with an index from ${advisedForCell('changes')}, or --at, as in --at 10m.`,
     );
   const opened = await openPast(call);
   const { stored, keyspace } = opened;
@@ -98,7 +100,7 @@ async function undo(call: Call): Promise<number> {
 function shortfall({ growth }: Plan, room: number): string | undefined {
   if (growth <= Math.max(0, room)) return undefined;
   const [needed, left] = [growth, Math.max(0, room)].map((bytes) => Math.floor(bytes).toLocaleString('en-US'));
-  return `This adds ${needed} bytes, but the quota has room for ${left}. Raise it with \`tenure cell quota\`, or name a longer prefix.`;
+  return `This adds ${needed} bytes, but the quota has room for ${left}. Raise it with ${advisedForCell('quota')}, or name a longer prefix.`;
 }
 
 /**
@@ -118,7 +120,7 @@ async function compare({ options }: Call, { stored, keyspace, prefix }: Opened, 
   if (!existed && !options.deleteNew) return { point };
   const now = await stateAfter(stored, start);
   if (now === undefined)
-    throw new Failure('The log has a gap, so the present state cannot be read. Run `tenure cell repair` first.');
+    throw new Failure(`The log has a gap, so the present state cannot be read. Run ${advisedForCell('repair')} first.`);
   const plan = planUndo(past, keyspace.items(now.state, prefix, Date.now()), options.deleteNew === true);
   const found = { plan, room: keyspace.room(now) };
   if (existed || [...plan.steps, ...plan.skipped].some(({ key }) => keyspace.covers(prefix, key)))

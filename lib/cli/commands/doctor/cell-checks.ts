@@ -1,4 +1,5 @@
 /** A cell's snapshot, log and gateways. The doctor reads the cell as a starting gateway would, but does not join it. */
+import { advisedForCell } from '../../../base/advised-command.js';
 import { realClock, sleep } from '../../../base/clock.js';
 import { formatDuration } from '../../../base/durations.js';
 import { isTenureError } from '../../../base/errors.js';
@@ -16,7 +17,8 @@ const WATCHED_LEASES = 3;
 const POLL_MS = 250;
 const PAGE = 64;
 
-const RESTORE = 'Keep the running gateways, and run `tenure cell repair`: see docs/cells/recovery.md.';
+const repairAdvice = (): string =>
+  `Keep the running gateways, and run ${advisedForCell('repair')}: see docs/cells/recovery.md.`;
 const NO_CELL = unchecked('the table has no such cell', 'Check the name, or start its first gateway.');
 const NO_STATE = unchecked('the state cannot be loaded', 'Fix the findings above first.');
 
@@ -77,7 +79,7 @@ class ExaminedCell {
         if (isTenureError(error) && !isDamage(error)) throw error;
         if ((await stored.snapshots.pointer())?.slot !== pointer?.slot) continue; // a newer one replaced it
         const damage = isTenureError(error, 'SnapshotGone') ? 'lacks a chunk' : 'is damaged';
-        return failed(`the snapshot of slot ${pointer?.slot} ${damage}`, RESTORE);
+        return failed(`the snapshot of slot ${pointer?.slot} ${damage}`, repairAdvice());
       }
     }
   }
@@ -100,10 +102,10 @@ class ExaminedCell {
         }
       } catch (error) {
         if (!isDamage(error)) throw error;
-        return failed(`the log is damaged after slot ${state.slot}`, RESTORE);
+        return failed(`the log is damaged after slot ${state.slot}`, repairAdvice());
       }
       if (((await snapshots.pointer())?.slot ?? 0) <= state.slot)
-        return failed(`slot ${state.slot + 1} is missing, although later slots exist`, RESTORE);
+        return failed(`slot ${state.slot + 1} is missing, although later slots exist`, repairAdvice());
       const reloaded = await this.#load();
       if (reloaded.status !== 'passed') return reloaded;
     }

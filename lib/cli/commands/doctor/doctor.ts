@@ -1,12 +1,13 @@
 /** `tenure doctor`: checks a real table with the caller's own credentials. */
 
 import type { Command } from 'commander';
+import { withTarget } from '../../../base/advised-command.js';
 import { isLoopback } from '../../../base/loopback.js';
 import { plainTableName } from '../../../dynamo/table-name.js';
 import type { CommandCall, ToAction } from '../../command.js';
 import type { Connection } from '../../connection.js';
 import { EXIT } from '../../failure.js';
-import { type RepeatedFlags, withTableFlags, withVariables } from '../../output/command-lines.js';
+import { type RepeatedFlags, targetOf } from '../../output/command-lines.js';
 import { onFirstSignal } from '../../process/termination.js';
 import type { Finding } from './findings.js';
 import { closingLines, findingLine, headLine, type Report, withoutAccount } from './report.js';
@@ -63,20 +64,22 @@ async function doctor(call: CommandCall<DoctorOptions>, tenure: string): Promise
   const checks: Finding[] = [];
   const onFinding = (finding: Finding) => {
     checks.push(withoutAccount(finding));
-    say(withTableFlags(findingLine(checks.at(-1)!, style, tables.length > 1), shareableFlags(options)));
+    say(findingLine(checks.at(-1)!, style, tables.length > 1));
   };
   // The first Ctrl-C waits for the clean-up, and a second one ends the process.
   const interruption = new AbortController();
   const stopListening = onFirstSignal(['SIGINT'], () => interruption.abort());
   const { examine } = await import('./examination.js'); // loaded lazily
   const { signal } = interruption;
-  const written = await examine({
-    connection,
-    subject,
-    failover: options.failover ?? false,
-    signal,
-    onFinding,
-  }).finally(stopListening);
+  const written = await withTarget(shareableFlags(options), () =>
+    examine({
+      connection,
+      subject,
+      failover: options.failover ?? false,
+      signal,
+      onFinding,
+    }),
+  ).finally(stopListening);
   const hasFailed = checks.some(({ status }) => status === 'failed');
   const report: Report = { ...head, checks, written: written.map(withoutAccount), ok: !hasFailed && !signal.aborted };
   if (options.json) json(report);
@@ -90,7 +93,7 @@ async function doctor(call: CommandCall<DoctorOptions>, tenure: string): Promise
  * profile, whose name often has the account in it.
  */
 function shareableFlags(options: RepeatedFlags): RepeatedFlags {
-  const flags = withVariables(options);
+  const flags = targetOf(options);
   const { table, profile, endpoint } = flags;
   return {
     ...flags,

@@ -1,5 +1,7 @@
 /** The table's settings. These checks only describe it. */
+
 import { DescribeContinuousBackupsCommand, type TableDescription } from '@aws-sdk/client-dynamodb';
+import { advised } from '../../../base/advised-command.js';
 import { show } from '../../../base/errors.js';
 import type { Sender } from '../../../dynamo/send.js';
 import {
@@ -98,7 +100,7 @@ function stream({ StreamSpecification }: TableDescription): Result {
   if (StreamEnabled && StreamViewType === expected) return passed('the stream has new and old images');
   return warning(
     StreamEnabled ? `the stream has ${StreamViewType}` : 'there is no stream',
-    `Events and \`tenure history\` need a stream of ${expected}.`,
+    `Events and ${advised('history')} need a stream of ${expected}.`,
   );
 }
 

@@ -1,5 +1,6 @@
 /** Opens the pool that an argument such as `shop/sums` names. The pool's plan records its tasks table. */
 
+import { advised } from '../../../base/advised-command.js';
 import { isTenureError, show } from '../../../base/errors.js';
 import { quoted } from '../../../base/shell.js';
 import { plainTableName } from '../../../dynamo/table-name.js';
@@ -9,7 +10,7 @@ import { YEAR_MS } from '../../../tasks/workforce/tasks/policy.js';
 import type { CommandCall } from '../../command.js';
 import { Failure, usage } from '../../failure.js';
 import { parseDurationMs } from '../../option-values.js';
-import { createCommandOf, defaultTable } from '../../tables.js';
+import { createWordsOf, defaultTable } from '../../tables.js';
 
 export interface OpenPool {
   /** The argument as given. */
@@ -56,7 +57,7 @@ export async function withPool(
   if (tableName === undefined) {
     throw usage(
       `Pool ${show(name)} does not exist in cluster ${show(clusterName)} of ${connection.title}: ` +
-        `see \`tenure pools ${quoted(clusterName)}\`. ` +
+        `see ${advised(`pools ${quoted(clusterName)}`)}. ` +
         `To create it, name its tasks table: --tasks-table ${defaultTable('tasks')}`,
     );
   }
@@ -71,7 +72,7 @@ export async function withPool(
     return await use({ title, cluster, pool, lookedIn: `Looked in table ${tableName} ${connection.place}.` });
   } catch (error) {
     if (!isTenureError(error, 'TableMissing') || !error.message.includes(`table ${show(tableName)}`)) throw error;
-    const remedy = `Create it with \`${createCommandOf('tasks', tableName)}\`.`;
+    const remedy = `Create it with ${advised(createWordsOf('tasks'), { table: tableName })}.`;
     throw new Failure(`There is no table ${show(tableName)} ${connection.place} for the tasks of ${title}. ${remedy}`);
   }
 }

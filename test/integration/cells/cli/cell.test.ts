@@ -141,6 +141,8 @@ test('ls uses the table for cells, and names the missing permission', async () =
   const endpoint = `http://127.0.0.1:${(denier.address() as AddressInfo).port}`;
   expect(await tenure('cell', 'ls', '--endpoint', endpoint)).toMatchObject({
     code: 1,
-    err: expect.stringMatching(/needs dynamodb:Scan on table "tenure-cells".*`tenure cell ls NAME --endpoint \S+`/),
+    err: expect.stringMatching(
+      /needs dynamodb:Scan on table "tenure-cells".*`tenure cell ls NAME --table tenure-cells .*--endpoint \S+`/,
+    ),
   });
 });

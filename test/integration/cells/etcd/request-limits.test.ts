@@ -92,7 +92,7 @@ test('an import warns of writes that the cell would refuse, and copies their key
   onTestFinished(() => migration.close());
   expect(await migration.cutOver()).toMatchObject({ nodes: 201 });
   expect(warnings).toEqual([
-    expect.stringMatching(/a transaction of 200 keys.*`tenure cell limits --cell c --max-txn-ops N`/),
+    expect.stringMatching(/a transaction of 200 keys.*`tenure cell limits --max-txn-ops N --cell c`/),
     expect.stringMatching(/a request of 1600005 bytes.*--max-request-bytes N/),
   ]);
 });

@@ -227,7 +227,7 @@ describe.skipIf(missing !== undefined)('an import from a real ZooKeeper', () => 
       ],
       /denies access to "\/odd"/,
     ],
-    ['a tree above the quota', OPEN, /tenure cell quota --cell main --mb \d+`/],
+    ['a tree above the quota', OPEN, /tenure cell quota --mb \d+ --cell main`/],
   ])('a cut-over refuses %s before it changes anything', async ([, acl, message]) => {
     expect((await ask(old!, { ask: 'create', path: '/odd', data: '', acl, mode: 0 })).error).toBe(0);
     onTestFinished(async () => void (await remove(['/odd'])));

@@ -1,6 +1,9 @@
 /** Connects a local election to the terminal of `tenure dev --work`. */
+
 import { fileURLToPath } from 'node:url';
+import { flagsOf } from '../../../../base/advised-command.js';
 import { formatDuration } from '../../../../base/durations.js';
+import { commandWith } from '../../../../base/shell.js';
 import { programBeside } from '../../../../base/thread.js';
 import { isFree } from '../../../../local/engine/server.js';
 import { runnable } from '../../../../local/process/runnable.js';
@@ -42,8 +45,10 @@ export async function prepareWork(
           `Election ${name} runs ${work} in mode ${mode}, with a lease of ${formatDuration(timings.leaseMs)}, a timeout ` +
             `of ${formatDuration(timeoutMs)} and a tick every ${formatDuration(election.tickMs)}.`,
         );
+        const flags = flagsOf({ table: table.tableName, region: table.region, endpoint: table.endpoint });
+        const local = (command: string, ...args: string[]) => `\`${commandWith(command, args, flags)}\``;
         note(
-          `Try \`tenure status ${name}\`, \`tenure failover ${name}\`, \`tenure console\`, or \`kill -9\` on the leader's process.`,
+          `Try ${local('status', name)}, ${local('failover', name)}, ${local('console')}, or \`kill -9\` on the leader's process.`,
         );
       }
       return election.run(table);
