@@ -44,9 +44,9 @@ export class EngineLink {
   }
 
   /** @param headers those of a client's request. Engines need its credentials, but check no signature */
-  send(headers: IncomingHttpHeaders, op: string, body: Buffer | object): Promise<Reply> {
+  send(headers: IncomingHttpHeaders, op: string, body: Buffer | object, service = 'DynamoDB'): Promise<Reply> {
     const bytes = Buffer.isBuffer(body) ? body : Buffer.from(JSON.stringify(body));
-    const own = { 'x-amz-target': `DynamoDB_20120810.${op}`, 'content-length': `${bytes.length}` };
+    const own = { 'x-amz-target': `${service}_20120810.${op}`, 'content-length': `${bytes.length}` };
     const request = { method: 'POST', url: '/', headers: { ...headers, ...own, host: this.target.host } };
     return forward(this.target, this.#agent, request, bytes);
   }

@@ -1,6 +1,6 @@
 /**
  * An HTTP proxy that puts DynamoDB's rules before a local engine, which has none: permissions, throughput limits,
- * transaction conflicts, billing and latency. To inject faults as well, put the fault proxy before it.
+ * transaction conflicts, billing, latency and the shards of streams. To inject faults as well, put the fault proxy before it.
  *
  * It remembers the items that were written through it, so it misjudges the next write of one that was changed past it.
  * A batch is throttled as a whole, and a full index throttles only its queries.
@@ -19,6 +19,7 @@ import { Conflicts } from './conflicts.js';
 import { decode, EngineLink, textOf } from './engine.js';
 import { latencyMs } from './latency.js';
 import { isAllowed, type PolicyStatement, tableArn } from './policy.js';
+import { isStreamOperation, type StreamRules, Streams } from './streams.js';
 import { Throughput } from './throughput.js';
 
 export interface RulesOptions {
@@ -32,6 +33,8 @@ export interface RulesOptions {
   readonly policy?: readonly PolicyStatement[];
   /** The units a second of a provisioned table. Default: the limits of a new table that is billed on demand. */
   readonly provisioned?: Partial<Units>;
+  /** How streams are cut into shards and pages. Default: as the engine does. */
+  readonly streams?: StreamRules;
   /** The clock of the throughput limits. Default: `performance.now()`. */
   readonly nowMs?: () => number;
   /** Called for each request, before its client gets the response. */
@@ -66,6 +69,7 @@ export async function startRulesProxy(options: RulesOptions): Promise<RulesProxy
   const engine = new EngineLink(new URL(options.target));
   const throughput = new Throughput(nowMs, provisioned);
   const conflicts = new Conflicts(engine);
+  const streams = options.streams && new Streams(engine, options.streams);
   const random = new SeededRandom(options.seed);
   const billed: Units = { writes: 0, reads: 0 };
 
@@ -114,6 +118,7 @@ export async function startRulesProxy(options: RulesOptions): Promise<RulesProxy
     const replaced = await options.intercept?.(from);
     if (replaced !== undefined) return replaced;
     const [op, input] = [operationOf(incoming), decode(body)];
+    if (streams !== undefined && isStreamOperation(op)) return streams.answer(headers, op, input);
     // The engine's own time counts towards the latency.
     const due = sleep(latencyMs(random, !isRead(op)));
     const accesses = accessesOf(op, input);
