@@ -6,12 +6,12 @@ import { ElectionTracker } from './election-tracker.js';
 
 /**
  * Reads the versions of each election's record just before and after each change of leadership.
- * @returns the versions by election, or a sentence that says why the table has no history
+ * @returns the versions by election, with a warning if some may be missing, or a sentence that says why the table has no history
  */
 export type ReadHistory = (
   elections: readonly string[],
   signal: AbortSignal,
-) => Promise<ReadonlyMap<string, readonly LeaderStatus[]> | string>;
+) => Promise<{ versions: ReadonlyMap<string, readonly LeaderStatus[]>; warning?: string | undefined } | string>;
 
 const MAX_TERMS = 50;
 

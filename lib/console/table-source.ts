@@ -233,8 +233,9 @@ export class TableSource implements ConsoleSource {
       if (signal.aborted) return;
       const found = await history(names, signal).catch(() => unreadableHistory(names[0] + this.options.tableFlags));
       for (const name of names) {
-        const own = typeof found === 'string' ? `Earlier terms are not shown. ${found}` : (found.get(name) ?? []);
-        void this.#watches.get(name)?.showHistory(own);
+        const watch = this.#watches.get(name);
+        if (typeof found === 'string') void watch?.showHistory(`Earlier terms are not shown. ${found}`);
+        else void watch?.showHistory(found.versions.get(name) ?? [], found.warning);
       }
     });
   }
