@@ -4,41 +4,51 @@
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { isDeepStrictEqual } from 'node:util';
 import { GetItemCommand } from '@aws-sdk/client-dynamodb';
 import type { _Record } from '@aws-sdk/client-dynamodb-streams';
+import { advised } from '../../../base/advised-command.js';
 import { idleLimitedAgents } from '../../../base/idle-connections.js';
 import { reloadingClient } from '../../../dynamo/credential-reload.js';
 import { type Item, keyOf } from '../../../dynamo/item.js';
-import { type AnyClient, sendCommand, withPolicy } from '../../../dynamo/send.js';
+import { sendCommand, withPolicy } from '../../../dynamo/send.js';
 import { describeTable } from '../../../dynamo/table.js';
 import { electionKeys } from '../../../lease/key.js';
 import { COMMAND_POLICY, type Connection } from '../../connection.js';
 import { Failure } from '../../failure.js';
 import { tableFlags } from '../../output/command-lines.js';
+import type { ShardReader, Shards } from '../../stream-shards.js';
+import { type CurrentItems, Progress } from './stream-progress.js';
 
 /** The allowed skew between the table's clock and this host's. */
 const CLOCK_SKEW_MS = 2_000;
-const BETWEEN_EMPTY_PAGES_MS = 100;
-
-type Streams = typeof import('@aws-sdk/client-dynamodb-streams');
+const BETWEEN_EMPTY_PAGES_MS = 20;
+/** The pages without an earlier record that an open shard gets, unless it is known that a record is still to come. */
+const GLANCE_PAGES = 5;
+/** How long shards may yield no earlier record before they are given up. */
+const PATIENCE_MS = 10_000;
 
 export interface ReadOptions {
-  /** Read the newest shard first. Records within a shard are always oldest first. */
-  readonly newestFirst: boolean;
-  /**
-   * An open shard counts as fully read after this many consecutive pages without a record from before the read began.
-   */
-  readonly emptyPages: number;
-  /** Selects the records to yield. Default: all. */
+  /** Receives the elections' records. Those of a closed shard come only once it has been read. */
+  readonly onRecord: (record: _Record) => void;
+  /** If given, the newest shards are read first, and the older ones only until it holds. */
+  readonly hasEnough?: () => boolean;
+  /** Selects the records. Default: all. */
   readonly keep?: (record: _Record) => boolean;
+  /** Ends the read, which then reports what it has reached. */
   readonly signal?: AbortSignal;
 }
 
-/** The stream, and the elections' items by their partition keys. */
+export interface ReadResult {
+  /** Whether the records go up to the items' current state. */
+  readonly isCurrent: boolean;
+  /** Whether, in addition, no closed shard was given up. */
+  readonly isComplete: boolean;
+}
+
+/** The stream, and the elections' items. */
 export interface StreamTarget {
   readonly arn: string;
-  readonly current: ReadonlyMap<string, { key: Item; item: Item | undefined }>;
+  readonly current: CurrentItems;
 }
 
 /** @throws Failure that explains how to enable the stream */
@@ -49,37 +59,114 @@ export async function streamTarget(connection: Connection, elections: readonly s
 }
 
 /**
- * Yields the stream records of the elections' items, one complete list per shard. Reading stops at the items' current
- * state, so it ends even while leaders keep writing.
+ * Reads closed shards to their end, and open ones up to the items' current state, so it ends even while leaders keep
+ * writing.
  */
-export async function* recordsOf(
+export async function readRecords(
   connection: Connection,
   { arn, current }: StreamTarget,
   options: ReadOptions,
-): AsyncGenerator<readonly _Record[]> {
-  const streams = await import('@aws-sdk/client-dynamodb-streams');
+): Promise<ReadResult> {
+  const { DynamoDBStreamsClient } = await import('@aws-sdk/client-dynamodb-streams');
+  const { Shards } = await import('../../stream-shards.js');
   const create = (settings: object) =>
-    new streams.DynamoDBStreamsClient({
-      requestHandler: idleLimitedAgents(),
-      ...connection.streamsConfig,
-      ...settings,
-    });
-  const client = withPolicy(connection.track(reloadingClient(create)), COMMAND_POLICY);
-  const shards = await shardsOf(streams, client, arn);
-  const complete = new Set<string>();
-  for (const shard of options.newestFirst ? shards.reverse() : shards) {
-    const found: _Record[] = [];
-    for await (const record of read(streams, client, { StreamArn: arn, ShardId: shard }, options)) {
-      const { Keys, NewImage } = record.dynamodb ?? {};
-      const pk = Keys?.pk?.S ?? '';
-      const wanted = current.get(pk);
-      if (wanted === undefined || !isDeepStrictEqual(Keys, wanted.key)) continue;
-      if (options.keep?.(record) ?? true) found.push(record);
-      if (wanted.item === undefined || !isDeepStrictEqual(NewImage, wanted.item)) continue;
-      if (complete.add(pk).size === current.size) break;
+    new DynamoDBStreamsClient({ requestHandler: idleLimitedAgents(), ...connection.streamsConfig, ...settings });
+  const shards = new Shards(withPolicy(connection.track(reloadingClient(create)), COMMAND_POLICY), arn);
+  await shards.list();
+  const progress = new Progress(current, shards.createdAt);
+  const read = new StreamRead(shards, progress, options);
+  const closed = shards.unfinished.filter(({ isClosed }) => isClosed);
+  const { hasEnough } = options;
+  let hasGap = false;
+  if (hasEnough === undefined) {
+    for (const shard of closed) {
+      if (progress.hasReachedAll) break;
+      if (!(await read.toEnd(shard))) hasGap = true;
     }
-    yield found;
-    if (complete.size === current.size && !options.newestFirst) return;
+    await read.open(closed, (emptyPages) => progress.isWaiting || emptyPages < GLANCE_PAGES);
+  } else {
+    // The current state of an idle election is in a closed shard, so the open ones get only a glance at first.
+    await read.open(closed, (emptyPages) => emptyPages < GLANCE_PAGES);
+    for (const shard of closed.toReversed()) {
+      if (hasGap || hasEnough()) break;
+      hasGap = !(await read.toEnd(shard));
+    }
+    await read.open(closed, () => progress.isWaiting);
+  }
+  return { isCurrent: !progress.isWaiting, isComplete: !progress.isWaiting && !hasGap };
+}
+
+class StreamRead {
+  readonly #startedAt = Date.now();
+  #advancedAt = performance.now();
+
+  constructor(
+    private readonly shards: Shards,
+    private readonly progress: Progress,
+    private readonly options: ReadOptions,
+  ) {}
+
+  /** @returns false if the shard was given up */
+  async toEnd(shard: ShardReader): Promise<boolean> {
+    const records: _Record[] = [];
+    this.#advancedAt = performance.now();
+    let isRead = false;
+    while (!isRead && this.#hasTime) {
+      const page = await this.#page(shard);
+      records.push(...page);
+      isRead = shard.hasEnded || page.some((record) => this.progress.isLast(record));
+    }
+    // The start of a shard without its end would leave a gap among the latest changes.
+    if (isRead || this.options.hasEnough === undefined) this.#deliver(records);
+    return isRead;
+  }
+
+  /**
+   * Reads the shards that are not `closed` in turns, because any of them may have the items.
+   * @param goesOn gets the number of turns since the last earlier record
+   */
+  async open(closed: readonly ShardReader[], goesOn: (emptyPages: number) => boolean): Promise<void> {
+    const { progress } = this;
+    this.#advancedAt = performance.now();
+    for (let emptyPages = 0; !progress.hasReachedAll && goesOn(emptyPages) && this.#hasTime;) {
+      if (emptyPages > 0) await sleep(BETWEEN_EMPTY_PAGES_MS);
+      const shards = this.shards.unfinished.filter((shard) => !closed.includes(shard));
+      if (shards.length === 0) return;
+      const before = this.#advancedAt;
+      for (const shard of shards) {
+        // A shard that has closed meanwhile has the records before its child's.
+        if (shards.some(({ id, hasEnded }) => id === shard.parentId && !hasEnded)) continue;
+        this.#deliver(await this.#page(shard));
+        if (progress.hasReachedAll) return;
+      }
+      if (shards.some(({ hasEnded }) => hasEnded)) await this.shards.list();
+      emptyPages = this.#advancedAt === before ? emptyPages + 1 : 0;
+    }
+  }
+
+  get #hasTime(): boolean {
+    return !this.options.signal?.aborted && performance.now() - this.#advancedAt < PATIENCE_MS;
+  }
+
+  /** The records of the next page that matter. */
+  async #page(shard: ShardReader): Promise<_Record[]> {
+    const { progress, options } = this;
+    const page = await shard.read();
+    // Only earlier records count as an advance, because other leaders' heartbeats never stop.
+    const isEarlier = ({ dynamodb }: _Record) =>
+      Number(dynamodb?.ApproximateCreationDateTime) < this.#startedAt + CLOCK_SKEW_MS;
+    if (page.some(isEarlier)) this.#advancedAt = performance.now();
+    return page.filter(
+      (record) => progress.isAbout(record) && (progress.isCurrent(record) || (options.keep?.(record) ?? true)),
+    );
+  }
+
+  #deliver(records: readonly _Record[]): void {
+    const { keep, onRecord } = this.options;
+    for (const record of records) {
+      this.progress.take(record);
+      if (keep?.(record) ?? true) onRecord(record);
+    }
   }
 }
 
@@ -105,7 +192,7 @@ async function streamArn({ client, tableName, place, flags }: Connection): Promi
     throw new Failure(
       `Table ${tableName} ${place} is a global table. Its stream allows one reader, the function that publishes ` +
         'leadership events, and a second would slow it down. That function logs each change ' +
-        `(docs/elections/alarms.md#find-the-leader), and \`tenure watch\` shows future changes.`,
+        `(docs/elections/alarms.md#find-the-leader), and ${advised('watch')} shows future changes.`,
     );
   }
   if (stream?.StreamEnabled && stream.StreamViewType === 'NEW_AND_OLD_IMAGES' && LatestStreamArn)
@@ -117,53 +204,6 @@ async function streamArn({ client, tableName, place, flags }: Connection): Promi
     : `Enable it: ${command}`;
   throw new Failure(
     `Table ${tableName} ${place} has ${found}, but the history needs a stream of NEW_AND_OLD_IMAGES. ` +
-      `The stream keeps later writes for 24 hours. \`tenure status\` shows the last change without it. ${remedy}`,
+      `The stream keeps later writes for 24 hours. ${advised('status')} shows the last change without it. ${remedy}`,
   );
-}
-
-async function shardsOf(streams: Streams, client: AnyClient, arn: string): Promise<string[]> {
-  const shards: string[] = [];
-  let last: string | undefined;
-  do {
-    const { StreamDescription } = await sendCommand(
-      client,
-      new streams.DescribeStreamCommand({ StreamArn: arn, ExclusiveStartShardId: last }),
-    );
-    for (const { ShardId } of StreamDescription?.Shards ?? []) if (ShardId !== undefined) shards.push(ShardId);
-    last = StreamDescription?.LastEvaluatedShardId;
-  } while (last !== undefined);
-  return shards;
-}
-
-/** Reads a shard from its start. An open shard has no end, so reading stops after `emptyPages`. */
-async function* read(
-  { GetShardIteratorCommand, GetRecordsCommand }: Streams,
-  client: AnyClient,
-  shard: { StreamArn: string; ShardId: string },
-  { emptyPages, signal }: ReadOptions,
-): AsyncGenerator<_Record> {
-  const from = new GetShardIteratorCommand({ ...shard, ShardIteratorType: 'TRIM_HORIZON' });
-  let { ShardIterator } = await sendCommand(client, from).catch((error: Error) => {
-    // The shard was trimmed after it was listed.
-    if (error.name === 'TrimmedDataAccessException' || error.name === 'ResourceNotFoundException') {
-      return { ShardIterator: undefined };
-    }
-    throw error;
-  });
-  const startedAt = Date.now();
-  for (let empty = 0; ShardIterator !== undefined && empty < emptyPages;) {
-    signal?.throwIfAborted();
-    const page: { Records?: _Record[]; NextShardIterator?: string } = await sendCommand(
-      client,
-      new GetRecordsCommand({ ShardIterator }),
-    );
-    yield* page.Records ?? [];
-    ShardIterator = page.NextShardIterator ?? undefined;
-    // Only old records count as progress, because other leaders' heartbeats never stop.
-    const old = page.Records?.some(
-      (one) => Number(one.dynamodb?.ApproximateCreationDateTime) < startedAt + CLOCK_SKEW_MS,
-    );
-    empty = old ? 0 : empty + 1;
-    if (empty > 0 && ShardIterator !== undefined) await sleep(BETWEEN_EMPTY_PAGES_MS);
-  }
 }
