@@ -25,6 +25,8 @@ import { WatchedLocks } from './watched-locks.js';
 import type { WatchedPool } from './watched-pool.js';
 
 const DISCOVER_MS = 30_000;
+/** The rest after a scan grows with the table, so that the average load stays at 13 read units a second. */
+const REST_MS_PER_READ_UNIT = 78;
 const MAX_ELECTIONS = 200;
 
 const isLock = (election: string): boolean => lockStoredAs(election) !== undefined;
@@ -38,13 +40,15 @@ export interface Discovered {
   readonly elections: readonly string[];
   /** Those that have a registrar's election need not be listed. */
   readonly clusters: readonly string[];
+  /** What finding them has cost. */
+  readonly readUnits?: number;
 }
 
 export interface TableSourceOptions {
   readonly tableName: string;
   /** Default: a client configured from the environment. */
   readonly client?: AnyDynamoDBClient;
-  /** The names, or a function that lists them, which is called every 30 seconds. */
+  /** The names, or a function that lists them, which is called at most every 30 seconds. */
   readonly elections: readonly string[] | (() => Promise<Discovered>);
   /** Default: no cells are shown. */
   readonly cells?: CellCatalog | undefined;
@@ -253,8 +257,10 @@ export class TableSource implements ConsoleSource {
     const report = (message?: string) =>
       this.#emit({ is: 'trouble', election: '', at: this.#clock.now().wall, message });
     while (!this.#stop.signal.aborted) {
+      let restMs = DISCOVER_MS;
       try {
-        const { elections, clusters, removed = [] } = await find();
+        const { elections, clusters, removed = [], readUnits = 0 } = await find();
+        restMs = Math.max(restMs, readUnits * REST_MS_PER_READ_UNIT);
         for (const name of removed) await this.#forget(name);
         this.#discoveredClusters = clusters;
         const unwatched = elections.filter((name) => !this.#watches.has(name) && !isLock(name));
@@ -275,7 +281,7 @@ export class TableSource implements ConsoleSource {
         this.#scan = { trouble: tableTrouble(error, this.options.tableName, 'dynamodb:Scan on it') };
         isFailing = true;
       }
-      await sleep(this.#clock, DISCOVER_MS, this.#stop.signal);
+      await sleep(this.#clock, restMs, this.#stop.signal);
     }
   }
 }

@@ -17,12 +17,9 @@ const CLUSTER = clusterKey('');
 export async function discover({ client, tableName }: Connection): Promise<Discovered> {
   const elections = new Map<string, ElectionItems>();
   const clusters = new Set<string>();
-  for await (const item of scanItems(client, tableName, {
-    prefix: [ELECTION, CLUSTER],
-    except: KEYED_LOCK_PREFIX,
-    keysOnly: true,
-    also: RETIREMENT,
-  })) {
+  const kind = { prefix: [ELECTION, CLUSTER], except: KEYED_LOCK_PREFIX, keysOnly: true, also: RETIREMENT };
+  const tally = { items: 0, readUnits: 0 };
+  for await (const item of scanItems(client, tableName, kind, tally)) {
     const pk = item.pk!.S!;
     const sk = item.sk?.S ?? '';
     if (pk.startsWith(ELECTION) && (sk === 'leader' || sk === 'run')) {
@@ -36,6 +33,7 @@ export async function discover({ client, tableName }: Connection): Promise<Disco
     elections: names.filter((name) => !isRetired(elections.get(name)!)),
     removed: names.filter((name) => isRetired(elections.get(name)!)),
     clusters: [...clusters].filter(isClusterName).sort(),
+    readUnits: tally.readUnits,
   };
 }
 

@@ -65,7 +65,9 @@ export class BlameChecker {
     const losses =
       (history?.before ?? 0) + (history?.claims.slice(0, -1).filter((one) => this.#isLost(one)).length ?? 0);
     if (losses >= 2 * Number(is.maxDeaths!.N)) return;
-    const lost = claims.slice(0, -1);
+    // A late excuse can give a task a further start after the one in which it ran alone.
+    const marked = history?.claims.filter(({ attempt }) => attempt === was?.alone?.S) ?? [];
+    const lost = [...marked, ...claims.slice(0, -1)];
     // A scenario that writes a task's past by hand leaves no claims here.
     if (lost.length > 0 && !lost.some((claim) => !claim.isShared && this.#isLost(claim)))
       this.broken(
