@@ -26,7 +26,8 @@ export function useProfile(name: string): void {
     // The SDK reads these files itself, so decoding them here would not help.
     const utf16 = [config, credentials].find((file) => textOf(file).includes('\0'));
     if (utf16 !== undefined) throw usage(`${utf16} is in UTF-16, which the AWS SDK cannot read. Save it as UTF-8.`);
-    if (name !== 'default' && name !== process.env.AWS_PROFILE) {
+    const isDefault = name === 'default' && !process.env.AWS_ACCESS_KEY_ID; // a profile would displace those keys
+    if (!isDefault && name !== process.env.AWS_PROFILE) {
       const choice = known.length > 0 ? `The profiles are: ${known.join(', ')}.` : 'Create it with `aws configure`.';
       throw usage(`There is no AWS profile ${show(name)} in ${config} or ${credentials}. ${choice}`);
     }

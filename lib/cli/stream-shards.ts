@@ -17,8 +17,6 @@ type Start = 'TRIM_HORIZON' | 'LATEST';
 export class ShardReader {
   readonly id: string;
   readonly parentId: string | undefined;
-  /** Whether it took no more records when it was listed. */
-  readonly isClosed: boolean;
   hasEnded = false;
   #iterator: string | undefined;
   #lastNumber = -1n;
@@ -29,10 +27,11 @@ export class ShardReader {
     private readonly arn: string,
     shard: Shard,
     private start: Start,
+    /** Whether it had a child when it was listed. An ending number proves nothing, because dynoxide gives its open shard one. */
+    readonly isClosed: boolean,
   ) {
     this.id = shard.ShardId ?? '';
     this.parentId = shard.ParentShardId;
-    this.isClosed = shard.SequenceNumberRange?.EndingSequenceNumber !== undefined;
   }
 
   /** The next page. After a trimming, the shard goes on at the oldest record that is left. */
@@ -98,10 +97,11 @@ export class Shards {
       this.createdAt = stream?.CreationRequestDateTime?.getTime();
       last = stream?.LastEvaluatedShardId;
     } while (last !== undefined);
+    const parents = new Set(listed.values().map(({ ParentShardId }) => ParentShardId));
     const add = (shard: Shard | undefined): void => {
       if (shard?.ShardId === undefined || this.#readers.has(shard.ShardId)) return;
       add(listed.get(shard.ParentShardId));
-      const reader = new ShardReader(this.client, this.arn, shard, start);
+      const reader = new ShardReader(this.client, this.arn, shard, start, parents.has(shard.ShardId));
       reader.hasEnded = start === 'LATEST' && reader.isClosed;
       this.#readers.set(reader.id, reader);
     };

@@ -32,4 +32,7 @@ export interface LocksView {
   readonly lookup?: Reading<LockRows> | undefined;
 }
 
-export type LocksQuery = Partial<LockId>;
+export interface LocksQuery extends Partial<LockId> {
+  /** Reads the lock again, because an operator has just asked for it. */
+  readonly isFresh?: boolean;
+}

@@ -6,10 +6,9 @@ import { isLockName } from '../names/locks.js';
 import { checkLockKey, type LockId } from '../recipes/lock-keys.js';
 import { Once } from '../recipes/once/once.js';
 import {
-  DEAD_EFFECT,
+  effectOf,
   isRevocable,
   leasesMatching,
-  PLAIN_EFFECT,
   readLeases,
   revokeLease,
   type Table,
@@ -57,8 +56,10 @@ export class WatchedLocks {
   }
 
   /** @throws TenureError `BadOption` for an invalid name or key */
-  async read({ name, key }: LocksQuery): Promise<LocksView> {
-    const lookup = name === undefined ? undefined : await this.#lookup(checkedLock({ name, key })).read();
+  async read({ name, key, isFresh }: LocksQuery): Promise<LocksView> {
+    const lock = name === undefined ? undefined : checkedLock({ name, key });
+    if (lock !== undefined && isFresh) this.#lookups.delete(idOf(lock));
+    const lookup = lock && (await this.#lookup(lock).read());
     return { list: await this.list(), lookup };
   }
 
@@ -78,7 +79,7 @@ export class WatchedLocks {
     const [lease] = leasesMatching((await readLeases(this.table, lock)).leases, seen);
     if (lease !== undefined && isRevocable(lease, seen.dead)) {
       const { revoked } = await revokeLease(this.table, lease, seen.dead);
-      if (revoked) return `revoked ${subject}. ${seen.dead ? DEAD_EFFECT : PLAIN_EFFECT}`.replace(/\.$/, '');
+      if (revoked) return `revoked ${subject}. ${effectOf(lease, seen.dead)}`.replace(/\.$/, '');
     }
     throw new ImpossibleAction(`Nothing was revoked, because the lease of ${subject} has already ended.`);
   }

@@ -58,7 +58,7 @@ function problemOf(stack: Stack, given: ILeaseTable | Table, variable: string): 
   if (!differ(account, stack.account)) return undefined;
   return (
     `DynamoDB looks up a table's name in the caller's account, which is ${stack.account}, but this table is in ` +
-    `${account}. Deploy this construct there, or give it a table of its own account. A process of your own can use ` +
+    `${account}. Deploy this construct there, or give it a table of its own account. A function of your own can use ` +
     `that table if you grant it access in both accounts, and set \`${variable}\` to the table's ARN.`
   );
 }

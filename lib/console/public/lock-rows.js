@@ -104,7 +104,7 @@ byId('result-json').addEventListener('input', checkResult);
 
 function askToRevoke({ name, key, part, token, holder }, act) {
   const question = `Revoke ${holder}, holder of ${titleOf({ name, key })}?`;
-  ask({ kind: 'revoke', question, label: 'Revoke' }, () =>
+  ask({ kind: part === 'once' ? 'revoke-once' : 'revoke', question, label: 'Revoke' }, () =>
     act({ action: 'revokeLock', name, key, part, token, holder, dead: byId('dead').checked }),
   );
 }

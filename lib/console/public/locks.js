@@ -13,14 +13,26 @@ const LOOK_UP = 'A lock that is not listed may be held, so look it up.';
 const given = new URLSearchParams(location.search);
 /** The name and key to look up. */
 let chosen = given.has('name') ? { name: given.get('name'), key: given.get('key') || undefined } : undefined;
+/** Whether the next request follows a press, which no cached answer may serve. */
+let isAsked = true;
 let consoleNow = Date.now();
+
+/** The console reads a lock without a key every 10 s, and a key at each poll. */
+const lookupFreshMs = () => (chosen?.key === undefined ? 12_000 : 4_000);
 
 const queryOf = (lock) => (lock === undefined ? {} : { name: lock.name, ...(lock.key && { key: lock.key }) });
 
 const poll = startPolling({
-  address: () => ['/locks', queryOf(chosen)],
+  address() {
+    const query = { ...queryOf(chosen), ...(isAsked && { fresh: '1' }) };
+    isAsked = false;
+    return ['/locks', query];
+  },
   everyMs: 2_000,
   warningOf: (last) => {
+    const lookup = last?.locks.lookup;
+    if (lookup !== undefined && lookup.value === undefined) return lookup.trouble ? 'No lookup, retrying' : 'Reading';
+    if (lookup && last.now - lookup.value.at > lookupFreshMs()) return `Lookup of ${moment(lookup.value.at)}`;
     const { value, trouble } = last?.locks.list ?? {};
     if (trouble !== undefined) return 'No list, retrying';
     return value && last.now - value.at > FRESH_MS ? `List of ${moment(value.at)}` : undefined;
@@ -39,6 +51,7 @@ const handlers = { lookUp, act: (action) => sendAction(action, consoleNow, () =>
 /** @param lock undefined closes the lookup */
 function lookUp(lock) {
   chosen = lock;
+  isAsked = true;
   history.replaceState(null, '', `?${new URLSearchParams(queryOf(lock))}`);
   fillForm();
   showLookup(undefined, false);
@@ -110,7 +123,10 @@ const sentences = (...all) => all.filter(Boolean).join(' ');
 
 byId('find').addEventListener('submit', (event) => {
   event.preventDefault();
-  lookUp({ name: byId('name').value.trim(), key: byId('key').value || undefined });
+  // The field drops the line breaks of a key that a link has filled in.
+  const typed = byId('key').value;
+  const key = typed === chosen?.key?.replace(/[\r\n]/g, '') ? chosen.key : typed || undefined;
+  lookUp({ name: byId('name').value.trim(), key });
 });
 byId('close').addEventListener('click', () => lookUp(undefined));
 fillForm();

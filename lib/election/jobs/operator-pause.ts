@@ -1,4 +1,4 @@
-/** The end of an operator's pause of a job: the wait for its run, after which pending requests are held back. */
+/** The end of an operator's pause of a job: the wait for its run, during which pending requests are held back. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Election } from '../election.js';
 import { readWhileWaiting } from '../operator/read-while-waiting.js';
@@ -29,15 +29,23 @@ export async function untilIdle(election: Election, paused: JobStatus, wait: Pau
   const isBusy = async (job: JobStatus) =>
     mayBeWorking(job) || ((await readWhileWaiting(until, () => mayBeAlive(job))) ?? true);
   let job = paused;
-  for (let polls = 0; job.pausedAt !== undefined; polls += 1) {
-    if (!(await isBusy(job)) && !wait.signal?.aborted) {
-      // A request can wait for long, as when the hosts are down, and must not start beside the operator's work.
-      if (job.requestedAt !== undefined || job.reruns !== undefined) job = await election.internals.parkRequests();
+  let isWaiting = false;
+  while (job.pausedAt !== undefined) {
+    // A host would start a pending request right after its run, or whenever it is back.
+    const hasRequests = job.requestedAt !== undefined || job.reruns !== undefined;
+    if (hasRequests && !wait.signal?.aborted) {
+      const parked = await readWhileWaiting(until, () => election.internals.parkRequests());
+      if (parked === undefined) {
+        await sleep(JOB_POLL_MS);
+        continue;
+      }
+      job = parked;
       if (job.pausedAt === undefined) break;
-      if (!mayBeWorking(job)) return { is: 'idle', job };
     }
+    if (!(await isBusy(job)) && !wait.signal?.aborted) return { is: 'idle', job };
     if (performance.now() >= until || wait.signal?.aborted) return { is: 'timedOut', job };
-    if (polls === 0) wait.onWait();
+    if (!isWaiting) wait.onWait();
+    isWaiting = true;
     await sleep(JOB_POLL_MS);
     const read = (await readWhileWaiting(until, async () => ({ job: await election.jobStatus() }))) ?? { job };
     if (read.job === undefined) return { is: 'removed', job };

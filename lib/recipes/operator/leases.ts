@@ -123,3 +123,11 @@ export const PLAIN_EFFECT =
 export const DEAD_EFFECT =
   'Waiters get the lock at once. If the process is in fact running, it works beside them until its next heartbeat, ' +
   'and only fencing protects your data.';
+
+const ONCE_EFFECT =
+  'A live runner is told to stop at its next heartbeat. The outcome of its work is then unknown, and callers that do not ' +
+  'allow a repeat are refused until you resolve or forget the key.';
+
+/** What follows from the revocation of this lease. */
+export const effectOf = ({ part }: Pick<LockLease, 'part'>, dead: boolean): string =>
+  part === 'once' ? ONCE_EFFECT : dead ? DEAD_EFFECT : PLAIN_EFFECT;

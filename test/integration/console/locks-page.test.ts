@@ -115,6 +115,14 @@ describe.skipIf(chromium === undefined)('the locks page', () => {
     expect(await orders('42').holders()).toEqual([]);
   });
 
+  test('reads a lock without a key again at each press', async () => {
+    const page = await pages.open(addressAt(urls.url, 'locks.html'));
+    await lookUp(page, 'late', '');
+    await using _held = await new Mutex({ ...optionsOf('late'), id: 'latecomer' }).acquire();
+    await lookUp(page, 'late', '');
+    expect(await page.textContent('#found-held')).toContain('latecomer');
+  });
+
   test('revokes no later holder than the one that the question named', async () => {
     const first = await orders('7').acquire();
     const page = await pages.open(addressAt(urls.url, 'locks.html?name=orders&key=7'), { refusal: 409 });

@@ -209,7 +209,7 @@ describe('wrong clocks', () => {
       await world.pass(MINUTE);
     }
     expect(errors).toMatchObject([
-      { code: 'PeriodAhead', message: expect.stringContaining('tenure job unblock test') },
+      { code: 'PeriodAhead', message: expect.stringContaining('tenure job unblock test --table ') },
     ]);
   });
 });

@@ -68,7 +68,7 @@ test('a damaged list is reported once, and is one unknown range until an operato
   await job.pass(HOUR);
   expect(hours).toEqual([4, 5]);
   expect(errors.filter(({ code }) => code === 'MalformedRecord')).toMatchObject([
-    { message: expect.stringContaining('tenure job dismiss job') },
+    { message: expect.stringContaining('tenure job dismiss job --table ') },
   ]);
   expect((await job.status()).unfinished).toMatchObject(unknown);
 
