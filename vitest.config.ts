@@ -8,7 +8,7 @@ const CORES = availableParallelism();
 /** Tests wait for conditions. This only ends a wait that can never succeed. */
 const TIMEOUT_MS = 240_000;
 /** Each of these must have 95 % branch coverage. */
-const COVERED = ['lib/{base,dynamo,lease}/**', 'lib/election/**', 'lib/serverless/**'];
+const COVERED = ['lib/{base,dynamo,lease}/**', 'lib/{candidate,jobs,election}/**', 'lib/serverless/**'];
 
 /** The `node_modules` with another release of the AWS SDK, from test/compat/sdk.ts. */
 const SDK = process.env.SDK_UNDER_TEST;

@@ -2,7 +2,7 @@
 import type { Part } from './options.js';
 
 const REQUESTS = ['lib/dynamo/', 'lib/lease/'];
-const ELECTION = [...REQUESTS, 'lib/election/'];
+const ELECTION = [...REQUESTS, 'lib/candidate/', 'lib/jobs/', 'lib/election/'];
 const LOCKS = [...ELECTION, 'lib/recipes/'];
 const cell = (protocol: string): string[] => [
   'lib/log/',
@@ -26,7 +26,7 @@ const SUBJECTS: Readonly<Record<Part, readonly string[]>> = {
   postgres: ['lib/postgres/'],
   'postgres-raise': ['lib/postgres/'],
   forward: ['lib/forward/'],
-  'group-commit': ['lib/dynamo/', 'lib/election/fence/'],
+  'group-commit': ['lib/dynamo/', 'lib/candidate/fence/'],
   'round-trips': [...LOCKS, 'lib/tasks/', 'lib/cli/', 'clients/python/src/'],
   tasks: ['lib/tasks/'],
   zookeeper: cell('zookeeper'),

@@ -1,7 +1,7 @@
 /** The function of `JobAlarms`. It ignores its event, so ticks and manual invocations behave alike. */
 import { realClock } from '../lib/base/clock.js';
 import { Election } from '../lib/election/election.js';
-import { healthText, jobViewOf } from '../lib/election/jobs/job-view.js';
+import { healthText, jobViewOf } from '../lib/jobs/job-view.js';
 import { logCrashes } from '../lib/serverless/crashes.js';
 import { JobChecker } from '../lib/serverless/jobs/job-check.js';
 import { writeJobMetrics } from '../lib/serverless/jobs/metrics.js';

@@ -14,7 +14,7 @@ import {
 } from '../../lib/console/console-source.js';
 import type { OverviewView } from '../../lib/console/overview-view.js';
 import { type TableSource, tableSource } from '../../lib/console/table-source.js';
-import { lostSentence } from '../../lib/names/reasons.js';
+import { lostSentence } from '../../lib/lease/reasons.js';
 import type { CandidateGroup } from '../election/candidate-group.js';
 import type { CandidateReport } from '../election/candidate-messages.js';
 import type { CandidateProcess } from '../election/candidate-process.js';

@@ -1,5 +1,5 @@
 /** The messages between a candidate's process and its parent. */
-import type { CandidateState } from '../../lib/election/events.js';
+import type { CandidateState } from '../../lib/candidate/events.js';
 import type { LostReason } from '../../lib/lease/outcome.js';
 
 export interface CandidateProgramSettings {

@@ -1,7 +1,7 @@
 /** The parent's handle on one candidate: its process, and the state that it has reported. */
 import { join } from 'node:path';
 import { packageRoot } from '../../lib/base/package-root.js';
-import type { CandidateState } from '../../lib/election/events.js';
+import type { CandidateState } from '../../lib/candidate/events.js';
 import type { LostReason } from '../../lib/lease/outcome.js';
 import { hostMs } from '../../lib/local/process/host-clock.js';
 import { SupervisedProcess } from '../../lib/local/process/supervised-process.js';

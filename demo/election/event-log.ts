@@ -1,6 +1,6 @@
 /** Describes the candidates' reports for the user, and tracks the gaps between terms. */
 import { formatExactMs } from '../../lib/base/durations.js';
-import { LOST_REASONS } from '../../lib/names/reasons.js';
+import { LOST_REASONS } from '../../lib/lease/reasons.js';
 import type { CandidateReport } from './candidate-messages.js';
 import type { CandidateProcess } from './candidate-process.js';
 

@@ -1,8 +1,8 @@
 /** A job's settings may come from the inputs of a template, which no construct has checked. */
 import { TenureError } from '../../lib/base/errors.js';
 import { messageOf } from '../../lib/base/thrown.js';
-import { calendarOf } from '../../lib/election/jobs/calendar.js';
-import { isUtc, periodOfRate } from '../../lib/election/jobs/rate.js';
+import { calendarOf } from '../../lib/jobs/calendar.js';
+import { isUtc, periodOfRate } from '../../lib/jobs/rate.js';
 import { ENVIRONMENT } from '../../lib/names/environment.js';
 import { writeJobMetrics } from '../../lib/serverless/jobs/metrics.js';
 import type { ScheduledJobOptions, scheduledJob } from '../../lib/serverless/jobs/scheduled-job.js';

@@ -1,5 +1,5 @@
 /** Turns the earlier versions of an election's record into the events that the console would have emitted for them. */
-import type { LeaderStatus } from '../election/leader-status.js';
+import type { LeaderStatus } from '../candidate/leader-status.js';
 import { compareVersions } from '../lease/record.js';
 import type { ConsoleEvent } from './console-events.js';
 import { ElectionTracker } from './election-tracker.js';

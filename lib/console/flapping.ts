@@ -1,5 +1,5 @@
 /** Tells whether an election's leader keeps changing. It counts terms by their numbers, so it need not see each one. */
-import type { LeaderStatus } from '../election/leader-status.js';
+import type { LeaderStatus } from '../candidate/leader-status.js';
 
 const WINDOW_MS = 60_000;
 const MIN_CHANGES = 5;

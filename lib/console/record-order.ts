@@ -1,5 +1,5 @@
 /** Tells whether one reading of an election's record can follow another. */
-import type { LeaderStatus } from '../election/leader-status.js';
+import type { LeaderStatus } from '../candidate/leader-status.js';
 import { compareVersions } from '../lease/record.js';
 
 export const WENT_BACK_TEXT =

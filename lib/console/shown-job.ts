@@ -1,6 +1,6 @@
 /** A job's status in the words of the console's page. */
 import { formatTime } from '../base/durations.js';
-import type { JobStatus } from '../election/jobs/job-status.js';
+import type { JobStatus } from '../jobs/job-status.js';
 import {
   failedFiring,
   failedFiringText,
@@ -13,11 +13,11 @@ import {
   scheduleText,
   stateText,
   unfinishedCountText,
-} from '../election/jobs/job-view.js';
-import { spanOf } from '../election/jobs/operator-actions.js';
-import { decisiveRun, isOpenFailure } from '../election/jobs/run-history.js';
-import type { UnfinishedFirings } from '../election/jobs/run-record.js';
-import { isUnfinished, nextUnfinished, without } from '../election/jobs/unfinished.js';
+} from '../jobs/job-view.js';
+import { spanOf } from '../jobs/operator-actions.js';
+import { decisiveRun, isOpenFailure } from '../jobs/run-history.js';
+import type { UnfinishedFirings } from '../jobs/run-record.js';
+import { isUnfinished, nextUnfinished, without } from '../jobs/unfinished.js';
 import type { RepeatableFiring, ShownBacklog, ShownJob } from './console-events.js';
 
 /** A range can have millions of firings. */

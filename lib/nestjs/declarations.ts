@@ -1,7 +1,7 @@
 /** The metadata that the decorators leave on a class. `@nestjs/common` loads the `Reflect` functions for it. */
 import { MetadataScanner } from '@nestjs/core';
 import { TenureError } from '../base/errors.js';
-import type { JobOptions } from '../election/jobs/job-options.js';
+import type { JobOptions } from '../jobs/job-options.js';
 import type { FromProvider, MethodOptions } from './options.js';
 
 /** The arguments of one decorator. */

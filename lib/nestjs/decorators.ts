@@ -1,6 +1,7 @@
 /** The decorators that give a method an election. */
-import type { JobHandler, JobOptions } from '../election/jobs/job-options.js';
-import type { Work } from '../election/term/work.js';
+
+import type { Work } from '../candidate/term/work.js';
+import type { JobHandler, JobOptions } from '../jobs/job-options.js';
 import { addDeclaration, type Declaration } from './declarations.js';
 import { checkOptions, type FromProvider, type MethodOptions } from './options.js';
 

@@ -2,7 +2,7 @@
  * The version in which this process last saw a mutex free. An acquisition's write compares the version, so a memory that
  * is out of date costs a refused write, and is never unsafe.
  */
-import { isFree } from '../election/watch/takeover-plan.js';
+import { isFree } from '../candidate/watch/takeover-plan.js';
 import type { LeaseRecord } from '../lease/record.js';
 import type { LocalLock } from './local-lock.js';
 

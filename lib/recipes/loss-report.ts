@@ -3,7 +3,7 @@
 import type { TenureError } from '../base/errors.js';
 import { onceSet } from '../base/latch.js';
 import { emitWarning } from '../base/warnings.js';
-import { isMeasured } from '../election/term/loss.js';
+import { isMeasured } from '../candidate/term/loss.js';
 import type { RecipeContext } from './context.js';
 import { type Grant, lossOf } from './grant.js';
 

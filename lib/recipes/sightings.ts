@@ -7,7 +7,7 @@
 import { hash } from 'node:crypto';
 import { BoundedMap } from '../base/bounded-map.js';
 import type { Clock, Instant } from '../base/clock.js';
-import { isFree } from '../election/watch/takeover-plan.js';
+import { isFree } from '../candidate/watch/takeover-plan.js';
 import type { LeaseKeys } from '../lease/key.js';
 import { type LeaseRecord, versionKey } from '../lease/record.js';
 import { checkExpiry } from '../lease/timing.js';

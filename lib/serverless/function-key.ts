@@ -1,6 +1,6 @@
 /** Recognises a function across its cold starts, each of which may give its candidate another id. */
 import { hash } from 'node:crypto';
-import { isOwnDefaultId } from '../election/candidate-id.js';
+import { isOwnDefaultId } from '../candidate/candidate-id.js';
 import { ENVIRONMENT } from '../names/environment.js';
 import type { InvocationContext } from './lambda.js';
 

@@ -1,6 +1,6 @@
 /** Tells from the lease record alone whether an election has a live leader, whatever code its candidates run. */
 import { type Clock, sleep } from '../base/clock.js';
-import type { LeaderStatus } from '../election/leader-status.js';
+import type { LeaderStatus } from '../candidate/leader-status.js';
 import { waitMs } from '../lease/timing.js';
 import { MAX_LEADER_WATCH_MS } from '../names/limits.js';
 

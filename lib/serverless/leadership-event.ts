@@ -8,14 +8,14 @@ import type { AttributeValue } from '@aws-sdk/client-dynamodb';
 import * as z from 'zod/mini';
 import { isTenureError, show } from '../base/errors.js';
 import { NAME } from '../base/option-checks.js';
+import { isTermOfOneRun } from '../candidate/campaign/owner-token.js';
 import type { Item } from '../dynamo/item.js';
-import { isTermOfOneRun } from '../election/campaign/owner-token.js';
 import { parseRecord } from '../lease/attributes.js';
 import { electionKeys } from '../lease/key.js';
+import { endingOf, isUnobservedEnd } from '../lease/reasons.js';
 import { compareVersions, type LeaseRecord } from '../lease/record.js';
 import { LEADERSHIP_EVENTS, type LeadershipEventType, type Transition } from '../names/leadership-events.js';
 import type { MetricName } from '../names/metrics.js';
-import { endingOf, isUnobservedEnd } from '../names/reasons.js';
 import { described } from './described.js';
 
 const ELECTION = z.string().check(z.regex(NAME));

@@ -1,5 +1,5 @@
 /** The run record of a periodic job, in memory. */
-import { changesOf, type RunRecord, type RunStore } from '../election/jobs/run-record.js';
+import { changesOf, type RunRecord, type RunStore } from '../jobs/run-record.js';
 
 /** Carries one request over a candidate's simulated network. */
 type Send = <T>(serve: () => T) => Promise<T>;

@@ -31,7 +31,8 @@ const onlyAfter = (paths, ...steps) => steps.map((step) => ({ ...step, onlyAfter
 const dueAfter = (paths, ...steps) => steps.map((step) => ({ ...step, dueAfter: paths }));
 
 const LEASE = ['lib/lease/', 'lib/dynamo/'];
-const ELECTION = [...LEASE, 'lib/election/'];
+const ELECTION_LAYERS = ['lib/candidate/', 'lib/jobs/', 'lib/election/'];
+const ELECTION = [...LEASE, ...ELECTION_LAYERS];
 const REHEARSAL = 'test/robustness/rehearsal/';
 const CELL_IMAGE = ['lib/cloud/cell/', 'lib/names/node-version.ts'];
 const ALL_CELLS = ['lib/cells/', 'lib/log/'];
@@ -124,7 +125,7 @@ const TESTS_OF_TEMPLATES = [
 /** Shared code, such as `lib/base`, selects the suites that import it. @type {Record<string, Run>} */
 export const SUITES = {
   election: {
-    subject: ['lib/election/', 'lib/simulation/'],
+    subject: [...ELECTION_LAYERS, 'lib/simulation/'],
     steps: [
       vitest('300 more seeds of the election', ['test/simulation/election/simulation'], {
         env: { SIMULATION_SEED: '101', SIMULATION_SEEDS: '300' },
@@ -346,7 +347,7 @@ export const LONG_PARTS = {
         }),
       ),
       ...dueAfter(
-        ['lib/election/jobs/', 'test/support/simulation/jobs/'],
+        ['lib/jobs/', 'test/support/simulation/jobs/'],
         vitest(`2000 seeds from ${TONIGHT}: unfinished firings`, ['test/simulation/election/firings'], {
           env: { SIMULATION_SEEDS: '2000', SIMULATION_SEED: `${TONIGHT}` },
         }),

@@ -1,7 +1,7 @@
 /** A real document client without a socket: the test answers for the table. */
 import { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { DynamoDBDocument } from '@aws-sdk/lib-dynamodb';
-import { Fence } from '../../lib/election/fence/fence.js';
+import { Fence } from '../../lib/candidate/fence/fence.js';
 
 export const OK = [200, {}];
 export const refusal = (__type: string) => [400, { __type, message: __type }];

@@ -2,8 +2,8 @@
 import { runInNewContext } from 'node:vm';
 import { expect, test } from 'vitest';
 import { encodeJson } from '../../lib/base/json-text.js';
-import { calendarOf } from '../../lib/election/jobs/calendar.js';
 import { Election } from '../../lib/index.js';
+import { calendarOf } from '../../lib/jobs/calendar.js';
 import { Configuration, MultiMutex, Mutex, Once } from '../../lib/recipes/index.js';
 import { heartbeater, leaderOnly, scheduledJob, taskWorker } from '../../lib/serverless/index.js';
 import { Cluster } from '../../lib/tasks/cluster/index.js';

@@ -3,9 +3,9 @@
 import { flagsOf } from '../../base/advised-command.js';
 import { isCredentialLapse, isTenureError } from '../../base/errors.js';
 import { quoted } from '../../base/shell.js';
+import { isMeasured } from '../../candidate/term/loss.js';
 import { NO_REGION } from '../../dynamo/failure.js';
 import { PERMISSION_NAMES, refusesClock, refusesCredentials, withoutRequest } from '../../dynamo/refusals.js';
-import { isMeasured } from '../../election/term/loss.js';
 import type { TableKind } from '../../names/tables.js';
 import { EXIT, Failure } from '../failure.js';
 import { profileNames } from '../profiles.js';

@@ -2,8 +2,8 @@
 import { Annotations, Duration, type TimeZone, Token } from 'aws-cdk-lib/core';
 import type { IConstruct } from 'constructs';
 import { isTenureError } from '../../base/errors.js';
-import { calendarOf, type JobSchedule } from '../../election/jobs/calendar.js';
-import { isUtc, periodOfRate } from '../../election/jobs/rate.js';
+import { calendarOf, type JobSchedule } from '../../jobs/calendar.js';
+import { isUtc, periodOfRate } from '../../jobs/rate.js';
 import { show, synthesisError } from '../shared/errors.js';
 
 /**

@@ -1,6 +1,7 @@
 /** Follows an election's record, and collects the leaders whose terms ended without proof that they have stopped. */
-import { isUnobservedEnd } from '../../names/reasons.js';
-import type { LeaderStatus } from '../leader-status.js';
+
+import type { LeaderStatus } from '../../candidate/leader-status.js';
+import { isUnobservedEnd } from '../../lease/reasons.js';
 
 type Sighting = Pick<LeaderStatus, 'term'> &
   Partial<Pick<LeaderStatus, 'holder' | 'previous' | 'reason' | 'dead' | 'renewedAt' | 'leaseMs'>>;

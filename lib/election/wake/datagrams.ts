@@ -2,8 +2,8 @@
 
 import { processWide } from '../../base/process-wide.js';
 import { advertisedAddress, bindEndpoint, type Endpoint, openUdp, sendDatagram } from '../../base/udp.js';
+import { type Hint, hintText, parseHint } from '../../candidate/hint.js';
 import type { WakeOptions } from '../options.js';
-import { type Hint, hintText, parseHint } from './hint.js';
 
 /** A candidate that listens for hints, and its address. */
 export interface WakeTarget {

@@ -4,11 +4,11 @@
  */
 import { TenureError } from '../../base/errors.js';
 import { bindAdvice } from '../../base/udp.js';
+import type { Announcement, Hint } from '../../candidate/hint.js';
 import { compareVersions, versionKey } from '../../lease/record.js';
 import type { Context } from '../context.js';
 import type { Roster } from '../roster/roster.js';
 import type { WakeTarget } from './datagrams.js';
-import type { Announcement, Hint } from './hint.js';
 import { warmUp } from './warm-up.js';
 
 /** The leader sends the next candidate two datagrams: one when the release starts, and one when it is done. */

@@ -1,5 +1,5 @@
 /** A term's fence in API responses. */
-import type { Fence } from '../../election/fence/fence.js';
+import type { Fence } from '../../candidate/fence/fence.js';
 import type { ResponseOf } from './routes.js';
 
 type Body = ResponseOf<'Acquired'>['fence'];

@@ -1,6 +1,6 @@
 /** The leader's status in API responses, with two tags that let a stateless client detect changes. */
 import { hash } from 'node:crypto';
-import { type Challenger, leaderStatusOf } from '../../election/leader-status.js';
+import { type Challenger, leaderStatusOf } from '../../candidate/leader-status.js';
 import type { LeaseRecord } from '../../lease/record.js';
 import { waitMs } from '../../lease/timing.js';
 import type { ResponseOf } from './routes.js';

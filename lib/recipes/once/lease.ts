@@ -2,8 +2,8 @@
 import type { DynamoDBDocumentClient } from '@aws-sdk/lib-dynamodb';
 import { onceSet } from '../../base/latch.js';
 import { usedFences } from '../../base/used-fences.js';
-import { Fence, type FenceScope } from '../../election/fence/fence.js';
-import { type FencedWriteOptions, type TransactItem, writeFenced } from '../../election/fence/fenced-write.js';
+import { Fence, type FenceScope } from '../../candidate/fence/fence.js';
+import { type FencedWriteOptions, type TransactItem, writeFenced } from '../../candidate/fence/fenced-write.js';
 import { type HeldPermit, lossOf } from '../grant.js';
 import type { TransactUpdate } from './store.js';
 

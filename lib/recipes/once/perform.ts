@@ -1,6 +1,6 @@
 /** Runs the work of a `Once` under its term, and stores how it has ended. */
 import { isTenureError, TenureError } from '../../base/errors.js';
-import type { Term } from '../../election/term/term.js';
+import type { Term } from '../../candidate/term/term.js';
 import { HeldPermit, limitHold } from '../grant.js';
 import { watchForLoss } from '../loss-report.js';
 import { HOW_TO_RECOVER } from './caller.js';

@@ -1,5 +1,5 @@
 /** Waits until the record answers a call, or lets it start its work. */
-import type { Term } from '../../election/term/term.js';
+import type { Term } from '../../candidate/term/term.js';
 import type { LeaseRecord } from '../../lease/record.js';
 import type { TermOwnership } from '../../lease/store.js';
 import { isHeld } from '../permit.js';

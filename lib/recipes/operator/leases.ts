@@ -2,9 +2,9 @@
 
 import type { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { realClock } from '../../base/clock.js';
+import { leaderStatusOf } from '../../candidate/leader-status.js';
+import { leaseLeftMs } from '../../candidate/lease-left.js';
 import { contextOf } from '../../election/context.js';
-import { leaderStatusOf } from '../../election/leader-status.js';
-import { leaseLeftMs } from '../../election/lease-left.js';
 import { revoke } from '../../election/operator/challenge-and-revoke.js';
 import { OBSERVER_TIMINGS } from '../../election/options.js';
 import type { LeaseRecord } from '../../lease/record.js';

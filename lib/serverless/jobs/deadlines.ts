@@ -3,8 +3,8 @@ import { realClock } from '../../base/clock.js';
 import { formatSeconds } from '../../base/durations.js';
 import { TenureError } from '../../base/errors.js';
 import type { Election } from '../../election/election.js';
-import type { JobHandler } from '../../election/jobs/job-options.js';
 import { deadHolder } from '../../election/try-run/try-run.js';
+import type { JobHandler } from '../../jobs/job-options.js';
 import { END_MARGIN_MS, shutdownMarginMs } from '../../names/limits.js';
 
 /** The drift only refines a message here. */

@@ -1,8 +1,8 @@
 /** Derives a job's metrics from its run record alone, for a job whose hosts emit none. */
 import type { Clock } from '../../base/clock.js';
-import type { JobStatus } from '../../election/jobs/job-status.js';
-import type { JobRun } from '../../election/jobs/run-record.js';
-import { spans } from '../../election/jobs/unfinished.js';
+import type { JobStatus } from '../../jobs/job-status.js';
+import type { JobRun } from '../../jobs/run-record.js';
+import { spans } from '../../jobs/unfinished.js';
 import { type JobMetricName, MAX_TICK_DELAY_MS } from '../../names/job-metrics.js';
 import { isFailure, jobMetricsOf } from './metrics.js';
 

@@ -3,7 +3,7 @@ import { realClock, sleep } from '../../base/clock.js';
 import { formatSeconds } from '../../base/durations.js';
 import { TenureError } from '../../base/errors.js';
 import type { Election } from '../../election/election.js';
-import type { Job, JobHandler, RunOnceResult } from '../../election/jobs/job-options.js';
+import type { Job, JobHandler, RunOnceResult } from '../../jobs/job-options.js';
 import { MAX_TICK_DELAY_MS } from '../../names/job-metrics.js';
 import { shutdownMarginMs } from '../../names/limits.js';
 import type { LambdaContext } from '../lambda.js';

@@ -1,6 +1,7 @@
 /** Simulated wake-up datagrams, which can be lost, duplicated, late or forged. */
+
+import type { Hint } from '../../candidate/hint.js';
 import type { Datagrams } from '../../election/wake/datagrams.js';
-import type { Hint } from '../../election/wake/hint.js';
 import type { SimulatedHost } from '../kernel/machine.js';
 import type { Link, Networked } from '../kernel/network.js';
 import { count, type DatagramFault } from './faults.js';

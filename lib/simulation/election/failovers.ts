@@ -2,8 +2,9 @@
  * Measures the gaps between leaders, in true time, and their causes. In a gap, `assertHeld()` passes on no running
  * machine.
  */
+
+import { isPaused } from '../../lease/reasons.js';
 import type { LeaseRecord } from '../../lease/record.js';
-import { isPaused } from '../../names/reasons.js';
 import type { Log } from '../kernel/event-log.js';
 import type { ObservedLeadership } from './observed-leadership.js';
 

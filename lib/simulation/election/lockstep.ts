@@ -9,8 +9,8 @@
 
 import { TenureError } from '../../base/errors.js';
 import type { Random } from '../../base/random.js';
+import type { Hint } from '../../candidate/hint.js';
 import type { Datagrams } from '../../election/wake/datagrams.js';
-import type { Hint } from '../../election/wake/hint.js';
 import type { RaiseWrite } from '../../lease/store.js';
 import type { SimulatedHost } from '../kernel/machine.js';
 

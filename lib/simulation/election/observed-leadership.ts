@@ -1,4 +1,4 @@
-import type { Leadership } from '../../election/term/leadership.js';
+import type { Leadership } from '../../candidate/term/leadership.js';
 import type { SimulatedHost } from '../kernel/machine.js';
 
 /** A leadership whose work has started, with the checker's knowledge of it. */

@@ -1,6 +1,7 @@
 /** Checks that no term starts during a pause, and that only the resume of its own term ends one (S28). */
+
+import { isPaused } from '../../lease/reasons.js';
 import type { LeaseRecord } from '../../lease/record.js';
-import { isPaused } from '../../names/reasons.js';
 
 export class Pauses {
   /** The terms that have ended in a pause. */

@@ -4,7 +4,7 @@
  */
 
 import { SeededRandom } from '../../base/seeded-random.js';
-import { isPaused } from '../../names/reasons.js';
+import { isPaused } from '../../lease/reasons.js';
 import { type LogEntry, logTo } from '../kernel/event-log.js';
 import { Scheduler } from '../kernel/scheduler.js';
 import { copyOf, makeNode, release, run } from './candidates.js';

@@ -2,7 +2,7 @@
 
 import { sleep } from '../../base/clock.js';
 import { anySet } from '../../base/latch.js';
-import type { Leadership } from '../../election/term/leadership.js';
+import type { Leadership } from '../../candidate/term/leadership.js';
 import { count } from './checkpoints.js';
 import type { CandidateNode } from './node.js';
 import { type ObservedLeadership, observed } from './observed-leadership.js';

@@ -3,7 +3,7 @@
 import { isTransient, show, TenureError } from '../../base/errors.js';
 import { anySet, anySignal, firstOf, Latch, type ReadonlyLatch } from '../../base/latch.js';
 import { badOption, checkInteger, checkKeys, definedOverrides } from '../../base/option-checks.js';
-import { checkId } from '../../election/candidate-id.js';
+import { checkId } from '../../candidate/candidate-id.js';
 import { checkSignal } from '../../election/election-calls.js';
 import type { WakeOptions } from '../../election/options.js';
 import {

@@ -3,7 +3,7 @@
 import { sleep } from '../../base/clock.js';
 import { Latch } from '../../base/latch.js';
 import { badOption, checkKeys } from '../../base/option-checks.js';
-import { asTenureError } from '../../election/request.js';
+import { asTenureError } from '../../candidate/request.js';
 import { type ClusterContext, isSuspectedByPeers } from './context.js';
 import { HeartbeatTracker } from './heartbeat-tracker.js';
 import { isLive, type Member } from './member.js';

@@ -5,7 +5,7 @@
 import { sleep } from '../../base/clock.js';
 import type { ReadonlyLatch } from '../../base/latch.js';
 import { retry } from '../../base/retry.js';
-import { asTenureError } from '../../election/request.js';
+import { asTenureError } from '../../candidate/request.js';
 import { findNewest, slotState } from '../../log/ring.js';
 import { type Change, CURSOR_STRIDE, changesIn, cursorAfter } from './changes.js';
 import type { ClusterContext } from './context.js';

@@ -2,8 +2,8 @@
 import type { Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 import { Election, type ElectionOptions, type Leadership } from '../../../lib/index.js';
+import { PAUSE_BUILD } from '../../../lib/lease/reasons.js';
 import { engineEnv } from '../../../lib/local/engine/engine.js';
-import { PAUSE_BUILD } from '../../../lib/names/reasons.js';
 import { Cluster } from '../../../lib/tasks/cluster/index.js';
 import { LONG_TIMINGS } from '../../support/scene.js';
 import { freshTable, type TestTable } from '../../support/table.js';

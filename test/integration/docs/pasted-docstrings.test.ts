@@ -19,7 +19,7 @@ function exampleOf(file: string, declaration: string): string {
 
 const handler = exampleOf('lib/serverless/leader-only.ts', 'export function leaderOnly');
 const EXAMPLES = {
-  Leadership: exampleOf('lib/election/term/leadership.ts', 'export class Leadership'),
+  Leadership: exampleOf('lib/candidate/term/leadership.ts', 'export class Leadership'),
   leaderOnly: `${handler.replace('export ', '')}; await handler({}, { getRemainingTimeInMillis: () => 300_000 });`,
 };
 

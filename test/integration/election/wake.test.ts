@@ -3,9 +3,9 @@
 import { createSocket } from 'node:dgram';
 import { describe, expect, onTestFinished, test as plain } from 'vitest';
 import { parseAddress } from '../../../lib/base/udp.js';
+import { type Hint, hintText, parseHint } from '../../../lib/candidate/hint.js';
 import type { WakeOptions } from '../../../lib/election/options.js';
 import { UdpDatagrams } from '../../../lib/election/wake/datagrams.js';
-import { type Hint, hintText, parseHint } from '../../../lib/election/wake/hint.js';
 import { ignoreStalls } from '../../support/ignore-stalls.js';
 import { type Scene, test, untilAborted } from '../../support/scene.js';
 import { until } from '../../support/until.js';

@@ -3,7 +3,7 @@ import { at, type Mutant } from './mutant.js';
 
 const table = at('lib/simulation/election/table.ts');
 const writes = at('lib/lease/writes.ts');
-const term = at('lib/election/term/term.ts');
+const term = at('lib/candidate/term/term.ts');
 const CONDITION = 'ofTerm(r, ownership) ? {';
 const KEEPS = { scenario: 'a backup keeps the term of a blocked leader' };
 
@@ -40,7 +40,7 @@ export const BACKUP_MUTANTS: readonly Mutant[] = [
     number: 1755,
     name: "the holder does not learn its backup's counter",
     breaks: 'L4',
-    patches: [at('lib/election/term/term-writes.ts')('this.#beat = Math.max(this.#beat, record.beat);', '')],
+    patches: [at('lib/candidate/term/term-writes.ts')('this.#beat = Math.max(this.#beat, record.beat);', '')],
     by: KEEPS,
   },
   {

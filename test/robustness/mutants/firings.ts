@@ -1,8 +1,8 @@
 /** Mutants of a job's list of unfinished firings: what takes a firing off it, what it may name, and its dismissal. */
 import { at, type Mutant } from './mutant.js';
 
-const list = at('lib/election/jobs/unfinished.ts');
-const control = at('lib/election/jobs/job-control.ts');
+const list = at('lib/jobs/unfinished.ts');
+const control = at('lib/jobs/job-control.ts');
 const directed = (test: string): Mutant['by'] => ({ file: 'test/simulation/election/unfinished.test.ts', test });
 const SIMULATED: Mutant['by'] = { file: 'test/simulation/election/firings.test.ts', test: 'each firing' };
 const CLEARS = 'ranges = without(ranges, run.periodAt);';

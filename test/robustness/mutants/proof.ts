@@ -3,9 +3,9 @@ import { at, type Mutant } from './mutant.js';
 
 const table = at('lib/simulation/election/table.ts');
 const writes = at('lib/lease/writes.ts');
-const acquisition = at('lib/election/campaign/acquisition.ts');
-const fastPath = at('lib/election/wake/fast-path.ts');
-const release = at('lib/election/term/release.ts');
+const acquisition = at('lib/candidate/campaign/acquisition.ts');
+const fastPath = at('lib/candidate/campaign/fast-path.ts');
+const release = at('lib/candidate/term/release.ts');
 
 const CLONE = 'a leader reveals its secret after its clone has renewed';
 

@@ -6,12 +6,12 @@ import type { Mutant } from './mutants.js';
 
 const at = (file: string) => (find: string, replace: string) => ({ file, find, replace });
 const timing = at('lib/lease/timing.ts');
-const acquisition = at('lib/election/campaign/acquisition.ts');
-const fence = at('lib/election/fence/fence-raising.ts');
-const plan = at('lib/election/watch/takeover-plan.ts');
-const health = at('lib/election/term/health.ts');
-const holdOff = at('lib/election/campaign/hold-off.ts');
-const view = at('lib/election/watch/view.ts');
+const acquisition = at('lib/candidate/campaign/acquisition.ts');
+const fence = at('lib/candidate/campaign/fence-raising.ts');
+const plan = at('lib/candidate/watch/takeover-plan.ts');
+const health = at('lib/candidate/term/health.ts');
+const holdOff = at('lib/candidate/campaign/hold-off.ts');
+const view = at('lib/candidate/view.ts');
 
 export const BIASED_RUN_MUTANTS: readonly Mutant[] = [
   {

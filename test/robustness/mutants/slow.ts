@@ -2,8 +2,8 @@
 import { at, type Mutant, seeds } from './mutant.js';
 
 const hedge = at('lib/base/hedge.ts');
-const term = at('lib/election/term/term.ts');
-const renewals = at('lib/election/term/renewals.ts');
+const term = at('lib/candidate/term/term.ts');
+const renewals = at('lib/candidate/term/renewals.ts');
 
 export const SLOW_MUTANTS: readonly Mutant[] = [
   {
@@ -59,7 +59,7 @@ export const SLOW_MUTANTS: readonly Mutant[] = [
     number: 446,
     name: 'the oldest nonces are forgotten although their outcome is unknown',
     breaks: 'L4',
-    patches: [at('lib/election/term/nonces.ts')('confirmed - MAX_SUPERSEDED', 'this.#sent.length - MAX_SUPERSEDED')],
+    patches: [at('lib/candidate/term/nonces.ts')('confirmed - MAX_SUPERSEDED', 'this.#sent.length - MAX_SUPERSEDED')],
     by: { scenario: 'a lost reply, followed by hundreds of failed heartbeats' },
   },
   {
@@ -67,7 +67,7 @@ export const SLOW_MUTANTS: readonly Mutant[] = [
     name: 'a rejected value rejects the earlier proclamations too',
     breaks: "each caller's outcome",
     patches: [
-      at('lib/election/term/proclamation.ts')(
+      at('lib/candidate/term/proclamation.ts')(
         'if (index >= 0) this.#pending.splice(index, 1)[0]!.reject(error);',
         'for (const { reject } of this.#pending.splice(0, index + 1)) reject(error);',
       ),
@@ -78,7 +78,7 @@ export const SLOW_MUTANTS: readonly Mutant[] = [
     number: 448,
     name: 'a write is sent after resumed(), under the old id',
     breaks: 'from before resumed()',
-    patches: [at('lib/election/request.ts')("(kind === 'read' || context.id === id) && ", '')],
+    patches: [at('lib/candidate/request.ts')("(kind === 'read' || context.id === id) && ", '')],
     by: { scenario: 'resumed() while an acquisition waits for a reply' },
   },
 ];

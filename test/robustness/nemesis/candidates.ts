@@ -6,8 +6,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { FencedBy } from '../../../demo/election/candidate-messages.js';
 import { SeededRandom } from '../../../lib/base/seeded-random.js';
+import type { Leadership } from '../../../lib/candidate/term/leadership.js';
 import { Election } from '../../../lib/election/election.js';
-import type { Leadership } from '../../../lib/election/term/leadership.js';
 import { givenTask, SupervisorChannel } from '../../../lib/local/process/supervisor-channel.js';
 import { passes } from '../../../lib/simulation/election/checker.js';
 import { hostClock } from './host-clock.js';

@@ -1,6 +1,6 @@
 /** A firing that has finished never starts by itself, and the status agrees. */
 import { describe, expect, test } from 'vitest';
-import { newKeyText } from '../../../lib/election/jobs/job-view.js';
+import { newKeyText } from '../../../lib/jobs/job-view.js';
 import { DAY, HOUR, JobHosts, MINUTE, ORIGIN } from '../../support/simulation/jobs/job-hosts.js';
 
 const DAILY = { cron: '0 1 * * *' };

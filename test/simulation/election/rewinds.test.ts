@@ -2,7 +2,7 @@
 
 import { describe, expect, test } from 'vitest';
 import { SeededRandom } from '../../../lib/base/seeded-random.js';
-import type { Leadership } from '../../../lib/election/term/leadership.js';
+import type { Leadership } from '../../../lib/candidate/term/leadership.js';
 import type { LeaseRecord } from '../../../lib/lease/record.js';
 import { type CandidateHistory, Checker } from '../../../lib/simulation/election/checker.js';
 import type { Fault } from '../../../lib/simulation/election/faults.js';

@@ -1,8 +1,8 @@
 /** The rules of a job's unfinished firings, its health and its catch-up, each in one directed run. */
 import { describe, expect, test } from 'vitest';
 import { anySet, Latch } from '../../../lib/base/latch.js';
-import { countOf } from '../../../lib/election/jobs/unfinished.js';
 import type { FiringRange, JobHandler, JobOptions, RerunOptions } from '../../../lib/index.js';
+import { countOf } from '../../../lib/jobs/unfinished.js';
 import {
   DAY,
   HOUR,

@@ -2,8 +2,8 @@
 import { DynamoDBClient, GetItemCommand } from '@aws-sdk/client-dynamodb';
 import { expect, test } from 'vitest';
 import { SeededRandom } from '../../../lib/base/seeded-random.js';
+import { asTenureError } from '../../../lib/candidate/request.js';
 import { classifyError } from '../../../lib/dynamo/failure.js';
-import { asTenureError } from '../../../lib/election/request.js';
 import { Scheduler } from '../../../lib/simulation/kernel/scheduler.js';
 import { takeInternalErrors } from '../../support/internal-errors.js';
 import { until } from '../../support/until.js';

@@ -4,7 +4,7 @@ import fs from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
 import { expect, test, vi } from 'vitest';
 import { systemRandom } from '../../../lib/base/random.js';
-import { defaultId } from '../../../lib/election/candidate-id.js';
+import { defaultId } from '../../../lib/candidate/candidate-id.js';
 import { onlyIf } from '../../support/skips.js';
 
 // Windows has no /dev/urandom.

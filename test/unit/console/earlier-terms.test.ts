@@ -1,5 +1,6 @@
 /** Earlier terms on the page, whenever they arrive. */
 import { expect, test } from 'vitest';
+import { type LeaderStatus, leaderStatusOf } from '../../../lib/candidate/leader-status.js';
 import type { ConsoleEvent } from '../../../lib/console/console-events.js';
 import { earlierEvents } from '../../../lib/console/earlier-terms.js';
 import { EventHistory } from '../../../lib/console/event-history.js';
@@ -7,7 +8,6 @@ import { EventHistory } from '../../../lib/console/event-history.js';
 import { lanesOf } from '../../../lib/console/public/lane-marks.js';
 // @ts-expect-error It is the page's own module, which has no types.
 import { ledUntil, State } from '../../../lib/console/public/state.js';
-import { type LeaderStatus, leaderStatusOf } from '../../../lib/election/leader-status.js';
 
 const NOW = 100_000_000;
 const election = 'billing';

@@ -3,7 +3,7 @@ import { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { DynamoDBDocumentClient } from '@aws-sdk/lib-dynamodb';
 import { describe, expect, test } from 'vitest';
 import { checkName } from '../../../lib/base/option-checks.js';
-import { checkId } from '../../../lib/election/candidate-id.js';
+import { checkId } from '../../../lib/candidate/candidate-id.js';
 import type { ElectionOptions } from '../../../lib/election/options.js';
 import { resolveOptions } from '../../../lib/election/options.js';
 

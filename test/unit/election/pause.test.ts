@@ -2,7 +2,7 @@
 import { beforeEach, describe, expect, test as plain, vi } from 'vitest';
 import { UnconfirmedStops } from '../../../lib/election/operator/unconfirmed-stops.js';
 import { type Leadership, wait } from '../../../lib/index.js';
-import { PAUSE_BUILD } from '../../../lib/names/reasons.js';
+import { PAUSE_BUILD } from '../../../lib/lease/reasons.js';
 import { leaderOnly } from '../../../lib/serverless/index.js';
 import { isRaise, isRead, isWrite } from '../../support/requests.js';
 import { type CandidateOptions, latch, type Scene, TIMINGS, untilAborted } from '../../support/scene.js';

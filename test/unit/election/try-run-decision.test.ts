@@ -1,6 +1,6 @@
 /** The decision of tryRun() for each kind of record. Wall clocks are only hints here. */
 import { describe, expect, test } from 'vitest';
-import { labelOf, withSuffix } from '../../../lib/election/campaign/owner-token.js';
+import { labelOf, withSuffix } from '../../../lib/candidate/campaign/owner-token.js';
 import { decideTry, type TryCaller, type TryDecision } from '../../../lib/election/try-run/try-run.js';
 import type { LeaseRecord } from '../../../lib/lease/record.js';
 

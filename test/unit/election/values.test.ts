@@ -1,7 +1,7 @@
 /** User input that reaches DynamoDB: values that an index rejects, mutable bytes, and lone surrogates. */
 import type { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { describe, expect, test as plain } from 'vitest';
-import { checkId } from '../../../lib/election/candidate-id.js';
+import { checkId } from '../../../lib/candidate/candidate-id.js';
 import { resolveOptions } from '../../../lib/election/options.js';
 import { copyValue } from '../../../lib/lease/value.js';
 import { until } from '../../support/until.js';

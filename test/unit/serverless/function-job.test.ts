@@ -1,7 +1,7 @@
 /** A job whose work is another function, on the virtual clock, which starts at 00:00 UTC. */
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { systemRandom } from '../../../lib/base/random.js';
-import { healthText, jobViewOf } from '../../../lib/election/jobs/job-view.js';
+import { healthText, jobViewOf } from '../../../lib/jobs/job-view.js';
 import { functionJob } from '../../../lib/serverless/jobs/function/function-job.js';
 import { Invoker } from '../../../lib/serverless/jobs/function/invoker.js';
 import type { Lambda, LambdaReply } from '../../../lib/serverless/jobs/function/lambda-client.js';

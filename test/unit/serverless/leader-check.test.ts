@@ -1,7 +1,7 @@
 /** The leader check tells a live leader from a dead one by changes of the record, whatever the leader's clock says. */
 import { describe, expect, test } from 'vitest';
 import type { Clock } from '../../../lib/base/clock.js';
-import { leaderStatusOf } from '../../../lib/election/leader-status.js';
+import { leaderStatusOf } from '../../../lib/candidate/leader-status.js';
 import type { LeaseRecord } from '../../../lib/lease/record.js';
 import { fieldsOf, LeaderChecker } from '../../../lib/serverless/leader-check.js';
 

@@ -5,9 +5,9 @@
 
 import { isTenureError } from '../../../base/errors.js';
 import { anySet } from '../../../base/latch.js';
+import type { Leadership } from '../../../candidate/term/leadership.js';
 import type { Election } from '../../../election/election.js';
 import { guardianProcess } from '../../../election/guardian/guardian-process.js';
-import type { Leadership } from '../../../election/term/leadership.js';
 import type { LostReason } from '../../../lease/outcome.js';
 import { givenEnvironment } from '../../../local/process/environment.js';
 import {

@@ -1,7 +1,8 @@
 /** The check with which `pause`, `resume` and `remove` start, so that a mistyped name never seems to have worked. */
+
+import type { LeaderStatus } from '../../../candidate/leader-status.js';
 import type { Election } from '../../../election/election.js';
-import type { JobStatus } from '../../../election/jobs/job-status.js';
-import type { LeaderStatus } from '../../../election/leader-status.js';
+import type { JobStatus } from '../../../jobs/job-status.js';
 import { isInternalElection } from '../../../names/elections.js';
 import type { CommandCall } from '../../command.js';
 import { EXIT, Failure, usage } from '../../failure.js';

@@ -1,11 +1,11 @@
 import { isTenureError, isUnreadable } from '../../../base/errors.js';
 import type { Election } from '../../../election/election.js';
-import { AFTER_ACTION, jobViewOf } from '../../../election/jobs/job-view.js';
-import { isPaused } from '../../../names/reasons.js';
+import { AFTER_ACTION, jobViewOf } from '../../../jobs/job-view.js';
+import { isPaused } from '../../../lease/reasons.js';
 import type { CommandCall } from '../../command.js';
 import { EXIT, Failure } from '../../failure.js';
 import { tableFlags } from '../../output/command-lines.js';
-import { unfinishedFacts } from './job-lines.js';
+import { unfinishedFacts } from '../job/job-lines.js';
 import { pausedLine } from './leader-state.js';
 import { readElection } from './named-election.js';
 

@@ -3,7 +3,7 @@
 import type { Command } from 'commander';
 import { advisedFlags } from '../../../base/advised-command.js';
 import { show } from '../../../base/errors.js';
-import type { LeaderStatus } from '../../../election/leader-status.js';
+import type { LeaderStatus } from '../../../candidate/leader-status.js';
 import type { CommandCall, ToAction } from '../../command.js';
 import { confirmed } from '../../confirm.js';
 import { EXIT, usage } from '../../failure.js';

@@ -2,14 +2,14 @@
 
 import type { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { checkName, isElectionName } from '../../../base/option-checks.js';
+import { isNotice } from '../../../candidate/challenge-rules.js';
+import { type LeaderStatus, leaderStatusOf } from '../../../candidate/leader-status.js';
 import type { Item } from '../../../dynamo/item.js';
 import { scanItems } from '../../../dynamo/scan.js';
-import { isNotice } from '../../../election/campaign/challenge-rules.js';
-import { jobStatusOf } from '../../../election/jobs/job-status.js';
-import { type JobView, jobViewOf } from '../../../election/jobs/job-view.js';
-import { isRemoved, REVIVING } from '../../../election/jobs/run-record.js';
-import { parseRun } from '../../../election/jobs/run-store.js';
-import { type LeaderStatus, leaderStatusOf } from '../../../election/leader-status.js';
+import { jobStatusOf } from '../../../jobs/job-status.js';
+import { type JobView, jobViewOf } from '../../../jobs/job-view.js';
+import { isRemoved, REVIVING } from '../../../jobs/run-record.js';
+import { parseRun } from '../../../jobs/run-store.js';
 import { parseRecord } from '../../../lease/attributes.js';
 import { electionKeys, partitionKey } from '../../../lease/key.js';
 

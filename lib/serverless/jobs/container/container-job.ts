@@ -1,6 +1,6 @@
 /** The Lambda handler of a scheduled job whose work is an ECS task. */
 import type { Election } from '../../../election/election.js';
-import { CONTAINERS, type Containers } from '../../../election/jobs/container.js';
+import { CONTAINERS, type Containers } from '../../../jobs/container.js';
 import { writeJobMetrics } from '../metrics.js';
 import { type ScheduledJobOptions, scheduledJob } from '../scheduled-job.js';
 

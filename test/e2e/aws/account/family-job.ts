@@ -1,7 +1,7 @@
 /** Checks a container job that is started by its family, repeats its launch, and is stopped at its timeout. */
 import { type DynamoDBClient, GetItemCommand, UpdateItemCommand } from '@aws-sdk/client-dynamodb';
-import type { JobContainer } from '../../../../lib/election/jobs/run-record.js';
 import type { JobRun, JobStatus } from '../../../../lib/index.js';
+import type { JobContainer } from '../../../../lib/jobs/run-record.js';
 import { partitionKey } from '../../../../lib/lease/key.js';
 import type { EcsTask } from '../../../../lib/serverless/jobs/container/ecs-client.js';
 import type { Provoked } from './alarms.js';

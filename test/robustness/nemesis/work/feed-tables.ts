@@ -5,8 +5,8 @@ import { DynamoDBDocumentClient, GetCommand, type GetCommandOutput, paginateQuer
 import { createTable } from '../../../../lib/dynamo/table.js';
 import { parseFence, parseRecord } from '../../../../lib/lease/attributes.js';
 import { electionKeys, partitionKey } from '../../../../lib/lease/key.js';
+import { isPaused } from '../../../../lib/lease/reasons.js';
 import { engineClient } from '../../../../lib/local/engine/engine.js';
-import { isPaused } from '../../../../lib/names/reasons.js';
 import { until } from '../../../support/until.js';
 import { type Change as ItemChange, Stream } from '../stream.js';
 import type { FeedHistory } from './feed-checker.js';

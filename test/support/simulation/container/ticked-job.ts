@@ -1,6 +1,7 @@
 /** A container job on virtual time. Each tick is a process of its own, with the shipping code and the model of ECS. */
-import { CONTAINERS } from '../../../../lib/election/jobs/container.js';
+
 import type { JobOptions, JobStatus, TenureError } from '../../../../lib/index.js';
+import { CONTAINERS } from '../../../../lib/jobs/container.js';
 import type { ContainerSettings } from '../../../../lib/names/job-container.js';
 import type { Ecs, EcsReply } from '../../../../lib/serverless/jobs/container/ecs-client.js';
 import { ecsContainers } from '../../../../lib/serverless/jobs/container/ecs-containers.js';

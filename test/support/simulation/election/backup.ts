@@ -1,6 +1,6 @@
 /** A model of the thread that renews a job's lease: it has its process's clocks, and runs while the event loop is blocked. */
 import { type Instant, sleep } from '../../../../lib/base/clock.js';
-import type { Backup } from '../../../../lib/election/term/term.js';
+import type { Backup } from '../../../../lib/candidate/term/term.js';
 import type { TermOwnership } from '../../../../lib/lease/store.js';
 import type { Timings } from '../../../../lib/lease/timing.js';
 import type { CandidateNode } from '../../../../lib/simulation/election/node.js';

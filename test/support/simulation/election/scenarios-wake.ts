@@ -1,6 +1,6 @@
 /** Directed scenarios of wake-up datagrams: the round trips that they save, and forged ones. */
-import { OPERATOR_RANK } from '../../../../lib/election/campaign/challenge-rules.js';
-import type { Announcement, ReleaseProof } from '../../../../lib/election/wake/hint.js';
+import { OPERATOR_RANK } from '../../../../lib/candidate/challenge-rules.js';
+import type { Announcement, ReleaseProof } from '../../../../lib/candidate/hint.js';
 import type { Version } from '../../../../lib/lease/record.js';
 import type { AcquireWrite, RenewWrite } from '../../../../lib/lease/store.js';
 import { SimulatedDatagrams } from '../../../../lib/simulation/election/datagrams.js';

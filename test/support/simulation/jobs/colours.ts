@@ -1,7 +1,8 @@
 /** Two deployments of one job, as servers or as functions that start cold at each tick. */
-import { calendarOf } from '../../../../lib/election/jobs/calendar.js';
-import { isUnfinished, spans } from '../../../../lib/election/jobs/unfinished.js';
+
 import type { Election, JobHandler, JobOptions } from '../../../../lib/index.js';
+import { calendarOf } from '../../../../lib/jobs/calendar.js';
+import { isUnfinished, spans } from '../../../../lib/jobs/unfinished.js';
 import { HOUR, JobHosts, MINUTE, SECOND } from './job-hosts.js';
 
 export const KINDS = ['servers', 'cold functions'] as const;

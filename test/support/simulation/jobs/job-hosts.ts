@@ -5,7 +5,6 @@
 
 import { SeededRandom } from '../../../../lib/base/seeded-random.js';
 import type { Item } from '../../../../lib/dynamo/item.js';
-import { keptSchedules } from '../../../../lib/election/jobs/namesakes.js';
 import {
   Election,
   type ElectionOptions,
@@ -14,6 +13,7 @@ import {
   type JobStatus,
   type TenureError,
 } from '../../../../lib/index.js';
+import { keptSchedules } from '../../../../lib/jobs/namesakes.js';
 import { Scheduler } from '../../../../lib/simulation/kernel/scheduler.js';
 import { MemoryTable } from '../../memory-table/memory-table.js';
 

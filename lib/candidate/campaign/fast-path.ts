@@ -1,0 +1,110 @@
+/**
+ * Acquires the version that a wake-up datagram named without reading it first, which saves a round trip. A datagram may
+ * be false, so the condition of each write makes the checks that a reader would have made.
+ */
+import type { Instant } from '../../base/clock.js';
+import type { TenureError } from '../../base/errors.js';
+import { anySet, Latch, type ReadonlyLatch } from '../../base/latch.js';
+import type { Context } from '../../election/context.js';
+import { FREE_REASONS } from '../../lease/reasons.js';
+import type { LeaseRecord, Version } from '../../lease/record.js';
+import type { AcquireWrite, Reply } from '../../lease/store.js';
+import type { Announcement } from '../hint.js';
+import { asTenureError, sendRequest } from '../request.js';
+import type { Observation, RecordWatcher } from '../watch/record-watcher.js';
+import type { Claims, LeaseClaim, WonTerm } from './claims.js';
+import type { HoldOff } from './hold-off.js';
+import { isSecretOf } from './owner-token.js';
+
+/** The extra conditions of an acquisition whose version was named by a datagram and not read. */
+export type Unread = Pick<AcquireWrite, 'freeAfter' | 'ended'>;
+
+/** The methods of `Acquisition` that the fast path shares with the standby's loop. */
+interface AcquisitionSteps {
+  acquire(seen: Observation, stop: ReadonlyLatch, unread: Unread): Promise<WonTerm | undefined>;
+  preparer(claim: LeaseClaim, version: Version): (sent: Instant) => Omit<AcquireWrite, 'seen'> & { mark: string };
+  handleReply(reply: Reply, id: string, claim: LeaseClaim): WonTerm | undefined;
+  backOff(failure: TenureError, stop: ReadonlyLatch): Promise<void>;
+}
+
+export class FastPath {
+  #named: Announcement | undefined;
+  #isNamed = new Latch();
+
+  constructor(
+    private readonly context: Context,
+    private readonly watcher: RecordWatcher,
+    private readonly claims: Claims,
+    private readonly holdOff: HoldOff,
+    private readonly steps: AcquisitionSteps,
+  ) {}
+
+  /** Remembers the version that a datagram has named, until the standby's loop takes it. */
+  onNamed(named: Announcement): void {
+    this.#named = named;
+    this.#isNamed.set();
+  }
+
+  /** Returns and clears the version that a datagram has named. */
+  takeNamed(): Announcement | undefined {
+    const named = this.#named;
+    this.#named = undefined;
+    this.#isNamed = new Latch();
+    return named;
+  }
+
+  /** Resolves with the result of the read, or with undefined as soon as a datagram names a version. */
+  unlessNamed<T>(reads: Promise<T>): Promise<T | undefined> {
+    return Promise.race([reads, anySet(this.#isNamed).then(() => undefined)]);
+  }
+
+  /** Takes the named version: a released lease, or a hand-over that we asked for. */
+  async acquire(named: Announcement, stop: ReadonlyLatch): Promise<WonTerm | undefined> {
+    const { context, steps } = this;
+    const held = this.watcher.observation?.record;
+    const { proof } = named;
+    // A valid proof shows that the holder's work has ended, so our write need not wait for the holder's.
+    const beat = proof && held && isSecretOf(held.attempt, proof.secret) ? proof.beat : undefined;
+    const challenge = this.claims.grantedBy(named);
+    if (challenge === undefined) {
+      if (this.claims.hasTooManyBids) return undefined;
+      const released = this.watcher.announcedRelease(named, this.holdOff.untilFor(held));
+      const unread: Unread =
+        beat === undefined
+          ? { freeAfter: FREE_REASONS }
+          : { freeAfter: ['resigned'], ended: { beat, reason: 'resigned' } };
+      return released && steps.acquire(released, stop, unread);
+    }
+    const { id } = context;
+    try {
+      const reply = await (beat !== undefined && held?.term === challenge.term
+        ? this.#takeHandOver(challenge, held, beat)
+        : this.#renewHandOver(challenge));
+      return steps.handleReply(reply, id, challenge);
+    } catch (cause) {
+      await steps.backOff(asTenureError(cause, `Accepting the hand-over of election "${context.election}"`), stop);
+      return undefined;
+    }
+  }
+
+  /** Writes the hand-over in place of the leader, whose work ended at `beat`. */
+  #takeHandOver(challenge: LeaseClaim, { holder, ...held }: LeaseRecord, beat: number): Promise<Reply> {
+    const prepare = this.steps.preparer(challenge, { term: challenge.term + 1, beat: 0 });
+    const seen = { ...held, beat: beat + 1, previous: holder };
+    return sendRequest(this.context, 'acquire', (options, sent) =>
+      this.context.store.acquire(
+        { ...prepare(sent), seen, freeAfter: ['resigned'], ended: { beat, reason: 'yielded' } },
+        options,
+      ),
+    );
+  }
+
+  /** Renews a term that the leader says it has handed over. */
+  #renewHandOver(challenge: LeaseClaim): Promise<Reply> {
+    const prepare = this.steps.preparer(challenge, { term: challenge.term + 1, beat: 1 });
+    return sendRequest(this.context, 'renew', (options, sent) => {
+      const { mark, ...write } = prepare(sent);
+      return this.context.store.renew({ ...write, beat: 1, marks: { known: [], next: mark }, unread: true }, options);
+    });
+  }
+}

@@ -1,0 +1,154 @@
+/** The calls of one `Election` that run a job. */
+import { sleep } from '../base/clock.js';
+import { isTenureError, TenureError } from '../base/errors.js';
+import { firstOf, type ReadonlyLatch } from '../base/latch.js';
+import { badOption } from '../base/option-checks.js';
+import type { Candidate } from '../candidate/campaign/candidate.js';
+import { asTenureError } from '../candidate/request.js';
+import type { Context } from '../election/context.js';
+import { isSameSchedule } from './calendar.js';
+import type { Job, RunOnceResult } from './job-options.js';
+import { KeptSettings } from './kept-settings.js';
+import { keptSchedules, namesakeError, refuseNamesake, type Scheduling } from './namesakes.js';
+import { type CallOutcome, PeriodicRun, POLL_MS } from './periodic-run.js';
+import { Plan } from './plan.js';
+import { RunQueue } from './run-queue.js';
+import type { RunRecord, RunStore } from './run-record.js';
+import { RunReports } from './run-reports.js';
+import { RunRequests } from './run-requests.js';
+
+/** Admits one campaign at a time. The caller must call `finish`. */
+type StartCampaign = (signal: AbortSignal | undefined) => { stop: ReadonlyLatch; finish: () => void };
+
+/** After a rerun, a host polls this often for one usual interval, because the next of a series may follow. */
+const POLL_AFTER_RERUN_MS = 1_000;
+
+export class Jobs {
+  readonly #queue = new RunQueue();
+  readonly #kept = new KeptSettings();
+  #isScheduling = false;
+  /** The calls of `runOnce()` and `runDue()` that are in progress. */
+  readonly #calls = new Set<Job>();
+  /** The job of the call that is campaigning or running. */
+  #current: Job | undefined;
+  /** Whether the latest read found a damaged list of unfinished firings. */
+  #isListDamaged = false;
+  /** When the schedule last completed a rerun, on the monotonic clock. */
+  #rerunEndedAt = Number.NEGATIVE_INFINITY;
+
+  constructor(
+    private readonly context: Context,
+    private readonly candidate: Candidate,
+    private readonly closed: ReadonlyLatch,
+    private readonly startCampaign: StartCampaign,
+  ) {}
+
+  /** @throws TenureError `BadOption` if the election has an injected store, but none for runs */
+  get store(): RunStore {
+    const { runStore } = this.context;
+    if (runStore !== undefined) return runStore;
+    throw badOption('`effects.runs`', 'given together with `effects.store` for a scheduled job', undefined);
+  }
+
+  /** Whether the current call releases the lease by itself after a shutdown, once its try has ended. */
+  get finishesOnShutdown(): boolean {
+    return this.#current?.finishOnShutdown === true;
+  }
+
+  async runOnce(job: Job): Promise<RunOnceResult> {
+    return this.#callOnce(job, new Plan(this.context, job));
+  }
+
+  async runDue(job: Job): Promise<RunOnceResult> {
+    return this.#callOnce(job, new Plan(this.context, job, this.#kept));
+  }
+
+  /** A schedule may change between calls. Two at once are two jobs, and one of them would be skipped as done. */
+  async #callOnce(job: Job, plan: Plan): Promise<RunOnceResult> {
+    const isOther = ({ calendar }: Job) => !isSameSchedule(calendar.schedule, job.calendar.schedule);
+    if ([...this.#calls].some(isOther)) throw namesakeError(this.context.election);
+    this.#calls.add(job);
+    return resultOf(await this.#call(job, plan).finally(() => this.#calls.delete(job)));
+  }
+
+  async schedule(job: Job): Promise<void> {
+    const { clock, election } = this.context;
+    if (this.#isScheduling) {
+      throw new TenureError('Busy', `Election "${election}" already keeps a schedule. Give each job its own election.`);
+    }
+    this.#isScheduling = true;
+    const stop = firstOf(job.signal, this.closed);
+    const own: Scheduling = { context: this.context, job, stop };
+    const onRead = (record: RunRecord): void => {
+      if (!keptSchedules().has(own)) return; // a read can outlast the call
+      refuseNamesake(own, record);
+      this.context.onRunRecord?.(record, clock.now().wall);
+    };
+    keptSchedules().add(own);
+    try {
+      do await sleep(clock, await this.#step(job, onRead), stop);
+      while (!stop.isSet);
+    } finally {
+      stop.release();
+      this.#isScheduling = false;
+      keptSchedules().delete(own);
+      this.context.onRunRecord?.(undefined, clock.now().wall);
+    }
+  }
+
+  /** Runs what is due, and returns the time until the next step. */
+  async #step(job: Job, onRead: (record: RunRecord) => void): Promise<number> {
+    const { clock, emitter, election } = this.context;
+    try {
+      const outcome = await this.#call(job, new Plan(this.context, job, this.#kept), onRead);
+      if (outcome.is === 'thrown') outcome.report();
+      const { mono, wall } = clock.now();
+      if (outcome.is === 'done' && outcome.isRerun) this.#rerunEndedAt = mono;
+      if (outcome.is !== 'skipped') return 0;
+      const nextAt = job.calendar.nextAfter(outcome.periodAt) ?? Number.POSITIVE_INFINITY;
+      const pollMs = mono - this.#rerunEndedAt < POLL_MS ? POLL_AFTER_RERUN_MS : POLL_MS;
+      return Math.min(pollMs, Math.max(0, Math.ceil(nextAt - wall)));
+    } catch (cause) {
+      if (isTenureError(cause) && ['Busy', 'Closed', 'BadOption'].includes(cause.code)) throw cause;
+      const error = asTenureError(cause, `The schedule of election "${election}"`);
+      emitter.emit('error', error);
+      emitter.warnIfNoListener(error);
+      return POLL_MS;
+    }
+  }
+
+  async #call(job: Job, plan: Plan, onRead?: (record: RunRecord) => void): Promise<CallOutcome> {
+    const { context, candidate } = this;
+    const requests = new RunRequests(context, this.store, (record) => {
+      this.#reportDamage(record);
+      onRead?.(record);
+    });
+    const periodAt = plan.periodAt();
+    try {
+      const outcome = await this.#queue.inTurn(periodAt, [job.signal, this.closed], (superseded) => {
+        const { stop, finish } = this.startCampaign(job.signal);
+        this.#current = job;
+        return new PeriodicRun(context, requests, candidate, job, plan, stop).run(superseded).finally(() => {
+          this.#current = undefined;
+          finish();
+        });
+      });
+      return typeof outcome === 'string' ? { is: 'skipped', why: outcome, periodAt } : outcome;
+    } finally {
+      await context.expiryTimers.settled(); // Lambda freezes the process once the handler returns
+    }
+  }
+
+  /** Reports a damaged list once, however many reads find it before it is replaced. */
+  #reportDamage({ unfinished }: RunRecord): void {
+    const isDamaged = unfinished?.isDamaged === true;
+    if (isDamaged && !this.#isListDamaged) new RunReports(this.context, undefined).damagedList();
+    this.#isListDamaged = isDamaged;
+  }
+}
+
+function resultOf(outcome: CallOutcome): RunOnceResult {
+  if (outcome.is === 'thrown') throw outcome.error;
+  const period = new Date(outcome.periodAt);
+  return outcome.is === 'done' ? { ran: true, period, term: outcome.term } : { ran: false, period, why: outcome.why };
+}

@@ -1,0 +1,70 @@
+/** The end of an operator's pause of a job: the wait for its run, during which pending requests are held back. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { readWhileWaiting } from '../base/read-while-waiting.js';
+import type { Election } from '../election/election.js';
+import { type JobStatus, mayBeWorking } from './job-status.js';
+
+/** How often an operator reads the job while waiting. */
+export const JOB_POLL_MS = 500;
+
+export interface PauseWait {
+  readonly timeoutMs: number;
+  /** Called once, if there is a run to wait for. */
+  readonly onWait: () => void;
+  /** Ends the wait as its timeout does, and holds back no request afterwards. */
+  readonly signal?: AbortSignal;
+}
+
+export interface PauseEnd {
+  /** Only `idle` says that nothing of the job is working, or will start. */
+  readonly is: 'idle' | 'resumed' | 'removed' | 'timedOut';
+  /** The last status that was read. */
+  readonly job: JobStatus;
+}
+
+/** @param paused the status after the pause */
+export async function untilIdle(election: Election, paused: JobStatus, wait: PauseWait): Promise<PauseEnd> {
+  const until = performance.now() + wait.timeoutMs;
+  const mayBeAlive = watchCrashedRun(election);
+  const isBusy = async (job: JobStatus) =>
+    mayBeWorking(job) || ((await readWhileWaiting(until, () => mayBeAlive(job))) ?? true);
+  let job = paused;
+  let isWaiting = false;
+  while (job.pausedAt !== undefined) {
+    // A host would start a pending request right after its run, or whenever it is back.
+    const hasRequests = job.requestedAt !== undefined || job.reruns !== undefined;
+    if (hasRequests && !wait.signal?.aborted) {
+      const parked = await readWhileWaiting(until, () => election.internals.parkRequests());
+      if (parked === undefined) {
+        await sleep(JOB_POLL_MS);
+        continue;
+      }
+      job = parked;
+      if (job.pausedAt === undefined) break;
+    }
+    if (!(await isBusy(job)) && !wait.signal?.aborted) return { is: 'idle', job };
+    if (performance.now() >= until || wait.signal?.aborted) return { is: 'timedOut', job };
+    if (!isWaiting) wait.onWait();
+    isWaiting = true;
+    await sleep(JOB_POLL_MS);
+    const read = (await readWhileWaiting(until, async () => ({ job: await election.jobStatus() }))) ?? { job };
+    if (read.job === undefined) return { is: 'removed', job };
+    job = read.job;
+  }
+  return { is: 'resumed', job };
+}
+
+/**
+ * A status calls a run crashed by comparing wall clocks, which may be wrong. The returned function says that such a run
+ * may be alive until its lease is free, or has had no heartbeat for its whole length.
+ */
+function watchCrashedRun(election: Election): (job: JobStatus) => Promise<boolean> {
+  let seen = { beat: Number.NaN, at: 0 };
+  return async ({ runs }) => {
+    if (!runs.some(({ outcome }) => outcome === 'crashed')) return false;
+    const { holder, term, beat, leaseMs = 0 } = await election.leader();
+    if (holder === undefined || !runs.some((run) => run.term === term && run.outcome === 'crashed')) return false;
+    if (beat !== seen.beat) seen = { beat, at: performance.now() };
+    return performance.now() - seen.at < leaseMs;
+  };
+}
