@@ -1,6 +1,6 @@
 /** `npm start`: candidates elect a leader. In a terminal the user injects the faults; otherwise the tour does. */
 import { Election } from '../../lib/election/election.js';
-import { OBSERVER_TIMINGS } from '../../lib/election/options.js';
+import { OBSERVER_TIMINGS } from '../../lib/lease/timing.js';
 import type { Stage } from '../stage.js';
 import { runTour } from '../tour.js';
 import { CandidateGroup } from './candidate-group.js';

@@ -36,3 +36,6 @@ export function cloneId(id: string, random: Random): string {
   while (Buffer.byteLength(stem + suffix) > MAX_ID_BYTES || !isPlain(stem)) stem = stem.slice(0, -1);
   return stem + suffix;
 }
+
+/** The prefix of a candidate or member id that contains an ECS task id. Release on crash matches ids by it. */
+export const TASK_PREFIX = 'task-';

@@ -7,8 +7,8 @@ import { bindContext } from '../base/async-context.js';
 import { isCredentialLapse, show, TenureError } from '../base/errors.js';
 import { messageOf } from '../base/thrown.js';
 import type { Trace } from '../base/trace.js';
-import type { JobRun } from '../jobs/run-record.js';
 import type { LostReason } from '../lease/outcome.js';
+import type { JobRun } from '../names/job-run.js';
 import type { Challenger, LeaderStatus } from './leader-status.js';
 
 /**

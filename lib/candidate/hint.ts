@@ -39,3 +39,9 @@ export function parseHint(text: string): Hint | undefined {
   const hint = { election, term: Number(term), beat: Number(beat), turn: Number(turn) };
   return secret === undefined ? hint : { ...hint, proof: { secret, beat: Number(lastBeat) } };
 }
+
+/** A candidate that listens for hints, and its address. */
+export interface WakeTarget {
+  readonly id: string;
+  readonly wakeAt: string;
+}

@@ -6,9 +6,9 @@ import type { Instant } from '../base/clock.js';
 import { internalError, isBug, isTenureError, show, TenureError } from '../base/errors.js';
 import { type HedgedCall, hedge, hedgePolicy } from '../base/hedge.js';
 import { wasOccupied } from '../dynamo/occupied.js';
-import type { Context } from '../election/context.js';
 import type { LeaseRecord } from '../lease/record.js';
 import type { Reply } from '../lease/store.js';
+import type { Context } from './context.js';
 import type { Operation } from './events.js';
 
 /**

@@ -1,7 +1,9 @@
 /** Finds and undoes what a host has recorded while its clock was ahead. */
+
+import type { JobRun } from '../names/job-run.js';
 import type { Calendar } from './calendar.js';
 import { asCrashed, runsOf } from './run-history.js';
-import type { FiringRange, JobRun, RunRecord } from './run-record.js';
+import type { FiringRange, RunRecord } from './run-record.js';
 
 /** The clock skew between hosts that is not reported. */
 export const TOLERATED_SKEW_MS = 300_000;

@@ -1,9 +1,10 @@
 /** A try that runs as an ECS task. It outlives the call that started it, so the run record keeps others out, and not the lease. */
 import type { ReadonlyLatch } from '../base/latch.js';
-import type { Context } from '../election/context.js';
+import type { Context } from '../candidate/context.js';
+import type { JobRun } from '../names/job-run.js';
 import type { Calendar } from './calendar.js';
 import { trimmed, withEnd } from './run-history.js';
-import type { JobContainer, JobRun, RunRecord } from './run-record.js';
+import type { JobContainer, RunRecord } from './run-record.js';
 import type { RunReports } from './run-reports.js';
 import type { RunRequests } from './run-requests.js';
 

@@ -1,9 +1,11 @@
 /** The decisions about a firing: whether it is due, which firings were missed before it, and how long it may take. */
+
+import type { JobRun } from '../names/job-run.js';
 import { type Calendar, isSameSchedule, storedCalendar } from './calendar.js';
 import { isFarAhead, nextToRun, ranAheadUntil } from './clock-ahead.js';
 import type { Job, SkipReason } from './job-options.js';
 import { runsOf } from './run-history.js';
-import type { JobRun, RecordedSchedule, RunRecord } from './run-record.js';
+import type { RecordedSchedule, RunRecord } from './run-record.js';
 
 export const HOUR_MS = 3_600_000;
 /** Schedulers and polling hosts may be a minute late. */

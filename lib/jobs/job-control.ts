@@ -1,15 +1,17 @@
 /** An operator's view of a job, and the actions on it. They need no lease, and give up when the table does not answer. */
+
 import { advised } from '../base/advised-command.js';
 import { TenureError } from '../base/errors.js';
 import { Latch, type ReadonlyLatch } from '../base/latch.js';
 import { checkFlag, checkKeys, checkMs } from '../base/option-checks.js';
+import type { Context } from '../candidate/context.js';
 import { readNow } from '../candidate/request.js';
-import type { Context } from '../election/context.js';
 import { isPaused } from '../lease/reasons.js';
 import type { LeaseRecord } from '../lease/record.js';
 import { storedCalendar } from './calendar.js';
 import { blockedUntil, isFarAhead, TOLERATED_SKEW_MS, unblocked } from './clock-ahead.js';
 import { withContainer } from './container.js';
+import { type JobContext, runStoreOf } from './context.js';
 import { missedUntil, runsEveryPeriod } from './due.js';
 import { MAX_TRIES } from './job-options.js';
 import { isAlive, type JobStatus, jobStatusOf, mayBeWorking, OVERDUE_MS } from './job-status.js';
@@ -25,7 +27,6 @@ import {
   pendingReruns,
   REMOVED_MARK,
   type RunRecord,
-  type RunStore,
   rerunKey,
   rerunRequestedAt,
   rerunsNamed,
@@ -250,21 +251,22 @@ function runningError(
 }
 
 /** @returns whether there was a job */
-export async function removeJob(context: Context, store: RunStore): Promise<boolean> {
-  if ((await readJob(context, store)) === undefined) return false;
-  await actOnJob(context, store, REMOVE);
+export async function removeJob(context: JobContext): Promise<boolean> {
+  if ((await readJob(context)) === undefined) return false;
+  await actOnJob(context, REMOVE);
   return true;
 }
 
-export async function readJob(context: Context, store: RunStore): Promise<JobStatus | undefined> {
+export async function readJob(context: JobContext): Promise<JobStatus | undefined> {
+  const store = runStoreOf(context);
   const lease = await readNow(context);
   const { stored } = await withinTimeout(context, (until) => new RunRequests(context, store).read(until));
   return stored && !isRemoved(stored) ? jobStatusOf(stored, lease, context.clock.now().wall) : undefined;
 }
 
 /** Creates the record if there is none, so that a job can be paused before its first deployment. */
-export async function actOnJob(context: Context, store: RunStore, action: Action | IdleAction): Promise<JobStatus> {
-  const requests = new RunRequests(context, store);
+export async function actOnJob(context: JobContext, action: Action | IdleAction): Promise<JobStatus> {
+  const requests = new RunRequests(context, runStoreOf(context));
   const lease = await readNow(context);
   const record = await withinTimeout(context, async (until) => {
     let changes: Partial<RunRecord> | undefined;

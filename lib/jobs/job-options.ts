@@ -1,7 +1,14 @@
 /** The options and results of `Election.runOnce`, `runDue` and `schedule`. */
-import { badOption, checkFlag, checkHandler, checkInteger, checkKeys, checkMs } from '../base/option-checks.js';
+import {
+  badOption,
+  checkFlag,
+  checkHandler,
+  checkInteger,
+  checkKeys,
+  checkMs,
+  checkSignal,
+} from '../base/option-checks.js';
 import type { Leadership } from '../candidate/term/leadership.js';
-import { checkSignal } from '../election/election-calls.js';
 import { type Calendar, calendarOf } from './calendar.js';
 import { CONTAINERS, type Containers } from './container.js';
 import { REMOTE, type Remote } from './remote.js';

@@ -2,6 +2,7 @@
 
 import { isPaused } from '../lease/reasons.js';
 import type { LeaseRecord } from '../lease/record.js';
+import type { JobRun } from '../names/job-run.js';
 import { type JobSchedule, storedCalendar } from './calendar.js';
 import { blockedUntil, isFarAhead, nextToRun } from './clock-ahead.js';
 import { timeoutAt } from './container.js';
@@ -11,7 +12,6 @@ import { unparkedIfResumed, withParked } from './parked-requests.js';
 import { isHeld } from './remote.js';
 import { asCrashed, decisiveRun, isOpenFailure, runsOf, unfinishedRun } from './run-history.js';
 import {
-  type JobRun,
   pendingRequest,
   pendingReruns,
   type RunRecord,

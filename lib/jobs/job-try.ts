@@ -3,13 +3,14 @@ import { every } from '../base/clock.js';
 import { isTenureError } from '../base/errors.js';
 import { anySet, Latch, type ReadonlyLatch } from '../base/latch.js';
 import { plainText } from '../base/plain-text.js';
+import type { Context } from '../candidate/context.js';
 import type { Leadership } from '../candidate/term/leadership.js';
 import type { Term } from '../candidate/term/term.js';
-import type { Context } from '../election/context.js';
+import type { JobRun } from '../names/job-run.js';
 import type { Job } from './job-options.js';
 import type { Hold } from './remote.js';
 import { runsOf, unfinishedRun, withEnd } from './run-history.js';
-import type { JobRun, RunRecord } from './run-record.js';
+import type { RunRecord } from './run-record.js';
 import { describeError, type RunReports } from './run-reports.js';
 import type { RunRequests } from './run-requests.js';
 

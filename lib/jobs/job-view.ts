@@ -1,10 +1,11 @@
 /** A scheduled job in words and with its health, as the console and the CLI show it. */
 import { formatDuration, formatTime } from '../base/durations.js';
 import { plainText } from '../base/plain-text.js';
+import type { JobRun } from '../names/job-run.js';
 import { type JobSchedule, MAX_COUNTED } from './calendar.js';
 import { type JobStatus, OVERDUE_MS } from './job-status.js';
 import { decisiveRun, isOpenFailure } from './run-history.js';
-import type { JobRun, UnfinishedFirings } from './run-record.js';
+import type { UnfinishedFirings } from './run-record.js';
 import { countOf } from './unfinished.js';
 
 export const JOB_HEALTHS = ['ok', 'failed', 'overdue', 'paused'] as const;

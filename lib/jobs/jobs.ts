@@ -1,24 +1,22 @@
 /** The calls of one `Election` that run a job. */
+
 import { sleep } from '../base/clock.js';
 import { isTenureError, TenureError } from '../base/errors.js';
-import { firstOf, type ReadonlyLatch } from '../base/latch.js';
-import { badOption } from '../base/option-checks.js';
+import { firstOf } from '../base/latch.js';
+import type { Admission } from '../candidate/campaign/admission.js';
 import type { Candidate } from '../candidate/campaign/candidate.js';
 import { asTenureError } from '../candidate/request.js';
-import type { Context } from '../election/context.js';
 import { isSameSchedule } from './calendar.js';
+import { type JobContext, runStoreOf } from './context.js';
 import type { Job, RunOnceResult } from './job-options.js';
 import { KeptSettings } from './kept-settings.js';
 import { keptSchedules, namesakeError, refuseNamesake, type Scheduling } from './namesakes.js';
 import { type CallOutcome, PeriodicRun, POLL_MS } from './periodic-run.js';
 import { Plan } from './plan.js';
 import { RunQueue } from './run-queue.js';
-import type { RunRecord, RunStore } from './run-record.js';
+import type { RunRecord } from './run-record.js';
 import { RunReports } from './run-reports.js';
 import { RunRequests } from './run-requests.js';
-
-/** Admits one campaign at a time. The caller must call `finish`. */
-type StartCampaign = (signal: AbortSignal | undefined) => { stop: ReadonlyLatch; finish: () => void };
 
 /** After a rerun, a host polls this often for one usual interval, because the next of a series may follow. */
 const POLL_AFTER_RERUN_MS = 1_000;
@@ -37,18 +35,10 @@ export class Jobs {
   #rerunEndedAt = Number.NEGATIVE_INFINITY;
 
   constructor(
-    private readonly context: Context,
+    private readonly context: JobContext,
     private readonly candidate: Candidate,
-    private readonly closed: ReadonlyLatch,
-    private readonly startCampaign: StartCampaign,
+    private readonly admission: Admission,
   ) {}
-
-  /** @throws TenureError `BadOption` if the election has an injected store, but none for runs */
-  get store(): RunStore {
-    const { runStore } = this.context;
-    if (runStore !== undefined) return runStore;
-    throw badOption('`effects.runs`', 'given together with `effects.store` for a scheduled job', undefined);
-  }
 
   /** Whether the current call releases the lease by itself after a shutdown, once its try has ended. */
   get finishesOnShutdown(): boolean {
@@ -77,7 +67,7 @@ export class Jobs {
       throw new TenureError('Busy', `Election "${election}" already keeps a schedule. Give each job its own election.`);
     }
     this.#isScheduling = true;
-    const stop = firstOf(job.signal, this.closed);
+    const stop = firstOf(job.signal, this.admission.closed);
     const own: Scheduling = { context: this.context, job, stop };
     const onRead = (record: RunRecord): void => {
       if (!keptSchedules().has(own)) return; // a read can outlast the call
@@ -119,14 +109,14 @@ export class Jobs {
 
   async #call(job: Job, plan: Plan, onRead?: (record: RunRecord) => void): Promise<CallOutcome> {
     const { context, candidate } = this;
-    const requests = new RunRequests(context, this.store, (record) => {
+    const requests = new RunRequests(context, runStoreOf(context), (record) => {
       this.#reportDamage(record);
       onRead?.(record);
     });
     const periodAt = plan.periodAt();
     try {
-      const outcome = await this.#queue.inTurn(periodAt, [job.signal, this.closed], (superseded) => {
-        const { stop, finish } = this.startCampaign(job.signal);
+      const outcome = await this.#queue.inTurn(periodAt, [job.signal, this.admission.closed], (superseded) => {
+        const { stop, finish } = this.admission.start(job.signal);
         this.#current = job;
         return new PeriodicRun(context, requests, candidate, job, plan, stop).run(superseded).finally(() => {
           this.#current = undefined;

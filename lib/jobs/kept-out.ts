@@ -1,6 +1,6 @@
 /** Notices that a job cannot start because permanent work leads its election. */
 import { isTermOfOneRun } from '../candidate/campaign/owner-token.js';
-import type { Context } from '../election/context.js';
+import type { Context } from '../candidate/context.js';
 import { OVERDUE_MS } from './job-status.js';
 import { unfinishedRun } from './run-history.js';
 import type { RunRecord } from './run-record.js';

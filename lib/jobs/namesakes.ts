@@ -5,9 +5,8 @@
 import { TenureError } from '../base/errors.js';
 import type { ReadonlyLatch } from '../base/latch.js';
 import { processWide } from '../base/process-wide.js';
-import { isOwnDefaultId } from '../candidate/candidate-id.js';
-import type { Context } from '../election/context.js';
-import { TASK_PREFIX } from '../election/environment.js';
+import { isOwnDefaultId, TASK_PREFIX } from '../candidate/candidate-id.js';
+import type { Context } from '../candidate/context.js';
 import { isSameSchedule } from './calendar.js';
 import type { Job } from './job-options.js';
 import { NO_RUN, type RunRecord } from './run-record.js';

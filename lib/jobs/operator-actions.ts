@@ -1,8 +1,10 @@
 /** The actions on a job that the command and the console offer, and the rules by which both refuse them. */
+
 import { formatTime } from '../base/durations.js';
 import { plainText } from '../base/plain-text.js';
-import type { Election } from '../election/election.js';
+import type { JobContext } from './context.js';
 import type { RerunOptions } from './job-control.js';
+import { actOnJob, PAUSE, REQUEST_RUN, RESUME, rerunOf } from './job-control.js';
 import type { JobStatus } from './job-status.js';
 import { failedFiring, failedFiringText } from './job-view.js';
 import type { FiringRange, UnfinishedFirings } from './run-record.js';
@@ -28,28 +30,28 @@ export class JobRefusal extends Error {
  * @param before the status that shows that the job exists. An action would otherwise create it
  * @throws JobRefusal, TenureError
  */
-export async function operateJob(election: Election, before: JobStatus, request: JobRequest): Promise<JobStatus> {
+export async function operateJob(context: JobContext, before: JobStatus, request: JobRequest): Promise<JobStatus> {
   // Nothing starts in a window. Its `tenure resume` would also end a pause, in the middle of this operator's work.
   if (before.electionPausedBy !== undefined) {
     throw new JobRefusal(
       'maintenanceWindow',
-      `${election.name} was already paused for a maintenance window, by ${plainText(before.electionPausedBy)}. ` +
+      `${context.election} was already paused for a maintenance window, by ${plainText(before.electionPausedBy)}. ` +
         'Ask that operator, because the end of their pause lets the job run.',
     );
   }
   switch (request.action) {
     case 'pause':
-      return election.pauseJob();
+      return actOnJob(context, PAUSE);
     case 'resume':
-      return election.resumeJob();
+      return actOnJob(context, RESUME);
     case 'run': {
       const failedAt = failedFiring(before);
       if (failedAt !== undefined && !request.newKey) throw new JobRefusal('failedFiring', failedFiringText(failedAt));
-      return election.requestRun();
+      return actOnJob(context, REQUEST_RUN);
     }
     case 'rerun': {
       const { firingAt, backfill, ifUnfinished } = request;
-      return election.rerunJob(new Date(firingAt), { backfill, ifUnfinished });
+      return actOnJob(context, rerunOf(new Date(firingAt), { backfill, ifUnfinished }));
     }
   }
 }

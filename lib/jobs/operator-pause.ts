@@ -1,7 +1,12 @@
 /** The end of an operator's pause of a job: the wait for its run, during which pending requests are held back. */
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import { readWhileWaiting } from '../base/read-while-waiting.js';
-import type { Election } from '../election/election.js';
+import { readNow } from '../candidate/request.js';
+import { AgeTracker } from '../lease/observed-age.js';
+import { versionKey } from '../lease/record.js';
+import type { JobContext } from './context.js';
+import { actOnJob, PARK_REQUESTS, readJob } from './job-control.js';
 import { type JobStatus, mayBeWorking } from './job-status.js';
 
 /** How often an operator reads the job while waiting. */
@@ -23,9 +28,9 @@ export interface PauseEnd {
 }
 
 /** @param paused the status after the pause */
-export async function untilIdle(election: Election, paused: JobStatus, wait: PauseWait): Promise<PauseEnd> {
+export async function untilIdle(context: JobContext, paused: JobStatus, wait: PauseWait): Promise<PauseEnd> {
   const until = performance.now() + wait.timeoutMs;
-  const mayBeAlive = watchCrashedRun(election);
+  const mayBeAlive = watchCrashedRun(context);
   const isBusy = async (job: JobStatus) =>
     mayBeWorking(job) || ((await readWhileWaiting(until, () => mayBeAlive(job))) ?? true);
   let job = paused;
@@ -34,7 +39,7 @@ export async function untilIdle(election: Election, paused: JobStatus, wait: Pau
     // A host would start a pending request right after its run, or whenever it is back.
     const hasRequests = job.requestedAt !== undefined || job.reruns !== undefined;
     if (hasRequests && !wait.signal?.aborted) {
-      const parked = await readWhileWaiting(until, () => election.internals.parkRequests());
+      const parked = await readWhileWaiting(until, () => actOnJob(context, PARK_REQUESTS));
       if (parked === undefined) {
         await sleep(JOB_POLL_MS);
         continue;
@@ -47,7 +52,7 @@ export async function untilIdle(election: Election, paused: JobStatus, wait: Pau
     if (!isWaiting) wait.onWait();
     isWaiting = true;
     await sleep(JOB_POLL_MS);
-    const read = (await readWhileWaiting(until, async () => ({ job: await election.jobStatus() }))) ?? { job };
+    const read = (await readWhileWaiting(until, async () => ({ job: await readJob(context) }))) ?? { job };
     if (read.job === undefined) return { is: 'removed', job };
     job = read.job;
   }
@@ -58,13 +63,14 @@ export async function untilIdle(election: Election, paused: JobStatus, wait: Pau
  * A status calls a run crashed by comparing wall clocks, which may be wrong. The returned function says that such a run
  * may be alive until its lease is free, or has had no heartbeat for its whole length.
  */
-function watchCrashedRun(election: Election): (job: JobStatus) => Promise<boolean> {
-  let seen = { beat: Number.NaN, at: 0 };
+function watchCrashedRun(context: JobContext): (job: JobStatus) => Promise<boolean> {
+  const ages = new AgeTracker(context.timings.drift);
   return async ({ runs }) => {
     if (!runs.some(({ outcome }) => outcome === 'crashed')) return false;
-    const { holder, term, beat, leaseMs = 0 } = await election.leader();
-    if (holder === undefined || !runs.some((run) => run.term === term && run.outcome === 'crashed')) return false;
-    if (beat !== seen.beat) seen = { beat, at: performance.now() };
-    return performance.now() - seen.at < leaseMs;
+    const lease = await readNow(context);
+    if (lease?.holder === undefined || !runs.some((run) => run.term === lease.term && run.outcome === 'crashed'))
+      return false;
+    const hasExpired = ages.beginRead(context.clock.now());
+    return !hasExpired(versionKey(lease), lease.leaseMs);
   };
 }

@@ -1,5 +1,6 @@
 /** Decides the next step of one call from the run record, and builds the record's next version. It sends no requests. */
-import type { Context } from '../election/context.js';
+import type { Context } from '../candidate/context.js';
+import type { JobRun } from '../names/job-run.js';
 import { isSameSchedule } from './calendar.js';
 import { catchUpToRecord, firingToCatchUp, startedSeries } from './catch-up.js';
 import { withoutFarTimes } from './clock-ahead.js';
@@ -21,7 +22,6 @@ import { isHeld } from './remote.js';
 import { asCrashed, runsOf, trimmed, unfinishedRun, withEarlierMissed } from './run-history.js';
 import {
   type FiringRange,
-  type JobRun,
   pendingRequest,
   pendingReruns,
   type RecordedSchedule,

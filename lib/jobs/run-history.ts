@@ -1,5 +1,7 @@
 /** The list of a job's last runs. */
-import type { JobRun, RunRecord } from './run-record.js';
+
+import type { JobRun } from '../names/job-run.js';
+import type { RunRecord } from './run-record.js';
 
 const MAX_RUNS = 10;
 /** Keeps the item within one read unit. */

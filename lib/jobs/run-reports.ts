@@ -4,9 +4,10 @@ import { advised } from '../base/advised-command.js';
 import { formatDuration } from '../base/durations.js';
 import { TenureError } from '../base/errors.js';
 import { describeThrown } from '../base/thrown.js';
-import type { Context } from '../election/context.js';
+import type { Context } from '../candidate/context.js';
+import type { JobRun } from '../names/job-run.js';
 import { type Calendar, MAX_COUNTED } from './calendar.js';
-import type { JobContainer, JobRun, RunRecord } from './run-record.js';
+import type { JobContainer, RunRecord } from './run-record.js';
 
 const iso = (time: number): string => new Date(time).toISOString();
 

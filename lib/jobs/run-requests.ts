@@ -2,9 +2,9 @@
 import { isTenureError, isTransient } from '../base/errors.js';
 import { anySet, Latch, type ReadonlyLatch } from '../base/latch.js';
 import { retry } from '../base/retry.js';
+import type { Context } from '../candidate/context.js';
 import { OutageWarning } from '../candidate/outage-warning.js';
 import { sendRequest } from '../candidate/request.js';
-import type { Context } from '../election/context.js';
 import { unparkedIfResumed, withChanges } from './parked-requests.js';
 import { NO_RUN, type RunRecord, type RunStore, withoutTry } from './run-record.js';
 

@@ -15,12 +15,12 @@ import { type Attributes, integer, malformed, optional, parse, required, text, t
 import { type Sender, sendCommand } from '../dynamo/send.js';
 import { partitionKey } from '../lease/key.js';
 import type { Reply } from '../lease/store.js';
+import type { JobRun } from '../names/job-run.js';
 import { storedCalendar } from './calendar.js';
 import {
   changesOf,
   type FiringRange,
   type JobContainer,
-  type JobRun,
   type RecordedSchedule,
   type RivalSchedule,
   type RunRecord,

@@ -101,3 +101,6 @@ export function checkExpiry(since: Instant, now: Instant, leaseMs: number, drift
   if (mono - (now.wall - since.wall) > drift * Math.min(leaseMs, MAX_LEASE_MS)) return 'restart';
   return mono >= waitMs(leaseMs, drift) ? 'expired' : 'watching';
 }
+
+/** Timings for a process that never leads. It has no lease to lose, so it can use a long request timeout. */
+export const OBSERVER_TIMINGS = { leaseMs: 30_000, renewMs: 8_000, stepDownMs: 200, requestTimeoutMs: 3_000 };

@@ -2,9 +2,8 @@
 
 import { show, TenureError } from '../base/errors.js';
 import { firstOf } from '../base/latch.js';
-import { badOption, checkInteger } from '../base/option-checks.js';
+import { badOption, checkInteger, checkSignal } from '../base/option-checks.js';
 import { isPlain } from '../base/plain-text.js';
-import { checkSignal } from '../election/election-calls.js';
 import { type RecipeContext, type RecipeEffects, type RecipeOptions, recipeContext } from './context.js';
 import { type Arrivals, RecipeItem } from './dynamodb.js';
 import { expiresAt } from './expiry.js';

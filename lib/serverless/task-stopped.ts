@@ -4,8 +4,8 @@
  */
 import * as z from 'zod/mini';
 import { show } from '../base/errors.js';
+import { TASK_PREFIX } from '../candidate/candidate-id.js';
 import type { Election } from '../election/election.js';
-import { TASK_PREFIX } from '../election/environment.js';
 
 const STOPPED = z.object({
   source: z.literal('aws.ecs'),

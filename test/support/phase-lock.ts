@@ -6,10 +6,10 @@
 import type { Clock, Instant } from '../../lib/base/clock.js';
 import { Limiter } from '../../lib/base/limiter.js';
 import { SeededRandom } from '../../lib/base/seeded-random.js';
+import type { Context } from '../../lib/candidate/context.js';
 import { Emitter } from '../../lib/candidate/events.js';
 import { View } from '../../lib/candidate/view.js';
 import { RecordWatcher } from '../../lib/candidate/watch/record-watcher.js';
-import type { Context } from '../../lib/election/context.js';
 import type { LeaseRecord } from '../../lib/lease/record.js';
 import type { LeaseStore } from '../../lib/lease/store.js';
 import { resolveTimings } from '../../lib/lease/timing.js';

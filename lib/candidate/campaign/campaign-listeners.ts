@@ -1,9 +1,9 @@
-/** Lets instrumentation find every campaign of the process, including those that clusters, pools and the agent start. */
+/** Lets instrumentation find every campaign of the process. */
 import { processWide } from '../../base/process-wide.js';
-import type { Context } from '../../election/context.js';
+import type { Context } from '../context.js';
 
-/** The same object stands for all campaigns of one `Election`. */
-export type Campaign = Pick<Context, 'election' | 'emitter' | 'timings' | 'view' | 'onRunRecord'>;
+/** The same object stands for all campaigns of one candidate. */
+export type Campaign = Pick<Context, 'election' | 'emitter' | 'timings' | 'view'>;
 
 /** The listeners, each under a key of its owner's choice. */
 export const campaignListeners = (): Map<object, (campaign: Campaign) => void> =>

@@ -1,29 +1,36 @@
 /**
- * The candidate's main loop: standby -> contending -> leading -> stepping down -> standby, until it is stopped. Losing
- * a term stops the work, not the candidate. Background failures become `error` events.
+ * A candidate acquires one lease and holds it. It knows nothing of what the lease is for.
+ *
+ * It promises that each term has one holder, that terms only rise, and that the fence has been raised before a term's
+ * work starts. That rests on the table's conditional writes alone. It also promises to tell the work to stop before
+ * another candidate can take the lease. That rests on clocks whose rates differ by at most `drift`, and a paused process
+ * notices too late, so only the fence makes writes safe.
+ *
+ * Its loop is standby -> contending -> leading -> stepping down -> standby, until it is stopped. Losing a term stops
+ * the work, not the candidate. Background failures become `error` events.
  */
 
 import { sleep } from '../../base/clock.js';
 import { TenureError } from '../../base/errors.js';
 import { firstOf, Latch, type ReadonlyLatch } from '../../base/latch.js';
-import { TermCheckpoint } from '../../election/checkpoint/term-checkpoint.js';
-import type { Context } from '../../election/context.js';
-import type { Roster } from '../../election/roster/roster.js';
 import type { FenceRecord, LeaseRecord } from '../../lease/record.js';
 import type { Reply } from '../../lease/store.js';
 import { cloneId } from '../candidate-id.js';
+import type { Context } from '../context.js';
 import type { CandidateState } from '../events.js';
 import { Fence } from '../fence/fence.js';
 import type { Announcement } from '../hint.js';
 import { asTenureError } from '../request.js';
+import type { Checkpoint } from '../term/checkpoint.js';
 import { fenceScopeOf } from '../term/fence-scope.js';
 import { Leadership } from '../term/leadership.js';
 import { startsHoldOff } from '../term/release.js';
 import { ShortWork } from '../term/short-work.js';
 import { Term } from '../term/term.js';
+import type { WonTerm } from '../term/won-term.js';
 import { runWork, type Work } from '../term/work.js';
+import type { Succession } from './acquisition.js';
 import { Acquisition, type CampaignConditions } from './acquisition.js';
-import type { WonTerm } from './claims.js';
 import { raiseTermFence } from './fence-raising.js';
 import { HoldOff } from './hold-off.js';
 
@@ -37,12 +44,14 @@ export class Candidate {
 
   constructor(
     private readonly context: Context,
-    private readonly roster: Roster | undefined,
+    private readonly succession?: Succession,
+    /** Default: a leadership has no checkpoint. */
+    private readonly checkpointOf?: (term: Term, fence: Fence, item: FenceRecord | undefined) => Checkpoint,
   ) {
     this.holdOff = new HoldOff(context.clock, context.timings.leaseMs);
     this.acquisition = new Acquisition(
       context,
-      roster,
+      succession,
       this.holdOff,
       (state) => this.#setState(state),
       () => this.takeNewIdentity(),
@@ -56,6 +65,11 @@ export class Candidate {
   /** The current term, from its acquisition to its end. */
   get term(): Term | undefined {
     return this.#term;
+  }
+
+  /** Whether it has a term that is not over. */
+  get leads(): boolean {
+    return this.#term !== undefined && this.#term.over === undefined;
   }
 
   /** The request failure that has kept this candidate from winning, if any. */
@@ -93,8 +107,8 @@ export class Candidate {
   }
 
   /**
-   * Campaigns until a leadership has started. Returns undefined if `stop` or `deadline` is set first, or if another
-   * candidate has taken the lease after `since`.
+   * Campaigns until a leadership has started. Returns undefined if `stop` or `deadline` is set first, or if the
+   * caller gives up.
    * @throws TenureError a permanent failure, unless `keepTrying` is set
    */
   async elect(
@@ -140,7 +154,7 @@ export class Candidate {
     this.context.id = cloneId(this.context.id, this.context.random);
     this.#term?.end('cloned');
     this.acquisition.reset();
-    this.roster?.joinWithNewId();
+    this.succession?.joinWithNewId();
   }
 
   /** Prepares a term that was just won. Returns undefined, with the term ended, if the work cannot start. */
@@ -180,7 +194,7 @@ export class Candidate {
   #leadershipOf(term: Term, fenceItem: FenceRecord | undefined): Leadership {
     const fence = new Fence(fenceScopeOf(this.context, term));
     this.#monitor(term);
-    return new Leadership(term, fence, new TermCheckpoint(this.context, term, fence, fenceItem));
+    return new Leadership(term, fence, this.checkpointOf?.(term, fence, fenceItem));
   }
 
   /**
@@ -213,7 +227,7 @@ export class Candidate {
       this.holdOff.recordTerm(clock.now().mono - startedAt);
       if (startsHoldOff(term.quitting) && term.over !== 'expired') this.holdOff.start(term.term);
       if (term.over === 'cloned') this.#onCloned(term);
-      else this.roster?.rejoin();
+      else this.succession?.rejoin();
     });
   }
 

@@ -1,10 +1,10 @@
 /** Sends and withdraws challenges: requests that the leader hand over to a higher priority, a relay or an operator. */
 import { isTenureError } from '../../base/errors.js';
-import type { Context } from '../../election/context.js';
 import type { Challenger, LeaseRecord } from '../../lease/record.js';
 import type { Reply } from '../../lease/store.js';
 import { checkFits } from '../../lease/value.js';
 import { CHALLENGER_POLL_MS, isRecentFailover, OPERATOR_RANK } from '../challenge-rules.js';
+import type { Context } from '../context.js';
 import { asTenureError, sendRequest } from '../request.js';
 import { Health } from '../term/health.js';
 import type { Claims } from './claims.js';

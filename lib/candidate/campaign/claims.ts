@@ -45,22 +45,6 @@ export interface Challenge extends LeaseClaim {
   pending: boolean;
 }
 
-/** How a term was won. */
-export interface WonTerm {
-  readonly record: LeaseRecord;
-  /**
-   * When the winning write was sent. Undefined if the win was only discovered in the record, after a lost reply or a
-   * hand-over. Such a win grants no lease time: the lease starts with the first renewal.
-   */
-  readonly sentAt: Instant | undefined;
-  /** The term was handed over, so the record still has the timings and priority of the previous leader. */
-  readonly handedOver: boolean;
-  /** The nonces of writes for this term that may still land. */
-  readonly nonces?: readonly string[];
-  /** See {@link OwnerToken}. */
-  readonly secret?: string | undefined;
-}
-
 export class Claims {
   #claims: (Bid | Challenge)[] = [];
 

@@ -2,30 +2,20 @@
  * Acquires the version that a wake-up datagram named without reading it first, which saves a round trip. A datagram may
  * be false, so the condition of each write makes the checks that a reader would have made.
  */
-import type { Instant } from '../../base/clock.js';
-import type { TenureError } from '../../base/errors.js';
+
 import { anySet, Latch, type ReadonlyLatch } from '../../base/latch.js';
-import type { Context } from '../../election/context.js';
 import { FREE_REASONS } from '../../lease/reasons.js';
-import type { LeaseRecord, Version } from '../../lease/record.js';
-import type { AcquireWrite, Reply } from '../../lease/store.js';
+import type { LeaseRecord } from '../../lease/record.js';
+import type { Reply } from '../../lease/store.js';
+import type { Context } from '../context.js';
 import type { Announcement } from '../hint.js';
 import { asTenureError, sendRequest } from '../request.js';
-import type { Observation, RecordWatcher } from '../watch/record-watcher.js';
-import type { Claims, LeaseClaim, WonTerm } from './claims.js';
+import type { WonTerm } from '../term/won-term.js';
+import type { RecordWatcher } from '../watch/record-watcher.js';
+import type { Bidder, Unread } from './bidder.js';
+import type { Claims, LeaseClaim } from './claims.js';
 import type { HoldOff } from './hold-off.js';
 import { isSecretOf } from './owner-token.js';
-
-/** The extra conditions of an acquisition whose version was named by a datagram and not read. */
-export type Unread = Pick<AcquireWrite, 'freeAfter' | 'ended'>;
-
-/** The methods of `Acquisition` that the fast path shares with the standby's loop. */
-interface AcquisitionSteps {
-  acquire(seen: Observation, stop: ReadonlyLatch, unread: Unread): Promise<WonTerm | undefined>;
-  preparer(claim: LeaseClaim, version: Version): (sent: Instant) => Omit<AcquireWrite, 'seen'> & { mark: string };
-  handleReply(reply: Reply, id: string, claim: LeaseClaim): WonTerm | undefined;
-  backOff(failure: TenureError, stop: ReadonlyLatch): Promise<void>;
-}
 
 export class FastPath {
   #named: Announcement | undefined;
@@ -36,7 +26,7 @@ export class FastPath {
     private readonly watcher: RecordWatcher,
     private readonly claims: Claims,
     private readonly holdOff: HoldOff,
-    private readonly steps: AcquisitionSteps,
+    private readonly bidder: Bidder,
   ) {}
 
   /** Remembers the version that a datagram has named, until the standby's loop takes it. */
@@ -60,7 +50,7 @@ export class FastPath {
 
   /** Takes the named version: a released lease, or a hand-over that we asked for. */
   async acquire(named: Announcement, stop: ReadonlyLatch): Promise<WonTerm | undefined> {
-    const { context, steps } = this;
+    const { context, bidder } = this;
     const held = this.watcher.observation?.record;
     const { proof } = named;
     // A valid proof shows that the holder's work has ended, so our write need not wait for the holder's.
@@ -73,23 +63,23 @@ export class FastPath {
         beat === undefined
           ? { freeAfter: FREE_REASONS }
           : { freeAfter: ['resigned'], ended: { beat, reason: 'resigned' } };
-      return released && steps.acquire(released, stop, unread);
+      return released && bidder.acquire(released, stop, unread);
     }
     const { id } = context;
     try {
       const reply = await (beat !== undefined && held?.term === challenge.term
         ? this.#takeHandOver(challenge, held, beat)
         : this.#renewHandOver(challenge));
-      return steps.handleReply(reply, id, challenge);
+      return bidder.handleReply(reply, id, challenge);
     } catch (cause) {
-      await steps.backOff(asTenureError(cause, `Accepting the hand-over of election "${context.election}"`), stop);
+      await bidder.backOff(asTenureError(cause, `Accepting the hand-over of election "${context.election}"`), stop);
       return undefined;
     }
   }
 
   /** Writes the hand-over in place of the leader, whose work ended at `beat`. */
   #takeHandOver(challenge: LeaseClaim, { holder, ...held }: LeaseRecord, beat: number): Promise<Reply> {
-    const prepare = this.steps.preparer(challenge, { term: challenge.term + 1, beat: 0 });
+    const prepare = this.bidder.preparer(challenge, { term: challenge.term + 1, beat: 0 });
     const seen = { ...held, beat: beat + 1, previous: holder };
     return sendRequest(this.context, 'acquire', (options, sent) =>
       this.context.store.acquire(
@@ -101,7 +91,7 @@ export class FastPath {
 
   /** Renews a term that the leader says it has handed over. */
   #renewHandOver(challenge: LeaseClaim): Promise<Reply> {
-    const prepare = this.steps.preparer(challenge, { term: challenge.term + 1, beat: 1 });
+    const prepare = this.bidder.preparer(challenge, { term: challenge.term + 1, beat: 1 });
     return sendRequest(this.context, 'renew', (options, sent) => {
       const { mark, ...write } = prepare(sent);
       return this.context.store.renew({ ...write, beat: 1, marks: { known: [], next: mark }, unread: true }, options);

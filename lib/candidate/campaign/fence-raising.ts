@@ -4,8 +4,8 @@ import { TenureError } from '../../base/errors.js';
 import { wasAbandoned } from '../../base/hedge.js';
 import type { ReadonlyLatch } from '../../base/latch.js';
 import { OCCUPIED_PAUSE_MS, wasOccupied } from '../../dynamo/occupied.js';
-import type { Context } from '../../election/context.js';
 import type { FenceRecord } from '../../lease/record.js';
+import type { Context } from '../context.js';
 import { asTenureError, sendRequest } from '../request.js';
 import type { Term } from '../term/term.js';
 

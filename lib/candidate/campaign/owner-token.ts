@@ -9,7 +9,7 @@
  *     RANDOM.delayed.retry.KEY    the same, after a wait for another function
  */
 import { hash } from 'node:crypto';
-import type { Context } from '../../election/context.js';
+import type { Context } from '../context.js';
 
 export interface OwnerToken {
   readonly attempt: string;

@@ -1,5 +1,5 @@
 /** Binds a fence to a term. */
-import type { Context } from '../../election/context.js';
+import type { Context } from '../context.js';
 import type { FenceScope } from '../fence/fence.js';
 import type { Term } from './term.js';
 

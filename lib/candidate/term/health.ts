@@ -8,7 +8,7 @@ import { sleep } from '../../base/clock.js';
 import { TenureError } from '../../base/errors.js';
 import type { ReadonlyLatch } from '../../base/latch.js';
 import { messageOf } from '../../base/thrown.js';
-import type { Context } from '../../election/context.js';
+import type { Context } from '../context.js';
 
 export class Health {
   #latest: { readonly healthy: boolean; readonly at: number } | undefined;

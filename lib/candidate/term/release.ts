@@ -3,9 +3,9 @@
 import { sleep } from '../../base/clock.js';
 import type { ReadonlyLatch } from '../../base/latch.js';
 import { backoffMs } from '../../base/retry.js';
-import type { Context } from '../../election/context.js';
 import type { HolderOutcome } from '../../lease/outcome.js';
 import type { Challenger } from '../../lease/record.js';
+import type { Context } from '../context.js';
 import type { TermWrites } from './term-writes.js';
 
 /**
@@ -59,7 +59,7 @@ function wakeNext(
   const next = standbys.listening.find(({ id }) => successor === undefined || id === successor);
   if (next === undefined) return false;
   const proof = expired ? undefined : writes.proof; // only the leader's own write records an expiry
-  datagrams.send({ election, ...writes.nextRelease(recipient), proof }, [next.wakeAt]);
+  datagrams?.send({ election, ...writes.nextRelease(recipient), proof }, [next.wakeAt]);
   return proof !== undefined;
 }
 

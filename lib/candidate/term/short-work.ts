@@ -1,6 +1,6 @@
 /** Slows down and reports work that keeps ending as soon as it has started, so that leadership keeps moving. */
 import { warnOnce } from '../../base/warnings.js';
-import type { Context } from '../../election/context.js';
+import type { Context } from '../context.js';
 import type { WorkEnd } from './work.js';
 
 /** Work has ended at once if it took less than this, and less than a heartbeat period. */

@@ -7,7 +7,6 @@ import type { Instant } from '../../base/clock.js';
 import { isTenureError } from '../../base/errors.js';
 import { wasAbandoned } from '../../base/hedge.js';
 import { Latch } from '../../base/latch.js';
-import type { Context } from '../../election/context.js';
 import {
   endReasonOf,
   type HolderOutcome,
@@ -19,6 +18,7 @@ import {
 import type { Challenger, LeaseRecord, Version } from '../../lease/record.js';
 import type { Reply, ResignWrite, TermOwnership, TermSettings, WriteNonces } from '../../lease/store.js';
 import { NOTICE_RANK } from '../challenge-rules.js';
+import type { Context } from '../context.js';
 import type { ReleaseProof } from '../hint.js';
 import { asTenureError, type RequestLimits, readNow, sendRequest } from '../request.js';
 import { Nonces } from './nonces.js';

@@ -8,15 +8,14 @@ import { bindContext } from '../../base/async-context.js';
 import { type Instant, sleep } from '../../base/clock.js';
 import { TenureError } from '../../base/errors.js';
 import { anySet, Latch, type ReadonlyLatch } from '../../base/latch.js';
-import type { Context } from '../../election/context.js';
 import type { HolderOutcome, LostReason } from '../../lease/outcome.js';
 import { LOST_REASONS, type ReasonText } from '../../lease/reasons.js';
 import type { Challenger, LeaseRecord } from '../../lease/record.js';
 import type { TermOwnership } from '../../lease/store.js';
 import { elapsedForHolder, remainingLeaseMs } from '../../lease/timing.js';
 import { checkFits, copyValue } from '../../lease/value.js';
-import type { WonTerm } from '../campaign/claims.js';
 import { isNotice, shouldYield } from '../challenge-rules.js';
+import type { Context } from '../context.js';
 import { publicChallenger } from '../leader-status.js';
 import { explainLoss, type Loss, namesLoss } from './loss.js';
 import { Proclamation } from './proclamation.js';
@@ -24,6 +23,7 @@ import { type ReleaseRequest, type ReleaseResult, releaseLease } from './release
 import { Renewals, type RenewalTarget } from './renewals.js';
 import { TermPhase } from './term-phase.js';
 import { TermWrites } from './term-writes.js';
+import type { WonTerm } from './won-term.js';
 
 const REASONS: Readonly<Record<LostReason, ReasonText>> = LOST_REASONS;
 

@@ -4,7 +4,7 @@ import { sleep } from '../../base/clock.js';
 import { TenureError } from '../../base/errors.js';
 import { anySet, Latch, type ReadonlyLatch } from '../../base/latch.js';
 import { describeThrown } from '../../base/thrown.js';
-import type { Context } from '../../election/context.js';
+import type { Context } from '../context.js';
 import { isAbortError } from './abort-errors.js';
 import type { Leadership } from './leadership.js';
 import type { ReleaseRequest } from './release.js';

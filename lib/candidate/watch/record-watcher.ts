@@ -9,9 +9,9 @@ import type { TenureError } from '../../base/errors.js';
 import { wasAbandoned } from '../../base/hedge.js';
 import type { ReadonlyLatch } from '../../base/latch.js';
 import { backoffMs } from '../../base/retry.js';
-import type { Context } from '../../election/context.js';
 import { type LeaseRecord, sameVersion, type Version, versionKey } from '../../lease/record.js';
 import { asksForRelease, isNotice } from '../challenge-rules.js';
+import type { Context } from '../context.js';
 import { OutageWarning } from '../outage-warning.js';
 import { asTenureError, sendRequest } from '../request.js';
 import {

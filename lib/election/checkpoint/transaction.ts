@@ -2,6 +2,7 @@
 import { type CancellationReason, type DynamoDBClient, TransactWriteItemsCommand } from '@aws-sdk/client-dynamodb';
 import { isTransient } from '../../base/errors.js';
 import { anySet, Latch } from '../../base/latch.js';
+import type { Context } from '../../candidate/context.js';
 import type { CheckpointEffects } from '../../candidate/term/checkpoint.js';
 import { updateInput } from '../../dynamo/conditional-update.js';
 import { CredentialHistory } from '../../dynamo/credential-history.js';
@@ -12,7 +13,6 @@ import { parseFence } from '../../lease/attributes.js';
 import type { FenceRecord } from '../../lease/record.js';
 import type { CheckpointWrite, Reply } from '../../lease/store.js';
 import { saveCheckpoint } from '../../lease/writes.js';
-import type { Context } from '../context.js';
 
 /** The reasons of a cancellation that a repeat can cure. */
 const TRANSIENT_CODES = [undefined, 'None', 'TransactionConflict', 'ThrottlingError', 'ProvisionedThroughputExceeded'];

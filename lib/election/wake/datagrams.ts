@@ -5,12 +5,6 @@ import { advertisedAddress, bindEndpoint, type Endpoint, openUdp, sendDatagram }
 import { type Hint, hintText, parseHint } from '../../candidate/hint.js';
 import type { WakeOptions } from '../options.js';
 
-/** A candidate that listens for hints, and its address. */
-export interface WakeTarget {
-  readonly id: string;
-  readonly wakeAt: string;
-}
-
 /** Sends and receives the wake-up hints of one election. */
 export interface Datagrams {
   /** The address that others send to; undefined while not listening. */

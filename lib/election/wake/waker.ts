@@ -2,13 +2,14 @@
  * Sends wake-up datagrams after a release, and polls when one arrives. A lost datagram falls back to normal polling.
  * Forged ones cause polls with exponential backoff (hints are harmless; bounded traffic).
  */
+
 import { TenureError } from '../../base/errors.js';
 import { bindAdvice } from '../../base/udp.js';
-import type { Announcement, Hint } from '../../candidate/hint.js';
+import type { Context } from '../../candidate/context.js';
+import type { Announcement, Hint, WakeTarget } from '../../candidate/hint.js';
 import { compareVersions, versionKey } from '../../lease/record.js';
-import type { Context } from '../context.js';
 import type { Roster } from '../roster/roster.js';
-import type { WakeTarget } from './datagrams.js';
+import type { Datagrams } from './datagrams.js';
 import { warmUp } from './warm-up.js';
 
 /** The leader sends the next candidate two datagrams: one when the release starts, and one when it is done. */
@@ -30,7 +31,7 @@ export class Waker {
 
   /** @param wake polls now. It gets the announced version if this candidate is next */
   constructor(
-    private readonly context: Context,
+    private readonly context: Context & { readonly datagrams: Datagrams },
     private readonly roster: Roster,
     private readonly wake: (named?: Announcement) => void,
   ) {

@@ -1,7 +1,8 @@
 /** Serves the metrics of this process's elections at `/metrics`. It is read-only, and has no authentication. */
 import { Hono } from 'hono';
 import { HTTPException } from 'hono/http-exception';
-import { type Meter, measureElections } from '../../election/metrics.js';
+import type { Meter } from '../../base/meter.js';
+import { measureElections } from '../../election/metrics.js';
 import { REFUSAL_STATUS, type Refuse, RequestGuard } from './guard.js';
 import { drain, LOOPBACK, listen } from './listen.js';
 import { type MetricFamily, metricsResponse, PrometheusMeter } from './prometheus.js';

@@ -2,7 +2,7 @@
  * Prometheus's text format, for every `/metrics` route. The client libraries of Prometheus and OpenTelemetry are not
  * used, because each would make `@opentelemetry/api` a dependency of all users.
  */
-import type { Attributes, Counter, InstrumentOptions, Meter, Recorder } from '../../election/metrics.js';
+import type { Attributes, Counter, InstrumentOptions, Meter, Recorder } from '../../base/meter.js';
 
 interface Sample {
   /** Follows the family's name, as `_sum` does. */

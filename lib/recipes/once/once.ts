@@ -1,8 +1,14 @@
 /** Work that runs once for each key, under a lease whose item also holds the result. */
 import { isTenureError } from '../../base/errors.js';
 import { firstOf } from '../../base/latch.js';
-import { badOption, checkHandler, checkInteger, checkMs, refuseUndefined } from '../../base/option-checks.js';
-import { checkSignal } from '../../election/election-calls.js';
+import {
+  badOption,
+  checkHandler,
+  checkInteger,
+  checkMs,
+  checkSignal,
+  refuseUndefined,
+} from '../../base/option-checks.js';
 import { type LockOptions, type RecipeEffects, recipeContext } from '../context.js';
 import { measureOnce, type OnceOutcome } from '../instrumentation.js';
 import { localLock, removeWaiter } from '../local-lock.js';

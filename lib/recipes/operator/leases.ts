@@ -2,12 +2,14 @@
 
 import type { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { realClock } from '../../base/clock.js';
+import { systemRandom } from '../../base/random.js';
+import { defaultId } from '../../candidate/candidate-id.js';
+import { candidateContext } from '../../candidate/context.js';
 import { leaderStatusOf } from '../../candidate/leader-status.js';
 import { leaseLeftMs } from '../../candidate/lease-left.js';
-import { contextOf } from '../../election/context.js';
-import { revoke } from '../../election/operator/challenge-and-revoke.js';
-import { OBSERVER_TIMINGS } from '../../election/options.js';
+import { revoke } from '../../candidate/revoke.js';
 import type { LeaseRecord } from '../../lease/record.js';
+import { OBSERVER_TIMINGS, resolveTimings } from '../../lease/timing.js';
 import { ExpiringLeaseStore } from '../expiry.js';
 import { type LockId, MAX_PERMITS } from '../lock-keys.js';
 import { DynamoOnceStore } from '../once/dynamodb.js';
@@ -81,13 +83,14 @@ export async function revokeLease(
     part === 'once'
       ? new DynamoOnceStore({ client, tableName, clock: realClock }, place).leases
       : new ExpiringLeaseStore({ client, tableName, tableTime }, place);
-  const context = contextOf({ name: election, tableName, ...OBSERVER_TIMINGS }, { store });
+  const lease = { election, tableName, place, store, id: defaultId(), timings: resolveTimings(OBSERVER_TIMINGS) };
+  const context = candidateContext({ ...lease, clock: realClock, random: systemRandom });
   // A waiter may take a freed lease before the read that would confirm the revocation.
   let wasApplied = false;
   context.emitter.on('request', ({ operation, outcome }) => {
     wasApplied ||= operation === 'revoke' && outcome === 'applied';
   });
-  const result = await revoke({ ...context, place }, { term: record.term, holder: lastHolder(record), dead });
+  const result = await revoke(context, { term: record.term, holder: lastHolder(record), dead });
   return { ...result, revoked: result.revoked || wasApplied };
 }
 

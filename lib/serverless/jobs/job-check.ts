@@ -1,9 +1,9 @@
 /** Derives a job's metrics from its run record alone, for a job whose hosts emit none. */
 import type { Clock } from '../../base/clock.js';
 import type { JobStatus } from '../../jobs/job-status.js';
-import type { JobRun } from '../../jobs/run-record.js';
 import { spans } from '../../jobs/unfinished.js';
 import { type JobMetricName, MAX_TICK_DELAY_MS } from '../../names/job-metrics.js';
+import type { JobRun } from '../../names/job-run.js';
 import { isFailure, jobMetricsOf } from './metrics.js';
 
 /** How long a try that a shutdown has interrupted may wait for its retry. A deployment may have to start a host first. */

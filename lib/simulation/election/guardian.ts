@@ -4,8 +4,8 @@
  */
 
 import { sleep } from '../../base/clock.js';
+import type { WakeTarget } from '../../candidate/hint.js';
 import type { Guardian } from '../../election/guardian/guardian.js';
-import type { WakeTarget } from '../../election/wake/datagrams.js';
 import type { CrashReleaseWrite } from '../../lease/store.js';
 import { SimulatedHost } from '../kernel/machine.js';
 import type { Link, Networked } from '../kernel/network.js';

@@ -2,9 +2,8 @@
 
 import { isTransient, show, TenureError } from '../../base/errors.js';
 import { anySet, anySignal, firstOf, Latch, type ReadonlyLatch } from '../../base/latch.js';
-import { badOption, checkInteger, checkKeys, definedOverrides } from '../../base/option-checks.js';
+import { badOption, checkInteger, checkKeys, checkSignal, definedOverrides } from '../../base/option-checks.js';
 import { checkId } from '../../candidate/candidate-id.js';
-import { checkSignal } from '../../election/election-calls.js';
 import type { WakeOptions } from '../../election/options.js';
 import {
   type ClusterContext,

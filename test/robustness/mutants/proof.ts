@@ -3,15 +3,15 @@ import { at, type Mutant } from './mutant.js';
 
 const table = at('lib/simulation/election/table.ts');
 const writes = at('lib/lease/writes.ts');
-const acquisition = at('lib/candidate/campaign/acquisition.ts');
+const bidder = at('lib/candidate/campaign/bidder.ts');
 const fastPath = at('lib/candidate/campaign/fast-path.ts');
 const release = at('lib/candidate/term/release.ts');
 
 const CLONE = 'a leader reveals its secret after its clone has renewed';
 
-const RAISE_WITH_ACQUISITION = acquisition(
-  'const prepare = this.#preparer(claim, { term, beat: 0 });',
-  `const prepare = this.#preparer(claim, { term, beat: 0 });
+const RAISE_WITH_ACQUISITION = bidder(
+  'const prepare = this.preparer(claim, { term, beat: 0 });',
+  `const prepare = this.preparer(claim, { term, beat: 0 });
       if (unread?.ended) void store.raise({ term, attempt: claim.attempt, mark: undefined! }).catch(() => {});`,
 );
 

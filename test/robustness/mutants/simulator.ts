@@ -6,7 +6,7 @@ import type { Mutant } from './mutants.js';
 
 const at = (file: string) => (find: string, replace: string) => ({ file, find, replace });
 const timing = at('lib/lease/timing.ts');
-const acquisition = at('lib/candidate/campaign/acquisition.ts');
+const bidder = at('lib/candidate/campaign/bidder.ts');
 const fence = at('lib/candidate/campaign/fence-raising.ts');
 const plan = at('lib/candidate/watch/takeover-plan.ts');
 const health = at('lib/candidate/term/health.ts');
@@ -32,7 +32,7 @@ export const BIASED_RUN_MUTANTS: readonly Mutant[] = [
     number: 58,
     name: "an acquisition ignores the fence's term",
     breaks: 'S12',
-    patches: [acquisition('Math.max(record?.term ?? 0, above) + 1', 'Math.max(record?.term ?? 0, 0 * above) + 1')],
+    patches: [bidder('Math.max(record?.term ?? 0, above) + 1', 'Math.max(record?.term ?? 0, 0 * above) + 1')],
     by: { scenario: 'a fence far ahead of a restored record' },
   },
   {

@@ -1,5 +1,7 @@
 /** The requests that `tenure job pause` finds pending. */
+
 import { expect, test } from 'vitest';
+import { actOnJob, PARK_REQUESTS } from '../../../lib/jobs/job-control.js';
 import { Colours } from '../../support/simulation/jobs/colours.js';
 import { HOUR, MINUTE, ORIGIN } from '../../support/simulation/jobs/job-hosts.js';
 
@@ -17,7 +19,7 @@ async function parked() {
   await job.operate((operator) => operator.rerunJob(MISSED));
   await job.operate((operator) => operator.requestRun());
   await job.operate((operator) => operator.pauseJob());
-  await job.operate((operator) => operator.internals.parkRequests());
+  await job.operate((operator) => actOnJob(operator.internals.jobContext, PARK_REQUESTS));
   colours.start(HOURLY);
   const runsSoon = () => job.pass(2 * MINUTE).then(() => colours.runs.length);
   const resume = () => job.operate((operator) => operator.resumeJob());

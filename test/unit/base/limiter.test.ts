@@ -2,9 +2,9 @@
 import { expect, test } from 'vitest';
 import { realClock } from '../../../lib/base/clock.js';
 import { Limiter } from '../../../lib/base/limiter.js';
+import type { Context } from '../../../lib/candidate/context.js';
 import { Emitter } from '../../../lib/candidate/events.js';
 import { sendRequest } from '../../../lib/candidate/request.js';
-import type { Context } from '../../../lib/election/context.js';
 
 /** Requests that the test completes by hand. */
 function requests(limiter: Limiter) {

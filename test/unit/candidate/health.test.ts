@@ -4,9 +4,9 @@
 import { describe, expect, test, vi } from 'vitest';
 import type { TenureError } from '../../../lib/base/errors.js';
 import { Latch } from '../../../lib/base/latch.js';
+import type { Context } from '../../../lib/candidate/context.js';
 import { Emitter } from '../../../lib/candidate/events.js';
 import { Health } from '../../../lib/candidate/term/health.js';
-import type { Context } from '../../../lib/election/context.js';
 import type { HealthCheck } from '../../../lib/election/options.js';
 import { manualClock } from '../../support/manual-clock.js';
 

@@ -10,7 +10,8 @@ import {
   stateText,
   unfinishedCountText,
 } from '../../../lib/jobs/job-view.js';
-import type { JobRun, UnfinishedFirings } from '../../../lib/jobs/run-record.js';
+import type { UnfinishedFirings } from '../../../lib/jobs/run-record.js';
+import type { JobRun } from '../../../lib/names/job-run.js';
 
 const FIRING = Date.UTC(2026, 2, 1, 9);
 const jobWith = (fields: Partial<JobStatus>): JobStatus => ({ state: 'done', runs: [], ...fields }) as JobStatus;

@@ -4,7 +4,7 @@ import { show } from '../../../base/errors.js';
 import type { Election } from '../../../election/election.js';
 import type { JobStatus } from '../../../jobs/job-status.js';
 import { type JobView, jobViewOf } from '../../../jobs/job-view.js';
-import type { JobRun } from '../../../jobs/run-record.js';
+import type { JobRun } from '../../../names/job-run.js';
 import type { CommandCall } from '../../command.js';
 import { EXIT, Failure } from '../../failure.js';
 import { readJob } from './job-lines.js';

@@ -15,7 +15,7 @@ import {
   unfinishedAdvice,
   unfinishedCountText,
 } from '../../../jobs/job-view.js';
-import type { JobRun } from '../../../jobs/run-record.js';
+import type { JobRun } from '../../../names/job-run.js';
 import { asTable, factLines, MAX_COLUMN_CHARS, type Style } from '../../output/style.js';
 import type { Terminal } from '../../output/terminal.js';
 

@@ -1,7 +1,7 @@
 /** The gauges that `tenure run` serves for its job. They come from the run record, so all hosts show the same. */
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { Attributes } from '../../../base/meter.js';
 import type { Election } from '../../../election/election.js';
-import type { Attributes } from '../../../election/metrics.js';
 import type { MetricFamily } from '../../../http/server/prometheus.js';
 import { JOB_HEALTHS, type JobView, lastEnded } from '../../../jobs/job-view.js';
 import { readJob } from './job-lines.js';

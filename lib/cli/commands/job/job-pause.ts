@@ -25,9 +25,11 @@ export async function pauseJob(call: CommandCall<PauseFlags>): Promise<number> {
   const { name } = election;
   const before = await existingJob(call, election);
   const { pausedAt } = before;
-  const paused = await operateJob(election, before, { action: 'pause' }).catch((error: unknown) => {
-    throw error instanceof JobRefusal ? new Failure(error.message, EXIT.conflict) : error;
-  });
+  const paused = await operateJob(election.internals.jobContext, before, { action: 'pause' }).catch(
+    (error: unknown) => {
+      throw error instanceof JobRefusal ? new Failure(error.message, EXIT.conflict) : error;
+    },
+  );
   const job = options.wait ? await waitForRun(call, election, paused, timeoutMs) : paused;
   const done = pausedAt === undefined ? `Paused ${name}.` : `${name} was already paused.`;
   printOutcome(call, { outcome: 'paused', job }, `${done} ${AFTER_ACTION.pause(job)}`);
@@ -48,7 +50,7 @@ async function waitForRun(
   const onWait = () => {
     if (!options.json) call.note(`No further firing starts. Waiting up to ${limit} for the run in progress ...`);
   };
-  const { is, job } = await untilIdle(election, paused, { timeoutMs, onWait });
+  const { is, job } = await untilIdle(election.internals.jobContext, paused, { timeoutMs, onWait });
   if (is === 'idle') return job;
   if (is === 'removed') throw noSuchJob(call, election);
   if (is === 'resumed')
@@ -72,7 +74,7 @@ export async function resumeJob(call: CommandCall<object>): Promise<number> {
   const before = await existingJob(call, election);
   let job: JobStatus;
   try {
-    job = await operateJob(election, before, { action: 'resume' });
+    job = await operateJob(election.internals.jobContext, before, { action: 'resume' });
   } catch (error) {
     if (!(error instanceof JobRefusal)) throw error;
     printOutcome(call, { outcome: 'paused', job: before }, electionPauseText(before.electionPausedBy!, target));

@@ -16,8 +16,9 @@ import {
 import { JobRefusal, operateJob } from '../../../jobs/operator-actions.js';
 import { JOB_POLL_MS } from '../../../jobs/operator-pause.js';
 import { parseFiring } from '../../../jobs/rerun.js';
-import type { FiringRange, JobRun } from '../../../jobs/run-record.js';
+import type { FiringRange } from '../../../jobs/run-record.js';
 import { isUnfinished, nextUnfinished } from '../../../jobs/unfinished.js';
+import type { JobRun } from '../../../names/job-run.js';
 import type { CommandCall } from '../../command.js';
 import { confirmed } from '../../confirm.js';
 import { EXIT, Failure, usage } from '../../failure.js';
@@ -149,7 +150,7 @@ async function requestRerun(
   const { yes = false, unfinished, from } = call.options;
   const rerun = { action: 'rerun', firingAt } as const;
   try {
-    return await operateJob(election, before, {
+    return await operateJob(election.internals.jobContext, before, {
       ...rerun,
       backfill: yes || from !== undefined,
       ifUnfinished: unfinished,
@@ -163,7 +164,7 @@ async function requestRerun(
     call.note(error.message);
   }
   if (!(await confirmed('A backfill', 'Run it?'))) throw new Failure('Cancelled.');
-  return operateJob(election, before, rerun);
+  return operateJob(election.internals.jobContext, before, rerun);
 }
 
 /** @param firingAt undefined for a run with a new idempotency key */
@@ -172,7 +173,7 @@ async function runOne(running: Running, before: JobStatus, firingAt: number | un
   const { options, note } = call;
   const waitsForEnd = options.wait || options.unfinished || options.from !== undefined;
   const requested = await (firingAt === undefined
-    ? operateJob(election, before, { action: 'run', newKey: options.newKey })
+    ? operateJob(election.internals.jobContext, before, { action: 'run', newKey: options.newKey })
     : requestRerun(running, before, firingAt)
   ).catch((error: unknown) => {
     if (!(error instanceof JobRefusal)) throw error;

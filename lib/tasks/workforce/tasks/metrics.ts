@@ -1,5 +1,5 @@
 /** The metrics of tasks. They are documented in docs/reference/metrics.md. */
-import type { Meter } from '../../../election/metrics.js';
+import type { Meter } from '../../../base/meter.js';
 import { nextTryOf } from './handler-errors.js';
 import { instrument, type TaskInstrumentation } from './instrumentation.js';
 
