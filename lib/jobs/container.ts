@@ -8,9 +8,6 @@ import type { JobContainer, RunRecord } from './run-record.js';
 import type { RunReports } from './run-reports.js';
 import type { RunRequests } from './run-requests.js';
 
-/** The key of the option that makes a job's work a container. Only the function of a `ScheduledJob` passes it. */
-export const CONTAINERS: unique symbol = Symbol.for('tenure.containers');
-
 /** The context that one call of the job passes to its {@link Containers}. */
 export interface ContainerCall {
   readonly context: Context;

@@ -10,8 +10,8 @@ import {
 } from '../base/option-checks.js';
 import type { Leadership } from '../candidate/term/leadership.js';
 import { type Calendar, calendarOf } from './calendar.js';
-import { CONTAINERS, type Containers } from './container.js';
-import { REMOTE, type Remote } from './remote.js';
+import type { Containers } from './container.js';
+import type { Remote } from './remote.js';
 
 const MAX_DURATION_MS = 366 * 86_400_000;
 export const MAX_TRIES = 100;
@@ -139,9 +139,26 @@ export type RunOnceResult =
 
 export type SkipReason = Extract<RunOnceResult, { ran: false }>['why'];
 
-/** A job with its validated options. */
-export interface Job extends RunOptions {
-  readonly work: JobHandler;
+/** What each try of a job does. */
+export type JobWork =
+  | { readonly is: 'handler'; readonly run: JobHandler }
+  /** `run` invokes another function, which may outlive the try. */
+  | { readonly is: 'function'; readonly run: JobHandler; readonly invoker: Remote }
+  | { readonly is: 'container'; readonly containers: Containers };
+
+/** The work that runs during its try. */
+export type AwaitedWork = Extract<JobWork, { run: JobHandler }>;
+
+export type JobCall = 'runOnce()' | 'runDue()' | 'schedule()';
+
+export type AnyJobOptions = (RunOnceOptions | CronRunOnceOptions) & Pick<JobOptions, 'suspended' | 'catchUpMs'>;
+
+export interface Job extends JobSettings {
+  readonly work: JobWork;
+}
+
+/** A job's validated options. */
+export interface JobSettings extends RunOptions {
   readonly calendar: Calendar;
   readonly maxTries: number;
   /** The time that the caller's scheduler gave, in epoch ms. */
@@ -150,10 +167,6 @@ export interface Job extends RunOptions {
   readonly keepsSchedule: boolean;
   /** Whether the call rejects with the error of a last try. */
   readonly rejects: boolean;
-  /** Set if each try is a container. `work` is not called then. */
-  readonly containers: Containers | undefined;
-  /** Set if `work` starts something that may outlive it. */
-  readonly remote?: Remote | undefined;
   readonly suspended?: boolean;
   readonly catchUpMs?: number | undefined;
 }
@@ -177,12 +190,13 @@ const OWN_KEYS = {
 };
 
 /** @throws TenureError `BadOption` */
-export function resolveJob(
-  call: 'runOnce()' | 'runDue()' | 'schedule()',
-  work: JobHandler,
-  options: (RunOnceOptions | CronRunOnceOptions) & Pick<JobOptions, 'suspended' | 'catchUpMs'>,
-): Job {
-  checkHandler(`The job of ${call}`, 'a function that is given the leadership', work);
+export function handlerWork(call: JobCall, run: JobHandler): JobWork {
+  checkHandler(`The job of ${call}`, 'a function that is given the leadership', run);
+  return { is: 'handler', run };
+}
+
+/** @throws TenureError `BadOption` */
+export function resolveJob(call: JobCall, options: AnyJobOptions): JobSettings {
   checkKeys(call, options, [...KEYS, ...OWN_KEYS[call]]);
   const calendar = calendarOf(options);
   const { at, maxTries = 1 } = options;
@@ -200,13 +214,10 @@ export function resolveJob(
   const duration = (name: 'timeoutMs' | 'backoffMs' | 'startingDeadlineMs' | 'catchUpMs') =>
     options[name] === undefined ? undefined : checkMs(name, options[name], 1, MAX_DURATION_MS);
   return {
-    work,
     calendar,
     at: at?.getTime(),
     keepsSchedule: call !== 'runOnce()',
     rejects: call !== 'schedule()',
-    containers: (options as { [CONTAINERS]?: Containers })[CONTAINERS],
-    remote: (options as { [REMOTE]?: Remote })[REMOTE],
     suspended: checkFlag('suspended', options.suspended),
     maxTries: checkInteger('maxTries', maxTries, 1, MAX_TRIES),
     timeoutMs: duration('timeoutMs'),

@@ -1,4 +1,5 @@
 /** One try of a job whose start is recorded: it runs the work, watches the time, and records the end. */
+
 import { every } from '../base/clock.js';
 import { isTenureError } from '../base/errors.js';
 import { anySet, Latch, type ReadonlyLatch } from '../base/latch.js';
@@ -7,7 +8,7 @@ import type { Context } from '../candidate/context.js';
 import type { Leadership } from '../candidate/term/leadership.js';
 import type { Term } from '../candidate/term/term.js';
 import type { JobRun } from '../names/job-run.js';
-import type { Job } from './job-options.js';
+import type { AwaitedWork, JobSettings } from './job-options.js';
 import type { Hold } from './remote.js';
 import { runsOf, unfinishedRun, withEnd } from './run-history.js';
 import type { RunRecord } from './run-record.js';
@@ -28,7 +29,8 @@ export class JobTry {
   constructor(
     private readonly call: {
       readonly context: Context;
-      readonly job: Job;
+      readonly job: JobSettings;
+      readonly work: AwaitedWork;
       readonly requests: RunRequests;
       readonly reports: RunReports;
       readonly stop: ReadonlyLatch;
@@ -71,8 +73,9 @@ export class JobTry {
     const { term, leadership, run } = this;
     try {
       const period = new Date(run.periodAt);
-      const remote = this.call.job.remote && { hold: this.#hold };
-      await this.call.job.work(leadership, { firing: period.toISOString(), period, tries: run.try! - 1, ...remote });
+      const { work } = this.call;
+      const remote = work.is === 'function' && { hold: this.#hold };
+      await work.run(leadership, { firing: period.toISOString(), period, tries: run.try! - 1, ...remote });
       // A job that could see that it had to stop may have returned early. One that never looked has finished.
       if (term.wasWatched) leadership.signal.throwIfAborted();
       return { outcome: 'done' };

@@ -9,6 +9,7 @@ import { asTenureError } from '../candidate/request.js';
 import { isSameSchedule } from './calendar.js';
 import { type JobContext, runStoreOf } from './context.js';
 import type { Job, RunOnceResult } from './job-options.js';
+import { type AnyJobOptions, type JobWork, resolveJob } from './job-options.js';
 import { KeptSettings } from './kept-settings.js';
 import { keptSchedules, namesakeError, refuseNamesake, type Scheduling } from './namesakes.js';
 import { type CallOutcome, PeriodicRun, POLL_MS } from './periodic-run.js';
@@ -45,11 +46,13 @@ export class Jobs {
     return this.#current?.finishOnShutdown === true;
   }
 
-  async runOnce(job: Job): Promise<RunOnceResult> {
+  async runOnce(work: JobWork, options: AnyJobOptions): Promise<RunOnceResult> {
+    const job = { ...resolveJob('runOnce()', options), work };
     return this.#callOnce(job, new Plan(this.context, job));
   }
 
-  async runDue(job: Job): Promise<RunOnceResult> {
+  async runDue(work: JobWork, options: AnyJobOptions): Promise<RunOnceResult> {
+    const job = { ...resolveJob('runDue()', options), work };
     return this.#callOnce(job, new Plan(this.context, job, this.#kept));
   }
 
@@ -61,7 +64,8 @@ export class Jobs {
     return resultOf(await this.#call(job, plan).finally(() => this.#calls.delete(job)));
   }
 
-  async schedule(job: Job): Promise<void> {
+  async schedule(work: JobWork, options: AnyJobOptions): Promise<void> {
+    const job = { ...resolveJob('schedule()', options), work };
     const { clock, election } = this.context;
     if (this.#isScheduling) {
       throw new TenureError('Busy', `Election "${election}" already keeps a schedule. Give each job its own election.`);

@@ -2,13 +2,14 @@
  * Refuses two jobs of one process that share an election. Across processes they cannot be found, because they look like
  * a deployment.
  */
+
 import { TenureError } from '../base/errors.js';
 import type { ReadonlyLatch } from '../base/latch.js';
 import { processWide } from '../base/process-wide.js';
 import { isOwnDefaultId, TASK_PREFIX } from '../candidate/candidate-id.js';
 import type { Context } from '../candidate/context.js';
 import { isSameSchedule } from './calendar.js';
-import type { Job } from './job-options.js';
+import type { Job, JobWork } from './job-options.js';
 import { NO_RUN, type RunRecord } from './run-record.js';
 
 /** One call of `schedule()`. */
@@ -26,12 +27,14 @@ export const keptSchedules = (): Set<Scheduling> => processWide('keptJobs', () =
 /** Whether the program has chosen the id. */
 const isGiven = (id: string): boolean => !isOwnDefaultId(id) && !id.startsWith(TASK_PREFIX);
 
+const isSameHandler = (a: JobWork, b: JobWork): boolean => 'run' in a && 'run' in b && a.run === b.run;
+
 /** A test may run several hosts of one job in one process. */
 function areHostsOfOneJob(a: Scheduling, b: Scheduling): boolean {
   if (a.context.clock !== b.context.clock) return true; // each host of a `TestWorld` has its own
   if (!isSameSchedule(a.job.calendar.schedule, b.job.calendar.schedule)) return false;
   const [first, second] = [a.context.id, b.context.id];
-  return a.job.work === b.job.work || (first !== second && isGiven(first) && isGiven(second));
+  return isSameHandler(a.job.work, b.job.work) || (first !== second && isGiven(first) && isGiven(second));
 }
 
 /** @throws TenureError `Busy` if another job of this process has read the same record, and neither is stopping */

@@ -61,11 +61,12 @@ export class PeriodicRun {
   /** @param superseded set when a call for a later firing is waiting, which ends a backoff */
   async run(superseded: ReadonlyLatch): Promise<CallOutcome> {
     const { context, job, requests, stop } = this;
-    const { calendar, startingDeadlineMs, suspended } = job;
+    const { work, calendar, startingDeadlineMs, suspended } = job;
+    const containers = work.is === 'container' ? work.containers : undefined;
     const call = { context, calendar, startingDeadlineMs, suspended, requests, reports: this.#reports, stop };
-    await job.containers?.advance(call);
+    await containers?.advance(call);
     const outcome = await this.#run(superseded);
-    if (outcome.is === 'done') await job.containers?.advance(call);
+    if (outcome.is === 'done') await containers?.advance(call);
     return outcome;
   }
 
@@ -125,7 +126,7 @@ export class PeriodicRun {
 
   async #reportSkip(found: Found, { why, periodAt }: Extract<Step, { do: 'skip' }>): Promise<void> {
     const { last } = found;
-    if (last.container && !this.job.containers) this.#reports.heldBy(last.container);
+    if (last.container && this.job.work.is !== 'container') this.#reports.heldBy(last.container);
     if (why === 'superseded' && isAhead(last, periodAt, this.context.clock.now().wall)) this.#reports.ahead(last);
     const lateUntil = why === 'late' ? periodAt : this.plan.lateBehindContainer(last);
     const late = lateUntil === undefined ? undefined : this.plan.late(last, lateUntil);
@@ -209,7 +210,9 @@ export class PeriodicRun {
       await this.#recordCrash(found);
       return { is: 'unstarted' };
     }
-    if (job.remote && !(await job.remote.admit())) return { is: 'skipped', why: 'stopped', periodAt: step.periodAt };
+    const { work } = job;
+    if (work.is === 'function' && !(await work.invoker.admit()))
+      return { is: 'skipped', why: 'stopped', periodAt: step.periodAt };
     const { run, missed, abandoned, record } = plan.start(last, step, term.term);
     const started = await requests.announce(found, record, term.stopped);
     if (started === undefined) return { is: 'unstarted' };
@@ -226,9 +229,9 @@ export class PeriodicRun {
     if (missed !== undefined) reports.missed(missed);
     const isRerun = run.requestedAt !== undefined;
     const done: TermOutcome = { is: 'done', term: term.term, periodAt: run.periodAt, isRerun };
-    if (job.containers !== undefined) return done;
+    if (work.is === 'container') return done;
     const gapMs = gapAfter(run.requested ? plan.periodAt() : run.periodAt, last, job);
-    const call = { context, job, requests, reports, stop: this.stop, decided: progress.decided };
+    const call = { context, job, work, requests, reports, stop: this.stop, decided: progress.decided };
     const isLast = run.requested || run.try! >= job.maxTries;
     const reportLoss = isLast && job.rejects ? term.deferReport() : undefined;
     let ending: Ending | undefined;

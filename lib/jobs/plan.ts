@@ -220,7 +220,9 @@ export class Plan {
       servedAt: last.requestedAt,
       [rerunKey(periodAt)]: undefined,
     };
-    return { run, missed, abandoned, record: { ...record, container: this.job.containers?.open(this.context, run) } };
+    const { work } = this.job;
+    const container = work.is === 'container' ? work.containers.open(this.context, run) : undefined;
+    return { run, missed, abandoned, record: { ...record, container } };
   }
 
   /** The list covers each firing before `run`, because the history will drop their runs. */

@@ -4,9 +4,6 @@
  */
 import type { RunRecord } from './run-record.js';
 
-/** The key of the option that makes a job's work remote. Only the function of a `ScheduledJob` passes it. */
-export const REMOTE: unique symbol = Symbol.for('tenure.remote');
-
 export interface Remote {
   /** Whether this call can make a try now. It is asked under the lease, before the try is counted. */
   admit(): Promise<boolean>;

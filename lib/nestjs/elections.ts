@@ -60,7 +60,7 @@ export class TenureElections {
     }
     this.#methods = checkedMethods(this.#discovery, this.#moduleRef);
     for (const method of this.#methods) {
-      const { name, job, provider, declared, call } = method;
+      const { name, job, provider, declared } = method;
       if (!this.#elections.has(name)) this.#create(method);
       onBehalfOf(method, () => {
         checkHandler('The method', 'a function that is given the leadership', declared);
@@ -69,7 +69,7 @@ export class TenureElections {
         if (this.#isDisabled && typeof job.schedule === 'function') return;
         const given = typeof job.schedule === 'function' ? job.schedule.call(provider) : job.schedule;
         const schedule = typeof given === 'string' ? { cron: given } : { ...given };
-        resolveJob('schedule()', call, schedule);
+        resolveJob('schedule()', schedule);
         this.#schedules.set(name, schedule);
       });
     }

@@ -1,9 +1,10 @@
 /** The tries of one invocation of a scheduled job: whether one may still start, and what runs beside it. */
+
 import { realClock, sleep } from '../../base/clock.js';
 import { formatSeconds } from '../../base/durations.js';
 import { TenureError } from '../../base/errors.js';
 import type { Election } from '../../election/election.js';
-import type { Job, JobHandler, RunOnceResult } from '../../jobs/job-options.js';
+import type { JobHandler, JobSettings, RunOnceResult } from '../../jobs/job-options.js';
 import { MAX_TICK_DELAY_MS } from '../../names/job-metrics.js';
 import { shutdownMarginMs } from '../../names/limits.js';
 import type { LambdaContext } from '../lambda.js';
@@ -36,7 +37,7 @@ export class JobTries {
 
   constructor(
     private readonly election: Election,
-    private readonly job: Job,
+    private readonly job: JobSettings,
     private readonly context: LambdaContext,
     private readonly isTicked: boolean,
     private readonly minTryMs: number | undefined,
@@ -80,8 +81,13 @@ export class JobTries {
     );
   }
 
-  readonly make: JobHandler = async (leadership, run) => {
-    const { work, calendar, timeoutMs = Number.POSITIVE_INFINITY } = this.job;
+  /** Makes each call of `work` a try of this invocation. */
+  of(work: JobHandler): JobHandler {
+    return (...given) => this.#make(work, ...given);
+  }
+
+  async #make(work: JobHandler, ...[leadership, run]: Parameters<JobHandler>): Promise<void> {
+    const { calendar, timeoutMs = Number.POSITIVE_INFINITY } = this.job;
     this.count += 1;
     this.#cancelDeadline();
     const startedAt = realClock.now();
@@ -98,7 +104,7 @@ export class JobTries {
     }
     // Blocking has kept the timer of `timeoutMs` from firing.
     if (realClock.now().mono - startedAt.mono > timeoutMs) await sleep(realClock, 1);
-  };
+  }
 
   /**
    * Runs the rest of a backlog while there is time. With one firing for each tick, a job that fires every minute would

@@ -1,5 +1,8 @@
 /** The Lambda handler of a scheduled job whose work is another function. */
+
 import type { Election } from '../../../election/election.js';
+import type { JobWork } from '../../../jobs/job-options.js';
+import type { LambdaContext } from '../../lambda.js';
 import { handlerOf, type ScheduledJobOptions } from '../scheduled-job.js';
 import { type InvokedWork, Invoker } from './invoker.js';
 
@@ -9,11 +12,9 @@ export function functionJob(
   work: InvokedWork,
   options: ScheduledJobOptions,
 ): ReturnType<typeof handlerOf> {
-  const ticked = { ...options, everyMinute: true };
-  return handlerOf(
-    election,
-    () => {},
-    ticked,
-    (context) => new Invoker(election.name, work, context),
-  );
+  const workOf = (context: LambdaContext): JobWork => {
+    const invoker = new Invoker(election.name, work, context);
+    return { is: 'function', run: invoker.work, invoker };
+  };
+  return handlerOf(election, workOf, { ...options, everyMinute: true });
 }

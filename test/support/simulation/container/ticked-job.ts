@@ -1,7 +1,6 @@
 /** A container job on virtual time. Each tick is a process of its own, with the shipping code and the model of ECS. */
 
 import type { JobOptions, JobStatus, TenureError } from '../../../../lib/index.js';
-import { CONTAINERS } from '../../../../lib/jobs/container.js';
 import type { ContainerSettings } from '../../../../lib/names/job-container.js';
 import type { Ecs, EcsReply } from '../../../../lib/serverless/jobs/container/ecs-client.js';
 import { ecsContainers } from '../../../../lib/serverless/jobs/container/ecs-containers.js';
@@ -68,12 +67,9 @@ export class TickedJob {
     const stop = new AbortController();
     void host.wait(MAX_WAIT_MS).then(() => stop.abort());
     host.election.on('request', () => this.between(host));
-    const options = {
-      ...this.options,
-      signal: stop.signal,
-      [CONTAINERS]: ecsContainers(this.#ecsOf(host), this.settings),
-    };
-    host.election.runDue(() => {}, options).catch((error) => this.failures.push(error));
+    const work = { is: 'container', containers: ecsContainers(this.#ecsOf(host), this.settings) } as const;
+    const options = { ...this.options, signal: stop.signal };
+    host.election.internals.jobs.runDue(work, options).catch((error) => this.failures.push(error));
   }
 
   async settle<T>(promise: Promise<T>): Promise<T> {
