@@ -11,7 +11,7 @@ const QUANTUM_MS = 1;
 const MAX_DEBT_MS = 100;
 
 /** The work of one connection. */
-export interface Job {
+export interface Runnable {
   /** Whether {@link step} has something to do now. Call {@link Scheduler.wake} when this may have become true. */
   readonly isReady: boolean;
   /** Whether the next step is cheap, such as a ping or a handshake. It then overtakes the busy connections. */
@@ -23,11 +23,11 @@ export interface Job {
 export class Scheduler {
   readonly #clock: Clock;
   readonly #report: (cause: unknown) => void;
-  /** Jobs that were idle and have a light step. Each gets one quantum, and then joins the others. */
-  readonly #express = new Set<Job>();
-  readonly #busy = new Set<Job>();
-  /** How far a job has overrun its quanta. It sits out that many rounds. */
-  readonly #debtMs = new WeakMap<Job, number>();
+  /** Runnables that were idle and have a light step. Each gets one quantum, and then joins the others. */
+  readonly #express = new Set<Runnable>();
+  readonly #busy = new Set<Runnable>();
+  /** How far a runnable has overrun its quanta. It sits out that many rounds. */
+  readonly #debtMs = new WeakMap<Runnable, number>();
   /** The time used in this turn of the event loop. */
   #spentMs = 0;
   #isTurnDue = false;
@@ -39,11 +39,11 @@ export class Scheduler {
     this.#report = report;
   }
 
-  /** Runs the job at once if there is time and no other is waiting, and otherwise queues it. */
-  wake(job: Job): void {
-    if (this.#express.has(job) || this.#busy.has(job) || !job.isReady) return;
+  /** Runs the runnable at once if there is time and no other is waiting, and otherwise queues it. */
+  wake(runnable: Runnable): void {
+    if (this.#express.has(runnable) || this.#busy.has(runnable) || !runnable.isReady) return;
     const isFree = !this.#isRunning && this.#spentMs < BUDGET_MS && this.#express.size + this.#busy.size === 0;
-    (!isFree && job.isLight ? this.#express : this.#busy).add(job);
+    (!isFree && runnable.isLight ? this.#express : this.#busy).add(runnable);
     if (isFree) this.#serveAll(this.#busy, BUDGET_MS);
     this.#planTurn();
   }
@@ -63,24 +63,24 @@ export class Scheduler {
     });
   }
 
-  /** Round robin: the iteration also visits the jobs that are queued again during it. */
-  #serveAll(queue: Set<Job>, untilMs: number): void {
-    for (const job of queue) {
+  /** Round robin: the iteration also visits the runnables that are queued again during it. */
+  #serveAll(queue: Set<Runnable>, untilMs: number): void {
+    for (const runnable of queue) {
       if (this.#spentMs >= untilMs) return;
-      queue.delete(job);
-      this.#serve(job);
+      queue.delete(runnable);
+      this.#serve(runnable);
     }
   }
 
-  #serve(job: Job): void {
-    const creditMs = QUANTUM_MS - (this.#debtMs.get(job) ?? 0);
+  #serve(runnable: Runnable): void {
+    const creditMs = QUANTUM_MS - (this.#debtMs.get(runnable) ?? 0);
     const startMs = this.#clock.now().mono;
     let tookMs = 0;
     this.#isRunning = true;
     // Light steps run in spite of a debt, which may come from a pause of the whole process.
-    while (tookMs < QUANTUM_MS && job.isReady && (tookMs < creditMs || job.isLight)) {
+    while (tookMs < QUANTUM_MS && runnable.isReady && (tookMs < creditMs || runnable.isLight)) {
       try {
-        job.step();
+        runnable.step();
       } catch (error) {
         this.#report(error);
       }
@@ -88,9 +88,9 @@ export class Scheduler {
     }
     this.#isRunning = false;
     this.#spentMs += tookMs;
-    if (tookMs > creditMs) this.#debtMs.set(job, Math.min(MAX_DEBT_MS, tookMs - creditMs));
-    else this.#debtMs.delete(job);
-    this.#express.delete(job);
-    if (job.isReady) this.#busy.add(job);
+    if (tookMs > creditMs) this.#debtMs.set(runnable, Math.min(MAX_DEBT_MS, tookMs - creditMs));
+    else this.#debtMs.delete(runnable);
+    this.#express.delete(runnable);
+    if (runnable.isReady) this.#busy.add(runnable);
   }
 }

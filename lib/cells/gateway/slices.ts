@@ -22,16 +22,16 @@ export function runAtOnce<T>(work: Iterator<unknown, T>): T {
 }
 
 /**
- * Runs the slices as a job of the scheduler. The first ones may run inside this call.
- * @param startsLight lets the first slice overtake the busy jobs, for work that usually has no other
+ * Runs the slices as a runnable of the scheduler. The first ones may run inside this call.
+ * @param startsLight lets the first slice overtake the busy runnables, for work that usually has no other
  */
 export function runInSlices<T>(scheduler: Scheduler, work: Sliced<T>, { startsLight = false } = {}): Promise<T> {
   return new Promise((resolve, reject) => {
-    const job = {
+    const runnable = {
       isReady: true,
       isLight: startsLight,
       step() {
-        job.isLight = false;
+        runnable.isLight = false;
         try {
           const next = work.next();
           if (!next.done) return;
@@ -39,10 +39,10 @@ export function runInSlices<T>(scheduler: Scheduler, work: Sliced<T>, { startsLi
         } catch (error) {
           reject(error);
         }
-        job.isReady = false;
+        runnable.isReady = false;
       },
     };
-    scheduler.wake(job);
+    scheduler.wake(runnable);
   });
 }
 

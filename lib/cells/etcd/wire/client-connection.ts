@@ -1,6 +1,6 @@
 /** The calls of one connection, as one job of the gateway's scheduler, and the memory that they hold together. */
 import { ResponseBudget } from '../../gateway/response-budget.js';
-import type { Job, Scheduler } from '../../gateway/scheduler.js';
+import type { Runnable, Scheduler } from '../../gateway/scheduler.js';
 import type { Connection } from './calls.js';
 import { CONNECTION_BYTES } from './limits.js';
 
@@ -23,7 +23,7 @@ export interface Task {
   closed(): void;
 }
 
-export class ClientConnection implements Connection, Job {
+export class ClientConnection implements Connection, Runnable {
   /** In no order. A long-lived `Set` would keep its outgrown tables, and the calls in them, until a major garbage collection. */
   readonly calls: Task[] = [];
   /** The size of the requests that are incomplete or wait for their turn. */

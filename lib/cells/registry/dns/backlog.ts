@@ -1,10 +1,10 @@
 /** Datagrams that wait for their turn. Most are answered at once, but a large answer takes milliseconds. */
-import type { Job, Scheduler } from '../../gateway/scheduler.js';
+import type { Runnable, Scheduler } from '../../gateway/scheduler.js';
 
 /** Further ones are dropped, and their clients ask again. */
 export const MAX_WAITING_DATAGRAMS = 1_000;
 
-export class Backlog implements Job {
+export class Backlog implements Runnable {
   readonly isLight = false;
   readonly #waiting: (() => void)[] = [];
 

@@ -1,7 +1,7 @@
 /** DNS over TCP (RFC 7766): each message follows its length, and a client may send many before it reads. */
 import type { Duplex } from 'node:stream';
 import type { Host } from '../../gateway/protocol.js';
-import type { Job, Scheduler } from '../../gateway/scheduler.js';
+import type { Runnable, Scheduler } from '../../gateway/scheduler.js';
 import { MAX_QUERY_BYTES } from './message.js';
 
 /** A connection is closed after this time without a response, also if it sends a part of a query or reads nothing. */
@@ -55,9 +55,9 @@ export class Connections {
       isWaiting = false;
       if (socket.destroyed) return;
       send(response);
-      this.scheduler.wake(job);
+      this.scheduler.wake(runnable);
     };
-    const job: Job = {
+    const runnable: Runnable = {
       isLight: false,
       get isReady() {
         return hasQuery() && !isWaiting && !socket.destroyed && !socket.writableNeedDrain;
@@ -76,9 +76,9 @@ export class Connections {
     socket.on('data', (chunk: Buffer) => {
       received = received.length === 0 ? chunk : Buffer.concat([received, chunk]);
       readOn();
-      this.scheduler.wake(job);
+      this.scheduler.wake(runnable);
     });
-    socket.on('drain', () => this.scheduler.wake(job));
+    socket.on('drain', () => this.scheduler.wake(runnable));
     socket.on('end', readOn);
     socket.on('error', () => {}); // 'close' follows
     socket.on('close', () => {

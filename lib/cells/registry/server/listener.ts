@@ -7,7 +7,7 @@ import { Admission } from '../../gateway/admission.js';
 import { Backlog, type Holder } from '../../gateway/backlog.js';
 import { listenPlain, listenTls, type PortListener, type TlsOptions } from '../../gateway/listeners.js';
 import type { Host, ServerLoad } from '../../gateway/protocol.js';
-import { type Job, Scheduler } from '../../gateway/scheduler.js';
+import { type Runnable, Scheduler } from '../../gateway/scheduler.js';
 import { type Call, MAX_BODY_BYTES } from './call.js';
 
 export type Handler = (request: Request, call: Call) => Response | Promise<Response>;
@@ -31,7 +31,7 @@ interface Connection extends Holder {
 }
 
 /** The complete requests of a connection that wait for the scheduler, so that a burst of them cannot hold up a heartbeat. */
-class Received implements Job {
+class Received implements Runnable {
   readonly queue: { readonly bytes: number; handle(): void }[] = [];
 
   get isReady(): boolean {

@@ -2,7 +2,7 @@
 import type { Socket } from 'node:net';
 import { BadLength, PacketSplitter } from '../../../base/packet-splitter.js';
 import type { Holder } from '../../gateway/backlog.js';
-import type { Job } from '../../gateway/scheduler.js';
+import type { Runnable } from '../../gateway/scheduler.js';
 import type { Sliced } from '../../gateway/slices.js';
 import type { ServerContext } from './context.js';
 import type { Notifications } from './watches.js';
@@ -57,7 +57,7 @@ export interface Receiver {
 
 type SocketContext = Pick<ServerContext, 'clock' | 'settings' | 'backlog' | 'replies' | 'scheduler' | 'warn'>;
 
-export class PacketSocket implements Job, Holder {
+export class PacketSocket implements Runnable, Holder {
   readonly #socket: Socket;
   readonly #receiver: Receiver;
   readonly #context: SocketContext;

@@ -1,6 +1,6 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { expect, test } from 'vitest';
-import { type Job, Scheduler } from '../../../../lib/cells/gateway/scheduler.js';
+import { type Runnable, Scheduler } from '../../../../lib/cells/gateway/scheduler.js';
 
 /** A scheduler whose clock advances only by the cost of the steps. */
 function setUp() {
@@ -24,7 +24,7 @@ function setUp() {
     scheduler.wake(job);
     return job;
   };
-  const finish = async (...jobs: Job[]) => {
+  const finish = async (...jobs: Runnable[]) => {
     let longestMs = 0;
     while (jobs.some((job) => job.isReady)) {
       const before = time.mono;
