@@ -27,7 +27,7 @@ export type CandidateReport =
   | { readonly event: 'elected'; readonly term: number }
   | { readonly event: 'error'; readonly code: string };
 
-class Candidate {
+class CandidateProcess {
   /** The code of the last error that it reported. */
   lastError: string | undefined;
   readonly process: Subprocess<CandidateReport>;
@@ -77,9 +77,9 @@ export const failoverCheck = (scratch: Scratch, config: CandidateTask['config'],
     }
     const fence = await scratch.key('failover-fence');
     const keys = { title: 'the failover', pk: record.pk!.S!, sk: record.sk!.S!, fenceSk: fence.sk!.S! };
-    const candidates: Candidate[] = [];
+    const candidates: CandidateProcess[] = [];
     const start = (id: string) => {
-      candidates.push(new Candidate({ config, tableName: scratch.tableName, keys, id, leaseMs }));
+      candidates.push(new CandidateProcess({ config, tableName: scratch.tableName, keys, id, leaseMs }));
       return candidates.at(-1)!;
     };
     try {
@@ -90,8 +90,8 @@ export const failoverCheck = (scratch: Scratch, config: CandidateTask['config'],
   },
 });
 
-async function failOver(start: (id: string) => Candidate, leaseMs: number): Promise<Result> {
-  const stuck = (what: string, { lastError }: Candidate) =>
+async function failOver(start: (id: string) => CandidateProcess, leaseMs: number): Promise<Result> {
+  const stuck = (what: string, { lastError }: CandidateProcess) =>
     failed(`${what}${lastError === undefined ? '' : ` (${lastError})`}`, 'Fix the findings above first.');
   const leader = start('first');
   const first = await leader.next();
