@@ -7,7 +7,7 @@ export interface Left {
   readonly reason: string;
 }
 
-export interface Plan<I extends Item = Item> {
+export interface UndoPlan<I extends Item = Item> {
   /** Deletions first, children before their parents. Then the rest, parents first. */
   readonly steps: readonly Step<I>[];
   /** Items that were created since, and stay. */
@@ -28,7 +28,7 @@ export interface Past<I extends Item = Item> {
 export const differs = (a: Item, b: Item): boolean => a.value !== b.value || a.attributes !== b.attributes;
 
 /** @param deletesNew whether to delete the items that were created since */
-export function planUndo<I extends Item>(past: Past<I>, items: Iterable<I>, deletesNew: boolean): Plan<I> {
+export function planUndo<I extends Item>(past: Past<I>, items: Iterable<I>, deletesNew: boolean): UndoPlan<I> {
   const current = new Map(Array.from(items, (item) => [item.key, item]));
   const obstacles = obstaclesOf(past.items, current);
   const missing = missingChildren(past.items.filter(({ key }) => !current.has(key) && !obstacles.has(key)));

@@ -4,7 +4,7 @@ import type { Command } from 'commander';
 import { advisedForCell } from '../../../base/advised-command.js';
 import { show } from '../../../base/errors.js';
 import type { AnyKeyspace, Step } from '../../../cells/cell/history/keyspace.js';
-import { differs, type Left, type Plan, planUndo } from '../../../cells/cell/history/plan.js';
+import { differs, type Left, planUndo, type UndoPlan } from '../../../cells/cell/history/plan.js';
 import type { Moment } from '../../../cells/cell/history/state-at.js';
 import type { ToAction } from '../../command.js';
 import { EXIT, Failure, usage } from '../../failure.js';
@@ -31,7 +31,7 @@ type Call = CellCall<
 >;
 
 interface Outcome {
-  readonly plan: Plan;
+  readonly plan: UndoPlan;
   readonly refused: readonly Left[];
 }
 
@@ -97,7 +97,7 @@ async function undo(call: Call): Promise<number> {
   return refused.length > 0 ? EXIT.failed : EXIT.done;
 }
 
-function shortfall({ growth }: Plan, room: number): string | undefined {
+function shortfall({ growth }: UndoPlan, room: number): string | undefined {
   if (growth <= Math.max(0, room)) return undefined;
   const [needed, left] = [growth, Math.max(0, room)].map((bytes) => Math.floor(bytes).toLocaleString('en-US'));
   return `This adds ${needed} bytes, but the quota has room for ${left}. Raise it with ${advisedForCell('quota')}, or name a longer prefix.`;
@@ -130,7 +130,7 @@ async function compare({ options }: Call, { stored, keyspace, prefix }: Opened, 
   return changes.length > 0 ? { point, found } : { point };
 }
 
-async function write(call: Call, { keyspace, stored }: Opened, { steps }: Plan): Promise<Left[]> {
+async function write(call: Call, { keyspace, stored }: Opened, { steps }: UndoPlan): Promise<Left[]> {
   const { openCell } = await import('../../../cells/cell/options.js');
   const { writeSteps } = await import('../../../cells/cell/history/undo.js');
   const { ConditionalWriter } = await import('../../../cells/cell/history/writer.js');
