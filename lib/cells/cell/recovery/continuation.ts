@@ -3,7 +3,7 @@ import { deleteSnapshots } from '../storage/delete.js';
 import { needsRestore, readOwnItems } from '../storage/identity.js';
 import { type CellPlace, deleteItem, keyIn } from '../storage/place.js';
 import type { Pace } from '../writing/pace.js';
-import type { Continuation, Plan } from './plan.js';
+import type { Continuation, RepairPlan } from './plan.js';
 import type { RepairLock } from './repair-lock.js';
 import { continues, loadRescue, removeRescue, rescuesIn } from './rescue.js';
 import { restoreState, seedCell, skipNumbers } from './seed.js';
@@ -13,7 +13,7 @@ import type { Site } from './survey.js';
  * Makes a saved state the cell's, in place of whatever has that name. No gateway may serve that. The cell gets a new log,
  * because a new table lacks the previous lap that each slot must overwrite.
  */
-export async function continueFrom(site: Site, lock: RepairLock, plan: Plan): Promise<void> {
+export async function continueFrom(site: Site, lock: RepairLock, plan: RepairPlan): Promise<void> {
   const { place, clock, pace } = site;
   const { state, ...continuation } = plan.continuation!;
   const { incarnation, slot, ring } = state;

@@ -24,7 +24,7 @@ export interface Continuation extends Pick<Rescue, 'id' | 'incarnation' | 'slot'
   readonly discardedIndex?: number | undefined;
 }
 
-export interface Plan extends Survey {
+export interface RepairPlan extends Survey {
   /** Undefined if the cell in the table stays. */
   readonly continuation?: Continuation & { readonly state: SavedState };
   /** The states that stay unused, although they may have newer data. */
@@ -33,7 +33,7 @@ export interface Plan extends Survey {
 }
 
 /** Keeps the cell in the table, unless there is none or the operator has chosen a state. */
-export function planRepair(survey: Survey, request: RepairRequest): Plan {
+export function planRepair(survey: Survey, request: RepairRequest): RepairPlan {
   const { cell, states, now } = survey;
   const usable = states.filter(({ content }) => content !== undefined);
   const state = usable.find(({ id }) => id === request.from) ?? (cell === undefined ? latestOf(usable) : undefined);

@@ -5,8 +5,8 @@ import {
   type Continuation,
   evidenceFor,
   latestOf,
-  type Plan,
   planRepair,
+  type RepairPlan,
   type RepairRequest,
 } from '../../../cells/cell/recovery/plan.js';
 import { LOCK_KEY, RepairLock } from '../../../cells/cell/recovery/repair-lock.js';
@@ -65,7 +65,7 @@ export async function repairOrContinue(job: RepairJob): Promise<Report> {
 }
 
 /** @param interrupted the note of an earlier command that has begun to replace the cell's items */
-async function makePlan(job: RepairJob, interrupted?: Continuation): Promise<Plan> {
+async function makePlan(job: RepairJob, interrupted?: Continuation): Promise<RepairPlan> {
   const { place, from } = job;
   const { head, stored } = await readOwnItems(place);
   let guessed: Head | undefined;
@@ -110,7 +110,7 @@ async function awaitState({ place, clock, from, note }: RepairJob, maxSaveMs: nu
   }
 }
 
-function dryRun(job: RepairJob, plan: Plan): Report {
+function dryRun(job: RepairJob, plan: RepairPlan): Report {
   const { cell, continuation: next, states, newer, hasLoss } = plan;
   if (next !== undefined) warnOfSkip(next.state.content!.maxSkip, next.skip, job.warn);
   const continues = next && { id: next.id, skip: next.skip, isRestore: next.doubt !== undefined };
@@ -126,7 +126,7 @@ function dryRun(job: RepairJob, plan: Plan): Report {
   return { result: { damage: cell?.damage ?? [], saved: states.map(summaryOf), plan: summary }, text };
 }
 
-async function agree(job: RepairJob, plan: Plan): Promise<void> {
+async function agree(job: RepairJob, plan: RepairPlan): Promise<void> {
   const { continuation, hasLoss } = plan;
   for (const line of describePlan(plan)) job.note(line);
   if (continuation !== undefined) warnOfSkip(continuation.state.content!.maxSkip, continuation.skip, job.warn);

@@ -1,6 +1,6 @@
 /** Describes saved states and a repair's plan to the operator. */
 import { advisedForCell } from '../../../base/advised-command.js';
-import { latestOf, type Plan } from '../../../cells/cell/recovery/plan.js';
+import { latestOf, type RepairPlan } from '../../../cells/cell/recovery/plan.js';
 import type { Candidate, Content, SavedState } from '../../../cells/cell/recovery/survey.js';
 
 export const describePosition = ({ slot, at }: Pick<Candidate, 'slot' | 'at'>): string =>
@@ -24,7 +24,7 @@ const gapText = (): string =>
   'The log has a gap, and the cell is shown as it was before that. Only a running gateway can repair it. Without one, ' +
   `the repair changes nothing, and says what ${advisedForCell('restore --accept-loss')} would lose.`;
 
-export function describePlan({ cell, states, continuation, newer }: Plan): string[] {
+export function describePlan({ cell, states, continuation, newer }: RepairPlan): string[] {
   const ends: string[] = [];
   if (continuation && cell) ends.push(`Ends: the cell in the table, with its ${describeContent(cell.content)}.`);
   if (!continuation && cell?.isComplete === false) ends.push(gapText());
@@ -45,7 +45,10 @@ export function describePlan({ cell, states, continuation, newer }: Plan): strin
 }
 
 /** The commands to choose from: the furthest unused state of each cell, and the plan itself. */
-export function describeChoices({ cell, continuation, newer }: Plan, command: (flags: string) => string): string[] {
+export function describeChoices(
+  { cell, continuation, newer }: RepairPlan,
+  command: (flags: string) => string,
+): string[] {
   const usable = newer.filter(({ content, chunks }) => content !== undefined || chunks === undefined);
   const others = usable.filter(
     (state) => state === latestOf(usable.filter((one) => one.incarnation === state.incarnation)),
