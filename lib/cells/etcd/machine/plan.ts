@@ -16,7 +16,7 @@ import { validate } from './validation.js';
 import { compareValues } from './value-order.js';
 import { weightOf } from './weight.js';
 
-export interface Plan {
+export interface TransactionPlan {
   readonly error?: undefined;
   readonly branches: boolean[];
   /** The operations of the chosen branches, in order. */
@@ -30,24 +30,24 @@ const CHARACTERS_PER_VISIT = 64;
 
 const MISSING: KeyValue = { key: '', value: '', createRevision: 0, modRevision: 0, version: 0, lease: NO_LEASE };
 
-export function plan(store: Store, operation: Operation): Plan | Refused {
+export function plan(store: Store, operation: Operation): TransactionPlan | Refused {
   const chosen = runAtOnce(choose(store, operation));
   const error = chosen.error ?? refusalOf(store, chosen);
   return error === undefined ? chosen : { error };
 }
 
 /** The plan of an operation that `isReadOnly`. */
-export function* planRead(view: View, operation: Operation): Sliced<Plan | Refused> {
+export function* planRead(view: View, operation: Operation): Sliced<TransactionPlan | Refused> {
   const chosen = yield* choose(view, operation);
   if (chosen.error) return chosen;
   const error = chosen.steps.map((step) => refusalOfRange(view, step as Range, chosen)).find(Boolean);
   return error === undefined ? chosen : { error };
 }
 
-function* choose(store: View, operation: Operation): Sliced<Plan | Refused> {
+function* choose(store: View, operation: Operation): Sliced<TransactionPlan | Refused> {
   const invalid = validate(operation, store.limits);
   if (invalid !== undefined) return { error: invalid };
-  const chosen: Plan = { branches: [], steps: [] };
+  const chosen: TransactionPlan = { branches: [], steps: [] };
   const visits = { left: 2 * store.index.size + MAX_EXTRA_VISITS };
   let written = 0;
   const stack = [operation];
@@ -87,12 +87,12 @@ function* visitsOf(store: View, step: Range | Delete, written: number): Sliced<n
   return keys + Math.floor(length / CHARACTERS_PER_VISIT);
 }
 
-function refusalOfRange(store: View, { revision }: Range, { branches }: Plan): Refusal | undefined {
+function refusalOfRange(store: View, { revision }: Range, { branches }: TransactionPlan): Refusal | undefined {
   // Only inside a Txn does etcd compare a negative revision with the compacted one.
   return branches.length > 0 && revision && revision < store.compacted ? 'compacted' : unreadable(store, revision);
 }
 
-function refusalOf(store: Store, chosen: Plan): Refusal | undefined {
+function refusalOf(store: Store, chosen: TransactionPlan): Refusal | undefined {
   let growth = 0;
   for (const step of chosen.steps) {
     const refusal = step.do === 'range' ? refusalOfRange(store, step, chosen) : undefined;
