@@ -13,7 +13,7 @@ import { type AnyJobOptions, type JobWork, resolveJob } from './job-options.js';
 import { KeptSettings } from './kept-settings.js';
 import { keptSchedules, namesakeError, refuseNamesake, type Scheduling } from './namesakes.js';
 import { type CallOutcome, PeriodicRun, POLL_MS } from './periodic-run.js';
-import { Plan } from './plan.js';
+import { FiringPlan } from './plan.js';
 import { RunQueue } from './run-queue.js';
 import type { RunRecord } from './run-record.js';
 import { RunReports } from './run-reports.js';
@@ -48,16 +48,16 @@ export class Jobs {
 
   async runOnce(work: JobWork, options: AnyJobOptions): Promise<RunOnceResult> {
     const job = { ...resolveJob('runOnce()', options), work };
-    return this.#callOnce(job, new Plan(this.context, job));
+    return this.#callOnce(job, new FiringPlan(this.context, job));
   }
 
   async runDue(work: JobWork, options: AnyJobOptions): Promise<RunOnceResult> {
     const job = { ...resolveJob('runDue()', options), work };
-    return this.#callOnce(job, new Plan(this.context, job, this.#kept));
+    return this.#callOnce(job, new FiringPlan(this.context, job, this.#kept));
   }
 
   /** A schedule may change between calls. Two at once are two jobs, and one of them would be skipped as done. */
-  async #callOnce(job: Job, plan: Plan): Promise<RunOnceResult> {
+  async #callOnce(job: Job, plan: FiringPlan): Promise<RunOnceResult> {
     const isOther = ({ calendar }: Job) => !isSameSchedule(calendar.schedule, job.calendar.schedule);
     if ([...this.#calls].some(isOther)) throw namesakeError(this.context.election);
     this.#calls.add(job);
@@ -94,7 +94,7 @@ export class Jobs {
   async #step(job: Job, onRead: (record: RunRecord) => void): Promise<number> {
     const { clock, emitter, election } = this.context;
     try {
-      const outcome = await this.#call(job, new Plan(this.context, job, this.#kept), onRead);
+      const outcome = await this.#call(job, new FiringPlan(this.context, job, this.#kept), onRead);
       if (outcome.is === 'thrown') outcome.report();
       const { mono, wall } = clock.now();
       if (outcome.is === 'done' && outcome.isRerun) this.#rerunEndedAt = mono;
@@ -111,7 +111,7 @@ export class Jobs {
     }
   }
 
-  async #call(job: Job, plan: Plan, onRead?: (record: RunRecord) => void): Promise<CallOutcome> {
+  async #call(job: Job, plan: FiringPlan, onRead?: (record: RunRecord) => void): Promise<CallOutcome> {
     const { context, candidate } = this;
     const requests = new RunRequests(context, runStoreOf(context), (record) => {
       this.#reportDamage(record);

@@ -18,7 +18,7 @@ import type { Job, SkipReason } from './job-options.js';
 import { isAlive } from './job-status.js';
 import { type Ending, JobTry } from './job-try.js';
 import { KeptOut } from './kept-out.js';
-import type { Plan, Step } from './plan.js';
+import type { FiringPlan, Step } from './plan.js';
 import { asCrashed, runsOf, unfinishedRun } from './run-history.js';
 import { type RunRecord, withoutTry } from './run-record.js';
 import { RunReports } from './run-reports.js';
@@ -52,7 +52,7 @@ export class PeriodicRun {
     private readonly requests: RunRequests,
     private readonly candidate: Candidate,
     private readonly job: Job,
-    private readonly plan: Plan,
+    private readonly plan: FiringPlan,
     private readonly stop: ReadonlyLatch,
   ) {
     this.#reports = new RunReports(context, hasOwnScheduler(job) ? undefined : job.calendar);

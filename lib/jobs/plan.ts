@@ -46,7 +46,7 @@ interface Start {
   readonly record: RunRecord;
 }
 
-export class Plan {
+export class FiringPlan {
   readonly #calledAt: number;
   /** The end of the backoff after the try of `term`, on this host's monotonic clock. */
   #backoff: { readonly term: number; readonly state: string; readonly until: number } | undefined;
