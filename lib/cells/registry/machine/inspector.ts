@@ -28,8 +28,7 @@ export const inspector: RegistryInspector<State> = {
 };
 
 function instancesOf({ record, services, checks }: Node): InspectedInstance[] {
-  const byService = new Map<string | undefined, Check[]>();
-  for (const check of checks.values()) byService.set(check.service, [...(byService.get(check.service) ?? []), check]);
+  const byService = Map.groupBy(checks.values(), (check) => check.service);
   return [...services.values()].map(({ id, name, node, address, port, tags, meta = {} }) => {
     const own = [undefined, id]
       .flatMap((key) => byService.get(key) ?? [])

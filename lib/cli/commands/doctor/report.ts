@@ -40,11 +40,7 @@ export function findingLine({ id, table, status, found, remedy }: Finding, style
 }
 
 export function closingLines({ checks, written }: Report): string[] {
-  const places = new Map<string, WrittenItem[]>();
-  for (const item of written) {
-    const place = `partition ${item.pk} of table ${item.table}`;
-    places.set(place, [...(places.get(place) ?? []), item]);
-  }
+  const places = Map.groupBy(written, ({ pk, table }) => `partition ${pk} of table ${table}`);
   const writes = [...places].map(([place, items]) => {
     const left = items.filter(({ deleted }) => !deleted).length;
     const fate =
