@@ -63,12 +63,10 @@ export class Health {
     const timeout = new ContextAbortController();
     const failed = (what: string, cause?: unknown) =>
       new TenureError('HealthCheckFailed', `The health check of election "${election}" ${what}.`, { cause });
-    let cancel = () => {};
-    const late = new Promise<'late'>((resolve) => {
-      cancel = clock.after(timeoutMs, () => {
-        timeout.abort();
-        resolve('late');
-      });
+    const { promise: late, resolve } = Promise.withResolvers<'late'>();
+    const cancel = clock.after(timeoutMs, () => {
+      timeout.abort();
+      resolve('late');
     });
     try {
       const result = await Promise.race([(async () => check(timeout.signal))(), late]);
