@@ -6,6 +6,7 @@ import { warnOnce } from '../../../base/warnings.js';
 import type { AnyDynamoDBClient } from '../../../dynamo/client.js';
 import { enableTtl, ensureTable, otherTtl, ttlAttributeOf } from '../../../dynamo/table.js';
 import { isTableName } from '../../../dynamo/table-name.js';
+import { isClient } from '../../../dynamo/table-options.js';
 import { TABLES } from '../../../names/tables.js';
 
 /**
@@ -23,7 +24,7 @@ export async function createWorkTable(options: { client: AnyDynamoDBClient; tabl
   checkKeys('createWorkTable()', options, ['client', 'tableName']);
   const { tableName } = options;
   const client = options.client as DynamoDBClient;
-  if (typeof client?.send !== 'function') throw badOption('`client`', 'a DynamoDBClient', client);
+  if (!isClient(client)) throw badOption('`client`', 'a DynamoDBClient', client);
   if (typeof tableName !== 'string' || !isTableName(tableName))
     throw badOption('`tableName`', 'the name of a table', tableName);
   const warning = await ensureWorkTable(client, tableName);
