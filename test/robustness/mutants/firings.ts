@@ -75,7 +75,7 @@ export const FIRING_MUTANTS: readonly Mutant[] = [
     number: 2009,
     name: 'a dismissal is accepted during a try',
     breaks: 'a dismissal during a try',
-    patches: [control("if (isRunning) throw runningError('changed', election, last);", '')],
+    patches: [control("if (isRunning) throw runningError('changed', job, last);", '')],
     by: directed('is refused during a try'),
   },
 ];
