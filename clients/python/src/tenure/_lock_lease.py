@@ -3,15 +3,13 @@
 import math
 import threading
 import time
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from ._clock import Stamp
 from ._errors import LockLost
+from ._lock_routes import _LockRoutes
 from ._streak import _streak_of
 from ._term import Term
-
-if TYPE_CHECKING:
-    from ._lock_routes import _LockRoutes
 
 
 class LockLease(Term):
@@ -24,7 +22,7 @@ class LockLease(Term):
 
     _ASKED_FOR = ("resigned",)
 
-    def __init__(self, routes: "_LockRoutes", won: dict[str, Any], attempt: str) -> None:  # noqa: UP037
+    def __init__(self, routes: _LockRoutes, won: dict[str, Any], attempt: str) -> None:
         super().__init__(routes, won["term"], attempt, won["beat"], won.get("fence"))
         self.token: int = won["term"]
         self.lost = threading.Event()

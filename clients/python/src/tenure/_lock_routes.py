@@ -5,14 +5,13 @@ import urllib.parse
 from typing import Any
 
 from ._errors import Problem
-from ._lease import Lease
 from ._line import _Line
-from ._lock_lease import LockLease
 from ._process import _process
 from ._retry import _is_transient
+from ._routes import _Routes
 
 
-class _LockRoutes(Lease):
+class _LockRoutes(_Routes):
     """The election's protocol, on the routes of one lock."""
 
     def __init__(self, api: str, name: str, key: str | None, holder: str, **options: Any) -> None:
@@ -29,9 +28,6 @@ class _LockRoutes(Lease):
 
     def _post(self, what: str, body: dict[str, Any], timeout_s: float, headers: dict[str, str]) -> Any:
         return super()._post(what, body if self.key is None else {**body, "key": self.key}, timeout_s, headers)
-
-    def _term(self, won: dict[str, Any], attempt: str) -> LockLease:
-        return LockLease(self, won, attempt)
 
     def _retries(self, error: Exception) -> bool:
         """Unlike a standby, a caller does not wait for an operator to repair the API, as after `TableMissing`."""

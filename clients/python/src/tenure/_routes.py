@@ -8,7 +8,6 @@ from ._invoke import _invoke
 from ._process import _process
 from ._request import _ask
 from ._retry import _is_transient
-from ._term import Term
 
 
 class _Routes:
@@ -45,9 +44,6 @@ class _Routes:
             return _invoke(function, f"/{path}/{what}", body, timeout_s, headers)
         send = functools.partial(_process().connections.send, timeout_s=timeout_s)
         return _ask(send, f"{self.url}/{what}", body, headers, self.token, self.sign)
-
-    def _term(self, won: dict[str, Any], attempt: str) -> Term:
-        return Term(self, won["term"], attempt, won["beat"], won.get("fence"))
 
     def _retries(self, error: Exception) -> bool:
         return _is_transient(error)
