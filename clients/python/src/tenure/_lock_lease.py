@@ -54,11 +54,7 @@ class LockLease(Term):
             self._released = True
             self.resign()
             self._streak.released(self._acquired_at)
-            line = self.lease.line()
-            line.holder = None
-            waiter = line.first()
-            if waiter is not None:
-                waiter.woken.set()
+            self.lease.line().released()
 
     def __enter__(self) -> LockLease:
         return self
