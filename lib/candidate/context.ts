@@ -46,7 +46,7 @@ export interface Context extends LeaseSettings {
   readonly clientHandle?: ClientHandle | undefined;
   readonly outageSubject?: OutageSubject | undefined;
   /** Set if the caller reports a lost term in its own words. The candidate then only traces the loss. */
-  readonly isInternal: boolean;
+  readonly callerReportsLoss: boolean;
   readonly drainMs: number;
   readonly value: unknown;
   readonly priority: number;
@@ -84,7 +84,7 @@ export function candidateContext(given: LeaseSettings & Partial<Context>): Conte
     limiter: new Limiter(),
     emitter,
     view: new View(election, clock, emitter),
-    isInternal: true,
+    callerReportsLoss: true,
     drainMs: DEFAULT_DRAIN_MS,
     value: undefined,
     priority: 0,

@@ -22,7 +22,7 @@ export interface Scheduling {
 }
 
 /** The calls of `schedule()` that are in progress. */
-export const keptSchedules = (): Set<Scheduling> => processWide('keptJobs', () => new Set());
+export const keptSchedules = (): Set<Scheduling> => processWide('keptJobs-2', () => new Set());
 
 /** Whether the program has chosen the id. */
 const isGiven = (id: string): boolean => !isOwnDefaultId(id) && !id.startsWith(TASK_PREFIX);

@@ -1,6 +1,6 @@
 /**
- * One call of `Election.runOnce` or `runDue`. The lease keeps runs from overlapping. The run record, which is written before
- * the job starts and after it ends, keeps a firing from running again once the lease is free.
+ * One step of `schedule()`, or one call of `runOnce()` or `runDue()`. The lease keeps runs from overlapping. The run
+ * record, which is written before the job starts and after it ends, keeps a firing from running again once the lease is free.
  */
 import { sleep } from '../base/clock.js';
 import { anySet, Latch, type ReadonlyLatch } from '../base/latch.js';

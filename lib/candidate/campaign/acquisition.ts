@@ -34,12 +34,15 @@ export interface Succession {
   joinWithNewId(): void;
 }
 
-/** The conditions that end a campaign. */
+/** How one campaign runs, and when it ends. */
 export interface CampaignConditions {
   readonly stop: ReadonlyLatch;
   /** Retry permanent failures too, because an operator may fix them. */
   readonly keepTrying: boolean;
-  /** Asked after each read that has not won. Default: the candidate is a standby, which waits for its turn. */
+  /**
+   * Asked after each read that has not won. Such callers often start together, so each waits a random delay before it
+   * writes. Default: the candidate is a standby, which waits for its turn.
+   */
   readonly givesUp?: ((seen: Observation, hasChallenged: boolean) => boolean) | undefined;
   /** The result of the caller's own read. A free lease is then acquired at once, unless others may be waiting for it too. */
   readonly read?: CallersRead | undefined;
@@ -63,7 +66,7 @@ export class Acquisition {
   readonly challenges: Challenges;
   /** The version for which the stagger delay has already elapsed. */
   #staggeredFor: string | undefined;
-  readonly #pause: Pause;
+  readonly #pause: PollSleep;
   /** Idle without the option `wake`. */
   readonly #fastPath: FastPath;
   readonly #bidder: Bidder;
@@ -79,7 +82,7 @@ export class Acquisition {
     onCloned: () => void,
   ) {
     this.#watcher = new RecordWatcher(context);
-    this.#pause = new Pause(context.clock);
+    this.#pause = new PollSleep(context.clock);
     this.#bidder = new Bidder(context, this.#watcher, this.#claims, holdOff, onCloned);
     this.#fastPath = new FastPath(context, this.#watcher, this.#claims, holdOff, this.#bidder);
     this.challenges = new Challenges(context, this.#claims, () => this.wake());
@@ -240,7 +243,7 @@ export class Acquisition {
 }
 
 /** A standby's sleep between two polls. Waking the candidate ends it early. */
-class Pause {
+class PollSleep {
   #wake = new Latch();
 
   constructor(private readonly clock: Clock) {}

@@ -1,5 +1,5 @@
 /**
- * A candidate acquires one lease and holds it. It knows nothing of what the lease is for.
+ * A candidate acquires one lease and holds it. Elections, jobs, locks and members all use it, and it imports none of them.
  *
  * It promises that each term has one holder, that terms only rise, and that the fence has been raised before a term's
  * work starts. That rests on the table's conditional writes alone. It also promises to tell the work to stop before

@@ -396,9 +396,9 @@ export class Term implements RenewalTarget {
   }
 
   #reportLoss(rejection?: unknown): void {
-    const { emitter, isInternal } = this.context;
+    const { emitter, callerReportsLoss } = this.context;
     const error = this.lostError('The lease was lost');
-    if (isInternal || namesLoss(rejection, error)) emitter.trace?.('error', error);
+    if (callerReportsLoss || namesLoss(rejection, error)) emitter.trace?.('error', error);
     else {
       emitter.emit('error', error);
       emitter.warnIfNoListener(error, 'always');

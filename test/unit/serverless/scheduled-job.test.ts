@@ -467,3 +467,10 @@ describe('minTryMs', () => {
     expect(fn.metric('JobOverdue')).toEqual([1]);
   });
 });
+
+test("the handler calls the election's public method, which a user's test may replace", async () => {
+  const result = { ran: false, period: new Date(START), why: 'done' };
+  const stub = { name: 'stub', on: () => () => {}, runDue: vi.fn(), runOnce: async () => result, jobStatus: vi.fn() };
+  const handler = scheduledJob(stub as never, record, HOURLY);
+  expect(await handler({}, { getRemainingTimeInMillis: () => MINUTE } as never)).toBe(result);
+});
