@@ -48,7 +48,12 @@ const ROWS: [string, Situations.Situation, Partial<Score>][] = [
     beside(5, { long: 2, ms: 30 * MINUTE, pool: 'b', isBusy: true }),
     { ...TEN_STARTS, minutes: 80, waitS: 60 },
   ],
-  ['2 tasks of 3 hours beside a slow crash', beside(150, { long: 2, ms: 3 * HOUR }), { ...TEN_STARTS, minutes: 600 }],
+  // A turn ends after 240 leases, which is two hours. A longer task can then run beside the culprit, and be dead.
+  [
+    '2 tasks of 3 hours beside a slow crash',
+    beside(150, { long: 2, ms: 3 * HOUR }),
+    { ...TEN_STARTS, dead: 1, minutes: 600 },
+  ],
 
   ['a lone culprit', lone(), FIVE_STARTS],
   ['a lone culprit on a throttled table', lone({ throttled: 0.4 }), FIVE_STARTS],
