@@ -1,4 +1,19 @@
-/** Measures crashes, shutdowns, resignations and lost replies of one team. */
+/**
+ * Measures crashes, shutdowns, resignations and lost replies of one team.
+ *
+ * All systems run at the same time, with a 3 s lease and a 1 s heartbeat. Each has one leader and two standbys, as
+ * separate processes. Processes are replaced only between measurements.
+ *
+ * - A crash is timed from the `SIGKILL`, and the crashes are spread evenly between two heartbeats. "Beyond the lease"
+ *   counts from the last heartbeat plus the lease instead.
+ * - A container is a PID namespace below `tini`, with the entry script and the host's network. The `SIGKILL` goes to
+ *   Node, and the `SIGTERM` to `tini`.
+ * - etcd runs its own election service, through its JSON API, and ZooKeeper its election recipe.
+ * - The other systems share DynamoDB Local, through a proxy. The two npm packages run unmodified.
+ *
+ * The long lease, idle requests and lost replies are measured in the same way, but without the systems that their
+ * tables do not show. For lost replies, every heartbeat is applied and its connection is then reset.
+ */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { hostMs } from '../lib/local/process/host-clock.js';
 import { isWrite, type MeasuredCandidate, type Sent } from './measured-candidate.js';

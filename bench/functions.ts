@@ -1,6 +1,14 @@
 /**
  * Measures the failover after a function's crash, with and without the guardian, and with a tracer. The shipped
  * heartbeater, watchdog and publisher run on Lambda's own runtime, with the construct's default timings.
+ *
+ * A crash is an uncaught exception, timed until the next leader's work starts. There are three candidates. The rows
+ * with and without the guardian are measured at the same time, and the crashes are spread evenly between two
+ * heartbeats. Sentry is preloaded, and sends its report to a server on loopback before it ends the process.
+ *
+ * - Timers, stream records and events are delivered as soon as they are due, and the functions have the machine's CPUs.
+ *   On AWS each delivery takes time, and a function of 256 MB has about a seventh of a CPU.
+ * - Only the environment that has crashed starts cold.
  */
 import { resolveTimings } from '../lib/lease/timing.js';
 import { startEngine } from '../lib/local/engine/engine.js';

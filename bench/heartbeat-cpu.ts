@@ -1,4 +1,10 @@
-/** Measures the CPU time of a heartbeat against a bare SDK call with the same input. */
+/**
+ * Measures the CPU time of a heartbeat against a bare SDK call with the same input.
+ *
+ * A heartbeat's CPU time is that of the whole process. Samples of 100 heartbeats and of 100 bare calls alternate in it,
+ * and the ratio is the median of those pairs. The election uses Tenure's default client, which skips the SDK's retry
+ * and log middleware. The bare call runs both.
+ */
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { createTable } from '../lib/dynamo/table.js';

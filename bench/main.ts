@@ -1,4 +1,14 @@
-/** `npm run bench`: runs the benchmarks and prints their tables. A full run, or `--save`, also updates the docs. */
+/**
+ * `npm run bench`: runs the benchmarks and prints their tables. A full run, or `--save`, also updates the docs.
+ *
+ * It needs Linux with user namespaces, `tini`, JDK 25, Maven 3.10, Go 1.27, Python 3.15, `g++`, `xz`, `openssl`,
+ * `redis-server`, nginx, PostgreSQL, and micromamba or conda. The first run downloads and builds the compared systems.
+ * A run that saves first waits until the load average is at most a quarter of the cores, and fails if that takes ten
+ * minutes. The parts `cpu` and `import` do not wait, because they compare the CPU times of two sides that alternate
+ * under the same load. Neither does `round-trips`, which only counts.
+ *
+ * The failovers, idle requests and lost replies use DynamoDB Local. All other parts use dynoxide, which is faster.
+ */
 import '../test/support/no-aws.js';
 import { failover, idleRequests, lostReplies } from './compare.js';
 import { etcd } from './etcd/etcd.js';

@@ -1,5 +1,5 @@
 # An hourly function and its alarms, around the output of `tenure table print`. Its handler is made with leaderOnly(),
-# so runs do not overlap, but a trigger that arrives twice runs twice. See docs/reference/deployment.md.
+# so runs do not overlap, but a trigger that arrives twice runs twice. See docs/elections/deploy.md.
 Transform: AWS::Serverless-2016-10-31
 Resources:
   Tenure:

@@ -1,6 +1,38 @@
 /**
  * `npm run models`: checks the protocol models and their mutants. Quint runs random traces, which are replayed on the
  * shipping code. Spin explores every state within bounds.
+ *
+ * - `spec/tenure.qnt`: the election, as a readable Quint specification.
+ * - `spec/tenure.pml`: the election with two candidates, for up to 5 requests and 2 faults.
+ * - `spec/lanes.pml`: moving a lane between two workers, with two assigners.
+ * - `spec/claims.pml`: two workers with stale plans that claim, take over and fence one task.
+ * - `spec/cell.pml`: two gateways that append to a log or forward, and a moving session.
+ *
+ * Quint runs 1,800 random traces, of which 240 are replayed on the shipping store and a real engine. Spin checks the
+ * other models exhaustively, but stores states as 4-byte hashes, so a collision can skip a few. Each model has mutants
+ * that it must catch.
+ *
+ * The two election models cover the writes of an election (except `save` and `release crashed`), late and lost
+ * messages, clock error, process pauses, crashes, revokes, challenges, an operator's pause and resume, clones and
+ * fenced writes. The Spin model also covers the acquisition by proof. Both leave liveness, observers, events, request
+ * counts, succession, restored tables and wall clocks to the simulator.
+ *
+ * The models' candidates contend even for a paused record. That shows that the table's conditions alone keep a term
+ * from starting during a pause (S28), whatever release a candidate runs.
+ *
+ * A lock has one more write, `nameWaiter`, which needs no model. It creates no item, and changes only `waiter` and
+ * `transition`. Neither attribute is part of the version, so the write cannot grant, extend or end a lease.
+ *
+ * Besides the safety guarantees, the models check these invariants:
+ *
+ * - K1: Of two clones of a leader, at most one renews the lease. Until then, a clone may lead beside the other, or
+ *   beside their successor.
+ * - K2: Of two clones, at most one starts the work of a term whose fence neither had raised.
+ * - K3: A process without a clone is never taken for one, whatever replies it lost.
+ * - K4: A leader that holds the lease is never fenced off (Spin only).
+ * - W1: A candidate that has left never leads through a challenge that it withdrew.
+ * - W2: A standby never mistakes a lease that its own claim won for another's.
+ * - V1: Within a term, the record never returns to an older proclaimed value.
  */
 import '../test/support/no-aws.js';
 import { mkdtemp, rm } from 'node:fs/promises';

@@ -1,4 +1,4 @@
-# Checks Tenure in a real AWS account. The set-up is in docs/reference/doctor.md, under "From GitHub".
+# Checks Tenure in a real AWS account. The set-up is in the first comment of test/e2e/aws/run.mjs.
 name: aws
 
 on:

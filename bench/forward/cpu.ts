@@ -1,6 +1,9 @@
 /**
  * Measures the servers' CPU time for a request: on the leader beside a plain server, and forwarded beside a proxy. They
  * take turns, with small POSTs to a handler that does nothing.
+ *
+ * This time has no target, because two bare round trips already cost 1.6 times as much as the proxy, and a fenced write
+ * costs far more than either.
  */
 import { once } from 'node:events';
 import { Agent, type IncomingMessage, request } from 'node:http';

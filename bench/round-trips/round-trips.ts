@@ -1,4 +1,15 @@
-/** Counts the sequential round trips and the requests of each call, on tables of its own. */
+/**
+ * Counts the sequential round trips and the requests of each call, on tables of its own.
+ *
+ * The tables are new, so the locks and the lease over HTTP have had no earlier holder.
+ *
+ * - Library calls run in virtual time, with the table 15 ms away. The count is the call's duration divided by that, so
+ *   it includes waits such as a candidate's stagger delay. The requests include those that the caller sends in the
+ *   background meanwhile.
+ * - The commands, the HTTP API and Python run behind a proxy. It holds all replies until every thread of those
+ *   processes is asleep, and releases them together. Each such wave is one round trip. These processes have real
+ *   timers, so a slow machine can add requests that a timer causes, such as those to a pool's doorbell.
+ */
 import type { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { createTable } from '../../lib/dynamo/table.js';
 import { engineClient, startEngine } from '../../lib/local/engine/engine.js';

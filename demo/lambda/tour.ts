@@ -53,7 +53,7 @@ export const LAMBDA_TOUR: Tour<LambdaContext> = {
       return [
         `The failover took ${formatExactMs(failoverMs)}, from the crash to the next leader.`,
         'That is the rest of the lease, plus the time for the timer and the event, which take longer on AWS.',
-        'To run your own work in this way, see docs/elections/lambda-local.md.',
+        'To run your own work in this way, see docs/elections/testing.md#run-lambda-work-on-your-machine.',
       ];
     },
   },

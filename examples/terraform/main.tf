@@ -1,4 +1,4 @@
-# A Python function as a nightly job, with alarms and a lock. docs/elections/terraform-tutorial.md has the steps.
+# A Python function as a nightly job, with alarms and a lock. docs/elections/templates.md#tutorial-a-python-job-with-terraform has the steps.
 
 terraform {
   required_version = ">= 1.9"

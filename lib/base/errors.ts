@@ -13,7 +13,7 @@ import { redactSecret, withoutSecrets } from './redaction.js';
 export type TenureErrorCode =
   /** An option or argument is invalid. */
   | 'BadOption'
-  /** An item does not match its schema. It is reported and never overwritten, except that a save replaces a checkpoint. */
+  /** An item does not match its schema. It is never overwritten, except for a checkpoint and a job's unfinished firings. */
   | 'MalformedRecord'
   /** An item has a newer format than this version supports. It is reported and never overwritten. */
   | 'NewerFormat'
@@ -59,7 +59,7 @@ export type TenureErrorCode =
   | 'LeaderUnreachable'
   /** The table does not support transactions. */
   | 'FenceUnsupported'
-  /** A run or campaign is already in progress. */
+  /** Another caller or the current state is in the way, such as a run in progress or a lock's holder. The message says which. */
   | 'Busy'
   /** The work of a `Once` has started and has stored no result, so it may have had its effect. */
   | 'OutcomeUnknown'

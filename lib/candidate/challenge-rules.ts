@@ -1,4 +1,17 @@
-/** The ranks of challengers, and the rule that decides whether a leader yields to one. */
+/**
+ * The ranks of challengers, and the rule that decides whether a leader yields to one.
+ *
+ * A standby challenges by priority once in each term, and never in a campaign for a single run. If the term follows a
+ * failure, the standby waits until `renewedAt` is 100 s from `acquiredAt`. The delay is not counted in leases, which
+ * would be too long with a long lease.
+ *
+ * A relay hands the lease from one invocation of a function to its next. It is a challenge with a rank above every
+ * priority, which a leader accepts only from its own id. The relay's owner token has the build in place of a function's
+ * hash.
+ *
+ * A relay starts 200 s before the function's timeout, which leaves three ticks to try. It never starts within the first
+ * third of that timeout.
+ */
 
 import { endingOf } from '../lease/reasons.js';
 import type { Challenger, LeaseRecord } from '../lease/record.js';

@@ -1,6 +1,10 @@
 /**
  * The wake-up datagram, which announces a release or a hand-over. Anyone can send one, and without the holder's secret
  * it can only cause a request that the table checks (hints are harmless).
+ *
+ * With `wake`, a candidate publishes a UDP address as `wakeAt` on the roster. After a release, the leader or its
+ * guardian sends each standby `tenure-wake <election> <term> <beat> <position>`. The last field, `turn` in the code,
+ * staggers the standbys. The first standby acquires without reading (`campaign/fast-path.ts`).
  */
 
 import { NAME_PATTERN } from '../base/option-checks.js';

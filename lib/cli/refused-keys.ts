@@ -1,4 +1,7 @@
-/** Decides when a command gives up on keys from its environment, which only a restart can replace. */
+/**
+ * Decides when a command gives up on keys from its environment, which only a restart can replace. It then exits with 1.
+ * A gateway keeps running instead, because it can relay its requests through another, and the library never exits.
+ */
 import { Latch } from '../base/latch.js';
 import { refusesCredentials } from '../dynamo/refusals.js';
 import type { CredentialObserver } from '../dynamo/send.js';

@@ -1,4 +1,22 @@
-/** A console source that reads the named or discovered elections of a table, and its pools and cells. */
+/**
+ * A console source that reads the named or discovered elections of a table, and its pools and cells.
+ *
+ * The console writes only when a button is pressed. It scans for elections every 30 s, or every 10 s per MB if that is
+ * longer, and reads each about three times per heartbeat. A visible page also reads:
+ * - an election or a job: its checkpoint every 2 s;
+ * - locks, and the overview: a scan of 4 MB at a time, which all windows share. Beside 100,000 keys of `Once` with
+ *   small results, it takes 34 requests and about 20 s, and repeats after six minutes, as does the scan for elections;
+ * - a lock's lookup: one `Query` every 2 s, and a `GetItem` for a key of `Once`. Without a key, about 100 reads every
+ *   10 s;
+ * - a cluster of ten members: about 20 read units a second;
+ * - a pool's tasks: the list of pools and one `Query` per lane every 3 s, and up to 500 tasks every 10 s;
+ * - a cell: its snapshot, and then two reads of its log a second;
+ * - the overview, for cells: a scan every 10 minutes, or every 30 s if it finds none, and up to 40 items of each every
+ *   10 s;
+ * - the overview, for a pool of 64 lanes with small payloads: about 4 units a second if idle, and at most about 25;
+ * - the overview, for 30 pools: about 20 requests a second if idle, under 40 if busy, and about 60 at a peak. With more
+ *   than four pools, a count can be three minutes old, and a new task can take seven minutes to be found.
+ */
 
 import { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { type Clock, realClock, sleep } from '../base/clock.js';

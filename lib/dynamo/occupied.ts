@@ -2,6 +2,17 @@
  * Writes to an item that transactions use. A transaction occupies even an item that it only checks, and DynamoDB
  * refuses plain writes to it meanwhile. A deposed holder that keeps writing leaves only short gaps, which a backoff
  * would miss. The SDK does not retry this refusal.
+ *
+ * After exactly this refusal, a write is sent again in 2 ms, without an `error` event. Throttling and outages keep
+ * their backoff. No transaction includes a lease's record, so heartbeats never conflict.
+ *
+ * - raising the fence of an election or a lock. Repeated for: one lease. Then: `FenceBlocked`; the lease is released.
+ * - the same in the HTTP API. Repeated for: the deadline of one request to the table, or the lease if that is shorter.
+ *   Then: `RequestFailed`; the client asks again.
+ * - raising a lane's fence. Repeated for: one lease. Then: an `error` event; the owner starts again.
+ * - setting the TTL of a released lock's fence. Repeated for: 100 ms. Then: the release succeeds, and the fence stays
+ *   until the next release.
+ * - any plain write to a task or an ordered group. Repeated for: 5 s. Then: it counts as one failed request.
  */
 import { type Clock, realClock, sleep } from '../base/clock.js';
 import { isTenureError } from '../base/errors.js';

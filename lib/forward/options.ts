@@ -12,14 +12,20 @@ export interface ForwardOptions {
   readonly when?: ((req: IncomingMessage) => boolean) | undefined;
   /** How long a request waits for a leader, in ms: 100 to 300 000. Default 20 000, which covers a lease or a drain. */
   readonly holdMs?: number | undefined;
-  /** How many requests may wait in this server for a leader to accept them. Default 1 000. */
+  /**
+   * How many requests may wait in this server for a leader to accept them, which takes one round trip even if it is
+   * healthy. Default 1 000.
+   */
   readonly maxHeld?: number | undefined;
   /**
    * How long a leader that stops waits for its requests, in ms. All new ones are held meanwhile. It is at most the
    * election's `drainMs`. Default: 10 000, or the election's if that is shorter.
    */
   readonly drainMs?: number | undefined;
-  /** For `https:` addresses, an `https.Agent` with `keepAlive` and the peers' `ca`. Default: an `http.Agent`. */
+  /**
+   * For `https:` addresses, an `https.Agent` with `keepAlive` and the peers' `ca`. A peer's certificate must name its
+   * address. Default: an `http.Agent`.
+   */
   readonly agent?: Agent | undefined;
 }
 

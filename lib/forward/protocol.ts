@@ -1,4 +1,22 @@
-/** What servers send each other. Servers of different releases share it: see docs/internals/forwarding.md. */
+/**
+ * What servers send each other. Servers of different releases share it.
+ *
+ * `test/compat/forward.test.ts` checks the messages. The leader's address is `value.address` in the record.
+ *
+ * - the question: `OPTIONS /.tenure`, with `tenure-forward-NAME: ask TERM/HOLDER TICKET`.
+ * - the acceptance: 204, with `tenure-promise: TICKET`. Any other answer, or none for 2 s, is a no, and the question is
+ *   repeated. A leader that is stepping down adds `tenure-draining: TICKET` to its no.
+ * - the request: the client's own, with `tenure-forward-NAME: run TERM/HOLDER TICKET`.
+ *
+ * `NAME` is the election's, with each character other than a lower-case letter or a digit as `-` and two hexadecimal
+ * digits. `HOLDER` is percent-encoded. `TICKET` is random: up to 64 letters, digits, `_` and `-`. Further words are
+ * ignored, and so is an empty header. Anything else, and any message for a term that the server does not serve, gets a
+ * 503 with `tenure-executed: no`.
+ *
+ * A leader accepts a request only while its signal has not aborted and its server listens. Its drain waits for an
+ * accepted request for 2 s. A request without a valid ticket runs only if a client's own would, so the header grants
+ * nothing, and is no secret.
+ */
 import type { IncomingMessage } from 'node:http';
 
 /** How long a peer may be silent: after a question, after an acceptance, and once its term is known to be over. */

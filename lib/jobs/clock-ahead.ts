@@ -1,4 +1,10 @@
-/** Finds and undoes what a host has recorded while its clock was ahead. */
+/**
+ * Finds and undoes what a host has recorded while its clock was ahead.
+ *
+ * Such a host starts firings early, and may shorten a backoff. The job counts as blocked if the host has skipped a
+ * firing, or has run one that is more than five minutes in the future. An operator whose clock is fast sees future
+ * firings as missed. No host starts one of those before its time, and it runs then even if it was dismissed.
+ */
 
 import type { JobRun } from '../names/job-run.js';
 import type { Calendar } from './calendar.js';

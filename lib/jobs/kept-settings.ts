@@ -1,6 +1,12 @@
 /**
  * The settings that a host keeps in the record. During a deployment, old and new hosts overwrite each other's, so that
  * the record ends up with those of the hosts which remain. No firing of either may be lost meanwhile.
+ *
+ * A rollback to a schedule within two minutes looks like a disagreement, so that schedule's firings in between run
+ * late, or are listed. A suspension can look like one too. Its firings are then listed, and one from its last two
+ * minutes may run late. That happens directly after hosts have disagreed on `suspended` for five minutes. For
+ * `runDue()` and functions, it also happens if the suspension lasts less than two minutes, or is the third without two
+ * undisturbed minutes in between.
  */
 import { type Calendar, isSameSchedule } from './calendar.js';
 import { newSchedule, OVERDUE_MS, plausible, recordedAs } from './due.js';

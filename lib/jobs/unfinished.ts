@@ -7,6 +7,20 @@
  *
  * Two rules keep it truthful. A firing leaves only by a success or a dismissal. And a firing is named as `failed`,
  * `missed` or `paused` only if the record shows every run since the list was written. Otherwise it is `unknown`.
+ *
+ * With `periodMs` alone, `runOnce()` cannot know which periods its caller wants, so the firings of a pause are
+ * `unknown`.
+ *
+ * A firing is `unknown` if a run that the record does not show may have finished it:
+ *
+ * - `listedIn` names another table, so this one is a restored copy.
+ * - The history no longer reaches back to `term`, as after a rollback to a release without the list.
+ * - Such a release has ended a pause or changed the schedule.
+ * - The list is unreadable. One range from time 0 replaces it, and the host that finds it emits `MalformedRecord`.
+ * - A wrong clock has run the firing's span of time under another schedule.
+ *
+ * A dismissal has a new `mark`, so a host that has already read the list cannot start the dismissed firing. For the
+ * same reason, it is refused during a try, which needs its `mark` to record its end.
  */
 import { type Calendar, isSameSchedule, storedCalendar } from './calendar.js';
 import { isFarAhead, ranAheadUntil } from './clock-ahead.js';

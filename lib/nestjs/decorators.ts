@@ -16,6 +16,9 @@ export type TenureDecorator<Handler, Provider = object> = <Method extends Handle
  * Runs the method on one replica for each firing, in place of `@Cron()`. Unlike `@Cron()`, it passes arguments: those
  * of a {@link JobHandler}. A method with other parameters does not compile.
  *
+ * Write a `healthCheck` or a function of options with `function` or as a method, so that it has a `this`, whose type is
+ * the type argument. Inside `applyDecorators()`, cast the decorator `as MethodDecorator`.
+ *
  * @param name the name of the job's election. Another name is another job, so keep it when you refactor
  * @param schedule a cron expression in UTC, or the options of `Election.schedule()`, such as `timeZone`; or a
  * function that returns either when the application starts, with the provider as `this`

@@ -39,6 +39,9 @@ export class TenureModule {
 
   /**
    * Configures the module with options from another provider.
+   *
+   * For `ConfigService`, pass `imports: [ConfigModule]`, unless that module is global.
+   *
    * @param options `imports`, `inject` and `useFactory`, as for other modules of NestJS
    */
   static forRootAsync(options: ConfigurableModuleAsyncOptions<TenureOptions>): DynamicModule {

@@ -73,7 +73,7 @@ export const LEADERSHIP_EVENT_SCHEMAS = {
   }),
 } as const satisfies Record<LeadershipEventType, z.ZodMiniType>;
 
-/** A leadership change, as it is published on the bus. [Events](../../docs/reference/events.md) explains each type. */
+/** A leadership change, as it is published on the bus. [Events](../../docs/reference/monitoring.md#react-to-events) explains each type. */
 export interface LeadershipEvent {
   /** The detail-type: `Leader Elected`, `Leader Resigned`, `Leader Expired` or `Leader Revoked`. */
   readonly type: LeadershipEventType;

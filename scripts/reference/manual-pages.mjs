@@ -15,7 +15,7 @@ import {
 } from './tables.mjs';
 
 const NOTICE = '<!-- `npm run reference` generates this page from the doc comments. Do not edit it. -->';
-const CONVENTIONS = `Names that end in \`Ms\` are durations in milliseconds, and [the glossary](glossary.md) defines the terms.
+const CONVENTIONS = `Names that end in \`Ms\` are durations in milliseconds, and [the glossary](../elections/concepts.md#glossary) defines the terms.
 Your editor shows the full description of each method, with its errors and an example.`;
 
 /**

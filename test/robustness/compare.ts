@@ -1,4 +1,19 @@
-/** `npm run compare [zookeeper|etcd|consul|consul-dns|eureka|settings] [OPTION ...]`: sends the same seeded requests to the real server and to gateways. */
+/**
+ * `npm run compare [zookeeper|etcd|consul|consul-dns|eureka|settings] [OPTION ...]`: sends the same seeded requests to
+ * the real server and to gateways.
+ *
+ * The real servers are configured, but not patched.
+ *
+ * - `zookeeper`: one standalone ZooKeeper 3.9.
+ * - `etcd`: etcd 3.7.5, over gRPC and JSON.
+ * - `consul`, `consul-dns`: Consul 1.7.3.
+ * - `eureka`: Eureka 2.0.6 with its caches off.
+ * - `settings`: etcd with raised limits, a ZooKeeper ensemble, and Consul with ACLs or without a quorum.
+ *
+ * Responses and events must be equal, with three exceptions. ZooKeeper's timestamps are not compared. ZooKeeper's zxids
+ * and session ids are compared only by their order. Consul's indexes are compared by how they move. `settings` compares
+ * which requests succeed or wait, and what the servers report.
+ */
 import '../support/no-aws.js';
 import { compareWithEtcd } from './cells/etcd/compare/main.js';
 import { compareWithConsul } from './cells/registry/consul/compare/main.js';

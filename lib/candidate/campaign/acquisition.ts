@@ -1,6 +1,9 @@
 /**
  * The standby's loop: poll the record, and when the lease is free or has expired, acquire it with one conditional
  * write. A candidate wins only through a write that it sent itself.
+ *
+ * Standbys wait by reading, because refused writes would be billed as writes and contend with the leader. A reservation
+ * holds off other candidates for two heartbeats.
  */
 
 import { type Clock, sleep } from '../../base/clock.js';

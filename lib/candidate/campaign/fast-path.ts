@@ -1,6 +1,27 @@
 /**
  * Acquires the version that a wake-up datagram named without reading it first, which saves a round trip. A datagram may
  * be false, so the condition of each write makes the checks that a reader would have made.
+ *
+ * With `wake`, a leader can prove to a standby that its work has ended, so that the standby need not wait for the
+ * release.
+ *
+ * An owner token is then the first 96 bits of the SHA-256 of a random secret that only the holder knows. When its work
+ * has ended, the leader sends the first standby the datagram before its own write, and appends the secret and its last
+ * confirmed beat. The standby checks the secret against the owner token that it has read. The gap is then two round
+ * trips, the acquire and the raise, in whichever order the writes arrive.
+ *
+ * - After a resignation, the acquire is valid on the released version; or the held one with that beat, unless a
+ *   challenge names another successor. The leader's write is sent at once.
+ * - After a hand-over, the acquire is valid on the held version with that beat and the sender's challenge. The
+ *   leader's write follows 25 ms later, in case the datagram was lost.
+ *
+ * Every acquisition replaces the owner token, so a secret ends only its own term. A revoke or a clone's heartbeat
+ * changes the beat, which voids the proof. If the acquire arrives before the leader's write, the acquire records the
+ * reason. The event `Leader Resigned` is then derived from the acquire, and has no `successor`.
+ *
+ * The fence is raised only after the table has confirmed the term, although sending both writes together would save a
+ * round trip. If the acquire were then refused, the raised fence would reject every write of a clone that still holds
+ * the lease, or make the real winner report `TermFell`.
  */
 
 import { anySet, Latch, type ReadonlyLatch } from '../../base/latch.js';

@@ -113,6 +113,11 @@ export class Fence {
    * progress for at least 10 s while the lease lasts. It is applied at most once. Any other failure may follow a try
    * that has committed, so repeat only an idempotent write, or use `leadership.checkpoint`.
    *
+   * With `groupCommit`, a middleware runs in the `AsyncLocalStorage` context of the group's first call. An error of a
+   * middleware or of a provider of credentials rejects the whole group with `RequestFailed`, so keep the SDK's error as
+   * `cause` if you translate it. A mocked cancellation needs a reason for each item of the group. The keys of Tenure's
+   * own items, such as those of `pool.transact()`, are `pk` and `sk`.
+   *
    * @param documents a `DynamoDBDocument` or a `DynamoDBDocumentClient`
    * @param items 1 to 99 elements of `TransactItems`, without {@link check}
    * @param options see {@link FencedWriteOptions}

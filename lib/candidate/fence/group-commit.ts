@@ -16,6 +16,9 @@
  * below the client's middleware, so this does not hold behind a proxy that repeats requests.
  *
  * Every transaction has the fence's check, so no call commits after a later leader has raised the fence.
+ *
+ * The price is that a lost request or a server error can fail calls that would have succeeded alone: if DynamoDB
+ * cancels its repeat because of one call's condition, all calls of the group reject with `RequestFailed`.
  */
 import type { TransactWriteItem, TransactWriteItemsCommand } from '@aws-sdk/client-dynamodb';
 import { isTenureError, show, TenureError } from '../../base/errors.js';

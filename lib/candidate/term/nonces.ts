@@ -1,4 +1,20 @@
-/** The write nonces of one term, by which a holder tells its own writes from those of a clone. */
+/**
+ * The write nonces of one term, by which a holder tells its own writes from those of a clone.
+ *
+ * Any nonce that a holder has sent since the one that it last saw may have landed, so its next write also accepts up to
+ * 20 of them. If another has landed, the holder recognises it in the refusal, and its next write accepts it. The limit
+ * can delay a heartbeat, but does not affect safety.
+ *
+ * Clones share their id and owner token. Random values are therefore drawn from the kernel at the moment of use, so
+ * that the nonces tell them apart.
+ *
+ * - Clones of a leader: The second to renew finds a foreign nonce, ends its term as `cloned`, and campaigns under a new
+ *   id. Until then both may lead.
+ * - Clones of a standby: Only one starts work, even with an acquisition in flight. The other finds the fence at its own
+ *   term with a foreign nonce.
+ * - Clones of a challenger: The first to renew the handed-over term keeps it. The other finds a beat above 0 with a
+ *   foreign nonce, and takes a new id.
+ */
 import type { WriteNonces } from '../../lease/store.js';
 
 /** The limit on unconfirmed nonces in one condition. If another one has landed, the refusal reveals it. */

@@ -1,4 +1,13 @@
-/** Releases a lease: to any candidate, to a named successor, or directly to a challenger. */
+/**
+ * Releases a lease: to any candidate, to a named successor, or directly to a challenger.
+ *
+ * The lease is released only after the work has ended. If the work outlasts `drainMs`, the lease expires instead. A
+ * leader that stopped because its heartbeats failed sends no more, and releases with the reason `expired`.
+ *
+ * A leader finds a challenge in the reply to its next heartbeat. If it yields, it stops its work, then hands over in
+ * one write. If the challenger is not campaigning or has withdrawn, the leader releases instead, reserving the lease
+ * for `challenger.to` if set.
+ */
 
 import { sleep } from '../../base/clock.js';
 import type { ReadonlyLatch } from '../../base/latch.js';

@@ -2,6 +2,28 @@
  * Decides when a standby polls: once per heartbeat, just after the heartbeat is expected to land. It works like a
  * phase-locked loop. A poll that finds the new heartbeat moves the next poll a little earlier; one that comes too early
  * is repeated, which brackets the landing time.
+ *
+ * The notice of a shutdown: a closing leader stores a challenge in its own name, with a rank below every priority. No
+ * status, event or metric shows it as a challenger. The leader then sends its release in place of the next heartbeat. A
+ * standby that finds that heartbeat missing, and the notice in the record, polls every 10 ms, or every eighth of its
+ * wait if that is longer. It does the same if the leader's last heartbeat has shown it an operator's challenge. These
+ * polls are not in step, so a standby that is not first in line adds one poll interval to its stagger delay. Observers
+ * keep their schedule, because 300 of them would need 7,000 read units in a second.
+ *
+ * Standbys acquire without jitter and without a second read. Functions and locks keep both, because they contend much
+ * more often. A lease without a holder is polled again after 50 ms, and then at doubling intervals.
+ *
+ * The notice has these prices:
+ *
+ * - Each standby may send an acquisition, so a failover among 50 standbys costs up to 51 writes. A leader that is
+ *   killed after its notice costs each standby up to 82 requests.
+ * - A challenge by priority that the leader has refused stays in the record, and blocks the notice. The standbys then
+ *   poll as they do for a late heartbeat. Polling often after every challenge would break the bound on traffic.
+ * - A standby can start before an operator's `pause --no-interrupt` that is waiting.
+ *
+ * The Quint model needs no action for the notice. It is the model's write `challenge`, which changes neither the
+ * version nor the holder, and no leader hands over to its rank. Its only effect is on when standbys read, and the model
+ * already lets them read at any time. The simulation runs the notice with the shipping code.
  */
 import type { Instant } from '../../base/clock.js';
 import type { LeaseRecord } from '../../lease/record.js';

@@ -1,6 +1,14 @@
 /**
  * One gateway's membership in a cell: it loads the state, follows the log, writes for its clients, and stops serving
  * when its lease lapses.
+ *
+ * What each failure leads to:
+ *
+ * - a gateway can neither reach the table nor relay: it disconnects its clients within a lease, or within three if it
+ *   still reaches the writer.
+ * - the table throttles: the cell slows down; a gateway loses its lease only if no write is accepted for 2 s.
+ * - a gateway pauses until its next slot is trimmed or overwritten: it reloads the latest snapshot.
+ * - a replica diverges: each slot carries a digest of all earlier results, so it reports `StateDiverged` and reloads.
  */
 
 import { hash } from 'node:crypto';

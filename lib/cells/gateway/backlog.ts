@@ -1,4 +1,10 @@
-/** Limits the memory that unsent responses and unprocessed requests take, across all connections of a gateway. */
+/**
+ * Limits the memory that unsent responses and unprocessed requests take, across all connections of a gateway.
+ *
+ * Once 128 MiB are unread in all, etcd's calls that make no progress for 2 s are reset. ZooKeeper's large reads then wait,
+ * and its clients that are 2 s or 2 MB behind can be disconnected. Apart from that, a ZooKeeper client's requests wait while
+ * it has 1 MB unread, and it is disconnected after 300,000 more packets.
+ */
 import type { Clock } from '../../base/clock.js';
 import type { Warn } from './protocol.js';
 

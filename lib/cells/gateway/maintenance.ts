@@ -1,4 +1,9 @@
-/** Operator commands on a cell. Each joins the cell briefly, as a gateway without clients. */
+/**
+ * Operator commands on a cell. Each joins the cell briefly, as a gateway without clients.
+ *
+ * `tenure cell restore` joins the cell, and refuses if another member writes before it has evicted them all. It then
+ * appends one `restore` entry, which ends all sessions and advances the index and the machine's own counters.
+ */
 
 import { realClock, sleep } from '../../base/clock.js';
 import { show, TenureError } from '../../base/errors.js';

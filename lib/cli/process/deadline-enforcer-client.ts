@@ -91,7 +91,8 @@ export class DeadlineEnforcerClient {
 
   /**
    * The shutdown signal that a supervisor has sent to all processes while the group ran, if any. The enforcer has its
-   * own session, as the command does, so a signal to this process or to its group reaches neither.
+   * own session, as the command does, so a signal to this process or to its group reaches neither. A stop by name can
+   * reach the enforcer without the command. An enforcer that does not answer within 5 s counts as not signalled.
    */
   async signalToAll(group: number): Promise<ShutdownSignal | undefined> {
     const deadline = this.#messages.get(group)?.deadline;

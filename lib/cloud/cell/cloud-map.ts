@@ -12,7 +12,10 @@ import { Duration, Names, Token } from 'aws-cdk-lib/core';
 import type { Construct } from 'constructs';
 import { show, synthesisError } from '../shared/errors.js';
 
-/** The DNS name of a cell's gateways is `<name>.<namespace>`. */
+/**
+ * The DNS name of a cell's gateways is `<name>.<namespace>`. Its records last 10 s, and an answer has at most eight gateways.
+ * Resolvers cache the answer that there is none for 10 s too, or in a namespace of your own for the TTL of its SOA record.
+ */
 export interface CellCloudMapOptions {
   /**
    * A private DNS namespace that the VPC resolves, or the name of one to create, such as `shop.internal`. A new namespace

@@ -15,7 +15,24 @@ import { TASK_VARIABLES } from '../../names/job-container.js';
 import { show, synthesisError } from '../shared/errors.js';
 import type { Known } from '../shared/unknown-props.js';
 
-/** An ECS task as the work of a {@link ScheduledJob}. Any image works, and its exit code is the outcome. */
+/**
+ * An ECS task as the work of a {@link ScheduledJob}. Any image works, and its exit code is the outcome.
+ *
+ * The job's own `vpc` applies to its function, not to the task. For a FIPS endpoint, set `AWS_ENDPOINT_URL_ECS` in the
+ * function's environment. The name of each log stream ends with the task's id.
+ *
+ * A running task keeps its timeout, even if a deployment changes the cluster. A wait for capacity also ends at
+ * `startingDeadline` or a pause. While requests to ECS fail, the try stays open, and `didNotRun` fires.
+ *
+ * Synthesis cannot check an imported cluster, and checks an imported VPC only for a public address. Values that are
+ * known only at deployment do not count when it checks the 4 KB of the function's environment.
+ *
+ * If `taskDefinition` is in another stack, the job imports the roles, the cluster, the subnets and a family that is a
+ * token, so CloudFormation cannot replace those. If that definition has no `Family`, or an aspect puts a token into the
+ * name of its export, the job imports the exact revision. Then set the context key
+ * `@aws-cdk/core:defaultCrossStackReferences` to `weak`, after one deployment with `both` if the stacks exist, and
+ * deploy the job's stack with `--force` after each new image.
+ */
 export interface ContainerWork {
   /** The task definition, with the work's container already added. One in another stack is started by its family. */
   readonly taskDefinition: TaskDefinition;

@@ -11,7 +11,15 @@ import { permit } from '../shared/permit.js';
 import { propertiesOf } from '../shared/resolving.js';
 import type { Known } from '../shared/unknown-props.js';
 
-/** An existing Lambda function, of any runtime, as the work of a {@link ScheduledJob}. */
+/**
+ * An existing Lambda function, of any runtime, as the work of a {@link ScheduledJob}.
+ *
+ * From another stack, pass the function or an alias. The ARN of `currentVersion` changes with the code, and
+ * CloudFormation cannot update an export that is in use.
+ *
+ * The longer timeouts of Lambda Managed Instances do not help, because they apply only to asynchronous calls and event
+ * source mappings.
+ */
 export interface FunctionWork {
   /**
    * The function, alias or version, which may be imported. Each try invokes it once, by default with the event

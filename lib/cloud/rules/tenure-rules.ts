@@ -38,6 +38,10 @@ export function checkTemplates(stacks: readonly StackTemplate[]): readonly Viola
  * a policy on a new replica, too many readers of a stream, colliding names, lost events, ineffective grants and invalid
  * health checks.
  *
+ * The rules do not evaluate managed policies or permissions boundaries. So they report no missing grant of a role with
+ * a managed policy that may hold it. A policy of AWS for logs or traces cannot, and nor can one of your app that lacks
+ * the action.
+ *
  * @example
  * Validations.of(app).addPlugins(new TenureRules());
  */

@@ -17,6 +17,10 @@ type Table = ITable | ITableV2;
 /**
  * Fails the synthesis if `target` is known to run in another account or Region than its table. A principal that only
  * gets permissions is not checked.
+ *
+ * A function passes once its variable is replaced. Code that chooses the table or the Region itself acknowledges
+ * `tenure:table-out-of-reach`.
+ *
  * @param variable holds the table's name
  */
 export function checkTableReach(

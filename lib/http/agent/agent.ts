@@ -83,7 +83,7 @@ export interface Agent {
 }
 
 /**
- * Starts an agent, and resolves once it is listening.
+ * Starts an agent, and resolves once it is listening. It handles no signals, so call `close()` when you shut down.
  *
  * @param options see {@link AgentOptions}
  * @throws TenureError `BadOption` if an option is invalid or the port is in use

@@ -1,4 +1,10 @@
-/** Work that runs once for each key, under a lease whose item also holds the result. */
+/**
+ * Work that runs once for each key, under a lease whose item also holds the result.
+ *
+ * A call reads before it writes, so that duplicates write nothing. `run()` queues the call, `start.ts` waits and takes
+ * the lease, and `perform.ts` runs the work. `test/support/simulation/recipes/once-world.ts` runs it under random
+ * faults.
+ */
 import { isTenureError } from '../../base/errors.js';
 import { firstOf } from '../../base/latch.js';
 import {
@@ -84,6 +90,8 @@ export class Once {
   /**
    * Returns the stored result, or waits for the caller that is at work, or else runs `work` and stores its result. A
    * call runs its work at most once. Work that returns is done, so throw to stop early.
+   *
+   * An outage delays the write of a start or a result for up to 30 s, also after a cancelled wait.
    *
    * @param work receives the {@link OnceLease}, and returns at most 100 KB of JSON data
    * @param options see {@link OnceRunOptions}

@@ -1,4 +1,13 @@
-/** The condition and the update of each write of a `Once`, on top of the lease's own. */
+/**
+ * The condition and the update of each write of a `Once`, on top of the lease's own.
+ *
+ * - start, or take over: the version that was read, as for any lease.
+ * - store the result, or free the key after a harmless error: the term, the owner token and `started`. So it passes
+ *   after an expiry, but not after a takeover. `complete()` returns this write.
+ * - after any other error, or a crash: the lease's own release, expiry or revocation, which set no TTL here.
+ * - resolve, forget, or cancel a start in flight: the version that was read. It begins a new term, so that the earlier
+ *   try can store nothing.
+ */
 import { INCREMENT, is, type Update } from '../../dynamo/expression.js';
 import { acquire, create } from '../../lease/writes.js';
 import type { EndWrite, NewTermWrite, Outcome } from './store.js';

@@ -10,7 +10,10 @@ import { HeartbeatTracker } from './heartbeat-tracker.js';
 import type { MemberEntry } from './member.js';
 import type { Observations } from './store.js';
 
-/** Every listing reads the stored observations, so they are kept to about 5 KB. */
+/**
+ * Every listing reads the stored observations, so they are kept to about 5 KB. A departed member's item is deleted only after
+ * it was watched for a whole lease, so members that live for seconds on a lease of minutes can leave items behind.
+ */
 const MAX_OBSERVATIONS = 100;
 
 const isHeld = ({ record }: MemberEntry): boolean => record.holder !== undefined;

@@ -1,4 +1,16 @@
-/** `npm run contract:aws`: runs the contract tests on a real account, on tables of their own. */
+/**
+ * `npm run contract:aws`: runs the contract tests on a real account, on tables of their own.
+ *
+ * The tables are deleted at the end, also after Ctrl-C. Lines with `[conflicts]` count how the account answered
+ * overlapping requests. Any number of conflicts passes, but an unexpected error fails, and so does a write that is
+ * lost, applied twice, or applied although refused. Two more lines show whether a cancelled transaction is evaluated
+ * again when it is repeated with its token. `fence.write()` assumes so, but AWS does not say. If not, that test fails,
+ * and a conflict would fail the call. Append `test/contract/lease/conflicts.test.ts` to run only these tests.
+ *
+ * Lines with `[group commit]` show how many of 20 failed conditions a cancellation names, how long transactions of 2
+ * and of 100 items take from this machine, and whether one may name a table both by its name and by its ARN. If a
+ * cancellation names only one condition, group commit gains little when many fail.
+ */
 import { randomBytes } from 'node:crypto';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';

@@ -1,4 +1,10 @@
-/** Each real ORM's errors, and its statements after a rollback. */
+/**
+ * Each real ORM's errors, and its statements after a rollback.
+ *
+ * The suite runs pg, Drizzle, Knex, Prisma 7, Sequelize 6 and TypeORM, directly and through PgBouncer in transaction
+ * mode. It has passed on PostgreSQL 10, 15 and 18, and CI uses its system's version. The fault of postgres.js 3, which
+ * commits a transaction's rest on a new connection, is the driver's own, and also occurs without a fence.
+ */
 import pg from 'pg';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { createFenceTable, isFencedOff, raiseFence } from '../../../lib/postgres/index.js';

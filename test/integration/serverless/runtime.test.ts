@@ -1,4 +1,14 @@
-/** The synthesised bundles on AWS's runtime interface emulator and runtime client, frozen between invocations. */
+/**
+ * The synthesised bundles on AWS's runtime interface emulator and runtime client, frozen between invocations.
+ *
+ * The heartbeater, watchdog and publisher run on the runtime client 4, on Node 26 and in real time. Each execution
+ * environment is a PID namespace, whose processes are stopped between invocations. The test covers a cold start, a
+ * relay, each kind of crash, a timeout and an overrun. It also crashes beside the real Sentry, OpenTelemetry's hook and
+ * pino. It has no Lambda extensions or native addons of the user.
+ *
+ * The test delivers timers, stream records and events as the template says. It enforces no IAM policy, and limits
+ * neither CPU nor memory.
+ */
 import { readFileSync } from 'node:fs';
 import { beforeAll, describe, expect, inject, test } from 'vitest';
 import { readConfig } from '../../../bin/config.js';

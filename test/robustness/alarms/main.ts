@@ -1,4 +1,10 @@
-/** `npm run rehearse:alarms`: runs the functions and their alarms in a model of an AWS account. */
+/**
+ * `npm run rehearse:alarms`: runs the functions and their alarms in a model of an AWS account.
+ *
+ * Bundles and images run in real processes, on virtual time and a real engine, with the template's IAM policies. The
+ * template's own alarms are evaluated each minute on what the code emits. Every alarm must be seen both to fire in time
+ * and to stay quiet.
+ */
 import '../../support/no-aws.js';
 import { Command } from 'commander';
 import { parseCount } from '../../../lib/cli/option-values.js';

@@ -1,6 +1,14 @@
 /**
  * `npm run clients [NAME [ARGUMENT ...]]`: runs unmodified clients of ZooKeeper, etcd, Consul and Eureka on gateways.
  * Further arguments are test names or a seed.
+ *
+ * While etcd's clients run, their gateways are killed in turn. Each test that is known to fail has its reason in a
+ * `misses.json` or `known-miss.ts` under `test/robustness/cells`.
+ *
+ * In ZooKeeper's two test suites, a script starts a gateway in place of each server. Only kazoo is patched, at run
+ * time, and no assertion is changed. The patches make kazoo's waits longer, and three tests that read another client's
+ * write send `sync` first, which ZooKeeper requires across servers too. `kazoo/gateways.py` gives each patch with its
+ * reason.
  */
 import '../../support/no-aws.js';
 import { UnavailableError } from '../../support/python.js';

@@ -1,6 +1,56 @@
 /**
  * `npm run nemesis`: real processes under real faults, followed by builds with planted bugs that the same faults must
  * expose.
+ *
+ * The nemesis injects faults into real processes. They run on DynamoDB Local, with transaction conflicts, and each
+ * process is behind its own fault proxy. The processes are killed, paused and partitioned, their requests are delayed,
+ * duplicated or left unanswered, and libfaketime makes their clocks drift and step. A seed repeats the faults, but not
+ * their exact timing.
+ *
+ * The runs check that there is one leader and no late write, that each task has one result and one effect, and that
+ * cells keep their guarantees. Leaders are compared on the host's shared monotonic clock.
+ *
+ * Work can overlap or be lost around a correct lease, so six more runs judge by what the work itself has recorded.
+ *
+ * - locks. Work: holders of a keyed `Mutex` read a counter, and write the next number with `fence.check()`. Faults:
+ *   those above, and writes that are sent after the release. What must hold: no acknowledged update is lost.
+ * - PostgreSQL. Work: the same holders keep the counter in PostgreSQL, with `tenure/postgres`. Faults: those of locks,
+ *   and transactions that stay open after the release. What must hold: no acknowledged update is lost.
+ * - saves. Work: leaders add 1 to each message's count in a save's `items`, while operators set and reset the
+ *   checkpoint. Faults: those above, saves that are rejected or sent after the term, and killed operators. What must
+ *   hold: a message takes effect once, unless an operator skips or replays it; what is reported as saved has committed,
+ *   and what is reported as failed has not.
+ * - groups. Work: leaders make concurrent calls of `fence.write()` with `groupCommit`, some with failing conditions and
+ *   some on one item. Faults: those above, and calls that are made after the term. What must hold: no call commits
+ *   twice, or after a later leader's raise; a call that resolved has committed; a call whose condition failed in a
+ *   shared transaction has not.
+ * - containers. Work: a leader's child appends its steps to a file, in a PID namespace with the ECS example's entry
+ *   script. Faults: the leader throws or is killed; its container is stopped or killed. What must hold: no step follows
+ *   the successor's first.
+ * - commands. Work: commands of `tenure work` and `tenure run --finish-on-shutdown` record their start and their end.
+ *   Faults: a signal to Tenure or its group; a signal to every process. What must hold: nothing is `done` that did not
+ *   finish, a task spends a try if its command dies and not otherwise, and a command that got no signal runs once.
+ *
+ * Each run must then catch a planted bug. The schedule leaves out these known limits:
+ *
+ * - A command that ends before the deadline enforcer is signalled counts as done. The nemesis always signals the
+ *   enforcer first.
+ * - A command that ignores a signal to every process runs again, even if it has finished. These commands exit with 0 or
+ *   die.
+ * - A leader's child keeps working if it is detached, or if the leader is paused. Neither happens in these containers.
+ * - A proxy that repeats requests by itself can commit a grouped call twice. The nemesis therefore never duplicates the
+ *   requests of these calls.
+ *
+ * The run of groups reads the order of commits and raises from the local engine's stream. It fails if too few grouped
+ * calls were written, repeated, rejected, refused by the fence or left unconfirmed.
+ *
+ * In the run of saves, operators also pause and resume every second feed. Some operators are killed on the way, and
+ * each pause gets a late resume of an earlier term. No term may start and no effect may commit during a pause, and the
+ * work must go on after it. Other tests pause candidates of the last release, open a recorded table with a paused
+ * election, and pause a Lambda leader on the emulator with only the role `operator`.
+ *
+ * Besides the nemesis, fuzz tests feed in malformed records and messages, and a load test floods the agent and the
+ * console.
  */
 import '../../support/no-aws.js';
 import { setMaxListeners } from 'node:events';

@@ -1,4 +1,32 @@
-/** `npm run rehearse`: runs the gateways as they ship. The manual describes it. */
+/**
+ * `npm run rehearse`: runs the gateways as they ship.
+ *
+ * They run on the real clock and with the default lease.
+ *
+ * The packed package writes the image, and the synthesised template gives the tasks their command, health checks, role,
+ * CPU and memory. A gateway is paused once it has used its share of the CPU. The table is dynoxide behind DynamoDB's
+ * rules, with a ring of 4,096 slots.
+ *
+ * Stock clients connect through a load balancer. They fill the cell to its quota, list it, load large values, keep
+ * watches while each gateway is replaced, and write until the ring has wrapped. Meanwhile a bystander holds a lock of
+ * 10 s, renews it each second, and writes to it ten times a second. A run fails if:
+ *
+ * - A gateway loses its lease, logs an unexpected line, exits, fails a health check, exceeds its memory, or sends a
+ *   request that its role does not allow.
+ * - The bystander is disconnected or refused, loses its lock, or waits for 10 s. While its own gateway stops, it may
+ *   reconnect.
+ * - Another client fails, or no snapshot passes its check.
+ *
+ * Unlike on Fargate, the processor and the system libraries are the host's, DynamoDB is reached without TLS, the CPU
+ * quota is enforced a few milliseconds late, and a target drains for at most 5 s.
+ *
+ * In another run, stock clients know only the gateways' name, and hold locks of 15 s and of 30 s while gateways are
+ * replaced, lose the table and crash. A resolver shows each change 60 s late. It is repeated with the name of a load
+ * balancer. The run fails if a lock is lost that the manual says is kept.
+ *
+ * The model's load balancer is a proxy that drops a dead target after the longest time that its check allows. AWS may
+ * take longer, or notice a failure sooner.
+ */
 import '../../support/no-aws.js';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

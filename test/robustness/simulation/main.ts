@@ -1,4 +1,46 @@
-/** `npm run simulate` runs seeds on all cores. `npm run mutants` checks that every mutant is caught. */
+/**
+ * `npm run simulate` runs seeds on all cores. `npm run mutants` checks that every mutant is caught.
+ *
+ * The shipping code runs unchanged on virtual clocks and a seeded random source. Only an election's store is replaced.
+ * A checker that knows the true time tests every invariant after every event. A seed repeats its run exactly.
+ *
+ * Each seed enables a random subset of the faults, which strike requests, the network, processes, clocks, timers and an
+ * operator's actions. The faults include writes that are applied up to two leases late, one-way partitions, freezes,
+ * clones, clock drift of up to 1 %, forged timers and a restored table. A third of the seeds are biased towards rare
+ * schedules, such as late hand-overs. Every run ends with a fault-free period, in which liveness is checked.
+ *
+ * One seed in eight then goes on with a second period of faults, in which operators pause and resume the election, and
+ * set its checkpoint during a pause. Their commands overlap, time out and are killed. Besides S28, no candidate may
+ * contend for a paused record, a pause or a resume that is reported must be stored, and a leader must emerge after the
+ * last resume.
+ *
+ * A job's backup thread has scenarios of its own, in which a model of the thread extends the lease of a blocked leader.
+ * One of them runs 40 terms with lost, late and duplicated requests, revokes and challenges.
+ *
+ * A job's unfinished firings are simulated with the DynamoDB stores on a table in memory. Hosts fail, crash, lose
+ * requests, change their options and have wrong clocks. An operator pauses, reruns, dismisses, damages the list and
+ * restores the table. `test/support/simulation/jobs/firings-checker.ts` lists what must hold. A second form adds hosts
+ * and operators of the last release, except for two things that leave no trace: two changes of the schedule in a row,
+ * and a suspension within an operator's pause.
+ *
+ * Locks have a scoreboard, which sets limits for the longest wait, the throughput and the number of writes under
+ * different loads. Its callers use the library or HTTP, and some of their rivals do not take turns.
+ *
+ * Clusters, pools and cells get the same process, network and clock faults, and have checkers for their own guarantees.
+ * Cell logs have as few as 16 slots, so that they wrap often. Further runs fail a share of the requests, or have crash
+ * loops and lost permissions.
+ *
+ * etcd and the registry run on the simulated cell without their sockets. A naive model of each protocol follows the
+ * cell's log. A response is correct if the model would give it in one of the states that the model passes through
+ * between the request and the response.
+ *
+ * Group commit runs with the real SDK in virtual time, against a table with DynamoDB's rules for conflicts and tokens.
+ * Each seed mixes lost requests and replies, late arrivals, failing conditions, invalid calls, aborts, a middleware
+ * that hedges, and changes of leader. The outcomes are compared with a model that executes the calls one after the
+ * other.
+ *
+ * The simulated table is itself compared with DynamoDB Local and dynoxide.
+ */
 import '../../support/no-aws.js';
 import { parseArgs } from 'node:util';
 import { formatDuration } from '../../../lib/base/durations.js';

@@ -4,6 +4,23 @@
  *
  * It remembers the items that were written through it, so it misjudges the next write of one that was changed past it.
  * A batch is throttled as a whole, and a full index throttles only its queries.
+ *
+ * - billing: a write costs the larger of the old and the new item, and a refused one the item that it met. Index
+ *   entries are billed, and transactions twice.
+ * - partitions: each partition key takes 1,000 write and 3,000 read units a second.
+ * - table: it takes 4,000 write and 12,000 read units a second, or the provisioned figures. No limit saves up more than
+ *   one second's units.
+ * - latency: a few milliseconds, with a tail of up to 200 ms. The figures in `latency.ts` are assumptions.
+ * - permissions: the actions, resources and `dynamodb:LeadingKeys` of the given IAM statements.
+ * - transaction conflicts: a write transaction occupies its items, even those that it only checks, for an assumed 10 ms
+ *   and the engine's time. Meanwhile, other transactions on them are cancelled, plain writes are refused, and a copy
+ *   with the same token is told that it is in progress.
+ *
+ * The last rule also applies to the tests' main engine, the nemesis, the election and cluster tours, the tutorials and
+ * the AWS emulator. The package's installs and the benchmarks run without it.
+ *
+ * In the model, batches and PartiQL meet no conflict, only a write transaction causes one, and a conflict is not
+ * billed.
  */
 import { once } from 'node:events';
 import { createServer, type IncomingMessage } from 'node:http';

@@ -4,6 +4,9 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { anchorsOf, filesIn, linksOf, PAGES, ROOT, read } from '../../support/markdown.js';
 
+/** A page that exists only because a release cites it. */
+const isPointer = (page: string): boolean => page.endsWith('.md') && read(page).includes('<!-- pointer -->');
+
 function resolves(target: string, anchor?: string): boolean {
   if (!existsSync(join(ROOT, target))) return false;
   if (!target.endsWith('.md')) return true;
@@ -13,7 +16,7 @@ function resolves(target: string, anchor?: string): boolean {
 test('relative links in Markdown files resolve', () => {
   const broken = [...PAGES, 'test/README.md'].flatMap((page) =>
     linksOf(page)
-      .filter(({ target, anchor }) => !resolves(target, anchor))
+      .filter(({ target, anchor }) => !resolves(target, anchor) || isPointer(target))
       .map(({ target, anchor }) => `${page} -> ${target}${anchor ? `#${anchor}` : ''}`),
   );
   expect(broken).toEqual([]);
@@ -25,7 +28,7 @@ test('pages that the source cites exist', () => {
     .filter((path) => /\.(ts|m?js|html)$/.test(path));
   const broken = sources.flatMap((source) =>
     [...read(source).matchAll(/\b(docs\/[\w/-]+\.md)(?:#([\w-]+))?/g)]
-      .filter(([, target, anchor]) => !resolves(target!, anchor))
+      .filter(([, target, anchor]) => !resolves(target!, anchor) || isPointer(target!))
       .map(([citation]) => `${source} -> ${citation}`),
   );
   expect(broken).toEqual([]);
@@ -41,11 +44,14 @@ const CITED_BY_A_RELEASE = [
   'docs/elections/alarms.md',
   'docs/elections/alarms.md#find-the-leader',
   'docs/elections/alarms.md#job-alarms',
+  'docs/elections/containers.md',
   'docs/elections/environments.md#use-your-own-sdk-client',
   'docs/elections/guarantees.md',
   'docs/elections/lambda-local.md',
   'docs/elections/lambda.md#native-packages',
+  'docs/elections/python.md',
   'docs/elections/templates.md',
+  'docs/elections/terraform-tutorial.md',
   'docs/internals/cluster.md',
   'docs/internals/election.md',
   'docs/internals/forwarding.md',
@@ -79,6 +85,6 @@ test("the index links to every page of the manual, itself or through a folder's 
   const direct = targetsOf('docs/README.md');
   const indexes = direct.filter((page) => page.endsWith('/README.md'));
   const listed = ['docs/README.md', ...direct, ...indexes.flatMap(targetsOf)];
-  const manual = PAGES.filter((page) => page.startsWith('docs/'));
+  const manual = PAGES.filter((page) => page.startsWith('docs/') && !isPointer(page));
   expect(manual.filter((page) => !listed.includes(page))).toEqual([]);
 });

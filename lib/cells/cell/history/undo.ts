@@ -1,4 +1,13 @@
-/** Reads the items of an earlier moment, and writes them into the running cell. */
+/**
+ * Reads the items of an earlier moment, and writes them into the running cell.
+ *
+ * A past state is read by replaying the log on the newest intact snapshot before the moment.
+ *
+ * `tenure cell undo` compares that state with the current one, joins the cell, and writes the difference. It never
+ * forwards a write, so it knows the state to which each of its slots would be applied. Before each put it checks that
+ * no client has changed one of the batch's keys (`writer.ts`). If one has, it drops the batch, joins under a new id,
+ * and writes what still differs.
+ */
 
 import type { MachineTypes } from '../machine.js';
 import type { Stored } from '../snapshot/load.js';

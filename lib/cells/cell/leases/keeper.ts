@@ -3,6 +3,15 @@
  * applied its last renewal, and counts only time in which it was serving. A lease therefore never ends early, whichever
  * gateway took the renewal, and an outage or a pause ends none. Other failures of the cell postpone an expiry: see
  * `../liveness/restarts.ts`.
+ *
+ * - `renew`. Written: by the gateway that took the keep-alives, at most every 250 ms. Effect: restarts the leases; the
+ *   clients are answered after it.
+ * - `expire`. Written: after the TTL plus 1%, by each gateway in turn. Effect: ends a lease, unless it was renewed
+ *   after the command that the expiry names.
+ * - `tick`. Written: every 5 s while a lease exists, in place of a heartbeat; more often by a young gateway that has
+ *   taken leases over. Effect: records the elapsed time.
+ *
+ * A gateway that starts takes a lease's age from the ticks, so a long lease ends even if no gateway lives that long.
  */
 import { type Clock, every } from '../../../base/clock.js';
 import { extensionMs, type FailureAges, maxExtensionMs, oneRestartMs, type Renewal } from '../liveness/restarts.js';

@@ -1,4 +1,15 @@
-/** How much later a timer ends because of the cell's failures. A failure restarts it, because a renewal may have been lost. */
+/**
+ * How much later a timer ends because of the cell's failures. A failure restarts it, because a renewal may have been
+ * lost.
+ *
+ * The other gateways learn of a late write, or of a gateway that runs without a lease, from a datagram or from its next
+ * batch. They learn of a crash from the eviction. A failure gives a lease or a disconnected session one more TTL,
+ * because its client may have gone to any gateway. Lock delays and other timers that no client renews are not
+ * postponed.
+ *
+ * Heartbeats carry the field `ages`: the time since the last failures, and the age of orphaned sessions (`ages.ts`). A
+ * gateway that starts continues from there. The field is not part of the state, so it needs no version.
+ */
 
 /** The time since the cell's last failure of each kind, or infinity. See `disruptions.ts`. */
 export interface FailureAges {

@@ -1,6 +1,9 @@
 /**
  * Limits the reads that notifications cause. They are not authenticated, so a sender whose last one has not come true
  * must wait. A true one costs its sender nothing, and one sender's false ones do not delay another's.
+ *
+ * Notifications of a slot that does not exist cause at most 4 table reads a second for each member's address, and 4 for
+ * all other addresses together.
  */
 import type { Clock } from '../../../base/clock.js';
 import type { ReplicatedState } from '../state/replicated-state.js';

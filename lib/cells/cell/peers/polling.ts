@@ -1,6 +1,9 @@
 /**
  * Decides when a gateway may poll the log slowly. While one writer puts every member's batches, it sends its followers the
  * slots, and its own puts find any that it has missed. No safety depends on this: the lease bounds how stale a gateway is.
+ *
+ * A gateway otherwise polls every 250 ms. Gateways need up to 1.8 s to notice a member that writes directly, so the
+ * commands of `tenure cell` wait for that before they write.
  */
 import { type Clock, sleep } from '../../../base/clock.js';
 import type { SlotBody } from '../state/batch.js';

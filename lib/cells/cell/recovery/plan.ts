@@ -1,4 +1,21 @@
-/** Decides what a repair does with the table's cell and the states that gateways have saved. */
+/**
+ * Decides what a repair does with the table's cell and the states that gateways have saved.
+ *
+ * The repair keeps sessions only if that state has every acknowledged write. Otherwise it applies `restore` first. It
+ * needs two pieces of evidence:
+ *
+ * - Every member has saved a state, and none is further ahead.
+ * - One member is a witness (`../storage/witness.ts`). It read the end of the log within 2.5 s and within its lease of
+ *   finding the table gone, and kept polling until it saved its state.
+ *
+ * A gateway that joined after the witness's last read is still unknown, so the repair skips more numbers than a cell
+ * can issue in those seconds. Making new gateways wait would close that gap, but would delay every restart after a
+ * crash.
+ *
+ * `survey.ts` reads the table's cell and each saved state, and this file makes the plan from those facts alone. A
+ * repair that replaces the cell holds a lock. The lock's item records the outcome before anything is deleted, so that a
+ * repeated command skips as far.
+ */
 import type { Rescue } from './rescue.js';
 import type { Candidate, SavedState, Survey, TableCell } from './survey.js';
 

@@ -2,6 +2,16 @@
  * Saves frozen states, each as a delta if the stored snapshots have most of its rows. Rows are recognised by their hashes.
  * A delta builds on the current snapshot's fallback, and the current one becomes its own. So two chains take turns, and share no item.
  * While that would cost too much, a delta builds on the current snapshot instead, and keeps its fallback.
+ *
+ * A source's rows are written again when it is old or mostly out of date. A source outlives the log, so the gateway
+ * verifies its checksum before each delta, and writes a full snapshot if that fails.
+ *
+ * If more than 1.7 MB have changed since the last snapshot, writing them twice would exceed 15 % of the write units.
+ * The delta then builds on the current snapshot, and the fallback stays. It catches up with the next snapshot that is
+ * small or full, or once the log has cost 48 times what that adds.
+ *
+ * The first snapshot, an import, a repair and a restore that accepts a loss write a copy as the fallback. If the
+ * pointer names none, the gateway with the lowest id takes a full snapshot at once.
  */
 import type { Clock } from '../../../base/clock.js';
 import type { MachineTypes } from '../machine.js';

@@ -2,6 +2,9 @@
  * Keeps a gateway from using a table that has replaced its own. The log's conditions cannot: an empty table accepts any slot of
  * the first lap, and a restored copy nearly any slot. So the guard holds an answer back until it knows the table to be the same.
  * If it is not, the gateway stops serving, saves its state, and waits until `tenure cell repair` has continued the cell.
+ *
+ * The guard reads the cell's head and identity again after the table was missing or silent. The guard also repeats that
+ * read beside clients' writes, which bounds the harm of deleting a served cell's items.
  */
 import { hostname } from 'node:os';
 import { isDeepStrictEqual } from 'node:util';

@@ -2,6 +2,26 @@
  * Keeps a cell's writes below a limit, so that DynamoDB does not throttle a heartbeat: that of the log's partition, the
  * operator's budget, or what the table has recently accepted. Every gateway charges all the cell's writes to its own
  * leaky bucket, and holds writes back while that is full. A heartbeat is never held back.
+ *
+ * The partition's limit is 1,000 units a second. Writes that the log does not show, such as snapshots, are announced in
+ * the field `usage` of a batch, which does not affect the state. When the table throttles, the gateways lower the
+ * limit, and then raise it again gradually.
+ *
+ * Writes have these priorities, highest first. As the bucket fills, the lowest are held back first.
+ *
+ * 1. Heartbeats, which are always sent.
+ * 2. Urgent writes: the opening, moving and ending of sessions, and renewals.
+ * 3. Light writes: those of a client that has little queued.
+ * 4. Heavy writes: all others. They get a regular turn, so that they never starve.
+ * 5. Snapshots and trimming (`background.ts`). They keep a small share, which rises when a snapshot lags behind the
+ *    ring.
+ *
+ * A session's commands keep their order, and sessions take turns. If several gateways that cannot reach each other
+ * write large values, their rejected puts use up much of the partition, and small writes can wait for seconds.
+ *
+ * DynamoDB bills a write by the larger of the old and the new item. The gateway with the lowest id therefore trims
+ * unusually large slots that a snapshot covers, before they are overwritten: it replaces the body with `null`, and
+ * keeps the number.
  */
 import { TenureError } from '../../../base/errors.js';
 import { PARTITION_WRITE_UNITS, UNIT_BYTES } from '../../../log/store.js';

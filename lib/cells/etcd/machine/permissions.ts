@@ -1,4 +1,16 @@
-/** Decides who may do what. The machine asks for every write, in log order, and a gateway asks for every read. */
+/**
+ * Decides who may do what. The machine asks for every write, in log order, and a gateway asks for every read.
+ *
+ * - A write names its caller in `as`, and one that names nobody is refused.
+ *   The gateway checks first, to keep refused commands out of the log.
+ * - A keep-alive is checked in the same way (`server/renewals.ts`).
+ * - A read is checked against the state that it reads.
+ * - An open stream is checked again after each change of users and roles, which is an event, and
+ *   before it sends anything later.
+ *
+ * A gateway waits for `sync` before it refuses, because it may not know a new user or permission yet. Commands of the
+ * CLI are from the caller `operator`, which no client can become.
+ */
 import { ROOT, type Role } from './auth.js';
 import { compareKeys, endOf, type Store } from './store.js';
 import {

@@ -1,4 +1,24 @@
-/** The state of the machine: every version of every key since the last compaction, the leases, the users and the gateways. */
+/**
+ * The state of the machine: every version of every key since the last compaction, the leases, the users and the
+ * gateways.
+ *
+ * A B-tree maps each key to its versions, and a list holds the changes in the order in which they were made. Both share
+ * the same records, and snapshots include them. Keys are latin1 strings, which sort as their bytes do. The revision is
+ * not the cell's index: it rises by one for each request that changes a key, and for each lease that ends with keys. A
+ * repair or restore leaves a gap.
+ *
+ * Some clients never compact, so the machine compacts the history to 45 % of the quota when it exceeds half.
+ *
+ * A transaction is first planned on the state before it. The plan chooses the branches and finds every error, so
+ * nothing is ever rolled back.
+ *
+ * Results and events hold only numbers and a hash of what was written, because every gateway serializes them for the
+ * log's digest. The gateway that took the request reads the values for its response from the history, as it was right
+ * after the command.
+ *
+ * All gateways have the same history, so a watch can resume at any of them. A read takes a copy-on-write view of the
+ * B-tree, and encodes it in slices.
+ */
 import btree from 'sorted-btree';
 import { LeaseTable } from '../../cell/leases/table.js';
 import { SLICE_ITEMS, type Sliced } from '../../gateway/slices.js';

@@ -1,6 +1,9 @@
 /**
  * A token is a user's name, its epoch and the time of the login, signed with the key of its password. Nothing is stored
  * for it, so a login writes nothing, and every gateway can check it.
+ *
+ * A new password changes the epoch. A shared signing key would have to be in the table or be distributed, and stored
+ * tokens would cost a write for each login.
  */
 import { type KeyObject, sign, verify } from 'node:crypto';
 import { BoundedMap } from '../../../base/bounded-map.js';

@@ -99,7 +99,8 @@ export class JsonChannel implements Channel {
   write(bytes: Buffer, done: () => void): void {
     if (!this.#writeHead(200)) return;
     const { output } = this.#exchange;
-    // Each message needs its own chunk. Without the cork, Node would join the writes of one tick.
+    // Each message needs its own chunk, because some clients parse each chunk by itself.
+    // Without the cork, Node would join the writes of one tick.
     output.cork();
     output.write(bytes, done);
     output.uncork();

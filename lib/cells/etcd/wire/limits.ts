@@ -1,4 +1,4 @@
-/** The limits of the transports. docs/cells/limits.md lists them. */
+/** The limits of the transports. docs/cells/guarantees.md lists those that users meet. */
 import { DEFAULT_LIMITS, maxTotalOperations, type RequestLimits } from '../machine/request-limits.js';
 import { Code, type Status } from './errors.js';
 
@@ -18,7 +18,9 @@ export function messageLimits(limits: RequestLimits = DEFAULT_LIMITS): MessageLi
 /** etcd allows 128 nested transactions. Each is two messages, or three levels of JSON. */
 export const MAX_DEPTH = 400;
 
+/** For each gateway. One more is closed at once. */
 export const MAX_CONNECTIONS = 20_000;
+/** A gRPC client waits with further ones. */
 export const MAX_CALLS_PER_CONNECTION = 16_384;
 /** The bytes that one connection may hold in incomplete requests, and again in unread responses. */
 export const CONNECTION_BYTES = 32 << 20;

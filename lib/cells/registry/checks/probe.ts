@@ -10,6 +10,7 @@ import { type Hop, isRedirect, nextHop } from './redirect.js';
 
 export type ProbeResult = Pick<Check, 'status' | 'output'>;
 
+/** Further checks wait, which does not count towards their timeout. */
 const MAX_CONNECTIONS = 1_000;
 /** For one run, with its redirects, as in Go's client. */
 const MAX_REQUESTS = 10;

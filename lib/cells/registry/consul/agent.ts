@@ -1,4 +1,8 @@
-/** The routes below `agent/`. They act on the caller's node, at any gateway. */
+/**
+ * The routes below `agent/`. They act on the caller's node, at any gateway.
+ *
+ * Only `agent/service/ID` has a `ContentHash`, on which `?hash` blocks at any gateway. `consul info` shows no counters.
+ */
 import { SLICE_ITEMS, type Sliced } from '../../gateway/slices.js';
 import { checkNodes } from '../access/commands.js';
 import { SERF_HEALTH } from '../machine/catalog.js';

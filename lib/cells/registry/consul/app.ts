@@ -1,4 +1,10 @@
-/** Consul's HTTP API: the token, the routes, and what is not offered. */
+/**
+ * Consul's HTTP API: the token, the routes, and what is not offered.
+ *
+ * Errors that clients match on have Consul's status and text, such as 500 `invalid session`. `?filter` applies to the lists of
+ * `catalog` and `health`, and to `agent/services` and `agent/checks`. A node without services, checks or sessions is found only
+ * by its own caller, in `catalog/node` and `catalog/node-services`, as consul-template's `node` requires.
+ */
 import { posix } from 'node:path';
 import { type Context, Hono } from 'hono';
 import { HTTPException } from 'hono/http-exception';

@@ -1,4 +1,10 @@
-/** Answers a question from the registry's state. It never asks another server. */
+/**
+ * Answers a question from the registry's state. It never asks another server.
+ *
+ * The domain itself has SOA and NS records. In the names of RFC 2782, `service` is optional. An `addr` name is the SRV target
+ * of an instance with its own address, and one with an IPv4 address does not get its node's IPv6 address. Other domains and
+ * the reverse names of unknown addresses get REFUSED, also with recursors, where Consul 1.7.3 gives SERVFAIL.
+ */
 import type { Clock } from '../../../base/clock.js';
 import { nodeView } from '../consul/views.js';
 import type { State } from '../machine/state.js';

@@ -1,6 +1,8 @@
 /**
  * Encodes Eureka's lists from cached fragments of about 32 instances. The instances themselves decide where a fragment
  * ends, so a change makes only its own fragment be encoded and compressed again.
+ *
+ * A change shows in the next fetch. Only `lastRenewalTimestamp` can be up to 30 s old.
  */
 import { hash } from 'node:crypto';
 import type { Clock } from '../../../base/clock.js';

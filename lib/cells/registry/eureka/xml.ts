@@ -11,7 +11,7 @@ const ENTITIES: Readonly<Record<string, string>> = {
   "'": '&apos;',
   '\r': '&#xd;',
 };
-/** Markup, and the characters that XML cannot hold even as references. */
+/** Markup, and the characters that XML cannot hold even as references. Those become U+FFFD, but JSON keeps them. */
 const SPECIAL = /[&<>"']|[^\t\n\x20-\ud7ff\ue000-\ufffd\u{10000}-\u{10ffff}]/gu;
 
 /** Latin, Cyrillic, kana, CJK and Hangul letters that every edition of XML allows in names. A colon would be a prefix. */

@@ -1,4 +1,26 @@
-/** The state of the registry, and the bookkeeping that all its rules share: indexes, timers and the quota. */
+/**
+ * The state of the registry, and the bookkeeping that all its rules share: indexes, timers and the quota.
+ *
+ * Everything that runs out is a lease of the cell. That includes lock delays, the removal of critical services, a
+ * gateway's own node, and the entries of Eureka's delta. A TTL check gets an extra second, because some clients renew
+ * at 98 % of its TTL.
+ *
+ * The machine's index rises by one for each command that changes something, and never for a renewal.
+ *
+ * A read has this index:
+ *
+ * - a key: its `ModifyIndex`.
+ * - a prefix: the last write or deletion under it.
+ * - a service: the last change of its instances, their checks or their nodes.
+ * - all nodes, services, checks or sessions: the last change of any of them.
+ * - a missing key, prefix or service: that of all keys, or of all services.
+ *
+ * `key-store.ts` explains how a deletion keeps its index without a tombstone.
+ *
+ * A key weighs 200 bytes plus its name and its value in base64, and any other record 300 bytes plus its JSON. Beyond
+ * the quota lies a reserve of a tenth, so that a cell that is full of keys still discovers and elects. Registrations
+ * may use half of it, and sessions and locks up to 2 KB all of it.
+ */
 import { LeaseTable } from '../../cell/leases/table.js';
 import { KeyStore } from './key-store.js';
 import { Listings, type ListingsView } from './listings.js';

@@ -1,6 +1,13 @@
 /**
  * The cell as the Consul and Eureka APIs use it. A call that cannot start rejects with {@link Unavailable}. One whose
  * outcome is unknown never settles, and its client is disconnected.
+ *
+ * The brake is the cluster's, with a period of 30 s. Only the gateway with the lowest id expires Eureka's instances, so
+ * one budget holds for all.
+ *
+ * A blocking query waits for a higher index than the client's. If the client's index is ahead of the cell's, the query
+ * waits for any change. With the default consistency, only an answer that reports a change waits for `sync`, so idle
+ * watchers cost no reads of the table.
  */
 import { every } from '../../../base/clock.js';
 import { LeaseKeeper } from '../../cell/leases/keeper.js';

@@ -1,4 +1,10 @@
-/** The HTTP ports of a registry gateway: connections, bodies, their limits, and the draining at shutdown. */
+/**
+ * The HTTP ports of a registry gateway: connections, bodies, their limits, and the draining at shutdown.
+ *
+ * A Go client gives up its lock on an error, but not on an early answer or a closed connection. So a gateway that shuts
+ * down answers its waiting queries with 200 and `Connection: close`. A gateway that loses its lease closes all
+ * connections, because it may not know the outcome of their writes.
+ */
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
 import { getRequestListener } from '@hono/node-server';

@@ -16,7 +16,10 @@ import { checkTaskKey } from './submission.js';
 
 const INDEX_PAGE = 1_000;
 const CONCURRENT_WRITES = 32;
-/** DynamoDB bills a cancelled transaction in full, so they are smaller than it allows. */
+/**
+ * A transaction takes twice the write units of single writes. DynamoDB bills a cancelled one in full, so they are smaller
+ * than it allows.
+ */
 const TRANSACTION_SIZE = 25;
 
 /** The result of `Workforce.cancelAll`. */

@@ -1,4 +1,4 @@
-/** The metrics of tasks. They are documented in docs/reference/metrics.md. */
+/** The metrics of tasks. They are documented in docs/reference/monitoring.md#metrics-of-elections-jobs-and-tasks. */
 import type { Meter } from '../../../base/meter.js';
 import { nextTryOf } from './handler-errors.js';
 import { instrument, type TaskInstrumentation } from './instrumentation.js';

@@ -1,4 +1,13 @@
-/** Keeps the suspects of one process apart in their last two starts; see `blame.ts`. */
+/**
+ * Keeps the suspects of one process apart in their last two starts; see `blame.ts`.
+ *
+ * The turns are kept in memory, for all pools of a `Cluster`. A worker asks for one before the claim, so a waiting task
+ * loses no start, and any other process may take it. Being kept apart must cost no start, so the last two starts store
+ * no `alone` beforehand, and an earlier one withdraws it when it keeps a suspect waiting.
+ *
+ * A turn ends when its handler awaits a task through the library, because that task may be a suspect too. A wait in
+ * another process, such as a command's, is not seen, and only the turn's limit ends it.
+ */
 import { Latch, type ReadonlyLatch } from '../../../base/latch.js';
 import type { ClusterContext } from '../../cluster/context.js';
 import { isSuspect, runsApart } from './blame.js';

@@ -49,6 +49,7 @@ function tableResource(name: string, tableName: string, definition: TableDefinit
     block('attribute', { name: one.AttributeName, type: one.AttributeType }),
   );
   if (index) {
+    // Recent providers accept `hash_key` and `range_key` in an index with a deprecation warning.
     const { partitionKey: hash_key, sortKey: range_key, projection: projection_type } = index;
     blocks.push(block('global_secondary_index', { name: index.name, hash_key, range_key, projection_type }));
   }

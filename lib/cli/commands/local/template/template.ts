@@ -1,4 +1,12 @@
-/** `tenure template`: copies a Terraform module or a CloudFormation template out of the package. It sends no request. */
+/**
+ * `tenure template`: copies a Terraform module or a CloudFormation template out of the package. It sends no request.
+ *
+ * It replaces or deletes only the files that it wrote. The folder's `.gitignore` keeps the zip files in a repository
+ * that otherwise ignores them, but a `.gitignore` of the user's stays as it is.
+ *
+ * Unlike a construct, a job prints no commands, and the dashboard does not warn of alarms without a topic. In
+ * Terraform, the table is not a global table with one replica, and the resources have no CloudFormation metadata.
+ */
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Argument, type Command, Option } from 'commander';
