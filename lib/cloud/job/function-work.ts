@@ -26,7 +26,7 @@ export interface FunctionWork {
    * `{ job, firing, tries, term, payload }`. Keep its timeout 80 s below the job's; 15 s is the minimum.
    */
   readonly function: IFunction;
-  /** The event's `payload`: a JSON value of up to about 3 KB, whose strings may be tokens. Default `null`. */
+  /** The event's `payload`: a JSON value of up to about 3 KB, whose strings may be tokens. Pass the value, not its JSON text. Default `null`. */
   readonly payload?: unknown;
   /**
    * The whole event, sent exactly as given, for a handler that expects the event of its old schedule. Pass the value,
