@@ -25,6 +25,6 @@ export async function runCommands(
     commands,
   ].join('\n');
   const options = { cwd: cli.file(''), env: { ...cli.env, ...env } };
-  const { stdout, stderr } = await promisify(execFile)('bash', ['-ec', script], options);
+  const { stdout, stderr } = await promisify(execFile)('bash', ['--norc', '-ec', script], options);
   return stdout + stderr;
 }

@@ -10,7 +10,7 @@ import { type Cli, type Ended, PROGRAM, test } from './cli.js';
 function bash(cli: Cli, line: string): Promise<Ended> {
   const script = `tenure() { '${process.execPath}' '${PROGRAM}' "$@"; }; ${line}`;
   return new Promise((resolve) => {
-    execFile('bash', ['-c', script], { env: cli.env }, (error, out, err) => {
+    execFile('bash', ['--norc', '-c', script], { env: cli.env }, (error, out, err) => {
       resolve({ code: error === null ? 0 : Number(error.code), signal: null, out, err });
     });
   });

@@ -51,7 +51,7 @@ export class Deployment {
     // On the real clock, a command would take a run on this process's lagging clock for crashed.
     const options = { cwd: this.cli.file(''), env: { ...this.cli.env, ...stallFreeEnv(this.table.endpoint) } };
     return new Promise((resolve) => {
-      execFile('bash', ['-c', `${TENURE}\n${commands}`], options, (error, out, err) =>
+      execFile('bash', ['--norc', '-c', `${TENURE}\n${commands}`], options, (error, out, err) =>
         resolve({ code: error === null ? 0 : error.code, out, err }),
       );
     });

@@ -68,7 +68,8 @@ test('- is a pipe, and a part of a file is an error at either end', async ({ cli
   const table = await tableWithSample();
   const env = { ...cli.env, ...stallFreeEnv(table.endpoint) };
   const define = `cell() { "${process.execPath}" "${PROGRAM}" cell "$@" --table ${table.tableName} --endpoint ${table.endpoint}; }`;
-  const run = (line: string) => promisify(execFile)('bash', ['-o', 'pipefail', '-c', `${define}\n${line}`], { env });
+  const run = (line: string) =>
+    promisify(execFile)('bash', ['--norc', '-o', 'pipefail', '-c', `${define}\n${line}`], { env });
   const failure = (words: string) => ({ code: 1, stderr: expect.stringContaining(words) });
   await run('cell export - --cell shop | cell import - --cell copy');
   expect(await (await serveEtcd('copy', table)).all()).toMatchObject([{ key: btoa('kept') }]);

@@ -265,7 +265,7 @@ describe('the token file', () => {
       `${heading}\n${TOKEN} read`,
       'Line 1 of the tokens has no permissions. Add them, or "write" for everything. Put "#" before a heading.',
     ]),
-    ['# nothing', 'The token must have 16'],
+    ['# nothing', 'There is no token'],
     [`${TOKEN}\nshort read`, 'The token on line 2 must have 16'],
     [`${TOKEN}\n${TOKEN} read`, 'Line 2 repeats a token'],
     [`${TOKEN} ${TOKEN}2`, 'Word 2 on line 1'],
