@@ -65,7 +65,10 @@ test('copies nothing of a source that is too large, and refuses to cut over from
   const cell = await serveEtcd(scene.name, scene.table);
   const cutOver = () => cli.runInProcess(['cell', 'import', source.url, ...target(cli, scene.name), '--cut-over']);
   await cli.runInProcess(['cell', 'quota', '--cell', scene.name, '--mb', '1']);
-  expect(await cutOver()).toMatchObject({ code: 2, err: expect.stringContaining(`quota --cell ${scene.name} --mb 2`) });
+  expect(await cutOver()).toMatchObject({
+    code: 2,
+    err: expect.stringContaining(`quota --mb 2 --cell ${scene.name} --table `),
+  });
   expect(await cell.all()).toEqual([]);
   await source.delete('large');
   expect(await cutOver()).toMatchObject({
