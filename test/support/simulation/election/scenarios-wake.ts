@@ -365,7 +365,7 @@ export const WAKING = [
 
   scenario("a hand-over while the challenger's read is in flight", async (on) => {
     const { b } = await pair(on);
-    b.store.script = (kind) => (kind === 'read' ? { landsAfterMs: 1, answers: true, answersAfterMs: 500 } : undefined);
+    b.store.script = (kind) => (kind === 'read' && on.table.record?.challenger ? { answers: false } : undefined);
     void b.election.challenge();
     await on.until('a hands over', () => on.table.record?.holder === 'b');
     await on.until('b leads at once', on.leads(b), 150);
@@ -380,8 +380,10 @@ export const WAKING = [
 
   scenario('a duplicated renewal arrives after the hand-over that it anticipated', async (on) => {
     const { b, first } = await namedTooSoon(on);
+    b.store.script = () => ({ landsAfterMs: 100, answers: true }); // so that the duplicate comes first
     await on.until('a hands over', () => on.table.record?.holder === 'b');
     on.table.renew(first!);
+    b.store.script = () => undefined;
     if (on.table.record?.beat !== 1) on.checker.violated('the scenario has renewed nothing');
     await on.until('b leads', on.leads(b), LEASE_MS / 10);
     await on.pass(LEASE_MS);

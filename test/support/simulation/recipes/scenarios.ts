@@ -148,9 +148,11 @@ const SCENARIOS = [
       for (;;) await sim.hold(a, await ofA.acquire(), 1_000);
     })();
     await sim.pass(5_000);
-    const beganAt = sim.world.now;
-    await sim.answer(ofB.acquire());
-    must('the other acquires it soon', sim.world.now - beganAt < 2 * LEASE_MS);
+    let hasAcquired = false;
+    void ofB.acquire().then(() => {
+      hasAcquired = true;
+    });
+    await sim.until('the other acquires it soon', () => hasAcquired, 2 * LEASE_MS);
   }),
 
   scenario('a queue of callers in one process does not starve others', async () => {
