@@ -1,6 +1,6 @@
 /** The end of an operator's pause of a job: the wait for its run, during which pending requests are held back. */
 
-import { setTimeout as sleep } from 'node:timers/promises';
+import { sleep } from '../base/clock.js';
 import { readWhileWaiting } from '../base/read-while-waiting.js';
 import { readNow } from '../candidate/request.js';
 import { AgeTracker } from '../lease/observed-age.js';
@@ -29,30 +29,31 @@ export interface PauseEnd {
 
 /** @param paused the status after the pause */
 export async function untilIdle(context: JobContext, paused: JobStatus, wait: PauseWait): Promise<PauseEnd> {
-  const until = performance.now() + wait.timeoutMs;
+  const { clock } = context;
+  const until = clock.now().mono + wait.timeoutMs;
+  const tryOnce = <T>(request: () => Promise<T>) => readWhileWaiting(until, request, clock);
   const mayBeAlive = watchCrashedRun(context);
-  const isBusy = async (job: JobStatus) =>
-    mayBeWorking(job) || ((await readWhileWaiting(until, () => mayBeAlive(job))) ?? true);
+  const isBusy = async (job: JobStatus) => mayBeWorking(job) || ((await tryOnce(() => mayBeAlive(job))) ?? true);
   let job = paused;
   let isWaiting = false;
   while (job.pausedAt !== undefined) {
     // A host would start a pending request right after its run, or whenever it is back.
     const hasRequests = job.requestedAt !== undefined || job.reruns !== undefined;
     if (hasRequests && !wait.signal?.aborted) {
-      const parked = await readWhileWaiting(until, () => actOnJob(context, PARK_REQUESTS));
+      const parked = await tryOnce(() => actOnJob(context, PARK_REQUESTS));
       if (parked === undefined) {
-        await sleep(JOB_POLL_MS);
+        await sleep(clock, JOB_POLL_MS);
         continue;
       }
       job = parked;
       if (job.pausedAt === undefined) break;
     }
     if (!(await isBusy(job)) && !wait.signal?.aborted) return { is: 'idle', job };
-    if (performance.now() >= until || wait.signal?.aborted) return { is: 'timedOut', job };
+    if (clock.now().mono >= until || wait.signal?.aborted) return { is: 'timedOut', job };
     if (!isWaiting) wait.onWait();
     isWaiting = true;
-    await sleep(JOB_POLL_MS);
-    const read = (await readWhileWaiting(until, async () => ({ job: await readJob(context) }))) ?? { job };
+    await sleep(clock, JOB_POLL_MS);
+    const read = (await tryOnce(async () => ({ job: await readJob(context) }))) ?? { job };
     if (read.job === undefined) return { is: 'removed', job };
     job = read.job;
   }

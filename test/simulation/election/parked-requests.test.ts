@@ -2,6 +2,7 @@
 
 import { expect, test } from 'vitest';
 import { actOnJob, PARK_REQUESTS } from '../../../lib/jobs/job-control.js';
+import { untilIdle } from '../../../lib/jobs/operator-pause.js';
 import { Colours } from '../../support/simulation/jobs/colours.js';
 import { HOUR, MINUTE, ORIGIN } from '../../support/simulation/jobs/job-hosts.js';
 
@@ -25,6 +26,19 @@ async function parked() {
   const resume = () => job.operate((operator) => operator.resumeJob());
   return { job, runsSoon, resume };
 }
+
+test("the wait for a run ends at its timeout, by the election's clock", async () => {
+  const colours = new Colours('servers');
+  const { job } = colours;
+  colours.takesMs = HOUR;
+  colours.start(HOURLY);
+  await job.pass(HOUR + MINUTE);
+  const startedAt = job.now;
+  const { is } = await job.operate(async (operator) =>
+    untilIdle(operator.internals.jobContext, await operator.pauseJob(), { timeoutMs: MINUTE, onWait() {} }),
+  );
+  expect([is, Math.round((job.now - startedAt) / MINUTE)]).toEqual(['timedOut', 1]);
+});
 
 test('they stay in the status, and start once after the resume', async () => {
   const { job, runsSoon, resume } = await parked();
