@@ -13,7 +13,10 @@ import {
 } from '../recipes/operator/table-scan.js';
 import type { LockList, LockRows } from './locks-view.js';
 
-/** A page is 1 MB, and costs 128 read units. */
+/** A page is 1 MB. */
+export const READ_UNITS_PER_PAGE = 128;
+/** The rest after a scan grows with the table, so that the average load does not. */
+export const REST_MS_PER_PAGE = 10_000;
 const PAGES_PER_STEP = 4;
 const MAX_PAGES = 100;
 const MAX_ROWS = 200;

@@ -33,6 +33,7 @@ import type { EmitEvent } from './console-events.js';
 import { type Action, type ActionName, type ConsoleSource, ImpossibleAction } from './console-source.js';
 import type { ReadHistory } from './earlier-terms.js';
 import type { ElectionTracker } from './election-tracker.js';
+import { READ_UNITS_PER_PAGE, REST_MS_PER_PAGE } from './lock-scan.js';
 import { locksSummary, type OverviewView } from './overview-view.js';
 import { tableTrouble } from './table-trouble.js';
 import type { TasksQuery } from './tasks-view.js';
@@ -43,8 +44,6 @@ import { WatchedLocks } from './watched-locks.js';
 import type { WatchedPool } from './watched-pool.js';
 
 const DISCOVER_MS = 30_000;
-/** The rest after a scan grows with the table, so that the average load stays at 13 read units a second. */
-const REST_MS_PER_READ_UNIT = 78;
 const MAX_ELECTIONS = 200;
 
 const isLock = (election: string): boolean => lockStoredAs(election) !== undefined;
@@ -58,7 +57,7 @@ export interface Discovered {
   readonly elections: readonly string[];
   /** Those that have a registrar's election need not be listed. */
   readonly clusters: readonly string[];
-  /** What finding them has cost. */
+  /** The cost of the scan that has found them. */
   readonly readUnits?: number;
 }
 
@@ -278,7 +277,7 @@ export class TableSource implements ConsoleSource {
       let restMs = DISCOVER_MS;
       try {
         const { elections, clusters, removed = [], readUnits = 0 } = await find();
-        restMs = Math.max(restMs, readUnits * REST_MS_PER_READ_UNIT);
+        restMs = Math.max(restMs, (readUnits / READ_UNITS_PER_PAGE) * REST_MS_PER_PAGE);
         for (const name of removed) await this.#forget(name);
         this.#discoveredClusters = clusters;
         const unwatched = elections.filter((name) => !this.#watches.has(name) && !isLock(name));

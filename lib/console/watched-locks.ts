@@ -16,14 +16,12 @@ import {
 } from '../recipes/operator/leases.js';
 import { heldLeaseOf } from '../recipes/operator/table-scan.js';
 import { ImpossibleAction, type LockAction } from './console-source.js';
-import { LockScan } from './lock-scan.js';
+import { LockScan, REST_MS_PER_PAGE } from './lock-scan.js';
 import type { LockList, LockRows, LocksQuery, LocksView } from './locks-view.js';
 import { type Reading, Sample } from './sample.js';
 import { tableTrouble } from './table-trouble.js';
 
 const STEP_MS = 1_000;
-/** The rest after a scan grows with the table, so that the average load does not. */
-const REST_MS_PER_PAGE = 10_000;
 /** A scan that no page has asked for during this time starts over. */
 const ABANDONED_MS = 60_000;
 /** A lock without a key takes a request for each possible permit. */
