@@ -7,7 +7,7 @@ import { quoted } from './shell.js';
 
 const FLAGS = ['cell', 'table', 'profile', 'region', 'endpoint'] as const;
 
-/** What a command acts on, by the names of its flags. */
+/** The target of a command, by the names of its flags. */
 export type CommandTarget = { readonly [Name in (typeof FLAGS)[number]]?: string | undefined };
 
 /** Data in memory or in a file, which no other command can reach. */

@@ -1,5 +1,5 @@
 /**
- * What servers send each other. Servers of different releases share it.
+ * The protocol between servers, which servers of different releases share.
  *
  * `test/compat/forward.test.ts` checks the messages. The leader's address is `value.address` in the record.
  *

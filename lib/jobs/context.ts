@@ -1,4 +1,4 @@
-/** What a job needs besides its candidate's context. */
+/** A candidate's context, with the parts that a job needs. */
 import { badOption } from '../base/option-checks.js';
 import type { Context } from '../candidate/context.js';
 import type { RunRecord, RunStore } from './run-record.js';

@@ -139,7 +139,7 @@ export type RunOnceResult =
 
 export type SkipReason = Extract<RunOnceResult, { ran: false }>['why'];
 
-/** What each try of a job does. */
+/** The work of each try of a job. */
 export type JobWork =
   | { readonly is: 'handler'; readonly run: JobHandler }
   /** `run` invokes another function, which may outlive the try. */

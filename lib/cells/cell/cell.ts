@@ -2,7 +2,7 @@
  * One gateway's membership in a cell: it loads the state, follows the log, writes for its clients, and stops serving
  * when its lease lapses.
  *
- * What each failure leads to:
+ * The effect of each failure:
  *
  * - a gateway can neither reach the table nor relay: it disconnects its clients within a lease, or within three if it
  *   still reaches the writer.

@@ -2,7 +2,7 @@ import type { Context } from '../../candidate/context.js';
 import type { Guardian } from '../guardian/guardian.js';
 import type { RosterStore } from './roster-store.js';
 
-/** What the roster needs besides its candidate's context. */
+/** A candidate's context, with the parts that the roster needs. */
 export interface RosterContext extends Context {
   readonly rosterStore: RosterStore | undefined;
   readonly rosterMs: number;

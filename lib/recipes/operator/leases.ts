@@ -131,6 +131,6 @@ const ONCE_EFFECT =
   'A live runner is told to stop at its next heartbeat. The outcome of its work is then unknown, and callers that do not ' +
   'allow a repeat are refused until you resolve or forget the key.';
 
-/** What follows from the revocation of this lease. */
+/** The effect of revoking this lease. */
 export const effectOf = ({ part }: Pick<LockLease, 'part'>, dead: boolean): string =>
   part === 'once' ? ONCE_EFFECT : dead ? DEAD_EFFECT : PLAIN_EFFECT;

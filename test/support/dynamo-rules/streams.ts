@@ -1,5 +1,5 @@
 /**
- * What AWS documents for streams, and the local engines never do: empty pages before records, shards that close and
+ * The behaviour that AWS documents for streams, and the local engines lack: empty pages before records, shards that close and
  * have children, a listing in pages, and records that are trimmed under an iterator.
  */
 import type { IncomingHttpHeaders } from 'node:http';

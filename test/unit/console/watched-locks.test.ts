@@ -1,4 +1,4 @@
-/** What the console reads for its list of locks, on a stub table of any size. */
+/** The console's reads for its list of locks, on a stub table of any size. */
 import type { DynamoDBClient, ScanCommand } from '@aws-sdk/client-dynamodb';
 import { expect, test } from 'vitest';
 import { WatchedLocks } from '../../../lib/console/watched-locks.js';
