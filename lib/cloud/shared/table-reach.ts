@@ -49,7 +49,8 @@ export function placeOf(table: Table): { readonly account: string; readonly regi
 }
 
 function problemOf(stack: Stack, given: ILeaseTable | Table, variable: string): string | undefined {
-  const table = 'table' in given ? given.table : given;
+  // The older `Table` has a private member `table`.
+  const table = 'grantCandidate' in given ? given.table : given;
   const { account, region } = placeOf(table);
   const regions = [region, ...replicaRegionsOf(given, table)];
   if (regions.every((one) => differ(one, stack.region))) {

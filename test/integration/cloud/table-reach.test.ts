@@ -29,7 +29,7 @@ describe('a table elsewhere', () => {
   const job = (stack: Stack, table: cloud.ILeaseTable) =>
     new cloud.ScheduledJob(stack, 'Job', { job: 'report', schedule: '@daily', work, table });
 
-  test.each<[string, (stack: Stack, table: dynamodb.ITable) => unknown]>([
+  const USERS: [string, (stack: Stack, table: dynamodb.ITable) => unknown][] = [
     ['a job', (stack, table) => job(stack, leasesOn(stack, table))],
     [
       'a lease API',
@@ -55,7 +55,19 @@ describe('a table elsewhere', () => {
       (stack, table) =>
         new cloud.Cell(stack, 'Cell', { cell: 'main', table }).addSidecar(new FargateTaskDefinition(stack, 'Task')),
     ],
-  ])('is refused for %s', (_, use) => {
+  ];
+
+  test.each(USERS)('is not assumed if the app defines the table of %s', (_, use) => {
+    const { STRING: type } = dynamodb.AttributeType;
+    const key = { partitionKey: { name: 'pk', type }, sortKey: { name: 'sk', type } };
+    const stream = dynamodb.StreamViewType.NEW_AND_OLD_IMAGES;
+    const [older, newer] = [makeStack({ region }), makeStack({ region })];
+    use(older, new Table(older, 'Table', { ...key, stream }));
+    use(newer, new TableV2(newer, 'Table', { ...key, dynamoStream: stream }));
+    expect([older, newer].flatMap((stack) => errorsOf(stack, OUT_OF_REACH))).toEqual([]);
+  });
+
+  test.each(USERS)('is refused for %s', (_, use) => {
     const stack = makeStack({ region });
     use(stack, Table.fromTableArn(stack, 'Table', arnOf(OTHER, region)));
     expect(errorsOf(stack, OUT_OF_REACH)).toEqual([expect.stringContaining(`this table is in ${OTHER}`)]);
