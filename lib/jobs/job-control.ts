@@ -284,6 +284,8 @@ export async function actOnJob(context: JobContext, action: Action | IdleAction)
         term: lease?.term ?? 0,
         mark: random.id(),
       });
+      // Any write returns the parked requests that a resume by release 0.14 has left.
+      if (found.stored?.parked !== undefined && found.last.parked === undefined) changes ??= {};
       if (changes === undefined) return found.last;
       const amended = await requests.amend(found, changes, until);
       if (amended !== undefined) return amended;

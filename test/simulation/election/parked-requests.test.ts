@@ -59,6 +59,15 @@ test('they start after a resume by release 0.14', async () => {
   expect([await runsSoon(), await runsSoon()]).toEqual([2, 2]);
 });
 
+test('a further resume returns them for the hosts of release 0.14, after a resume by that release', async () => {
+  const { job, resume } = await parked();
+  const { pausedAt, ...item } = job.item;
+  job.put({ ...item, resumedAt: { N: `${job.now}` } });
+  for (const host of job.alive) host.isAlive = false;
+  await resume();
+  expect([job.item.parked, job.item[`rerun${+MISSED}`]]).toEqual([undefined, { N: expect.any(String) }]);
+});
+
 test('a rerun that release 0.14 requests again runs only once', async () => {
   const { job, runsSoon, resume } = await parked();
   job.put({ ...job.item, [`rerun${+MISSED}`]: { N: `${job.now}` } });
