@@ -47,7 +47,7 @@ export function registerJob(program: Command, toAction: ToAction): void {
     'pause',
     'skip firings until the job is resumed',
     'Keeps all hosts from starting the job, also across deployments, and waits for a run in progress. Exits with 4 if ' +
-      'that run has not ended in time, and the job then stays paused. A request that is still pending then waits for ' +
+      'that run has not ended in time, and the job then stays paused. Each request that is pending before the command ends waits for ' +
       'the resume. A later request starts at once, so for a migration, use `tenure pause`. Exits with 6 during such a pause.',
     'nightly',
     'nightly --timeout 1h',
