@@ -1,9 +1,9 @@
 /** Reads the locks and the keys of `Once` while a page asks for them, and performs an operator's actions on them. */
 import { type Clock, realClock } from '../base/clock.js';
-import { tryParseJson } from '../base/json-text.js';
 import { badOption } from '../base/option-checks.js';
 import { isLockName } from '../names/locks.js';
 import { checkLockKey, type LockId } from '../recipes/lock-keys.js';
+import { parseTypedResult } from '../recipes/once/json.js';
 import { Once } from '../recipes/once/once.js';
 import {
   effectOf,
@@ -90,11 +90,7 @@ export class WatchedLocks {
       if (await once.forget({ state: action.state, token }))
         return `the ${title} is forgotten. The next caller runs the work`;
     } else {
-      const result = tryParseJson(action.result);
-      if (result === undefined)
-        throw new ImpossibleAction(
-          'Nothing was changed. The result must be JSON, such as {"charge":"ch_42"} or "text".',
-        );
+      const result = parseTypedResult(action.result);
       if (await once.resolve({ token }, result)) return `the ${title} is resolved. Later callers get this result`;
     }
     const now = await once.status();

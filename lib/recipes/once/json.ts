@@ -2,6 +2,7 @@
 import { hash } from 'node:crypto';
 import { TenureError } from '../../base/errors.js';
 import { isPlainObject, JsonLoss, stringifyWhole } from '../../base/json-loss.js';
+import { tryParseJson } from '../../base/json-text.js';
 import { MAX_VALUE_BYTES } from '../dynamodb.js';
 
 /** A value after `JSON.stringify()` and `JSON.parse()`. A `Date` becomes a string. */
@@ -35,6 +36,25 @@ export function encodeResult(result: unknown): string | undefined {
     `The result takes ${bytes} bytes as JSON, but the limit is ${MAX_VALUE_BYTES}. Store it elsewhere, and pass its key.`,
     { details: { bytes, most: MAX_VALUE_BYTES } },
   );
+}
+
+/**
+ * A result that an operator has typed. Callers get its numbers as JavaScript's, which cannot hold a long id.
+ * @throws TenureError `BadOption` unless the text is JSON whose numbers fit
+ */
+export function parseTypedResult(text: string): unknown {
+  if (tryParseJson(text) === undefined)
+    throw new TenureError(
+      'BadOption',
+      'The result must be JSON, such as {"charge":"ch_42"} or "text". Check its quotes.',
+    );
+  return JSON.parse(text, (_name, part: unknown) => {
+    if (typeof part !== 'number' || Math.abs(part) <= Number.MAX_SAFE_INTEGER) return part;
+    throw new TenureError(
+      'BadOption',
+      'The result has a number beyond 2^53, which can lose digits. Write it as a string.',
+    );
+  });
 }
 
 function jsonOf(what: string, value: unknown): string | undefined {

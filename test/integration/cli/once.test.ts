@@ -131,6 +131,18 @@ describe.concurrent('an operator', () => {
     expect([await list(), await once.run(() => 'ran', NEVER)]).toEqual([[], 7]);
   });
 
+  test('refuses a result with a number that would change, and keeps one that would not', async ({ cli, scene }) => {
+    const once = onceOf(scene, 'a', scene.name);
+    await block(once);
+    const token = `${(await once.status())!.token}`;
+    const resolve = (result: string) =>
+      cli.runInProcess(['once', 'resolve', scene.name, 'a', '--token', token, '--result', result, '--yes']);
+    for (const result of ['{"charge":1234567890123456789}', '[1e999]'])
+      expect(await resolve(result)).toMatchObject({ code: 2, err: expect.stringContaining('as a string') });
+    expect(await resolve('[12.50, 1e3, 9007199254740991, "1234567890123456789"]')).toMatchObject({ code: 0 });
+    expect(await once.run(() => 'ran', NEVER)).toEqual([12.5, 1000, 9007199254740991, '1234567890123456789']);
+  });
+
   test('forgets the keys of a list, but none that has run again since', async ({ cli, scene }) => {
     const keys = ['a', '-b\n\u202e', 'c'].map((key) => onceOf(scene, key, scene.name));
     for (const once of keys) await block(once);

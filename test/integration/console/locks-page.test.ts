@@ -135,12 +135,16 @@ describe.skipIf(chromium === undefined)('the locks page', () => {
   });
 
   test('resolves one unknown outcome with JSON only, and forgets another', async () => {
-    const page = await pages.open(addressAt(urls.url, 'locks.html'), { viewport: PHONE });
+    const page = await pages.open(addressAt(urls.url, 'locks.html'), { viewport: PHONE, refusal: 400 });
     await press(page, '#keys', 'Resolve charges "b-unknown"');
     await page.fill('#result-json', 'ch_42');
     await agree(page);
     expect(await page.isVisible('#confirm')).toBe(true);
     expect(await axeViolations(page)).toEqual([]);
+    await page.fill('#result-json', '{"charge":1234567890123456789}');
+    await agree(page);
+    await page.waitForSelector('text=as a string');
+    await press(page, '#keys', 'Resolve charges "b-unknown"');
     await page.fill('#result-json', '{"charge":"ch_42"}');
     await agree(page);
     await page.waitForSelector('#said:has-text("is resolved")');

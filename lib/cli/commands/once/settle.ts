@@ -1,7 +1,7 @@
 /** `tenure once resolve|forget`: an operator ends an unknown outcome. */
 import { type Command, Option } from 'commander';
-import { tryParseJson } from '../../../base/json-text.js';
 import { Limiter } from '../../../base/limiter.js';
+import { parseTypedResult } from '../../../recipes/once/json.js';
 import type { CommandCall, ToAction } from '../../command.js';
 import { confirmed } from '../../confirm.js';
 import { EXIT, usage } from '../../failure.js';
@@ -79,9 +79,7 @@ function tryOf(call: CommandCall<SettleFlags>): ListedKey {
 
 async function resolve(call: CommandCall<SettleFlags & { readonly result: string }>): Promise<number> {
   const { token, ...id } = tryOf(call);
-  const result = tryParseJson(call.options.result);
-  if (result === undefined)
-    throw usage(`--result must be JSON, such as '{"charge":"ch_42"}' or '"text"', but is not. Check its quotes.`);
+  const result = parseTypedResult(call.options.result);
   if (!(await isWanted(call, 'Resolving', `Store this result for ${titleOf(id)}? Its work will not run again.`)))
     return EXIT.failed;
   const isChanged = await onceOf(call, id).resolve({ token }, result);
