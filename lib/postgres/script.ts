@@ -1,8 +1,8 @@
 /** PostgreSQL runs all statements of one string in a row, so no check of the fence can come between them. */
 
-/** A line comment, an escape string, a string, a quoted name, a dollar quote, a word, or the start of a comment. */
+/** A line comment, a string, a quoted name, a dollar quote, a word, or the start of an escape string or a comment. */
 const TOKEN =
-  /--[^\n\r]*|e'(?:[^'\\]+|\\.|'')*'?|'[^']*'?|"[^"]*"?|(\$(?:[a-z_\x80-\uffff][\w\x80-\uffff]*)?\$).*?(?:\1|$)|[\w\x80-\uffff][\w$\x80-\uffff]*|\/\*|\S/gis;
+  /--[^\n\r]*|e'|'[^']*'?|"[^"]*"?|(\$(?:[a-z_\x80-\uffff][\w\x80-\uffff]*)?\$).*?(?:\1|$)|[\w\x80-\uffff][\w$\x80-\uffff]*|\/\*|\S/gis;
 
 const ENDS = /^(?:(?:commit|end|abort|rollback)\b(?! (?:work |transaction )?to\b)|prepare transaction ')/;
 const COMMITS = /^(?:commit|end|prepare)\b/;
@@ -53,7 +53,18 @@ function* tokensOf(text: string): Generator<string> {
     const [token] = match;
     if (token === '/*') pattern.lastIndex = endOfComment(text, pattern.lastIndex);
     else if (!token.startsWith('--')) yield token.slice(0, 16).toLowerCase();
+    if (token === "e'" || token === "E'") pattern.lastIndex = endOfEscapeString(text, pattern.lastIndex);
   }
+}
+
+/** One pattern for the whole string would need stack space for each escape. */
+function endOfEscapeString(text: string, from: number): number {
+  const marks = /\\.|''?/gs;
+  marks.lastIndex = from;
+  for (let mark = marks.exec(text); mark !== null; mark = marks.exec(text)) {
+    if (mark[0] === "'") return marks.lastIndex;
+  }
+  return text.length;
 }
 
 /** Comments nest. */
