@@ -1,7 +1,7 @@
 """Runs and submits a pool's tasks in Python, with an agent beside this program.
 
-    python3 tasks.py http://127.0.0.1:7654 shop/sums                    # runs tasks until Ctrl-C
-    python3 tasks.py http://127.0.0.1:7654 shop/sums order-17 1 2 3     # submits one, and prints its result
+    python3 tasks.py http://127.0.0.1:7654 shop/sums          # runs tasks until Ctrl-C
+    python3 tasks.py http://127.0.0.1:7654 shop/sums 1 2 3    # submits one, and prints its result
 """
 
 import os
@@ -13,9 +13,8 @@ from tenure import Pool, Postpone  # a handler raises Postpone to run its task l
 if __name__ == "__main__":
     pool = Pool(*sys.argv[1:3])
     if len(sys.argv) > 3:
-        key, numbers = sys.argv[3], [int(number) for number in sys.argv[4:]]
-        if not pool.submit(numbers, key):
-            print(f"{key} already has a task. The result is that task's, whose numbers may differ.", file=sys.stderr)
+        key = "+".join(sys.argv[3:])  # a key keeps its first task, so it names all that decides the result
+        pool.submit([int(number) for number in sys.argv[3:]], key)
         print(pool.result(key))
     else:
         try:

@@ -10,18 +10,25 @@ export interface Order {
   readonly cents: number;
 }
 
-export interface Provider {
-  /** Resolves with a decline too. Rejects if there was no answer. */
-  charge(order: Order): Promise<{ readonly charge: string } | { readonly declined: string }>;
-}
-
 // #region payment
-// True only of a call that makes one request: pass `redirect: 'error'` to fetch(), and do not retry inside the work.
 export const wasNeverSent = (error: unknown) => (error as { cause?: { code?: string } }).cause?.code === 'ECONNREFUSED';
 
-export function chargeOrder(provider: Provider, order: Order) {
+/** Makes one request, so that a refused connection proves that nothing was sent. */
+async function charge(url: string, order: Order): Promise<unknown> {
+  const response = await fetch(url, {
+    method: 'POST',
+    headers: { 'content-type': 'application/json' },
+    body: JSON.stringify(order),
+    redirect: 'error',
+    signal: AbortSignal.timeout(30_000),
+  });
+  if (response.ok || response.status === 402) return response.json(); // a charge or a decline
+  throw new Error(`The provider answered with ${response.status}.`);
+}
+
+export function chargeOrder(url: string, order: Order) {
   const once = new Once({ name: 'charges', key: order.id, tableName });
-  return once.run(() => provider.charge(order), { input: order, safeToRepeat: wasNeverSent });
+  return once.run(() => charge(url, order), { input: order, safeToRepeat: wasNeverSent });
 }
 // #endregion
 

@@ -19,6 +19,7 @@ export interface Vault {
   save(tokens: Tokens, condition: { ifVersion: number }): Promise<void>;
 }
 
+/** Makes one request, as the payment's `charge()` does. */
 export type Refresh = (token: string) => Promise<Omit<Tokens, 'version'>>;
 
 // #region token

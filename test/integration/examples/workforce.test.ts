@@ -60,6 +60,42 @@ test('a payment is booked with its result, and parts have owners', async () => {
   await cluster.close();
 });
 
+test('a payment is booked once, whether its worker fails before the write or loses the reply', async () => {
+  const { client, work, cluster, poolOf } = await scene();
+  const documents = DynamoDBDocumentClient.from(client);
+  const send = vi
+    .fn((command, options) => documents.send(command, options))
+    .mockRejectedValueOnce(new Error('never sent'))
+    .mockImplementationOnce((command) => documents.send(command).then(() => Promise.reject(new Error('no reply'))));
+  await using pool = poolOf('payments');
+  paying(pool, await cluster.join(), { send }, work);
+  for (const _delivery of [1, 2]) {
+    await pool.submit({ account: 'a', amount: 5 }, { key: 'payment-1' });
+    expect(await pool.result('payment-1')).toMatchObject({ state: 'done', value: 'paid' });
+  }
+  await pool.close();
+  const Key = { pk: 'account#a', sk: 'balance' };
+  const { Item } = await documents.send(new GetCommand({ TableName: work, Key, ConsistentRead: true }));
+  expect([Item?.balance, send.mock.calls.length]).toEqual([5, 2]);
+  await cluster.close();
+});
+
+test('a repeated order is shipped once, and changes nothing', async () => {
+  const { client, work, cluster, poolOf } = await scene();
+  const documents = DynamoDBDocumentClient.from(client);
+  await using pool = poolOf('orders');
+  const ship = vi.fn();
+  pool.work(await cluster.join(), ship);
+  await ordering(pool, documents, work, { id: 17, body: 'first' });
+  await pool.result('ship-17');
+  await expect(ordering(pool, documents, work, { id: 17, body: 'second' })).rejects.toThrow('ConditionalCheckFailed');
+  const Key = { pk: 'order#17', sk: 'v1' };
+  const { Item } = await documents.send(new GetCommand({ TableName: work, Key, ConsistentRead: true }));
+  expect([Item?.body, ship.mock.calls.length]).toEqual(['first', 1]);
+  await pool.close();
+  await cluster.close();
+});
+
 test("a handler finds an order's large body by its task's payload", async () => {
   const { client, work, cluster, poolOf } = await scene();
   const documents = DynamoDBDocumentClient.from(client);

@@ -174,12 +174,15 @@ describe.concurrent('a cluster', () => {
     const client = [file('tasks.py'), host.url, `${scene.name}/sums`];
     const worker = run(scene, 'python3', client);
     expect(await waiting).toEqual({ key, state: 'done', value: 3, tries: 0 });
-    const submitting = run(scene, 'python3', [...client, 'order-18', '4', '5']);
-    await submitting.ended;
-    expect(submitting.output).toContain("'value': 9");
-    const repeating = run(scene, 'python3', [...client, 'order-18', '6', '7']);
-    await repeating.ended;
-    expect([submitting.err, repeating.err]).toEqual(['', expect.stringContaining('order-18 already has a task')]);
+    for (const [numbers, sum] of [
+      ['4 5', 9],
+      ['45', 45],
+      ['4 5', 9],
+    ]) {
+      const submitting = run(scene, 'python3', [...client, ...numbers.split(' ')]);
+      await submitting.ended;
+      expect(submitting.output).toContain(`'value': ${sum},`);
+    }
     worker.child.kill('SIGINT');
     await worker.waitFor('left');
     expect((await host.ask('POST', `${task}/cancel`, {})).body).toEqual({

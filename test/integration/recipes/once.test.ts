@@ -1,9 +1,12 @@
 /** A `Once` on a real engine, with DynamoDB's rule for transactions that conflict. It also runs the manual's examples. */
+import { once } from 'node:events';
+import { createServer } from 'node:http';
 import { setTimeout } from 'node:timers/promises';
 import { inspect } from 'node:util';
 import { DynamoDBDocument } from '@aws-sdk/lib-dynamodb';
 import { afterAll, expect, expectTypeOf, inject, test, vi } from 'vitest';
 import { engineEnv } from '../../../lib/local/engine/engine.js';
+import { freePort } from '../../../lib/local/engine/server.js';
 import { Once } from '../../../lib/recipes/index.js';
 import { startConflictProxy } from '../../support/dynamo-rules/conflict-proxy.js';
 import { ignoreStalls } from '../../support/ignore-stalls.js';
@@ -101,14 +104,24 @@ test.each([{ state: 'paid' }, { result: 'secret' }, { term: 'x' }])(
   },
 );
 
-test("the manual's payment is tried again after a refused connection, but not after a timeout", async () => {
-  const order = { id: 'payment', account: 'ann', cents: 30 };
-  const refused = new TypeError('fetch failed', { cause: { code: 'ECONNREFUSED' } });
-  const timeout = new DOMException('No answer', 'TimeoutError');
-  const charge = vi.fn().mockRejectedValueOnce(refused).mockRejectedValueOnce(timeout);
-  const ends = await Array.fromAsync([1, 2, 3], () => chargeOrder({ charge }, order).catch((error) => error));
-  expect(ends).toMatchObject([refused, timeout, { code: 'OutcomeUnknown' }]);
-  expect(charge).toHaveBeenCalledTimes(2);
+const REFUSING = `http://127.0.0.1:${await freePort('127.0.0.1')}`;
+const UNKNOWN = { code: 'OutcomeUnknown' };
+
+test.for([
+  ['a charge', (response) => response.end('{"charge":"ch_1"}'), { charge: 'ch_1' }],
+  ['a decline', (response) => response.writeHead(402).end('{"declined":"funds"}'), { declined: 'funds' }],
+  ['an error', (response) => response.writeHead(500).end('{"error":"internal"}'), UNKNOWN],
+  ['no reply', (response) => response.destroy(), UNKNOWN],
+  ['a redirect to a closed port', (response) => response.writeHead(303, { location: REFUSING }).end(), UNKNOWN],
+])("the manual's payment is tried again after a refused connection, but not after %s", async ([id, answer, end]) => {
+  const charge = vi.fn((request, response) => request.resume().on('end', () => answer(response)));
+  await using provider = createServer(charge).listen(0, '127.0.0.1');
+  await once(provider, 'listening');
+  const url = `http://127.0.0.1:${provider.address().port}`;
+  const order = { id, account: 'ann', cents: 30 };
+  const ends = await Array.fromAsync([REFUSING, url, url], (to) => chargeOrder(to, order).catch((error) => error));
+  expect([ends[0], ends[2]]).toMatchObject([{ cause: { code: 'ECONNREFUSED' } }, end]);
+  expect(charge).toHaveBeenCalledOnce();
 });
 
 test("the manual's token is refreshed once for twenty callers, and never with a token that may be used", async () => {
