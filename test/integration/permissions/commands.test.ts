@@ -186,6 +186,20 @@ async function challengeInConsole({ origin, searchParams }: URL, account: Accoun
   await request(`${origin}/actions`, { action: 'challenge', election: 'billing' }, { authorization });
 }
 
+async function useLocksInConsole({ origin, search, searchParams }: URL, account: Account): Promise<void> {
+  const act = (action: object) =>
+    request(
+      `${origin}/actions`,
+      { name: 'orders', ...action },
+      { authorization: `Bearer ${searchParams.get('token')}` },
+    );
+  await holdLock(account, '18');
+  const { locks } = await request(`${origin}/locks${search}&name=orders&key=18`);
+  const [{ part, token, holder }] = locks.lookup.value.held;
+  await act({ action: 'revokeLock', key: '18', part, token, holder, dead: true });
+  await act({ action: 'resolveKey', key: '17', token: await blockKey(account), result: '1' });
+}
+
 const work =
   (flags: string): Scenario =>
   async (account) => {
@@ -357,7 +371,10 @@ const SCENARIOS: Readonly<Record<string, Scenario>> = {
       await request(`${shop}/pools/sums/resume`, {});
     },
   ),
-  'console NAME': serving(election, 'console billing', challengeInConsole),
+  'console NAME': serving(election, 'console billing', async (url, account) => {
+    await challengeInConsole(url, account);
+    await useLocksInConsole(url, account);
+  }),
   console: serving(
     (account) => Promise.all([election(account), pool(account), cell(account)]),
     'console',
