@@ -27,10 +27,11 @@ async function change(order: Change): Promise<ChangeResult> {
   const { id, value, expect, timeoutMs } = order;
   const election = operatorOf(order);
   const signal = AbortSignal.timeout(timeoutMs);
+  const options = { signal, ...(expect !== undefined && { expect }) };
   try {
     const { changed, previous } = await (value === undefined
-      ? election.resetCheckpoint({ expect, signal })
-      : election.setCheckpoint(value, { expect, signal }));
+      ? election.resetCheckpoint(options)
+      : election.setCheckpoint(value, options));
     return { id, outcome: changed ? 'changed' : 'mismatch', previous: previous as Cursor | undefined };
   } catch (error) {
     if (isTenureError(error, 'LeadershipLost')) return { id, outcome: 'unknown' };
