@@ -36,6 +36,7 @@ const FIRST_RECORDED_BY: Readonly<Record<string, readonly string[]>> = {
   '0.8': ['function-job', 'http-locks', 'templates'],
   '0.13': ['paused-table'],
   '0.14': ['listed-job'],
+  '0.15': ['once-table', 'parked-table'],
 };
 
 /** The names of the snapshots that a release must have. */

@@ -7,7 +7,7 @@ import { Once } from '../../lib/recipes/index.js';
 import { ignoreStalls } from '../support/ignore-stalls.js';
 import { freshTable } from '../support/table.js';
 import { ROOT, readJson } from './builds.js';
-import { readSnapshot, releases, snapshotsOf } from './snapshots.js';
+import { hasSnapshot, readSnapshot, releases } from './snapshots.js';
 import { VALUE } from './stored/deployment.js';
 import { ONCE_INPUT } from './stored/once-table.js';
 import { loadTable, type TableDump } from './stored/tables.js';
@@ -17,7 +17,7 @@ ignoreStalls();
 const RECORDINGS: [string, TableDump][] = [
   ['the first build', readJson(ROOT, 'test/compat/stored/once-table.json')],
   ...releases()
-    .filter((release) => snapshotsOf(release).includes('once-table'))
+    .filter((release) => hasSnapshot(release, 'once-table'))
     .map((release): [string, TableDump] => [`release ${release}`, readSnapshot(release, 'once-table')]),
 ];
 

@@ -16,6 +16,7 @@ import { HTTP_CELLS, type HttpCellName, startHttpGateway } from './http-cells.js
 import { recordHttpLocks } from './http-locks.js';
 import { readListedJob, writeListedJob } from './listed-job.js';
 import { recordOnceTable } from './once-table.js';
+import { recordParkedTable } from './parked-table.js';
 import { recordPausedTable } from './paused-table.js';
 import { COMMAND_LINES, readCronJob, readData, readDismissed, readJobs, readPause, runCommands } from './read.js';
 import { recordDelta } from './record-delta.js';
@@ -56,6 +57,7 @@ export async function recordStoredData(build: Build, release: string): Promise<v
   writeSnapshot(release, 'outputs', await runCommands(deployment, COMMAND_LINES));
   // Their tables are created last, so that they are not among those above.
   writeSnapshot(release, 'once-table', await recordOnceTable(build, release));
+  writeSnapshot(release, 'parked-table', await recordParkedTable(build, release));
   writeSnapshot(release, 'paused-table', await recordPausedTable(build, release));
 }
 

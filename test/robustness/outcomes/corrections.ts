@@ -12,12 +12,4 @@ export interface Correction {
   readonly heading: string;
 }
 
-export const CORRECTIONS: readonly Correction[] = [
-  {
-    program: ['jobs', 'a job blocks the event loop past its lease in each try, and then checks its signal'],
-    was: { errors: ['WorkFailed'] },
-    now: { errors: ['LeadershipLost', 'WorkFailed'] },
-    reason: 'A lost term emits an error that says why, unless the call rejects with it.',
-    heading: 'Upgrading from 0.14',
-  },
-];
+export const CORRECTIONS: readonly Correction[] = [];

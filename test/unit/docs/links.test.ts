@@ -34,19 +34,22 @@ test('pages that the source cites exist', () => {
   expect(broken).toEqual([]);
 });
 
-/** What the messages, alarms, templates and doc comments of releases up to 0.14 cite. Deployed code goes on printing it. */
+/** What the messages, alarms, templates and doc comments of releases up to 0.15 cite. Deployed code goes on printing it. */
 const CITED_BY_A_RELEASE = [
   'CHANGELOG.md#upgrading-from-06',
   'docs/cells/alarms.md',
   'docs/cells/deploy.md#without-a-load-balancer',
+  'docs/cells/guarantees.md',
   'docs/cells/limits.md',
   'docs/cells/recovery.md',
   'docs/elections/alarms.md',
   'docs/elections/alarms.md#find-the-leader',
   'docs/elections/alarms.md#job-alarms',
   'docs/elections/containers.md',
+  'docs/elections/deploy.md',
   'docs/elections/environments.md#use-your-own-sdk-client',
   'docs/elections/guarantees.md',
+  'docs/elections/guide.md#use-your-own-sdk-client',
   'docs/elections/lambda-local.md',
   'docs/elections/lambda.md#native-packages',
   'docs/elections/python.md',
@@ -66,6 +69,9 @@ const CITED_BY_A_RELEASE = [
   'docs/reference/iam.md',
   'docs/reference/metrics.md',
   'docs/reference/metrics.md#locks',
+  'docs/reference/monitoring.md#metrics-of-elections-jobs-and-tasks',
+  'docs/reference/monitoring.md#metrics-of-locks',
+  'docs/reference/monitoring.md#react-to-events',
   'docs/reference/monitoring.md#several-stacks-with-one-name',
   'docs/tasks/alarms.md',
   'docs/tasks/deploy.md#scaling-workers',
