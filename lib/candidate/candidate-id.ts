@@ -25,6 +25,11 @@ export const isOwnDefaultId = (id: string): boolean => id.startsWith(processPref
 
 const processPrefix = (): string => `${hostname().slice(0, 64)}-${process.pid}-`;
 
+const hostOf = (id: string): string | undefined => /^(.+)-\d+-[0-9a-f]{8}$/.exec(id)?.[1];
+
+/** Whether both are default ids with the same host name. */
+export const isSameMachine = (a: string, b: string): boolean => hostOf(a) !== undefined && hostOf(a) === hostOf(b);
+
 /** Separates an id from the suffix that a clone adds. */
 const CLONE_SEPARATOR = '~';
 const CLONE_SUFFIX_CHARS = 8;

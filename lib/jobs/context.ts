@@ -5,6 +5,8 @@ import type { RunRecord, RunStore } from './run-record.js';
 
 export interface JobContext extends Context {
   readonly runStore?: RunStore | undefined;
+  /** Whether this process is a Lambda function, which has no time to wait for other hosts. */
+  readonly isFunction?: boolean;
   /** Set by the metrics. Receives each run record that `schedule()` reads, and undefined when that call ends. */
   onRunRecord?: (record: RunRecord | undefined, wall: number) => void;
 }

@@ -98,8 +98,25 @@ export function gapAfter(periodAt: number, last: RunRecord, job: Job): number {
 }
 
 /**
+ * How long a host may leave a run to others: a quarter of the time until the firing would be missed, and of a period.
+ * @param periodAt undefined for a requested run, which is never missed
+ */
+export function spareMs(job: Job, periodAt: number | undefined, wall: number): number {
+  const { calendar, catchUpMs, startingDeadlineMs = Number.POSITIVE_INFINITY } = job;
+  const nextAfter = (time: number): number => calendar.nextAfter(time) ?? Number.POSITIVE_INFINITY;
+  if (periodAt === undefined) return (nextAfter(wall) - wall) / 4;
+  const gapMs = nextAfter(periodAt) - periodAt;
+  const missedAt = periodAt + Math.min(Math.max(gapMs, catchUpMs ?? 0), startingDeadlineMs);
+  return Math.max(0, Math.min(gapMs, missedAt - wall)) / 4;
+}
+
+/** Whether this host has made one of the latest firing's tries. */
+const hasTried = (last: RunRecord, id: string): boolean =>
+  runsOf(last).some((run) => run.host === id && run.periodAt === last.periodAt && !run.requested);
+
+/**
  * How long this host must still wait before the next try of a firing. The host that failed waits `handicapMs` longer, so that
- * another goes first. The wait never exceeds the backoff, whatever the other host's clock says.
+ * another goes first, and one that failed in an earlier try waits half of that. The wait never exceeds the backoff, whatever the other host's clock says.
  */
 export function backoffLeftMs(
   last: RunRecord,
@@ -108,16 +125,21 @@ export function backoffLeftMs(
 ): number {
   const { startedAt = wall, durationMs = 0, host } = runsOf(last).find(({ term }) => term === last.term) ?? {};
   const delayMs = Math.min(backoffMs * 2 ** (last.tries - 1), Math.max(backoffMs, HOUR_MS));
-  return Math.min(delayMs, startedAt + durationMs + delayMs - wall) + (host === id ? handicapMs : 0);
+  const handicaps = host === id ? 1 : hasTried(last, id) ? 0.5 : 0;
+  return Math.min(delayMs, startedAt + durationMs + delayMs - wall) + handicaps * handicapMs;
 }
 
 /**
  * The same without `backoffMs`. The host that failed waits a lease by itself, and the others slightly less, so that one
- * of them goes first. A try that crashed or was interrupted says nothing about the job, so no other host waits after it.
+ * of them goes first, and preferably one that has not tried yet. A try that crashed or was interrupted says nothing about the job, so no other host waits after it.
  */
-export function defaultBackoffLeftMs(last: RunRecord, leaseMs: number, wall: number): number {
+export function defaultBackoffLeftMs(
+  last: RunRecord,
+  leaseMs: number,
+  { id, wall }: { readonly id: string; readonly wall: number },
+): number {
   const { outcome, interrupted, startedAt, durationMs = 0 } = runsOf(last).find(({ term }) => term === last.term) ?? {};
   if (startedAt === undefined || interrupted || (outcome !== 'failed' && outcome !== 'timeout')) return 0;
-  const delayMs = 0.9 * leaseMs;
+  const delayMs = (hasTried(last, id) ? 0.95 : 0.9) * leaseMs;
   return Math.min(delayMs, startedAt + durationMs + delayMs - wall);
 }

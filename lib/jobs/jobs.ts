@@ -8,6 +8,7 @@ import type { Candidate } from '../candidate/campaign/candidate.js';
 import { asTenureError } from '../candidate/request.js';
 import { isSameSchedule } from './calendar.js';
 import { type JobContext, runStoreOf } from './context.js';
+import { GivingWay } from './giving-way.js';
 import type { Job, RunOnceResult } from './job-options.js';
 import { type AnyJobOptions, type JobWork, resolveJob } from './job-options.js';
 import { KeptSettings } from './kept-settings.js';
@@ -25,6 +26,7 @@ const POLL_AFTER_RERUN_MS = 1_000;
 export class Jobs {
   readonly #queue = new RunQueue();
   readonly #kept = new KeptSettings();
+  readonly #givingWay: GivingWay | undefined;
   #isScheduling = false;
   /** The calls of `runOnce()` and `runDue()` that are in progress. */
   readonly #calls = new Set<Job>();
@@ -39,7 +41,9 @@ export class Jobs {
     private readonly context: JobContext,
     private readonly candidate: Candidate,
     private readonly admission: Admission,
-  ) {}
+  ) {
+    this.#givingWay = context.isFunction ? undefined : new GivingWay(context);
+  }
 
   /** Whether the current call releases the lease by itself after a shutdown, once its try has ended. */
   get finishesOnShutdown(): boolean {
@@ -48,12 +52,12 @@ export class Jobs {
 
   async runOnce(work: JobWork, options: AnyJobOptions): Promise<RunOnceResult> {
     const job = { ...resolveJob('runOnce()', options), work };
-    return this.#callOnce(job, new FiringPlan(this.context, job));
+    return this.#callOnce(job, new FiringPlan(this.context, job, undefined, this.#givingWay));
   }
 
   async runDue(work: JobWork, options: AnyJobOptions): Promise<RunOnceResult> {
     const job = { ...resolveJob('runDue()', options), work };
-    return this.#callOnce(job, new FiringPlan(this.context, job, this.#kept));
+    return this.#callOnce(job, new FiringPlan(this.context, job, this.#kept, this.#givingWay));
   }
 
   /** A schedule may change between calls. Two at once are two jobs, and one of them would be skipped as done. */
@@ -94,7 +98,7 @@ export class Jobs {
   async #step(job: Job, onRead: (record: RunRecord) => void): Promise<number> {
     const { clock, emitter, election } = this.context;
     try {
-      const outcome = await this.#call(job, new FiringPlan(this.context, job, this.#kept), onRead);
+      const outcome = await this.#call(job, new FiringPlan(this.context, job, this.#kept, this.#givingWay), onRead);
       if (outcome.is === 'thrown') outcome.report();
       const { mono, wall } = clock.now();
       if (outcome.is === 'done' && outcome.isRerun) this.#rerunEndedAt = mono;

@@ -80,6 +80,7 @@ export class PeriodicRun {
       await this.#replaceDamagedList(found);
       const step = plan.next(found.last);
       if (step.do === 'skip') await this.#reportSkip(found, step);
+      if (step.do !== 'start') await this.#recordPassedOver(found);
       if (step.do !== 'start' && !(await this.#looksCrashed(found))) {
         if (step.do === 'skip') return { is: 'skipped', why: step.why, periodAt: step.periodAt };
         await sleep(context.clock, Math.min(step.ms, POLL_MS), stop, superseded);
@@ -115,6 +116,11 @@ export class PeriodicRun {
     const unfinished = this.plan.missedToRecord(found.last);
     if (unfinished !== undefined) await this.requests.amend(found, { unfinished }, this.stop);
     return unfinished !== undefined;
+  }
+
+  async #recordPassedOver(found: Found): Promise<void> {
+    const changes = this.plan.passedOverToRecord(found.last);
+    if (changes !== undefined) await this.requests.amend(found, changes, this.stop);
   }
 
   /** Until the replacement is stored, its `unknown` range grows with each firing that passes. */

@@ -12,8 +12,10 @@ import {
   reasonToSkip,
   recordedAs,
   runsEveryPeriod,
+  spareMs,
   triesOf,
 } from './due.js';
+import type { GivingWay } from './giving-way.js';
 import { SUSPEND } from './job-control.js';
 import type { Job, SkipReason } from './job-options.js';
 import type { KeptSettings } from './kept-settings.js';
@@ -50,15 +52,19 @@ export class FiringPlan {
   readonly #calledAt: number;
   /** The end of the backoff after the try of `term`, on this host's monotonic clock. */
   #backoff: { readonly term: number; readonly state: string; readonly until: number } | undefined;
+  /** When this call first found the run of `periodAt` due, on this host's monotonic clock. */
+  #due: { readonly periodAt: number; readonly since: number; readonly spareMs: number } | undefined;
   #hasRecorded = false;
   #hasRecordedOptions = false;
   #hasListed = false;
+  #hasSpokenUp = false;
 
   /** @param kept given if the call keeps the schedule. It then follows the clock, instead of staying with one firing */
   constructor(
     private readonly context: Context,
     private readonly job: Job,
     private readonly kept?: KeptSettings,
+    private readonly givingWay?: GivingWay,
   ) {
     this.#calledAt = job.at ?? this.#wall();
     kept?.begin(job, this.#wall());
@@ -72,11 +78,35 @@ export class FiringPlan {
   next(last: RunRecord): Step {
     const wall = this.#wall();
     this.kept?.see(last, this.job.calendar, wall); // a host that waits for the lease sees the record only here
-    const step = this.#nextWithoutHold(last);
+    this.givingWay?.see(last);
+    const step = this.#afterOtherHosts(last, this.#nextWithoutHold(last));
     if (step.do === 'skip' || !isHeld(last, wall)) return step;
     // Only a try that is still running can lift its hold early.
     if (unfinishedRun(last) !== undefined) return { do: 'wait', ms: last.heldUntil! - wall };
     return { do: 'skip', periodAt: this.periodAt(), why: 'started' };
+  }
+
+  /** A host whose last try has failed starts later. A retry has its own rule, which is part of the backoff. */
+  #afterOtherHosts(last: RunRecord, step: Step): Step {
+    const { job, givingWay } = this;
+    if (step.do !== 'start' || givingWay === undefined) return step;
+    const { periodAt, isRequested } = step;
+    if (!isRequested && triesOf(last, periodAt) > 0) return step;
+    const { mono, wall } = this.context.clock.now();
+    if (this.#due?.periodAt !== periodAt) {
+      this.#due = { periodAt, since: mono, spareMs: spareMs(job, isRequested ? undefined : periodAt, wall) };
+    }
+    const waitMs = Math.min(givingWay.waitMs(last, !job.rejects), this.#due.spareMs);
+    const ms = Math.ceil(this.#due.since + waitMs - mono);
+    return ms > 0 ? { do: 'wait', ms } : step;
+  }
+
+  /** The hint that this host is kept out by failing ones. A step of `schedule()` writes it at most once. */
+  passedOverToRecord(last: RunRecord): Partial<RunRecord> | undefined {
+    if (this.job.rejects || this.job.suspended || this.#hasSpokenUp) return undefined;
+    const passedOver = this.givingWay?.toRecord(last);
+    this.#hasSpokenUp = passedOver !== undefined;
+    return passedOver && { passedOver };
   }
 
   #nextWithoutHold(last: RunRecord): Step {
@@ -266,7 +296,7 @@ export class FiringPlan {
     if (this.#backoff?.term !== term || this.#backoff.state !== state) {
       const leftMs =
         backoffMs === undefined
-          ? defaultBackoffLeftMs(last, timings.leaseMs, wall)
+          ? defaultBackoffLeftMs(last, timings.leaseMs, { id, wall })
           : backoffLeftMs(last, backoffMs, { id, wall, handicapMs: Math.min(backoffMs, timings.renewMs) });
       this.#backoff = { term, state, until: mono + leftMs };
     }

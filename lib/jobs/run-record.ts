@@ -48,6 +48,14 @@ export interface FiringRange {
   readonly until: number;
 }
 
+/** A host's hint that it is there, while tries keep failing on others. Those that failed between both terms give way. */
+export interface PassedOver {
+  /** The term of that host's own last try if it has failed, and otherwise 0. */
+  readonly since: number;
+  /** The term of the latest failure. */
+  readonly term: number;
+}
+
 /** Firings that have started ahead of their time. */
 interface RanAhead extends FiringRange {
   /** The `since` of the schedule under which they did. Release 0.13 does not record it. */
@@ -135,6 +143,7 @@ export interface RunRecord {
   readonly parked?: Readonly<Record<string, number>> | undefined;
   /** The future firings that a host with a wrong clock has started, oldest first. */
   readonly ranAhead?: readonly RanAhead[] | undefined;
+  readonly passedOver?: PassedOver | undefined;
 }
 
 /** Stores the {@link RunRecord}. Each method sends one request, and fails as those of `LeaseStore` do. */

@@ -21,6 +21,7 @@ import {
   changesOf,
   type FiringRange,
   type JobContainer,
+  type PassedOver,
   type RecordedSchedule,
   type RivalSchedule,
   type RunRecord,
@@ -86,6 +87,9 @@ const isRival = (rival: Partial<RivalSchedule> | null): rival is RivalSchedule =
 const isOrdered = (range: unknown): range is FiringRange =>
   isRange(range) && isTime(range.from) && isTime(range.until) && range.from <= range.until;
 
+const isPassedOver = (hint: unknown): hint is PassedOver =>
+  isInRange((hint as PassedOver)?.since, 0) && isInRange((hint as PassedOver).term, 0);
+
 const isParked = (parked: unknown): parked is NonNullable<RunRecord['parked']> =>
   parked instanceof Object &&
   Object.entries(parked).every(
@@ -111,7 +115,17 @@ function isList(list: unknown): list is UnfinishedList {
 
 const DAMAGED_LIST: UnfinishedList = { isDamaged: true, until: -1, term: 0, ranges: [] };
 
-const JSON_MEMBERS = ['history', 'missed', 'schedule', 'ranAhead', 'unfinished', 'rivals', 'overruled', 'parked'];
+const JSON_MEMBERS = [
+  'history',
+  'missed',
+  'schedule',
+  'ranAhead',
+  'unfinished',
+  'rivals',
+  'overruled',
+  'parked',
+  'passedOver',
+];
 const PAUSE_MEMBERS = ['pausedAt', 'pausedBy'] as const;
 
 /**
@@ -126,10 +140,12 @@ export function parseRun(election: string, item: Item): RunRecord {
     { ...(item.container ? CONTAINER_RUN : RUN), ...Object.fromEntries(reruns) },
     item,
   );
-  const [history, missed, schedule, ranAhead, unfinished, rivals, overruled, parked] = JSON_MEMBERS.map((name) => {
-    const json = item[name]?.S;
-    return json === undefined ? undefined : tryParseJson(json);
-  });
+  const [history, missed, schedule, ranAhead, unfinished, rivals, overruled, parked, passedOver] = JSON_MEMBERS.map(
+    (name) => {
+      const json = item[name]?.S;
+      return json === undefined ? undefined : tryParseJson(json);
+    },
+  );
   return {
     ...(record as unknown as RunRecord),
     ...(Array.isArray(history) && { history: history.filter(isRun) }),
@@ -138,6 +154,7 @@ export function parseRun(election: string, item: Item): RunRecord {
     ...(Array.isArray(rivals) && { rivals: rivals.filter(isRival) }),
     ...(isOrdered(overruled) && { overruled }),
     ...(isParked(parked) && { parked }),
+    ...(isPassedOver(passedOver) && { passedOver }),
     ...(item.container && { container: parseContainer(election, item) }),
     ...(Array.isArray(ranAhead) && { ranAhead: ranAhead.filter(isRange) }),
     ...(item.unfinished && { unfinished: isList(unfinished) ? unfinished : DAMAGED_LIST }),

@@ -19,6 +19,7 @@ import { Challenges } from './challenges.js';
 import { Claims } from './claims.js';
 import { FastPath } from './fast-path.js';
 import type { HoldOff } from './hold-off.js';
+import { Seniority } from './seniority.js';
 
 /** How many times a leaving candidate reads the record to resolve claims whose reply was lost. */
 const MAX_FINAL_READS = 3;
@@ -42,6 +43,8 @@ export interface CampaignConditions {
   readonly stop: ReadonlyLatch;
   /** Retry permanent failures too, because an operator may fix them. */
   readonly keepTrying: boolean;
+  /** Whether it competes for lasting work, so that the standby that has waited longest goes first after failures. */
+  readonly hasSeniority?: boolean | undefined;
   /**
    * Asked after each read that has not won. Such callers often start together, so each waits a random delay before it
    * writes. Default: the candidate is a standby, which waits for its turn.
@@ -51,7 +54,7 @@ export interface CampaignConditions {
   readonly read?: CallersRead | undefined;
   /**
    * The suffix of the owner token of a single run. Such a campaign never challenges by priority, which would interrupt
-   * the same work on another host. Default: the option `build`.
+   * the same work on another host. Its hosts start together, so each waits a random delay too. Default: the option `build`.
    */
   readonly suffix?: string | undefined;
   /**
@@ -73,6 +76,7 @@ export class Acquisition {
   /** Idle without the option `wake`. */
   readonly #fastPath: FastPath;
   readonly #bidder: Bidder;
+  readonly #seniority: Seniority;
   /** Those of the current campaign. */
   #conditions: Partial<CampaignConditions> = {};
 
@@ -87,7 +91,8 @@ export class Acquisition {
     this.#watcher = new RecordWatcher(context);
     this.#pause = new PollSleep(context.clock);
     this.#bidder = new Bidder(context, this.#watcher, this.#claims, holdOff, onCloned);
-    this.#fastPath = new FastPath(context, this.#watcher, this.#claims, holdOff, this.#bidder);
+    this.#seniority = new Seniority(context);
+    this.#fastPath = new FastPath(context, this.#watcher, this.#claims, holdOff, this.#seniority, this.#bidder);
     this.challenges = new Challenges(context, this.#claims, () => this.wake());
   }
 
@@ -129,7 +134,13 @@ export class Acquisition {
    * @throws TenureError a permanent failure, unless `keepTrying` is set
    */
   async win(conditions: CampaignConditions): Promise<WonTerm | undefined> {
-    const { stop, keepTrying, givesUp, read, suffix, asOperator } = conditions;
+    const won = await this.#campaign(conditions);
+    if (won !== undefined) this.#seniority.reset();
+    return won;
+  }
+
+  async #campaign(conditions: CampaignConditions): Promise<WonTerm | undefined> {
+    const { stop, keepTrying, hasSeniority, givesUp, read, suffix, asOperator } = conditions;
     this.#conditions = conditions;
     this.#staggeredFor = undefined;
     this.#bidder.suffix = suffix;
@@ -164,6 +175,7 @@ export class Acquisition {
       // 3. We may have won already: through a write whose reply was lost, or through a hand-over.
       const won = this.#bidder.findWin(seen.record);
       if (won !== undefined) return won;
+      if (hasSeniority) this.#seniority.see(seen.record);
       // 4. The caller may have seen enough, as when another candidate has won.
       if (givesUp?.(seen, this.#claims.isPending)) {
         this.#bidder.clearFailure();
@@ -180,9 +192,11 @@ export class Acquisition {
         fatal = this.#fatal(keepTrying);
         continue;
       }
-      // 6. The lease is held. Challenge a leader of lower priority, then sleep until the next poll.
+      // 6. The lease is held. Say so if failing leaders keep us out, challenge a leader of lower priority, then sleep
+      //    until the next poll.
       this.onState('standby');
       this.#bidder.clearFailure();
+      if (hasSeniority && !stop.isSet) this.#seniority.speakUp(seen.record!);
       const outranks =
         suffix === undefined && seen.record !== undefined && this.context.priority > seen.record.priority;
       if (asOperator !== undefined) await asOperator(seen.record!);
@@ -190,7 +204,7 @@ export class Acquisition {
       const nextPollAt = this.challenges.nextPollAt(asOperator !== undefined);
       await this.#pause.until(Math.min(plan?.until ?? 0, this.#watcher.nextStandbyMono, nextPollAt), stop);
     }
-    const taken = await this.#resolveClaims();
+    const [taken] = await Promise.all([this.#resolveClaims(), this.#seniority.withdraw()]);
     if (taken === undefined && fatal !== undefined) throw fatal;
     return taken;
   }
@@ -226,10 +240,11 @@ export class Acquisition {
 
   #plan() {
     const record = this.#watcher.observation?.record;
-    const { asOperator, givesUp, skipsReservation } = this.#conditions;
+    const { asOperator, givesUp, suffix, hasSeniority, skipsReservation } = this.#conditions;
     return this.#watcher.plan({
       position: asOperator === undefined ? this.succession?.positionAfter(record) : 0,
-      isStandby: givesUp === undefined,
+      isStandby: givesUp === undefined && suffix === undefined,
+      waitsSince: hasSeniority ? this.#seniority.since : undefined,
       holdOffUntil: this.holdOff.untilFor(record),
       skipsReservation: record && skipsReservation?.(record),
     });

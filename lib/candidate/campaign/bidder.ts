@@ -17,7 +17,7 @@ import type { HoldOff } from './hold-off.js';
 import { newOwnerToken } from './owner-token.js';
 
 /** The extra conditions of an acquisition whose version was named by a datagram and not read. */
-export type Unread = Pick<AcquireWrite, 'freeAfter' | 'ended'>;
+export type Unread = Pick<AcquireWrite, 'freeAfter' | 'ended' | 'knownHints'>;
 
 export class Bidder {
   /** The suffix of the owner tokens of the current campaign. */

@@ -93,7 +93,7 @@ export class Candidate {
     const shortWork = new ShortWork(this.context);
     while (!stop.isSet) {
       // 1. Wait as a standby until we are elected.
-      const led = await this.elect({ stop, keepTrying: true });
+      const led = await this.elect({ stop, keepTrying: true, hasSeniority: true });
       if (led === undefined) break;
       // 2. Run the work until it returns or the term ends, then release the lease.
       const end = await runWork(this.context, led.term, led.leadership, work, stop, { reason: 'closed', timed: true });
@@ -158,9 +158,10 @@ export class Candidate {
   }
 
   /** Prepares a term that was just won. Returns undefined, with the term ended, if the work cannot start. */
-  async #startTerm(won: WonTerm, { stop, keepTrying }: CampaignConditions): Promise<Leadership | undefined> {
+  async #startTerm(won: WonTerm, conditions: CampaignConditions): Promise<Leadership | undefined> {
+    const { stop, keepTrying, hasSeniority } = conditions;
     const { context } = this;
-    const term = new Term(context, won);
+    const term = new Term(context, won, hasSeniority);
     this.#term = term;
     this.#setState('contending');
     let fenceItem: FenceRecord | undefined;

@@ -32,11 +32,13 @@ import type { Context } from '../context.js';
 import type { Announcement } from '../hint.js';
 import { asTenureError, sendRequest } from '../request.js';
 import type { WonTerm } from '../term/won-term.js';
+import { hasSenior } from '../watch/precedence.js';
 import type { RecordWatcher } from '../watch/record-watcher.js';
 import type { Bidder, Unread } from './bidder.js';
 import type { Claims, LeaseClaim } from './claims.js';
 import type { HoldOff } from './hold-off.js';
 import { isSecretOf } from './owner-token.js';
+import type { Seniority } from './seniority.js';
 
 export class FastPath {
   #named: Announcement | undefined;
@@ -47,6 +49,7 @@ export class FastPath {
     private readonly watcher: RecordWatcher,
     private readonly claims: Claims,
     private readonly holdOff: HoldOff,
+    private readonly seniority: Seniority,
     private readonly bidder: Bidder,
   ) {}
 
@@ -78,13 +81,14 @@ export class FastPath {
     const beat = proof && held && isSecretOf(held.attempt, proof.secret) ? proof.beat : undefined;
     const challenge = this.claims.grantedBy(named);
     if (challenge === undefined) {
-      if (this.claims.hasTooManyBids) return undefined;
+      // Only a read shows whether the term has failed, and so whether a senior goes first.
+      if (held === undefined || this.claims.hasTooManyBids || hasSenior(held, this.seniority.since)) return undefined;
       const released = this.watcher.announcedRelease(named, this.holdOff.untilFor(held));
       const unread: Unread =
         beat === undefined
           ? { freeAfter: FREE_REASONS }
           : { freeAfter: ['resigned'], ended: { beat, reason: 'resigned' } };
-      return released && bidder.acquire(released, stop, unread);
+      return released && bidder.acquire(released, stop, { ...unread, knownHints: this.seniority.knownHints(held) });
     }
     const { id } = context;
     try {

@@ -36,6 +36,8 @@ export interface ReleaseRequest {
   readonly drainMs?: number | undefined;
   /** No heartbeat succeeded in time, so record the reason `expired`. */
   readonly expired?: boolean;
+  /** Record that this leader has given up, so that a standby that has waited for longer goes first. */
+  readonly gaveUp?: boolean;
   /** Leave the lease paused. */
   readonly paused?: boolean;
   /** The work is complete, so this candidate may acquire again at once. */
@@ -100,8 +102,9 @@ export async function releaseLease(
     const successor = quit().to ?? vacated?.to;
     const expired = quit().expired === true;
     const answers = vacated?.attempt;
-    const { paused } = quit();
-    const { outcome, record } = await writes.release(limits, recipient, { successor, expired, answers, paused });
+    const { gaveUp, paused } = quit();
+    const ending = { successor, expired, gaveUp, answers, paused };
+    const { outcome, record } = await writes.release(limits, recipient, ending);
     if (record !== undefined) {
       view.see(record);
       challenger = record.challenger; // a stronger or corrected challenge takes precedence

@@ -101,13 +101,13 @@ export class TermWrites {
 
   /**
    * Hands over to `challenger` if there is one. Otherwise releases the lease, reserved for `successor` if given.
-   * @param expired record the reason `expired`, because no heartbeat succeeded in time
-   * @param answers the owner token of the challenge that this release responds to
+   * @param ending.expired record the reason `expired`, because no heartbeat succeeded in time
+   * @param ending.answers the owner token of the challenge that this release responds to
    */
   async release(
     limits: RequestLimits,
     challenger: Challenger | undefined,
-    { successor, expired, answers, paused }: Pick<ResignWrite, 'successor' | 'expired' | 'answers' | 'paused'>,
+    ending: Pick<ResignWrite, 'successor' | 'expired' | 'gaveUp' | 'answers' | 'paused'>,
   ): Promise<WriteResult> {
     const { store, expiryTimers, random } = this.context;
     const { ownership } = this;
@@ -121,10 +121,10 @@ export class TermWrites {
       mark: () => (challenger === undefined ? random.id() : expiryTimers.send({ term: ownership.term + 1, beat: 0 })),
       send: (marks, at, options) =>
         challenger === undefined
-          ? store.resign({ ownership, marks, beat, at, successor, expired, answers, paused }, options)
+          ? store.resign({ ownership, marks, beat, at, ...ending }, options)
           : store.handOver({ ownership, marks, challenger, at }, options),
       interpret: (_marks, reply) => outcomeOfRelease(ownership, reply, this.#nonces.isMine),
-      answers,
+      answers: ending.answers,
     });
   }
 

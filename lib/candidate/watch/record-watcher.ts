@@ -132,7 +132,7 @@ export class RecordWatcher {
    * @param ranking this candidate's position relative to the others
    */
   plan(
-    ranking: Pick<Contender, 'position' | 'isStandby' | 'holdOffUntil' | 'skipsReservation'>,
+    ranking: Pick<Contender, 'position' | 'isStandby' | 'waitsSince' | 'holdOffUntil' | 'skipsReservation'>,
   ): TakeoverPlan | undefined {
     const observation = this.#observation;
     if (observation === undefined) return undefined;

@@ -5,8 +5,9 @@ import type { Instant } from '../../base/clock.js';
 import { endingOf, isPaused } from '../../lease/reasons.js';
 import type { LeaseRecord, Version } from '../../lease/record.js';
 import { checkExpiry, MAX_LEASE_MS, waitMs } from '../../lease/timing.js';
+import { followsFailure, hasSenior, headStartMs } from './precedence.js';
 
-/** The maximum random part of the stagger delay. It keeps functions and a lock's waiters from writing at the same moment. */
+/** The maximum random part of the stagger delay. It keeps functions, a job's hosts and a lock's waiters from writing at the same moment. */
 export const JITTER_MS = 50;
 /** The limit on stagger steps, because the candidates ahead may all be gone. */
 export const MAX_STAGGER_STEPS = 5;
@@ -20,6 +21,8 @@ export interface Contender {
   readonly position: number | undefined;
   /** Whether it campaigns until it wins. It then writes once for each failover, which is too rare to need jitter. */
   readonly isStandby?: boolean;
+  /** The first term behind which it has waited, if it lets a standby that has waited for longer go first. */
+  readonly waitsSince?: number | undefined;
   /** How much later the candidates ahead may see this version, because polls for a release are not in step. */
   readonly lagMs?: number | undefined;
   readonly drift: number;
@@ -54,19 +57,23 @@ export function planTakeover(
 
 /**
  * The rule for expiry: from when, in monotonic ms, this candidate may try to acquire. A lease that is held or revoked
- * must first stay unchanged for its whole duration. A free one waits only for a reservation and a hold-off.
+ * must first stay unchanged for its whole duration. A free one waits only for a reservation and a hold-off. After a
+ * failure, both also wait for a standby that has been kept out.
  */
 function contendableFrom(record: LeaseRecord | undefined, since: Instant, now: Instant, me: Contender): number {
   if (record === undefined) return now.mono;
   // A paused lease never expires. The time is finite only because callers sleep until it, and then decide again.
   if (isPaused(record)) return now.mono + Math.min(record.renewMs, MAX_LEASE_MS);
   const watched = since.mono + waitMs(record.leaseMs, me.drift);
-  if (record.holder !== undefined) return watched;
+  const isFailure = record.holder !== undefined || followsFailure(record);
+  const givesWay = isFailure && hasSenior(record, me.waitsSince);
+  const seniorMs = givesWay ? headStartMs(record, (MAX_STAGGER_STEPS + 1) * me.staggerMs) : 0;
+  if (record.holder !== undefined) return watched + seniorMs;
   const freeFrom = isFree(record) ? since.mono : watched;
   if (record.successor === me.id) return freeFrom;
   if (me.skipsReservation) return Math.max(freeFrom, me.holdOffUntil);
   const reserved = record.successor === undefined ? 0 : Math.min(2 * record.renewMs, waitMs(record.leaseMs, me.drift));
-  return Math.max(freeFrom, since.mono + reserved, me.holdOffUntil);
+  return Math.max(freeFrom + seniorMs, since.mono + reserved, me.holdOffUntil);
 }
 
 /** Whether the lease can be acquired without waiting, because its last holder is known to have stopped. */
