@@ -2,7 +2,7 @@
  * The ranks of challengers, and the rule that decides whether a leader yields to one.
  *
  * A standby challenges by priority once in each term, and never in a campaign for a single run. If the term follows a
- * failure, the standby waits until `renewedAt` is 100 s from `acquiredAt`. The delay is not counted in leases, which
+ * lost lease or a resignation, the standby waits until `renewedAt` is 100 s from `acquiredAt`. The delay is not counted in leases, which
  * would be too long with a long lease.
  *
  * A relay hands the lease from one invocation of a function to its next. It is a challenge with a rank above every
@@ -13,7 +13,7 @@
  * third of that timeout.
  */
 
-import { endingOf } from '../lease/reasons.js';
+import { followsFailure } from '../lease/reasons.js';
 import type { Challenger, LeaseRecord } from '../lease/record.js';
 import type { YieldTo } from '../names/yield-to.js';
 
@@ -44,7 +44,7 @@ const FAILBACK_DELAY_MS = 100_000;
  * process continues the wait. The leader's clock may have been set back between them.
  */
 export const isRecentFailover = (record: LeaseRecord): boolean =>
-  endingOf(record).isLoss && Math.abs(record.renewedAt - record.acquiredAt) < FAILBACK_DELAY_MS;
+  followsFailure(record) && Math.abs(record.renewedAt - record.acquiredAt) < FAILBACK_DELAY_MS;
 
 /** Whether the leader hands over to this challenger. */
 export function shouldYield(

@@ -3,6 +3,8 @@
  * console.
  */
 
+import type { LeaseRecord } from './record.js';
+
 export interface ReasonText {
   /** A short noun phrase, for a list or a label. */
   readonly phrase: string;
@@ -55,6 +57,12 @@ export function endingOf({ reason, dead }: { readonly reason?: string; readonly 
   const known =
     reason !== undefined && Object.hasOwn(ENDINGS, reason) ? ENDINGS[reason]! : { isFree: false, isLoss: false };
   return reason === 'revoked' && dead === true ? { ...known, isFree: true } : known;
+}
+
+/** Whether the last term that has ended was lost, or given up by its leader. A shutdown or a hand-over is neither. */
+export function followsFailure(record: LeaseRecord): boolean {
+  const endedTerm = record.holder === undefined ? record.term : record.term - 1;
+  return endingOf(record).isLoss || record.gaveUp === endedTerm;
 }
 
 /**

@@ -181,22 +181,22 @@ export class Acquisition {
         this.#bidder.clearFailure();
         break;
       }
-      // 5. The lease is free or has expired: try to acquire it.
+      // 5. The lease is free or has expired: try to acquire it. If failing leaders keep us out instead, say so.
       const plan = this.#plan();
+      if (plan?.do === 'contend' && plan.delayMs === 0) this.#staggeredFor = seen.key; // we are next, and the read is fresh
+      const isNext = plan?.do === 'contend' && this.#staggeredFor === seen.key;
+      if (hasSeniority && !isNext && !stop.isSet) this.#seniority.speakUp(seen.record);
       if (plan?.do === 'contend') {
-        if (plan.delayMs === 0) this.#staggeredFor = seen.key; // we are next, and the read is fresh
-        if (this.#staggeredFor !== seen.key || stop.isSet) continue;
+        if (!isNext || stop.isSet) continue;
         this.onState('contending');
         const taken = await this.#bidder.acquire(seen, stop);
         if (taken !== undefined) return taken;
         fatal = this.#fatal(keepTrying);
         continue;
       }
-      // 6. The lease is held. Say so if failing leaders keep us out, challenge a leader of lower priority, then sleep
-      //    until the next poll.
+      // 6. The lease is held. Challenge a leader of lower priority, then sleep until the next poll.
       this.onState('standby');
       this.#bidder.clearFailure();
-      if (hasSeniority && !stop.isSet) this.#seniority.speakUp(seen.record!);
       const outranks =
         suffix === undefined && seen.record !== undefined && this.context.priority > seen.record.priority;
       if (asOperator !== undefined) await asOperator(seen.record!);

@@ -1,10 +1,11 @@
 /** Counts for how long a standby has waited, and stores that when failing leaders keep it out: see `precedence.ts`. */
 import type { CallOptions } from '../../base/call-options.js';
+import { followsFailure } from '../../lease/reasons.js';
 import type { LeaseRecord } from '../../lease/record.js';
 import type { WaiterWrite } from '../../lease/store.js';
 import type { Context } from '../context.js';
 import { sendRequest } from '../request.js';
-import { followsFailure, formatWaiter, isLongTerm, waiterSince } from '../watch/precedence.js';
+import { formatWaiter, isLongTerm, waiterSince } from '../watch/precedence.js';
 
 /** After a single failure, the usual order still applies, and nothing is written. */
 const FAILURES_IN_A_ROW = 2;
@@ -14,12 +15,12 @@ const MAX_WRITES_PER_TERM = 3;
 export class Seniority {
   /** The first term behind which this candidate has waited, since it last led. */
   #since: number | undefined;
-  /** The latest term that it has seen begin, or the one before {@link #since}. */
+  /** The latest term that it has seen. */
   #term = 0;
-  /** How many terms in a row it has seen fail, and pass to another candidate. */
+  /** How many terms in a row it has seen fail, and pass to another candidate. Those between two polls count too. */
   #failures = 0;
   #writes = 0;
-  /** The hint that it has sent for the current term. */
+  /** The hint that it has sent, while the record may have it. */
   #sent: string | undefined;
   #writing: Promise<unknown> | undefined;
 
@@ -48,20 +49,20 @@ export class Seniority {
       this.#since = record.holder === undefined ? record.term + 1 : record.term;
       this.#failures = 0;
     } else if (record.term > this.#term) {
-      this.#failures = followsFailure(record) ? this.#failures + 1 : 0;
+      this.#failures = followsFailure(record) ? this.#failures + record.term - this.#term : 0;
     }
     if (record.term !== this.#term) {
       this.#writes = 0;
-      this.#sent = undefined;
+      if (record.waiter !== this.#sent && this.#writing === undefined) this.#sent = undefined;
     }
     this.#term = record.term;
     if (isLongTerm(record)) this.#failures = 0;
   }
 
   /** Stores the hint if it is due. Nothing waits for that write, so it cannot delay a takeover. */
-  speakUp(record: LeaseRecord): void {
+  speakUp(record: LeaseRecord | undefined): void {
     const since = this.#since;
-    if (since === undefined || this.#failures < FAILURES_IN_A_ROW || record.holder === undefined) return;
+    if (record === undefined || since === undefined || this.#failures < FAILURES_IN_A_ROW) return;
     if (this.#writing !== undefined || this.#writes >= MAX_WRITES_PER_TERM) return;
     if ((waiterSince(record) ?? Number.POSITIVE_INFINITY) <= since) return;
     this.#writes += 1;

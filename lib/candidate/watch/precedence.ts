@@ -6,10 +6,10 @@
  * out speaks up: it stores since which term it has been waiting, in the record's `waiter`. If the current term fails too,
  * each standby that has waited for less time lets it go first. That depends on no clock, distance or priority.
  *
- * The hint is no part of the version, and counts only for its own term. A shutdown ignores it. If its writer has been
- * killed, it delays one failover by {@link headStartMs}.
+ * The hint is no part of the version, and an acquisition that has seen it removes it. It counts for its own term, and for
+ * the next, which may have begun while it was in flight. A shutdown ignores it. If its writer has been killed, it delays
+ * one failover by {@link headStartMs}.
  */
-import { endingOf } from '../../lease/reasons.js';
 import type { LeaseRecord } from '../../lease/record.js';
 import { MAX_LEASE_MS } from '../../lease/timing.js';
 
@@ -20,12 +20,6 @@ const LONG_TERM_MS = 1_800_000;
 export const isLongTerm = ({ acquiredAt, renewedAt }: LeaseRecord): boolean =>
   Math.abs(renewedAt - acquiredAt) >= LONG_TERM_MS;
 
-/** Whether the last term that has ended was lost, or given up by its leader. A shutdown or a hand-over is neither. */
-export function followsFailure(record: LeaseRecord): boolean {
-  const endedTerm = record.holder === undefined ? record.term : record.term - 1;
-  return endingOf(record).isLoss || record.gaveUp === endedTerm;
-}
-
 /** @param since the first term behind which the standby has waited */
 export const formatWaiter = (since: number, term: number): string => `${since} ${term}`;
 
@@ -33,13 +27,13 @@ export const formatWaiter = (since: number, term: number): string => `${since} $
 export function waiterSince(record: LeaseRecord): number | undefined {
   if (typeof record.waiter !== 'string' || isLongTerm(record)) return undefined;
   const [, since, term] = /^(\d+) (\d+)$/.exec(record.waiter) ?? [];
-  return Number(term) === record.term ? Number(since) : undefined;
+  return [record.term, record.term - 1].includes(Number(term)) ? Number(since) : undefined;
 }
 
 /** Whether another standby has said that it has waited for longer than since this term. */
 export const hasSenior = (record: LeaseRecord, since: number | undefined): boolean =>
   since !== undefined && (waiterSince(record) ?? since) < since;
 
-/** A standby polls once for each heartbeat, and then waits for its stagger delay. */
+/** A standby polls once for each heartbeat. It may have to end the stagger delay of an earlier version, and begin another. */
 export const headStartMs = ({ renewMs }: LeaseRecord, maxStaggerMs: number): number =>
-  Math.min(renewMs, MAX_LEASE_MS) + maxStaggerMs;
+  Math.min(renewMs, MAX_LEASE_MS) + 2 * maxStaggerMs;

@@ -2,10 +2,10 @@
  * Decides when a candidate may acquire: whether the lease is free or has expired, and how long the stagger delay is.
  */
 import type { Instant } from '../../base/clock.js';
-import { endingOf, isPaused } from '../../lease/reasons.js';
+import { endingOf, followsFailure, isPaused } from '../../lease/reasons.js';
 import type { LeaseRecord, Version } from '../../lease/record.js';
 import { checkExpiry, MAX_LEASE_MS, waitMs } from '../../lease/timing.js';
-import { followsFailure, hasSenior, headStartMs } from './precedence.js';
+import { hasSenior, headStartMs } from './precedence.js';
 
 /** The maximum random part of the stagger delay. It keeps functions, a job's hosts and a lock's waiters from writing at the same moment. */
 export const JITTER_MS = 50;
@@ -67,7 +67,7 @@ function contendableFrom(record: LeaseRecord | undefined, since: Instant, now: I
   const watched = since.mono + waitMs(record.leaseMs, me.drift);
   const isFailure = record.holder !== undefined || followsFailure(record);
   const givesWay = isFailure && hasSenior(record, me.waitsSince);
-  const seniorMs = givesWay ? headStartMs(record, (MAX_STAGGER_STEPS + 1) * me.staggerMs) : 0;
+  const seniorMs = givesWay ? headStartMs(record, MAX_STAGGER_STEPS * me.staggerMs) : 0;
   if (record.holder !== undefined) return watched + seniorMs;
   const freeFrom = isFree(record) ? since.mono : watched;
   if (record.successor === me.id) return freeFrom;

@@ -65,6 +65,7 @@ export const FAULTS = [
   ...DATAGRAM_FAULTS,
   ...CONDITIONS,
   ...SLOW_CONDITIONS,
+  'broken hosts',
 ] as const;
 
 /** The faults of an orderly deployment, in which the work of two terms never overlaps. */

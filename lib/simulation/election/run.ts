@@ -7,6 +7,7 @@ import { SeededRandom } from '../../base/seeded-random.js';
 import { isPaused } from '../../lease/reasons.js';
 import { type LogEntry, logTo } from '../kernel/event-log.js';
 import { Scheduler } from '../kernel/scheduler.js';
+import { BrokenHosts } from './broken-hosts.js';
 import { copyOf, makeNode, release, run } from './candidates.js';
 import { Checker } from './checker.js';
 import type { Failover } from './failovers.js';
@@ -82,7 +83,8 @@ export async function simulate(
     post: undefined,
     journal,
   };
-  const simulation: Simulation = { ...bare, post: settings.notices ? queueOf(bare) : undefined };
+  const broken = settings.faults['broken hosts'] > 0 ? new BrokenHosts(bare, (node) => restart(node)) : undefined;
+  const simulation: Simulation = { ...bare, broken, post: settings.notices ? queueOf(bare) : undefined };
 
   let pair: { readonly node: CandidateNode; readonly copy: CandidateNode } | undefined;
   const lockstep = settings.faults.clone > 0 && settings.processes > 0 ? new Lockstep() : undefined;
@@ -108,6 +110,13 @@ export async function simulate(
     nodes[index] = node;
     run(simulation, node);
   };
+  const restart = (node: CandidateNode): void => {
+    const index = nodes.indexOf(node);
+    if (index < 0) return;
+    replaced.push(node);
+    log('relief', () => `${node.id} is restarted`);
+    start(index);
+  };
   for (let index = 0; index < settings.processes; index += 1) {
     if (index === 0 && lockstep !== undefined) startWithCopy(index);
     else start(index);
@@ -123,13 +132,7 @@ export async function simulate(
     lives: (id) =>
       operators.lives(id) ||
       [...all(), ...replaced].some(({ election, machine }) => election.id === id && machine.alive),
-    restart: (node) => {
-      const index = nodes.indexOf(node);
-      if (index < 0) return;
-      replaced.push(node);
-      log('relief', () => `${node.id} is restarted`);
-      start(index);
-    },
+    restart,
   });
   const check = () => checker.check(table);
   const suffer = () => {

@@ -27,7 +27,11 @@ const SHORT_OUTAGE_SHARE = 0.04;
 
 /** The share of seeds with only a slow table, or only the faults of an orderly deployment. */
 const SLOW_SHARE = 0.05;
-const SLOW: readonly Fault[] = SLOW_CONDITIONS;
+/** These last for a whole run, and occur only in runs of their own. */
+const LASTING: readonly Fault[] = [...SLOW_CONDITIONS, 'broken hosts'];
+
+/** The share of seeds whose only fault is hosts whose work always fails. */
+const BROKEN_SHARE = 0.06;
 
 /** The share of seeds whose leaders save a checkpoint. */
 const SAVING_SHARE = 0.15;
@@ -122,7 +126,7 @@ export function settingsOf(random: SeededRandom, { only, plan }: Constraints = {
   const drawnQuiet = random.withProbability(0.08);
   const quiet = only === undefined ? drawnQuiet : only.length === 0;
   const drawn = FAULTS.filter(
-    (fault) => !FORKED_FAULTS.has(fault) && !GUARDED.includes(fault) && !SLOW.includes(fault),
+    (fault) => !FORKED_FAULTS.has(fault) && !GUARDED.includes(fault) && !LASTING.includes(fault),
   ).map((fault) => [fault, random.withProbability(0.6) ? random.between(...RATES) : 0] as const);
   const bias = random.withProbability(0.35) ? random.pick(BIASES) : undefined;
   const aside = random.fork();
@@ -159,7 +163,7 @@ export function settingsOf(random: SeededRandom, { only, plan }: Constraints = {
   if (outagesOnly) for (const fault of FAULTS) faults[fault] = fault === 'short outage' ? 1 : 0;
   const guarded = aside.withProbability(GUARDED_SHARE) && !outagesOnly;
   for (const fault of GUARDED) faults[fault] = rateOf(fault, guarded ? aside.between(0.1, 0.5) : 0);
-  for (const fault of SLOW) faults[fault] = only?.includes(fault) ? 1 : 0;
+  for (const fault of LASTING) faults[fault] = only?.includes(fault) ? 1 : 0;
   const needsQueue = QUEUE_FAULTS.some((fault) => only?.includes(fault));
   const notices = needsQueue || (plan === undefined && settings.notices);
   const wakes =
@@ -181,13 +185,20 @@ export function settingsOf(random: SeededRandom, { only, plan }: Constraints = {
   if (isSlow) return { ...drawnSettings, ...slow(aside) };
   const saves = aside.withProbability(SAVING_SHARE) && !quiet && only === undefined && plan === undefined;
   const pauses = aside.withProbability(PAUSING_SHARE) && !quiet && only === undefined && plan === undefined;
-  return { ...drawnSettings, saves, pauses };
+  const isBroken = aside.withProbability(BROKEN_SHARE) && !quiet && only === undefined && plan === undefined;
+  return isBroken ? { ...drawnSettings, ...broken(aside) } : { ...drawnSettings, saves, pauses };
 }
 
 function slow(random: SeededRandom): Partial<Settings> {
   const on = random.pick<readonly Fault[]>([['slow table'], ['slow shutdown', 'close', 'challenge'], ORDERLY]);
   const faults = Object.fromEntries(FAULTS.map((fault) => [fault, on.includes(fault) ? 1 : 0])) as Settings['faults'];
   return { faults, bias: undefined, maxDelayMs: 2, processes: 3, functions: 0 };
+}
+
+function broken(random: SeededRandom): Partial<Settings> {
+  const faults = Object.fromEntries(FAULTS.map((fault) => [fault, Number(fault === 'broken hosts')]));
+  const hosts = { processes: random.pick([2, 3, 3, 4]), functions: 0, wakes: random.withProbability(0.4) };
+  return { ...hosts, faults: faults as Settings['faults'], bias: undefined, maxDelayMs: 2 };
 }
 
 /** The range of an enabled fault's probability. */

@@ -3,6 +3,7 @@ import type { ExpiryTimerSender } from '../../election/timers/expiry-timer.js';
 import type { Log } from '../kernel/event-log.js';
 import type { SimulatedHost } from '../kernel/machine.js';
 import type { Networked } from '../kernel/network.js';
+import type { BrokenHosts } from './broken-hosts.js';
 import type { Checker } from './checker.js';
 import type { CheckedCandidate } from './succession-checker.js';
 import type { TrafficChecker } from './traffic.js';
@@ -10,6 +11,8 @@ import type { TrafficChecker } from './traffic.js';
 export interface Simulation extends Networked {
   readonly checker: Checker;
   readonly traffic: TrafficChecker;
+  /** Set in a run with that fault. */
+  readonly broken?: BrokenHosts | undefined;
   /** All candidates. */
   readonly all: () => readonly CheckedCandidate[];
   /** Set once faults have stopped. */

@@ -17,6 +17,8 @@ export type RequestKind = 'read' | 'acquire' | 'renew' | 'hand over' | 'resign' 
 export interface Link {
   sends: boolean;
   hears: boolean;
+  /** The latency that it has in addition, in each direction. */
+  readonly distanceMs?: number | undefined;
 }
 
 /** A directed scenario's fault for one request. Without a reply, the caller times out. */
@@ -119,7 +121,8 @@ export class SimulatedConnection {
     const { random } = this.world;
     const { faults, leaseMs } = this.settings;
     // A slow table stays slow when the other faults stop.
-    return random.between(0.1, maxMs) + (faults['slow table'] > 0 ? random.between(0.04, 0.1) * leaseMs : 0);
+    const ms = random.between(0.1, maxMs) + (faults['slow table'] > 0 ? random.between(0.04, 0.1) * leaseMs : 0);
+    return ms + (this.link.distanceMs ?? 0);
   }
 
   /** Breaks the connection, and reports that to the caller. */

@@ -37,9 +37,9 @@ test('the result is the same on one thread and on three', async () => {
   }
 });
 
-/** Whether the run has only short outages, or only the faults that go with a slow table or a slow shutdown. */
+/** Whether the run has only short outages or broken hosts, or only the faults that go with a slow table or a slow shutdown. */
 const isSpecialRun = (faults: Readonly<Record<Fault, number>>) =>
-  (['short outage', ...SLOW_CONDITIONS] as const).some((fault) => faults[fault] === 1);
+  (['short outage', 'broken hosts', ...SLOW_CONDITIONS] as const).some((fault) => faults[fault] === 1);
 
 describe('a constraint changes no other setting', () => {
   const settings = (seed: number, asked?: SimulationOptions) => settingsOf(new SeededRandom(seed), asked);

@@ -371,7 +371,7 @@ describe('a job that fails', () => {
     const first = election.runOnce(job, options);
     await world.pass(5 * MINUTE);
     void election.runOnce(job, options);
-    await world.pass(SECOND);
+    await world.pass(2 * SECOND); // the host has failed, so it first waits a second for others
     expect(tried).toEqual(['10:00', '10:05']);
     expect(await first).toMatchObject({ why: 'superseded' });
   });

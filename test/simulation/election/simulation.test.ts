@@ -29,6 +29,16 @@ describe('no fault breaks an invariant', () => {
   });
 });
 
+test('broken hosts do not keep a healthy one from leading', async () => {
+  let failures = 0;
+  for (let seed = FIRST_SEED; seed < FIRST_SEED + SEEDS / 2; seed += 1) {
+    const { violations, injected } = await simulate(seed, { only: ['broken hosts'] });
+    failures += injected['broken hosts'] ?? 0;
+    expect(violations, `npm run simulate -- --seeds 1 --from ${seed} --timeline --fault 'broken hosts'`).toEqual([]);
+  }
+  expect(failures).toBeGreaterThan(0);
+});
+
 test('a seed gives the same run twice, with or without a timeline', async () => {
   const [first, again, withTimeline] = [await simulate(7), await simulate(7), await simulate(7, { timeline: true })];
   expect(again).toEqual(first);

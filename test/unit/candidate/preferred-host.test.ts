@@ -17,7 +17,16 @@ test.each([
   ['yielded', 0, false],
   [undefined, 0, false],
 ])('a term after the reason %s that has lasted %i ms is a recent failover: %s', (reason, ledMs, isRecent) => {
-  expect(isRecentFailover({ reason, acquiredAt: 1e9, renewedAt: 1e9 + ledMs } as LeaseRecord)).toBe(isRecent);
+  const record = { term: 5, holder: 'b', reason, acquiredAt: 1e9, renewedAt: 1e9 + ledMs };
+  expect(isRecentFailover(record as LeaseRecord)).toBe(isRecent);
+});
+
+test.each([
+  [4, true],
+  [3, false],
+])('term 5 is a recent failover if a leader has given up term %i: %s', (gaveUp, isRecent) => {
+  const record = { term: 5, holder: 'b', reason: 'resigned', gaveUp, acquiredAt: 1e9, renewedAt: 1e9 };
+  expect(isRecentFailover(record as LeaseRecord)).toBe(isRecent);
 });
 
 function start(world: TestWorld, id: string, options: TestOptions = {}): TestCandidate {

@@ -4,6 +4,7 @@ import type { Item } from '../../../../lib/dynamo/item.js';
 import type { Election, JobHandler, JobOptions, JobStatus } from '../../../../lib/index.js';
 import { DAMAGED_LIST, FiringsChecker, SCHEDULES } from './firings-checker.js';
 import { HOUR, type JobHost, JobHosts, MINUTE, SECOND } from './job-hosts.js';
+import { onEachSeed } from './seeds.js';
 
 const STEPS = 30;
 const MAX_HOSTS = 3;
@@ -20,12 +21,12 @@ const COMMON = [
   'rerun',
   'dismiss',
   'resume',
+  'switchDeadline',
+  'rerunByWrongClock',
 ] as const;
 /** Each seed has a random half of these. */
 const RARE = ['pause', 'request', 'reschedule', 'suspend', 'restore', 'damage', 'runAhead', 'switchCatchUp'] as const;
-/** Hosts of release 0.14 repeat firings after these. */
-const SINCE_0_15 = ['switchDeadline', 'rerunByWrongClock'] as const;
-type Action = (typeof COMMON | typeof RARE | typeof SINCE_0_15)[number] | 'rollBack';
+type Action = (typeof COMMON | typeof RARE)[number] | 'rollBack';
 const DEADLINES = [undefined, 20 * SECOND, 10 * MINUTE];
 
 class FiringsSimulation implements Record<Action, () => unknown> {
@@ -35,6 +36,8 @@ class FiringsSimulation implements Record<Action, () => unknown> {
   readonly #actions: readonly Action[];
   readonly #settings: {
     readonly failureRate: number;
+    /** The share of hosts whose work always fails. */
+    readonly brokenShare: number;
     readonly lossRate: number;
     readonly skewMs: number;
     readonly maxTries: number;
@@ -56,6 +59,7 @@ class FiringsSimulation implements Record<Action, () => unknown> {
     const { random } = this.#job;
     this.#settings = {
       failureRate: random.pick([0, 0.05, 0.3, 0.9]),
+      brokenShare: random.pick([0, 0, 0.5]),
       lossRate: random.pick([0, 0, 0.02]),
       skewMs: random.pick([0, 0, 3 * SECOND]),
       maxTries: random.pick([1, 1, 2, 3]),
@@ -65,7 +69,7 @@ class FiringsSimulation implements Record<Action, () => unknown> {
     this.#schedule = random.pick(SCHEDULES);
     this.#catchUpMs = random.pick([undefined, 5 * MINUTE, 2 * HOUR]);
     const rare = RARE.filter(() => random.withProbability(0.5));
-    this.#actions = [...COMMON, ...rare, ...(lastRelease ? ['rollBack' as const] : SINCE_0_15)];
+    this.#actions = [...COMMON, ...rare, ...(lastRelease ? ['rollBack' as const] : [])];
     this.checker = new FiringsChecker(this.#settings.maxTries, () => this.#job.now);
     this.#job.onWrite = (item, wall) => this.checker.written(item, wall);
     this.#note(JSON.stringify({ ...this.#settings, ...this.#schedule.options, catchUpMs: this.#catchUpMs }));
@@ -250,7 +254,8 @@ class FiringsSimulation implements Record<Action, () => unknown> {
   #startHost(release: typeof Election | undefined, suspended = false): void {
     const job = this.#job;
     const { random } = job;
-    const { failureRate, lossRate, skewMs, maxTries, backoffMs, startingDeadlineMs } = this.#settings;
+    const { brokenShare, lossRate, skewMs, maxTries, backoffMs, startingDeadlineMs } = this.#settings;
+    const failureRate = random.withProbability(brokenShare) ? 1 : this.#settings.failureRate;
     const catchUpMs = this.#catchUpMs;
     if (job.item.catchUpSince === undefined) this.checker.endCatchUp();
     const work: JobHandler = async (_, { period, firing: text }) => {
@@ -273,6 +278,7 @@ class FiringsSimulation implements Record<Action, () => unknown> {
       release,
       lossRate,
       aheadMs: Math.round(random.between(0, skewMs)),
+      distanceMs: random.pick([0, 0, 40]),
     });
   }
 
@@ -288,20 +294,11 @@ class FiringsSimulation implements Record<Action, () => unknown> {
   }
 }
 
-/**
- * Runs `SIMULATION_SEEDS` seeds from `SIMULATION_SEED` on. A single seed prints its timeline.
- * @returns the first violation of each seed, with the variables that repeat it
- */
-export async function simulateFirings(defaultSeeds: number, lastRelease?: typeof Election): Promise<string[]> {
-  const first = Number(process.env.SIMULATION_SEED ?? 1);
-  const seeds = Number(process.env.SIMULATION_SEEDS ?? defaultSeeds);
-  const violations: string[] = [];
-  for (let seed = first; seed < first + seeds; seed += 1) {
+/** The first violation of each seed: see {@link onEachSeed}. */
+export function simulateFirings(defaultSeeds: number, lastRelease?: typeof Election): Promise<string[]> {
+  return onEachSeed(defaultSeeds, async (seed) => {
     const simulation = new FiringsSimulation(seed, lastRelease);
     await simulation.run().catch((error: Error) => simulation.checker.violations.push(`${error.stack}`));
-    if (seeds === 1) console.log(simulation.timeline.join('\n'));
-    const [violation] = simulation.checker.violations;
-    if (violation !== undefined) violations.push(`${violation} (SIMULATION_SEED=${seed} SIMULATION_SEEDS=1)`);
-  }
-  return violations;
+    return { timeline: simulation.timeline, violation: simulation.checker.violations[0] };
+  });
 }

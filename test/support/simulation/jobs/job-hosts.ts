@@ -32,6 +32,9 @@ export interface HostOptions {
   /** The probability that a request or its reply is lost. */
   readonly lossRate?: number;
   readonly aheadMs?: number;
+  /** The latency that it has in addition, in each direction. */
+  readonly distanceMs?: number;
+  readonly election?: Partial<ElectionOptions>;
   /** Whether it listens to `error`. Default `true`. */
   readonly listens?: boolean;
 }
@@ -81,6 +84,11 @@ export class JobHosts {
   /** The job's item. */
   get item(): Item {
     return [...this.#table.items.values()].find(({ sk }) => sk?.S === 'run') ?? {};
+  }
+
+  /** The election's record. */
+  get lease(): Item {
+    return [...this.#table.items.values()].find(({ sk }) => sk?.S === 'leader') ?? {};
   }
 
   put(item: Item): void {
@@ -147,12 +155,13 @@ export class JobHosts {
     return (await this.operate((operator) => operator.jobStatus()))!;
   }
 
-  #create({ release = Election, lossRate = 0, aheadMs = 0, listens = true }: HostOptions): JobHost {
+  #create(options: HostOptions): JobHost {
+    const { release = Election, lossRate = 0, aheadMs = 0, distanceMs = 0, listens = true } = options;
     const scheduler = this.#scheduler;
     const after = (ms: number, run: () => void): (() => void) => scheduler.after(ms, () => host.isAlive && run());
     const sleep = (ms: number): Promise<void> => new Promise((resolve) => after(ms, resolve));
     const travel = async (): Promise<void> => {
-      await sleep(Math.ceil(this.random.between(0, 20)));
+      await sleep(distanceMs + Math.ceil(this.random.between(0, 20)));
       if (this.random.withProbability(lossRate)) throw Object.assign(new Error('reset'), { code: 'ECONNRESET' });
     };
     const send = async (command: Command): Promise<object> => {
@@ -170,7 +179,7 @@ export class JobHosts {
     const random = { unit: () => this.random.unit(), id: () => `nonce-${this.#ids++}` };
     const client = { send } as unknown as ElectionOptions['client'];
     const election = new release(
-      { name: 'job', id: `host-${this.#ids++}`, tableName: this.#tableName, client },
+      { name: 'job', id: `host-${this.#ids++}`, tableName: this.#tableName, client, ...options.election },
       { clock, random },
     );
     const host: JobHost = { election, errors: [], aheadMs, isAlive: true, beforeRequest: undefined, sleep };
