@@ -4,6 +4,7 @@
  */
 
 import { BACKUP_MUTANTS } from './backup.js';
+import { BROKEN_HOST_MUTANTS } from './broken-hosts.js';
 import { CANDIDATE_MUTANTS } from './candidate.js';
 import { CELL_MUTANTS } from './cell.js';
 import { MAINTENANCE_MUTANTS } from './cell-maintenance.js';
@@ -43,6 +44,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...TABLE_MUTANTS,
   ...HOLDER_MUTANTS,
   ...CANDIDATE_MUTANTS,
+  ...BROKEN_HOST_MUTANTS,
   ...GUARDIAN_MUTANTS,
   ...GUARDIAN_CODE_MUTANTS,
   ...BACKUP_MUTANTS,

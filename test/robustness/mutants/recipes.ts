@@ -164,14 +164,16 @@ export const RECIPE_MUTANTS: readonly Mutant[] = [
     number: 2060,
     name: 'a mutex takes the version that it remembers, whatever is stored',
     breaks: 'waits for the rival',
-    patches: [at('lib/lease/writes.ts')('when: [...acquirable(write), ...WELL_FORMED],', 'when: [...WELL_FORMED],')],
+    patches: [at('lib/lease/writes.ts')('when: [...acquirable(write), ', 'when: [')],
     by: { file: KNOWN_VERSION, test: 'a rival that has taken it' },
   },
   {
     number: 2061,
     name: "an acquisition removes a waiter's hint that it has not seen",
     breaks: 'keeps its turn',
-    patches: [at('lib/recipes/expiry.ts')("write.seen.waiter === undefined ? [] : ['waiter']", "['waiter']")],
+    patches: [
+      at('lib/lease/writes.ts')("seen.waiter !== undefined || knownHints?.length ? ['waiter'] : []", "['waiter']"),
+    ],
     by: { file: KNOWN_VERSION, test: 'a waiter that has named itself' },
   },
 ];
