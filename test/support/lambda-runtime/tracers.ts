@@ -13,7 +13,7 @@ const DEPENDENCIES = {
   '@opentelemetry/instrumentation': '0.303.0',
   '@opentelemetry/instrumentation-http': '0.303.0',
   '@opentelemetry/sdk-trace': '3.2.0',
-  '@sentry/node': '11.31.0',
+  '@sentry/node': '11.32.0',
   pino: '10.4.0',
 };
 
