@@ -195,13 +195,13 @@ function importTable(found: Parts['import']): Section {
   return ['CPU time of an import, including Node’s start-up', table(head, body)];
 }
 
-function tasksTable({ tenure, bullmq, polledStartMs }: Parts['tasks']): Section {
+function tasksTable({ tenure, bullmq, bullmqVersion, polledStartMs }: Parts['tasks']): Section {
   const both = (what: string, cell: (row: TargetRow) => string) => [what, cell(bullmq), cell(tenure)];
   const times = ({ p50, p90 }: Spread) => `${p50.toFixed(1)} / ${p90.toFixed(1)}`;
   return [
     'A pool beside BullMQ',
     table(
-      ['', 'BullMQ 6.7.12', 'Tenure'],
+      ['', `BullMQ ${bullmqVersion}`, 'Tenure'],
       [
         both('submission to start, idle, with `wake`, ms (p50 / p90)', ({ startMs }) => times(startMs)),
         ['the same with default settings', '', times(polledStartMs)],

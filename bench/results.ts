@@ -84,6 +84,7 @@ export interface Parts {
   readonly tasks: {
     readonly tenure: TargetRow;
     readonly bullmq: TargetRow;
+    readonly bullmqVersion: string;
     /** From submission to start without `wake`. */
     readonly polledStartMs: Spread;
   };

@@ -23,13 +23,13 @@ export const FASTEST_ENGINE = 'dynoxide';
 export const REAL_ZOOKEEPER = { java: [], properties: { forceSync: 'yes' } };
 
 /** Exact versions, for repeatable results. `dynamodb-lock-client` needs `aws-sdk`, and `bullmq` needs `ioredis`. */
-const PEERS = {
+export const PEERS = {
   '@deliveryhero/dynamodb-lock': '2.0.0',
   'dynamodb-lock-client': '0.7.3',
   '@aws-lambda-powertools/idempotency': '2.35.0',
   'aws-sdk': '2.1693.0',
   ioredis: '6.2.0',
-  bullmq: '6.7.12',
+  bullmq: '6.9.14',
 } as const;
 
 /** Installs the compared packages under `.engines`, once. They are not dependencies of the repository. */

@@ -7,7 +7,7 @@ import { SupervisedProcess } from '../lib/local/process/supervised-process.js';
 import type { Options } from './options.js';
 import { type Server, startRedis, startTables } from './queues/servers.js';
 import type { Parts, TargetRow } from './results.js';
-import { bundle, installPeers } from './setup.js';
+import { bundle, installPeers, PEERS } from './setup.js';
 import { type Spread, spread } from './statistics.js';
 import type { Actions, Call, TargetTask, Usage } from './task-target-program.js';
 
@@ -27,7 +27,7 @@ export async function taskTargets({ quick, engine }: Options): Promise<Parts['ta
     const bench = new Bench('tenure', tables, files, sizes);
     return { polledStartMs: await bench.startMs(false), tenure: await bench.row() };
   });
-  return { ...measured, bullmq };
+  return { ...measured, bullmq, bullmqVersion: PEERS.bullmq };
 }
 
 /** A process of the benchmark: calls one of its actions, and waits for the result. */
