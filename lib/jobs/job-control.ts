@@ -62,11 +62,9 @@ const currentList = (last: RunRecord, wall: number): Partial<RunRecord> => ({
 const hasNoOpenTry = (last: RunRecord): boolean =>
   unfinishedRun(last) === undefined && last.container === undefined && last.heldUntil === undefined;
 
-/** Hosts of release 0.14 compare only the mark when they change a suspension. A try needs the old mark for its end. */
-export const PAUSE: IdleAction = (last, wall, { mark }) => {
-  const isIdle = hasNoOpenTry(last);
-  if (last.pausedAt === undefined) return { pausedAt: wall, pausedBy: undefined, ...(isIdle && { mark }) };
-  return last.pausedBy === 'deployment' ? { pausedBy: 'both', ...(isIdle && { mark }) } : undefined;
+export const PAUSE: Action = ({ pausedAt, pausedBy }, wall) => {
+  if (pausedAt === undefined) return { pausedAt: wall, pausedBy: undefined };
+  return pausedBy === 'deployment' ? { pausedBy: 'both' } : undefined;
 };
 
 /** A new `mark` keeps a host that has already read a request from starting it. After an open try, a host reads again. */
@@ -284,8 +282,6 @@ export async function actOnJob(context: JobContext, action: Action | IdleAction)
         term: lease?.term ?? 0,
         mark: random.id(),
       });
-      // Any write returns the parked requests that a resume by release 0.14 has left.
-      if (found.stored?.parked !== undefined && found.last.parked === undefined) changes ??= {};
       if (changes === undefined) return found.last;
       const amended = await requests.amend(found, changes, until);
       if (amended !== undefined) return amended;

@@ -19,7 +19,10 @@ export function parking(last: RunRecord): Partial<RunRecord> | undefined {
   return { ...withdrawn, requestedAt: last.servedAt, parked };
 }
 
-/** The record with all of its requests in their own members. Release 0.14 may have removed the job, or rerun a firing. */
+/**
+ * The record with all of its requests in their own members. In stored data, `parked` can be stale: release 0.14 kept it
+ * when it removed the job or reran a firing.
+ */
 export function withParked(record: RunRecord): RunRecord {
   if (record.parked === undefined) return record;
   const wasRemoved = record.pausedAt === undefined && record.resumedAt === undefined;
@@ -32,7 +35,7 @@ export function withParked(record: RunRecord): RunRecord {
   return { ...record, ...Object.fromEntries(latest), parked: undefined };
 }
 
-/** The command of release 0.14 ends a pause without returning its requests, so every reader does that. */
+/** Every reader applies this, because a stored record that release 0.14 has resumed still has its requests parked. */
 export const unparkedIfResumed = (record: RunRecord): RunRecord =>
   isPausedByOperator(record) ? record : withParked(record);
 

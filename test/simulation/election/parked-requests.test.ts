@@ -52,23 +52,14 @@ test('they stay in the status, and start once after the resume', async () => {
   expect([job.item.parked, await runsSoon(), await runsSoon()]).toEqual([undefined, 2, 2]);
 });
 
-test('they start after a resume by release 0.14', async () => {
+test('they start from a stored record that release 0.14 has resumed', async () => {
   const { job, runsSoon } = await parked();
   const { pausedAt, ...item } = job.item;
   job.put({ ...item, resumedAt: { N: `${job.now}` } });
   expect([await runsSoon(), await runsSoon()]).toEqual([2, 2]);
 });
 
-test('a further resume returns them for the hosts of release 0.14, after a resume by that release', async () => {
-  const { job, resume } = await parked();
-  const { pausedAt, ...item } = job.item;
-  job.put({ ...item, resumedAt: { N: `${job.now}` } });
-  for (const host of job.alive) host.isAlive = false;
-  await resume();
-  expect([job.item.parked, job.item[`rerun${+MISSED}`]]).toEqual([undefined, { N: expect.any(String) }]);
-});
-
-test('a rerun that release 0.14 requests again runs only once', async () => {
+test('a rerun that release 0.14 has stored beside its parked request runs only once', async () => {
   const { job, runsSoon, resume } = await parked();
   job.put({ ...job.item, [`rerun${+MISSED}`]: { N: `${job.now}` } });
   expect(await runsSoon()).toBe(1);
@@ -76,7 +67,7 @@ test('a rerun that release 0.14 requests again runs only once', async () => {
   expect(await runsSoon()).toBe(2);
 });
 
-test('they do not outlive a removal by release 0.14', async () => {
+test('they do not start from a stored record that release 0.14 has removed', async () => {
   const { job, runsSoon } = await parked();
   const { parked: requests } = job.item;
   await job.operate((operator) => operator.removeJob());

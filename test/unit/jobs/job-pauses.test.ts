@@ -16,10 +16,10 @@ test('in up to five actions, a job is stopped exactly while paused or suspended,
     expect(record.pausedAt !== undefined, path.join(', ')).toBe(state.isPaused || state.isSuspended);
     if (path.length === 5) return;
     for (const name of Object.keys(ACTIONS) as (keyof typeof ACTIONS)[]) {
-      const next = { ...record, ...ACTIONS[name](record, 1_000 + path.length, { mark: 'new' }) };
+      const next = { ...record, ...ACTIONS[name](record, 1_000 + path.length) };
       if (record.pausedAt !== undefined && name !== 'RESUME')
         expect([record.pausedAt, undefined]).toContain(next.pausedAt);
-      expect(ACTIONS[name](next, 2_000, { mark: 'newer' }), [...path, name, name].join(', ')).toBeUndefined();
+      expect(ACTIONS[name](next, 2_000), [...path, name, name].join(', ')).toBeUndefined();
       explore(next, { ...state, ...EFFECTS[name] }, [...path, name]);
     }
   }
