@@ -34,7 +34,8 @@ test('broken hosts do not keep a healthy one from leading', async () => {
   for (let seed = FIRST_SEED; seed < FIRST_SEED + SEEDS / 2; seed += 1) {
     const { violations, injected } = await simulate(seed, { only: ['broken hosts'] });
     failures += injected['broken hosts'] ?? 0;
-    expect(violations, `npm run simulate -- --seeds 1 --from ${seed} --timeline --fault 'broken hosts'`).toEqual([]);
+    const repeat = `npm run simulate -- --seeds 1 --from ${seed} --timeline --fault 'broken hosts'`;
+    expect(violations, `${violations[0]}; repeat it with: ${repeat}`).toEqual([]);
   }
   expect(failures).toBeGreaterThan(0);
 });
