@@ -7,9 +7,14 @@ type Callback = (error: unknown, result?: unknown) => void;
 interface QueryConfig {
   readonly text?: unknown;
   readonly callback?: Callback;
+  readonly query_timeout?: number;
   /** Only an object that talks to the connection itself has these two. */
   readonly submit?: unknown;
   handleError?(error: unknown, connection: unknown): void;
+  /** A pg-cursor has this. */
+  close?(...args: unknown[]): unknown;
+  /** A pg-query-stream leaves its text and its connection to this pg-cursor. */
+  readonly cursor?: QueryConfig;
 }
 
 export type QueryCall = [query: string | QueryConfig, ...rest: unknown[]];
@@ -29,9 +34,37 @@ export function mayEndTransaction(call: QueryCall): boolean {
 /** Whether the call's text has statements behind its own COMMIT or ROLLBACK that would commit too. */
 export const hasUnfencedPart = (call: QueryCall): boolean => commitsUnfenced(textOf(call) ?? '');
 
-function textOf([query]: QueryCall): string | undefined {
-  const text = typeof query === 'string' ? query : query.text;
+function textOf(call: QueryCall): string | undefined {
+  const [query] = call;
+  const text = typeof query === 'string' ? query : (query.text ?? cursorOf(call)?.text);
   return typeof text === 'string' ? text : undefined;
+}
+
+function cursorOf(call: QueryCall): QueryConfig | undefined {
+  const { submittable } = formOf(call);
+  const cursor = submittable?.cursor ?? submittable;
+  return typeof cursor?.close === 'function' ? cursor : undefined;
+}
+
+/** The call's own `query_timeout`. */
+export const timeoutMsOf = ([query]: QueryCall): number | undefined =>
+  typeof query === 'string' ? undefined : query.query_timeout;
+
+/**
+ * A cursor forgets a `close()` that comes before it is sent. To send it afterwards would block the connection for good.
+ * @returns a function that says whether the call's cursor has been closed since
+ */
+export function watchForClose(call: QueryCall): () => boolean {
+  let isClosed = false;
+  const cursor = cursorOf(call);
+  if (cursor !== undefined) {
+    const close = cursor.close!.bind(cursor);
+    cursor.close = (...args) => {
+      isClosed = true;
+      return close(...args);
+    };
+  }
+  return () => isClosed;
 }
 
 function formOf([query, ...rest]: QueryCall): { submittable: QueryConfig | undefined; callback: Callback | undefined } {
@@ -42,13 +75,20 @@ function formOf([query, ...rest]: QueryCall): { submittable: QueryConfig | undef
 
 export const send = (client: PostgresClient, call: QueryCall): unknown => Reflect.apply(client.query, client, call);
 
-/** Sends a call, and runs `step` between its reply and its promise or callback. `step` must not reject. */
+/**
+ * Sends a call, and runs `step` between its success and its promise or callback. `step` must not reject.
+ * A failure is passed on at once, because after a timeout the server is still busy, and `step` would wait for it.
+ */
 export function sendAndThen(client: PostgresClient, call: QueryCall, step: () => Promise<unknown>): unknown {
   const { submittable, callback } = formOf(call);
   if (submittable !== undefined) return send(client, call);
-  if (callback === undefined) return (send(client, call) as Promise<unknown>).finally(step);
+  if (callback === undefined)
+    return (send(client, call) as Promise<unknown>).then((result) => step().then(() => result));
   const [query, values] = call;
-  const afterStep: Callback = (error, result) => void step().then(() => callback(error, result));
+  const afterStep: Callback = (error, result) => {
+    if (error) callback(error, result);
+    else void step().then(() => callback(error, result));
+  };
   return send(client, [query, values === callback ? undefined : values, afterStep]);
 }
 

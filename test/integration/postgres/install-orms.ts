@@ -1,4 +1,4 @@
-/** Installs the ORMs that are too large, or need too new a Node, to be dependencies of the repository. */
+/** Installs the ORMs that are too large, or need too new a Node, to be dependencies of the repository, and pg's cursors. */
 import { execFile } from 'node:child_process';
 import { hash } from 'node:crypto';
 import { writeFile } from 'node:fs/promises';
@@ -15,6 +15,8 @@ const MANIFEST = JSON.stringify({
     '@prisma/adapter-pg': PRISMA_VERSION,
     '@prisma/client': PRISMA_VERSION,
     pg: '8.23.1',
+    'pg-cursor': '2.22.1',
+    'pg-query-stream': '4.17.1',
     prisma: PRISMA_VERSION,
     sequelize: '6.37.8',
     typeorm: '1.1.4',
