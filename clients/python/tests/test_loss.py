@@ -41,3 +41,27 @@ def test_a_stall_during_a_request_is_a_stall_until_a_heartbeat_succeeds() -> Non
     meter.running(3)
     meter.landed(Stamp())
     assert meter.explain() == ""
+
+
+@pytest.mark.parametrize(
+    "waits, unanswered_s",
+    [
+        ([(0.1, OSError())] * 17, None),
+        ([(1, OSError()), (1, OSError()), (0.9, None)], None),
+        ([(2, TimeoutError()), (0.1, OSError())], 2.0),
+        ([(0.1, OSError()), (2, TimeoutError()), (1, None)], 3.0),
+    ],
+)
+def test_only_heartbeats_without_a_reply_count_as_unanswered(
+    waits: list[tuple[float, OSError | None]], unanswered_s: float | None
+) -> None:
+    now = [0.0]
+    time.monotonic = time.time = lambda: now[0]
+    meter = _LossMeter()
+    for wait_s, error in waits:
+        meter.running(5, sends=True)
+        now[0] += wait_s
+        if error is not None:
+            meter.failed(error)
+    assert ("no reply" in meter.explain()) == (unanswered_s is not None)
+    assert unanswered_s is None or f"no reply for {unanswered_s} s" in meter.explain()

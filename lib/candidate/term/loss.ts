@@ -15,20 +15,24 @@ interface Measurements {
   /** By how much the wall clock has run ahead of the monotonic clock. */
   readonly clockJumpMs: number;
   readonly failedRequests: number;
-  /** For how long heartbeats have waited for a reply while the process was running. */
+  /** For how long heartbeats have waited in vain for a reply while the process was running. */
   readonly unansweredMs: number;
 }
 
 /** The parts of an error that say why a lease was lost. */
 export interface Loss {
   readonly details: Partial<Measurements>;
-  /** The last failure of a heartbeat. */
+  /** The last failure of a heartbeat. It is a timeout only if there was no other. */
   readonly cause?: unknown;
 }
 
 export class LossMeter {
   #stalledMs = 0;
   #unansweredMs = 0;
+  /** The wait since the last failure, which a reply may still end. */
+  #waitedMs = 0;
+  /** The longest time that a heartbeat has taken to fail. */
+  #slowestFailureMs = 0;
   #failures = 0;
   #lastFailure: unknown;
   #isWaitingForReply = false;
@@ -50,28 +54,37 @@ export class LossMeter {
     this.#isWaitingForReply = true;
   }
 
-  failed(mono: number, failure: unknown): void {
+  /** @param sentMono when this heartbeat was sent. Earlier ones may have waited since before then */
+  failed(mono: number, failure: unknown, sentMono: number): void {
     this.#advance(mono);
-    this.#lastFailure = failure;
-    if (isTenureError(failure) && 'limitMs' in failure.details) return; // a timeout is still no reply
+    const isTimeout = isTenureError(failure) && 'limitMs' in failure.details;
+    if (!isTimeout || this.#failures === 0) this.#lastFailure = failure;
+    if (isTimeout) return; // that is still no reply
+    const tookMs = mono - sentMono;
+    this.#unansweredMs += Math.max(0, this.#waitedMs - tookMs);
+    this.#waitedMs = 0;
+    this.#slowestFailureMs = Math.max(this.#slowestFailureMs, tookMs);
     this.#failures += 1;
     this.#isWaitingForReply = false;
   }
 
   landed(sent: Instant): void {
     this.since = sent;
-    this.#stalledMs = this.#unansweredMs = this.#failures = 0;
+    this.#stalledMs = this.#failures = 0;
+    this.#unansweredMs = this.#waitedMs = this.#slowestFailureMs = 0;
     this.#lastFailure = undefined;
     this.#isWaitingForReply = false;
   }
 
   measure({ mono, wall }: Instant): Loss {
     this.#advance(mono);
+    // The lease may have ended while a slow reply was on its way.
+    const isOverdue = this.#waitedMs > this.#slowestFailureMs + NORMAL_DELAY_MS;
     const details = {
       stalledMs: Math.round(this.#stalledMs),
       clockJumpMs: Math.max(0, Math.round(wall - this.since.wall - (mono - this.since.mono))),
       failedRequests: this.#failures,
-      unansweredMs: Math.round(this.#unansweredMs),
+      unansweredMs: Math.round(this.#unansweredMs + (isOverdue ? this.#waitedMs : 0)),
     };
     return { details, cause: this.#lastFailure };
   }
@@ -80,7 +93,7 @@ export class LossMeter {
   #advance(mono: number): void {
     const lateMs = mono - this.#expectedMono;
     this.#stalledMs = Math.max(this.#stalledMs, lateMs);
-    if (this.#isWaitingForReply && lateMs <= NORMAL_DELAY_MS) this.#unansweredMs += mono - this.#ranMono;
+    if (this.#isWaitingForReply && lateMs <= NORMAL_DELAY_MS) this.#waitedMs += mono - this.#ranMono;
     this.#ranMono = mono;
   }
 }

@@ -115,7 +115,8 @@ export class Renewals {
     const next = new Latch();
     let failure: unknown;
     this.#inFlight.push(abandon);
-    this.meter.sent(this.context.clock.now().mono, hedgePolicy(this.context.timings.requestTimeoutMs).hedgeAfterMs);
+    const sentMono = this.context.clock.now().mono;
+    this.meter.sent(sentMono, hedgePolicy(this.context.timings.requestTimeoutMs).hedgeAfterMs);
     const limits = {
       limitMs: this.term.started ? leftMs : undefined,
       until: abandon,
@@ -126,7 +127,7 @@ export class Renewals {
       },
     };
     void this.writes.renew(limits, wanted).then((result) => {
-      if (!abandon.isSet) this.#onResult(result, abandon, leftMs, wanted);
+      if (!abandon.isSet) this.#onResult(result, abandon, sentMono, leftMs, wanted);
       failure = result.failure;
       next.set();
     });
@@ -138,7 +139,13 @@ export class Renewals {
     this.#settle();
   }
 
-  #onResult({ outcome, sent, record, failure }: WriteResult, own: Latch, leftMs: number, wanted?: PendingValue): void {
+  #onResult(
+    { outcome, sent, record, failure }: WriteResult,
+    own: Latch,
+    sentMono: number,
+    leftMs: number,
+    wanted?: PendingValue,
+  ): void {
     const position = this.#inFlight.indexOf(own);
     this.#inFlight.splice(position, 1);
     const isInvalid = isTenureError(failure, 'RequestInvalid') || isTenureError(failure, 'WrongKey');
@@ -154,7 +161,7 @@ export class Renewals {
       this.proclamation.refused(wanted, failure);
       this.renewNow();
     } else {
-      if (failure !== undefined) this.meter.failed(this.context.clock.now().mono, failure);
+      if (failure !== undefined) this.meter.failed(this.context.clock.now().mono, failure, sentMono);
       return;
     }
     this.#failures = 0;

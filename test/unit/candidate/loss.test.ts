@@ -194,6 +194,7 @@ describe('the meter', () => {
   const at = (ms: number) => ({ mono: ms, wall: ms });
   const refused = Object.assign(new Error('connect ECONNREFUSED'), { code: 'ECONNREFUSED' });
   const failure = new TenureError('RequestFailed', 'The connection was refused.', { cause: refused });
+  const timeout = new TenureError('RequestFailed', 'No reply.', { details: { limitMs: 1 } });
 
   test('takes a stall during a request for a stall', () => {
     const meter = new LossMeter(at(0));
@@ -203,8 +204,9 @@ describe('the meter', () => {
 
   test('counts failures but no timeouts, and the command prints them whatever their cause', () => {
     const meter = new LossMeter(at(0));
-    meter.failed(3_000, new TenureError('RequestFailed', 'No reply.', { details: { limitMs: 1 } }));
-    meter.failed(3_000, failure);
+    meter.failed(3_000, timeout, 3_000);
+    meter.failed(3_000, failure, 3_000);
+    meter.failed(3_000, timeout, 3_000);
     const loss = meter.measure(at(3_000));
     expect(loss).toMatchObject({ details: { failedRequests: 1 }, cause: failure });
     const error = new TenureError('LeadershipLost', `Lost.${explainLoss(loss)}`, loss);

@@ -20,12 +20,15 @@ const TIMINGS = [
 ];
 const PHASES = 30;
 
+/** A function is given the outage's age. It says how soon a request fails, or returns undefined for one that hangs. */
+type Outage = 'hangs' | 'fails' | ((sinceMs: number) => number | undefined);
+
 /** Runs a leader through one outage. Returns why it lost its term, if it did, and when its heartbeats landed. */
 async function outageOf(
   timings: (typeof TIMINGS)[number],
   ms: number,
   phase: number,
-  how: 'hangs' | 'fails',
+  how: Outage,
   campaign: (election: Election) => unknown = (election) => election.campaign(),
 ) {
   const world = new Scheduler(new SeededRandom(1 + phase));
@@ -47,7 +50,11 @@ async function outageOf(
   void campaign(election);
   const beginsAt = 3 * timings.renewMs + (phase / PHASES) * timings.renewMs;
   await world.runUntil(beginsAt, () => {});
-  store.script = () => (how === 'hangs' ? { answers: false } : { answers: false, breaksAfterMs: 1 });
+  store.script = () => {
+    if (how === 'hangs') return { answers: false };
+    const breaksAfterMs = how === 'fails' ? 1 : how(world.now - beginsAt);
+    return { answers: false, ...(breaksAfterMs !== undefined && { breaksAfterMs }) };
+  };
   await world.runUntil(beginsAt + ms, () => {});
   store.script = () => undefined;
   await world.runUntil(beginsAt + ms + 2 * timings.leaseMs, () => {});
@@ -62,6 +69,24 @@ test('the loss of a term tells a table that hangs from one that fails', async ()
   const above = (least: number) => expect.toSatisfy((value: number) => value > least);
   expect(await lossIn('hangs')).toMatchObject([{ unansweredMs: above(5_000), failedRequests: 0, stalledMs: 0 }]);
   expect(await lossIn('fails')).toMatchObject([{ failedRequests: above(5), stalledMs: 0 }]);
+});
+
+describe('the time without a reply', () => {
+  const unansweredIn = async (how: Outage): Promise<number> => {
+    const { losses } = await outageOf(TIMINGS[0]!, 20_000, 1, how);
+    return (losses[0] as { unansweredMs: number }).unansweredMs;
+  };
+
+  test.each([20, 100, 400, 700, 1_000, 2_000])('is none if each heartbeat fails after %i ms', async (latencyMs) => {
+    expect(await unansweredIn(() => latencyMs)).toBe(0);
+  });
+
+  test.each<[string, Outage]>([
+    ['before', (sinceMs) => (sinceMs < 5_000 ? undefined : 100)],
+    ['after', (sinceMs) => (sinceMs < 4_000 ? 100 : undefined)],
+  ])('includes a hang %s the failures', async (_, how) => {
+    expect(await unansweredIn(how)).toBeGreaterThan(2_000);
+  });
 });
 
 describe.each(TIMINGS)('with $leaseMs / $renewMs ms', (timings) => {

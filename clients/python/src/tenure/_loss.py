@@ -13,6 +13,7 @@ class _LossMeter:
 
     def __init__(self) -> None:
         self._ran_at = time.monotonic()
+        self._sent_at = self._ran_at
         self._expected_at = math.inf
         self.landed(Stamp())
 
@@ -20,6 +21,8 @@ class _LossMeter:
         self._since = sent
         self._stalled_s = 0.0
         self._unanswered_s = 0.0
+        self._waited_s = 0.0  # since the last failure; a reply may still end this wait
+        self._slowest_failure_s = 0.0
         self._failures = 0
         self._last_failure: Exception | None = None
         self._is_waiting_for_reply = False
@@ -28,12 +31,18 @@ class _LossMeter:
         """Notes that the heartbeat thread is running, and must run again within `within_s`."""
         self._advance()
         self._expected_at = self._ran_at + within_s
-        self._is_waiting_for_reply |= sends
+        if sends:
+            self._sent_at = self._ran_at
+            self._is_waiting_for_reply = True
 
     def failed(self, error: Exception) -> None:
         self._advance()
         if isinstance(getattr(error, "reason", error), TimeoutError):
             return  # a timeout is still no reply
+        took_s = self._ran_at - self._sent_at
+        self._unanswered_s += max(0.0, self._waited_s - took_s)
+        self._waited_s = 0.0
+        self._slowest_failure_s = max(self._slowest_failure_s, took_s)
         self._failures += 1
         self._last_failure = error
         self._is_waiting_for_reply = False
@@ -42,6 +51,9 @@ class _LossMeter:
         """A sentence for each measurement that matters. Each begins with a space, to follow a message."""
         self._advance()
         jump_s = time.time() - self._since.wall - (self._ran_at - self._since.mono)
+        # The lease may have ended while a slow reply was on its way.
+        is_overdue = self._waited_s > self._slowest_failure_s + NORMAL_DELAY_S
+        unanswered_s = self._unanswered_s + (self._waited_s if is_overdue else 0.0)
         text = ""
         if self._stalled_s > NORMAL_DELAY_S:
             text += (
@@ -50,8 +62,8 @@ class _LossMeter:
             )
         if jump_s > NORMAL_DELAY_S:
             text += f" The wall clock jumped {jump_s:.1f} s ahead: it was set, or the machine was suspended."
-        if self._unanswered_s > NORMAL_DELAY_S:
-            text += f" Heartbeats had no reply for {self._unanswered_s:.1f} s."
+        if unanswered_s > NORMAL_DELAY_S:
+            text += f" Heartbeats had no reply for {unanswered_s:.1f} s."
         if self._failures:
             text += f" Failed heartbeats: {self._failures}. The last failure: {self._last_failure}"
         return text
@@ -62,5 +74,5 @@ class _LossMeter:
         late_s = now - self._expected_at
         self._stalled_s = max(self._stalled_s, late_s)
         if self._is_waiting_for_reply and late_s <= NORMAL_DELAY_S:
-            self._unanswered_s += now - self._ran_at
+            self._waited_s += now - self._ran_at
         self._ran_at = now
