@@ -45,6 +45,7 @@ export async function start(cli: Cli, source: string, flags: string[], env: Node
     children: () => numbersAfter(/^child (\d+)/),
     pids: () => [info.pid, ...numbersAfter(/^(?:child|cold start in process) (\d+)/)],
     tenure: (...args: string[]) => cli.run(args, { env: info.env }),
+    startTenure: (...args: string[]) => cli.start(args, { env: info.env }),
     async logged(text: string): Promise<LogEntry> {
       await dev.waitFor(new RegExp(`${text}.*\n`), 'out');
       return log().find(({ message }) => new RegExp(text).test(message))!;

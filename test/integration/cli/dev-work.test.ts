@@ -57,6 +57,21 @@ test('tenure failover elects the next leader, and without --watch a save changes
   expect([...dev.steps('reload'), ...dev.steps('hint')]).toEqual([]);
 });
 
+test('with --yield-to priority, the functions are the fallback of a preferred service', async ({ cli }) => {
+  const dev = await start(cli, workWith(), ['--yield-to', 'priority']);
+  await dev.logged('leads term 1 in');
+  const service = dev.startTenure('run', 'dev', '--id', 'service', '--priority', '1', '--', 'sleep', '600');
+  await dev.logged('Leader Elected .*term=2 .*holder=service .*reason=yielded');
+  await service.stop();
+  await dev.logged('leads term 3 in');
+});
+
+test('without --yield-to, the functions keep the default of a deployment', async ({ cli }) => {
+  const work = workWith("console.log('yields to', process.env.TENURE_YIELD_TO);");
+  const dev = await start(cli, work, ['--candidates', '1'], { TENURE_YIELD_TO: 'priority' });
+  expect((await dev.logged('yields to')).message).toBe('yields to undefined');
+});
+
 test("a stack trace has the work's path if the temporary folder is a link, as on macOS", async ({ cli }) => {
   mkdirSync(cli.file('private/var'), { recursive: true });
   symlinkSync(cli.file('private/var'), cli.file('var'));

@@ -46,6 +46,7 @@ test.each([
 });
 
 test.each([
+  ['dev --yield-to priority', '--yield-to has no effect without --work'],
   ['status --all', '--all has no effect without the name'],
   ['challenge e --timeout 5s', '--timeout has no effect without --wait'],
   ['submit c/p 1 --timeout 5s', '--timeout has no effect without --wait'],

@@ -58,6 +58,7 @@ export function registerDev(program: Command, toAction: ToAction): void {
       '\nExamples:\n  $ tenure dev\n  $ tenure dev --file dev.db --port 8001\n  $ eval "$(tenure dev --env)"\n' +
         '  $ tenure dev --work work.ts --watch --file dev.db\n' +
         '  $ tenure dev --work work.ts --external knex --inspect\n' +
+        '  $ tenure dev --work work.ts --yield-to priority\n' +
         '  $ tenure dev --work work.ts --timeout 30s --guardian',
     )
     .action(toAction<DevFlags>(dev));
