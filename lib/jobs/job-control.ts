@@ -1,6 +1,7 @@
 /** An operator's view of a job, and the actions on it. They need no lease, and give up when the table does not answer. */
 
 import { advised } from '../base/advised-command.js';
+import { formatTime } from '../base/durations.js';
 import { TenureError } from '../base/errors.js';
 import { Latch, type ReadonlyLatch } from '../base/latch.js';
 import { checkFlag, checkKeys, checkMs } from '../base/option-checks.js';
@@ -136,8 +137,8 @@ export interface RerunOptions {
    */
   readonly backfill?: boolean | undefined;
   /**
-   * Refuses a firing that is running, or is not known to be unfinished, so that two operators cannot repeat it.
-   * Default `false`.
+   * Refuses a firing that may be running, or is not known to be unfinished, so that two operators cannot repeat it.
+   * After a crash, the error's `details.until` says when to ask again. Default `false`.
    */
   readonly ifUnfinished?: boolean | undefined;
 }
@@ -148,17 +149,10 @@ export function rerunOf(firing: string | Date, options: RerunOptions = {}): Idle
   checkKeys('rerunJob()', options, ['backfill', 'ifUnfinished']);
   const backfill = options.backfill === undefined || checkFlag('backfill', options.backfill);
   const ifUnfinished = checkFlag('ifUnfinished', options.ifUnfinished);
-  return (last, wall, { isRunning, lease }) => {
+  return (last, wall, { lease }) => {
     const pending = pendingReruns(last);
     if (pending.includes(periodAt)) return undefined;
-    // By a clock that is ahead, a healthy try looks crashed, and the rerun would follow its success.
-    const run = unfinishedRun(last);
-    const isFiringRunning = run?.periodAt === periodAt && (isRunning || isAlive(run, lease, wall - TOLERATED_SKEW_MS));
-    const isOwed = ['failed', 'missed', 'paused'].includes(standingOf(last, periodAt, wall));
-    if (ifUnfinished && (isFiringRunning || !isOwed)) {
-      const why = isFiringRunning ? 'is running' : 'is finished, or is not known to be unfinished';
-      throw new TenureError('Busy', `The firing of ${new Date(periodAt).toISOString()} ${why}.`);
-    }
+    if (ifUnfinished) checkUnfinished(last, periodAt, lease, wall);
     checkPastFiring(last, periodAt, wall, backfill);
     const others = pendingReruns(withParked(last)).filter((firing) => firing !== periodAt).length;
     if (others >= MAX_RERUNS) {
@@ -167,6 +161,29 @@ export function rerunOf(firing: string | Date, options: RerunOptions = {}): Idle
     }
     return { [rerunKey(periodAt)]: wall };
   };
+}
+
+/** @throws TenureError `Busy`. If the firing's try looks crashed, `details.until` says when that is certain */
+function checkUnfinished(last: RunRecord, periodAt: number, lease: LeaseRecord | undefined, wall: number): void {
+  const firing = `The firing of ${new Date(periodAt).toISOString()}`;
+  const run = unfinishedRun(last);
+  if (run?.periodAt === periodAt) {
+    const { state, container, heldUntil = 0 } = jobStatusOf(last, lease, wall);
+    if (state === 'running') throw new TenureError('Busy', `${firing} is running.`);
+    if (container !== undefined) throw new TenureError('Busy', `${firing} may still be running in its container.`);
+    // By a clock that is ahead, a healthy try looks crashed, and the rerun would follow its success.
+    const mayBeAlive = lease !== undefined && isAlive(run, lease, wall - TOLERATED_SKEW_MS);
+    const aliveUntil = mayBeAlive ? lease.renewedAt + lease.leaseMs + TOLERATED_SKEW_MS + 1 : 0;
+    // The message shows whole seconds.
+    const until = 1_000 * Math.ceil(Math.max(aliveUntil, heldUntil) / 1_000);
+    if (until > 0) {
+      const why = heldUntil > aliveUntil ? 'its function can outlast its host' : "the hosts' clocks may differ";
+      const message = `${firing} looks crashed, but may still be running until ${formatTime(until)}, because ${why}.`;
+      throw new TenureError('Busy', `${message} Ask again then.`, { details: { until } });
+    }
+  }
+  if (!['failed', 'missed', 'paused'].includes(standingOf(last, periodAt, wall)))
+    throw new TenureError('Busy', `${firing} is finished, or is not known to be unfinished.`);
 }
 
 export const UNBLOCK: IdleAction = (last, wall, { isRunning, mark, ...job }) => {

@@ -4,7 +4,7 @@ import { describe, expect } from 'vitest';
 import { Election, wait } from '../../../lib/index.js';
 import { ignoreStalls } from '../../support/ignore-stalls.js';
 import { runCommands } from '../../support/runbook.js';
-import { LONG_TIMINGS, latch, type Scene } from '../../support/scene.js';
+import { LONG_TIMINGS, latch, type Scene, untilAborted } from '../../support/scene.js';
 import { freshTable } from '../../support/table.js';
 import { until } from '../../support/until.js';
 import { test } from './cli.js';
@@ -105,6 +105,52 @@ describe.concurrent('unfinished firings', () => {
     expect([failed.code, started]).toEqual([5, [4, 3, 2, 1].map(firingOf)]);
     expect(failed.err).toContain(`--from ${firingOf(1)} --until ${firingOf(0)}`);
     expect([(await run(firingOf(0), firingOf(-5), '--yes')).code, started.slice(4)]).toEqual([0, [firingOf(0)]]);
+  });
+
+  test('a range that a pause holds back names its pending firing, and only continues there', async ({ cli, scene }) => {
+    const host = hostOf(scene);
+    await fallBehind(host);
+    const started: string[] = [];
+    const serveOne = () => host.runDue((_, { firing }) => void started.push(firing), YEARLY);
+    const untilRequested = (yearsAgo: number) =>
+      until('the request', async () => (await host.jobStatus())?.reruns?.includes(Date.parse(firingOf(yearsAgo))));
+    const job = (...args: string[]) => cli.runInProcess(['job', args[0]!, scene.name, ...args.slice(1)]);
+    const range = job('run', '--from', firingOf(3), '--until', firingOf(1), '--yes', '--timeout', '10s');
+    await untilRequested(3);
+    await serveOne();
+    await untilRequested(2);
+    await job('pause');
+    const { code, err } = await range;
+    expect([code, err]).toEqual([4, expect.not.stringContaining('repeat this command')]);
+    expect(err).toContain(`The firing of ${THIS_YEAR - 2}-01-01 00:00:00Z stays pending`);
+    const continued = runCommands(cli, `${/continue with: (.*)/.exec(err)![1]} --yes`);
+    await until('the rest to run', () => serveOne().then(() => started.length === 3));
+    await continued;
+    expect(started).toEqual([3, 2, 1].map(firingOf));
+  });
+
+  test('a single firing that a pause holds back is started by the same command', async ({ cli, scene }) => {
+    const host = hostOf(scene);
+    await fallBehind(host);
+    const waiting = cli.runInProcess(['job', 'run', scene.name, '--firing', firingOf(2), '--timeout', '10s']);
+    await until('the request', async () => (await host.jobStatus())?.reruns);
+    await cli.runInProcess(['job', 'pause', scene.name]);
+    expect(await waiting).toMatchObject({ code: 4, err: expect.stringContaining('repeat this command') });
+  });
+
+  test('whose host looks dead are refused with the end of the doubt, and a way around it', async ({ cli, scene }) => {
+    const host = hostOf(scene);
+    host.runOnce(untilAborted, YEARLY).catch(() => {});
+    await until('the run', async () => (await host.jobStatus())?.state === 'running');
+    await until('the run to look crashed', async () => {
+      const renewedAt = { N: `${Date.now() - LONG_TIMINGS.leaseMs - 1}` };
+      await scene.table.put(scene.name, { ...(await scene.item()), renewedAt });
+      return (await host.jobStatus())?.runs[0]?.outcome === 'crashed';
+    });
+    const { code, err } = await cli.runInProcess(['job', 'run', scene.name, '--unfinished', '--yes']);
+    expect([code, err]).toEqual([6, expect.stringMatching(/may still be running until \d+-/)]);
+    expect(err).toContain(`--firing ${firingOf(0)}`);
+    expect(err).not.toContain('another operator');
   });
 
   test('are dismissed only after a confirmation, and only if they are listed', async ({ cli, scene }) => {

@@ -1,7 +1,8 @@
 /** The rules of a job's unfinished firings, its health and its catch-up, each in one directed run. */
 import { describe, expect, test } from 'vitest';
+import { formatTime } from '../../../lib/base/durations.js';
 import { anySet, Latch } from '../../../lib/base/latch.js';
-import type { FiringRange, JobHandler, JobOptions, RerunOptions } from '../../../lib/index.js';
+import type { FiringRange, JobHandler, JobOptions, RerunOptions, TenureError } from '../../../lib/index.js';
 import { countOf } from '../../../lib/jobs/unfinished.js';
 import {
   DAY,
@@ -412,6 +413,29 @@ describe('a rerun', () => {
     await expect(request()).rejects.toMatchObject({ code: 'Busy', message: expect.stringContaining('is running') });
     await job.pass(MINUTE);
     await expect(request()).rejects.toMatchObject({ code: 'Busy', message: expect.stringContaining('is finished') });
+  });
+
+  test.for([
+    ['a crash', undefined],
+    ['a crash that has left a function running', at(1.25)],
+  ] as const)('with `ifUnfinished` is refused after %s until the time that it names', async ([, heldUntil]) => {
+    const job = await HourlyJob.create();
+    await job.goTo(1);
+    const host = job.host();
+    void host.election.runDue(() => host.sleep(HOUR), job.options);
+    await job.pass(20 * SECOND);
+    job.killAll();
+    if (heldUntil !== undefined) job.put({ ...job.item, heldUntil: { N: `${heldUntil}` } });
+    await job.pass(MINUTE);
+    const request = (): Promise<unknown> => job.rerun(1, { ifUnfinished: true });
+    const { code, message, details } = (await request().catch((error: unknown) => error)) as TenureError;
+    expect([code, message]).toEqual(['Busy', expect.stringContaining('may still be running')]);
+    const until = details.until as number;
+    expect(message).toContain(`until ${formatTime(until)}`);
+    await job.pass(until - 2 * SECOND - job.now);
+    await expect(request()).rejects.toMatchObject({ code: 'Busy', details: { until } });
+    await job.pass(until - job.now);
+    await expect(request()).resolves.toMatchObject({ reruns: [at(1)] });
   });
 
   test('from before the schedule is a backfill, unless the firing is listed', async () => {

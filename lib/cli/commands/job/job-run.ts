@@ -84,8 +84,8 @@ async function runSeries(
   for (let at = next(-1, job); at !== undefined; at = next(at, job)) {
     const advice = `No later firing was requested. ${remedy(new Date(at).toISOString())}`;
     const exitCode = await runOne(running, job, at).catch((error: unknown) => {
-      if (error instanceof Failure && error.exitCode === EXIT.timedOut) running.call.note(advice);
-      throw error;
+      const isPending = error instanceof Failure && error.exitCode === EXIT.timedOut;
+      throw isPending ? new Failure(`${error.message} ${advice}`, EXIT.timedOut) : error;
     });
     if (exitCode !== EXIT.done) {
       running.call.note(advice);
@@ -157,7 +157,11 @@ async function requestRerun(
     });
   } catch (error) {
     if (unfinished && isTenureError(error, 'Busy')) {
-      const advice = `A host or another operator is working on the list. Check \`tenure job status ${target}\`.`;
+      const firing = ` --firing ${new Date(firingAt).toISOString()}`;
+      const advice =
+        error.details.until === undefined
+          ? `A host or another operator is working on the list. Check \`tenure job status ${target}\`.`
+          : `If you know that the try has ended, run: ${commandLine(call.options, 'job run', [election.name], firing)}`;
       throw new Failure(`${error.message} ${advice}`, EXIT.conflict);
     }
     if (!isTenureError(error, 'BadOption') || error.details?.since === undefined) throw error;
@@ -171,7 +175,8 @@ async function requestRerun(
 async function runOne(running: Running, before: JobStatus, firingAt: number | undefined): Promise<number> {
   const { call, election, target, timeoutMs } = running;
   const { options, note } = call;
-  const waitsForEnd = options.wait || options.unfinished || options.from !== undefined;
+  const isInSeries = options.unfinished || options.from !== undefined;
+  const waitsForEnd = options.wait || isInSeries;
   const requested = await (firingAt === undefined
     ? operateJob(election.internals.jobContext, before, { action: 'run', newKey: options.newKey })
     : requestRerun(running, before, firingAt)
@@ -202,7 +207,10 @@ async function runOne(running: Running, before: JobStatus, firingAt: number | un
     const waitedMs = performance.now() - requestedAt;
     if (waitedMs >= timeoutMs) {
       if (options.json) printOutcome(call, { outcome: 'pending', job }, '');
-      throw new Failure(notStarted(job, timeoutMs), EXIT.timedOut);
+      const pending = firingAt === undefined ? 'The request' : `The firing of ${formatTime(firingAt)}`;
+      // A series adds its own remedy. To repeat a range would run its finished firings again.
+      const remedy = job.requestsParked && !isInSeries ? ' To start it now, repeat this command.' : '';
+      throw new Failure(notStarted(job, timeoutMs, pending) + remedy, EXIT.timedOut);
     }
     if (isNoted || waitedMs < SERVERS_POLLED_MS) continue;
     isNoted = true;
@@ -225,16 +233,21 @@ const rerunSince = (before: JobStatus, { runs }: JobStatus, firingAt: number): J
       periodAt === firingAt && requestedAt !== undefined && term > latestTerm(before),
   );
 
-function notStarted({ state, heldUntil, requestsParked }: JobStatus, timeoutMs: number): string {
-  if (requestsParked)
-    return 'The run has not started, because a `tenure job pause` holds requests back until the resume. To start it now, repeat this command.';
+/** @param pending names what was requested */
+function notStarted({ state, heldUntil, requestsParked }: JobStatus, timeoutMs: number, pending: string): string {
+  if (requestsParked) {
+    return (
+      'The run has not started, because a `tenure job pause` holds requests back. ' +
+      `${pending} stays pending, and starts after the resume.`
+    );
+  }
   const why =
     state === 'running'
       ? 'An earlier run is still in progress.'
       : "Check that a host is running. A crontab's call serves a request only if no firing is due, so make that call by hand.";
   const held = heldUntil === undefined ? undefined : `The job is held until ${formatTime(heldUntil)}.`;
   return (
-    `No host has started the run within ${formatDuration(timeoutMs)}. ${held ?? why} The request stays pending, ` +
+    `No host has started the run within ${formatDuration(timeoutMs)}. ${held ?? why} ${pending} stays pending, ` +
     'so the job runs when a host finds it.'
   );
 }

@@ -74,9 +74,11 @@ export function registerJob(program: Command, toAction: ToAction): void {
       'Exits with 6 during a `tenure pause`.\n\n' +
       'With --unfinished, it runs the listed firings one at a time, oldest first, each under its own key. It exits ' +
       'with 5 at the first one that fails, or if any stay listed, as those of an `unknown` range do. With ' +
-      '--json, it prints an object for each run, and one at the end.\n\n' +
+      '--json, it prints an object for each run, and one at the end. A try that looks crashed may still be running ' +
+      'for five minutes after its lease, so the command then exits with 6, and says when to ask again.\n\n' +
       'With --from and --until, it runs each firing of the schedule in that range in the same way, also those that ' +
-      'have succeeded. A range has at most 1,000 firings.',
+      'have succeeded. A range has at most 1,000 firings. If it stops early, it prints the command that continues it. ' +
+      'That command runs a pending firing again if a host has run it in the meantime.',
     'nightly --wait',
     'nightly --unfinished',
     'monthly --firing 2026-03-01T09:00:00Z',
