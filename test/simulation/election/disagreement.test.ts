@@ -50,6 +50,28 @@ test('a disagreement is reported once it has lasted five minutes', async () => {
 });
 
 test.each([
+  [4, undefined],
+  [6, [{ from: ORIGIN + HOUR, until: ORIGIN + 3 * HOUR, why: 'paused' }]],
+])('a suspension whose rollout takes %i minutes needs at most a dismissal', async (minutes, listed) => {
+  const { job, runs, work } = new Colours('servers');
+  const hourly = { cron: '0 * * * *', catchUpMs: 12 * HOUR };
+  const old = job.deploy(work, hourly);
+  await job.pass(10 * MINUTE);
+  const from = job.now;
+  job.deploy(work, { ...hourly, suspended: true });
+  await job.pass(minutes * MINUTE);
+  await job.settle(old.election.close());
+  await job.pass(3 * HOUR);
+  job.killAll();
+  job.deploy(work, hourly);
+  await job.pass(10 * MINUTE);
+  expect([runs, (await job.status()).unfinished]).toMatchObject([[], listed]);
+  await job.operate((operator) => operator.dismissFirings({ from, until: job.now }));
+  await job.pass(HOUR);
+  expect([runs, (await job.status()).unfinished]).toEqual([[ORIGIN + 4 * HOUR], undefined]);
+});
+
+test.each([
   ['starts a suspension during a run', true],
   ['ends a suspension', false],
 ])("an operator's pause survives a host that %s at the same time", async (_, suspended) => {
