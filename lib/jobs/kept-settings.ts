@@ -77,7 +77,7 @@ export class KeptSettings {
     const known = rivalOf(last, last.schedule);
     const replaced =
       known && isRecent(known, wall) ? known : { schedule: last.schedule, at: wall, accountedUntil: settledUntil };
-    const all: RivalSchedule[] = [own, replaced, ...(last.rivals ?? [])];
+    const all: RivalSchedule[] = [...new Set([own, replaced, ...(last.rivals ?? [])])];
     return all.filter((rival) => rivalOf({ rivals: all }, rival.schedule) === rival).slice(0, MAX_RIVALS);
   }
 

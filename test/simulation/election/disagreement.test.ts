@@ -38,6 +38,13 @@ test('functions that are invoked only at their firings run those of both schedul
   expect(runs).toHaveLength(4); // the first call of each records its schedule
 });
 
+test('the record names each of two schedules that take turns once', async () => {
+  const colours = new Colours('servers');
+  for (const cron of ['*/10 * * * *', '3-59/10 * * * *']) colours.start({ cron });
+  await colours.job.pass(MINUTE);
+  expect(JSON.parse(colours.job.item.rivals.S)).toHaveLength(2);
+});
+
 test('a disagreement is reported once it has lasted five minutes', async () => {
   const colours = new Colours('servers');
   for (const options of DISAGREEMENTS.suspended) colours.start(options);

@@ -50,7 +50,7 @@ export interface Start {
 export class FiringsChecker {
   readonly violations: string[] = [];
   /** Each applies to the firings after `since`, up to the next one's. */
-  readonly #schedules: { readonly gapMs: number; readonly since: number }[] = [];
+  readonly #schedules: { readonly gapMs: number; readonly since: number; readonly deployedAt: number }[] = [];
   readonly #starts = new Map<number, number>();
   readonly #reruns = new Map<number, number>();
   /** The firings that have used a try. A host may die between storing that and calling the handler. */
@@ -79,7 +79,7 @@ export class FiringsChecker {
     // A schedule that is back within two minutes continues. Its firings behind a run of the other are only listed.
     const isBack = this.#schedules.some((earlier) => earlier.gapMs === gapMs && earlier.since === since);
     if (isBack) this.#owedAfter = Math.max(this.#owedAfter, ...this.#tried);
-    this.#schedules.push({ gapMs, since });
+    this.#schedules.push({ gapMs, since, deployedAt: this.now() });
     // The new firings in a span that has run ahead are `unknown`.
     this.#owedAfter = Math.max(this.#owedAfter, ...this.#ranEarly);
   }
@@ -157,7 +157,8 @@ export class FiringsChecker {
       if (this.#dismissed.has(firing)) this.#violate('F3', firing, 'was dismissed, and is named');
       if (this.#isSuspended(firing)) this.#violate('F3', firing, 'was suspended, and is named');
     }
-    const firings = this.#firingsUpTo(this.now());
+    // A schedule that is back keeps its old `since`, although the one between has had firings after that.
+    const firings = this.#firingsUpTo(this.now(), 'deployedAt');
     for (const end of named.flatMap(({ from, until }) => [from, until])) {
       if (!firings.includes(end) && !this.#tried.has(end)) this.#violate('F3', end, 'is no firing, and is named');
     }
@@ -188,9 +189,10 @@ export class FiringsChecker {
     return this.#suspensions.some(isWithin) && !this.#ranEarly.has(firing);
   }
 
-  #firingsUpTo(time: number): number[] {
+  /** @param end the member of the next schedule at which a schedule ends */
+  #firingsUpTo(time: number, end: 'since' | 'deployedAt' = 'since'): number[] {
     return this.#schedules.flatMap(({ gapMs, since }, index) => {
-      const last = Math.min(time, this.#schedules[index + 1]?.since ?? time);
+      const last = Math.min(time, this.#schedules[index + 1]?.[end] ?? time);
       const first = Math.floor(since / gapMs) + 1;
       return Array.from({ length: Math.floor(last / gapMs) - first + 1 }, (_, count) => (first + count) * gapMs);
     });
