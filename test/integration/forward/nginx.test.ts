@@ -50,7 +50,7 @@ describe('a rolling deployment of all three servers fails no request', () => {
     ['Hono over TLS, the server closed first', { framework: 'Hono', closesFirst: 'the server', tls }],
   ])('%s', async ([, settings]) => {
     const fleet = await start(settings);
-    fleet.client.startLoad();
+    fleet.startLoadWithinCapacity();
     await fleet.untilServing();
     const old = new Set(fleet.servers);
     while (old.size > 0) {

@@ -16,6 +16,8 @@ export interface Outcome extends Interval {
   readonly body?: string;
 }
 
+export const PER_SECOND = 20;
+
 export class Client {
   /** In the order of their answers. */
   readonly outcomes: Outcome[] = [];
@@ -40,9 +42,11 @@ export class Client {
     return sent;
   }
 
-  /** Sends at a fixed rate, without waiting for answers. */
-  startLoad(perSecond = 20): void {
-    this.#load = setInterval(() => void this.send(), 1_000 / perSecond);
+  /** Sends at a fixed rate, without waiting for answers. @param hasRoom a request is left out while it returns false */
+  startLoad(perSecond = PER_SECOND, hasRoom: () => boolean = () => true): void {
+    this.#load = setInterval(() => {
+      if (hasRoom()) void this.send();
+    }, 1_000 / perSecond);
   }
 
   /** Resolves when every request has its outcome. */

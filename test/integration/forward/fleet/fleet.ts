@@ -11,11 +11,14 @@ import { describeExit } from '../../../../lib/local/process/subprocess.js';
 import { SupervisedProcess } from '../../../../lib/local/process/supervised-process.js';
 import { until } from '../../../support/until.js';
 import type { History } from './checker.js';
-import { Client } from './client.js';
+import { Client, PER_SECOND } from './client.js';
 import { Nginx } from './nginx.js';
 import type { Commit, Interval, ServerReport, ServerSettings, ServerTask } from './server-program.js';
 
 export const SERVER_PROGRAM = 'test/integration/forward/fleet/server-program.ts';
+
+/** Several times as many requests as run at once on a leader that keeps up with the load. */
+const MAX_RUNNING = 12;
 
 export interface FleetOptions extends ServerSettings {
   /** The path of {@link SERVER_PROGRAM}, or of its build. */
@@ -78,6 +81,14 @@ export class Fleet implements AsyncDisposable {
     await until(`a leader after term ${term}`, () => this.term > term);
   }
 
+  /**
+   * Starts a load that pauses while the leader has a backlog. Its saves are sent one at a time, so on an engine that needs
+   * over 50 ms for each, a fixed rate queues more work than any drain or hold covers. Held requests do not pause it.
+   */
+  startLoadWithinCapacity(): void {
+    this.client.startLoad(PER_SECOND, () => this.#countRunning() < MAX_RUNNING);
+  }
+
   /** Waits until requests that are sent from now on have succeeded, several for each server. Needs the load. */
   async untilServing(): Promise<void> {
     const now = hostMs();
@@ -130,6 +141,12 @@ export class Fleet implements AsyncDisposable {
       ...this.#started.map(({ process }) => process.end()),
     ]);
     rmSync(this.folder, { recursive: true, force: true });
+  }
+
+  /** The requests whose handler has started, and that have no outcome yet. */
+  #countRunning(): number {
+    const answered = new Set(this.client.outcomes.map(({ id }) => id));
+    return this.starts().filter((id) => !answered.has(id)).length;
   }
 
   async #balance(servers: readonly Server[]): Promise<void> {
