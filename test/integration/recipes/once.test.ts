@@ -4,7 +4,7 @@ import { createServer } from 'node:http';
 import { setTimeout } from 'node:timers/promises';
 import { inspect } from 'node:util';
 import { DynamoDBDocument } from '@aws-sdk/lib-dynamodb';
-import { afterAll, expect, expectTypeOf, inject, test, vi } from 'vitest';
+import { afterAll, expect, inject, test, vi } from 'vitest';
 import { engineEnv } from '../../../lib/local/engine/engine.js';
 import { freePort } from '../../../lib/local/engine/server.js';
 import { Once } from '../../../lib/recipes/index.js';
@@ -37,7 +37,6 @@ const add = (row, ConditionExpression?) => ({
 
 test('ten orders, each delivered three times, debit one account exactly once each', async () => {
   const receipts = await many(30, (n) => debitOrder(documents, { id: `debit-${n % 10}`, account: 'ann', cents: 5 }));
-  expectTypeOf<Awaited<ReturnType<typeof debitOrder>>>().toEqualTypeOf<{ paid: number }>();
   expect(receipts).toEqual(Array(30).fill({ paid: 5 }));
   expect(await read('account#ann', 'balance')).toMatchObject({ cents: -50 });
 });

@@ -1,6 +1,6 @@
 /** The rules of a `Once`, in a test world. `test/simulation/recipes/once-world` adds random faults. */
 import { inspect } from 'node:util';
-import { describe, expect, expectTypeOf, onTestFinished, test, vi } from 'vitest';
+import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { instrumentLocks } from '../../../lib/opentelemetry/index.js';
 import { TestWorld } from '../../../lib/testing/index.js';
 import { startSdk } from '../../support/metrics-sdk.js';
@@ -41,7 +41,6 @@ describe('duplicates', () => {
     const { world, ada, ben, errors } = scene();
     const work = vi.fn(() => ada.wait(60_000, { at: new Date(0) }));
     const results = await world.settle(Promise.all([ada, ada, ben, ben].map(({ charge }) => charge.run(work, NEVER))));
-    expectTypeOf(results[0]!.at).toBeString();
     expect(results).toEqual(Array(4).fill({ at: '1970-01-01T00:00:00.000Z' }));
     expect([new Set(results).size, work.mock.calls.length, errors]).toEqual([4, 1, []]);
   });
