@@ -48,6 +48,7 @@ const tier = (
       'test/support/quiet.ts',
       'test/support/shared-process.ts',
       'test/support/no-internal-errors.ts',
+      'test/support/no-unused-faults.ts',
       ...setupFiles,
     ],
     // Files share a process, so that slow imports are loaded once.

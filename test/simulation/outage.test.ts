@@ -3,6 +3,7 @@ import { expect } from 'vitest';
 import { Election, type TenureError } from '../../lib/index.js';
 import { Barrier, Configuration, Mutex, ReadWriteLock, Semaphore } from '../../lib/recipes/index.js';
 import { Cluster } from '../../lib/tasks/cluster/index.js';
+import { optional } from '../support/required-faults.js';
 import { type Scene, untilAborted } from '../support/scene.js';
 import { sleep } from '../support/until.js';
 import { test } from '../support/virtual-scene.js';
@@ -79,7 +80,9 @@ test.for(rows)('%s, when the fault is %s', async ([name, kind], { scene }) => {
       const given = await setUp(scene, `x-${startMs}-${waitMs}`);
       const shutDown = await CASES[name]!(given);
       await sleep(startMs);
-      given.proxy.on(() => ({ kind }));
+      const fail = () => ({ kind });
+      // A shutdown that follows at once may have nothing to send.
+      given.proxy.on(waitMs === 0 ? optional(fail) : fail);
       await sleep(waitMs);
       if (waitMs > 0) expect(given.errors.map(({ message }) => message).join()).toMatch(FAULTS[kind]);
       const began = performance.now(); // virtual time

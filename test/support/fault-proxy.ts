@@ -2,13 +2,15 @@
  * An HTTP proxy that injects faults between an SDK client and an engine. It reads each request in full, then forwards,
  * holds, drops, duplicates or rejects it according to the test's rules.
  *
- * Requests and headers are forwarded unchanged. {@link FaultProxy.log} records the fault of each.
+ * Requests and headers are forwarded unchanged. {@link FaultProxy.log} records the fault of each. A fault that meets no
+ * request fails the test (`required-faults.ts`).
  */
 import { setMaxListeners } from 'node:events';
 import { Agent, createServer, type IncomingMessage, request, type Server, type ServerResponse } from 'node:http';
 import type { AddressInfo, Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { applyFault, type Exchange, errorReply, type Fault, type Partition, type Reply } from './faults.js';
+import { required, requireFault } from './required-faults.js';
 
 export interface SeenRequest {
   /** The sequence number, from 1. */
@@ -75,10 +77,18 @@ export function faultInjector({ resetAll, wait }: Pick<Exchange, 'resetAll' | 'w
   const oneOffs: ((request: SeenRequest) => Injection | undefined)[] = [];
   const requests: Record<string, number> = {};
   const log: LoggedRequest[] = [];
-  let partitioned = false;
+  /** The requests that have been neither answered nor reset. */
+  const waiting = new Set<SeenRequest>();
+  /** Set during a partition. */
+  let onPartitioned: (() => void) | undefined;
+
+  const resetWaiting = (): void => {
+    waiting.clear();
+    resetAll();
+  };
 
   const choose = (seen: SeenRequest): Injection => {
-    if (partitioned) return { fault: { kind: 'partition' } };
+    if (onPartitioned !== undefined) return { fault: { kind: 'partition' }, injected: onPartitioned };
     for (const match of oneOffs) {
       const injection = match(seen);
       if (injection) return injection;
@@ -102,10 +112,21 @@ export function faultInjector({ resetAll, wait }: Pick<Exchange, 'resetAll' | 'w
       statuses.push(reply.status);
       return reply;
     };
-    const handled = applyFault({ ...wire, forward, resetAll, wait, injected }, fault).catch((error) => {
-      if (!stopping.aborted) entry.error = error;
+    const answer = (reply: Reply): void => {
+      waiting.delete(seen);
+      wire.answer(reply);
+    };
+    const reset = (): void => {
+      waiting.delete(seen);
       wire.reset();
-    });
+    };
+    waiting.add(seen);
+    const handled = applyFault({ forward, answer, reset, resetAll: resetWaiting, wait, injected }, fault).catch(
+      (error) => {
+        if (!stopping.aborted) entry.error = error;
+        reset();
+      },
+    );
     const entry: LoggedRequest = { ...seen, fault, at: performance.now(), landed: handled.then(() => statuses) };
     log.push(entry);
     entered?.(entry);
@@ -114,14 +135,15 @@ export function faultInjector({ resetAll, wait }: Pick<Exchange, 'resetAll' | 'w
   const controls: Omit<FaultProxy, 'endpoint' | 'stop'> = {
     requests,
     log,
-    on: (rule) => addTo(rules, rule),
+    on: (rule) => addTo(rules, required(rule)),
     next: (matches, fault, { times = 1 } = {}) => {
       let left = times;
       let remaining = times;
       const entries: LoggedRequest[] = [];
       const { promise: happened, resolve } = Promise.withResolvers<void>();
+      const isHit = required(matches);
       const cancel = addTo(oneOffs, (seen) => {
-        if (!matches(seen)) return undefined;
+        if (!isHit(seen)) return undefined;
         if (--left === 0) cancel();
         const injected = () => {
           if (--remaining === 0) resolve();
@@ -132,8 +154,9 @@ export function faultInjector({ resetAll, wait }: Pick<Exchange, 'resetAll' | 'w
       return { happened, landed, cancel };
     },
     partition: (on) => {
-      partitioned = on;
-      if (on) resetAll();
+      onPartitioned = on ? (onPartitioned ?? requireFault('a partition')) : undefined;
+      if (waiting.size > 0) onPartitioned?.();
+      if (on) resetWaiting();
     },
   };
   return { controls, serve };

@@ -8,6 +8,7 @@ import { type Scene, TIMINGS } from './scene.js';
 export interface Refusable {
   /** A new client. By default it has keys that no other client has used. */
   client(credentials?: DynamoDBClientConfig['credentials']): DynamoDBClient;
+  /** Replaces the earlier period, so 0 ends it. */
   refuseFor(ms: number): void;
   /** How many requests have arrived, including refused ones. */
   requests(): number;
@@ -15,8 +16,7 @@ export interface Refusable {
 
 export async function refusable(scene: Scene, name = 'ExpiredTokenException'): Promise<Refusable> {
   const proxy = await scene.proxy();
-  let refusedUntil = Number.NEGATIVE_INFINITY;
-  proxy.on(() => (performance.now() < refusedUntil ? { kind: 'refuse', name } : undefined));
+  let accept = (): void => {};
   return {
     client(credentials = { accessKeyId: 'id', secretAccessKey: randomUUID() }) {
       const config = { ...leaseClientConfig(TIMINGS.requestTimeoutMs), credentials };
@@ -26,7 +26,10 @@ export async function refusable(scene: Scene, name = 'ExpiredTokenException'): P
     },
     requests: () => Object.values(proxy.requests).reduce((sum, count) => sum + count, 0),
     refuseFor(ms) {
-      refusedUntil = performance.now() + ms;
+      accept();
+      if (ms === 0) return;
+      const refusedUntil = performance.now() + ms;
+      accept = proxy.on(() => (performance.now() < refusedUntil ? { kind: 'refuse', name } : undefined));
     },
   };
 }

@@ -14,6 +14,7 @@ import type { SimulatedHost } from '../../lib/simulation/kernel/machine.js';
 import type { Scheduler } from '../../lib/simulation/kernel/scheduler.js';
 import { readUnitsOfBytes, writeUnitsOfBytes } from './capacity-units.js';
 import { Throughput } from './dynamo-rules/throughput.js';
+import { NO_FAULT, required } from './required-faults.js';
 
 /** An item's keys and attribute names. */
 const ITEM_BYTES = 100;
@@ -45,13 +46,13 @@ export const emptyBill = () => ({
   readUnits: 0,
 });
 
+type Throttling = (of: 'log' | 'snapshot') => boolean | undefined;
+
 export class VirtualCellTable {
   bill = emptyBill();
-  /** While true, every request to the log fails. */
-  isDown = false;
-  /** Throttles a write for another reason than the cell's own load. */
-  throttles: (of: 'log' | 'snapshot') => boolean = () => false;
   readonly log: MemoryLogStore;
+  #fails: () => boolean | undefined = NO_FAULT;
+  #throttles: Throttling = NO_FAULT;
   readonly #snapshots = new MemorySnapshots();
   /** The units of each chunk, by the slot of its snapshot. */
   readonly #chunks = new Map<number, number[]>();
@@ -64,6 +65,16 @@ export class VirtualCellTable {
   ) {
     this.log = new MemoryLogStore(options.ring ?? Number.MAX_SAFE_INTEGER);
     this.#throughput = new Throughput(() => world.now, { writes: options.provisioned });
+  }
+
+  /** While true, every request to the log fails. */
+  set isDown(isDown: boolean) {
+    this.#fails = isDown ? required(() => isDown) : NO_FAULT;
+  }
+
+  /** Throttles a write for another reason than the cell's own load. */
+  set throttles(rule: Throttling) {
+    this.#throttles = required(rule);
   }
 
   storesOf(host: SimulatedHost): Pick<CellEffects, 'log' | 'snapshots' | 'audit'> {
@@ -177,7 +188,7 @@ export class VirtualCellTable {
       world.after(halfWay(), () => {
         const answer = (run: () => void) => world.after(halfWay(), () => host.run(run));
         try {
-          if (this.isDown) throw new TenureError('RequestFailed', 'The table is down.');
+          if (this.#fails()) throw new TenureError('RequestFailed', 'The table is down.');
           this.#inspectAfterSilence(host);
           const result = serve();
           answer(() => resolve(result));
@@ -198,7 +209,7 @@ export class VirtualCellTable {
   }
 
   #admit(of: 'log' | 'snapshot'): void {
-    if (this.#throughput.admits(drawOf(of)) && !this.throttles(of)) return;
+    if (this.#throughput.admits(drawOf(of)) && !this.#throttles(of)) return;
     this.bill.throttled += 1;
     throw classifyError('A write', Object.assign(new Error('Rate exceeded'), { name: 'ThrottlingException' }));
   }

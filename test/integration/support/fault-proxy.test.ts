@@ -10,6 +10,7 @@ import {
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import { type Engine, engineClient, startEngine } from '../../../lib/local/engine/engine.js';
 import { type FaultProxy, type SeenRequest, startProxy } from '../../support/fault-proxy.js';
+import { optional } from '../../support/required-faults.js';
 import { until } from '../../support/until.js';
 
 const TableName = 'faults';
@@ -323,7 +324,7 @@ describe('rules', () => {
   test('one-offs go first, strike as often as asked, and can be taken back', async () => {
     proxy.on(() => ({ kind: 'throttle' }));
     const oneOff = proxy.next(anyUpdate, { kind: 'error500', applied: false }, { times: 2 });
-    const never = proxy.next(anyUpdate, { kind: 'hang' });
+    const never = proxy.next(optional(anyUpdate), { kind: 'hang' });
     never.cancel();
     const client = through(ONE_ATTEMPT);
     const names: unknown[] = [];

@@ -2,6 +2,8 @@
 import { describe, expect, test } from 'vitest';
 import { sleep } from '../../../lib/base/clock.js';
 import { anySet } from '../../../lib/base/latch.js';
+import type { RequestKind } from '../../../lib/simulation/kernel/network.js';
+import { optional, required } from '../../support/required-faults.js';
 import { DirectedWorld, LEASE_MS } from '../../support/simulation/election/directed.js';
 
 const ROUND_TRIP_MS = 10;
@@ -10,7 +12,7 @@ const DISTANT = { landsAfterMs: ROUND_TRIP_MS / 2, answers: true, answersAfterMs
 
 function host(on: DirectedWorld, id: string, stopMs = 0) {
   const node = on.node(id);
-  node.store.script = () => DISTANT;
+  node.store.script = optional(() => DISTANT);
   const seen = { startedAt: Number.NaN, stoppedAt: Number.NaN, requests: [] as string[], challenges: 0 };
   node.election.on('request', ({ operation }) => seen.requests.push(operation));
   node.election.on('challenged', () => {
@@ -86,11 +88,14 @@ test('the notice is no challenger, for the leader or for anyone else', async () 
   expect(on.table.record?.challenger).toBeUndefined();
 });
 
-test('a notice that is lost does not delay the close', async () => {
-  const { old, gapMs } = await pair(0, 100);
-  old.store.script = (kind) => (kind === 'challenge' ? { answers: false } : DISTANT);
+test.each([100, 2_300])('a notice that is lost does not delay a close %i ms after a heartbeat', async (afterMs) => {
+  const { on, old, gapMs } = await pair(0, afterMs);
+  const closedAt = on.world.now;
+  const loseNotice = required((kind: RequestKind) => (kind === 'other' ? { answers: false } : undefined));
+  old.store.script = (kind) => loseNotice(kind) ?? DISTANT;
   void old.election.close();
   expect(await gapMs()).toBeLessThan(100);
+  expect(old.seen.stoppedAt - closedAt, 'the work stops at the next heartbeat').toBeLessThan(RENEW_MS - afterMs + 100);
 });
 
 test('a leader that dies after its notice keeps its lease, and costs a standby a bounded number of reads', async () => {

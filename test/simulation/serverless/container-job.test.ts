@@ -2,6 +2,7 @@
 import { describe, expect, test, vi } from 'vitest';
 import { jobMetricsOf } from '../../../lib/serverless/jobs/metrics.js';
 import { HEALTHY } from '../../support/account/services/ecs-tasks.js';
+import { NO_FAULT } from '../../support/required-faults.js';
 import { CONTAINER_SCENARIOS } from '../../support/simulation/container/scenarios.js';
 import { MINUTE, TickedJob } from '../../support/simulation/container/ticked-job.js';
 
@@ -192,7 +193,7 @@ describe('a lack of capacity', () => {
     job.intercept = () => ({ status: body.failures ? 200 : 400, body });
     await job.tick(21);
     expect([await outcomesOf(job), job.failures.length]).toEqual([['running'], 20]);
-    job.intercept = (_, serve) => serve();
+    job.intercept = NO_FAULT;
     await job.tick(4);
     expect([await outcomesOf(job), job.tries]).toEqual([['done'], ['10:00#1']]);
   });
@@ -209,7 +210,7 @@ describe('a lack of capacity', () => {
     const job = jobWith({ failure: 'RESOURCE:CPU' }, DAILY);
     job.intercept = () => refusal('ThrottlingException');
     await job.tick(2);
-    job.intercept = (_, serve) => serve();
+    job.intercept = NO_FAULT;
     await job.tick(2);
     job.ecs.script = HEALTHY;
     return job;
@@ -262,10 +263,10 @@ describe('ECS', () => {
     const job = jobWith();
     for (const failing of ['RunTask', 'DescribeTasks']) {
       const reply = refusal(name, name === 'ServerException' ? 500 : 400);
-      job.intercept = (operation, serve) => (operation === failing ? reply : serve());
+      job.intercept = (operation) => (operation === failing ? reply : undefined);
       await job.tick(8);
     }
-    job.intercept = (_, serve) => serve();
+    job.intercept = NO_FAULT;
     await job.tick(1);
     expect([await outcomesOf(job), job.tries, job.failures.length]).toEqual([['done'], ['10:00#1'], 14]);
   });
@@ -274,7 +275,7 @@ describe('ECS', () => {
     const job = jobWith();
     job.intercept = () => refusal('AccessDeniedException');
     await job.tick(2);
-    job.intercept = (_, serve) => serve();
+    job.intercept = NO_FAULT;
     await job.tick(4);
     expect(await outcomesOf(job)).toEqual(['done']);
   });
@@ -282,7 +283,7 @@ describe('ECS', () => {
   test('is searched for the task of a lost reply, if the launch cannot be repeated', async () => {
     const job = jobWith({ runsMs: 5 * MINUTE }, { maxTries: 2 });
     job.intercept = (operation, serve) => {
-      if (operation !== 'RunTask') return serve();
+      if (operation !== 'RunTask') return undefined;
       return job.ecs.tasks.length > 0 ? refusal('AccessDeniedException') : { ...serve(), ...refusal('Lost', 502) };
     };
     await job.tick(9);
@@ -293,7 +294,7 @@ describe('ECS', () => {
     const job = jobWith({}, { cron: '0 10 * * *' });
     job.intercept = (_, serve) => ({ ...serve(), ...refusal('Lost', 502) });
     await job.tick(2);
-    job.intercept = (_, serve) => serve();
+    job.intercept = NO_FAULT;
     await job.world.pass(70 * MINUTE);
     await job.tick(2);
     expect([await outcomesOf(job), job.tries]).toEqual([['failed'], ['10:00#1']]);

@@ -11,6 +11,7 @@ import { type Answer, Caller } from '../../e2e/aws/lease-api/caller.js';
 import { type Line, Report } from '../../e2e/aws/report.js';
 import { ELECTION, onlyWhoMay, wholeLife } from '../../e2e/aws/scenarios/lease-api.js';
 import * as signed from '../../e2e/aws/signed.js';
+import { required } from '../required-faults.js';
 import type { TestTable } from '../table.js';
 
 type Signer = 'nobody' | 'forger' | 'worker' | 'other';
@@ -39,6 +40,7 @@ function signerOf(asked: Parameters<typeof signed.sign>[0]): Signer {
 
 function functionUrl({ client, tableName }: TestTable, fault: ApiFault): typeof signed.exchange {
   const { admits = ['worker'], routes = {} } = fault;
+  const replaced = Object.entries(routes).map(([end, route]) => ({ end, route: required(route) }));
   const { app } = leaseApi({ client, tableName, elections: [ELECTION], locks: [LOCK] });
   return async (_, asked) => {
     if (!admits.includes(signerOf(asked))) return { status: 403, text: '{"Message":"Forbidden"}' };
@@ -48,7 +50,7 @@ function functionUrl({ client, tableName }: TestTable, fault: ApiFault): typeof 
       return { status: response.status, body: (await response.json()) as Body };
     };
     const sent = asked.body === '' ? undefined : JSON.parse(asked.body);
-    const route = Object.entries(routes).find(([end]) => asked.path.endsWith(end))?.[1];
+    const route = replaced.find(({ end }) => asked.path.endsWith(end))?.route;
     const { status, body } = await (route ? route(sent, serve) : serve(sent));
     return { status, text: JSON.stringify(body) };
   };
@@ -61,7 +63,8 @@ export async function checkApi(table: TestTable, fault: ApiFault): Promise<Line[
     const update = { ...check!, ExpressionAttributeNames, UpdateExpression: 'REMOVE #absent' };
     return table.client.send(new UpdateItemCommand(update));
   };
-  const { url = `https://id.lambda-url.${signed.REGION}.on.aws/`, transact = evaluate } = fault;
+  const { url = `https://id.lambda-url.${signed.REGION}.on.aws/` } = fault;
+  const transact = fault.transact === undefined ? evaluate : required(fault.transact);
   using _exchange = vi.spyOn(signed, 'exchange').mockImplementation(functionUrl(table, fault));
   // With an endpoint, no request could go to the URL's own host.
   const account = { region: signed.REGION, endpoint: table.endpoint };

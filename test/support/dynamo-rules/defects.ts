@@ -5,8 +5,10 @@
 import { once } from 'node:events';
 import { Agent, createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
+import { isDeepStrictEqual } from 'node:util';
 import { forward, operationOf, readAll, send } from '../fault-proxy.js';
 import { errorReply, type Reply } from '../faults.js';
+import { isOptional, requireFault } from '../required-faults.js';
 
 // biome-ignore lint/suspicious/noExplicitAny: any request or response of DynamoDB
 type Json = any;
@@ -14,7 +16,24 @@ type Json = any;
 /** Answers a request. `pass` sends it on, or another input instead. */
 export type Defect = (op: string, input: Json, pass: (input?: Json) => Promise<Reply>) => Promise<Reply>;
 
-export async function startDefectiveEndpoint(target: string, defects: readonly Defect[]) {
+/** A defect has happened once it has changed a request or a reply. */
+function requiredDefect(defect: Defect): Defect {
+  if (isOptional(defect)) return defect;
+  const onFault = requireFault(`${defect}`);
+  return async (op, input, pass) => {
+    let passed: Reply | undefined;
+    const reply = await defect(op, input, async (sent = input) => {
+      if (!isDeepStrictEqual(sent, input)) onFault();
+      passed = await pass(sent);
+      return passed;
+    });
+    if (reply !== passed) onFault();
+    return reply;
+  };
+}
+
+export async function startDefectiveEndpoint(target: string, given: readonly Defect[]) {
+  const defects = given.map(requiredDefect);
   const agent = new Agent({ keepAlive: true });
   const server = createServer({ keepAliveTimeout: 0 }, async (incoming, outgoing) => {
     const op = operationOf(incoming);

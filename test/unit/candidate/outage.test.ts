@@ -11,6 +11,8 @@ import { SimulatedStore } from '../../../lib/simulation/election/store.js';
 import { Table } from '../../../lib/simulation/election/table.js';
 import { SimulatedHost } from '../../../lib/simulation/kernel/machine.js';
 import { Scheduler } from '../../../lib/simulation/kernel/scheduler.js';
+import { NO_FAULT } from '../../support/required-faults.js';
+import { requireScripts } from '../../support/simulation/election/directed.js';
 import { CALM } from '../../support/simulation/election/scenarios.js';
 
 const TIMINGS = [
@@ -37,6 +39,7 @@ async function outageOf(
   const machine = new SimulatedHost(world, 1, 0);
   const network = { world, table, settings: CALM, ceased: { faults: true }, injected: {} };
   const store = new SimulatedStore(network, machine, { sends: true, hears: true });
+  requireScripts(store);
   const election = new Election(
     { name: 'outage', tableName: 'none', id: 'a', ...timings },
     { store, clock: machine.clock, random: machine.random },
@@ -56,7 +59,7 @@ async function outageOf(
     return { answers: false, ...(breaksAfterMs !== undefined && { breaksAfterMs }) };
   };
   await world.runUntil(beginsAt + ms, () => {});
-  store.script = () => undefined;
+  store.script = NO_FAULT;
   await world.runUntil(beginsAt + ms + 2 * timings.leaseMs, () => {});
   return { lost, losses, landed, endings, endsAt: beginsAt + ms };
 }

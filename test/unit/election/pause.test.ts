@@ -5,6 +5,7 @@ import { type Leadership, wait } from '../../../lib/index.js';
 import { PAUSE_BUILD } from '../../../lib/lease/reasons.js';
 import { leaderOnly } from '../../../lib/serverless/index.js';
 import { isRaise, isRead, isWrite } from '../../support/requests.js';
+import { triggerAt } from '../../support/required-faults.js';
 import { type CandidateOptions, latch, type Scene, TIMINGS, untilAborted } from '../../support/scene.js';
 import { until } from '../../support/until.js';
 import { test } from '../../support/virtual-scene.js';
@@ -86,7 +87,7 @@ describe('a pause', () => {
   test('is not stored if its signal aborts while the fence is raised', async ({ scene }) => {
     const { terms } = await server(scene);
     const [via, stop] = [await scene.proxy(), new AbortController()];
-    via.on((request) => void (isRaise(request) && stop.abort()));
+    via.on(triggerAt(isRaise, () => stop.abort()));
     expect(await operator(scene, { via }).pause({ signal: stop.signal })).toBeUndefined();
     await until('the next term', () => terms.length === 2);
   });

@@ -20,7 +20,7 @@ import { joinCell } from '../../../../lib/cells/gateway/join.js';
 import type { Item } from '../../../../lib/dynamo/item.js';
 import { createTable } from '../../../../lib/dynamo/table.js';
 import { freePort } from '../../../../lib/local/engine/server.js';
-import { startProxy } from '../../../support/fault-proxy.js';
+import { type FaultProxy, startProxy } from '../../../support/fault-proxy.js';
 import { ignoreStalls } from '../../../support/ignore-stalls.js';
 import { freshTable, type TestTable } from '../../../support/table.js';
 import { until } from '../../../support/until.js';
@@ -50,6 +50,12 @@ async function drop({ client, tableName: TableName }: TestTable): Promise<void> 
 async function create({ client, tableName }: TestTable, items: readonly Item[] = []): Promise<void> {
   await createTable({ client, tableName, stream: false });
   for (const Item of items) await client.send(new PutItemCommand({ TableName: tableName, Item }));
+}
+
+/** Ends a gateway's partition once it has met a request. */
+async function reconnect({ proxy }: { readonly proxy: FaultProxy }): Promise<void> {
+  await until('a request in the partition', () => proxy.log.some(({ fault }) => fault?.kind === 'partition'));
+  proxy.partition(false);
 }
 
 /** A gateway behind its own proxy. */
@@ -126,7 +132,7 @@ test.each([
   behind.proxy.partition(true);
   await ahead.put(keys.at(-1)!);
   await drop(table);
-  behind.proxy.partition(false);
+  await reconnect(behind);
   for (const { reports } of [behind, ahead]) await until('the advice', () => reports.some((text) => KEEP.test(text)));
   void ahead.put('never');
   await create(table);
@@ -236,10 +242,10 @@ async function withLateGateway(table: TestTable, meanwhile: () => Promise<unknow
   await drop(table);
   await create(table);
   await meanwhile();
-  stale.proxy.partition(false);
+  await reconnect(stale);
   await saved(table);
-  return () => {
-    late.proxy.partition(false);
+  return async () => {
+    await reconnect(late);
     return saved(table, 2);
   };
 }
@@ -300,7 +306,7 @@ test.each([
   await drop(table);
   await create(table, items);
   await sleep(realClock, 2_000); // as long as DynamoDB takes at least
-  gateway.proxy.partition(false);
+  await reconnect(gateway);
   await saved(table);
   await gateway.stopped();
   const slots = (all: readonly Item[]) => all.filter(({ sk }) => sk!.S!.startsWith('slot#')).length;

@@ -11,6 +11,7 @@ import { createWorkTable } from '../../../../lib/tasks/workforce/tasks/work-tabl
 import { answers, type Defect, describedAs, startDefectiveEndpoint } from '../../../support/dynamo-rules/defects.js';
 import { type PolicyStatement, tableArn } from '../../../support/dynamo-rules/policy.js';
 import { type RuledRequest, type RulesOptions, startRulesProxy } from '../../../support/dynamo-rules/proxy.js';
+import { optional } from '../../../support/required-faults.js';
 import { tenure } from '../in-process.js';
 
 const seed = Number(process.env.TENURE_SEED ?? randomInt(2 ** 31));
@@ -59,7 +60,8 @@ export class Account {
   async endpoint({ defects = [], policy = ADMINISTRATOR, provisioned }: Conditions = {}): Promise<string> {
     const stream = { StreamEnabled: true, StreamViewType: 'NEW_AND_OLD_IMAGES' };
     const streamed = describedAs(() => ({ StreamSpecification: stream }));
-    const defective = await startDefectiveEndpoint(this.engine, [...defects, streamed, ...AS_ON_AWS]);
+    const settings = [streamed, ...AS_ON_AWS].map(optional);
+    const defective = await startDefectiveEndpoint(this.engine, [...defects, ...settings]);
     const onRequest = (request: RuledRequest) => void this.requests.push(request);
     const proxy = await startRulesProxy({ target: defective.endpoint, seed, policy, provisioned, onRequest });
     this.cleanups.push(proxy.stop, defective.stop);

@@ -1,6 +1,7 @@
 /** A cell on a table that throttles, under a budget, and a lap after large writes: in virtual time, with DynamoDB's billing. */
 import { beforeEach, describe, expect, test } from 'vitest';
 import { isSnapshotDue } from '../../../../lib/cells/cell/snapshot/schedule.js';
+import { NO_FAULT } from '../../../support/required-faults.js';
 import { setRoot, VirtualCell, type VirtualCellOptions } from '../../../support/virtual-cell.js';
 
 const SEED = Number(process.env.SIMULATION_SEED ?? 1);
@@ -123,7 +124,7 @@ test('a minute after the table has throttled for a while, the cell is as fast as
   const before = await writesIn(1_000);
   on.table.throttles = () => on.world.random.unit() < 0.5;
   await on.pass(10_000);
-  on.table.throttles = () => false;
+  on.table.throttles = NO_FAULT;
   await on.pass(45_000);
   expect((await writesIn(1_000)) / before).toBeGreaterThan(0.9);
 });
@@ -279,7 +280,7 @@ test('writes slow down as the ring fills up, so that a late snapshot costs no ga
   const client = on.client(on.gateways[0]!, small(on));
   await on.pass(20_000);
   expect([newest(on) > 900, hangUps(on), client.longestMs < 1_100]).toEqual([true, 0, true]);
-  on.table.throttles = () => false;
+  on.table.throttles = NO_FAULT;
   await passUntil(on, 15_000, () => newest(on) > 1_100);
   expect(hangUps(on)).toBe(0);
 });

@@ -11,6 +11,7 @@ import {
   type Workforce,
 } from '../../../../lib/tasks/workforce/index.js';
 import { reasonOf } from '../../../../lib/tasks/workforce/tasks/explain.js';
+import { NO_FAULT, optional } from '../../../support/required-faults.js';
 import { LEASE_MS } from '../../../support/simulation/tasks/cluster/table.js';
 import { type WorkerProcess, WorkforceSimulation } from '../../../support/simulation/tasks/workforce/simulation.js';
 
@@ -209,7 +210,7 @@ describe('an ordered group whose first task waits a day', () => {
     await sim.pass(4 * LEASE_MS);
     operator.script = (what) => (what === 'UpdateItemCommand group' ? { answers: false } : undefined);
     await expect(sim.answer(ACTIONS[how]!(world, 'x', IN_GROUP))).rejects.toMatchObject({ code: 'RequestFailed' });
-    operator.script = () => undefined;
+    operator.script = NO_FAULT;
     await sim.answer(ACTIONS[how]!(world, 'x', IN_GROUP).catch(() => {}));
     await sim.until('the next task starts', () => events.includes('next'), PROMPT_MS);
   });
@@ -239,10 +240,10 @@ describe('an ordered group whose first task waits a day', () => {
   async function costOfCancelling({ sim, operator, pool }: Operator, keys: readonly string[]): Promise<number> {
     await sim.pass(4 * LEASE_MS);
     let requests = 0;
-    operator.script = (what) => {
+    operator.script = optional((what) => {
       if (what.includes('Command')) requests += 1;
       return undefined;
-    };
+    });
     await sim.answer(Promise.all(keys.map((key) => pool.cancel(key))));
     return requests;
   }

@@ -1,5 +1,6 @@
 /** Workers do not race for the oldest tasks. The comparison with the last release has more shapes, and larger pools. */
 import { expect, test } from 'vitest';
+import { optional } from '../../../support/required-faults.js';
 import { LEASE_MS } from '../../../support/simulation/tasks/cluster/table.js';
 import { WorkforceSimulation } from '../../../support/simulation/tasks/workforce/simulation.js';
 
@@ -23,10 +24,10 @@ test('four workers drain a backlog of an hour with at most four requests a task'
   await sim.pass(LEASE_MS);
   let requests = 0;
   for (const worker of workers)
-    worker.script = (what) => {
+    worker.script = optional((what) => {
       if (what.includes('Command')) requests += 1;
       return undefined;
-    };
+    });
   await sim.answer(client.pool.resume());
   await sim.until('all have started', () => sim.runs.size === BATCHES * BATCH_SIZE);
   expect(requests / sim.runs.size).toBeLessThanOrEqual(4);

@@ -2,6 +2,7 @@
 import { BatchExecuteStatementCommand, type BatchStatementRequest, type QueryInput } from '@aws-sdk/client-dynamodb';
 import { expect, test } from 'vitest';
 import { isThrottled } from '../../../../lib/dynamo/failure.js';
+import { optional } from '../../../support/required-faults.js';
 import { LEASE_MS } from '../../../support/simulation/tasks/cluster/table.js';
 import { keysOfOneLane, OWNS, workforceOf } from '../../../support/simulation/tasks/workforce/setup.js';
 import {
@@ -153,7 +154,7 @@ test('a scatter gives up on a table that accepts nothing, and sends nothing afte
   const node = sim.addWorker('a');
   await expect(sim.answer(node.pool.scatter(plainTasks(500)))).rejects.toMatchObject({ code: 'RequestFailed' });
   const sent: string[] = [];
-  node.script = (what) => void sent.push(what);
+  node.script = optional((what) => void sent.push(what));
   await sim.pass(30_000);
   expect(sent.filter((what) => what.startsWith('BatchExecuteStatement'))).toEqual([]);
 });
@@ -187,10 +188,10 @@ test('running tasks in one lane do not enlarge the queries of other lanes', asyn
 test('many submitters to one ordered group do not livelock', async () => {
   const sim = new WorkforceSimulation(1);
   let transactions = 0;
-  const script = (what: string) => {
+  const script = optional((what: string) => {
     if (what.startsWith('TransactWriteItems')) transactions += 1;
     return undefined;
-  };
+  });
   const hands = [...'abcdefghijkl'].map((id) => sim.addWorker(id, { script }));
   const ofHand = () => plainTasks(10).map((task) => ({ ...task, group: 'g', ordered: true }));
   await sim.answer(Promise.all(hands.map(({ pool }) => pool.scatter(ofHand()))));
@@ -252,10 +253,10 @@ test("a crashed worker's task restarts within lease + 1.5 s", async () => {
 /** How often this worker reads the plan in this many seconds. */
 async function readsOfPlan(sim: WorkforceSimulation, node: WorkerProcess, seconds: number): Promise<number> {
   let reads = 0;
-  node.script = (what) => {
+  node.script = optional((what) => {
     if (what === 'GetItemCommand plan') reads += 1;
     return undefined;
-  };
+  });
   await sim.pass(seconds * 1_000);
   return reads;
 }

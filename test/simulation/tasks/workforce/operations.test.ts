@@ -2,6 +2,7 @@
 import { describe, expect, test } from 'vitest';
 import { sleep } from '../../../../lib/base/clock.js';
 import { PostponeError, type SubmitOptions, type Task } from '../../../../lib/tasks/workforce/index.js';
+import { optional } from '../../../support/required-faults.js';
 import { LEASE_MS } from '../../../support/simulation/tasks/cluster/table.js';
 import { type WorkerProcess, WorkforceSimulation } from '../../../support/simulation/tasks/workforce/simulation.js';
 
@@ -74,10 +75,12 @@ async function scene({ workers = 1, seed = 1 } = {}) {
  */
 function loseResponse(node: WorkerProcess, nth: number, landsAfterMs = 1): () => boolean {
   let writes = 0;
-  node.script = (what) =>
+  // The last run of `forEachWrite()` has no nth write, and that function requires the others.
+  node.script = optional((what) =>
     /^(Update|Put|Transact|BatchExecute)\w*Command/.test(what) && writes++ === nth
       ? { landsAfterMs, answers: false }
-      : undefined;
+      : undefined,
+  );
   return () => writes > nth;
 }
 

@@ -1,6 +1,7 @@
 /** The requests that an ordered list and the wait for a result take. */
 import { describe, expect, test } from 'vitest';
 import type { SubmitOptions } from '../../../../lib/tasks/workforce/index.js';
+import { optional } from '../../../support/required-faults.js';
 import { LEASE_MS } from '../../../support/simulation/tasks/cluster/table.js';
 import { workforceOf } from '../../../support/simulation/tasks/workforce/setup.js';
 import { WorkforceSimulation } from '../../../support/simulation/tasks/workforce/simulation.js';
@@ -74,10 +75,10 @@ describe('a result from a worker of the same pool object', () => {
     const [sim, a] = await workforceOf(1, { concurrency: 1 });
     const { pool } = a!;
     let reads = 0;
-    a!.script = (what) => {
+    a!.script = optional((what) => {
       if (what.startsWith('BatchGetItem')) reads += 1;
       return undefined;
-    };
+    });
     const gather = async () => {
       const keys = await pool.scatter(Array(20).fill({ payload: { isPlain: true }, group: 'g', ordered: true }));
       let results = 0;

@@ -6,6 +6,7 @@ import type { Ecs, EcsReply } from '../../../../lib/serverless/jobs/container/ec
 import { ecsContainers } from '../../../../lib/serverless/jobs/container/ecs-containers.js';
 import { type TestCandidate, TestWorld } from '../../../../lib/testing/index.js';
 import { EcsTasks } from '../../account/services/ecs-tasks.js';
+import { NO_FAULT, required } from '../../required-faults.js';
 
 export const MINUTE = 60_000;
 /** The wall clock at the start of a test world. */
@@ -15,6 +16,9 @@ const START = Date.parse('2030-01-07T09:59:05Z');
 const MAX_WAIT_MS = 45_000;
 const SIGNATURE_MS = 15 * MINUTE;
 const LATENCY_MS = 20;
+
+/** Returns a reply in place of that of ECS, or nothing. A replaced request is carried out only if this calls `serve`. */
+type Intercept = (operation: string, serve: () => EcsReply) => EcsReply | undefined;
 
 export class TickedJob {
   readonly world = new TestWorld();
@@ -31,10 +35,13 @@ export class TickedJob {
   };
   /** Called after each reply of the table, and before and after ECS serves a request. */
   between: (host: TestCandidate) => void = () => {};
-  /** Replaces the reply of ECS. A request is carried out only if this calls `serve`. */
-  intercept: (operation: string, serve: () => EcsReply) => EcsReply = (_, serve) => serve();
+  #intercept: Intercept = NO_FAULT;
 
   constructor(public options: JobOptions) {}
+
+  set intercept(rule: Intercept) {
+    this.#intercept = required(rule);
+  }
 
   get now(): number {
     return START + this.world.nowMs;
@@ -92,7 +99,8 @@ export class TickedJob {
       this.between(host);
       await host.wait(LATENCY_MS);
       if (this.now - signedAt > SIGNATURE_MS) return { status: 400, body: { __type: 'InvalidSignatureException' } };
-      const reply = this.intercept(operation, () => this.ecs.serve(operation, JSON.parse(JSON.stringify(input))));
+      const serve = () => this.ecs.serve(operation, JSON.parse(JSON.stringify(input)));
+      const reply = this.#intercept(operation, serve) ?? serve();
       this.between(host);
       await host.wait(LATENCY_MS);
       return reply;

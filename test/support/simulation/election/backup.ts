@@ -6,6 +6,7 @@ import type { Timings } from '../../../../lib/lease/timing.js';
 import type { CandidateNode } from '../../../../lib/simulation/election/node.js';
 import type { Simulation } from '../../../../lib/simulation/election/simulation.js';
 import { SimulatedStore } from '../../../../lib/simulation/election/store.js';
+import { requireScripts } from './directed.js';
 
 export class SimulatedBackup implements Backup {
   readonly store: SimulatedStore;
@@ -18,6 +19,7 @@ export class SimulatedBackup implements Backup {
     private readonly node: CandidateNode,
   ) {
     this.store = new SimulatedStore(simulation, node.machine.copy(), node.link);
+    requireScripts(this.store);
     this.#followedMono = node.machine.clock.now().mono;
   }
 

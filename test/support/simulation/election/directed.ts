@@ -16,6 +16,7 @@ import { Table } from '../../../../lib/simulation/election/table.js';
 import { TrafficChecker } from '../../../../lib/simulation/election/traffic.js';
 import { SimulatedHost } from '../../../../lib/simulation/kernel/machine.js';
 import { Scheduler } from '../../../../lib/simulation/kernel/scheduler.js';
+import { NO_FAULT, required } from '../../required-faults.js';
 
 export interface Scenario {
   readonly title: string;
@@ -28,6 +29,24 @@ export const CALM = faultFree(LEASE_MS);
 
 /** The work stops as soon as its signal aborts, and not after a step of random length. */
 export const PROMPT: Settings = { ...CALM, paceMs: 2 * LEASE_MS };
+
+/** Makes each script that the store is given from now on a required fault. */
+export function requireScripts(store: SimulatedStore): void {
+  let current: SimulatedStore['script'] = NO_FAULT;
+  store.script = (kind) => current(kind);
+  Object.defineProperty(store, 'script', {
+    set(script: SimulatedStore['script']): void {
+      current = required(script);
+    },
+  });
+}
+
+/** Like `makeNode()`, but its scripts are required faults. */
+export function directedNode(...parameters: Parameters<typeof makeNode>): CandidateNode {
+  const node = makeNode(...parameters);
+  requireScripts(node.store);
+  return node;
+}
 
 /** A simulation with a table and no candidates. */
 export class DirectedWorld {
@@ -51,7 +70,7 @@ export class DirectedWorld {
   };
 
   node(id: string, post = this.simulation.post, settings: Partial<Settings> = {}): CandidateNode {
-    const node = makeNode({ ...this.simulation, post, settings: { ...CALM, ...settings } }, id, 0);
+    const node = directedNode({ ...this.simulation, post, settings: { ...CALM, ...settings } }, id, 0);
     this.#nodes.push(node);
     return node;
   }
@@ -66,7 +85,7 @@ export class DirectedWorld {
   /** A candidate that listens for datagrams. */
   listener(id: string, settings: Settings = CALM): CandidateNode {
     const simulation = { ...this.simulation, settings: { ...settings, wakes: true } };
-    const node = makeNode(simulation, id, 0);
+    const node = directedNode(simulation, id, 0);
     this.#nodes.push(node);
     run(simulation, node);
     return node;
@@ -75,8 +94,9 @@ export class DirectedWorld {
   /** A candidate and its clone, in lockstep until `release` is called. */
   copied(id: string): { original: CandidateNode; copy: CandidateNode; release: () => void } {
     const lockstep = new Lockstep();
-    const original = makeNode(this.simulation, id, 0, undefined, lockstep);
+    const original = directedNode(this.simulation, id, 0, undefined, lockstep);
     const copy = copyOf(this.simulation, original, 0);
+    requireScripts(copy.store);
     this.#nodes.push(original, copy);
     for (const node of [original, copy]) run(this.simulation, node);
     return { original, copy, release: () => release(this.simulation, original, copy) };

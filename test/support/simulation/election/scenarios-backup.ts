@@ -2,6 +2,7 @@
 import { SeededRandom } from '../../../../lib/base/seeded-random.js';
 import type { CandidateNode } from '../../../../lib/simulation/election/node.js';
 import type { ScriptedFault } from '../../../../lib/simulation/kernel/network.js';
+import { NO_FAULT, optional, triggerAt } from '../../required-faults.js';
 import { SimulatedBackup } from './backup.js';
 import { type DirectedWorld, LEASE_MS, scenario } from './directed.js';
 
@@ -54,14 +55,14 @@ function randomFate(random: SeededRandom): ScriptedFault | undefined {
 async function randomTerm(on: DirectedWorld, nodes: CandidateNode[], random: SeededRandom): Promise<void> {
   const { leader, leadership, ownership, backup } = await backedUp(on, ...nodes);
   const leases = (most: number) => random.between(0, most) * LEASE_MS;
-  leader.store.script = () => randomFate(random);
+  leader.store.script = optional(() => randomFate(random));
   let partitionedUntil = 0;
-  backup.store.script = () => {
+  backup.store.script = optional(() => {
     if (on.world.now < partitionedUntil) return LOST;
     const duplicate = () => void on.table.extend(ownership, 0);
     if (random.withProbability(0.2)) on.world.afterInertly(leases(2), duplicate);
     return randomFate(random);
-  };
+  });
   const incident = random.pick(['revoke', 'partition', 'release to the standby', 'release']);
   on.world.after(leases(4), () => {
     const seen = on.table.record!;
@@ -79,10 +80,10 @@ async function randomTerm(on: DirectedWorld, nodes: CandidateNode[], random: See
     leader.machine.thaw();
     await on.pass(leases(0.4));
   }
-  leader.store.script = () => LOST;
-  backup.store.script = () => LOST;
+  // A random fault may have ended the term already.
+  for (const { store } of [leader, backup]) store.script = optional(() => LOST);
   await on.until('the term ends', () => leadership.remainingMs() === 0);
-  leader.store.script = () => undefined;
+  leader.store.script = NO_FAULT;
   await on.until('another term begins', () => on.table.record!.term > ownership.term);
 }
 
@@ -92,10 +93,10 @@ export const BACKUP = [
     await on.pass(20 * LEASE_MS);
     backup.stop(); // the holder's counter is far behind, and it must catch up by itself
     let renewals = 0;
-    a.store.script = (kind) => {
+    a.store.script = optional((kind) => {
       if (kind === 'renew') renewals += 1;
       return undefined;
-    };
+    });
     const { mark } = on.table.record!;
     a.machine.thaw();
     await on.until('L4: a renews', () => on.table.record!.mark !== mark, LEASE_MS / 2);
@@ -117,7 +118,7 @@ export const BACKUP = [
     const { a, b, backup } = await blocked(on);
     backup.store.script = () => LOST;
     await on.until('b leads', on.leads(b));
-    backup.store.script = () => undefined;
+    backup.store.script = NO_FAULT;
     await on.pass(LEASE_MS / 2);
     a.machine.thaw();
     await on.pass(LEASE_MS);
@@ -129,10 +130,10 @@ export const BACKUP = [
     backup.store.script = () => LOST;
     await on.pass(0.7 * LEASE_MS);
     // Only the first renewal arrives. It has the counter that the backup wrote long before.
-    a.store.script = (kind) => {
-      if (kind === 'renew') a.store.script = () => LOST;
-      return undefined;
+    const loseTheRest = (): void => {
+      a.store.script = () => LOST;
     };
+    a.store.script = triggerAt((kind) => kind === 'renew', loseTheRest);
     a.machine.thaw();
     await on.until('b leads', on.leads(b));
     await on.pass(LEASE_MS);

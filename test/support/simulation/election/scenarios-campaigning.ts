@@ -3,10 +3,11 @@
 import { anySet, Latch } from '../../../../lib/base/latch.js';
 import { resolveTimings } from '../../../../lib/lease/timing.js';
 import type { Order } from '../../../../lib/names/succession.js';
-import { makeNode, run } from '../../../../lib/simulation/election/candidates.js';
+import { run } from '../../../../lib/simulation/election/candidates.js';
 import type { CandidateNode } from '../../../../lib/simulation/election/node.js';
 import { DRIFT, type Settings } from '../../../../lib/simulation/election/settings.js';
-import { CALM, type DirectedWorld, LEASE_MS, scenario } from './directed.js';
+import { triggerAt } from '../../required-faults.js';
+import { CALM, type DirectedWorld, directedNode, LEASE_MS, scenario } from './directed.js';
 
 const { renewMs: RENEW_MS } = resolveTimings({ leaseMs: LEASE_MS });
 
@@ -35,7 +36,7 @@ const lineOf = (order: Order, expected: string) =>
     const settings: Settings = { ...CALM, succession: order, priorities: [0, 5, 10] };
     const nodes: CandidateNode[] = [];
     for (const [index, id] of ['c', 'a', 'd', 'b'].entries()) {
-      const node = makeNode({ ...on.simulation, settings }, id, index);
+      const node = directedNode({ ...on.simulation, settings }, id, index);
       run(on.simulation, node);
       nodes.push(node);
       await on.pass(5_000);
@@ -92,10 +93,10 @@ export const CAMPAIGNING = [
     void leader.election.close();
     await on.pass(1.5 * LEASE_MS);
     // The release lands just after a poll of b, which then waits for over a second.
-    first.store.script = (kind) => {
-      if (kind === 'read') on.world.after(3, () => stopped.set());
-      return undefined;
-    };
+    first.store.script = triggerAt(
+      (kind) => kind === 'read',
+      () => on.world.after(3, () => stopped.set()),
+    );
     await on.until('another leads', () => ![undefined, 'a'].includes(on.table.record?.holder));
     if (on.table.record?.holder !== first.id) on.checker.violated('a lower priority went first');
   }),

@@ -4,6 +4,7 @@ import { TenureError } from '../../../../lib/base/errors.js';
 import { RECORD } from '../../../../lib/lease/attributes.js';
 import { resolveTimings } from '../../../../lib/lease/timing.js';
 import { survivableMs } from '../../../../lib/simulation/election/incidents.js';
+import { NO_FAULT } from '../../required-faults.js';
 import { CALM, type DirectedWorld, LEASE_MS, scenario } from './directed.js';
 
 const { renewMs: RENEW_MS, requestTimeoutMs: REQUEST_TIMEOUT_MS } = resolveTimings({ leaseMs: LEASE_MS });
@@ -25,7 +26,7 @@ export const LEADING = [
       ['resign', 'other'].includes(kind) ? { landsAfterMs: 3 * LEASE_MS, answers: false } : undefined;
     a.stop.abort();
     await on.until('a has given up', () => a.election.state === 'idle', 3 * LEASE_MS);
-    a.store.script = () => undefined;
+    a.store.script = NO_FAULT;
     const standing = a.election.campaign().catch(() => undefined);
     await on.pass(LEASE_MS / 2);
     if (on.table.record?.term === term && on.leads(a)()) {
@@ -85,10 +86,10 @@ export const LEADING = [
       await on.pass(2 * RENEW_MS + (phase * RENEW_MS) / 24);
       // The table either fails at once or does not answer.
       on.table.outage = phase % 2 === 0;
-      a.store.script = () => (phase % 2 === 0 ? undefined : { answers: false });
+      a.store.script = phase % 2 === 0 ? NO_FAULT : () => ({ answers: false });
       await on.pass(isSurvivable);
       on.table.outage = false;
-      a.store.script = () => undefined;
+      a.store.script = NO_FAULT;
       await on.pass(LEASE_MS);
       if (on.table.record?.term !== 1 || !on.leads(a)())
         return on.checker.violated(`L4: outage ${phase} cost a its term`);

@@ -1,4 +1,6 @@
 /** Directed scenarios of a table that fails a share of the requests. Safety is checked after every event. */
+
+import { NO_FAULT } from '../../required-faults.js';
 import { PARTIAL_OUTAGES } from '../partial-faults.js';
 import { LEASE_MS, scenario } from './directed.js';
 
@@ -14,7 +16,7 @@ export const PARTIAL = PARTIAL_OUTAGES.map(({ title, share, hitsAll, script }) =
     if (share <= 0.5 && (on.table.record?.term !== 1 || !on.leads(a)()))
       on.checker.violated('L11: a partial outage cost a its term');
     if (!hitsAll) await on.until('L1: a healthy candidate takes over', hasLeader, 2 * LEASE_MS);
-    for (const { store } of candidates) store.script = () => undefined;
+    for (const { store } of candidates) store.script = NO_FAULT;
     await on.until('L5: there is a leader after the outage', hasLeader, 2 * LEASE_MS);
   }),
 );

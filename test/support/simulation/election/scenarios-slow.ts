@@ -1,6 +1,8 @@
 /** Directed scenarios of slow tables, slow shutdowns, long outages and queued writes. */
 
 import { TenureError } from '../../../../lib/base/errors.js';
+import type { RequestKind } from '../../../../lib/simulation/kernel/network.js';
+import { NO_FAULT, required } from '../../required-faults.js';
 import { type DirectedWorld, LEASE_MS, scenario } from './directed.js';
 
 /** A leader from `campaign()`, whose work ends only when the scenario resigns. */
@@ -30,7 +32,8 @@ export const SLOW = [
     on.candidate('b');
     // The first heartbeat lands at once and is answered late. Its hedges, and all later requests, are lost.
     const fates = [{ landsAfterMs: 1, answers: true, answersAfterMs: 0.4 * LEASE_MS }];
-    a.store.script = (kind) => (kind === 'renew' && fates.shift()) || { answers: false };
+    const answerLate = required((kind: RequestKind) => kind === 'renew' && fates.shift());
+    a.store.script = (kind) => answerLate(kind) || { answers: false };
     await on.pass(1.1 * LEASE_MS);
     if (!on.leads(a)()) on.checker.violated('L9: a late reply did not count');
     await on.pass(2 * LEASE_MS);
@@ -77,7 +80,7 @@ export const SLOW = [
     let tries = 0;
     a.store.script = () => ({ landsAfterMs: ++tries === 1 ? 1 : undefined, answers: false, breaksAfterMs: 2 });
     await on.until('the outage has lasted', () => tries > 500);
-    a.store.script = () => undefined;
+    a.store.script = NO_FAULT;
     await on.pass(1_000);
     if (on.table.record?.term !== 1 || !on.leads(a)()) on.checker.violated('L4: a forgot a nonce of unknown outcome');
   }),

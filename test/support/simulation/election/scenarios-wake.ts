@@ -6,6 +6,7 @@ import type { AcquireWrite, RenewWrite } from '../../../../lib/lease/store.js';
 import { SimulatedDatagrams } from '../../../../lib/simulation/election/datagrams.js';
 import type { CandidateNode } from '../../../../lib/simulation/election/node.js';
 import { SimulatedHost } from '../../../../lib/simulation/kernel/machine.js';
+import { NO_FAULT, triggerAt } from '../../required-faults.js';
 import { CALM, type DirectedWorld, LEASE_MS, PROMPT, scenario } from './directed.js';
 
 /** A leader and a standby on each other's roster, and a way to send any datagram to both. */
@@ -383,7 +384,7 @@ export const WAKING = [
     b.store.script = () => ({ landsAfterMs: 100, answers: true }); // so that the duplicate comes first
     await on.until('a hands over', () => on.table.record?.holder === 'b');
     on.table.renew(first!);
-    b.store.script = () => undefined;
+    b.store.script = NO_FAULT;
     if (on.table.record?.beat !== 1) on.checker.violated('the scenario has renewed nothing');
     await on.until('b leads', on.leads(b), LEASE_MS / 10);
     await on.pass(LEASE_MS);
@@ -394,10 +395,10 @@ export const WAKING = [
 
   scenario('the same, when the challenger has just read that it holds the lease', async (on) => {
     const { b, first } = await namedTooSoon(on);
-    b.store.script = (kind) => {
-      if (kind === 'renew' && on.table.record?.beat === 0) on.table.renew(first!);
-      return undefined;
-    };
+    b.store.script = triggerAt(
+      (kind) => kind === 'renew' && on.table.record?.beat === 0,
+      () => on.table.renew(first!),
+    );
     await on.until('b leads', on.leads(b));
     await on.pass(LEASE_MS);
     mustLeadOn(on, b);

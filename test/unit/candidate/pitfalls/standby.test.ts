@@ -164,6 +164,7 @@ describe('winning without holding the record', () => {
     await leadership.resign();
     await until('b has tried', () => proxy.log.some(isAcquire));
     proxy.partition(true);
+    await until('b has met the partition', () => proxy.log.some(({ fault }) => fault?.kind === 'partition'));
     const c = scene.candidate();
     const winner = await c.lead();
     expect(winner.term).toBe(2);

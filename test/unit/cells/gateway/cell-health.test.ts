@@ -2,6 +2,7 @@ import { expect, test } from 'vitest';
 import { TenureError } from '../../../../lib/base/errors.js';
 import { CellHealth } from '../../../../lib/cells/gateway/cell-health.js';
 import { TableMeter } from '../../../../lib/dynamo/table-meter.js';
+import { NO_FAULT } from '../../../support/required-faults.js';
 import { setRoot, VirtualCell } from '../../../support/virtual-cell.js';
 
 test('snapshots that are denied show in the metrics while writes still succeed, until one is written', async () => {
@@ -21,7 +22,7 @@ test('snapshots that are denied show in the metrics while writes still succeed, 
   await on.pass(2_000);
   expect(client.writes).toBe(1);
 
-  on.table.throttles = () => false;
+  on.table.throttles = NO_FAULT;
   await on.pass(10_000);
   health.figures();
   expect(health.figures()).toMatchObject({ SnapshotFailures: 0, RingUsage: expect.toSatisfy((usage) => usage < 50) });

@@ -12,6 +12,7 @@ import type { Slot } from '../../../../../lib/log/store.js';
 import type { Fault } from '../../../../../lib/simulation/election/faults.js';
 import { SimulatedHost } from '../../../../../lib/simulation/kernel/machine.js';
 import { type ScriptedFault, SimulatedConnection as Way } from '../../../../../lib/simulation/kernel/network.js';
+import { NO_FAULT, required } from '../../../required-faults.js';
 import { NetworkSimulation } from '../../network-simulation.js';
 import type { GatewayProcess } from './gateway-process.js';
 import type { LogChecker } from './log-checker.js';
@@ -92,7 +93,8 @@ export abstract class GatewaySimulation<
   }
 
   /** @param rate the speed of its clocks */
-  start(rate = 1, script: FaultScript = () => undefined): Gateway {
+  start(rate = 1, given: FaultScript = NO_FAULT): Gateway {
+    const script = required(given);
     const machine = new SimulatedHost(this.world, rate, 0);
     const gateway = this.newGateway(machine);
     this.gateways.push(gateway);

@@ -3,9 +3,10 @@
  * each bound of C19 that applies.
  */
 import { SeededRandom } from '../../../../../lib/base/seeded-random.js';
+import { optional, required } from '../../../required-faults.js';
 import { must, scenario } from '../../tasks/cluster/directed.js';
 import type { GatewayProcess } from './gateway-process.js';
-import { LEASE_MS } from './gateway-simulation.js';
+import { type FaultScript, LEASE_MS } from './gateway-simulation.js';
 import { type Holder, keepRenewing, type Protocol, type Simulation } from './partial-outage.js';
 
 const STEP_MS = 250;
@@ -18,6 +19,8 @@ const WRITES = ['put', 'save', 'present', 'trim', 'unblock', 'request repair'];
 const afterOneFailure = ({ lastsMs }: Holder) => DRIFT * lastsMs + RECOVERY_MS;
 
 type Access = 'reads' | 'writes';
+
+const accessOf = (request: string): Access => (WRITES.includes(request) ? 'writes' : 'reads');
 
 interface Replacements {
   readonly how: 'crash' | 'deploy';
@@ -46,7 +49,7 @@ interface DeadClient {
 class Deployment<On extends Simulation> {
   readonly on: On;
   readonly gateways: GatewayProcess[] = [];
-  readonly denied = new Map<number, Access>();
+  readonly denied = new Map<number, FaultScript>();
   crashedAt = Number.NEGATIVE_INFINITY;
   crashedId = 0;
   isCrashLoop = false;
@@ -72,8 +75,8 @@ class Deployment<On extends Simulation> {
   }
 
   start(position: number): GatewayProcess {
-    const isDenied = (what: string) => this.denied.get(position) === (WRITES.includes(what) ? 'writes' : 'reads');
-    return this.on.start(this.on.world.random.between(0.991, 1.009), (what) => (isDenied(what) ? 'denied' : undefined));
+    const script: FaultScript = optional((what) => this.denied.get(position)?.(what));
+    return this.on.start(this.on.world.random.between(0.991, 1.009), script);
   }
 
   async open(count: number): Promise<void> {
@@ -203,16 +206,17 @@ async function replacements<On extends Simulation>(deployment: Deployment<On>, f
 
 async function denial<On extends Simulation>(deployment: Deployment<On>, { denies, hits }: Denial): Promise<void> {
   const { on, gateways, denied } = deployment;
+  const denial: FaultScript = required((what) => (accessOf(what) === denies ? 'denied' : undefined));
   const isOut = ({ isolation }: GatewayProcess) => isolation!.isAlone || isolation!.isDeniedAlone;
   if (hits === 'all') {
-    for (const position of gateways.keys()) denied.set(position, denies);
+    for (const position of gateways.keys()) denied.set(position, denial);
     for (const end = on.world.now + 40_000; on.world.now < end; await deployment.pass(STEP_MS))
       if (denies === 'writes') must('no gateway is out of service while all are denied', !gateways.some(isOut));
     must('no gateway stays out of service while all are denied', !gateways.some(isOut));
   } else {
     const [gateway, other] = [gateways[hits]!, gateways[(hits + 1) % gateways.length]!];
     await deployment.addDead(afterOneFailure);
-    denied.set(hits, denies);
+    denied.set(hits, denial);
     await deployment.pass(30_000);
     // One that only forwards its writes needs no permission for them.
     if (denies === 'reads' || !gateway.cell!.isServing) {

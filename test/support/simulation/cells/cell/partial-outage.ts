@@ -1,5 +1,6 @@
 /** A table that fails a share of the requests of one gateway or of all, for any protocol. It checks C18 and C19. */
 import { SeededRandom } from '../../../../../lib/base/seeded-random.js';
+import { optional } from '../../../required-faults.js';
 import { PARTIAL_FAULTS } from '../../partial-faults.js';
 import { must, scenario } from '../../tasks/cluster/directed.js';
 import type { GatewayProcess } from './gateway-process.js';
@@ -119,11 +120,12 @@ async function partialOutage<On extends Simulation>(
     const isUnlucky = () =>
       streak === undefined ? world.random.withProbability(share) : ++requests % (streak + 1) !== 0;
     const fails = () => hits.includes(n) && isDown() && isUnlucky();
-    const gateway = on.start(1, (what) => {
+    const script: FaultScript = (what) => {
       if (fails()) return FAULTS[fault](world.random);
       if (LOG_REQUESTS.includes(what)) answeredAt[n] = world.now;
       return undefined;
-    });
+    };
+    const gateway = on.start(1, hits.includes(n) ? script : optional(script));
     gateways.push(gateway);
     await on.until('a gateway serves', () => gateway.cell?.isServing === true);
     await on.pass(STEP_MS);

@@ -1,6 +1,7 @@
 /** Scenarios of a gateway that cannot reach the table, and relays its requests through another. */
 import { SeededRandom } from '../../../../../lib/base/seeded-random.js';
 import type { Relay } from '../../../../../lib/cells/cell/peers/relay.js';
+import { optional, required } from '../../../required-faults.js';
 import { must, runFirstSeeds, scenario } from '../../tasks/cluster/scenarios.js';
 import { RATES, settled } from './chaos.js';
 import { answer, served, write, writeOn } from './directed.js';
@@ -28,7 +29,11 @@ export async function chaosWithRelays(seed: number): Promise<CellSimulation> {
   const on = new CellSimulation(seed, RATES, random.pick([40, 1_000]));
   const peers = on.connectPeers(random.pick([0, 0.02, 0.1]));
   let cut: number | undefined;
-  for (let n = 0; n < 3; n += 1) on.start(random.between(0.991, 1.009), () => (cut === n ? 'hangs' : undefined));
+  for (let n = 0; n < 3; n += 1)
+    on.start(
+      random.between(0.991, 1.009),
+      optional(() => (cut === n ? 'hangs' : undefined)),
+    );
   for (let n = 0; n < 5; n += 1) on.client(`c${n}`, random.pick([1, 2, 3]) * LEASE_MS, random.pick([50, 300]));
   for (let n = 0; n < 5; n += 1) {
     await on.pass(random.between(1, 5) * LEASE_MS);
@@ -50,7 +55,7 @@ const keepsItsClients = (role: string, n: number) =>
   scenario(`the ${role} keeps its clients while it alone cannot reach the table`, async () => {
     const { on, scripts, gateways } = await cellOf(2);
     const cut = gateways[n]!;
-    scripts.set(n, HANGS);
+    scripts.set(n, required(HANGS));
     await on.pass(4 * LEASE_MS);
     must('no gateway has disconnected its clients', gateways[0].hangUps + gateways[1].hangUps === 0);
     must('it says that it relays', cut.cell!.isRelaying && !gateways[1 - n]!.cell!.isRelaying);
@@ -79,7 +84,7 @@ export const RELAY_SCENARIOS = [
     const { on, scripts, gateways } = await cellOf(2);
     const relay = relayOf(gateways[1].cell!);
     for (let n = 0; n < 5; n += 1) {
-      scripts.set(1, HANGS);
+      scripts.set(1, required(HANGS));
       await on.pass(3 * LEASE_MS + 370 * n);
       must('it relays', relay.isRelaying);
       scripts.delete(1);
@@ -93,7 +98,7 @@ export const RELAY_SCENARIOS = [
     // The third gateway then writes to the table itself and tells nobody.
     peers.mute.add(other!);
     peers.deaf.add(other!);
-    scripts.set(0, HANGS);
+    scripts.set(0, required(HANGS));
     await on.pass(2 * LEASE_MS);
     for (let n = 1; n <= 20; n += 1) {
       const { index } = await answer(on, write(other!.cell!, `a.${n}`));
@@ -109,7 +114,7 @@ export const RELAY_SCENARIOS = [
     const [cut, ...others] = gateways;
     // These take a request to relay and ignore it.
     for (const { cell } of others.slice(0, 3)) ignoreRelays(cell!);
-    scripts.set(0, HANGS);
+    scripts.set(0, required(HANGS));
     await on.pass(2 * LEASE_MS);
     const serving = others.find(({ cell }) => relayOf(cell!).serves(cut.cell!.gateway));
     must('it has found a member that relays', serving !== undefined);
@@ -121,15 +126,15 @@ export const RELAY_SCENARIOS = [
   scenario('a follower that can neither reach the table nor relay gives up its clients', async () => {
     const { on, scripts, gateways } = await cellOf(2);
     ignoreRelays(gateways[0].cell!);
-    scripts.set(1, HANGS);
+    scripts.set(1, required(HANGS));
     await on.until('it stops serving', () => !gateways[1].cell!.isServing, 3 * LEASE_MS);
   }),
 
   scenario('a gateway that relays serves for no longer than a lease once no member reaches the table', async () => {
     const { on, scripts, gateways } = await cellOf(2);
-    scripts.set(0, HANGS);
+    scripts.set(0, required(HANGS));
     await on.pass(2 * LEASE_MS);
-    scripts.set(1, HANGS);
+    scripts.set(1, required(HANGS));
     await on.pass(LEASE_MS);
     must('neither serves', !gateways[0].cell!.isServing && !gateways[1].cell!.isServing);
     scripts.delete(1);
@@ -139,10 +144,11 @@ export const RELAY_SCENARIOS = [
   scenario('a gateway that is cut off in the middle of a snapshot leaves the snapshots to another', async () => {
     const { on, scripts, gateways } = await cellOf(2, 200);
     let isCut = false;
-    scripts.set(0, (what) => {
+    const hangFromSave: FaultScript = (what) => {
       isCut ||= what === 'save';
       return isCut ? 'hangs' : undefined;
-    });
+    };
+    scripts.set(0, required(hangFromSave));
     let leastRoom = Number.POSITIVE_INFINITY;
     for (let n = 1; n <= 500; n += 1) {
       await answer(on, write(gateways[0].cell!, `a.${n}`));

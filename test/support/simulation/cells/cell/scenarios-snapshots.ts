@@ -1,5 +1,6 @@
 /** Snapshots from a gateway's memory: deltas, and the checks that keep a wrong state out of the table. */
 import { CHECK_EVERY } from '../../../../../lib/cells/cell/snapshot/check.js';
+import { optional } from '../../../required-faults.js';
 import { must, scenario } from '../../tasks/cluster/scenarios.js';
 import { answer, served } from './directed.js';
 import type { Gateway } from './gateway.js';
@@ -10,7 +11,10 @@ const coldLine = (page: number) => `cold.${page} `.repeat(200);
 
 /** A gateway with pages that never change again, and a snapshot that has them. */
 async function withColdPages(on: CellSimulation, onRequest = (_: string) => {}): Promise<Gateway> {
-  const gateway = await served(on, (what) => void onRequest(what));
+  const gateway = await served(
+    on,
+    optional((what) => void onRequest(what)),
+  );
   for (let page = 0; page < 8; page += 1)
     await answer(on, (done) =>
       gateway.cell!.write(0, { do: 'write', page: `cold.${page}`, line: coldLine(page) }, done),

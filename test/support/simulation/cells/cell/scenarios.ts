@@ -3,6 +3,7 @@
  * returns the violation that it finds. Every mutant must fail one of them (`npm run mutants`).
  */
 
+import { triggerAt } from '../../../required-faults.js';
 import type { Scenario } from '../../election/directed.js';
 import { must, runFirstSeeds, scenario } from '../../tasks/cluster/scenarios.js';
 import { chaos, chaosWithNotifications } from './chaos.js';
@@ -166,12 +167,15 @@ const SCENARIOS = [
     for (let closesAt = 1; closesAt <= 12; closesAt += 1) {
       const on = new CellSimulation(1, {}, 16);
       let requests = Number.NEGATIVE_INFINITY;
-      const late: Gateway = await served(on, (what) => {
+      const isDue = (what: string): boolean => {
         if (what === 'load' && requests < 0) requests = 0;
         requests += 1;
-        if (requests === closesAt) late.close();
-        return undefined;
-      });
+        return requests === closesAt;
+      };
+      const late: Gateway = await served(
+        on,
+        triggerAt(isDue, () => late.close()),
+      );
       const other = await served(on);
       late.link.sends = false;
       const writer = writeOn(on, other, 'other');

@@ -1,5 +1,6 @@
 /** Directed scenarios for the timing of leases. The checker reports every lease that expires early. */
 import { must, scenario } from '../../tasks/cluster/directed.js';
+import { BlockedWrites } from '../cell/blocked-writes.js';
 import type { EtcdGateway } from './gateway.js';
 import { EtcdSimulation } from './simulation.js';
 
@@ -10,9 +11,8 @@ const exists = (on: EtcdSimulation): boolean => on.checker.model.leases.has(LEAS
 /** Two gateways, and a lease that the first has just granted. The writes of those in `blocked` fail. */
 async function withLease(ttl: number) {
   const on = new EtcdSimulation(1);
-  const blocked = new Set<number>();
-  const start = (n: number) =>
-    on.served((what) => (what === 'put' && blocked.has(n) ? { answers: false, breaksAfterMs: 20 } : undefined));
+  const blocked = new BlockedWrites();
+  const start = (n: number) => on.served(blocked.scriptOf(n));
   const [first, second] = [await start(0), await start(1)];
   await on.answer(on.at(first).grant(LEASE, ttl));
   return { on, first, second, blocked };

@@ -1,4 +1,6 @@
 /** The starting points of the registry's directed scenarios. */
+
+import { BlockedWrites } from '../cell/blocked-writes.js';
 import type { FaultScript } from '../cell/gateway-simulation.js';
 import { acquire, createSession, idIn, type SessionOptions } from './consul.js';
 import { RegistrySimulation } from './simulation.js';
@@ -6,9 +8,8 @@ import { RegistrySimulation } from './simulation.js';
 /** The second gateway follows the script. The writes of those in `blocked`, 0 or 1, fail. */
 export async function twoGateways(script?: FaultScript, ring?: number) {
   const on = new RegistrySimulation(1, {}, ring);
-  const blocked = new Set<number>();
-  const start = (n: number, otherwise?: FaultScript) =>
-    on.served((what) => (what === 'put' && blocked.has(n) ? { answers: false, breaksAfterMs: 20 } : otherwise?.(what)));
+  const blocked = new BlockedWrites();
+  const start = (n: number, otherwise?: FaultScript) => on.served(blocked.scriptOf(n, otherwise));
   return { on, first: await start(0), second: await start(1, script), blocked };
 }
 

@@ -1,4 +1,6 @@
 /** Scenarios of a table that fails a share of the requests. */
+
+import { NO_FAULT } from '../../../required-faults.js';
 import { PARTIAL_OUTAGES } from '../../partial-faults.js';
 import { agreed, cluster, must, scenario } from './directed.js';
 import { LEASE_MS } from './table.js';
@@ -28,7 +30,7 @@ export const PARTIAL_SCENARIOS = PARTIAL_OUTAGES.map(({ title, fault, share, hit
     // Reads that time out make that search last longer than a registrar may take for a round.
     const canExpire = !hitsAll || share <= (fault === 'slow answers' ? 0.1 : 0.5);
     if (canExpire) must('the dead member is expired meanwhile', !sim.memberIds().includes(dead.id));
-    for (const member of members) member.script = () => undefined;
+    for (const member of members) member.script = NO_FAULT;
     await watch(4);
     must('the dead member is expired afterwards', !sim.memberIds().includes(dead.id));
     await agreed(sim, ...living);

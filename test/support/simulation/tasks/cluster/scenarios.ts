@@ -6,6 +6,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { TenureError } from '../../../../../lib/base/errors.js';
 import type { MemberChange } from '../../../../../lib/tasks/cluster/index.js';
 import type { SimulationKind } from '../../../../robustness/simulation/kinds.js';
+import { NO_FAULT } from '../../../required-faults.js';
 import type { Scenario } from '../../election/directed.js';
 import { chaos } from './chaos.js';
 import { agreed, cluster, historyOf, must, scenario } from './directed.js';
@@ -71,7 +72,7 @@ const SCENARIOS = [
       'a new watcher immediately sees a member that is only in the log',
       late.heard.some((one) => one.member.id === 'c'),
     );
-    a!.script = () => undefined;
+    a!.script = NO_FAULT;
     await agreed(sim, 'a', 'b', 'c', 'd');
   }),
 
@@ -150,7 +151,7 @@ const SCENARIOS = [
       script: (what) => (what === 'member acquire' ? { landsAfterMs: 2 * LEASE_MS, answers: false } : undefined),
     });
     await sim.pass(1.2 * LEASE_MS); // it has moved on to another incarnation
-    c.script = () => undefined;
+    c.script = NO_FAULT;
     await sim.until('c has joined', () => c.membership !== undefined);
     await sim.pass(5 * LEASE_MS);
     must('it has joined once', historyOf(a!, 'c') === 'joined');
@@ -170,7 +171,7 @@ const SCENARIOS = [
       };
       await sim.until('the write is in flight', () => !b!.machine.alive);
       await sim.pass(landsAfterMs);
-      a!.script = () => undefined;
+      a!.script = NO_FAULT;
       await agreed(sim, 'a');
     }
   }),

@@ -69,9 +69,14 @@ export const GROUPS = [
 
   scenario('a worker crashes between ending a task and advancing its group', async () => {
     const [sim, a] = await workforceOf(1);
-    a!.script = (what) => (what === MOVE ? 'hangs' : undefined);
+    let isAdvancing = false;
+    a!.script = (what) => {
+      if (what !== MOVE) return undefined;
+      isAdvancing = true;
+      return 'hangs';
+    };
     void sim.scatter(a!, tasksOf('xy', { takesMs: 1_000 }));
-    await sim.until('x is done', () => sim.task('x').state === 'done');
+    await sim.until('x is done, and its group is not advanced', () => sim.task('x').state === 'done' && isAdvancing);
     sim.kill(a!);
     sim.addWorker('b');
     await done(sim);

@@ -3,6 +3,7 @@
  * the workforce must fail one of them (`npm run mutants`).
  */
 
+import { NO_FAULT } from '../../../required-faults.js';
 import type { Scenario } from '../../election/directed.js';
 import { must, runFirstSeeds, scenario } from '../cluster/scenarios.js';
 import { LEASE_MS } from '../cluster/table.js';
@@ -193,7 +194,7 @@ const SCENARIOS = [
     await sim.pass(3_000);
     sim.kill(a!);
     sim.kill(b!);
-    c.script = () => undefined;
+    c.script = NO_FAULT;
     await done(sim);
     must(
       'all are done',
@@ -246,7 +247,7 @@ const SCENARIOS = [
     const [sim, , b] = await workforceOf(2);
     b!.script = (what) => (what.startsWith('member ') ? { answers: false } : undefined);
     await sim.until('it has no lane', () => b!.worker!.lanes.length === 0, 2 * LEASE_MS);
-    b!.script = () => undefined;
+    b!.script = NO_FAULT;
     await sim.until('it has lanes', () => b!.worker!.lanes.length > 0, 3 * LEASE_MS);
     await owned(sim);
   }),

@@ -1,4 +1,6 @@
 /** The kinds of situation in which the rule for dead tasks is scored. */
+
+import { NO_FAULT } from '../../../required-faults.js';
 import { HOUR, MINUTE, type Score, type Script, SECOND, type Setup, SupervisedPools } from './supervised-pools.js';
 
 export { HOUR, MINUTE, SECOND, SupervisedPools };
@@ -54,8 +56,10 @@ export function beside(seconds: number, options: Neighbourhood = {}): Situation 
 export function lone({ throttled = 0, connectsAfterMs = 0 } = {}): Situation {
   return async (seed) => {
     const sim = new SupervisedPools(seed, { pollMs: DEFAULT_POLL_MS });
-    sim.fails = ({ isOfTasks, uptimeMs }) =>
-      uptimeMs < connectsAfterMs || (isOfTasks && sim.world.random.withProbability(throttled));
+    if (throttled > 0 || connectsAfterMs > 0) {
+      sim.fails = ({ isOfTasks, uptimeMs }) =>
+        uptimeMs < connectsAfterMs || (isOfTasks && sim.world.random.withProbability(throttled));
+    }
     await sim.submitMany(1, crasher(5));
     return sim.score(30 * MINUTE);
   };
@@ -123,7 +127,7 @@ function keepBusy(sim: SupervisedPools): void {
 async function outage(sim: SupervisedPools, ms: number): Promise<void> {
   sim.fails = () => true;
   await sim.pass(ms);
-  sim.fails = () => false;
+  sim.fails = NO_FAULT;
 }
 
 /** Tasks that take turns never all run, so the wait is limited. */

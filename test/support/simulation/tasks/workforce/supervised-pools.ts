@@ -4,6 +4,7 @@ import type { Sender } from '../../../../../lib/dynamo/send.js';
 import { type SubmitOptions, type Task, Workforce } from '../../../../../lib/tasks/workforce/index.js';
 import type { Worker } from '../../../../../lib/tasks/workforce/worker.js';
 import { MemoryTable, requestsOf } from '../../../memory-table/memory-table.js';
+import { NO_FAULT, optional, required } from '../../../required-faults.js';
 import { ClusterSimulation, type Process } from '../cluster/simulation.js';
 import { LEASE_MS } from '../cluster/table.js';
 
@@ -69,13 +70,14 @@ type Placement = SubmitOptions & { readonly pool?: string | undefined };
 
 const TASK_TABLE = 'tasks';
 
+type Failing = (request: { isOfTasks: boolean; uptimeMs: number }) => boolean | undefined;
+
 export class SupervisedPools extends ClusterSimulation {
   readonly living: Supervised[] = [];
   readonly tasks = new Map<string, History>();
   /** The submitter's pools, which no fault reaches. */
   readonly pools: Map<string, Workforce>;
-  /** Whether a worker's request is lost. */
-  fails: (request: { isOfTasks: boolean; uptimeMs: number }) => boolean = () => false;
+  #fails: Failing = NO_FAULT;
   readonly #work = new MemoryTable((update) => update());
   #crashes = 0;
 
@@ -86,6 +88,11 @@ export class SupervisedPools extends ClusterSimulation {
     super(seed);
     this.pools = this.#poolsOf(this.observer(), async (command) => this.#work.serve(command));
     for (let n = 0; n < (setup.workers ?? 1); n += 1) void this.#boot();
+  }
+
+  /** Decides whether a worker's request is lost. */
+  set fails(rule: Failing) {
+    this.#fails = required(rule);
   }
 
   /** The keys of the running tasks. */
@@ -155,10 +162,11 @@ export class SupervisedPools extends ClusterSimulation {
   async #boot(): Promise<void> {
     const { concurrency = 10, pollMs = LEASE_MS / 5, exitsOnLoss } = this.setup;
     const bornAt = this.world.now;
-    const script = (what: string) =>
-      this.fails({ isOfTasks: what === TASK_TABLE, uptimeMs: this.world.now - bornAt })
+    const script = optional((what: string) =>
+      this.#fails({ isOfTasks: what === TASK_TABLE, uptimeMs: this.world.now - bornAt })
         ? { answers: false }
-        : undefined;
+        : undefined,
+    );
     const process = this.start(`w${this.processes.length}`, { pollMs, script });
     const send = requestsOf(this.network, process);
     const pools = this.#poolsOf(process, (command) =>

@@ -1,5 +1,6 @@
 /** Outages, pauses and tasks that bring their workers down, in a pool whose crashed workers are replaced. */
 import { SeededRandom } from '../../../../../lib/base/seeded-random.js';
+import { optional, required } from '../../../required-faults.js';
 import { must } from '../cluster/scenarios.js';
 import { LEASE_MS } from '../cluster/table.js';
 import { type TaskScript, type WorkerOptions, type WorkerProcess, WorkforceSimulation } from './simulation.js';
@@ -24,6 +25,8 @@ export class TroubledPool {
     workers: number,
     private readonly options: WorkerOptions = { concurrency: 5 },
     seed = 1,
+    /** Its outages are drawn at random, so one may meet no request. */
+    private readonly isRandom = false,
   ) {
     this.sim = new WorkforceSimulation(seed);
     this.sim.lanes = 2;
@@ -38,7 +41,7 @@ export class TroubledPool {
   }
 
   hire(): WorkerProcess {
-    const script = (what: string) => (this.#fails(what) ? { answers: false } : undefined);
+    const script = optional((what: string) => (this.#fails(what) ? { answers: false } : undefined));
     return this.sim.addWorker(`w${this.sim.workers.length}`, { ...this.options, script });
   }
 
@@ -59,7 +62,8 @@ export class TroubledPool {
   /** Loses this share of the workers' requests for as long as `meanwhile` takes. */
   async outage(tables: Tables, meanwhile: () => Promise<unknown>, share = 1): Promise<void> {
     const { random } = this.sim.world;
-    this.#fails = (what) => (tables === 'both' || tableOf(what) === tables) && random.withProbability(share);
+    const fails = (what: string) => (tables === 'both' || tableOf(what) === tables) && random.withProbability(share);
+    this.#fails = this.isRandom ? fails : required(fails);
     await meanwhile();
     this.#fails = () => false;
   }
@@ -94,7 +98,7 @@ export class TroubledPool {
  */
 export async function troubles(seed: number): Promise<WorkforceSimulation> {
   const random = new SeededRandom(seed);
-  const pool = new TroubledPool(random.pick([1, 1, 2, 3]), { concurrency: random.pick([1, 4, 8]) }, seed);
+  const pool = new TroubledPool(random.pick([1, 1, 2, 3]), { concurrency: random.pick([1, 4, 8]) }, seed, true);
   const { sim } = pool;
   sim.maxDeaths = random.pick([2, 2, 3]);
   const expected = new Map<string, string>();
