@@ -24,8 +24,8 @@ describe.skipIf(POSTGRES_PROGRAMS === undefined)('a cursor or a stream', () => {
   let cursorOf: (text: string) => Cursor;
   let streamOf: (text: string) => Stream;
   beforeAll(async () => {
-    const require = createRequire(join(await installOrms(), 'package.json'));
-    const [PgCursor, QueryStream] = [require('pg-cursor'), require('pg-query-stream')];
+    const load = createRequire(join(await installOrms(), 'package.json'));
+    const [PgCursor, QueryStream] = [load('pg-cursor'), load('pg-query-stream')];
     cursorOf = (text) => new PgCursor(text);
     streamOf = (text) => new QueryStream(text);
     postgres = await startPostgres();
