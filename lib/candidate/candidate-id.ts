@@ -25,10 +25,8 @@ export const isOwnDefaultId = (id: string): boolean => id.startsWith(processPref
 
 const processPrefix = (): string => `${hostname().slice(0, 64)}-${process.pid}-`;
 
-const hostOf = (id: string): string | undefined => /^(.+)-\d+-[0-9a-f]{8}$/.exec(id)?.[1];
-
-/** Whether both are default ids with the same host name. */
-export const isSameMachine = (a: string, b: string): boolean => hostOf(a) !== undefined && hostOf(a) === hostOf(b);
+/** The host name of a default id. Any other id is returned unchanged. */
+export const machineOf = (id: string): string => id.replace(/-\d+-[0-9a-f]{8}$/, '');
 
 /** Separates an id from the suffix that a clone adds. */
 const CLONE_SEPARATOR = '~';

@@ -2,7 +2,7 @@
  * The ranks of challengers, and the rule that decides whether a leader yields to one.
  *
  * A standby challenges by priority once in each term, and never in a campaign for a single run. If the term follows a
- * lost lease or a resignation, the standby waits until `renewedAt` is 100 s from `acquiredAt`. The delay is not counted in leases, which
+ * lost lease or failed work, the standby waits until `renewedAt` is 100 s from `acquiredAt`. The delay is not counted in leases, which
  * would be too long with a long lease.
  *
  * A relay hands the lease from one invocation of a function to its next. It is a challenge with a rank above every

@@ -97,17 +97,22 @@ export function gapAfter(periodAt: number, last: RunRecord, job: Job): number {
   return Math.max(gapMs, before === undefined ? HOUR_MS : periodAt - before.periodAt);
 }
 
+/** A start takes about six round trips, and each may be slower than the read before. */
+const READS_TO_START = 12;
+
 /**
- * How long a host may leave a run to others: a quarter of the time until the firing would be missed, and of a period.
+ * How long a host may leave a run to others. It keeps the time that a start needs before the firing would be missed,
+ * and spends at most half of the rest, and half of a period.
  * @param periodAt undefined for a requested run, which is never missed
+ * @param readMs how long a read has just taken
  */
-export function spareMs(job: Job, periodAt: number | undefined, wall: number): number {
+export function spareMs(job: Job, periodAt: number | undefined, wall: number, readMs: number): number {
   const { calendar, catchUpMs, startingDeadlineMs = Number.POSITIVE_INFINITY } = job;
   const nextAfter = (time: number): number => calendar.nextAfter(time) ?? Number.POSITIVE_INFINITY;
-  if (periodAt === undefined) return (nextAfter(wall) - wall) / 4;
+  if (periodAt === undefined) return (nextAfter(wall) - wall) / 2;
   const gapMs = nextAfter(periodAt) - periodAt;
   const missedAt = periodAt + Math.min(Math.max(gapMs, catchUpMs ?? 0), startingDeadlineMs);
-  return Math.max(0, Math.min(gapMs, missedAt - wall)) / 4;
+  return Math.max(0, Math.min(gapMs, missedAt - wall - READS_TO_START * readMs)) / 2;
 }
 
 /** Whether this host has made one of the latest firing's tries. */

@@ -170,7 +170,8 @@ export class PeriodicRun {
     // A read that fails for good ends the campaign too, and the next one throws.
     const end = () => over.set();
     watch().then(end, end);
-    return this.candidate.elect({ stop: this.stop, keepTrying: false, suffix: ONE_RUN }, over).finally(end);
+    const conditions = { stop: this.stop, keepTrying: false, suffix: ONE_RUN, waitsAtRandom: this.plan.waitsAtRandom };
+    return this.candidate.elect(conditions, over).finally(end);
   }
 
   async #lead(term: Term, leadership: Leadership): Promise<TermOutcome> {

@@ -1,5 +1,6 @@
 /** Decides the next step of one call from the run record, and builds the record's next version. It sends no requests. */
 import type { Context } from '../candidate/context.js';
+import { JITTER_MS } from '../candidate/watch/takeover-plan.js';
 import type { JobRun } from '../names/job-run.js';
 import { isSameSchedule } from './calendar.js';
 import { catchUpToRecord, firingToCatchUp, startedSeries } from './catch-up.js';
@@ -50,6 +51,9 @@ interface Start {
 
 export class FiringPlan {
   readonly #calledAt: number;
+  readonly #calledMono: number;
+  /** How long the first read has taken. */
+  #readMs: number | undefined;
   /** The end of the backoff after the try of `term`, on this host's monotonic clock. */
   #backoff: { readonly term: number; readonly state: string; readonly until: number } | undefined;
   /** When this call first found the run of `periodAt` due, on this host's monotonic clock. */
@@ -67,6 +71,7 @@ export class FiringPlan {
     private readonly givingWay?: GivingWay,
   ) {
     this.#calledAt = job.at ?? this.#wall();
+    this.#calledMono = context.clock.now().mono;
     kept?.begin(job, this.#wall());
   }
 
@@ -78,6 +83,7 @@ export class FiringPlan {
   next(last: RunRecord): Step {
     const wall = this.#wall();
     this.kept?.see(last, this.job.calendar, wall); // a host that waits for the lease sees the record only here
+    this.#readMs ??= this.context.clock.now().mono - this.#calledMono;
     this.givingWay?.see(last);
     const step = this.#afterOtherHosts(last, this.#nextWithoutHold(last));
     if (step.do === 'skip' || !isHeld(last, wall)) return step;
@@ -94,11 +100,20 @@ export class FiringPlan {
     if (!isRequested && triesOf(last, periodAt) > 0) return step;
     const { mono, wall } = this.context.clock.now();
     if (this.#due?.periodAt !== periodAt) {
-      this.#due = { periodAt, since: mono, spareMs: spareMs(job, isRequested ? undefined : periodAt, wall) };
+      this.#due = {
+        periodAt,
+        since: mono,
+        spareMs: spareMs(job, isRequested ? undefined : periodAt, wall, this.#readMs!),
+      };
     }
     const waitMs = Math.min(givingWay.waitMs(last, !job.rejects), this.#due.spareMs);
     const ms = Math.ceil(this.#due.since + waitMs - mono);
     return ms > 0 ? { do: 'wait', ms } : step;
+  }
+
+  /** Whether another host is likely to take this run, so that a random delay saves this one its write. */
+  get waitsAtRandom(): boolean {
+    return this.givingWay?.isReserve === true && (this.#due?.spareMs ?? 0) >= JITTER_MS;
   }
 
   /** The hint that this host is kept out by failing ones. A step of `schedule()` writes it at most once. */

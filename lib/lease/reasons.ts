@@ -59,10 +59,10 @@ export function endingOf({ reason, dead }: { readonly reason?: string; readonly 
   return reason === 'revoked' && dead === true ? { ...known, isFree: true } : known;
 }
 
-/** Whether the last term that has ended was lost, or given up by its leader. A shutdown or a hand-over is neither. */
+/** Whether the last term that has ended was lost, or was released after a failure. */
 export function followsFailure(record: LeaseRecord): boolean {
   const endedTerm = record.holder === undefined ? record.term : record.term - 1;
-  return endingOf(record).isLoss || record.gaveUp === endedTerm;
+  return endingOf(record).isLoss || record.failedTerm === endedTerm;
 }
 
 /**

@@ -50,11 +50,13 @@ export interface CampaignConditions {
    * writes. Default: the candidate is a standby, which waits for its turn.
    */
   readonly givesUp?: ((seen: Observation, hasChallenged: boolean) => boolean) | undefined;
+  /** Whether it waits a random delay before it writes, although it never gives up. */
+  readonly waitsAtRandom?: boolean | undefined;
   /** The result of the caller's own read. A free lease is then acquired at once, unless others may be waiting for it too. */
   readonly read?: CallersRead | undefined;
   /**
    * The suffix of the owner token of a single run. Such a campaign never challenges by priority, which would interrupt
-   * the same work on another host. Its hosts start together, so each waits a random delay too. Default: the option `build`.
+   * the same work on another host. Default: the option `build`.
    */
   readonly suffix?: string | undefined;
   /**
@@ -240,10 +242,10 @@ export class Acquisition {
 
   #plan() {
     const record = this.#watcher.observation?.record;
-    const { asOperator, givesUp, suffix, hasSeniority, skipsReservation } = this.#conditions;
+    const { asOperator, givesUp, waitsAtRandom, hasSeniority, skipsReservation } = this.#conditions;
     return this.#watcher.plan({
       position: asOperator === undefined ? this.succession?.positionAfter(record) : 0,
-      isStandby: givesUp === undefined && suffix === undefined,
+      isStandby: givesUp === undefined && !waitsAtRandom,
       waitsSince: hasSeniority ? this.#seniority.since : undefined,
       holdOffUntil: this.holdOff.untilFor(record),
       skipsReservation: record && skipsReservation?.(record),

@@ -158,10 +158,9 @@ export class Candidate {
   }
 
   /** Prepares a term that was just won. Returns undefined, with the term ended, if the work cannot start. */
-  async #startTerm(won: WonTerm, conditions: CampaignConditions): Promise<Leadership | undefined> {
-    const { stop, keepTrying, hasSeniority } = conditions;
+  async #startTerm(won: WonTerm, { stop, keepTrying }: CampaignConditions): Promise<Leadership | undefined> {
     const { context } = this;
-    const term = new Term(context, won, hasSeniority);
+    const term = new Term(context, won);
     this.#term = term;
     this.#setState('contending');
     let fenceItem: FenceRecord | undefined;
@@ -222,7 +221,10 @@ export class Candidate {
   #monitor(term: Term): void {
     const { clock } = this.context;
     const startedAt = clock.now().mono;
-    void this.acquisition.challenges.health.watch(term.stopped, () => void term.quit({ reason: 'resigned' }));
+    void this.acquisition.challenges.health.watch(term.stopped, () => {
+      term.noteFailure();
+      void term.quit({ reason: 'resigned' });
+    });
     term.stopped.onceSet(() => this.#setState('stepping down'));
     term.ended.onceSet(() => {
       this.holdOff.recordTerm(clock.now().mono - startedAt);

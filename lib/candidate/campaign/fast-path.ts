@@ -81,7 +81,6 @@ export class FastPath {
     const beat = proof && held && isSecretOf(held.attempt, proof.secret) ? proof.beat : undefined;
     const challenge = this.claims.grantedBy(named);
     if (challenge === undefined) {
-      // Only a read shows whether the term has failed, and so whether a senior goes first.
       if (held === undefined || this.claims.hasTooManyBids || hasSenior(held, this.seniority.since)) return undefined;
       const released = this.watcher.announcedRelease(named, this.holdOff.untilFor(held));
       const unread: Unread =

@@ -5,19 +5,28 @@ import type { LeaseRecord } from '../../lease/record.js';
 import type { WaiterWrite } from '../../lease/store.js';
 import type { Context } from '../context.js';
 import { sendRequest } from '../request.js';
-import { formatWaiter, isLongTerm, waiterSince } from '../watch/precedence.js';
+import { formatWaiter, LONG_TERM_MS, lastedMs, waiterSince } from '../watch/precedence.js';
 
-/** After a single failure, the usual order still applies, and nothing is written. */
-const FAILURES_IN_A_ROW = 2;
+/** A standby speaks up after this many failed terms in a row, each shorter than this. Rarer ones keep the usual order. */
+const FAILURES = { inARow: 2, shorterThanMs: 300_000 };
+/**
+ * It also does so after this many terms of any kind, because a broken host may resign, or be told to shut down. Healthy
+ * hosts that take turns look the same, so it does that only in one of as many terms.
+ */
+const TERMS_IN_A_ROW = 5;
 /** A write is repeated if it has failed, or if a standby that has waited for less time has come first. */
 const MAX_WRITES_PER_TERM = 3;
+/** A standby that closes waits for its writes, also in an outage. */
+const WRITE_LIMIT_MS = 500;
 
 export class Seniority {
   /** The first term behind which this candidate has waited, since it last led. */
   #since: number | undefined;
   /** The latest term that it has seen. */
   #term = 0;
-  /** How many terms in a row it has seen fail, and pass to another candidate. Those between two polls count too. */
+  /** How many short terms in a row have passed to another candidate. Those between two polls count too. */
+  #terms = 0;
+  /** How many of the latest have failed. */
   #failures = 0;
   #writes = 0;
   /** The hint that it has sent, while the record may have it. */
@@ -47,22 +56,27 @@ export class Seniority {
     // The term falls if the table is restored.
     if (this.#since === undefined || record.term < this.#term) {
       this.#since = record.holder === undefined ? record.term + 1 : record.term;
-      this.#failures = 0;
+      this.#terms = this.#failures = 0;
     } else if (record.term > this.#term) {
-      this.#failures = followsFailure(record) ? this.#failures + record.term - this.#term : 0;
+      const passed = record.term - this.#term;
+      this.#terms += passed;
+      this.#failures = followsFailure(record) ? this.#failures + passed : 0;
     }
     if (record.term !== this.#term) {
       this.#writes = 0;
       if (record.waiter !== this.#sent && this.#writing === undefined) this.#sent = undefined;
     }
     this.#term = record.term;
-    if (isLongTerm(record)) this.#failures = 0;
+    if (lastedMs(record) >= FAILURES.shorterThanMs) this.#failures = 0;
+    if (lastedMs(record) >= LONG_TERM_MS) this.#terms = 0;
   }
 
   /** Stores the hint if it is due. Nothing waits for that write, so it cannot delay a takeover. */
   speakUp(record: LeaseRecord | undefined): void {
     const since = this.#since;
-    if (record === undefined || since === undefined || this.#failures < FAILURES_IN_A_ROW) return;
+    const isOverdue = this.#terms >= TERMS_IN_A_ROW && this.#term % TERMS_IN_A_ROW === 0;
+    const isKeptOut = this.#failures >= FAILURES.inARow || isOverdue;
+    if (record === undefined || since === undefined || !isKeptOut) return;
     if (this.#writing !== undefined || this.#writes >= MAX_WRITES_PER_TERM) return;
     if ((waiterSince(record) ?? Number.POSITIVE_INFINITY) <= since) return;
     this.#writes += 1;
@@ -87,6 +101,6 @@ export class Seniority {
   async #write(write: WaiterWrite): Promise<void> {
     const { context } = this;
     const send = (options: CallOptions) => context.store.nameWaiter(write, options);
-    await sendRequest(context, 'notice', send).catch(() => {});
+    await sendRequest(context, 'notice', send, { limitMs: WRITE_LIMIT_MS }).catch(() => {});
   }
 }

@@ -47,7 +47,7 @@ export class Leadership implements AsyncDisposable {
   }
 
   /** @internal For the Lambda handlers. A user's stub of a leadership lacks it. */
-  get internals(): Pick<Term, 'backUp' | 'wasWatched' | 'resignedFirst'> {
+  get internals(): Pick<Term, 'backUp' | 'noteFailure' | 'wasWatched' | 'resignedFirst'> {
     return this.#term;
   }
 

@@ -36,8 +36,8 @@ export interface ReleaseRequest {
   readonly drainMs?: number | undefined;
   /** No heartbeat succeeded in time, so record the reason `expired`. */
   readonly expired?: boolean;
-  /** Record that this leader has given up, so that a standby that has waited for longer goes first. */
-  readonly gaveUp?: boolean;
+  /** Record that this term has failed, which standbys cannot otherwise tell from a shutdown. */
+  readonly hasFailed?: boolean;
   /** Leave the lease paused. */
   readonly paused?: boolean;
   /** The work is complete, so this candidate may acquire again at once. */
@@ -102,8 +102,8 @@ export async function releaseLease(
     const successor = quit().to ?? vacated?.to;
     const expired = quit().expired === true;
     const answers = vacated?.attempt;
-    const { gaveUp, paused } = quit();
-    const ending = { successor, expired, gaveUp, answers, paused };
+    const { hasFailed, paused } = quit();
+    const ending = { successor, expired, hasFailed, answers, paused };
     const { outcome, record } = await writes.release(limits, recipient, ending);
     if (record !== undefined) {
       view.see(record);

@@ -107,7 +107,7 @@ export class TermWrites {
   async release(
     limits: RequestLimits,
     challenger: Challenger | undefined,
-    ending: Pick<ResignWrite, 'successor' | 'expired' | 'gaveUp' | 'answers' | 'paused'>,
+    ending: Pick<ResignWrite, 'successor' | 'expired' | 'hasFailed' | 'answers' | 'paused'>,
   ): Promise<WriteResult> {
     const { store, expiryTimers, random } = this.context;
     const { ownership } = this;

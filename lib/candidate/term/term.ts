@@ -63,7 +63,7 @@ export class Term implements RenewalTarget {
   /** The work has found no time left, or has seen the fence refuse a write. */
   #sawLoss = false;
   #resignedFirst = false;
-  #workFailed = false;
+  #hasFailed = false;
   /**
    * Defers the end of the term while `elected` is being emitted, so that every listener sees `elected` before `lost`.
    */
@@ -85,8 +85,6 @@ export class Term implements RenewalTarget {
   constructor(
     private readonly context: Context,
     { record, sentAt, handedOver, nonces, secret }: WonTerm,
-    /** Whether the release says if this leader has given up. The release of a lock or a run is no failure. */
-    private readonly recordsGivingUp = false,
   ) {
     const { id, priority, value } = context;
     const { leaseMs, renewMs } = context.timings;
@@ -233,9 +231,9 @@ export class Term implements RenewalTarget {
     this.#workEnded.set();
   }
 
-  /** Records that the work has thrown. */
-  workFailed(): void {
-    this.#workFailed = true;
+  /** Makes the release say that this term has failed, unless the work had already been told to stop. */
+  noteFailure(): void {
+    this.#hasFailed ||= !this.mustStop;
   }
 
   /** Releases the term now, without waiting until the next heartbeat is due. */
@@ -479,9 +477,7 @@ export class Term implements RenewalTarget {
 
   async #release(reason: LostReason): Promise<HolderOutcome> {
     const until = this.#now().mono + (this.#started ? this.leftMs() : this.context.timings.leaseMs);
-    // A process may close its election because its work is failing.
-    const gaveUp = this.recordsGivingUp && (reason === 'resigned' || (reason === 'closed' && this.#workFailed));
-    const quit = () => ({ ...this.#quit!, expired: reason === 'expired', gaveUp });
+    const quit = () => ({ ...this.#quit!, expired: reason === 'expired', hasFailed: this.#hasFailed });
     const outcome = await releaseLease(this.context, this.#writes, quit, until, this.ended);
     // A release reports `superseded` only if there is no record.
     if (outcome.is === 'over' && outcome.reason === 'superseded')

@@ -48,7 +48,7 @@ export async function runWork(
     .catch((cause) => {
       if (term.mustStop && isAbortError(cause)) return; // the work stopped as asked
       thrown = describeThrown(cause);
-      term.workFailed();
+      term.noteFailure();
       onFailure?.(cause);
       reportWorkFailure(context, term, thrown, cause);
     })

@@ -2,7 +2,7 @@
  * Decides when a candidate may acquire: whether the lease is free or has expired, and how long the stagger delay is.
  */
 import type { Instant } from '../../base/clock.js';
-import { endingOf, followsFailure, isPaused } from '../../lease/reasons.js';
+import { endingOf, isPaused } from '../../lease/reasons.js';
 import type { LeaseRecord, Version } from '../../lease/record.js';
 import { checkExpiry, MAX_LEASE_MS, waitMs } from '../../lease/timing.js';
 import { hasSenior, headStartMs } from './precedence.js';
@@ -19,7 +19,7 @@ export interface Contender {
   readonly staggerMs: number;
   /** The number of candidates ahead of this one; undefined without `succession`. */
   readonly position: number | undefined;
-  /** Whether it campaigns until it wins. It then writes once for each failover, which is too rare to need jitter. */
+  /** Whether it writes without jitter, as one that campaigns until it wins does, because failovers are rare. */
   readonly isStandby?: boolean;
   /** The first term behind which it has waited, if it lets a standby that has waited for longer go first. */
   readonly waitsSince?: number | undefined;
@@ -57,17 +57,15 @@ export function planTakeover(
 
 /**
  * The rule for expiry: from when, in monotonic ms, this candidate may try to acquire. A lease that is held or revoked
- * must first stay unchanged for its whole duration. A free one waits only for a reservation and a hold-off. After a
- * failure, both also wait for a standby that has been kept out.
+ * must first stay unchanged for its whole duration. A free one waits only for a reservation and a hold-off. Both
+ * also wait for a standby that has been kept out.
  */
 function contendableFrom(record: LeaseRecord | undefined, since: Instant, now: Instant, me: Contender): number {
   if (record === undefined) return now.mono;
   // A paused lease never expires. The time is finite only because callers sleep until it, and then decide again.
   if (isPaused(record)) return now.mono + Math.min(record.renewMs, MAX_LEASE_MS);
   const watched = since.mono + waitMs(record.leaseMs, me.drift);
-  const isFailure = record.holder !== undefined || followsFailure(record);
-  const givesWay = isFailure && hasSenior(record, me.waitsSince);
-  const seniorMs = givesWay ? headStartMs(record, MAX_STAGGER_STEPS * me.staggerMs) : 0;
+  const seniorMs = hasSenior(record, me.waitsSince) ? headStartMs(record, MAX_STAGGER_STEPS * me.staggerMs) : 0;
   if (record.holder !== undefined) return watched + seniorMs;
   const freeFrom = isFree(record) ? since.mono : watched;
   if (record.successor === me.id) return freeFrom;

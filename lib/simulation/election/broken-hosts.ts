@@ -16,7 +16,7 @@ import { observed } from './observed-leadership.js';
 import { hasOnly } from './settings.js';
 
 const HEALTHY = 'p0';
-const ENDINGS = ['throws', 'returns', 'closes', 'is killed'] as const;
+const ENDINGS = ['throws', 'throws and closes', 'is killed'] as const;
 /** A standby speaks up after two failures. A host that was restarted within its own term may still go before it. */
 const EXTRA_FAILURES = 2;
 /** Any number of very short terms can pass while a standby sleeps. It must wake to see them, and again to take over. */
@@ -67,8 +67,7 @@ export class BrokenHosts {
     log('fault', () => `broken hosts: the work of ${node.id} fails, and it ${this.#ending}`);
     this.#checkFailures();
     const restart = (): unknown => world.after(this.#restartsAfterMs, () => this.restart(node));
-    if (this.#ending === 'returns') return;
-    if (this.#ending === 'closes') void node.election.close().then(restart);
+    if (this.#ending === 'throws and closes') world.after(0, () => void node.election.close().then(restart));
     if (this.#ending !== 'is killed') throw new Error('The work has failed.');
     node.guardian.close();
     node.machine.alive = false;

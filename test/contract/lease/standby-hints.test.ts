@@ -8,13 +8,13 @@ onEachEngine("a standby's hint", (endpoint) => {
     const { store } = new LeaseFixture(await freshTable(endpoint));
     const first = ownershipOf('a');
     await store.create({ ownership: first, declare: TERM_SETTINGS, at: AT });
-    const { record: seen } = await store.resign({ ...by(first), beat: 1, at: AT, gaveUp: true });
+    const { record: seen } = await store.resign({ ...by(first), beat: 1, at: AT, hasFailed: true });
     await store.nameWaiter({ waiter: '1 1', seen: undefined });
 
     const write = { seen, ownership: ownershipOf('b', 2), declare: TERM_SETTINGS, at: AT, freeAfter: ['resigned'] };
     expect(await store.acquire({ ...write, knownHints: [] })).toMatchObject({ applied: false });
     const { record } = await store.acquire({ ...write, knownHints: ['1 1'] });
-    expect(record).toMatchObject({ holder: 'b', gaveUp: 1 });
+    expect(record).toMatchObject({ holder: 'b', failedTerm: 1 });
     expect(record).not.toHaveProperty('waiter');
   });
 });

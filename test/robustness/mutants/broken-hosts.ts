@@ -2,6 +2,7 @@
 import { at, type Mutant } from './mutant.js';
 
 const plan = at('lib/candidate/watch/takeover-plan.ts');
+const precedence = at('lib/candidate/watch/precedence.ts');
 const givingWay = at('lib/jobs/giving-way.ts');
 const directed = (test: string): Mutant['by'] => ({ file: 'test/simulation/election/broken-hosts.test.ts', test });
 const ELECTIONS: Mutant['by'] = { file: 'test/simulation/election/simulation.test.ts', test: 'broken hosts' };
@@ -12,28 +13,28 @@ export const BROKEN_HOST_MUTANTS: readonly Mutant[] = [
     number: 2200,
     name: 'no standby gives way to one that has waited for longer',
     breaks: 'L13',
-    patches: [plan('isFailure && hasSenior(record, me.waitsSince)', 'false')],
+    patches: [plan('hasSenior(record, me.waitsSince)', 'false')],
     by: ELECTIONS,
   },
   {
     number: 2201,
-    name: 'a leader that closes after failed work does not say that it has given up',
+    name: 'a leader does not say that its work has failed',
     breaks: 'L13',
-    patches: [at('lib/candidate/term/work.ts')('      term.workFailed();\n', '')],
+    patches: [at('lib/candidate/term/work.ts')('      term.noteFailure();\n', '')],
     by: ELECTIONS,
   },
   {
     number: 2202,
-    name: 'standbys give way after a shutdown too',
+    name: 'standbys give the full head start after a shutdown too',
     breaks: 'fourth',
-    patches: [plan('isFailure && hasSenior(', 'hasSenior(')],
-    by: directed('keeps its order and its speed at a shutdown'),
+    patches: [precedence('return isFailure ?', 'return true ?')],
+    by: directed('keeps its order at a shutdown'),
   },
   {
     number: 2203,
     name: "a standby's hint outlasts a long term",
     breaks: 'fourth',
-    patches: [at('lib/candidate/watch/precedence.ts')(' || isLongTerm(record)', '')],
+    patches: [precedence(' || lastedMs(record) >= LONG_TERM_MS', '')],
     by: directed('keeps its order after a term of half an hour'),
   },
   {
@@ -47,14 +48,14 @@ export const BROKEN_HOST_MUTANTS: readonly Mutant[] = [
     number: 2205,
     name: "a job's failed host waits for only a second, however far its clock is ahead",
     breaks: 'firings have failed',
-    patches: [givingWay('isAsked && mayWaitLong ?', 'false ?')],
+    patches: [givingWay('isAsked && mayWaitLong', 'false')],
     by: FIRINGS,
   },
   {
     number: 2206,
     name: "a job's failed host waits beyond the firing's deadline",
-    breaks: 'to have a length of 20',
-    patches: [at('lib/jobs/plan.ts')(', this.#due.spareMs);', ');')],
-    by: directed('with a short deadline starts'),
+    breaks: 'to be 20',
+    patches: [at('lib/jobs/due.ts')(' - READS_TO_START * readMs', '')],
+    by: directed('whose deadline leaves no time'),
   },
 ];

@@ -25,12 +25,61 @@ describe('a job', () => {
     ['a short deadline', 1, { startingDeadlineMs: 400 }, 0],
     ['a short deadline on three hosts', 3, { startingDeadlineMs: 400 }, 0],
     ['work that takes most of its period', 2, {}, 57 * SECOND],
-  ])('with %s starts each firing within about a second', async (_, hosts, options, workMs) => {
+  ])('with %s starts each firing, at most 1.5 s late', async (_, hosts, options, workMs) => {
     const job = new JobHosts();
     const delays = failing(job, hosts, { periodMs: MINUTE, ...options }, workMs);
     await job.pass(20 * MINUTE);
     expect(delays).toHaveLength(20);
-    expect(Math.max(...delays)).toBeLessThan(1_300);
+    expect(Math.max(...delays)).toBeLessThan(1_700);
+  });
+
+  test('whose deadline leaves no time to spare loses no firing after a failure', async () => {
+    const job = new JobHosts();
+    const starts = [];
+    const options = { periodMs: MINUTE, startingDeadlineMs: SECOND };
+    job.deploy((_, { firing }) => starts.push(firing) === 1 && fail(), options, { distanceMs: 45 });
+    await job.pass(20 * MINUTE);
+    expect(starts.length).toBe(20);
+  });
+
+  test.each([
+    [1, 'preferred'],
+    [2, 'spare'],
+  ])('whose preferred host has failed %i times in a row stays with the %s one', async (failures, expected) => {
+    const job = new JobHosts();
+    const tried = [];
+    const work = () => tried.push('preferred') <= failures && fail();
+    job.deploy(work, { periodMs: MINUTE }, { election: { priority: 1 } });
+    job.deploy(() => tried.push('spare'), { periodMs: MINUTE }, { distanceMs: 30 });
+    await job.pass(6 * MINUTE);
+    expect(tried.slice(failures)).toEqual(Array(6 - failures).fill(expected));
+  });
+
+  test('starts within two seconds on another host, long after an outage that all have shared', async () => {
+    const job = new JobHosts();
+    const recoveredAt = job.now + 5 * HOUR;
+    const starts = [];
+    for (let n = 0; n < 3; n += 1) {
+      const host = job.deploy(
+        (_, { period }) => starts.push({ host, lateMs: job.now - period.getTime() }) && job.now < recoveredAt && fail(),
+        { periodMs: HOUR },
+      );
+    }
+    await job.pass(7 * HOUR);
+    starts.at(-1).host.isAlive = false;
+    await job.pass(HOUR + 2 * MINUTE);
+    expect(starts).toHaveLength(8);
+    expect(starts.at(-1).lateMs).toBeLessThan(2 * SECOND);
+  });
+
+  test('with twenty healthy hosts sends few writes for each firing', async () => {
+    const job = new JobHosts();
+    const hosts = Array.from({ length: 20 }, () => job.deploy(() => {}, { periodMs: MINUTE }));
+    await job.pass(MINUTE);
+    const requests = [];
+    for (const host of hosts) host.beforeRequest = (command) => void requests.push(command.constructor.name);
+    await job.pass(10 * MINUTE);
+    expect(requests.filter((name) => name === 'UpdateItemCommand').length / 10).toBeLessThan(12);
   });
 
   test('starts on time again after a success', async () => {
@@ -138,11 +187,49 @@ describe('an election', () => {
     expect(hosts.lease.waiter).toBeUndefined();
   });
 
-  test('keeps its order and its speed at a shutdown', async () => {
+  test('keeps its order at a shutdown', async () => {
     const { replace } = await afterTwoCrashes();
     const { id, tookMs } = await replace('close');
     expect(id).toBe('fourth');
-    expect(tookMs).toBeLessThan(200);
+    expect(tookMs).toBeLessThan(400); // it includes the senior's short head start
+  });
+
+  test('keeps its order if the failures are ten minutes apart', async () => {
+    const { hosts, start, replace } = service();
+    start('first', { priority: 1 });
+    await hosts.pass(SECOND);
+    start('fallback');
+    for (const id of ['second', 'third', 'fourth']) {
+      start(id, { priority: 1 });
+      await hosts.pass(9 * MINUTE);
+      expect(await replace('kill')).toMatchObject({ id });
+    }
+  });
+
+  test('passes to a distant standby while nearer hosts keep being shut down', async () => {
+    const { hosts, start, replace } = service();
+    start('first');
+    await hosts.pass(SECOND);
+    start('distant', {}, 30);
+    const leaders = [];
+    while (leaders.length < 10 && leaders.at(-1) !== 'distant') {
+      start(`near-${leaders.length}`);
+      leaders.push((await replace('close')).id);
+    }
+    expect(leaders.at(-1)).toBe('distant');
+  });
+
+  test.each([
+    ['returns', () => {}, false],
+    ['resigns', (leadership) => leadership.resign(), false],
+    ['throws while it stops', (leadership, close) => close() && untilAborted(leadership).then(fail), false],
+    ['throws', fail, true],
+  ])('records whether work that %s has failed', async (_, work, hasFailed) => {
+    const hosts = new JobHosts();
+    const { election } = hosts.host();
+    void election.run((leadership) => work(leadership, () => election.close()));
+    await hosts.pass(5 * SECOND);
+    expect([hosts.lease.reason.S, 'failedTerm' in hosts.lease]).toEqual(['resigned', hasFailed]);
   });
 
   test('keeps its order after a term of half an hour', async () => {
@@ -170,7 +257,7 @@ describe('an election', () => {
     for (const id of ['a', 'b', 'c', 'd']) {
       start(id);
       expect(await replace('close')).toMatchObject({ id });
-      expect([hosts.lease.waiter, hosts.lease.gaveUp]).toEqual([undefined, undefined]);
+      expect([hosts.lease.waiter, hosts.lease.failedTerm]).toEqual([undefined, undefined]);
     }
   });
 

@@ -24,8 +24,8 @@ test.each([
 test.each([
   [4, true],
   [3, false],
-])('term 5 is a recent failover if a leader has given up term %i: %s', (gaveUp, isRecent) => {
-  const record = { term: 5, holder: 'b', reason: 'resigned', gaveUp, acquiredAt: 1e9, renewedAt: 1e9 };
+])('term 5 is a recent failover if the work of term %i has failed: %s', (failedTerm, isRecent) => {
+  const record = { term: 5, holder: 'b', reason: 'resigned', failedTerm, acquiredAt: 1e9, renewedAt: 1e9 };
   expect(isRecentFailover(record as LeaseRecord)).toBe(isRecent);
 });
 
