@@ -7,14 +7,11 @@ type Callback = (error: unknown, result?: unknown) => void;
 interface QueryConfig {
   readonly text?: unknown;
   readonly callback?: Callback;
-  readonly query_timeout?: number;
   /** Only an object that talks to the connection itself has these two. */
   readonly submit?: unknown;
   handleError?(error: unknown, connection: unknown): void;
-  /** A pg-cursor has this. */
-  close?(...args: unknown[]): unknown;
-  /** A pg-query-stream leaves its text and its connection to this pg-cursor. */
-  readonly cursor?: QueryConfig;
+  /** A pg-query-stream keeps its text in this pg-cursor. */
+  readonly cursor?: { readonly text?: unknown };
 }
 
 export type QueryCall = [query: string | QueryConfig, ...rest: unknown[]];
@@ -36,35 +33,8 @@ export const hasUnfencedPart = (call: QueryCall): boolean => commitsUnfenced(tex
 
 function textOf(call: QueryCall): string | undefined {
   const [query] = call;
-  const text = typeof query === 'string' ? query : (query.text ?? cursorOf(call)?.text);
+  const text = typeof query === 'string' ? query : (query.text ?? formOf(call).submittable?.cursor?.text);
   return typeof text === 'string' ? text : undefined;
-}
-
-function cursorOf(call: QueryCall): QueryConfig | undefined {
-  const { submittable } = formOf(call);
-  const cursor = submittable?.cursor ?? submittable;
-  return typeof cursor?.close === 'function' ? cursor : undefined;
-}
-
-/** The call's own `query_timeout`. */
-export const timeoutMsOf = ([query]: QueryCall): number | undefined =>
-  typeof query === 'string' ? undefined : query.query_timeout;
-
-/**
- * A cursor forgets a `close()` that comes before it is sent. To send it afterwards would block the connection for good.
- * @returns a function that says whether the call's cursor has been closed since
- */
-export function watchForClose(call: QueryCall): () => boolean {
-  let isClosed = false;
-  const cursor = cursorOf(call);
-  if (cursor !== undefined) {
-    const close = cursor.close!.bind(cursor);
-    cursor.close = (...args) => {
-      isClosed = true;
-      return close(...args);
-    };
-  }
-  return () => isClosed;
 }
 
 function formOf([query, ...rest]: QueryCall): { submittable: QueryConfig | undefined; callback: Callback | undefined } {
@@ -76,18 +46,26 @@ function formOf([query, ...rest]: QueryCall): { submittable: QueryConfig | undef
 export const send = (client: PostgresClient, call: QueryCall): unknown => Reflect.apply(client.query, client, call);
 
 /**
- * Sends a call, and runs `step` between its success and its promise or callback. `step` must not reject.
- * A failure is passed on at once, because after a timeout the server is still busy, and `step` would wait for it.
+ * Sends a call, and starts `step` at its reply. `step` must not reject. A success is passed on when `step` has ended.
+ * A failure is passed on at once, because after a timeout the server is still busy, and `step` waits for it.
  */
 export function sendAndThen(client: PostgresClient, call: QueryCall, step: () => Promise<unknown>): unknown {
   const { submittable, callback } = formOf(call);
   if (submittable !== undefined) return send(client, call);
-  if (callback === undefined)
-    return (send(client, call) as Promise<unknown>).then((result) => step().then(() => result));
+  if (callback === undefined) {
+    return (send(client, call) as Promise<unknown>).then(
+      (result) => step().then(() => result),
+      (error: unknown) => {
+        void step();
+        throw error;
+      },
+    );
+  }
   const [query, values] = call;
   const afterStep: Callback = (error, result) => {
+    const stepping = step();
     if (error) callback(error, result);
-    else void step().then(() => callback(error, result));
+    else void stepping.then(() => callback(error, result));
   };
   return send(client, [query, values === callback ? undefined : values, afterStep]);
 }

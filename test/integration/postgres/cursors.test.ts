@@ -47,19 +47,36 @@ describe.skipIf(POSTGRES_PROGRAMS === undefined)('a cursor or a stream', () => {
   const isWritten = async (name: string): Promise<boolean> =>
     (await postgres.rows(`SELECT FROM log WHERE name = '${name}'`)).length === 1;
 
+  test.for<[string, (sql: pg.PoolClient) => Promise<unknown>]>([
+    ['a cursor may be closed unread', (sql) => sql.query(cursorOf(ROWS)).close()],
+    ['a stream may be destroyed unread', (sql) => once(sql.query(streamOf(ROWS)).destroy(), 'close')],
+  ])('after an ordinary stream, %s', async ([name, work]) => {
+    await writeAfter(name, async (sql) => {
+      await sql.query(streamOf(ROWS)).toArray();
+      await work(sql);
+    });
+    expect(await isWritten(name)).toBe(true);
+  });
+
   describe.for([
     ['an ordinary stream', ROWS],
     ['a stream that might have ended the transaction', LIKE_AN_END],
   ] as const)('after %s', ([before, text]) => {
     test.for<[string, (sql: pg.PoolClient) => Promise<unknown>]>([
-      ['a cursor may be closed unread', (sql) => sql.query(cursorOf(ROWS)).close()],
-      ['a stream may be destroyed unread', (sql) => once(sql.query(streamOf(ROWS)).destroy(), 'close')],
       [
         'a cursor may be read in part',
         async (sql) => {
           const cursor = sql.query(cursorOf(ROWS));
           expect(await cursor.read(2)).toEqual([{ n: 1 }, { n: 2 }]);
           await cursor.close();
+        },
+      ],
+      [
+        'a cursor may be closed while a read is pending',
+        async (sql) => {
+          const cursor = sql.query(cursorOf(ROWS));
+          const [rows] = await Promise.all([cursor.read(10), cursor.close()]);
+          expect(rows).toHaveLength(3);
         },
       ],
       ['a stream may be read', async (sql) => expect(await sql.query(streamOf(ROWS)).toArray()).toHaveLength(3)],
