@@ -6,7 +6,7 @@ import time
 import pytest
 from fronts import answer, front, throttled
 from support import lock, own_key, until
-from tenure import Lease, LockLost
+from tenure import Lease, LockLost, Problem
 from tenure._clock import Stamp
 from tenure._loss import _LossMeter
 
@@ -46,14 +46,16 @@ def test_a_stall_during_a_request_is_a_stall_until_a_heartbeat_succeeds() -> Non
 @pytest.mark.parametrize(
     "waits, unanswered_s",
     [
-        ([(0.1, OSError())] * 17, None),
-        ([(1, OSError()), (1, OSError()), (0.9, None)], None),
-        ([(2, TimeoutError()), (0.1, OSError())], 2.0),
-        ([(0.1, OSError()), (2, TimeoutError()), (1, None)], 3.0),
+        ([(0.1, Problem(429, {}))] * 17, None),
+        ([(1, Problem(429, {})), (1, Problem(503, {})), (0.9, None)], None),
+        ([(2, TimeoutError()), (0.1, Problem(429, {}))], 2.0),
+        ([(0.1, Problem(429, {})), (2, TimeoutError()), (1, None)], 3.0),
+        ([(4, ConnectionResetError()), (1, None)], 5.0),
+        ([(1, OSError()), (1, OSError()), (0.1, Problem(429, {}))], 2.0),
     ],
 )
 def test_only_heartbeats_without_a_reply_count_as_unanswered(
-    waits: list[tuple[float, OSError | None]], unanswered_s: float | None
+    waits: list[tuple[float, Exception | None]], unanswered_s: float | None
 ) -> None:
     now = [0.0]
     time.monotonic = time.time = lambda: now[0]

@@ -26,13 +26,19 @@ export interface Loss {
   readonly cause?: unknown;
 }
 
+/** Only such a failure was a reply. The SDK's own timeout and a reset connection have no status. */
+function hasHttpStatus(failure: unknown): boolean {
+  const cause = isTenureError(failure) ? failure.cause : failure;
+  return (cause as { $metadata?: { httpStatusCode?: number } } | undefined)?.$metadata?.httpStatusCode !== undefined;
+}
+
 export class LossMeter {
   #stalledMs = 0;
   #unansweredMs = 0;
   /** The wait since the last failure, which a reply may still end. */
   #waitedMs = 0;
-  /** The longest time that a heartbeat has taken to fail. */
-  #slowestFailureMs = 0;
+  /** The longest time that the reply to a failed heartbeat has taken. */
+  #slowestReplyMs = 0;
   #failures = 0;
   #lastFailure: unknown;
   #isWaitingForReply = false;
@@ -60,10 +66,10 @@ export class LossMeter {
     const isTimeout = isTenureError(failure) && 'limitMs' in failure.details;
     if (!isTimeout || this.#failures === 0) this.#lastFailure = failure;
     if (isTimeout) return; // that is still no reply
-    const tookMs = mono - sentMono;
-    this.#unansweredMs += Math.max(0, this.#waitedMs - tookMs);
+    const replyMs = hasHttpStatus(failure) ? mono - sentMono : 0;
+    this.#unansweredMs += Math.max(0, this.#waitedMs - replyMs);
     this.#waitedMs = 0;
-    this.#slowestFailureMs = Math.max(this.#slowestFailureMs, tookMs);
+    this.#slowestReplyMs = Math.max(this.#slowestReplyMs, replyMs);
     this.#failures += 1;
     this.#isWaitingForReply = false;
   }
@@ -71,7 +77,7 @@ export class LossMeter {
   landed(sent: Instant): void {
     this.since = sent;
     this.#stalledMs = this.#failures = 0;
-    this.#unansweredMs = this.#waitedMs = this.#slowestFailureMs = 0;
+    this.#unansweredMs = this.#waitedMs = this.#slowestReplyMs = 0;
     this.#lastFailure = undefined;
     this.#isWaitingForReply = false;
   }
@@ -79,7 +85,7 @@ export class LossMeter {
   measure({ mono, wall }: Instant): Loss {
     this.#advance(mono);
     // The lease may have ended while a slow reply was on its way.
-    const isOverdue = this.#waitedMs > this.#slowestFailureMs + NORMAL_DELAY_MS;
+    const isOverdue = this.#waitedMs > this.#slowestReplyMs + NORMAL_DELAY_MS;
     const details = {
       stalledMs: Math.round(this.#stalledMs),
       clockJumpMs: Math.max(0, Math.round(wall - this.since.wall - (mono - this.since.mono))),

@@ -6,6 +6,7 @@
 import { describe, expect, test } from 'vitest';
 import { SeededRandom } from '../../../lib/base/seeded-random.js';
 import type { Leadership } from '../../../lib/candidate/term/leadership.js';
+import { withClassifiedErrors } from '../../../lib/dynamo/failure.js';
 import { Election } from '../../../lib/election/election.js';
 import { SimulatedStore } from '../../../lib/simulation/election/store.js';
 import { Table } from '../../../lib/simulation/election/table.js';
@@ -22,8 +23,13 @@ const TIMINGS = [
 ];
 const PHASES = 30;
 
-/** A function is given the outage's age. It says how soon a request fails, or returns undefined for one that hangs. */
-type Outage = 'hangs' | 'fails' | ((sinceMs: number) => number | undefined);
+interface Failures {
+  /** Is given the outage's age. Says how soon a request fails, or returns undefined for one that hangs. */
+  readonly afterMs: (sinceMs: number) => number | undefined;
+  /** The SDK's error for a heartbeat. */
+  readonly cause: Error;
+}
+type Outage = 'hangs' | 'fails' | Failures;
 
 /** Runs a leader through one outage. Returns why it lost its term, if it did, and when its heartbeats landed. */
 async function outageOf(
@@ -40,6 +46,14 @@ async function outageOf(
   const network = { world, table, settings: CALM, ceased: { faults: true }, injected: {} };
   const store = new SimulatedStore(network, machine, { sends: true, hears: true });
   requireScripts(store);
+  if (typeof how === 'object') {
+    const renew = store.renew.bind(store);
+    store.renew = (...call) =>
+      withClassifiedErrors(
+        () => 'A heartbeat',
+        () => renew(...call).catch(() => Promise.reject(how.cause)),
+      );
+  }
   const election = new Election(
     { name: 'outage', tableName: 'none', id: 'a', ...timings },
     { store, clock: machine.clock, random: machine.random },
@@ -55,7 +69,7 @@ async function outageOf(
   await world.runUntil(beginsAt, () => {});
   store.script = () => {
     if (how === 'hangs') return { answers: false };
-    const breaksAfterMs = how === 'fails' ? 1 : how(world.now - beginsAt);
+    const breaksAfterMs = how === 'fails' ? 1 : how.afterMs(world.now - beginsAt);
     return { answers: false, ...(breaksAfterMs !== undefined && { breaksAfterMs }) };
   };
   await world.runUntil(beginsAt + ms, () => {});
@@ -75,20 +89,34 @@ test('the loss of a term tells a table that hangs from one that fails', async ()
 });
 
 describe('the time without a reply', () => {
-  const unansweredIn = async (how: Outage): Promise<number> => {
-    const { losses } = await outageOf(TIMINGS[0]!, 20_000, 1, how);
+  const THROTTLED = Object.assign(new Error('Rate exceeded'), { $metadata: { httpStatusCode: 400 } });
+  const TIMED_OUT = Object.assign(new Error('Socket timed out'), { name: 'TimeoutError', $metadata: { attempts: 1 } });
+  const RESET = Object.assign(new Error('socket hang up'), { code: 'ECONNRESET' });
+  const unansweredIn = async (cause: Error, afterMs: Failures['afterMs']): Promise<number> => {
+    const { losses } = await outageOf(TIMINGS[0]!, 20_000, 1, { cause, afterMs });
     return (losses[0] as { unansweredMs: number }).unansweredMs;
   };
 
-  test.each([20, 100, 400, 700, 1_000, 2_000])('is none if each heartbeat fails after %i ms', async (latencyMs) => {
-    expect(await unansweredIn(() => latencyMs)).toBe(0);
-  });
+  test.each([20, 100, 400, 700, 1_000, 2_000])(
+    'is none if each heartbeat is throttled after %i ms',
+    async (latencyMs) => {
+      expect(await unansweredIn(THROTTLED, () => latencyMs)).toBe(0);
+    },
+  );
 
-  test.each<[string, Outage]>([
+  test.each<[string, Failures['afterMs']]>([
     ['before', (sinceMs) => (sinceMs < 5_000 ? undefined : 100)],
     ['after', (sinceMs) => (sinceMs < 4_000 ? 100 : undefined)],
-  ])('includes a hang %s the failures', async (_, how) => {
-    expect(await unansweredIn(how)).toBeGreaterThan(2_000);
+  ])('includes a hang %s the throttling', async (_, afterMs) => {
+    expect(await unansweredIn(THROTTLED, afterMs)).toBeGreaterThan(2_000);
+  });
+
+  test.each<[string, number, Error]>([
+    ["the SDK's timeout", 1_000, TIMED_OUT],
+    ["the SDK's timeout", 3_000, TIMED_OUT],
+    ['a reset', 4_000, RESET],
+  ])('includes a wait that ends in %s after %i ms', async (_, latencyMs, cause) => {
+    expect(await unansweredIn(cause, () => latencyMs)).toBeGreaterThan(2_000);
   });
 });
 

@@ -4,6 +4,7 @@ import math
 import time
 
 from ._clock import Stamp
+from ._errors import Problem
 
 NORMAL_DELAY_S = 0.25  # shorter delays get no sentence
 
@@ -22,7 +23,7 @@ class _LossMeter:
         self._stalled_s = 0.0
         self._unanswered_s = 0.0
         self._waited_s = 0.0  # since the last failure; a reply may still end this wait
-        self._slowest_failure_s = 0.0
+        self._slowest_reply_s = 0.0
         self._failures = 0
         self._last_failure: Exception | None = None
         self._is_waiting_for_reply = False
@@ -39,10 +40,11 @@ class _LossMeter:
         self._advance()
         if isinstance(getattr(error, "reason", error), TimeoutError):
             return  # a timeout is still no reply
-        took_s = self._ran_at - self._sent_at
-        self._unanswered_s += max(0.0, self._waited_s - took_s)
+        # Only a failure with an HTTP status was a reply.
+        reply_s = self._ran_at - self._sent_at if isinstance(error, Problem) else 0.0
+        self._unanswered_s += max(0.0, self._waited_s - reply_s)
         self._waited_s = 0.0
-        self._slowest_failure_s = max(self._slowest_failure_s, took_s)
+        self._slowest_reply_s = max(self._slowest_reply_s, reply_s)
         self._failures += 1
         self._last_failure = error
         self._is_waiting_for_reply = False
@@ -52,7 +54,7 @@ class _LossMeter:
         self._advance()
         jump_s = time.time() - self._since.wall - (self._ran_at - self._since.mono)
         # The lease may have ended while a slow reply was on its way.
-        is_overdue = self._waited_s > self._slowest_failure_s + NORMAL_DELAY_S
+        is_overdue = self._waited_s > self._slowest_reply_s + NORMAL_DELAY_S
         unanswered_s = self._unanswered_s + (self._waited_s if is_overdue else 0.0)
         text = ""
         if self._stalled_s > NORMAL_DELAY_S:
