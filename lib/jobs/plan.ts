@@ -106,7 +106,7 @@ export class FiringPlan {
         spareMs: spareMs(job, isRequested ? undefined : periodAt, wall, this.#readMs!),
       };
     }
-    const waitMs = Math.min(givingWay.waitMs(last, !job.rejects), this.#due.spareMs);
+    const waitMs = Math.min(givingWay.waitMs(last, !job.rejects && !isRequested), this.#due.spareMs);
     const ms = Math.ceil(this.#due.since + waitMs - mono);
     return ms > 0 ? { do: 'wait', ms } : step;
   }
@@ -116,9 +116,9 @@ export class FiringPlan {
     return this.givingWay?.isReserve === true && (this.#due?.spareMs ?? 0) >= JITTER_MS;
   }
 
-  /** The hint that this host is kept out by failing ones. A step of `schedule()` writes it at most once. */
+  /** The hint that asks a failing host to give way to this one. A call writes it at most once. */
   passedOverToRecord(last: RunRecord): Partial<RunRecord> | undefined {
-    if (this.job.rejects || this.job.suspended || this.#hasSpokenUp) return undefined;
+    if (this.job.suspended || this.#hasSpokenUp) return undefined;
     const passedOver = this.givingWay?.toRecord(last);
     this.#hasSpokenUp = passedOver !== undefined;
     return passedOver && { passedOver };

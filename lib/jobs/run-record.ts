@@ -48,12 +48,14 @@ export interface FiringRange {
   readonly until: number;
 }
 
-/** A host's hint that it is there, while tries keep failing on others. Those that failed between both terms give way. */
+/** A host's hint that it is there, after a try has failed on another. Those that failed between both terms give way. */
 export interface PassedOver {
   /** The term of that host's own last try if it has failed, and otherwise 0. */
   readonly since: number;
   /** The term of the latest failure. */
   readonly term: number;
+  /** How often the same host was asked to give way. */
+  readonly times: number;
 }
 
 /** Firings that have started ahead of their time. */

@@ -88,7 +88,7 @@ const isOrdered = (range: unknown): range is FiringRange =>
   isRange(range) && isTime(range.from) && isTime(range.until) && range.from <= range.until;
 
 const isPassedOver = (hint: unknown): hint is PassedOver =>
-  isInRange((hint as PassedOver)?.since, 0) && isInRange((hint as PassedOver).term, 0);
+  (['since', 'term', 'times'] as const).every((name) => isInRange((hint as PassedOver)?.[name], 0));
 
 const isParked = (parked: unknown): parked is NonNullable<RunRecord['parked']> =>
   parked instanceof Object &&

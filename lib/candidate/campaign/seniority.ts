@@ -71,13 +71,17 @@ export class Seniority {
     if (lastedMs(record) >= LONG_TERM_MS) this.#terms = 0;
   }
 
-  /** Stores the hint if it is due. Nothing waits for that write, so it cannot delay a takeover. */
+  /** Stores the hint if it is due, and removes it once a term has lasted. Nothing waits for that write, so it cannot delay a takeover. */
   speakUp(record: LeaseRecord | undefined): void {
     const since = this.#since;
     const isOverdue = this.#terms >= TERMS_IN_A_ROW && this.#term % TERMS_IN_A_ROW === 0;
     const isKeptOut = this.#failures >= FAILURES.inARow || isOverdue;
-    if (record === undefined || since === undefined || !isKeptOut) return;
-    if (this.#writing !== undefined || this.#writes >= MAX_WRITES_PER_TERM) return;
+    if (record === undefined || since === undefined || this.#writing !== undefined) return;
+    if (!isKeptOut) {
+      if (lastedMs(record) >= FAILURES.shorterThanMs) void this.withdraw();
+      return;
+    }
+    if (this.#writes >= MAX_WRITES_PER_TERM) return;
     if ((waiterSince(record) ?? Number.POSITIVE_INFINITY) <= since) return;
     this.#writes += 1;
     this.#sent = formatWaiter(since, record.term);
@@ -87,7 +91,7 @@ export class Seniority {
     });
   }
 
-  /** Removes the hint of a candidate that stops campaigning. A standby that has waited as long stores it again. */
+  /** Removes this candidate's hint, as when it stops campaigning. A standby that has waited as long stores it again. */
   async withdraw(): Promise<void> {
     const seen = this.#sent;
     if (seen === undefined) return;

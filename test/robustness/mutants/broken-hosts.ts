@@ -33,9 +33,9 @@ export const BROKEN_HOST_MUTANTS: readonly Mutant[] = [
   {
     number: 2203,
     name: "a standby's hint outlasts a long term",
-    breaks: 'fourth',
+    breaks: 'to be less than',
     patches: [precedence(' || lastedMs(record) >= LONG_TERM_MS', '')],
-    by: directed('keeps its order after a term of half an hour'),
+    by: directed('ignores the hint of a killed standby'),
   },
   {
     number: 2204,
@@ -48,7 +48,7 @@ export const BROKEN_HOST_MUTANTS: readonly Mutant[] = [
     number: 2205,
     name: "a job's failed host waits for only a second, however far its clock is ahead",
     breaks: 'firings have failed',
-    patches: [givingWay('isAsked && mayWaitLong', 'false')],
+    patches: [givingWay('times > 1 &&', 'false &&')],
     by: FIRINGS,
   },
   {

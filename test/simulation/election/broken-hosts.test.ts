@@ -25,20 +25,23 @@ describe('a job', () => {
     ['a short deadline', 1, { startingDeadlineMs: 400 }, 0],
     ['a short deadline on three hosts', 3, { startingDeadlineMs: 400 }, 0],
     ['work that takes most of its period', 2, {}, 57 * SECOND],
-  ])('with %s starts each firing, at most 1.5 s late', async (_, hosts, options, workMs) => {
+  ])('with %s starts each firing, and only beside another host a second late', async (_, hosts, options, workMs) => {
     const job = new JobHosts();
     const delays = failing(job, hosts, { periodMs: MINUTE, ...options }, workMs);
     await job.pass(20 * MINUTE);
     expect(delays).toHaveLength(20);
-    expect(Math.max(...delays)).toBeLessThan(1_700);
+    expect(Math.max(...delays)).toBeLessThan(hosts === 1 ? 300 : 1_300);
   });
 
-  test('whose deadline leaves no time to spare loses no firing after a failure', async () => {
+  test('whose deadline leaves no time to spare loses no firing to a host that is gone', async () => {
     const job = new JobHosts();
     const starts = [];
     const options = { periodMs: MINUTE, startingDeadlineMs: SECOND };
     job.deploy((_, { firing }) => starts.push(firing) === 1 && fail(), options, { distanceMs: 45 });
-    await job.pass(20 * MINUTE);
+    const other = job.deploy(() => {}, options, { distanceMs: 200 });
+    await job.until('its hint', () => job.item.passedOver !== undefined);
+    other.isAlive = false;
+    await job.pass(19 * MINUTE);
     expect(starts.length).toBe(20);
   });
 
@@ -82,11 +85,15 @@ describe('a job', () => {
     expect(requests.filter((name) => name === 'UpdateItemCommand').length / 10).toBeLessThan(12);
   });
 
-  test('starts on time again after a success', async () => {
+  test('starts one firing a second late once the host that it gave way to is gone', async () => {
     const job = new JobHosts();
+    const options = { periodMs: MINUTE };
     const delays = [];
-    job.deploy((_, { period }) => delays.push(job.now - period.getTime()) === 1 && fail(), { periodMs: MINUTE });
+    job.deploy((_, { period }) => delays.push(job.now - period.getTime()) === 1 && fail(), options);
+    const healthy = job.deploy(() => {}, options, { distanceMs: 50 });
     await job.pass(3 * MINUTE);
+    healthy.isAlive = false;
+    await job.pass(2 * MINUTE);
     expect(delays.map((ms) => Math.floor(ms / SECOND))).toEqual([0, 1, 0]);
   });
 
@@ -131,13 +138,13 @@ describe('a job', () => {
     expect(tried).toEqual(['broken', ...Array(11).fill('healthy')]);
   });
 
-  test('in a Lambda function does not wait, because its time is short', async () => {
+  test('in Lambda functions asks none of them to wait, because their time is short', async () => {
     vi.stubEnv('AWS_LAMBDA_FUNCTION_NAME', 'nightly');
     onTestFinished(() => void vi.unstubAllEnvs());
     const job = new JobHosts();
-    const delays = failing(job, 1, { periodMs: MINUTE });
+    failing(job, 2, { periodMs: MINUTE });
     await job.pass(3 * MINUTE);
-    expect(delays.map((ms) => Math.floor(ms / SECOND))).toEqual([0, 0, 0]);
+    expect(job.item.passedOver).toBeUndefined();
   });
 });
 
@@ -232,10 +239,17 @@ describe('an election', () => {
     expect([hosts.lease.reason.S, 'failedTerm' in hosts.lease]).toEqual(['resigned', hasFailed]);
   });
 
-  test('keeps its order after a term of half an hour', async () => {
+  test('keeps its order after a term of five minutes', async () => {
     const { hosts, replace } = await afterTwoCrashes();
-    await hosts.pass(31 * MINUTE);
+    await hosts.pass(5 * MINUTE);
     expect(await replace('kill')).toMatchObject({ id: 'fourth' });
+  });
+
+  test('ignores the hint of a killed standby after half an hour', async () => {
+    const { hosts, replace, fallback } = await afterTwoCrashes();
+    fallback.isAlive = false;
+    await hosts.pass(30 * MINUTE);
+    expect((await replace('kill')).tookMs).toBeLessThan(10.5 * SECOND);
   });
 
   test('waits for a killed standby once, and not for one that has closed', async () => {
