@@ -71,7 +71,10 @@ export class Seniority {
     if (lastedMs(record) >= LONG_TERM_MS) this.#terms = 0;
   }
 
-  /** Stores the hint if it is due, and removes it once a term has lasted. Nothing waits for that write, so it cannot delay a takeover. */
+  /**
+   * Stores the hint if it is due, and removes it once a term has lasted. Nothing waits for those writes, so they cannot
+   * delay a takeover.
+   */
   speakUp(record: LeaseRecord | undefined): void {
     const since = this.#since;
     const isOverdue = this.#terms >= TERMS_IN_A_ROW && this.#term % TERMS_IN_A_ROW === 0;

@@ -7,8 +7,8 @@
  * each standby that has waited for less time gives it a head start. That depends on no clock.
  *
  * The hint is no part of the version, and an acquisition that has seen it removes it. It counts for its own term, and for
- * the next, which may have begun while it was in flight. If its writer has been killed, it delays one failover by
- * that head start.
+ * the next, which may have begun while it was in flight. If its writer has been killed, it delays one failover by that
+ * head start.
  */
 import { followsFailure } from '../../lease/reasons.js';
 import type { LeaseRecord } from '../../lease/record.js';

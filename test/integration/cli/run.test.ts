@@ -63,6 +63,7 @@ describe.concurrent('tenure run', () => {
     expect(code).toBe(7);
     expect(err).toContain(': elected: term 1');
     expect(err).toContain('ended with exit code 7');
+    expect(await scene.item(), 'the standbys learn that it has failed').toHaveProperty('failedTerm');
     expect((await scene.item())?.reason?.S).toBe('resigned');
   });
 

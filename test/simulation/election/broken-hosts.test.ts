@@ -239,6 +239,13 @@ describe('an election', () => {
     expect([hosts.lease.reason.S, 'failedTerm' in hosts.lease]).toEqual(['resigned', hasFailed]);
   });
 
+  test('records that a health check has failed', async () => {
+    const hosts = new JobHosts();
+    void hosts.host({ election: { healthCheck: () => false } }).election.run(untilAborted);
+    await hosts.pass(5 * SECOND);
+    expect(hosts.lease.failedTerm).toEqual({ N: '1' });
+  });
+
   test('keeps its order after a term of five minutes', async () => {
     const { hosts, replace } = await afterTwoCrashes();
     await hosts.pass(5 * MINUTE);
