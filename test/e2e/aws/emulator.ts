@@ -24,8 +24,11 @@ export const EMULATOR: PythonPackages = {
   modules: ['ministack', 'hypercorn', 'botocore'],
 };
 
-/** The emulator tells its functions to use 127.0.0.1 and its own port, so it leaves that address to the proxy. */
-const BEHIND_PROXY = '127.0.0.2';
+/**
+ * The emulator tells its functions to use 127.0.0.1 and its own port, so it leaves that address to the proxy. Each has
+ * a loopback address of its own, because it also binds port 443 if it may, and two that race for that can fail to start.
+ */
+const addressFor = (port: number): string => `127.0.${port >> 8}.${port & 255}`;
 const PROXY = join(packageRoot(), 'test', 'e2e', 'aws', 'conflict-proxy-program.ts');
 
 export interface Emulator {
@@ -64,7 +67,7 @@ export async function startEmulator(
     GATEWAY_PORT: String(port),
     AUTH: 'true',
     USE_SSL: '1',
-    BIND_HOST: BEHIND_PROXY,
+    BIND_HOST: addressFor(port),
     MINISTACK_HOST: '127.0.0.1',
     TMPDIR: tmp,
     // It opens no other ports, and does not look for Docker or for an instance's credentials.
@@ -79,7 +82,7 @@ export async function startEmulator(
   const group = startGroup(python, ['-m', 'ministack'], { env, log });
   const endpoint = `https://127.0.0.1:${port}`;
   const ca = join(tmp, 'ministack-tls', 'server.crt');
-  const target = `https://${BEHIND_PROXY}:${port}`;
+  const target = `https://${addressFor(port)}:${port}`;
   const started = [group];
   const stop = async () => void (await Promise.all(started.map((one) => one.stop())));
   try {
