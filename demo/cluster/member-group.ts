@@ -4,7 +4,7 @@
 import type { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { Election } from '../../lib/election/election.js';
 import type { Timings } from '../../lib/lease/timing.js';
-import { assignerElectionOf } from '../../lib/tasks/workforce/worker.js';
+import { assignerElectionOf } from '../../lib/tasks/workforce/lanes/assigner-channel.js';
 import { DemoProcesses, type ProcessGroupOptions } from '../process-group.js';
 import type { MemberReport, MemberSettings } from './member-messages.js';
 import { MemberProcess } from './member-process.js';

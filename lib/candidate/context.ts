@@ -47,6 +47,8 @@ export interface Context extends LeaseSettings {
   readonly outageSubject?: OutageSubject | undefined;
   /** Set if the caller reports a lost term in its own words. The candidate then only traces the loss. */
   readonly callerReportsLoss: boolean;
+  /** Set if standbys do not go first for having waited behind failed terms. */
+  readonly ignoresSeniority?: boolean | undefined;
   readonly drainMs: number;
   readonly value: unknown;
   readonly priority: number;

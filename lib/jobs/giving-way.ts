@@ -26,7 +26,7 @@ interface OwnFailure {
   readonly previousTerm: number | undefined;
 }
 
-/** What one host has learnt from the job's history. It remembers its own failure after the history has dropped it. */
+/** One host's knowledge of the job's history. It remembers its own failure after the history has dropped it. */
 export class GivingWay {
   /** The term of the latest try that has been counted. Undefined before the first read. */
   #countedTerm: number | undefined;

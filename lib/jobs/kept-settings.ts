@@ -19,7 +19,7 @@ import { toStore, withPassedOver } from './unfinished.js';
 const DISPUTE_MS = 300_000;
 const MAX_RIVALS = 3;
 
-/** What one `Election` remembers between its calls. */
+/** The settings that one `Election` remembers between its calls. */
 export class KeptSettings {
   /** With the `since` that it had when this host first saw it. It must not start anew after each replacement. */
   schedule: RecordedSchedule | undefined;

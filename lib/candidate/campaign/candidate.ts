@@ -93,7 +93,7 @@ export class Candidate {
     const shortWork = new ShortWork(this.context);
     while (!stop.isSet) {
       // 1. Wait as a standby until we are elected.
-      const led = await this.elect({ stop, keepTrying: true, hasSeniority: true });
+      const led = await this.elect({ stop, keepTrying: true, hasSeniority: !this.context.ignoresSeniority });
       if (led === undefined) break;
       // 2. Run the work until it returns or the term ends, then release the lease.
       const end = await runWork(this.context, led.term, led.leadership, work, stop, { reason: 'closed', timed: true });

@@ -19,6 +19,8 @@ export interface CrashOrders {
   /** The candidates to wake after sending the request. */
   readonly wake: {
     readonly election: string;
+    /** Whether the lease is a member's. The datagram then has term 0, because it announces no version of the election. */
+    readonly isMember?: boolean;
     readonly to: readonly { readonly host: string; readonly port: number }[];
   };
 }
@@ -29,8 +31,8 @@ export type InputLine =
   | ({ readonly key: number } & CrashOrders)
   /** Clears them. */
   | { readonly key: number; readonly request?: undefined }
-  /** Sets or clears a process group to kill before sending anything. */
-  | { readonly key?: undefined; readonly group?: number };
+  /** Adds a process group to kill before sending anything, or removes one that has ended. */
+  | { readonly key?: undefined; readonly group: number; readonly hasEnded?: boolean };
 
 /** Sends the releases of all elections in this process when it dies. */
 export interface ReleaseSender {

@@ -1,7 +1,14 @@
 /** The UDP transport for wake-up hints. All elections in a process share one socket for each address. */
 
 import { processWide } from '../../base/process-wide.js';
-import { advertisedAddress, bindEndpoint, type Endpoint, openUdp, sendDatagram } from '../../base/udp.js';
+import {
+  advertisedAddress,
+  bindEndpoint,
+  type Endpoint,
+  openUdp,
+  sendDatagram,
+  type UdpSocket,
+} from '../../base/udp.js';
 import { type Hint, hintText, parseHint } from '../../candidate/hint.js';
 import type { WakeOptions } from '../options.js';
 
@@ -21,6 +28,8 @@ export interface Datagrams {
 
 interface Listener {
   onHint(hint: Hint): void;
+  /** Gets the datagrams that are no hints. */
+  onOther?(bytes: Buffer, from: string): void;
   listening(port: number): void;
   failed(cause: Error): void;
 }
@@ -43,7 +52,7 @@ class SharedSocket {
     endpoint: Endpoint,
     private readonly forget: () => void,
   ) {
-    openUdp(endpoint, (bytes) => this.#receive(bytes)).then(
+    openUdp(endpoint, (bytes, from) => this.#receive(bytes, from)).then(
       (socket) => {
         this.#socket = socket;
         this.#closeIfUnused();
@@ -65,9 +74,16 @@ class SharedSocket {
     if (this.#listeners.delete(listener)) this.#closeIfUnused();
   }
 
-  #receive(bytes: Buffer): void {
+  send(bytes: Uint8Array, to: string): void {
+    this.#socket?.send(bytes, to);
+  }
+
+  #receive(bytes: Buffer, from: string): void {
     const hint = bytes.length > 256 ? undefined : parseHint(bytes.toString());
-    if (hint !== undefined) for (const listener of this.#listeners) listener.onHint(hint);
+    for (const listener of this.#listeners) {
+      if (hint === undefined) listener.onOther?.(bytes, from);
+      else listener.onHint(hint);
+    }
   }
 
   #closeIfUnused(): void {
@@ -75,6 +91,20 @@ class SharedSocket {
     this.forget();
     this.#socket.close();
   }
+}
+
+/** Listens for other datagrams on the socket of the hints, so that a process needs only one port. Rejects if it cannot bind. */
+export function shareSocket(options: WakeOptions, onOther: (bytes: Buffer, from: string) => void): Promise<UdpSocket> {
+  const endpoint = bindEndpoint(options);
+  const shared = SharedSocket.at(endpoint);
+  return new Promise((resolve, failed) => {
+    const close = () => shared.remove(listener);
+    const send = (bytes: Uint8Array, to: string) => shared.send(bytes, to);
+    const listening = (port: number) =>
+      resolve({ address: advertisedAddress(options.advertise ?? endpoint.host, port), send, close });
+    const listener: Listener = { onHint() {}, onOther, listening, failed };
+    shared.add(listener);
+  });
 }
 
 export class UdpDatagrams implements Datagrams {

@@ -28,14 +28,18 @@ export class Waker {
   #knownVersion: string | undefined;
   /** Cancels the poll that a hint has scheduled; undefined if there is none. */
   #cancelPoll: (() => void) | undefined;
+  #leads = false;
 
   /** @param wake polls now. It gets the announced version if this candidate is next */
   constructor(
     private readonly context: Context & { readonly datagrams: Datagrams },
-    private readonly roster: Roster,
+    private readonly roster: Roster | undefined,
     private readonly wake: (named?: Announcement) => void,
   ) {
     const { emitter, datagrams, view, standbys, election } = context;
+    emitter.on('state', ({ state }) => {
+      this.#leads = state === 'leading';
+    });
     emitter.on('released', ({ released }) => {
       const record = view.latest;
       if (!released || record === undefined) return;
@@ -53,7 +57,7 @@ export class Waker {
     warmUp();
     datagrams.listen(
       (hint) => this.#onHint(hint),
-      () => this.roster.publishAddress(),
+      () => this.roster?.publishAddress(),
       (cause) => {
         const message =
           `Candidate ${this.context.id} of election "${election}" cannot listen for wake datagrams: ${cause.message}. It falls ` +
@@ -70,9 +74,9 @@ export class Waker {
 
   #onHint(hint: Hint): void {
     const { view, clock, timings } = this.context;
-    if (this.roster.leads) this.roster.refreshSoon(); // a new candidate is announcing itself
+    if (this.#leads) this.roster?.refreshSoon(); // a new candidate is announcing itself
     const isKnown = view.latest !== undefined && compareVersions(view.latest, hint) >= 0;
-    if (this.roster.leads || isKnown || this.#cancelPoll !== undefined) return;
+    if (this.#leads || isKnown || this.#cancelPoll !== undefined) return;
     if (versionKey(view.latest) !== this.#knownVersion) this.#polls = 0;
     const turnMs = Math.min(hint.turn, MAX_TURNS) * TURN_MS;
     const backoffMs = Math.min(MIN_PAUSE_MS * 2 ** (this.#polls - IMMEDIATE_POLLS), timings.renewMs);

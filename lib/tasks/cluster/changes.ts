@@ -7,7 +7,7 @@
  */
 import { show, TenureError } from '../../base/errors.js';
 import type { Slot } from '../../log/store.js';
-import { isLive, isSame, isStatus, isStringMap, type Member, type MemberEntry } from './member.js';
+import { hasCrashed, isLive, isSame, isStatus, isStringMap, type Member, type MemberEntry } from './member.js';
 
 /**
  * The reason a member left: voluntarily (`left`), because its lease ran out (`expired`), or because a newer
@@ -24,6 +24,8 @@ export interface Change {
   readonly member: Member;
   /** The reason for `left`; undefined for other changes. */
   readonly why?: LeaveReason | undefined;
+  /** True if the member's guardian has seen its process die. `why` is then `expired`. Otherwise undefined. */
+  readonly crashed?: true | undefined;
 }
 
 /** The maximum number of changes in one slot. */
@@ -41,7 +43,12 @@ const oneOf = (...allowed: unknown[]): Field => [`one of ${allowed.join(', ')}`,
 const optional = ([expected, isValid]: Field): Field => [expected, (value) => value === undefined || isValid(value)];
 
 // Validated by hand: a schema library would add a tenth to the bundle of every Lambda function that is a member.
-const CHANGE = { what: oneOf('joined', 'changed', 'left'), why: optional(oneOf('left', 'expired', 'superseded')) };
+const CHANGE = {
+  what: oneOf('joined', 'changed', 'left'),
+  why: optional(oneOf('left', 'expired', 'superseded')),
+  // It is no value of `why`, because release 0.15 stops at an unknown one.
+  crashed: optional(oneOf(true)),
+};
 const MEMBER: Record<keyof Member, Field> = {
   id: STRING,
   incarnation: STRING,
@@ -95,6 +102,8 @@ export function unloggedChanges(entries: readonly MemberEntry[], orphans: Iterab
   return changes.sort((a, b) => order(a) - order(b)).slice(0, CHANGES_PER_SLOT);
 }
 
+const CRASHED = { crashed: true } as const;
+
 function changeOf(entry: MemberEntry): Change | undefined {
   const { record, logged, unlogged } = entry;
   if (logged?.left) return undefined;
@@ -104,7 +113,8 @@ function changeOf(entry: MemberEntry): Change | undefined {
   }
   // It joined and left between two polls. Its leave follows in the next slot, which mentions a member only once.
   if (unlogged !== undefined) return { what: 'joined', member: unlogged };
-  return logged && { what: 'left', member: logged.member, why: leaveReasonOf(record.reason) };
+  if (logged === undefined) return undefined;
+  return { what: 'left', member: logged.member, why: leaveReasonOf(record.reason), ...(hasCrashed(entry) && CRASHED) };
 }
 
 /** Whether the member's lease has ended and the log has everything about it. */

@@ -4,7 +4,10 @@ import { isTransient, show, TenureError } from '../../base/errors.js';
 import { anySet, anySignal, firstOf, Latch, type ReadonlyLatch } from '../../base/latch.js';
 import { badOption, checkInteger, checkKeys, checkSignal, definedOverrides } from '../../base/option-checks.js';
 import { checkId } from '../../candidate/candidate-id.js';
+import { wakeFromEnvironment } from '../../election/environment.js';
 import type { WakeOptions } from '../../election/options.js';
+import { CURSOR_STRIDE } from './changes.js';
+import { Channels } from './channels.js';
 import {
   type ClusterContext,
   type ClusterEffects,
@@ -26,7 +29,7 @@ import {
 import { type Override, type OverrideOptions, resolveOverride } from './override.js';
 import { Peers } from './peers/peers.js';
 import { Presence } from './presence.js';
-import { campaignForRegistrar, standIn } from './registrar.js';
+import { campaignForRegistrar, followRegistrar, standIn } from './registrar.js';
 import { Registration } from './registration.js';
 import { type MemberChange, Watcher } from './watch.js';
 
@@ -67,10 +70,12 @@ export class Cluster implements AsyncDisposable {
   readonly #memberships = new Set<Membership>();
   readonly #joins = new Set<Promise<unknown>>();
   #closing: Promise<void> | undefined;
+  /** The default of `JoinOptions.wake`. */
+  #wake: WakeOptions | undefined;
 
   /**
    * Creates a cluster from `TENURE_CLUSTER`, `TENURE_TABLE` and the timing variables, as set by the CDK construct's
-   * `connect()`.
+   * `connect()`. With `TENURE_WAKE_PORT`, its members listen for wake-up datagrams on that port.
    *
    * @param overrides options that take precedence over the environment
    * @throws TenureError `BadOption`, naming the variable
@@ -78,7 +83,10 @@ export class Cluster implements AsyncDisposable {
    */
   static fromEnvironment(overrides: Partial<ClusterOptions> = {}, env = process.env): Cluster {
     const given = definedOverrides(overrides);
-    return new Cluster({ ...clusterFromEnvironment(env, given), ...given });
+    const wake = wakeFromEnvironment(env);
+    const cluster = new Cluster({ ...clusterFromEnvironment(env, given), ...given });
+    cluster.#wake = wake;
+    return cluster;
   }
 
   /**
@@ -107,7 +115,7 @@ export class Cluster implements AsyncDisposable {
 
   /**
    * Registers this process as a member. Resolves once its lease has been created and renewed once. Watchers see the
-   * member within two polls.
+   * member within two polls, or at once with `wake`.
    *
    * @param options see {@link JoinOptions}
    * @throws TenureError `BadOption`, `RecordTooLarge`, `Closed`, `ClusterFull` at 2,000 members, or a permanent failure
@@ -116,14 +124,16 @@ export class Cluster implements AsyncDisposable {
    * await using me = await cluster.join({ id: 'web-1', address: '10.0.0.7:8080', zone: 'eu-west-1a' });
    */
   async join(options: JoinOptions = {}): Promise<Membership> {
-    const joining = resolveJoinOptions(options);
+    const joining = resolveJoinOptions(options, this.#wake);
     const peers = joining.peers && (await this.#openPeers(joining.peers));
-    const joined = this.#join(joining, peers, options.signal);
+    const channels = new Channels(this.#context, joining);
+    const joined = this.#join(joining, peers, channels, options.signal);
     this.#joins.add(joined);
     try {
       return await joined;
     } catch (error) {
       peers?.close();
+      await channels.close();
       throw error;
     } finally {
       this.#joins.delete(joined);
@@ -175,7 +185,8 @@ export class Cluster implements AsyncDisposable {
   /**
    * Picks a member for the next request, round-robin by default. Skips members that are not `up`, have missed two
    * heartbeats, failed in the last 10 s, or are suspected by their peers; if that excludes everyone, picks among all.
-   * The member list is cached for `renewMs`.
+   * The member list is cached for `renewMs`. A change reaches it sooner if this instance has joined with `wake`, or has
+   * yielded the change from {@link watch}.
    *
    * @param options see {@link DiscoverOptions}
    * @returns undefined if the cluster has no members, as {@link members} lists them
@@ -186,6 +197,20 @@ export class Cluster implements AsyncDisposable {
    */
   async discover(options: DiscoverOptions = {}): Promise<Target | undefined> {
     return this.#directory.next(options);
+  }
+
+  /**
+   * Returns every member that is `up` and has not missed two heartbeats, sorted by id, so that a request can be split
+   * among them. It shares the cache of {@link discover}. Unlike there, neither a failed request nor a peer's suspicion
+   * removes a member, and the list may be empty. It includes this process, if that is a member.
+   *
+   * @throws TenureError `RequestFailed` or a permanent failure before the first successful read
+   * @example
+   * const targets = await cluster.discoverAll();
+   * const answers = await Promise.all(targets.map(({ member }) => ask(member.address)));
+   */
+  async discoverAll(): Promise<Target[]> {
+    return this.#directory.all();
   }
 
   /**
@@ -264,18 +289,22 @@ export class Cluster implements AsyncDisposable {
   async #join(
     joining: ResolvedJoinOptions,
     peers: Peers | undefined,
+    channels: Channels,
     signal: AbortSignal | undefined,
   ): Promise<Membership> {
     const details = checkDetails({ ...joining.details, peersAt: peers?.address });
-    const registration = new Registration(this.#context, joining.id, details);
+    if (joining.wake !== undefined) await channels.open();
+    const registration = new Registration(this.#context, joining.id, details, channels);
     const stop = firstOf(signal, this.#closed);
     const registered = await Promise.race([this.#checkCapacity(joining.id, stop), anySet(stop)])
       .then(() => registration.register(stop))
       .finally(() => stop.release());
     if (registered === undefined) throw signal?.aborted ? signal.reason : this.#closedError();
-    const endCampaign = joining.registrar ? campaignForRegistrar(this.#context, joining.id) : undefined;
+    const endCampaign = joining.registrar
+      ? campaignForRegistrar(this.#context, joining.id, channels.registrar)
+      : followRegistrar(channels.registrar);
     const membership: Membership = new Membership(this.#context, registration, registered, peers, async (resigned) => {
-      await endCampaign?.(resigned);
+      await endCampaign(resigned);
       void membership.leave().then(() => this.#memberships.delete(membership)); // until then, close() waits for it
     });
     this.#memberships.add(membership);
@@ -289,7 +318,11 @@ export class Cluster implements AsyncDisposable {
   ): AsyncGenerator<MemberChange, void, undefined> {
     const stop = firstOf(signal, this.#closed);
     try {
-      yield* new Watcher(this.#context, stop, this.#presence).watch(from);
+      for await (const change of new Watcher(this.#context, stop, this.#presence).watch(from)) {
+        // So that a caller who reacts to the change with discover() finds it applied.
+        if (change.cursor !== undefined) this.#directory.noteSlot(Math.floor((change.cursor - 1) / CURSOR_STRIDE));
+        yield change;
+      }
     } finally {
       stop.release();
     }

@@ -1,21 +1,13 @@
-/** Client-side load balancing over a cached member list. */
+/** Client-side load balancing over the cached members. */
 
-import { sleep } from '../../base/clock.js';
-import { Latch } from '../../base/latch.js';
 import { badOption, checkKeys } from '../../base/option-checks.js';
-import { asTenureError } from '../../candidate/request.js';
 import { type ClusterContext, isSuspectedByPeers } from './context.js';
-import { HeartbeatTracker } from './heartbeat-tracker.js';
-import { isLive, type Member } from './member.js';
+import type { Member } from './member.js';
+import { type CachedMember, MemberCache } from './member-cache.js';
 import type { Presence } from './presence.js';
-import type { ClusterListing } from './store.js';
 
 /** For how long a member is skipped after a failed request. */
 const FAILURE_COOLDOWN_MS = 10_000;
-/** After how many missed heartbeats a member is skipped. It may merely be slow. */
-const UNRESPONSIVE_PERIODS = 2;
-/** For how long a request waits for a refresh before it uses the cached list, which may be very old. */
-const REFRESH_WAIT_MS = 250;
 
 /** A member to send a request to. */
 export interface Target extends Disposable {
@@ -39,30 +31,28 @@ export interface DiscoverOptions {
   readonly by?: 'round-robin' | 'two-choices' | undefined;
 }
 
-interface CachedMember {
-  readonly member: Member;
-  readonly isSilent: boolean;
-  /** Whether its lease seems to have run out. */
-  readonly isOverdue: boolean;
-}
+const isUp = ({ member, isSilent, isOverdue }: CachedMember): boolean =>
+  member.status === 'up' && !isSilent && !isOverdue;
 
 export class Directory {
-  #members: readonly CachedMember[] = [];
-  #loadedAt = Number.NEGATIVE_INFINITY;
-  #refreshing: Promise<void> | undefined;
+  readonly #cache: MemberCache;
   /** Round-robin positions, by zone. */
   readonly #positions = new Map<string | undefined, number>();
   /** The monotonic time of each incarnation's last failed request. */
   readonly #failed = new Map<string, number>();
   /** The number of `two-choices` requests in flight, by incarnation. */
   readonly #inFlight = new Map<string, number>();
-  readonly #heartbeats: HeartbeatTracker;
 
   constructor(
     private readonly context: ClusterContext,
-    private readonly presence: Presence,
+    presence: Presence,
   ) {
-    this.#heartbeats = new HeartbeatTracker(context.timings.drift);
+    this.#cache = new MemberCache(context, presence, (members) => this.#forgetAllBut(members));
+  }
+
+  /** See {@link MemberCache.noteSlot}. */
+  noteSlot(slot: number): void {
+    this.#cache.noteSlot(slot);
   }
 
   /** Picks a member; undefined if the cluster has none. */
@@ -71,16 +61,13 @@ export class Directory {
     const { zone, by = 'round-robin' } = options;
     if (zone !== undefined && typeof zone !== 'string') throw badOption('`zone`', 'a string', zone);
     if (by !== 'round-robin' && by !== 'two-choices') throw badOption('`by`', 'round-robin or two-choices', by);
-    const { clock, timings } = this.context;
-    if (clock.now().mono - this.#loadedAt >= timings.renewMs) {
-      this.#refreshing ??= this.#refresh();
-      await this.#refreshing;
-    }
-    const now = clock.now().mono;
-    const all = this.#members.map(({ member }) => member);
-    const available = this.#members.filter((seen) => this.#isAvailable(seen, now)).map(({ member }) => member);
+    if (this.#cache.isStale) await this.#cache.update();
+    const { members } = this.#cache;
+    const now = this.context.clock.now().mono;
+    const all = members.map(({ member }) => member);
+    const available = members.filter((seen) => this.#isAvailable(seen, now)).map(({ member }) => member);
     const near = available.filter((member) => zone !== undefined && member.zone === zone);
-    const leased = this.#members.filter(({ isOverdue }) => !isOverdue).map(({ member }) => member);
+    const leased = members.filter(({ isOverdue }) => !isOverdue).map(({ member }) => member);
     const choice = [near, available, leased, all].find(({ length }) => length > 0);
     if (choice === undefined) return undefined;
     if (by === 'two-choices') return this.#target(this.#lessBusy(choice), 1);
@@ -88,6 +75,12 @@ export class Directory {
     const position = this.#positions.get(among) ?? 0;
     this.#positions.set(among, position + 1);
     return this.#target(choice[position % choice.length]!, 0);
+  }
+
+  /** The members that are up and send heartbeats. */
+  async all(): Promise<Target[]> {
+    if (this.#cache.isStale) await this.#cache.update();
+    return this.#cache.members.filter(isUp).map(({ member }) => this.#target(member, 0));
   }
 
   /** The less busy of two random members, which are distinct if possible. */
@@ -119,50 +112,15 @@ export class Directory {
     return { member, failed, done, [Symbol.dispose]: done };
   }
 
-  /** Resolves when the list has been reloaded, or after a timeout if a cached list exists. */
-  #refresh(): Promise<void> {
-    const ended = new Latch();
-    const loading = this.#load().finally(() => {
-      this.#refreshing = undefined;
-      ended.set();
-    });
-    return this.#members.length === 0 ? loading : sleep(this.context.clock, REFRESH_WAIT_MS, ended);
+  #isAvailable(cached: CachedMember, now: number): boolean {
+    const { incarnation } = cached.member;
+    const failedAt = this.#failed.get(incarnation) ?? Number.NEGATIVE_INFINITY;
+    return isUp(cached) && !isSuspectedByPeers(this.context, incarnation) && now - failedAt >= FAILURE_COOLDOWN_MS;
   }
 
-  #isAvailable({ member, isSilent, isOverdue }: CachedMember, now: number): boolean {
-    const failedAt = this.#failed.get(member.incarnation) ?? Number.NEGATIVE_INFINITY;
-    const isResponsive = !isSilent && !isOverdue && !isSuspectedByPeers(this.context, member.incarnation);
-    return member.status === 'up' && isResponsive && now - failedAt >= FAILURE_COOLDOWN_MS;
-  }
-
-  /** Keeps the cached list if the read fails: stale addresses are better than none. */
-  async #load(): Promise<void> {
-    const { store, clock, emitter } = this.context;
-    try {
-      const observe = ({ entries }: ClusterListing) => {
-        const live = entries.filter(isLive);
-        this.#heartbeats.observe(live, clock.now());
-        return live;
-      };
-      let entries = observe(await store.list());
-      // Either all are dead, or this machine's clock is ahead. With nobody else to call, it pays to find out.
-      if (entries.length > 0 && entries.every((entry) => this.#heartbeats.isOverdue(entry, clock.now())))
-        entries = observe(await this.presence.list());
-      const now = clock.now();
-      this.#loadedAt = now.mono;
-      this.#members = entries.map((entry) => ({
-        member: entry.member,
-        isSilent: this.#heartbeats.unchangedMs(entry, now) >= UNRESPONSIVE_PERIODS * entry.record.renewMs,
-        isOverdue: this.#heartbeats.isOverdue(entry, now),
-      }));
-      const current = new Set(entries.map(({ incarnation }) => incarnation));
-      for (const known of [this.#failed, this.#inFlight])
-        for (const incarnation of known.keys()) if (!current.has(incarnation)) known.delete(incarnation);
-    } catch (cause) {
-      const error = asTenureError(cause, 'Listing the members');
-      if (this.#loadedAt === Number.NEGATIVE_INFINITY) throw error;
-      this.#loadedAt = clock.now().mono; // do not retry on every request
-      emitter.emit('error', error);
-    }
+  #forgetAllBut(members: readonly CachedMember[]): void {
+    const current = new Set(members.map(({ member }) => member.incarnation));
+    for (const known of [this.#failed, this.#inFlight])
+      for (const incarnation of known.keys()) if (!current.has(incarnation)) known.delete(incarnation);
   }
 }

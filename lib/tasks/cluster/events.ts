@@ -48,8 +48,8 @@ export class ClusterEmitter extends EventHub<ClusterEvents> {
     if (name !== 'error') return super.emit(name, event);
     const error = event as TenureError;
     const isReported = this.outages.isRepeat(error) || super.emit(name, event);
-    // It is retried, perhaps for ever.
-    if (!isReported && isCredentialLapse(error)) emitWarning(error);
+    // A request without credentials is retried, perhaps for ever. A missing guardian would only show at a crash.
+    if (!isReported && (isCredentialLapse(error) || error.code === 'GuardianFailed')) emitWarning(error);
     return isReported;
   }
 }

@@ -76,8 +76,9 @@ export class Watcher {
 
   /** @param from the cursor of the last handled change. Default: start with the current members */
   async *watch(from: number | undefined): AsyncGenerator<MemberChange, void, undefined> {
-    const { clock, pollMs } = this.context;
+    const { clock, pollMs, wakeUps } = this.context;
     let cursor = from;
+    let woken = wakeUps.next;
     if (from !== undefined && !(await this.#readWithRetry(() => this.#isOfThisLog(from)))) cursor = undefined;
     while (!this.stop.isSet) {
       if (cursor === undefined) {
@@ -90,11 +91,14 @@ export class Watcher {
         continue;
       }
       const slot = Math.max(1, Math.floor(cursor / CURSOR_STRIDE));
-      const changes = await this.#readWithRetry(() => this.#read(slot));
+      const eventual = !woken.isSet; // a replica may lack the slot that a datagram has announced
+      const next = wakeUps.next;
+      const changes = await this.#readWithRetry(() => this.#read(slot, eventual));
       if (changes === 'lapped') cursor = undefined;
       else if (changes === 'not yet' || changes === undefined) {
         if (changes === 'not yet') this.presence?.checkLog();
-        await sleep(clock, pollMs, this.stop);
+        woken = next;
+        await sleep(clock, pollMs, this.stop, woken);
       } else {
         yield* this.#unseenChanges(slot, changes, cursor % CURSOR_STRIDE);
         cursor = after(slot);
@@ -102,9 +106,9 @@ export class Watcher {
     }
   }
 
-  async #read(slot: number): Promise<readonly Change[] | 'not yet' | 'lapped'> {
+  async #read(slot: number, eventual: boolean): Promise<readonly Change[] | 'not yet' | 'lapped'> {
     const { log, name } = this.context;
-    const found = await log.read(slot, { eventual: true });
+    const found = await log.read(slot, { eventual });
     const is = slotState(slot, found?.slot);
     return is === 'there' ? changesIn(name, found!) : is;
   }

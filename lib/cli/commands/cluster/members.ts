@@ -65,11 +65,11 @@ async function watch({ args, connection, options, print, note, json, style }: Co
   return EXIT.done;
 }
 
-const changeLine = ({ what, member, why }: MemberChange): string =>
+const changeLine = ({ what, member, why, crashed }: MemberChange): string =>
   [
     what.padEnd('changed'.length),
     plainText(member.id, MAX_COLUMN_CHARS),
-    what === 'left' ? (why ?? '') : detailsOf(member).join('  '),
+    what === 'left' ? (crashed ? 'crashed' : (why ?? '')) : detailsOf(member).join('  '),
   ]
     .join('  ')
     .trimEnd();

@@ -5,7 +5,7 @@ import { expect, test } from 'vitest';
 import { SupervisedProcess } from '../../../../lib/local/process/supervised-process.js';
 import { Cluster } from '../../../../lib/tasks/cluster/index.js';
 import { createWorkTable, Workforce } from '../../../../lib/tasks/workforce/index.js';
-import { assignerElectionOf } from '../../../../lib/tasks/workforce/worker.js';
+import { assignerElectionOf } from '../../../../lib/tasks/workforce/lanes/assigner-channel.js';
 import { built } from '../../../support/built.js';
 import { ignoreStalls } from '../../../support/ignore-stalls.js';
 import { freshTable } from '../../../support/table.js';

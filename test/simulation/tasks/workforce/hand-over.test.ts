@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { electionKeys } from '../../../../lib/lease/key.js';
 import type { Change } from '../../../../lib/tasks/cluster/changes.js';
 import { registrarOf } from '../../../../lib/tasks/cluster/context.js';
-import { assignerElectionOf } from '../../../../lib/tasks/workforce/worker.js';
+import { assignerElectionOf } from '../../../../lib/tasks/workforce/lanes/assigner-channel.js';
 import { LEASE_MS, NAME } from '../../../support/simulation/tasks/cluster/table.js';
 import { workforceOf } from '../../../support/simulation/tasks/workforce/setup.js';
 import type { WorkerProcess, WorkforceSimulation } from '../../../support/simulation/tasks/workforce/simulation.js';
