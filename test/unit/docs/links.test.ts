@@ -34,7 +34,7 @@ test('pages that the source cites exist', () => {
   expect(broken).toEqual([]);
 });
 
-/** What the messages, alarms, templates and doc comments of releases up to 0.15 cite. Deployed code goes on printing it. */
+/** The pages that the messages, alarms, templates and doc comments of releases up to 0.15 cite. Deployed code goes on printing them. */
 const CITED_BY_A_RELEASE = [
   'CHANGELOG.md#upgrading-from-06',
   'docs/cells/alarms.md',
