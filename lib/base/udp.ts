@@ -117,6 +117,13 @@ export function bindEndpoint({ port = 0, host = port === 0 ? '127.0.0.1' : '0.0.
   return { host, port };
 }
 
+/** The host to bind for an exchange with an address: one of its family, and a loopback host if that is enough. */
+export function hostToReach(address: string): string {
+  const { host = '' } = parseAddress(address) ?? {};
+  if (isIPv6(host)) return host === '::1' ? host : '::';
+  return host === 'localhost' || (isIP(host) && host.startsWith('127.')) ? '127.0.0.1' : '0.0.0.0';
+}
+
 /** The advice for a socket that cannot be bound. @param option the name of the option that holds its address */
 export const bindAdvice = (option: string): string =>
   `Set \`${option}\` to a host and port that are available on this machine. Each process needs its own port, also a worker of ` +

@@ -9,12 +9,13 @@ import type { TaskRecord } from './store.js';
 import { dueAfter, type RescheduleOptions } from './submission.js';
 
 export async function cancel(context: PoolContext, key: string): Promise<boolean> {
-  const { tasks, cluster, retentionMs, waker } = context;
+  const { tasks, cluster, retentionMs, waker, ends } = context;
   const seen = await tasks.read(key);
   const ending = { expiresAt: expiresAt(cluster.clock.now().wall, seen?.retentionMs ?? retentionMs) };
   const task = seen?.state === 'open' ? (await tasks.cancel(seen, ending)).task : seen;
   if (task?.state !== 'cancelled') return false;
   for (const worker of waker.local) worker.cancelled(key);
+  ends.announce(key);
   await updateGroupOf(context, task, seen?.state === 'open' ? key : undefined);
   return true;
 }

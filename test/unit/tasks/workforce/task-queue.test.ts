@@ -156,3 +156,11 @@ test('a worker whose clock is behind does not prefer one of its lanes', () => {
   });
   expect(started).toContain('waiting');
 });
+
+test('a task that found no free slot has its lane queried before the next poll, but only by its owner', () => {
+  const { queue, entry } = queueOf(0, 2, 2);
+  for (const lane of [0, 1]) queue.noteUnlisted({ lane, ...entry(`new-${lane}`) });
+  expect(queue.lanesToRefill()).toEqual([0]);
+  queue.applyQuery(0, [], false, NEVER);
+  expect(queue.lanesToRefill()).toEqual([]);
+});
