@@ -26,10 +26,12 @@ export interface Datagrams {
   close(): void;
 }
 
+/** Gets a datagram that is no hint. Returns whether it was meant for this listener, so that no other gets it. */
+type OnOther = (bytes: Buffer, from: string) => boolean;
+
 interface Listener {
   onHint(hint: Hint): void;
-  /** Gets the datagrams that are no hints. */
-  onOther?(bytes: Buffer, from: string): void;
+  readonly onOther?: OnOther;
   listening(port: number): void;
   failed(cause: Error): void;
 }
@@ -80,10 +82,14 @@ class SharedSocket {
 
   #receive(bytes: Buffer, from: string): void {
     const hint = bytes.length > 256 ? undefined : parseHint(bytes.toString());
-    for (const listener of this.#listeners) {
-      if (hint === undefined) listener.onOther?.(bytes, from);
-      else listener.onHint(hint);
-    }
+    if (hint === undefined) this.#passToOne(bytes, from);
+    else for (const listener of this.#listeners) listener.onHint(hint);
+  }
+
+  /** Several workers of one pool take turns. If each got every datagram, all would claim its task, and all pass it on. */
+  #passToOne(bytes: Buffer, from: string): void {
+    const taker = [...this.#listeners].find((listener) => listener.onOther?.(bytes, from));
+    if (taker !== undefined && this.#listeners.delete(taker)) this.#listeners.add(taker);
   }
 
   #closeIfUnused(): void {
@@ -93,9 +99,13 @@ class SharedSocket {
   }
 }
 
-/** Listens for other datagrams on the socket of the hints, so that a process needs only one port. Rejects if it cannot bind. */
-export function shareSocket(options: WakeOptions, onOther: (bytes: Buffer, from: string) => void): Promise<UdpSocket> {
+/**
+ * Listens for other datagrams on the socket of the hints, so that a process needs only one open port. Without a fixed
+ * port, the listener gets a socket of its own, and so an address that reaches only it. Rejects if it cannot bind.
+ */
+export function shareSocket(options: WakeOptions, onOther: OnOther): Promise<UdpSocket> {
   const endpoint = bindEndpoint(options);
+  if (endpoint.port === 0) return openUdp(options, onOther);
   const shared = SharedSocket.at(endpoint);
   return new Promise((resolve, failed) => {
     const close = () => shared.remove(listener);

@@ -1,6 +1,7 @@
 /** Wake-up datagrams for tasks, over real sockets. The workers cannot see the index, so only a datagram starts a task. */
 import { describe, expect } from 'vitest';
-import { sendDatagram } from '../../../../lib/base/udp.js';
+import { openUdp, sendDatagram } from '../../../../lib/base/udp.js';
+import { shareSocket } from '../../../../lib/election/wake/datagrams.js';
 import { Cluster } from '../../../../lib/tasks/cluster/index.js';
 import { createWorkTable, Workforce } from '../../../../lib/tasks/workforce/index.js';
 import { ignoreStalls } from '../../../support/ignore-stalls.js';
@@ -65,5 +66,29 @@ describe.concurrent('wake', () => {
       sendDatagram(text, addresses[0]);
     await startOne();
     expect(started).not.toContain('second');
+  });
+});
+
+describe('several workers in one process', () => {
+  test('have an address each, unless they name a port', async ({ scene }) => {
+    const sockets = await Promise.all([1, 2].map(() => shareSocket({}, () => true)));
+    for (const socket of sockets) scene.afterwards(() => socket.close());
+    expect(sockets[0].address).not.toBe(sockets[1].address);
+  });
+
+  test('take turns on a shared port, so that none repeats the work of another', async ({ scene }) => {
+    const free = await openUdp({}, () => {});
+    free.close();
+    const taken: string[] = [];
+    for (const name of ['of another pool', 'a', 'b']) {
+      const onMessage = (bytes: Buffer) => name.length === 1 && taken.push(`${name} ${bytes}`) > 0;
+      const socket = await shareSocket({ host: '127.0.0.1', port: free.port }, onMessage);
+      scene.afterwards(() => socket.close());
+    }
+    for (const n of [1, 2, 3]) {
+      sendDatagram(`x${n}`, free.address);
+      await until('the datagram arrives', () => taken.length >= n);
+    }
+    expect(taken).toEqual(['a x1', 'b x2', 'a x3']);
   });
 });
