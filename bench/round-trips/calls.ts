@@ -6,7 +6,7 @@ import { realClock, sleep } from '../../lib/base/clock.js';
 import { anySet, Latch } from '../../lib/base/latch.js';
 import { MultiMutex, Mutex, Semaphore } from '../../lib/recipes/index.js';
 import type { SubmitOptions } from '../../lib/tasks/workforce/index.js';
-import { type Library, POOL, type Programs } from './scene.js';
+import { Library, POOL, type Programs } from './scene.js';
 
 export interface Call<Caller> {
   readonly title: string;
@@ -164,6 +164,22 @@ export const LIBRARY_CALLS: readonly Call<Library>[] = [
       const run = (key: string) => pool.submit(1, { key }).then(() => pool.result(key));
       await run('first');
       return () => run('second');
+    },
+  },
+  {
+    title: '`scatter()` and `gather()` of n tasks, run by three other processes with `wake`',
+    size: 3,
+    floor: () => 4, // submit, claim, complete, read
+    async prepare(caller, other, size) {
+      for (const _ of names(3)) {
+        const worker = other.keep(new Library(other.table));
+        (await worker.pool()).work(await worker.cluster().join({ wake: {} }), nothing);
+      }
+      await sleep(realClock, 10_000); // until each worker has its lanes
+      const pool = await caller.pool();
+      return async () => {
+        for await (const _ of pool.gather(await pool.scatter(tasks(size))));
+      };
     },
   },
   {
