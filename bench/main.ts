@@ -32,6 +32,7 @@ import type { Parts, Results } from './results.js';
 import { roundTrips } from './round-trips/round-trips.js';
 import { describeSetting } from './setup.js';
 import { taskTargets } from './task-targets.js';
+import { workers } from './workers/workers.js';
 import { zookeeper } from './zookeeper.js';
 
 const MEASURE: { readonly [Name in Part]: (options: Options) => Promise<Parts[Name]> } = {
@@ -51,6 +52,7 @@ const MEASURE: { readonly [Name in Part]: (options: Options) => Promise<Parts[Na
   'group-commit': groupCommit,
   'round-trips': roundTrips,
   tasks: taskTargets,
+  workers,
   zookeeper,
   etcd,
   registry,

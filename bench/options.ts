@@ -21,6 +21,7 @@ export const PARTS = [
   'group-commit',
   'round-trips',
   'tasks',
+  'workers',
   'zookeeper',
   'etcd',
   'registry',

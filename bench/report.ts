@@ -13,6 +13,7 @@ import { type Spread, spread } from './statistics.js';
 import { hasGuardian, SYSTEMS, type SystemName, TITLES } from './systems/system.js';
 import { ms, type Section, table, whole } from './table.js';
 import { LEASE_MS } from './team.js';
+import { workersTable } from './workers/report.js';
 
 /** The tables of all measured parts, below a line that says where they come from. A later part has its own line. */
 export function tables(results: Results): string {
@@ -34,6 +35,7 @@ export function tables(results: Results): string {
     'group-commit': results['group-commit'] && groupCommitTable(results['group-commit']),
     'round-trips': results['round-trips'] && roundTripsTable(results['round-trips']),
     tasks: tasks && tasksTable(tasks),
+    workers: results.workers && workersTable(results.workers),
     zookeeper: zookeeper && zooKeeperTable(zookeeper),
     etcd: etcd && etcdTable(etcd),
     registry: registry && registryTable(registry),

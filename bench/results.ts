@@ -12,6 +12,7 @@ import type { Setting } from './setup.js';
 import type { Spread } from './statistics.js';
 import type { SystemName } from './systems/system.js';
 import type { Usage } from './task-target-program.js';
+import type { WorkerKills } from './workers/report.js';
 
 export type PerSystem<T> = Partial<Record<SystemName, T>>;
 
@@ -88,6 +89,7 @@ export interface Parts {
     /** From submission to start without `wake`. */
     readonly polledStartMs: Spread;
   };
+  readonly workers: WorkerKills;
   readonly zookeeper: {
     readonly real: ZooKeeperServer;
     readonly tenure: ZooKeeperServer;

@@ -29,6 +29,7 @@ const SUBJECTS: Readonly<Record<Part, readonly string[]>> = {
   'group-commit': ['lib/dynamo/', 'lib/candidate/fence/'],
   'round-trips': [...LOCKS, 'lib/tasks/', 'lib/cli/', 'clients/python/src/'],
   tasks: ['lib/tasks/'],
+  workers: ['lib/tasks/', 'lib/election/guardian/', 'lib/election/wake/'],
   zookeeper: cell('zookeeper'),
   etcd: cell('etcd'),
   registry: cell('registry'),

@@ -76,6 +76,18 @@ const SCENARIOS: Readonly<Record<string, Scenario>> = {
     await shutDown(started);
   },
   'cluster/member.ts': program('myself'),
+  async 'search/server.ts'(account, file) {
+    const port = await freePort('127.0.0.1');
+    const address = `http://127.0.0.1:${port}`;
+    const started = account.start(`examples/${file}`, [], {
+      PORT: `${port}`,
+      ADDRESS: address,
+      FOLDER: 'examples/search',
+    });
+    await account.sent('UpdateItem', 'fence');
+    expect((await fetch(`${address}/search?word=lease`, { method: 'POST' })).status).toBe(200);
+    await shutDown(started);
+  },
   'workforce/worker.ts': worker('shop', 'sums', [1, 2]),
   async 'workforce/submitter.ts'(account, file) {
     const { cluster, pool } = account.pool('shop', 'sums');
@@ -107,7 +119,7 @@ const WITHOUT_POLICY: Readonly<Record<string, RegExp>> = {
   'a CDK app':
     /(^|\/)stack\.ts$|^(cdk-app|(scheduled-job|container-job|function-job|ecs-service|order-locks|serverless-election)\/app)\.ts$|^python-stack\//,
   'a part of another example':
-    /^(heartbeater-work|metrics|billing\/charge|nestjs\/billing|scheduled-job\/report|schedulers\/on-one-host|workforce\/lambda)\.ts$/,
+    /^(heartbeater-work|metrics|billing\/charge|nestjs\/billing|scheduled-job\/report|schedulers\/on-one-host|search\/(coordinator|scan)|workforce\/lambda)\.ts$/,
   'runs on a local engine or in memory': /^billing\/(run|story|thousand)\.ts$|^(testing|local-loop)\//,
   'sends no request': /^(ecs-service\/start\.sh|forward\/(health|streams)\.ts|serverless-election\/work\.ts)$/,
   'a function that saves a checkpoint, as forward/server.ts does': /^checkpoint\.ts$/,

@@ -119,7 +119,9 @@ test.concurrent('a heartbeat of the largest allowed member costs one write unit'
   await expect(cluster.join({ ...options, metadata: { more: 'x'.repeat(42) } })).rejects.toMatchObject({
     code: 'RecordTooLarge',
   });
-  await cluster.join({ ...options, metadata: { more: 'x'.repeat(41) } });
+  // The address for datagrams does not count, so that a variable cannot make a member too large.
+  const wake = { advertise: '100.100.100.100' };
+  await cluster.join({ ...options, metadata: { more: 'x'.repeat(41) }, wake });
   const item = await until('it is in the log', async () => {
     const query = new QueryCommand({
       TableName: table.tableName,

@@ -1,4 +1,5 @@
 /** A worker in a child process, written as a user would write it. */
+import { once } from 'node:events';
 import { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { DynamoDBDocumentClient, TransactWriteCommand, UpdateCommand } from '@aws-sdk/lib-dynamodb';
 import { givenTask, SupervisorChannel } from '../../../../lib/local/process/supervisor-channel.js';
@@ -14,6 +15,8 @@ export interface WorkerTask {
   readonly leaseMs: number;
   /** Whether it owns lanes directly, without tasks. */
   readonly owns: boolean;
+  /** Whether it has `guardian` and `wake`, and a poll that no test waits for. Its tasks then run until they are aborted. */
+  readonly isGuarded?: boolean;
 }
 
 /** An interval in which a process owned this lane, in ms on the host's monotonic clock. */
@@ -28,7 +31,7 @@ export interface Held {
 export type WorkerReport =
   { readonly ready: true } | { readonly began: string } | { readonly held: Held } | { readonly error: string };
 
-const { id, cluster: name, leases, tasks, leaseMs, owns } = givenTask<WorkerTask>();
+const { id, cluster: name, leases, tasks, leaseMs, owns, isGuarded } = givenTask<WorkerTask>();
 const channel = new SupervisorChannel<WorkerReport, never>();
 const documents = DynamoDBDocumentClient.from(new DynamoDBClient({}));
 const pause = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms));
@@ -77,12 +80,17 @@ const claim: LaneWork = async ({ number: lane, token, signal, remainingMs }) => 
   }
 };
 
-const cluster = new Cluster({ name, tableName: leases, leaseMs });
+const hold: Handler = ({ key, signal }) => {
+  channel.report({ began: key });
+  return once(signal, 'abort');
+};
+
+const cluster = new Cluster({ name, tableName: leases, leaseMs, pollMs: isGuarded ? 60_000 : undefined });
 cluster.on('error', ({ message }) => channel.report({ error: message }));
 const pool = new Workforce({ cluster, name: 'work', tableName: tasks, lanes: 16 });
-const me = await cluster.join({ id });
+const me = await cluster.join({ id, ...(isGuarded && { guardian: true, wake: {} }) });
 if (owns) pool.own(me, claim);
-else pool.work(me, count);
+else pool.work(me, isGuarded ? hold : count);
 channel.onTerminate(async () => {
   await pool.close();
   await cluster.close();

@@ -1,6 +1,6 @@
 /** Slots of the membership log are validated like any other input. */
 import { expect, test } from 'vitest';
-import { changesIn } from '../../../../lib/tasks/cluster/changes.js';
+import { changesIn, unloggedChanges } from '../../../../lib/tasks/cluster/changes.js';
 
 const member = { id: 'a', incarnation: 'i', joinedAt: 1, status: 'up', metadata: {} };
 const read = (body: unknown) => changesIn('shop', { slot: 7, by: 'x', body });
@@ -20,4 +20,13 @@ test.each([
   expect(() => read(body)).toThrow(
     expect.objectContaining({ code: 'MalformedRecord', message: expect.stringContaining(words) }),
   );
+});
+
+test('a crash is stored as an expiry with a field of its own, because release 0.15 refuses another reason', () => {
+  const leaveAfter = (reason: string) => {
+    const entry = { record: { reason, beat: 3 }, logged: { slot: 1, left: false, member } };
+    return read({ changes: unloggedChanges([entry as never]) });
+  };
+  expect(leaveAfter('crashed')).toStrictEqual([{ what: 'left', why: 'expired', crashed: true, member }]);
+  expect(leaveAfter('expired')).toStrictEqual([{ what: 'left', why: 'expired', member }]);
 });
