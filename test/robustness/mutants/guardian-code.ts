@@ -200,7 +200,7 @@ export const GUARDIAN_CODE_MUTANTS: readonly Mutant[] = [
     number: 1845,
     name: "the guardian process releases without ending the command's group",
     breaks: 'the command ran at the release',
-    patches: [companion('group && killGroup(group)', 'false')],
+    patches: [companion('[...groups].filter(killGroup)', '[] as number[]')],
     by: guarded("after the command's process group has ended"),
   },
 ];
