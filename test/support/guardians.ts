@@ -17,6 +17,16 @@ export function childrenOf(parent: number): number[] {
   return entriesOf('/proc').filter(isChild).map(Number);
 }
 
+/** Kills a `tenure` command and its deadline enforcer, so that only its guardian can stop the user's commands. */
+export function killWithEnforcer(tenure: number): void {
+  process.kill(tenure, 'SIGSTOP'); // so that it starts no other enforcer
+  const enforcer = childrenOf(tenure).find((pid) => argumentsOf(pid).join().includes('deadline-enforcer'));
+  if (enforcer !== undefined) process.kill(enforcer, 'SIGKILL');
+  process.kill(tenure, 'SIGKILL');
+  if (enforcer === undefined)
+    throw new Error(`Expected process ${tenure} to have a deadline enforcer, but it had none.`);
+}
+
 /** Waits up to `limitMs` for those guardians to exit, and returns the ones that remain. */
 export async function guardiansLeft(pids: ReadonlySet<number>, limitMs: number): Promise<number[]> {
   const until = performance.now() + limitMs;

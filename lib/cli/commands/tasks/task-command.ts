@@ -9,6 +9,7 @@ import { jsonLine } from '../../../base/json-source.js';
 import { JsonText, tryParseJson } from '../../../base/json-text.js';
 import { anySet, firstOf, Latch } from '../../../base/latch.js';
 import { decodeText } from '../../../base/text-input.js';
+import { guardianProcess } from '../../../election/guardian/guardian-process.js';
 import { givenEnvironment } from '../../../local/process/environment.js';
 import { Finished, type Task } from '../../../tasks/workforce/tasks/claim.js';
 import { MAX_JSON_BYTES } from '../../../tasks/workforce/tasks/dynamodb.js';
@@ -68,6 +69,7 @@ export class TaskCommands {
   async run(task: Task): Promise<Finished> {
     const { command, timeoutMs, postpone, note, warn } = this.options;
     const group = new ProcessGroup(command, this.#environment(task), (sentence) => warn(task.key, sentence), 'pipe');
+    const spare = guardianProcess.killFirst(group.pid); // before `start()`, so the guardian knows every command that runs
     const errors = new ErrorOutput(group.piped.stderr, (line) => note(task.key, line));
     const output = new Output(group.piped.stdout);
     const over = new Latch();
@@ -114,8 +116,10 @@ export class TaskCommands {
       stop.release();
       cancel();
       this.enforcer.release(group.pid);
+      spare();
     }
   }
+
   /** Has the enforcer kill the group before another worker can start the task, even if this process hangs or dies. */
   #enforceDeadline(group: ProcessGroup, task: Task, over: Latch): { isKept: Promise<void>; last(): Deadline } {
     let last: Deadline;
