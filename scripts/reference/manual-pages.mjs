@@ -609,6 +609,10 @@ Only \`cluster\` is required. ${alsoShared}
 
 ${optionsOf('TenureClusterProps')}
 
+### Options of a cluster's or a pool's \`connect()\`
+
+${optionsOf('MemberConnectOptions')}
+
 ## Settings of functions
 
 Every construct above except \`LeaseTable\` takes these props, and applies them to the functions that it creates.

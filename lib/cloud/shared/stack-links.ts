@@ -58,3 +58,19 @@ export function hasCycle(links: readonly Link[]): boolean {
     left = blocked;
   }
 }
+
+/**
+ * Whether a new resource in the stack of `from` can refer to `to` without a cycle. Unlike {@link hasCycle}, it also
+ * considers the nested stacks of one parent, which depend on each other as wholes.
+ */
+export function mayReferTo(links: readonly Link[], from: IConstruct, to: IConstruct): boolean {
+  const stacksOf = ({ node }: IConstruct) => node.scopes.filter(Stack.isStack);
+  const shared = stacksOf(from).filter((stack) => stacksOf(to).includes(stack));
+  const unitOf = (construct: IConstruct) => stacksOf(construct).find((stack) => !shared.includes(stack)) ?? construct;
+  if (!Stack.isStack(unitOf(from))) return true; // nothing depends on the new resource
+  const linksFrom = Map.groupBy(links, ([source]) => unitOf(source));
+  const reached = new Set([unitOf(to)]);
+  for (const unit of reached) for (const [, target] of linksFrom.get(unit) ?? []) reached.add(unitOf(target));
+  // A resource of the parent may depend on the nested stack in ways that no link shows, so the parent takes the reference.
+  return Stack.isStack(unitOf(to)) && !reached.has(unitOf(from));
+}

@@ -1,0 +1,121 @@
+/**
+ * The security group rules for a cluster's wake-up datagrams. Each rule admits a sender to a listener's port. Security
+ * groups are stateful, so a worker's reply to a waiter needs none.
+ */
+import { type Connections, type IConnectable, type ISecurityGroup, Port } from 'aws-cdk-lib/aws-ec2';
+import { Stack } from 'aws-cdk-lib/core';
+import { Construct } from 'constructs';
+import { ENVIRONMENT } from '../../names/environment.js';
+import { afterAspects, constructsOf, stageOf } from '../shared/after-aspects.js';
+import type { Connectable } from '../shared/connect.js';
+import { allowInternally, allowTo } from '../shared/outbound-rules.js';
+import { allReferencesOf, linksOf, mayReferTo } from '../shared/stack-links.js';
+import { type Known, warnOfUnknownOptions } from '../shared/unknown-props.js';
+import { claimWakePort } from '../shared/wake-port.js';
+
+/** Optional settings for connecting a member or a worker. */
+export interface MemberConnectOptions {
+  /**
+   * For an ECS service, the UDP port (1 to 65535) on which its tasks are woken after a join, a crash or a new task. It is
+   * opened to every service that is connected to this cluster with a `wakePort`, in any stack of the same network.
+   * Default: tasks detect changes by polling.
+   */
+  readonly wakePort?: number;
+}
+
+const MEMBER_CONNECT: Known<MemberConnectOptions> = { wakePort: true };
+
+interface Listener {
+  readonly port: number;
+  /** The pools that it works for. */
+  readonly pools: Set<string>;
+}
+
+interface Rule {
+  readonly source: ISecurityGroup;
+  readonly target: ISecurityGroup;
+  readonly port: number;
+}
+
+export class WakeRules {
+  readonly #listeners = new Map<Connections, Listener>();
+  readonly #submitters: { readonly connections: Connections; readonly pool: string }[] = [];
+  readonly #betweenStacks: Rule[] = [];
+
+  constructor(
+    private readonly scope: Construct,
+    private readonly cluster: string,
+  ) {}
+
+  /**
+   * Lets a service with a `wakePort` reach all others, and be reached by them.
+   * @param caller the construct that errors name
+   * @returns the variables that the options add
+   */
+  connect(
+    caller: Construct,
+    target: Connectable,
+    options: MemberConnectOptions,
+    pool?: string,
+  ): Record<string, string> {
+    warnOfUnknownOptions(caller, options, MEMBER_CONNECT);
+    const { wakePort: port } = options;
+    if (port === undefined) return {};
+    const { connections } = claimWakePort(caller, target, port, 'members');
+    const listener = this.#listeners.get(connections) ?? { port, pools: new Set() };
+    this.#listeners.set(connections, listener);
+    if (pool !== undefined) listener.pools.add(pool);
+    for (const [other, { port: otherPort }] of this.#listeners) {
+      this.#allow(other, connections, port);
+      this.#allow(connections, other, otherPort);
+    }
+    for (const submitter of this.#submitters)
+      if (submitter.pool === pool) this.#allow(submitter.connections, connections, port);
+    return { [ENVIRONMENT.wakePort]: `${port}` };
+  }
+
+  /** Lets a submitter reach the workers of a pool, also those that are connected later. */
+  addSubmitter({ connections }: IConnectable, pool: string): void {
+    this.#submitters.push({ connections, pool });
+    for (const [worker, { port, pools }] of this.#listeners)
+      if (pools.has(pool)) this.#allow(connections, worker, port);
+  }
+
+  /** CDK ignores a rule that it already has. */
+  #allow(from: Connections, to: Connections, port: number): void {
+    for (const source of from.securityGroups) {
+      for (const target of to.securityGroups) {
+        const rule = { source, target, port };
+        if (Stack.of(source) === Stack.of(target)) this.#add(rule, target);
+        else if (this.#betweenStacks.push(rule) === 1)
+          afterAspects(new Construct(this.scope, 'WakeRules'), () => this.#addBetweenStacks());
+      }
+    }
+  }
+
+  /**
+   * A rule refers to both groups, so it goes into the stack that can depend on the other. That is known only at
+   * synthesis. If either can, it is the stack that was created later.
+   */
+  #addBetweenStacks(): void {
+    const stage = stageOf(this.scope);
+    const stacks = constructsOf(stage).filter(Stack.isStack);
+    const rankOf = (group: ISecurityGroup) => stacks.indexOf(Stack.of(group));
+    const links = linksOf(stage, allReferencesOf);
+    for (const rule of this.#betweenStacks) {
+      const { source, target } = rule;
+      const [later, earlier] = rankOf(source) > rankOf(target) ? [source, target] : [target, source];
+      const [owner, other] = mayReferTo(links, later, earlier) ? [later, earlier] : [earlier, later];
+      links.push([owner, other]);
+      this.#add(rule, owner);
+    }
+  }
+
+  /** @param owner the group whose stack gets the rule */
+  #add({ source, target, port }: Rule, owner: ISecurityGroup): void {
+    const description = `Tenure, cluster ${this.cluster}: wake-up datagrams`;
+    if (source === target) allowInternally(target.connections, Port.udp(port), description);
+    else if (owner === target) target.connections.allowFrom(source, Port.udp(port), description);
+    else allowTo(source.connections, target.connections, Port.udp(port), description);
+  }
+}
