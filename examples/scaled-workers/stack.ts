@@ -6,6 +6,7 @@ import {
   FargateService,
   FargateTaskDefinition,
   type ICluster,
+  LinuxParameters,
   LogDrivers,
 } from 'aws-cdk-lib/aws-ecs';
 import type { Construct } from 'constructs';
@@ -13,7 +14,10 @@ import { TenureCluster, type WorkPool } from 'tenure/cloud';
 
 interface ScaledWorkersProps extends StackProps {
   readonly cluster: ICluster;
-  /** Runs a worker that closes its pool and its cluster on SIGTERM, as ../workforce/worker.ts does. */
+  /**
+   * Runs a worker such as ../workforce/worker.ts, which has a guardian, and closes its pool and its cluster on SIGTERM.
+   * Build it with ../ecs-service/Dockerfile, whose start.sh keeps the container alive until the guardian has finished.
+   */
   readonly image: ContainerImage;
 }
 
@@ -26,6 +30,7 @@ export class ScaledWorkersStack extends Stack {
     const taskDefinition = new FargateTaskDefinition(this, 'Task');
     taskDefinition.addContainer('worker', {
       image,
+      linuxParameters: new LinuxParameters(this, 'Init', { initProcessEnabled: true }), // reaps orphaned processes
       logging: LogDrivers.awsLogs({ streamPrefix: 'sums' }),
       stopTimeout: Duration.seconds(120), // Fargate's maximum. Longer tasks need protection from scale-in.
     });
@@ -44,7 +49,7 @@ export class ScaledWorkersStack extends Stack {
       monitoring: { alarms: { noMembers: { threshold: 0 }, lanesUnowned: false } },
     });
     const sums = shop.addPool('sums');
-    sums.connect(service);
+    sums.connect(service, { wakePort: 7655 });
 
     const maxCapacity = 10;
     const concurrency = 10; // of each worker

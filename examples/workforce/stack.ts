@@ -8,10 +8,10 @@ import { TenureCluster } from 'tenure/cloud';
 export function shopCluster(scope: Construct, web: FargateService, workers: FargateService, api: IGrantable) {
   // #region cdk-cluster
   const shop = new TenureCluster(scope, 'Shop', { cluster: 'shop' });
-  shop.connect(web); // its tasks can join, watch and discover
+  shop.connect(web, { wakePort: 7655 }); // its tasks can join, watch and discover
 
   const sums = shop.addPool('sums');
-  sums.connect(workers); // its tasks can join, and work
+  sums.connect(workers, { wakePort: 7655 }); // its tasks can join, and work
   sums.grantSubmit(api);
   sums.addLambdaWorker({ work: { entry: 'examples/workforce/lambda.ts' } }); // works while tasks are due
   // #endregion

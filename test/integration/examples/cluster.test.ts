@@ -17,7 +17,7 @@ const printed = ({ output }: Program, { id }: Member): string[] =>
     .map((line) => line.split(' '))
     .flatMap(([what, who, , ...why]) => (who === id ? [[what, ...why].join(' ').trim()] : []));
 
-test('a member sees one peer expire after SIGKILL and another leave after SIGTERM', async () => {
+test('a member sees one peer crash after SIGKILL and another leave after SIGTERM', async () => {
   const { client, tableName, endpoint } = await freshTable();
   await using cluster = new Cluster({ name: 'shop', tableName, client });
   const ids = new Map<Program, Member>();
@@ -27,12 +27,13 @@ test('a member sees one peer expire after SIGKILL and another leave after SIGTER
     ids.set(program, await until('it has joined', async () => (await cluster.members()).find(isNew)));
     return program;
   };
-  // The first member is usually the registrar. Killing it would take two lease expiries, so another is killed.
   const [third, ended, killed] = [await start(), await start(), await start()];
   const changes: string[] = [];
+  const crashes: string[] = [];
   const stop = new AbortController();
   const watching = (async () => {
-    for await (const { what, member, why } of cluster.watch({ signal: stop.signal })) {
+    for await (const { what, member, why, crashed } of cluster.watch({ signal: stop.signal })) {
+      if (crashed) crashes.push(member.id);
       changes.push([what, member.id, why].filter(Boolean).join(' '));
     }
   })();
@@ -51,6 +52,7 @@ test('a member sees one peer expire after SIGKILL and another leave after SIGTER
   await until('so has the watcher here', () => changes.length === 5);
   stop.abort();
   await watching;
+  expect(crashes).toEqual([of(killed).id]);
   expect(changes.sort()).toEqual(
     [
       ...[...ids.values()].map(({ id }) => `joined ${id}`),

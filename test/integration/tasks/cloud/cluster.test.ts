@@ -59,17 +59,21 @@ async function life(): Promise<void> {
     Cluster
   >;
   const { member, observer, submitter, worker, watcher, operator } = clusters;
-  const me = await member.join({ id: 'web-1' });
+  const me = await member.join({ id: 'web-1', guardian: true, wake: {} });
   const joined = (async () => {
     for await (const { member } of observer.watch()) if (member.id === 'web-1') return;
   })();
   await Promise.all([joined, observer.discover()]);
+  await member.join({ id: 'follower', registrar: false, wake: {} }).then((follower) => follower.leave());
+  // A watcher's discovery then reads the log's slots.
+  for await (const { member } of observer.watch({ from: 0 })) if (member.id === 'follower') break;
+  await observer.discoverAll();
   // A submitter writes to the lease table only if it is the first to use the pool, whose settings it then stores.
   const submitted = poolOf(submitter);
   await submitted.submit(0, { group: 'g', ordered: true });
   const sums = poolOf(worker);
   const shards = poolOf(worker, 'shards');
-  const own = await worker.join({ id: 'worker-1' });
+  const own = await worker.join({ id: 'worker-1', guardian: true, wake: {} });
   const documents = DynamoDBDocumentClient.from(clientOf('worker'));
   const check = (...items: object[]) => documents.send(new TransactWriteCommand({ TransactItems: items as never }));
   let owned = false;
@@ -207,6 +211,7 @@ test('the example with services and a function passes cdk-nag and the rules', ()
     return Object.fromEntries(container!.Environment.map(({ Name, Value }) => [Name, template.text(Value)]));
   };
   const members = { TENURE_CLUSTER: 'shop', TENURE_TABLE: 'Shop/Leases/Table', TENURE_CLUSTER_LEASE_MS: '30000' };
+  for (const task of ['WebTask', 'WorkersTask']) expect(variablesOf(task).TENURE_WAKE_PORT).toBe('7655');
   expect(variablesOf('WebTask')).toMatchObject(members);
   expect(variablesOf('WorkersTask')).toMatchObject({ ...members, TENURE_WORK_TABLE: 'Shop/Work' });
   const worker = template.environment('Shop/Pool-sums/Worker1/Worker/Function');
