@@ -44,7 +44,7 @@ async function pay({ key, fence }: Task): Promise<void> {
   }
 }
 
-const me = await cluster.join({ id, zone, address: `process ${process.pid}` });
+const me = await cluster.join({ id, zone, address: `process ${process.pid}`, guardian: true, wake: {} });
 const worker = pool.work(me, pay, { concurrency });
 
 let incarnation = '';

@@ -12,7 +12,7 @@ import { layOutCluster } from './view-layout.js';
 const POOL = 'payments';
 /** Few enough to draw individually. */
 const LANES = 16;
-/** At this rate, a batch of 200 tasks takes about as long as detecting a crash. */
+/** At this rate, a batch of 200 tasks takes about as long as a lease. */
 const WORKLOAD = { concurrency: 5, workMs: 500, pollMs: 500 };
 
 /** @returns true, because every failure is thrown */
@@ -28,7 +28,7 @@ export async function showCluster(stage: Stage): Promise<boolean> {
   const shared = { endpoint, client, timings, signal };
   const group = new MemberGroup({ ...shared, work, allowExternalKill: stage.isLive });
   const play = ({ log, print }: Narrator) =>
-    runTour(CLUSTER_TOUR, { group, client, tasks: new TaskFeed(group, pool, tasks), log, print });
+    runTour(CLUSTER_TOUR, { group, client, cluster, tasks: new TaskFeed(group, pool, tasks), log, print });
   try {
     await (stage.isLive ? playLive(stage, group, play) : play(stage));
     return true;

@@ -1,6 +1,7 @@
 /** The cluster tour: members share a pool of tasks while workers and leaders are killed, paused and added. */
 import type { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { formatExactMs } from '../../lib/base/durations.js';
+import type { Cluster } from '../../lib/tasks/cluster/index.js';
 import { count } from '../terminal/layout.js';
 import type { Narrator, Tour } from '../tour.js';
 import type { MemberGroup } from './member-group.js';
@@ -17,13 +18,14 @@ interface Context extends Narrator {
   readonly group: MemberGroup;
   readonly tasks: TaskFeed;
   readonly client: DynamoDBClient;
+  readonly cluster: Cluster;
 }
 
 export const CLUSTER_TOUR: Tour<Context> = {
   steps: [
     { title: `${MEMBERS} processes join a cluster, and elect a leader`, run: join },
     { title: 'Tasks are submitted: each records a payment', run: submit },
-    { title: 'SIGKILL: a worker crashes', run: killWorker },
+    { title: 'SIGKILL: a worker crashes, and its guardian ends its membership', run: killWorker },
     { title: 'SIGSTOP: the leader pauses with tasks in flight', run: pauseLeader },
     { title: `${ADDED_MEMBERS} more processes join, and the lanes are rebalanced`, run: addMembers },
     { title: 'SIGCONT: the former leader resumes, unaware that it was replaced', run: resumeFormerLeader },
@@ -56,9 +58,23 @@ async function killWorker(context: Context): Promise<void> {
   tasks.submitBatch();
   const leader = await leaderOf(group);
   const victim = await group.until('a worker', () => group.active.find((member) => member !== leader));
-  await killMidTask(context, victim);
+  const killedAt = await killMidTask(context, victim);
   await lanesAssigned(group);
-  log(`the other workers have taken over its lanes: ${laneCounts(group)}`);
+  const after = formatExactMs(performance.now() - killedAt);
+  const lease = formatExactMs(group.options.timings.leaseMs);
+  const how = (await wasReleased(context, victim))
+    ? `its guardian has released it, without waiting for its lease of ${lease}`
+    : 'its lease has expired: guardians are not available on this machine';
+  log(how);
+  log(`the other workers have taken over its lanes, after ${after}: ${laneCounts(group)}`);
+}
+
+/** Reads from the membership log how a member has left. */
+async function wasReleased({ cluster, group }: Context, { id }: MemberProcess): Promise<boolean> {
+  for await (const { what, member, crashed } of cluster.watch({ from: 0, signal: group.options.signal }))
+    if (what === 'left' && member.id === id) return crashed === true;
+  group.throwIfFailed();
+  return false;
 }
 
 async function pauseLeader(context: Context): Promise<void> {
@@ -108,11 +124,14 @@ async function finish({ group, tasks }: Context): Promise<void> {
   await group.until('all tasks to finish', () => tasks.results.size === tasks.total, timeoutMs);
 }
 
-async function killMidTask({ group, log }: Context, victim: MemberProcess, role = ''): Promise<void> {
+/** @returns the time of the kill */
+async function killMidTask({ group, log }: Context, victim: MemberProcess, role = ''): Promise<number> {
   await taskStarted(group, victim);
   const inFlight = plural(victim.running.size, 'task');
+  const killedAt = performance.now();
   await group.kill(victim);
   log(`${victim.id} (process ${victim.process.pid})${role} is killed with ${inFlight} in flight`);
+  return killedAt;
 }
 
 async function failover({ group, log }: Context, victim: MemberProcess, term: number): Promise<void> {

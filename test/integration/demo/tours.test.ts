@@ -74,6 +74,7 @@ describe('a tour', () => {
       /all have joined; (\w+) leads/,
       /has assigned the lanes: (\w+ \d+(, )?){4}/,
       /(\w+) \(process \d+\) is killed with/,
+      /its guardian has released it/,
       /the other workers have taken over its lanes/,
       /(\w+), leader of term \d+, is paused/,
       /(\w+) leads term \d+, after [\d,]+ ms/,
