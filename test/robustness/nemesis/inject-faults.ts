@@ -8,13 +8,15 @@ import type { Network } from './network.js';
 import { shuffled } from './schedule.js';
 
 const FAULTS = ['kill', 'stop', 'partition', 'deaf', 'half-open', 'storm', 'clock step'] as const;
-type Fault = (typeof FAULTS)[number];
+type Fault = (typeof FAULTS)[number] | 'guarded kill';
 
 /** A slot for one process. Whichever process runs there has the slot's connection and clock. */
 export interface ProcessSlot {
   readonly process: Pick<SupervisedProcess<never, never>, 'end' | 'pause' | 'resume'>;
   /** Replaces a process that was killed. */
   start(): unknown;
+  /** If the process has a guardian, a `kill` ends both, and a `guarded kill` only the process. */
+  readonly guardian?: { ready(): Promise<void>; kill(): void };
 }
 
 interface StrikeOptions {
@@ -37,13 +39,16 @@ export async function injectFaults(
   random: SeededRandom,
 ): Promise<Record<string, number>> {
   const pause = (leases: number) => sleep(leases * leaseMs, undefined, { signal }).catch(() => {});
-  const pending = shuffled(FAULTS, each, random);
+  const kinds: readonly Fault[] = slots.every(({ guardian }) => guardian) ? [...FAULTS, 'guarded kill'] : FAULTS;
+  const pending = shuffled(kinds, each, random);
   const injected: Record<string, number> = {};
 
   const inject = async (slot: number, fault: Fault) => {
     const place = slots[slot]!;
     injected[fault] = (injected[fault] ?? 0) + 1;
-    if (fault === 'kill') {
+    if (fault === 'kill' || fault === 'guarded kill') {
+      if (fault === 'kill') place.guardian?.kill();
+      else await place.guardian?.ready();
       await place.process.end('SIGKILL');
       place.start();
     } else if (fault === 'stop') {

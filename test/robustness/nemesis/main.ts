@@ -28,8 +28,10 @@
  *   script. Faults: the leader throws or is killed; its container is stopped or killed. What must hold: no step follows
  *   the successor's first.
  * - commands. Work: commands of `tenure work` and `tenure run --finish-on-shutdown` record their start and their end.
- *   Faults: a signal to Tenure or its group; a signal to every process. What must hold: nothing is `done` that did not
- *   finish, a task spends a try if its command dies and not otherwise, and a command that got no signal runs once.
+ *   Faults: a signal to Tenure or its group; a signal to every process; a kill of `tenure work` that only its guardian
+ *   survives. What must hold: nothing is `done` that did not finish, a task spends a try if its command dies and not
+ *   otherwise, and a command that got no signal runs once. A killed worker's tasks continue elsewhere without waiting
+ *   for its lease, and no command takes a step after its retry's first.
  *
  * Each run must then catch a planted bug. The schedule leaves out these known limits:
  *

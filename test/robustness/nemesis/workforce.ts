@@ -1,21 +1,25 @@
 /**
  * A pool's workers under real faults: kills, pauses, partitions, clock faults, and late or duplicated requests. Each
- * task must have one result and one effect, and no late stamped write may succeed.
+ * task must have one result and one effect, and no late stamped write may succeed. The workers have `guardian` and
+ * `wake`, and are killed with and without their guardians.
  */
 
 import { randomBytes } from 'node:crypto';
 import { DynamoDBDocumentClient, GetCommand } from '@aws-sdk/lib-dynamodb';
 import { anySignal } from '../../../lib/base/latch.js';
 import { SeededRandom } from '../../../lib/base/seeded-random.js';
+import { guarded } from '../../../lib/base/thrown.js';
 import { createTable } from '../../../lib/dynamo/table.js';
 import { engineClient } from '../../../lib/local/engine/engine.js';
 import { SupervisedProcess } from '../../../lib/local/process/supervised-process.js';
 import { Cluster } from '../../../lib/tasks/cluster/index.js';
 import { createWorkTable, Workforce } from '../../../lib/tasks/workforce/index.js';
 import type { WorkerReport, WorkerTask } from '../../integration/tasks/workforce/worker-program.js';
+import { guardiansOf } from '../../support/guardians.js';
 import { type Clocks, type Fake, sweep } from './clocks.js';
 import { injectFaults } from './inject-faults.js';
 import { Network } from './network.js';
+import { waitFor } from './work/workload.js';
 
 const CLUSTER = 'nemesis';
 /** Each of these submitters sends a batch, waits for its results, and repeats. */
@@ -56,11 +60,16 @@ export async function runWorkers(options: WorkOptions): Promise<WorkOutcome> {
   const slots = await Promise.all(
     Array.from({ length: processes }, async (_, slot) => {
       const task = { id: `worker-${slot + 1}`, cluster: CLUSTER, leases: tableName, tasks, leaseMs, owns: false };
-      return new WorkerSlot(options, task, network.endpoint(slot), await options.clocks.fake(slot, random, true));
+      const fake = await options.clocks.fake(slot, random, true);
+      return new WorkerSlot(options, { ...task, failsOverQuickly: true }, network.endpoint(slot), fake);
     }),
   );
   const cluster = new Cluster({ name: CLUSTER, tableName, client, leaseMs });
   const pool = new Workforce({ cluster, name: 'work', tableName: tasks, lanes: 16 });
+  let released = 0;
+  const watching = (async () => {
+    for await (const { crashed } of cluster.watch()) if (crashed) released += 1;
+  })();
   try {
     const keys: string[] = [];
     const results = new Map<string, string>();
@@ -84,12 +93,14 @@ export async function runWorkers(options: WorkOptions): Promise<WorkOutcome> {
     await network.settled(); // held requests have been delivered
     const violations = await judge(pool, tasks, keys, results, DynamoDBDocumentClient.from(client));
     const began = slots.flatMap((place) => place.began);
-    return { tasks: keys.length, again: began.length - new Set(began).size, faults, violations };
+    const again = began.length - new Set(began).size;
+    return { tasks: keys.length, again, faults: { ...faults, 'released by a guardian': released }, violations };
   } finally {
     await Promise.all(slots.map((place) => place.process.end()));
     await network.close();
     await pool.close();
     await cluster.close();
+    await watching;
     client.destroy();
   }
 }
@@ -112,6 +123,14 @@ class WorkerSlot {
   process: SupervisedProcess<WorkerReport, never>;
   /** The keys of all tasks that started in this slot. */
   readonly began: string[] = [];
+  readonly guardian = {
+    ready: () =>
+      waitFor(`${this.task.id} to join`, () => this.#hasJoined || !this.process.isAlive, this.options.signal),
+    kill: () => {
+      for (const pid of guardiansOf(new Set([this.process.pid]))) guarded(() => process.kill(pid, 'SIGKILL'));
+    },
+  };
+  #hasJoined = false;
 
   constructor(
     private readonly options: WorkOptions,
@@ -124,7 +143,9 @@ class WorkerSlot {
 
   start(): SupervisedProcess<WorkerReport, never> {
     const { task, endpoint, fake, began } = this;
+    this.#hasJoined = false;
     const onReport = (report: WorkerReport) => {
+      if ('ready' in report) this.#hasJoined = true;
       if ('began' in report) began.push(report.began);
     };
     const { program } = this.options;

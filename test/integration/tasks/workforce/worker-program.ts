@@ -17,6 +17,8 @@ export interface WorkerTask {
   readonly owns: boolean;
   /** Whether it has `guardian` and `wake`, and a poll that no test waits for. Its tasks then run until they are aborted. */
   readonly isGuarded?: boolean;
+  /** Whether it has `guardian` and `wake`, with the ordinary poll and tasks. */
+  readonly failsOverQuickly?: boolean;
 }
 
 /** An interval in which a process owned this lane, in ms on the host's monotonic clock. */
@@ -31,7 +33,7 @@ export interface Held {
 export type WorkerReport =
   { readonly ready: true } | { readonly began: string } | { readonly held: Held } | { readonly error: string };
 
-const { id, cluster: name, leases, tasks, leaseMs, owns, isGuarded } = givenTask<WorkerTask>();
+const { id, cluster: name, leases, tasks, leaseMs, owns, isGuarded, failsOverQuickly } = givenTask<WorkerTask>();
 const channel = new SupervisorChannel<WorkerReport, never>();
 const documents = DynamoDBDocumentClient.from(new DynamoDBClient({}));
 const pause = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms));
@@ -88,7 +90,7 @@ const hold: Handler = ({ key, signal }) => {
 const cluster = new Cluster({ name, tableName: leases, leaseMs, pollMs: isGuarded ? 60_000 : undefined });
 cluster.on('error', ({ message }) => channel.report({ error: message }));
 const pool = new Workforce({ cluster, name: 'work', tableName: tasks, lanes: 16 });
-const me = await cluster.join({ id, ...(isGuarded && { guardian: true, wake: {} }) });
+const me = await cluster.join({ id, ...((isGuarded || failsOverQuickly) && { guardian: true, wake: {} }) });
 if (owns) pool.own(me, claim);
 else pool.work(me, isGuarded ? hold : count);
 channel.onTerminate(async () => {

@@ -1,7 +1,7 @@
 /**
  * The commands of `tenure work` and `tenure run --finish-on-shutdown` while a supervisor stops their service. Nothing
  * may be done that did not finish, a task spends its try if its command dies and not otherwise, and a command that got
- * no signal runs only once.
+ * no signal runs only once. After a kill of `tenure work`, no command may take a step beside its retry.
  */
 import { randomBytes } from 'node:crypto';
 import type { DynamoDBClient } from '@aws-sdk/client-dynamodb';
@@ -13,6 +13,7 @@ import { Cluster } from '../../../../lib/tasks/cluster/index.js';
 import { createWorkTable, Workforce } from '../../../../lib/tasks/workforce/index.js';
 import { bundle } from '../../../support/simulation/build.js';
 import { shuffled } from '../schedule.js';
+import { killWorker } from './killed-worker.js';
 import { REACTIONS, type Reaction, Service } from './service.js';
 import { STOPS } from './supervisors.js';
 import { judgeStop } from './work-checker.js';
@@ -66,6 +67,15 @@ export async function runCommands(options: WorkloadOptions): Promise<WorkloadOut
         await service.close();
       }
       faults[stop.name] = (faults[stop.name] ?? 0) + 1;
+    }
+    for (let n = 0; n < options.each; n += 1) {
+      await using cluster = new Cluster({ name: `killed-${n}`, tableName, client });
+      await using pool = new Workforce({ cluster, name: 'work', tableName: tasksTable, lanes: 4 });
+      const workMs = random.between(0, MAX_WORK_MS);
+      const killed = await killWorker(`${cluster.name}/work`, pool, { ...shared, workMs });
+      counts.task += killed.tasks;
+      violations.push(...killed.violations);
+      faults['guarded kill'] = n + 1;
     }
     return { summary: `${counts.task} tasks and ${counts.job} jobs`, faults, violations };
   } finally {
