@@ -90,6 +90,7 @@ export class MemberGroup extends DemoProcesses<MemberProcess, MemberReport, Memb
   #record(member: MemberProcess, report: MemberReport): void {
     if (report.is === 'started') this.started.set(report.key, (this.started.get(report.key) ?? 0) + 1);
     if (report.is === 'ended' && report.how === 'paid') this.done.add(report.key);
+    if (report.is === 'lanes') this.#observer.wake(); // or a new leader would show only at the observer's next poll
     this.reported(member, report);
   }
 }
