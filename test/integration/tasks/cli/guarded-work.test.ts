@@ -117,6 +117,7 @@ describe('a guardian', ON_LINUX, () => {
     const request = { method: 'POST', headers: { 'content-type': 'application/json' }, body };
     expect((await fetch(`${url}/clusters/${scene.name}/join`, request)).status).toBe(200);
     expect(guardiansOf(new Set([agent.pid]))).toEqual([]);
+    expect(agent.output, 'nor has it tried to start one').not.toContain('has no guardian');
   });
 });
 
