@@ -7,7 +7,7 @@ const cluster = new Cluster({ name: 'shop', tableName, leaseMs: 10_000 }); // a 
 cluster.on('error', (error) => console.error(error.message));
 process.once('SIGTERM', () => cluster.close()); // leaves at once, and ends the loop below
 
-const wake = { port: Number(process.env.TENURE_WAKE_PORT ?? 0) }; // 0 is a free port, for members on one machine
+const wake = { port: Number(process.env.TENURE_CLUSTER_WAKE_PORT ?? 0) }; // 0: a free port, on one machine
 const me = await cluster.join({ address: '10.0.0.7:8080', metadata: { version: '3' }, guardian: true, wake });
 for await (const { what, member, why } of cluster.watch()) {
   console.log(what, member.id === me.id ? 'myself' : member.id, member.address, why ?? '');

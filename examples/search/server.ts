@@ -12,7 +12,7 @@ import { scan } from './scan.js';
 const { TENURE_TABLE: tableName = 'tenure', FOLDER: folder = 'documents', PORT: port = '8080' } = process.env;
 const address = process.env.ADDRESS ?? ownAddress(port);
 // Port 0 is a free one on the loopback address. Across machines, set a port that the others can reach by UDP.
-const wake = { port: Number(process.env.TENURE_WAKE_PORT ?? 0) };
+const wake = { port: Number(process.env.TENURE_CLUSTER_WAKE_PORT ?? 0) };
 
 /** Each process scans its own part. A POST has been forwarded, so only the coordinator gets one. */
 async function answer(request: IncomingMessage, response: ServerResponse): Promise<void> {

@@ -7,7 +7,7 @@ const cluster = new Cluster({ name: 'shop', tableName: process.env.TENURE_TABLE 
 const pool = new Workforce({ cluster, name: 'sums', tableName: process.env.TENURE_WORK_TABLE ?? 'tenure-work' });
 cluster.on('error', (error) => console.error(error.message));
 
-const wake = { port: Number(process.env.TENURE_WAKE_PORT ?? 0) }; // 0 is a free port, for workers on one machine
+const wake = { port: Number(process.env.TENURE_CLUSTER_WAKE_PORT ?? 0) }; // 0: a free port, on one machine
 const me = await cluster.join({ guardian: true, wake }); // after a crash, its tasks move at once
 pool.work(me, ({ key, payload }) => {
   console.log('begins', key);

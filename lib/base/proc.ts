@@ -4,6 +4,7 @@ import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
 export interface ProcessStat {
   readonly pid: number;
   readonly group: number;
+  readonly session: number;
   /** In clock ticks since the boot. */
   readonly startTime: number;
   /** It has ended, and nobody has reaped it yet. */
@@ -23,6 +24,7 @@ export function statOf(pid: number | 'self'): ProcessStat | undefined {
     return {
       pid: Number.parseInt(stat, 10),
       group: Number(field(5)),
+      session: Number(field(6)),
       startTime: Number(field(22)),
       // A process whose main thread has ended also has the state Z, while its other threads run.
       isZombie: field(3) === 'Z' && field(20) === '1',

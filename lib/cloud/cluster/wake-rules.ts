@@ -3,15 +3,17 @@
  * groups are stateful, so a worker's reply to a waiter needs none.
  */
 import { type Connections, type IConnectable, type ISecurityGroup, Port } from 'aws-cdk-lib/aws-ec2';
+import { NetworkMode } from 'aws-cdk-lib/aws-ecs';
 import { Stack } from 'aws-cdk-lib/core';
 import { Construct } from 'constructs';
 import { ENVIRONMENT } from '../../names/environment.js';
 import { afterAspects, constructsOf, stageOf } from '../shared/after-aspects.js';
 import type { Connectable } from '../shared/connect.js';
+import { synthesisError } from '../shared/errors.js';
 import { allowInternally, allowTo } from '../shared/outbound-rules.js';
 import { allReferencesOf, linksOf, mayReferTo } from '../shared/stack-links.js';
 import { type Known, warnOfUnknownOptions } from '../shared/unknown-props.js';
-import { claimWakePort } from '../shared/wake-port.js';
+import { checkWakePort } from '../shared/wake-port.js';
 
 /** Optional settings for connecting a member or a worker. */
 export interface MemberConnectOptions {
@@ -41,6 +43,8 @@ export class WakeRules {
   readonly #listeners = new Map<Connections, Listener>();
   readonly #submitters: { readonly connections: Connections; readonly pool: string }[] = [];
   readonly #betweenStacks: Rule[] = [];
+  /** The rules so far. Several constructs can stand for one group, as when it is imported twice, and EC2 refuses a duplicate. */
+  readonly #known = new Set<string>();
 
   constructor(
     private readonly scope: Construct,
@@ -61,8 +65,20 @@ export class WakeRules {
     warnOfUnknownOptions(caller, options, MEMBER_CONNECT);
     const { wakePort: port } = options;
     if (port === undefined) return {};
-    const { connections } = claimWakePort(caller, target, port, 'members');
+    const { connections, node, taskDefinition } = checkWakePort(caller, target, port, 'members');
+    const { networkMode } = taskDefinition;
+    if (networkMode !== NetworkMode.AWS_VPC && networkMode !== NetworkMode.HOST) {
+      const problem = `\`wakePort\` needs the network mode awsvpc or host, but ${node.path} has ${networkMode}`;
+      throw synthesisError(
+        caller,
+        `${problem}, in which other hosts cannot reach a task's address. Change it, or drop the option.`,
+      );
+    }
     const listener = this.#listeners.get(connections) ?? { port, pools: new Set() };
+    if (listener.port !== port) {
+      const problem = `\`wakePort\` is ${port}, but ${node.path} is already connected with ${listener.port}`;
+      throw synthesisError(caller, `${problem}. A member has one port for all of its pools, so pass the same number.`);
+    }
     this.#listeners.set(connections, listener);
     if (pool !== undefined) listener.pools.add(pool);
     for (const [other, { port: otherPort }] of this.#listeners) {
@@ -71,7 +87,7 @@ export class WakeRules {
     }
     for (const submitter of this.#submitters)
       if (submitter.pool === pool) this.#allow(submitter.connections, connections, port);
-    return { [ENVIRONMENT.wakePort]: `${port}` };
+    return { [ENVIRONMENT.clusterWakePort]: `${port}` };
   }
 
   /** Lets a submitter reach the workers of a pool, also those that are connected later. */
@@ -81,10 +97,18 @@ export class WakeRules {
       if (pools.has(pool)) this.#allow(connections, worker, port);
   }
 
-  /** CDK ignores a rule that it already has. */
+  get #description(): string {
+    return `Tenure, cluster ${this.cluster}: wake-up datagrams`;
+  }
+
   #allow(from: Connections, to: Connections, port: number): void {
+    // A range of addresses, or a prefix list.
+    if (from.securityGroups.length === 0) to.allowFrom(from, Port.udp(port), this.#description);
     for (const source of from.securityGroups) {
       for (const target of to.securityGroups) {
+        const key = `${source.securityGroupId} ${target.securityGroupId} ${port}`;
+        if (this.#known.has(key)) continue;
+        this.#known.add(key);
         const rule = { source, target, port };
         if (Stack.of(source) === Stack.of(target)) this.#add(rule, target);
         else if (this.#betweenStacks.push(rule) === 1)
@@ -113,7 +137,7 @@ export class WakeRules {
 
   /** @param owner the group whose stack gets the rule */
   #add({ source, target, port }: Rule, owner: ISecurityGroup): void {
-    const description = `Tenure, cluster ${this.cluster}: wake-up datagrams`;
+    const description = this.#description;
     if (source === target) allowInternally(target.connections, Port.udp(port), description);
     else if (owner === target) target.connections.allowFrom(source, Port.udp(port), description);
     else allowTo(source.connections, target.connections, Port.udp(port), description);

@@ -4,9 +4,8 @@ import { isTransient, show, TenureError } from '../../base/errors.js';
 import { anySet, anySignal, firstOf, Latch, type ReadonlyLatch } from '../../base/latch.js';
 import { badOption, checkInteger, checkKeys, checkSignal, definedOverrides } from '../../base/option-checks.js';
 import { checkId } from '../../candidate/candidate-id.js';
-import { wakeFromEnvironment } from '../../election/environment.js';
+import { variablesOf } from '../../election/environment.js';
 import type { WakeOptions } from '../../election/options.js';
-import { CURSOR_STRIDE } from './changes.js';
 import { Channels } from './channels.js';
 import {
   type ClusterContext,
@@ -75,7 +74,7 @@ export class Cluster implements AsyncDisposable {
 
   /**
    * Creates a cluster from `TENURE_CLUSTER`, `TENURE_TABLE` and the timing variables, as set by the CDK construct's
-   * `connect()`. With `TENURE_WAKE_PORT`, its members listen for wake-up datagrams on that port.
+   * `connect()`. With `TENURE_CLUSTER_WAKE_PORT`, its members listen for wake-up datagrams on that port.
    *
    * @param overrides options that take precedence over the environment
    * @throws TenureError `BadOption`, naming the variable
@@ -83,9 +82,9 @@ export class Cluster implements AsyncDisposable {
    */
   static fromEnvironment(overrides: Partial<ClusterOptions> = {}, env = process.env): Cluster {
     const given = definedOverrides(overrides);
-    const wake = wakeFromEnvironment(env);
+    const port = variablesOf(env).number('clusterWakePort');
     const cluster = new Cluster({ ...clusterFromEnvironment(env, given), ...given });
-    cluster.#wake = wake;
+    cluster.#wake = port === undefined ? undefined : { port };
     return cluster;
   }
 
@@ -200,9 +199,9 @@ export class Cluster implements AsyncDisposable {
   }
 
   /**
-   * Returns every member that is `up` and has not missed two heartbeats, sorted by id, so that a request can be split
+   * Returns every member that is `up` and has not missed two heartbeats, once for each id and sorted by it, so that a request can be split
    * among them. It shares the cache of {@link discover}. Unlike there, neither a failed request nor a peer's suspicion
-   * removes a member, and the list may be empty. It includes this process, if that is a member.
+   * removes a member, and the list may be empty. This process is listed like any other member.
    *
    * @throws TenureError `RequestFailed` or a permanent failure before the first successful read
    * @example
@@ -318,11 +317,10 @@ export class Cluster implements AsyncDisposable {
   ): AsyncGenerator<MemberChange, void, undefined> {
     const stop = firstOf(signal, this.#closed);
     try {
-      for await (const change of new Watcher(this.#context, stop, this.#presence).watch(from)) {
-        // So that a caller who reacts to the change with discover() finds it applied.
-        if (change.cursor !== undefined) this.#directory.noteSlot(Math.floor((change.cursor - 1) / CURSOR_STRIDE));
-        yield change;
-      }
+      const watcher = new Watcher(this.#context, stop, this.#presence);
+      // So that a caller who reacts to a change with discover() finds it applied.
+      watcher.onSlot = (slot, changes) => this.#directory.cache.noteSlot(slot, changes);
+      yield* watcher.watch(from);
     } finally {
       stop.release();
     }

@@ -31,11 +31,10 @@ export interface DiscoverOptions {
   readonly by?: 'round-robin' | 'two-choices' | undefined;
 }
 
-const isUp = ({ member, isSilent, isOverdue }: CachedMember): boolean =>
-  member.status === 'up' && !isSilent && !isOverdue;
+const isUp = ({ member, isSilent }: CachedMember): boolean => member.status === 'up' && !isSilent;
 
 export class Directory {
-  readonly #cache: MemberCache;
+  readonly cache: MemberCache;
   /** Round-robin positions, by zone. */
   readonly #positions = new Map<string | undefined, number>();
   /** The monotonic time of each incarnation's last failed request. */
@@ -47,12 +46,7 @@ export class Directory {
     private readonly context: ClusterContext,
     presence: Presence,
   ) {
-    this.#cache = new MemberCache(context, presence, (members) => this.#forgetAllBut(members));
-  }
-
-  /** See {@link MemberCache.noteSlot}. */
-  noteSlot(slot: number): void {
-    this.#cache.noteSlot(slot);
+    this.cache = new MemberCache(context, presence, (members) => this.#forgetAllBut(members));
   }
 
   /** Picks a member; undefined if the cluster has none. */
@@ -61,8 +55,8 @@ export class Directory {
     const { zone, by = 'round-robin' } = options;
     if (zone !== undefined && typeof zone !== 'string') throw badOption('`zone`', 'a string', zone);
     if (by !== 'round-robin' && by !== 'two-choices') throw badOption('`by`', 'round-robin or two-choices', by);
-    if (this.#cache.isStale) await this.#cache.update();
-    const { members } = this.#cache;
+    if (this.cache.isStale) await this.cache.update();
+    const { members } = this.cache;
     const now = this.context.clock.now().mono;
     const all = members.map(({ member }) => member);
     const available = members.filter((seen) => this.#isAvailable(seen, now)).map(({ member }) => member);
@@ -77,10 +71,19 @@ export class Directory {
     return this.#target(choice[position % choice.length]!, 0);
   }
 
-  /** The members that are up and send heartbeats. */
+  /**
+   * The members that are up and send heartbeats. Leaving out a live member could give a wrong total, so only heartbeats
+   * that this process has seen missing count, and no other machine's clock. So could listing a restarted process twice,
+   * until the registrar has revoked its earlier registration.
+   */
   async all(): Promise<Target[]> {
-    if (this.#cache.isStale) await this.#cache.update();
-    return this.#cache.members.filter(isUp).map(({ member }) => this.#target(member, 0));
+    if (this.cache.isStale) await this.cache.update();
+    const newest = new Map<string, CachedMember>();
+    for (const cached of this.cache.members) {
+      const { id, joinedAt } = cached.member;
+      if (joinedAt >= (newest.get(id)?.member.joinedAt ?? joinedAt)) newest.set(id, cached);
+    }
+    return [...newest.values()].filter(isUp).map(({ member }) => this.#target(member, 0));
   }
 
   /** The less busy of two random members, which are distinct if possible. */
@@ -115,7 +118,8 @@ export class Directory {
   #isAvailable(cached: CachedMember, now: number): boolean {
     const { incarnation } = cached.member;
     const failedAt = this.#failed.get(incarnation) ?? Number.NEGATIVE_INFINITY;
-    return isUp(cached) && !isSuspectedByPeers(this.context, incarnation) && now - failedAt >= FAILURE_COOLDOWN_MS;
+    const isDoubted = cached.isOverdue || isSuspectedByPeers(this.context, incarnation);
+    return isUp(cached) && !isDoubted && now - failedAt >= FAILURE_COOLDOWN_MS;
   }
 
   #forgetAllBut(members: readonly CachedMember[]): void {

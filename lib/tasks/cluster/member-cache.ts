@@ -63,9 +63,13 @@ export class MemberCache {
     return clock.now().mono - this.#listedAt >= timings.renewMs;
   }
 
-  /** Takes note that the log has this slot. */
-  noteSlot(slot: number): void {
-    this.#isBehind ||= slot > this.#slot;
+  /**
+   * Takes note of a slot that a watcher has read.
+   * @param changes given if they are recent. They then save the reads, unless the list lacks an earlier slot
+   */
+  noteSlot(slot: number, changes?: readonly Change[]): void {
+    if (changes === undefined || slot !== this.#slot + 1 || this.isStale) this.#isBehind ||= slot > this.#slot;
+    else this.#apply(changes, slot);
   }
 
   /** Resolves when the list has been refreshed, or after a timeout if a cached list exists. */
@@ -141,13 +145,17 @@ export class MemberCache {
       const state = slotState(slot, found?.slot);
       if (state === 'lapped') break;
       if (state === 'not yet') {
-        this.members = withChanges(this.members, changes, this.#ended);
-        this.#slot = slot - 1;
+        this.#apply(changes, slot - 1);
         return true;
       }
       changes.push(...changesIn(name, found!));
     }
     return false;
+  }
+
+  #apply(changes: readonly Change[], lastSlot: number): void {
+    this.members = withChanges(this.members, changes, this.#ended);
+    this.#slot = lastSlot;
   }
 }
 

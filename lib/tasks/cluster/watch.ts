@@ -59,6 +59,8 @@ export async function snapshotOf({ log, store, name }: ClusterContext): Promise<
 }
 
 export class Watcher {
+  /** Called before a slot or a snapshot is yielded. It gets the changes only of a slot that is new since the watch began. */
+  onSlot: ((slot: number, changes?: readonly Change[]) => void) | undefined;
   /** The members yielded so far that have not left, by incarnation. */
   readonly #known = new Map<string, KnownMember>();
   /** Whether `#known` has every member, so that no other can change or leave. */
@@ -79,12 +81,14 @@ export class Watcher {
     const { clock, pollMs, wakeUps } = this.context;
     let cursor = from;
     let woken = wakeUps.next;
+    let hasReachedEnd = false;
     if (from !== undefined && !(await this.#readWithRetry(() => this.#isOfThisLog(from)))) cursor = undefined;
     while (!this.stop.isSet) {
       if (cursor === undefined) {
         const snapshot = await this.#readWithRetry(this.snapshot);
         if (snapshot === undefined) return;
         this.#hasUnreportedGap ||= from !== undefined && !this.#isComplete;
+        this.onSlot?.(snapshot.slot);
         yield* this.#diffSnapshot(snapshot, from !== undefined || this.#isComplete);
         this.#isComplete = true;
         cursor = after(snapshot.slot);
@@ -97,9 +101,11 @@ export class Watcher {
       if (changes === 'lapped') cursor = undefined;
       else if (changes === 'not yet' || changes === undefined) {
         if (changes === 'not yet') this.presence?.checkLog();
+        hasReachedEnd = true;
         woken = next;
         await sleep(clock, pollMs, this.stop, woken);
       } else {
+        this.onSlot?.(slot, hasReachedEnd ? changes : undefined);
         yield* this.#unseenChanges(slot, changes, cursor % CURSOR_STRIDE);
         cursor = after(slot);
       }

@@ -200,7 +200,7 @@ export const GUARDIAN_CODE_MUTANTS: readonly Mutant[] = [
     number: 1845,
     name: "the guardian process releases without ending the command's group",
     breaks: 'the command ran at the release',
-    patches: [companion('[...groups].filter(killGroup)', '[] as number[]')],
+    patches: [companion('groups.size > 0 && killCommands()', 'false')],
     by: guarded("after the command's process group has ended"),
   },
 ];

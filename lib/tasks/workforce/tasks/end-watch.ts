@@ -84,21 +84,32 @@ export class EndWatch {
   /** Notes that a poll has found a task open, and asks the workers that the first requests may have missed. */
   foundOpen({ worker }: TaskRecord): void {
     if (this.#closed.isSet) return;
-    const { cluster, plans, waker } = this.context;
+    const { cluster, waker } = this.context;
     if (worker !== undefined) this.#running.add(worker);
     const now = cluster.clock.now().mono;
     const isRepeatDue = now - this.#askedAt >= REPEAT_MS;
     if (isRepeatDue) this.#askedAt = now;
     this.#askLate({ again: isRepeatDue });
     // A process that only waits has no plan or an old one, whereas a worker reads it at each poll.
-    const isUnlisted = worker !== undefined && !plans.lastSeen?.claimants?.workers.has(worker);
-    if (waker.local.size === 0 && (!this.#hasPolled || isUnlisted)) void waker.recentPlan().then(() => this.#askLate());
+    const mayBeOutdated = !this.#hasPolled || this.#isUnlisted(worker) || (isRepeatDue && this.#asked.size > 0);
+    if (waker.local.size === 0 && mayBeOutdated) void waker.recentPlan().then(() => this.#askLate());
     this.#hasPolled = true;
+  }
+
+  /** Notes a task that a poll has found. If workers listen, and its worker is new, later waits and hints need its address. */
+  foundByPoll({ worker }: TaskRecord): void {
+    const { waker } = this.context;
+    if (waker.local.size === 0 && this.#asked.size > 0 && this.#isUnlisted(worker))
+      void waker.recentPlan(1).then(() => this.#askLate());
   }
 
   /** Idempotent. */
   close(): void {
     this.#closed.set();
+  }
+
+  #isUnlisted(worker: string | undefined): boolean {
+    return worker !== undefined && !this.context.plans.lastSeen?.claimants?.workers.has(worker);
   }
 
   #onAnnounced(key: string): void {

@@ -33,9 +33,9 @@ async function poolOf(scene: Scene) {
 }
 
 /** A command whose child records steps, until the test's folder is removed. */
-function stepping(cli: Cli, worker: string) {
+function stepping(cli: Cli, worker: string, wrapper = '') {
   const file = cli.file('steps');
-  const script = `while echo "${worker} $TENURE_TASK_KEY" >> ${file}; do sleep 0.02; done & wait`;
+  const script = `${wrapper} sh -c 'while echo "${worker} $TENURE_TASK_KEY" >> ${file}; do sleep 0.02; done' & wait`;
   const hasAll = () => KEYS.every((key) => linesOf(file).includes(`${worker} ${key}`));
   return { args: ['--id', worker, '--', 'sh', '-c', script], started: () => until(`the tasks of ${worker}`, hasAll) };
 }
@@ -67,6 +67,24 @@ describe('a guardian', ON_LINUX, () => {
     await started();
     killWithEnforcer(first.pid);
     expect(await lateSteps(cli, work)).toEqual([]);
+  });
+
+  test('also kills a child that `timeout` has put into a process group of its own', async ({ scene, cli }) => {
+    const { work } = await poolOf(scene);
+    const { args, started } = stepping(cli, 'first', 'timeout 600');
+    const first = cli.start([...work, ...LONG_LEASE, ...args]);
+    await started();
+    first.kill('SIGKILL');
+    expect(await lateSteps(cli, work)).toEqual([]);
+  });
+
+  test('leaves a daemon in another session alone, and does not wait for it', async ({ scene, cli }) => {
+    const { work } = await poolOf(scene);
+    const { args, started } = stepping(cli, 'first', 'setsid');
+    const first = cli.start([...work, ...LONG_LEASE, ...args]);
+    await started();
+    first.kill('SIGKILL');
+    expect(await lateSteps(cli, work)).not.toEqual([]);
   });
 
   test('that has replaced a killed one knows the commands that already run', async ({ scene, cli }) => {
@@ -106,8 +124,9 @@ describe('a guardian', ON_LINUX, () => {
     signalInside(worker.pid, 'init', 'SIGTERM');
     expect((await worker.closed).code).toBe(0);
     const lines = worker.err.trimEnd().split('\n');
-    const errors = lines.map((line) => JSON.parse(line)).filter(({ event }) => event === 'error');
-    expect(errors).toMatchObject([{ message: expect.stringContaining('has no guardian: this process is PID 1') }]);
+    const problems = lines.map((line) => JSON.parse(line)).filter(({ event }) => /error|warning/.test(event));
+    const message = expect.stringContaining('has no guardian: this process is PID 1');
+    expect(problems).toMatchObject([{ event: 'warning', message }]);
   });
 
   test("is not started by the agent, whose client outlives it with a task's grant", async ({ scene, cli }) => {
@@ -121,9 +140,11 @@ describe('a guardian', ON_LINUX, () => {
   });
 });
 
-test('the member listens on TENURE_WAKE_PORT, which its commands do not inherit', async ({ scene, cli }) => {
+test('the member listens on TENURE_CLUSTER_WAKE_PORT, which its commands do not inherit', async ({ scene, cli }) => {
   const { cluster, pool, work } = await poolOf(scene);
-  cli.start([...work, '--', 'sh', '-c', 'env | grep -c TENURE_WAKE_PORT; true'], { env: { TENURE_WAKE_PORT: '0' } });
+  cli.start([...work, '--', 'sh', '-c', 'env | grep -c TENURE_CLUSTER_WAKE_PORT; true'], {
+    env: { TENURE_CLUSTER_WAKE_PORT: '0' },
+  });
   expect(await pool.result('a')).toMatchObject({ value: 0 });
   const { entries } = await cluster.context.store.list();
   expect(entries).toMatchObject([{ wakeAt: expect.stringMatching(/^127\.0\.0\.1:\d+$/) }]);

@@ -211,7 +211,7 @@ test('the example with services and a function passes cdk-nag and the rules', ()
     return Object.fromEntries(container!.Environment.map(({ Name, Value }) => [Name, template.text(Value)]));
   };
   const members = { TENURE_CLUSTER: 'shop', TENURE_TABLE: 'Shop/Leases/Table', TENURE_CLUSTER_LEASE_MS: '30000' };
-  for (const task of ['WebTask', 'WorkersTask']) expect(variablesOf(task).TENURE_WAKE_PORT).toBe('7655');
+  for (const task of ['WebTask', 'WorkersTask']) expect(variablesOf(task).TENURE_CLUSTER_WAKE_PORT).toBe('7655');
   expect(variablesOf('WebTask')).toMatchObject(members);
   expect(variablesOf('WorkersTask')).toMatchObject({ ...members, TENURE_WORK_TABLE: 'Shop/Work' });
   const worker = template.environment('Shop/Pool-sums/Worker1/Worker/Function');

@@ -1,8 +1,16 @@
 /** `wakePort` of a cluster and a pool: who can reach whom, and in which stack each rule is. */
 import { CfnOutput, NestedStack, type Stack } from 'aws-cdk-lib';
 import { Annotations, Match, Template } from 'aws-cdk-lib/assertions';
-import { SecurityGroup, Vpc } from 'aws-cdk-lib/aws-ec2';
-import { Cluster, ContainerImage, FargateService, FargateTaskDefinition } from 'aws-cdk-lib/aws-ecs';
+import { Peer, SecurityGroup, Vpc } from 'aws-cdk-lib/aws-ec2';
+import {
+  Cluster,
+  ContainerImage,
+  Ec2Service,
+  Ec2TaskDefinition,
+  FargateService,
+  FargateTaskDefinition,
+  NetworkMode,
+} from 'aws-cdk-lib/aws-ecs';
 import { expect, test } from 'vitest';
 import { ServerlessElection, TenureCluster } from '../../../../lib/cloud/index.js';
 import { makeApp, makeStack, Synthesised } from '../../cloud/template.js';
@@ -22,7 +30,7 @@ function make() {
     taskDefinition.addContainer('app', { image: ContainerImage.fromRegistry('app') });
     return new FargateService(scope, id, { cluster, taskDefinition, securityGroups: [group], minHealthyPercent: 100 });
   };
-  return { app, stack, shop, sums: shop.addPool('sums'), groupOf, serviceOf };
+  return { app, stack, cluster, shop, sums: shop.addPool('sums'), groupOf, serviceOf };
 }
 
 /** The rules in a stack, as in `A to B on 7655`. */
@@ -42,14 +50,15 @@ const BETWEEN = ['A to B on 7655', 'B to A on 7655'];
 test('services with the option reach each other on their own ports, and the others get nothing', () => {
   const { stack, shop, sums, serviceOf } = make();
   const [a, b, c] = [serviceOf('A'), serviceOf('B'), serviceOf('C')];
-  expect(shop.connect(a, { wakePort }).TENURE_WAKE_PORT).toBe('7655');
-  expect(sums.connect(b, { wakePort: 7656 }).TENURE_WAKE_PORT).toBe('7656');
+  expect(shop.connect(a, { wakePort }).TENURE_CLUSTER_WAKE_PORT).toBe('7655');
+  expect(sums.connect(b, { wakePort: 7656 }).TENURE_CLUSTER_WAKE_PORT).toBe('7656');
   shop.addPool('mail').connect(b, { wakePort: 7656 });
-  expect(sums.connect(c)).not.toHaveProperty('TENURE_WAKE_PORT');
+  expect(sums.connect(c)).not.toHaveProperty('TENURE_CLUSTER_WAKE_PORT');
   expect(sums.addLambdaWorker().function.node.tryFindChild('SecurityGroup')).toBeUndefined();
   expect(rulesOf(stack)).toEqual(['A to A on 7655', 'A to B on 7656', 'B to A on 7655', 'B to B on 7656']);
   const { resources } = new Synthesised(stack);
-  const portsIn = (task: string) => JSON.stringify(resources[task]).match(/(?<="TENURE_WAKE_PORT","Value":")\d+/g);
+  const portsIn = (task: string) =>
+    JSON.stringify(resources[task]).match(/(?<="TENURE_CLUSTER_WAKE_PORT","Value":")\d+/g);
   expect(['ATask', 'BTask', 'CTask'].map(portsIn)).toEqual([['7655'], ['7656'], null]);
   // `cdk synth --strict` fails on a warning.
   Annotations.fromStack(stack).hasNoWarning('*', Match.stringLikeRegexp('(?:E|e)gress'));
@@ -101,22 +110,44 @@ test("a submitter reaches only its pool's workers, whichever is added first", ()
   expect(rulesOf(stack).filter((rule) => rule.includes('S'))).toEqual(['S to A on 7655', 'S to C on 7655']);
 });
 
-test('a member that is also a candidate may join the roster, and has one port and one rule', () => {
-  const { stack, shop, serviceOf } = make();
+test("a member's port is no candidate's, and one port for both has one rule", () => {
+  const { stack, shop, sums, serviceOf } = make();
   const election = new ServerlessElection(stack, 'Billing', { election: 'billing', candidates: 0, table: shop.table });
-  const [a, b, c, d] = [serviceOf('A'), serviceOf('B'), serviceOf('C'), serviceOf('D')];
-  election.connect(a);
-  election.connect(c, { wakePort });
-  election.connect(d);
-  expect(() => shop.connect(c, { wakePort: 7656 })).toThrow('Stack/C is already connected with 7655');
-  for (const service of [a, b, c]) shop.connect(service, { wakePort });
-  shop.connect(d);
-  election.connect(b.taskDefinition);
-  expect(() => election.connect(b, { wakePort: 7656 })).toThrow('pass the same number');
-  const permissions = new Synthesised(stack).permissions();
-  const hasRoster = (id: string) => permissions[`${id}Task/TaskRole`]!.join().includes('roster#billing');
-  expect(['A', 'B', 'C', 'D'].map(hasRoster)).toEqual([true, true, true, false]);
-  expect(rulesOf(stack).filter((rule) => rule.startsWith('C to C'))).toHaveLength(1);
+  const [a, b] = [serviceOf('A'), serviceOf('B')];
+  expect(election.connect(a, { wakePort })).not.toHaveProperty('TENURE_CLUSTER_WAKE_PORT');
+  expect(shop.connect(a, { wakePort })).not.toHaveProperty('TENURE_WAKE_PORT');
+  expect(() => sums.connect(a, { wakePort: 7656 })).toThrow('Stack/A is already connected with 7655');
+  election.connect(b, { wakePort });
+  shop.connect(b);
+  expect(rulesOf(stack)).toEqual(['A to A on 7655', 'B to B on 7655']);
+});
+
+test('a group that is imported twice gets one rule', () => {
+  const { stack, shop, serviceOf } = make();
+  for (const id of ['A', 'B'])
+    shop.connect(serviceOf(id, stack, SecurityGroup.fromSecurityGroupId(stack, `${id}Group`, 'sg-12345678')), {
+      wakePort,
+    });
+  Template.fromStack(stack).resourceCountIs('AWS::EC2::SecurityGroupIngress', 1);
+});
+
+test('a submitter can be a range of addresses', () => {
+  const { stack, sums, serviceOf } = make();
+  sums.connect(serviceOf('A'), { wakePort });
+  sums.allowWakeFrom(Peer.ipv4('10.9.0.0/16'));
+  Template.fromStack(stack).hasResourceProperties('AWS::EC2::SecurityGroup', {
+    SecurityGroupIngress: [Match.objectLike({ CidrIp: '10.9.0.0/16', IpProtocol: 'udp', FromPort: wakePort })],
+  });
+});
+
+test('on EC2, the option needs a network mode in which other hosts reach the task', () => {
+  const { stack, shop, cluster } = make();
+  const connect = (networkMode: NetworkMode) => () => {
+    const taskDefinition = new Ec2TaskDefinition(stack, `${networkMode}Task`, { networkMode });
+    shop.connect(new Ec2Service(stack, networkMode, { cluster, taskDefinition }), { wakePort });
+  };
+  expect(connect(NetworkMode.BRIDGE)).toThrow('needs the network mode awsvpc or host, but Stack/bridge has bridge');
+  expect(connect(NetworkMode.HOST)).not.toThrow();
 });
 
 test('the option needs a service and a port', () => {

@@ -27,6 +27,13 @@ function fresh(options: Partial<ClusterOptions> = {}): Cluster {
   return cluster;
 }
 
+test.concurrent("a member does not take the port of an election's variable", async () => {
+  const env = { TENURE_CLUSTER: `shop-${randomBytes(6).toString('hex')}`, TENURE_TABLE: table.tableName };
+  await using cluster = Cluster.fromEnvironment({ client: table.client }, { ...env, TENURE_WAKE_PORT: '0' });
+  await cluster.join({ registrar: false });
+  expect((await cluster.context.store.list()).entries.map(({ wakeAt }) => wakeAt)).toEqual([undefined]);
+});
+
 describe('options', () => {
   test.each<[object, string]>([
     [{ name: 'no such name' }, '`name` must be 1 to 56 letters'],

@@ -16,7 +16,7 @@ test('the task of a killed registrar and assigner moves at once, and after a sec
   const tasks = `work-${randomBytes(4).toString('hex')}`;
   await createWorkTable({ client, tableName: tasks });
   // The variable stands in for the option, and port 0 is a free one.
-  const env = { TENURE_CLUSTER: 'shop', TENURE_TABLE: tableName, TENURE_WAKE_PORT: '0' };
+  const env = { TENURE_CLUSTER: 'shop', TENURE_TABLE: tableName, TENURE_CLUSTER_WAKE_PORT: '0' };
   await using cluster = Cluster.fromEnvironment({ client, ...TIMINGS }, env);
   await using pool = new Workforce({ cluster, name: 'work', tableName: tasks, lanes: 16 });
   await pool.submit(0, { key: 'long' });

@@ -11,7 +11,7 @@ const POLL_MS = LEASE_MS / 10;
 const AT_ONCE_MS = POLL_MS / 10;
 
 /** A pool whose tasks end when the test says so, and a waiter that is no member and has submitted nothing. */
-async function scene({ wake = true, handler = (() => 'sum') as Handler } = {}) {
+async function scene({ wake = true, port = 0, handler = (() => 'sum') as Handler } = {}) {
   const sim = new WorkforceSimulation(1);
   const { cluster } = sim.observer();
   const { clock, openSocket } = cluster.context;
@@ -20,7 +20,7 @@ async function scene({ wake = true, handler = (() => 'sum') as Handler } = {}) {
   sim.work.changed = (was, is) =>
     void (was?.state?.S === 'open' && is.state?.S !== 'open' && endedAt.push(sim.world.now));
 
-  const sockets = { open: new Set<string>(), canOpen: true };
+  const sockets = { open: new Set<string>(), ofWorkers: new Set<string>(), canOpen: true };
   const open: OpenSocket = async (options, onMessage) => {
     if (!sockets.canOpen) throw new Error('EMFILE');
     const socket = await openSocket!(options, onMessage);
@@ -37,17 +37,25 @@ async function scene({ wake = true, handler = (() => 'sum') as Handler } = {}) {
   const waiter = new Workforce({ cluster, name: 'work', tableName: 'tasks' }, { send } as never);
 
   const running = new Map<string, () => void>();
-  async function addWorker(id: string) {
+  async function addWorker(id: string, settleMs = LEASE_MS) {
     const node = sim.addWorker(id, { does: 'nothing' });
     await sim.until('the worker is a member', () => node.membership !== undefined);
     node.pool.context.waker.send = () => {}; // hints leave through real sockets
     node.pool.on('failed', () => {});
+    const { context } = node.cluster;
+    const openOwn = context.openSocket!;
+    const openSocket: OpenSocket = async (options, onMessage) => {
+      const socket = await openOwn(options, onMessage);
+      sockets.ofWorkers.add(id);
+      return { ...socket, close: () => void (sockets.ofWorkers.delete(id) && socket.close()) };
+    };
+    Object.assign(context, { openSocket });
     const run: Handler = async (task) => {
       await new Promise<void>((end) => running.set(task.key, end));
       return handler(task);
     };
-    const worker = node.pool.work(node.membership!, run, { wake: wake ? {} : undefined });
-    await sim.pass(LEASE_MS);
+    const worker = node.pool.work(node.membership!, run, { wake: wake ? { port } : undefined });
+    await sim.pass(settleMs);
     return { pool: node.pool, worker };
   }
   const first = await addWorker('ada');
@@ -154,6 +162,22 @@ describe('a result arrives at once', () => {
     await endAfterPoll(sim, waiting, () => end('x'));
   });
 
+  test('for the second task of a worker that is not in the plan that the waiter has just read', async () => {
+    const { sim, waiter, start, wait, end, first, addWorker } = await scene();
+    await sim.answer(waiter.context.waker.recentPlan());
+    await addWorker('ben', 0);
+    await sim.answer(first.worker.close());
+    await start('x', 'y');
+    const polled = wait('x');
+    await sim.pass(POLL_MS / 4);
+    end('x');
+    expect((await sim.answer(polled)).lateMs).toBeGreaterThan(AT_ONCE_MS);
+    const waiting = wait('y');
+    await sim.pass(POLL_MS / 4);
+    end('y');
+    await expectAtOnce(sim, waiting);
+  });
+
   test('if only the first requests are lost', async () => {
     const { sim, start, wait, end } = await scene();
     await start('x');
@@ -240,6 +264,15 @@ describe('a wait', () => {
     await sim.answer(waiter.close());
     expect(sockets.open.size).toBe(0);
   });
+});
+
+test('a closing worker frees a fixed port for its successor before its tasks have ended', async () => {
+  const { sim, start, first, sockets } = await scene({ port: 7655 });
+  await start('x');
+  expect(sockets.ofWorkers.size).toBe(1);
+  void first.worker.close();
+  await sim.pass(AT_ONCE_MS);
+  expect(sockets.ofWorkers.size).toBe(0);
 });
 
 test('a scatter() sends hints for its first hundred tasks', async () => {

@@ -81,14 +81,49 @@ test('a late slot does not bring back a member that had ended when it was listed
   expect(await ids()).toEqual(['a']);
 });
 
-test('a change that watch() has yielded is in discoverAll(), also without datagrams', async () => {
-  const { sim, cluster, join, ids } = await scene();
+test('a change that watch() has yielded is in discoverAll(), without a datagram or another read', async () => {
+  const { sim, cluster, requests, join, ids } = await scene();
   const changes = cluster.watch();
   await sim.answer(changes.next());
   expect(await ids()).toEqual(['a']);
+  const next = changes.next();
+  await sim.pass(100);
   await join('b');
-  await sim.answer(changes.next());
-  expect(await ids()).toEqual(['a', 'b']);
+  await sim.answer(next);
+  expect([await ids(), requests]).toEqual([['a', 'b'], []]);
+});
+
+test('a watch that replays old changes does not bring back a member that has left', async () => {
+  const { sim, cluster, logged, join, ids } = await scene();
+  await logged((await join('b')).leave());
+  await sim.until('its item is deleted', () => sim.table.items === 1);
+  await ids();
+  const changes = cluster.watch({ from: 0 });
+  for (const id of ['a', 'b']) expect((await sim.answer(changes.next())).value).toMatchObject({ member: { id } });
+  expect(await ids()).toEqual(['a']);
+});
+
+test('a restarted process is listed once, before the registrar has noticed', async () => {
+  const sim = new ClusterSimulation(1);
+  const { cluster } = sim.observer();
+  const registrations = [];
+  for (const _ of ['before', 'after'])
+    registrations.push(await sim.answer(cluster.join({ id: 'a', registrar: false })));
+  const targets = await sim.answer(cluster.discoverAll());
+  expect(targets.map(({ member }) => member.incarnation)).toEqual([registrations[1].incarnation]);
+});
+
+test('a fast clock leaves nobody out, and missed heartbeats do', async () => {
+  const sim = new ClusterSimulation(1);
+  const worker = sim.start('worker', { registrar: false });
+  await sim.until('it is a member', () => worker.membership !== undefined);
+  const { cluster } = sim.observer(3_600_000);
+  await sim.answer(cluster.join({ id: 'master', registrar: false }));
+  const ids = async () => (await sim.answer(cluster.discoverAll())).map(({ member }) => member.id).sort();
+  expect(await ids()).toEqual(['master', 'worker']);
+  worker.machine.alive = false;
+  await sim.pass(0.7 * cluster.context.timings.leaseMs);
+  expect(await ids()).toEqual(['master']);
 });
 
 test('a failed request removes a member from discover(), but not from discoverAll()', async () => {
