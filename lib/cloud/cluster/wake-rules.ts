@@ -3,7 +3,7 @@
  * groups are stateful, so a worker's reply to a waiter needs none.
  */
 import { type Connections, type IConnectable, type ISecurityGroup, Port } from 'aws-cdk-lib/aws-ec2';
-import { NetworkMode } from 'aws-cdk-lib/aws-ecs';
+import { NetworkMode, type TaskDefinition } from 'aws-cdk-lib/aws-ecs';
 import { Stack } from 'aws-cdk-lib/core';
 import { Construct } from 'constructs';
 import { ENVIRONMENT } from '../../names/environment.js';
@@ -41,6 +41,7 @@ interface Rule {
 
 export class WakeRules {
   readonly #listeners = new Map<Connections, Listener>();
+  readonly #ports = new Map<TaskDefinition, number>();
   readonly #submitters: { readonly connections: Connections; readonly pool: string }[] = [];
   readonly #betweenStacks: Rule[] = [];
   /** The rules so far. Several constructs can stand for one group, as when it is imported twice, and EC2 refuses a duplicate. */
@@ -66,19 +67,20 @@ export class WakeRules {
     const { wakePort: port } = options;
     if (port === undefined) return {};
     const { connections, node, taskDefinition } = checkWakePort(caller, target, port, 'members');
-    const { networkMode } = taskDefinition;
-    if (networkMode !== NetworkMode.AWS_VPC && networkMode !== NetworkMode.HOST) {
-      const problem = `\`wakePort\` needs the network mode awsvpc or host, but ${node.path} has ${networkMode}`;
+    if (taskDefinition.networkMode !== NetworkMode.AWS_VPC) {
+      const problem = `\`wakePort\` needs the network mode awsvpc, but ${node.path} has ${taskDefinition.networkMode}`;
       throw synthesisError(
         caller,
-        `${problem}, in which other hosts cannot reach a task's address. Change it, or drop the option.`,
+        `${problem}, in which a task has no address of its own. Change it, or drop the option.`,
       );
     }
-    const listener = this.#listeners.get(connections) ?? { port, pools: new Set() };
-    if (listener.port !== port) {
-      const problem = `\`wakePort\` is ${port}, but ${node.path} is already connected with ${listener.port}`;
+    const earlier = this.#ports.get(taskDefinition) ?? port;
+    if (earlier !== port) {
+      const problem = `\`wakePort\` is ${port}, but the task of ${node.path} is already connected with ${earlier}`;
       throw synthesisError(caller, `${problem}. A member has one port for all of its pools, so pass the same number.`);
     }
+    this.#ports.set(taskDefinition, port);
+    const listener = this.#listeners.get(connections) ?? { port, pools: new Set() };
     this.#listeners.set(connections, listener);
     if (pool !== undefined) listener.pools.add(pool);
     for (const [other, { port: otherPort }] of this.#listeners) {
@@ -102,19 +104,27 @@ export class WakeRules {
   }
 
   #allow(from: Connections, to: Connections, port: number): void {
-    // A range of addresses, or a prefix list.
-    if (from.securityGroups.length === 0) to.allowFrom(from, Port.udp(port), this.#description);
-    for (const source of from.securityGroups) {
-      for (const target of to.securityGroups) {
-        const key = `${source.securityGroupId} ${target.securityGroupId} ${port}`;
-        if (this.#known.has(key)) continue;
-        this.#known.add(key);
+    for (const target of to.securityGroups) {
+      if (from.securityGroups.length === 0) this.#allowPeer(from, target, port);
+      for (const source of from.securityGroups) {
+        if (!this.#isNew(source.securityGroupId, target, port)) continue;
         const rule = { source, target, port };
         if (Stack.of(source) === Stack.of(target)) this.#add(rule, target);
         else if (this.#betweenStacks.push(rule) === 1)
           afterAspects(new Construct(this.scope, 'WakeRules'), () => this.#addBetweenStacks());
       }
     }
+  }
+
+  /** @param peer a range of addresses, or a prefix list */
+  #allowPeer(peer: Connections, target: ISecurityGroup, port: number): void {
+    const source = `submitter ${this.#submitters.findIndex(({ connections }) => connections === peer)}`;
+    if (this.#isNew(source, target, port)) target.connections.allowFrom(peer, Port.udp(port), this.#description);
+  }
+
+  #isNew(source: string, target: ISecurityGroup, port: number): boolean {
+    const before = this.#known.size;
+    return this.#known.add(`${source} ${target.securityGroupId} ${port}`).size > before;
   }
 
   /**

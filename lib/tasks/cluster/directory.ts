@@ -78,12 +78,9 @@ export class Directory {
    */
   async all(): Promise<Target[]> {
     if (this.cache.isStale) await this.cache.update();
-    const newest = new Map<string, CachedMember>();
-    for (const cached of this.cache.members) {
-      const { id, joinedAt } = cached.member;
-      if (joinedAt >= (newest.get(id)?.member.joinedAt ?? joinedAt)) newest.set(id, cached);
-    }
-    return [...newest.values()].filter(isUp).map(({ member }) => this.#target(member, 0));
+    const byId = Map.groupBy(this.cache.members, ({ member }) => member.id);
+    const current = [...byId.values()].map((same) => same.find(({ isSuperseded }) => !isSuperseded) ?? same[0]!);
+    return current.filter(isUp).map(({ member }) => this.#target(member, 0));
   }
 
   /** The less busy of two random members, which are distinct if possible. */

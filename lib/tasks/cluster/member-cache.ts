@@ -7,12 +7,11 @@ import { sleep } from '../../base/clock.js';
 import { Latch, type ReadonlyLatch } from '../../base/latch.js';
 import { asTenureError } from '../../candidate/request.js';
 import { slotState } from '../../log/ring.js';
-import { type Change, changesIn } from './changes.js';
+import { type Change, changesIn, superseded } from './changes.js';
 import type { ClusterContext } from './context.js';
 import { HeartbeatTracker } from './heartbeat-tracker.js';
 import { isLive, type Member } from './member.js';
 import type { Presence } from './presence.js';
-import type { ClusterListing } from './store.js';
 
 /** After how many missed heartbeats a member is skipped. It may merely be slow. */
 const UNRESPONSIVE_PERIODS = 2;
@@ -26,6 +25,8 @@ export interface CachedMember {
   readonly isSilent: boolean;
   /** Whether its lease seems to have run out. */
   readonly isOverdue: boolean;
+  /** Whether the registrar will revoke it, because a later registration has its id. */
+  readonly isSuperseded?: boolean;
 }
 
 export class MemberCache {
@@ -111,15 +112,18 @@ export class MemberCache {
 
   async #list(): Promise<void> {
     const { store, clock } = this.context;
-    const observe = ({ entries }: ClusterListing) => {
-      const live = entries.filter(isLive);
-      this.#heartbeats.observe(live, clock.now());
-      return { entries, live };
-    };
-    let { entries, live } = observe(await store.list());
+    let { entries } = await store.list();
+    let live = entries.filter(isLive);
+    this.#heartbeats.observe(live, clock.now());
     // Either all are dead, or this machine's clock is ahead. With nobody else to call, it pays to find out.
-    if (live.length > 0 && live.every((entry) => this.#heartbeats.isOverdue(entry, clock.now())))
-      ({ entries, live } = observe(await this.presence.list()));
+    if (live.length > 0 && live.every((entry) => this.#heartbeats.isOverdue(entry, clock.now()))) {
+      const overdue = live;
+      ({ entries } = await this.presence.list());
+      live = entries.filter(isLive);
+      // The omitted ones stay observed, or the next listing would take them for new members.
+      this.#heartbeats.observe([...overdue, ...live], clock.now());
+    }
+    const replaced = new Set(superseded(live));
     const now = clock.now();
     this.#listedAt = now.mono;
     this.#slot = Math.max(0, ...entries.map(({ logged }) => logged?.slot ?? 0));
@@ -128,6 +132,7 @@ export class MemberCache {
       member: entry.member,
       isSilent: this.#heartbeats.unchangedMs(entry, now) >= UNRESPONSIVE_PERIODS * entry.record.renewMs,
       isOverdue: this.#heartbeats.isOverdue(entry, now),
+      isSuperseded: replaced.has(entry),
     }));
   }
 

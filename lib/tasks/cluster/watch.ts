@@ -59,7 +59,7 @@ export async function snapshotOf({ log, store, name }: ClusterContext): Promise<
 }
 
 export class Watcher {
-  /** Called before a slot or a snapshot is yielded. It gets the changes only of a slot that is new since the watch began. */
+  /** Called before a slot or a snapshot is yielded. It gets the changes only of a slot that has just been written. */
   onSlot: ((slot: number, changes?: readonly Change[]) => void) | undefined;
   /** The members yielded so far that have not left, by incarnation. */
   readonly #known = new Map<string, KnownMember>();
@@ -81,7 +81,7 @@ export class Watcher {
     const { clock, pollMs, wakeUps } = this.context;
     let cursor = from;
     let woken = wakeUps.next;
-    let hasReachedEnd = false;
+    let atEndAt = Number.NEGATIVE_INFINITY;
     if (from !== undefined && !(await this.#readWithRetry(() => this.#isOfThisLog(from)))) cursor = undefined;
     while (!this.stop.isSet) {
       if (cursor === undefined) {
@@ -101,11 +101,11 @@ export class Watcher {
       if (changes === 'lapped') cursor = undefined;
       else if (changes === 'not yet' || changes === undefined) {
         if (changes === 'not yet') this.presence?.checkLog();
-        hasReachedEnd = true;
+        atEndAt = clock.now().mono;
         woken = next;
         await sleep(clock, pollMs, this.stop, woken);
       } else {
-        this.onSlot?.(slot, hasReachedEnd ? changes : undefined);
+        this.onSlot?.(slot, clock.now().mono - atEndAt < 2 * pollMs ? changes : undefined);
         yield* this.#unseenChanges(slot, changes, cursor % CURSOR_STRIDE);
         cursor = after(slot);
       }

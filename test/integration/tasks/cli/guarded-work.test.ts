@@ -140,6 +140,13 @@ describe('a guardian', ON_LINUX, () => {
   });
 });
 
+test('an empty TENURE_CLUSTER_WAKE_PORT counts as unset', async ({ scene, cli }) => {
+  const { cluster, pool, work } = await poolOf(scene);
+  cli.start([...work, '--', 'true'], { env: { TENURE_CLUSTER_WAKE_PORT: '' } });
+  expect(await pool.result('a')).toMatchObject({ state: 'done' });
+  expect((await cluster.context.store.list()).entries.map(({ wakeAt }) => wakeAt)).toEqual([undefined]);
+});
+
 test('the member listens on TENURE_CLUSTER_WAKE_PORT, which its commands do not inherit', async ({ scene, cli }) => {
   const { cluster, pool, work } = await poolOf(scene);
   cli.start([...work, '--', 'sh', '-c', 'env | grep -c TENURE_CLUSTER_WAKE_PORT; true'], {

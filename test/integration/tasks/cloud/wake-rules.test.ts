@@ -140,14 +140,15 @@ test('a submitter can be a range of addresses', () => {
   });
 });
 
-test('on EC2, the option needs a network mode in which other hosts reach the task', () => {
+test('on EC2, the option needs a network mode in which a task has its own address and security group', () => {
   const { stack, shop, cluster } = make();
   const connect = (networkMode: NetworkMode) => () => {
     const taskDefinition = new Ec2TaskDefinition(stack, `${networkMode}Task`, { networkMode });
     shop.connect(new Ec2Service(stack, networkMode, { cluster, taskDefinition }), { wakePort });
   };
-  expect(connect(NetworkMode.BRIDGE)).toThrow('needs the network mode awsvpc or host, but Stack/bridge has bridge');
-  expect(connect(NetworkMode.HOST)).not.toThrow();
+  expect(connect(NetworkMode.BRIDGE)).toThrow('needs the network mode awsvpc, but Stack/bridge has bridge');
+  expect(connect(NetworkMode.HOST)).toThrow('needs the network mode awsvpc');
+  expect(connect(NetworkMode.AWS_VPC)).not.toThrow();
 });
 
 test('the option needs a service and a port', () => {

@@ -93,14 +93,41 @@ test('a change that watch() has yielded is in discoverAll(), without a datagram 
   expect([await ids(), requests]).toEqual([['a', 'b'], []]);
 });
 
-test('a watch that replays old changes does not bring back a member that has left', async () => {
+test('a slow watcher does not bring back a member that has left', async () => {
   const { sim, cluster, logged, join, ids } = await scene();
-  await logged((await join('b')).leave());
-  await sim.until('its item is deleted', () => sim.table.items === 1);
+  const changes = cluster.watch();
+  await sim.answer(changes.next());
+  const next = changes.next();
+  await sim.pass(100);
+  await join('b');
+  await sim.answer(next);
+  await logged((await join('gone')).leave());
+  await sim.until('its item is deleted', () => sim.table.items === 2);
   await ids();
-  const changes = cluster.watch({ from: 0 });
-  for (const id of ['a', 'b']) expect((await sim.answer(changes.next())).value).toMatchObject({ member: { id } });
-  expect(await ids()).toEqual(['a']);
+  expect((await sim.answer(changes.next())).value).toMatchObject({ what: 'joined', member: { id: 'gone' } });
+  expect(await ids()).toEqual(['a', 'b']);
+});
+
+test('a restarted process is listed with its new incarnation, even if its clock is now behind', async () => {
+  const sim = new ClusterSimulation(1);
+  const before = sim.start('a');
+  await sim.until('it has logged itself', () => before.heard.length > 0);
+  await sim.pass(100);
+  before.machine.alive = false;
+  const { cluster } = sim.observer(-3_600_000);
+  const { incarnation } = await sim.answer(cluster.join({ id: 'a', registrar: false }));
+  expect((await sim.answer(cluster.discoverAll())).map(({ member }) => member.incarnation)).toEqual([incarnation]);
+});
+
+test('a cluster whose members have all died stays empty', async () => {
+  const sim = new ClusterSimulation(1);
+  const member = sim.start('a');
+  await sim.until('it has logged itself', () => member.heard.length > 0);
+  member.machine.alive = false;
+  const { cluster } = sim.observer();
+  const { leaseMs, renewMs } = cluster.context.timings;
+  await sim.pass(2 * leaseMs);
+  for (let n = 0; n < 5; n += 1, await sim.pass(renewMs)) expect(await sim.answer(cluster.discoverAll())).toEqual([]);
 });
 
 test('a restarted process is listed once, before the registrar has noticed', async () => {
