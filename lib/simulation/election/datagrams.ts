@@ -61,10 +61,14 @@ export class SimulatedDatagrams implements Datagrams {
   }
 
   #happens(fault: DatagramFault): boolean {
-    const { settings, ceased, injected, world } = this.network;
-    const rate = settings.faults[fault];
-    if (rate === 0 || ceased.faults || !world.random.withProbability(rate)) return false;
-    count(injected, fault);
-    return true;
+    return strikes(this.network, fault);
   }
+}
+
+/** Draws whether a fault strikes one datagram. */
+export function strikes({ settings, ceased, injected, world }: Networked, fault: DatagramFault): boolean {
+  const rate = settings.faults[fault];
+  if (rate === 0 || ceased.faults || !world.random.withProbability(rate)) return false;
+  count(injected, fault);
+  return true;
 }

@@ -4,9 +4,10 @@
  */
 
 import { sleep } from '../../base/clock.js';
-import type { WakeTarget } from '../../candidate/hint.js';
+import type { Hint, WakeTarget } from '../../candidate/hint.js';
 import type { Guardian } from '../../election/guardian/guardian.js';
-import type { CrashReleaseWrite } from '../../lease/store.js';
+import type { LeaseRecord } from '../../lease/record.js';
+import type { CrashReleaseWrite, LeaseStore } from '../../lease/store.js';
 import { SimulatedHost } from '../kernel/machine.js';
 import type { Link, Networked } from '../kernel/network.js';
 import { SimulatedDatagrams } from './datagrams.js';
@@ -15,16 +16,31 @@ import { SimulatedStore } from './store.js';
 const GIVE_UP_MS = 5_000;
 const FIRST_PAUSE_MS = 25;
 
+/** The lease that a guardian releases. */
+export interface GuardedLease {
+  /** Its store, as seen from the guardian's own process. */
+  storeOn(machine: SimulatedHost): Pick<LeaseStore, 'releaseCrashed'>;
+  /** The datagram that announces its release. */
+  hintOf(released: LeaseRecord): Omit<Hint, 'turn'>;
+}
+
 export class SimulatedGuardian implements Guardian {
   #pendingRelease: CrashReleaseWrite | undefined;
   /** The standbys' addresses. */
   #standbys: readonly string[] = [];
 
-  /** @param parent the machine of the guarded process */
+  /**
+   * @param parent the machine of the guarded process
+   * @param lease by default, that of the simulated election
+   */
   constructor(
     private readonly network: Networked,
     private readonly parent: SimulatedHost,
     private readonly link: Link,
+    private readonly lease: GuardedLease = {
+      storeOn: (machine) => new SimulatedStore(network, machine, link),
+      hintOf: (released) => ({ election: 'sim', ...released }),
+    },
   ) {}
 
   start(): void {}
@@ -57,13 +73,13 @@ export class SimulatedGuardian implements Guardian {
   async #release(release: CrashReleaseWrite): Promise<void> {
     const { world } = this.network;
     const machine = new SimulatedHost(world, 1, 0);
-    const store = new SimulatedStore(this.network, machine, this.link);
+    const store = this.lease.storeOn(machine);
     const datagrams = new SimulatedDatagrams(this.network, machine, this.link);
     const until = world.now + GIVE_UP_MS;
     for (let pauseMs = FIRST_PAUSE_MS; world.now < until; pauseMs *= 2) {
       try {
         const { applied, record } = await store.releaseCrashed(release);
-        if (applied) datagrams.send({ election: 'sim', ...record! }, this.#standbys);
+        if (applied) datagrams.send(this.lease.hintOf(record!), this.#standbys);
         return;
       } catch {
         await sleep(machine.clock, pauseMs);

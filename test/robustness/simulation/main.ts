@@ -30,6 +30,9 @@
  * Cell logs have as few as 16 slots, so that they wrap often. Further runs fail a share of the requests, or have crash
  * loops and lost permissions.
  *
+ * In a third of the seeds of clusters and pools, every member has a guardian and `wake`, and in another third some do.
+ * A guardian's release can be late, lost or never sent. Datagrams can be lost, late, doubled or forged.
+ *
  * etcd and the registry run on the simulated cell without their sockets. A naive model of each protocol follows the
  * cell's log. A response is correct if the model would give it in one of the states that the model passes through
  * between the request and the response.

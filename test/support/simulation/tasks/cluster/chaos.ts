@@ -1,6 +1,9 @@
 /** A simulated cluster under random faults, generated from a seed. */
 import { SeededRandom } from '../../../../../lib/base/seeded-random.js';
+import { DATAGRAM_RATES } from './datagrams.js';
+import { DiscoveryChecker } from './discovery-checker.js';
 import { faultsOf } from './faults.js';
+import { protectBySeed } from './guardians.js';
 import { ClusterSimulation, type Process } from './simulation.js';
 import { LEASE_MS } from './table.js';
 
@@ -11,6 +14,7 @@ const RATES = {
   duplicate: 0.02,
   'error 500': 0.02,
   slow: 0.02,
+  ...DATAGRAM_RATES,
 };
 
 const INCIDENTS = [
@@ -38,6 +42,7 @@ function incident(sim: ClusterSimulation, random: SeededRandom, process: Process
       break;
     case 'freeze':
       faults.freeze(process);
+      process.guardians.checkParent();
       break;
     case 'cut off':
       faults.cutOff(process);
@@ -75,11 +80,13 @@ function incident(sim: ClusterSimulation, random: SeededRandom, process: Process
 
 /**
  * Injects twelve incidents, then stops all faults and checks that membership converges. Safety is checked throughout.
+ * The seed also decides which processes have a guardian and `wake`. If any may, all keep calling `discoverAll()`.
  */
 export async function chaos(seed: number, { peers = false } = {}): Promise<ClusterSimulation> {
   const random = new SeededRandom(seed);
   const sim = new ClusterSimulation(seed, RATES, random.pick([16, 4096, 4096]));
   sim.peers = peers;
+  const discovery = protectBySeed(sim, seed) ? new DiscoveryChecker(sim) : undefined;
   for (let n = 0; n < 5; n += 1) sim.start(`m${n}`, { rate: random.between(0.991, 1.009) });
   for (let n = 0; n < 12; n += 1) {
     await sim.pass(random.between(0.1, 1.5) * LEASE_MS);
@@ -88,5 +95,22 @@ export async function chaos(seed: number, { peers = false } = {}): Promise<Clust
   sim.cease();
   sim.start('newcomer'); // all others may have left, and a registrar is needed
   await sim.until('L8: all agree', () => sim.hasConverged(), 30 * LEASE_MS);
+  if (discovery === undefined) return sim;
+  await sim.until('L8: discovery finds the live members', () => discovery.hasConverged(), 30 * LEASE_MS);
+  await killGuarded(sim, random);
   return sim;
+}
+
+/** Kills all guarded members at once. No lease can end within 0.7 of its length, and the brake would hold for two more. */
+async function killGuarded(sim: ClusterSimulation, random: SeededRandom): Promise<void> {
+  sim.start('survivor', { rate: random.between(0.991, 1.009) });
+  await sim.pass(3 * LEASE_MS); // delayed writes land, and a registrar is elected
+  const victims = sim.processes.filter(
+    ({ id, machine, protection, membership }) =>
+      id !== 'survivor' && machine.alive && protection.guardian && membership?.signal.aborted === false,
+  );
+  for (const victim of victims) sim.kill(victim, 0);
+  const survivor = sim.processes.at(-1)!;
+  const areGone = () => victims.every(({ membership }) => !survivor.there.has(membership!.incarnation));
+  await sim.until('S13, S21: a proven death waits neither for a lease nor for the brake', areGone, 0.7 * LEASE_MS);
 }

@@ -30,6 +30,17 @@ export async function cluster(members: number, ring?: number): Promise<[ClusterS
   return [sim, ...sim.processes];
 }
 
+/** A lease and a poll that are too long to explain any quick reaction. */
+export const SLOW_TIMINGS = { leaseMs: 150_000, pollMs: 30_000 };
+/** The mean round trip of the simulated network. */
+const ROUND_TRIP_MS = 20;
+
+/** Requires that `holds` comes true within so many round trips. */
+export async function within(sim: ClusterSimulation, roundTrips: number, what: string, holds: () => boolean) {
+  for (let n = 0; n < roundTrips && !holds(); n += 1) await sim.pass(ROUND_TRIP_MS);
+  must(`${what} within ${roundTrips} round trips`, holds());
+}
+
 export const agreed = (sim: ClusterSimulation, ...ids: string[]) =>
   sim.until(`all views converge on ${ids}`, () => sim.memberIds().join() === ids.join() && sim.hasConverged());
 

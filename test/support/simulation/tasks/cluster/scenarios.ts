@@ -11,6 +11,7 @@ import type { Scenario } from '../../election/directed.js';
 import { chaos } from './chaos.js';
 import { agreed, cluster, historyOf, must, scenario } from './directed.js';
 import { CHURN_SCENARIOS } from './scenarios-churn.js';
+import { GUARDIAN_SCENARIOS } from './scenarios-guardians.js';
 import { PARTIAL_SCENARIOS } from './scenarios-partial.js';
 import { ClusterSimulation } from './simulation.js';
 import { LEASE_MS } from './table.js';
@@ -373,5 +374,6 @@ const SCENARIOS = [
 export const CLUSTER_SCENARIOS: Readonly<Record<string, Scenario>> = Object.fromEntries([
   ...SCENARIOS,
   ...CHURN_SCENARIOS,
+  ...GUARDIAN_SCENARIOS,
   ...PARTIAL_SCENARIOS,
 ]);

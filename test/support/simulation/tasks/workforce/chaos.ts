@@ -1,6 +1,8 @@
 /** A simulated workforce under random faults, generated from a seed. */
 import { SeededRandom } from '../../../../../lib/base/seeded-random.js';
+import { DATAGRAM_RATES } from '../cluster/datagrams.js';
 import { faultsOf } from '../cluster/faults.js';
+import { protectBySeed } from '../cluster/guardians.js';
 import { LEASE_MS } from '../cluster/table.js';
 import { untilTasksEnd } from './deadline.js';
 import { type TaskScript, type WorkerProcess, WorkforceSimulation } from './simulation.js';
@@ -13,6 +15,7 @@ const RATES = {
   duplicate: 0.03,
   'error 500': 0.02,
   slow: 0.02,
+  ...DATAGRAM_RATES,
 };
 
 const INCIDENTS = [
@@ -46,6 +49,7 @@ function incident(sim: WorkforceSimulation, random: SeededRandom, node: WorkerPr
       break;
     case 'freeze':
       faults.freeze(node);
+      node.guardians.checkParent();
       break;
     case 'cut off':
       faults.cutOff(node);
@@ -132,12 +136,13 @@ const asOrderedList = (tasks: readonly Keyed[], group: string): Keyed[] =>
 /**
  * Injects twenty incidents while tasks arrive, then stops all faults and checks that every task ends after a bounded
  * number of starts, and that every lane has an owner. Every fourth seed has only the faults for which no healthy task may die.
- * Another fourth submits only ordered lists.
+ * Another fourth submits only ordered lists. The seed also decides which processes have a guardian and `wake`.
  */
 export async function chaos(seed: number): Promise<WorkforceSimulation> {
   if (seed % 4 === 0) return troubles(seed);
   const random = new SeededRandom(seed);
   const sim = new WorkforceSimulation(seed, RATES);
+  protectBySeed(sim, seed);
   sim.maxDeaths = seed % 4 === 1 ? 2 : 5;
   sim.drainMs = random.pick([undefined, 3 * LEASE_MS]);
   sim.timeoutMs = random.pick([undefined, 2 * LEASE_MS]);

@@ -11,6 +11,7 @@ import { chaos } from './chaos.js';
 import { BLAME } from './scenarios-blame.js';
 import { FAILURES } from './scenarios-failures.js';
 import { GROUPS } from './scenarios-groups.js';
+import { GUARDIANS } from './scenarios-guardians.js';
 import { KNOWN_BUGS } from './scenarios-known-bugs.js';
 import { OUTCOMES } from './scenarios-outcomes.js';
 import { OVERTAKING } from './scenarios-overtaking.js';
@@ -288,4 +289,5 @@ export const WORKFORCE_SCENARIOS: Readonly<Record<string, Scenario>> = Object.fr
   ...OVERTAKING,
   ...OUTCOMES,
   ...BLAME,
+  ...GUARDIANS,
 ]);

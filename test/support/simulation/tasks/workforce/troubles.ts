@@ -1,6 +1,8 @@
 /** Outages, pauses and tasks that bring their workers down, in a pool whose crashed workers are replaced. */
 import { SeededRandom } from '../../../../../lib/base/seeded-random.js';
 import { optional, required } from '../../../required-faults.js';
+import { DATAGRAM_RATES } from '../cluster/datagrams.js';
+import { protectBySeed } from '../cluster/guardians.js';
 import { must } from '../cluster/scenarios.js';
 import { LEASE_MS } from '../cluster/table.js';
 import { type TaskScript, type WorkerOptions, type WorkerProcess, WorkforceSimulation } from './simulation.js';
@@ -25,10 +27,11 @@ export class TroubledPool {
     workers: number,
     private readonly options: WorkerOptions = { concurrency: 5 },
     seed = 1,
-    /** Its outages are drawn at random, so one may meet no request. */
+    /** Its guardians and outages are drawn at random, so an outage may meet no request. */
     private readonly isRandom = false,
   ) {
-    this.sim = new WorkforceSimulation(seed);
+    this.sim = new WorkforceSimulation(seed, isRandom ? DATAGRAM_RATES : {});
+    if (isRandom) protectBySeed(this.sim, seed);
     this.sim.lanes = 2;
     this.sim.maxDeaths = 2;
     this.sim.crashed = () => void this.hire();

@@ -15,13 +15,14 @@ export class SimulatedSockets {
     return [...this.#open.keys()];
   }
 
-  opener(machine: SimulatedHost): OpenSocket {
+  /** @param send replaces {@link send}, to add faults */
+  opener(machine: SimulatedHost, send = this.send.bind(this)): OpenSocket {
     return async (_, heard) => {
-      const address = `node-${this.#open.size}:1`;
+      const address = `node-${this.#open.size}:0`; // a real socket sends nothing to port 0
       this.#open.set(address, (bytes, from) => machine.run(() => heard(bytes, from)));
       return {
         address,
-        send: (bytes, to) => this.send(bytes, address, to),
+        send: (bytes, to) => send(bytes, address, to),
         // Addresses are never reused, so late datagrams are discarded.
         close: () => void this.#open.set(address, () => {}),
       };
